@@ -138,6 +138,8 @@ export class Poll {
     this.#heard.add(from);
     if (candidacy.isCounted) split.heard(from, now);
     this.#received.add(from, vote);
+    // A server without a vote never ends a split, so it goes by the voters: their candidate may need it as a voter to come.
+    if (!candidacy.isCounted && this.#received.hasQuorum(vote)) failed.forgive(vote.leader, now);
     if (this.#prefers(from, vote, now)) {
       const { leader, zxid, round, peerEpoch } = vote;
       this.#proposal = { leader, zxid, round, peerEpoch };

@@ -36,6 +36,11 @@ export class VoteTally {
     };
   }
 
+  /** Whether the other servers that have cast this vote are a quorum. */
+  hasQuorum(vote: HeardVote): boolean {
+    return this.#quorums().isQuorum(this.supporters(vote, false));
+  }
+
   /** Whether a quorum has this vote, and the leader itself says that it leads; for this server `mayLead` says so. */
   isLed(vote: HeardVote, isOwn: boolean, mayLead: boolean): boolean {
     const isSelf = vote.leader === this.#self;
