@@ -109,7 +109,7 @@ export class Member extends Engine implements Application {
     const { reason, next, restMs, handOver } = this.#parting.plan;
     this.#parting = undefined;
     const { owners } = this.pipeline;
-    const successor = handOver?.successor(next);
+    const successor = handOver?.successor(next, restMs < Infinity ? 'stays' : 'stops');
     if (successor === undefined || handOver?.finish(successor, owners) !== true) return this.zab.resign(reason, restMs);
     // A server that stops keeps nothing.
     if (restMs < Infinity) this.handedOver({ successor, owners }, this.zab.known.epochs.current as Epoch);

@@ -57,6 +57,11 @@ export const serverCommands: readonly Command[] = [
     act: (stage, { name }) => stage.node(name!).process?.handOver(10 * stage.cluster.knobs.tickMs),
   },
   {
+    usage: 'retire A: the same for good, as on SIGTERM',
+    pattern: exactly(`retire (?<name>${server})`),
+    act: (stage, { name }) => stage.node(name!).process?.handOver(Infinity),
+  },
+  {
     usage: 'told AB ABCD: their configuration files name these voters from their next start on',
     pattern: exactly(`told (?<names>${servers}) (?<voters>[A-I]+)`),
     act: (stage, { names, voters }) => {

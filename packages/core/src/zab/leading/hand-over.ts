@@ -40,13 +40,20 @@ export class HandOver {
     return this.#broadcast.pendingSyncs === 0;
   }
 
-  /** The next leader: this server, or the voter among those asked that has accepted most; undefined when nobody can lead. */
-  successor(next: 'self' | 'another'): number | undefined {
+  /**
+   * The next leader: this server, or the voter among those asked that has accepted most. Undefined unless a quorum will hear
+   * of it: the others follow only a leader that has one, so it would wait for them in vain.
+   */
+  successor(next: 'self' | 'another', self: 'stays' | 'stops'): number | undefined {
     const { options, quorums } = this.#known;
+    const told = [...this.#holding].filter(({ isGone, isObserver }) => !isGone && !isObserver);
+    const follows = (sid: number): boolean =>
+      sid === options.sid ? self === 'stays' : told.some((learner) => learner.sid === sid);
+    if (!quorums.isQuorum(follows)) return undefined;
     if (next === 'self') return options.sid;
     let best: LearnerProgress | undefined;
-    for (const learner of this.#holding) {
-      if (learner.isGone || learner.isObserver || !quorums.isVoter(learner.sid)) continue;
+    for (const learner of told) {
+      if (!quorums.isVoter(learner.sid)) continue;
       if (quorums.weight(learner.sid) === 0) continue; // no election would choose it either
       if (best === undefined || learner.acked > best.acked) best = learner;
     }
