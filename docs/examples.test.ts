@@ -1,6 +1,7 @@
 // Every example in README and guide that is marked `sh run` is run here, in the order of its page, in an empty folder and
 // beside a fresh server; a `text` block right behind it is what it prints. `js run` blocks are programs. Ports 2181 and
-// 8080 stand for those of the test's server. Uses the compiled command: `npm test` compiles first.
+// 8080 stand for those of the test's server, 2281 for a free one.
+// Uses the compiled command: `npm test` compiles first.
 
 import { spawn } from 'node:child_process';
 import { chmod, mkdir, mkdtemp, readFile, readdir, rm, symlink, writeFile } from 'node:fs/promises';
@@ -11,6 +12,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { connect } from '@corral/client';
 import { startServer } from '@corral/server';
 import type { RunningServer } from '@corral/server';
+import { freePorts } from '../packages/server/test/free-ports.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const guide = (await readdir(join(root, 'docs', 'guide'))).map((name) => `docs/guide/${name}`);
@@ -45,6 +47,7 @@ socket.pipe(process.stdout);
 socket.on('close', () => process.exit());\n`,
 };
 
+const [sparePort] = await freePorts(1);
 let folder = '';
 let server: RunningServer | undefined;
 
@@ -65,18 +68,24 @@ beforeEach(async () => {
   await client.close();
 });
 afterEach(async () => {
+  // A page that fails half way has not stopped its own server.
+  await run({ language: 'sh', code: '[ ! -f secure.cfg ] || corral server stop secure.cfg' });
   await server?.stop();
   await rm(folder, { recursive: true, force: true });
 });
 
-async function run({ language, code }: Example): Promise<string> {
+async function run({ language, code }: Pick<Example, 'language' | 'code'>): Promise<string> {
   const adminPort = new URL(server!.adminUrls[0]).port;
-  const text = code.replaceAll('2181', String(server!.port)).replaceAll('8080', adminPort);
+  const text = code
+    .replaceAll('2181', String(server!.port))
+    .replaceAll('8080', adminPort)
+    .replaceAll(/\b2281\b/g, String(sparePort));
   const script = join(folder, 'work', language === 'sh' ? 'example.sh' : 'example.mjs');
   await writeFile(script, text);
   const [command, args] = language === 'sh' ? ['sh', ['-eu', script]] : [process.execPath, [script]];
   const env = {
     PATH: `${join(folder, 'bin')}:${process.env['PATH'] ?? ''}`,
+    CORRAL_CONFIG: join(folder, 'contexts.json'),
     CORRAL_SERVER: `127.0.0.1:${server!.port}`,
   };
   const child = spawn(command, args, { cwd: join(folder, 'work'), env });

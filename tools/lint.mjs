@@ -12,6 +12,7 @@ const checks = {
   imports: 'lint:imports',
   unused: 'lint:unused',
   packages: 'lint:packages',
+  dependencies: 'lint:dependencies',
   types: 'typecheck',
   reference: 'docs:check',
 };

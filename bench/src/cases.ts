@@ -9,6 +9,8 @@ export interface BenchCase {
   readonly workload: WorkloadName;
   readonly connections: number;
   readonly depth: number;
+  /** Other clients connect and close at this pace meanwhile. */
+  readonly handshakesPerMinute?: number;
   /** Least ratio of operations per second, Corral to Apache; undefined where none was set. */
   readonly target: number | undefined;
 }
@@ -95,6 +97,21 @@ export interface Suite {
   /** The page has the results of the suite between comments that begin like this. */
   readonly marker: string;
 }
+
+/** With TLS for clients and between members. */
+export const tlsSuiteOf = (servers: number): Suite => ({
+  servers,
+  cases: [
+    row('reads', 'get', 'get', [64, 1], 1.6),
+    { ...row('reads', 'get amid handshakes', 'get', [64, 1]), handshakesPerMinute: 10_000 },
+    row('reads', 'get', 'get', [64, 16], 3.0),
+    row('sessions', 'connect+close', 'connectChurn', [64, 1], 1.0),
+    row('writes', 'set', 'set', [64, 16], 1.5),
+  ],
+  limits: { p99: 1.0, cpuPerOp: 0.6 },
+  lifeRows: [],
+  marker: servers === 1 ? 'tls figures' : 'tls ensemble figures',
+});
 
 /** A standalone server, or an ensemble of this size. */
 export const suiteOf = (servers: number): Suite =>

@@ -5,11 +5,20 @@
 import { createConnection } from 'node:net';
 import type { Socket } from 'node:net';
 import { performance } from 'node:perf_hooks';
+import { connect as connectTls } from 'node:tls';
+import type { SecureContext } from 'node:tls';
 import { closeFrame, connectFrame, replyBytes } from './requests.ts';
 import { BadReply, FrameScanner, checkReply } from './scanner.ts';
 
 const readBuffer = Buffer.allocUnsafe(256 * 1024);
 const connectResponseBytes = 37;
+
+let secureContext: SecureContext | undefined;
+
+/** All later links of this process use TLS, each with a full handshake. */
+export function useTls(context: SecureContext): void {
+  secureContext = context;
+}
 
 export interface LinkOptions {
   readonly port: number;
@@ -34,13 +43,15 @@ export abstract class Link {
 
   constructor(options: LinkOptions) {
     this.#fail = options.fail;
-    this.#socket = createConnection({
+    const target = {
       host: '127.0.0.1',
       port: options.port,
       noDelay: true,
       onread: { buffer: readBuffer, callback: (count: number, bytes: Uint8Array) => this.#read(count, bytes) },
-    });
-    this.#socket.once('connect', () => {
+    };
+    this.#socket =
+      secureContext === undefined ? createConnection(target) : connectTls({ ...target, secureContext }).setNoDelay();
+    this.#socket.once(secureContext === undefined ? 'connect' : 'secureConnect', () => {
       this.append(connectFrame);
       this.flush();
     });

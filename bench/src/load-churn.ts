@@ -27,6 +27,7 @@ class BriefLink extends Link {
 export async function churn(job: Job, run: Run): Promise<LoadResult> {
   const { fail, failed } = failure();
   const slots: Promise<void>[] = [];
+  let dueAt = performance.now();
   const slot = (index: number): Promise<void> =>
     new Promise((ended) => {
       const again = (): void => {
@@ -34,11 +35,16 @@ export async function churn(job: Job, run: Run): Promise<LoadResult> {
         const startedAt = performance.now();
         const closed = (): void => {
           run.done(startedAt, performance.now());
-          again();
+          next();
         };
         new BriefLink(portOf(job, index), closed, fail);
       };
-      again();
+      const next = (): void => {
+        if (job.perMinute === undefined) return again();
+        dueAt += 60_000 / job.perMinute;
+        setTimeout(again, Math.max(0, dueAt - performance.now()));
+      };
+      next();
     });
   const work = async (): Promise<LoadResult> => {
     for (let i = 0; i < job.connections; i++) slots.push(slot(i));

@@ -2,12 +2,14 @@
 // JSON on the command line, prints the result as one line of JSON, and ends with an error on any wrong reply.
 
 import { ControlLink } from './control.ts';
+import { useTls } from './link.ts';
 import { churn } from './load-churn.ts';
 import { pipelined } from './load-pipelined.ts';
 import { watchFanout, watchedPath } from './load-watch.ts';
 import { createFrame, syncFrame } from './requests.ts';
 import { Run } from './run.ts';
 import type { LoadResult } from './run.ts';
+import { clientContext } from './tls.ts';
 import { pipelinedWorkloads } from './workloads.ts';
 import type { Job } from './workloads.ts';
 
@@ -38,6 +40,7 @@ async function setUp(job: Job): Promise<void> {
 
 async function main(): Promise<void> {
   const job = JSON.parse(process.argv[2] ?? '') as Job;
+  if (job.tlsDirectory !== undefined) useTls(clientContext(job.tlsDirectory));
   await setUp(job);
   const result = await work(job);
   process.stdout.write(`${JSON.stringify(result)}\n`);

@@ -66,7 +66,7 @@ class Benchmark {
   }
 
   #subject(kind: ServerKind): Subject {
-    return { kind, size: this.#plan.suite.servers };
+    return { kind, size: this.#plan.suite.servers, tls: this.#plan.tls };
   }
 
   #lived(kind: ServerKind, life: LifeRun): void {
@@ -102,8 +102,8 @@ async function main(): Promise<void> {
   await compareWithBaseline(plan, ratiosOf(plan.cases, runs));
 }
 
-async function compareWithBaseline({ suite, savesBaseline }: Plan, ratios: Ratios): Promise<void> {
-  const file = new URL(`../baselines/servers-${suite.servers}.json`, import.meta.url);
+async function compareWithBaseline({ suite, tls, savesBaseline }: Plan, ratios: Ratios): Promise<void> {
+  const file = new URL(`../baselines/servers-${suite.servers}${tls ? '-tls' : ''}.json`, import.meta.url);
   const baseline = existsSync(file) ? (JSON.parse(await readFile(file, 'utf8')) as Ratios) : {};
   const verdicts = compare(baseline, ratios);
   for (const { line } of verdicts) tell(line);

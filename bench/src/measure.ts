@@ -31,7 +31,7 @@ export interface Timing {
 let tags = 0;
 
 async function load(servers: Servers, job: Omit<Job, 'ports' | 'serverPids' | 'tag'>): Promise<LoadResult> {
-  const whole: Job = { ...job, ports: servers.ports, serverPids: servers.pids, tag: `t${++tags}` };
+  const whole: Job = { ...job, ports: servers.ports, ...servers.secure, serverPids: servers.pids, tag: `t${++tags}` };
   const timeout = (job.warmupSeconds + job.seconds + graceSeconds) * 1000;
   try {
     const { stdout } = await run(process.execPath, [generator, JSON.stringify(whole)], { timeout });
@@ -44,25 +44,29 @@ async function load(servers: Servers, job: Omit<Job, 'ports' | 'serverPids' | 't
   }
 }
 
-export function measureCase(servers: Servers, one: BenchCase, timing: Timing): Promise<LoadResult> {
-  const { workload, connections, depth } = one;
+export async function measureCase(servers: Servers, one: BenchCase, timing: Timing): Promise<LoadResult> {
+  const { workload, connections, depth, handshakesPerMinute: perMinute } = one;
   const { seconds, warmupSeconds } = timing;
-  return load(servers, { workload, connections, depth, seconds, warmupSeconds, count: 0 });
+  const job = { workload, connections, depth, seconds, warmupSeconds, count: 0 };
+  const beside = perMinute === undefined ? [] : [load(servers, { ...job, workload: 'connectChurn', perMinute })];
+  const [result] = await Promise.all([load(servers, job), ...beside]);
+  return result;
 }
 
 /** The servers under test, and how many of them. */
 export interface Subject {
   readonly kind: ServerKind;
   readonly size: number;
+  readonly tls?: boolean;
 }
 
 /** Runs `work` on a fresh, warmed-up instance of the server or the ensemble. */
 export async function withFreshServers(
-  { kind, size }: Subject,
+  { kind, size, tls = false }: Subject,
   timing: Timing,
   work: (servers: Servers) => Promise<void>,
 ): Promise<void> {
-  const servers = await Servers.fresh(kind, size);
+  const servers = await Servers.fresh(kind, size, { tls });
   try {
     await flushDisk();
     await servers.start();

@@ -3,7 +3,7 @@
 import { dirname, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { cacheDir } from './apache.ts';
-import { suiteOf } from './cases.ts';
+import { suiteOf, tlsSuiteOf } from './cases.ts';
 import type { BenchCase, Suite } from './cases.ts';
 import type { Timing } from './measure.ts';
 import type { ServerKind } from './server-process.ts';
@@ -15,6 +15,7 @@ const ensembleSizes = [3, 5, 7] as const;
 export const usage = `npm run bench -- [options]
   --ensemble N    N servers of each kind (3, 5 or 7) as an ensemble, all on this machine, instead of one; clients spread
                   over them; CPU time and memory are those of all; also measures fail-over
+  --tls           mutual TLS 1.3 for clients and between members; fewer cases, one of them amid 10,000 handshakes a minute
   --rounds N      rounds, medians are taken over them (3)
   --seconds N     measured seconds of a case (4)
   --warmup N      warm-up seconds of a case before that (2)
@@ -36,6 +37,7 @@ afterwards. Needs Linux, a JDK and Maven. Ends by itself, with an error when a s
 
 export interface Plan {
   readonly suite: Suite;
+  readonly tls: boolean;
   readonly rounds: number;
   readonly timing: Timing;
   readonly cases: readonly BenchCase[];
@@ -51,6 +53,7 @@ export interface Plan {
 
 const optionTable = {
   ensemble: { type: 'string' },
+  tls: { type: 'boolean' },
   rounds: { type: 'string' },
   seconds: { type: 'string' },
   warmup: { type: 'string' },
@@ -95,22 +98,25 @@ function kindsOf(list: string | undefined, ceiling: boolean): ServerKind[] {
 export function planOf(args: readonly string[]): Plan | undefined {
   const { values } = parseArgs({ args: [...args], options: optionTable });
   if (values.help) return undefined;
-  const suite = suiteOf(sizeOf(values.ensemble));
+  const tls = values.tls ?? false;
+  const suite = (tls ? tlsSuiteOf : suiteOf)(sizeOf(values.ensemble));
   const quick = values.quick ?? false;
   const only = values.only?.split(',').map((word) => word.trim());
   const wanted = (...words: readonly string[]): boolean =>
     only === undefined || words.some((word) => only.includes(word));
   const chosen = suite.cases.filter((one) => wanted(one.workload, one.name));
-  const life = wanted('life');
-  const failOver = suite.servers > 1 && wanted('failover');
+  const life = !tls && wanted('life');
+  const failOver = !tls && suite.servers > 1 && wanted('failover');
   if (chosen.length === 0 && !life && !failOver) throw refusal(`nothing is called ${values.only}`);
   const kinds = kindsOf(values.servers, values.ceiling ?? false);
+  if (tls && kinds.includes('canned')) throw refusal('the server of ready-made replies has no TLS');
   const savesBaseline = values['save-baseline'] ?? false;
   if (savesBaseline && !(kinds.includes('corral') && kinds.includes('apache')))
     throw refusal('a baseline needs both servers, corral and apache');
   const fallbackOut = quick || only !== undefined ? undefined : resolve(dirname(cacheDir), 'docs', 'benchmarks.md');
   return {
     suite,
+    tls,
     rounds: whole(values.rounds, quick ? 1 : 3),
     timing: {
       seconds: positive(values.seconds, quick ? 1 : 4),

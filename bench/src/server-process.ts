@@ -41,6 +41,7 @@ export interface Place {
   /** Number of the member in its ensemble, counted from 1; a server alone has no other lines. */
   readonly id: number;
   readonly ensembleLines: readonly string[];
+  readonly tlsLines: readonly string[];
 }
 
 export class ServerProcess {
@@ -62,7 +63,13 @@ export class ServerProcess {
     const data = join(place.directory, 'data');
     await mkdir(data, { recursive: true });
     const lines = ['tickTime=2000', `dataDir=${data}`, `clientPort=${place.port}`, 'clientPortAddress=127.0.0.1'];
-    lines.push('maxClientCnxns=0', `admin.serverPort=${place.adminPort}`, ...place.ensembleLines, '');
+    lines.push(
+      'maxClientCnxns=0',
+      `admin.serverPort=${place.adminPort}`,
+      ...place.ensembleLines,
+      ...place.tlsLines,
+      '',
+    );
     await writeFile(join(place.directory, 'zoo.cfg'), lines.join('\n'));
     if (place.ensembleLines.length > 0) await writeFile(join(data, 'myid'), `${place.id}\n`);
     return new ServerProcess(kind, place, await commandFor(kind, place));

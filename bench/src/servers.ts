@@ -13,11 +13,13 @@ import { residentBytes } from './proc.ts';
 import { pause } from './run.ts';
 import { ServerProcess } from './server-process.ts';
 import type { ServerKind } from './server-process.ts';
+import { prepareTls } from './tls.ts';
+import type { Job } from './workloads.ts';
 
 const probePauseMs = 5;
 const probeTimeoutMs = 1000;
 const startTimeoutMs = 180_000;
-const portsPerMember = 4;
+const portsPerMember = 5;
 
 /** The data of all goes with this process, however that ends. */
 const directories = new Set<string>();
@@ -29,6 +31,8 @@ export class Servers {
   readonly kind: ServerKind;
   readonly members: readonly ServerProcess[];
   readonly #directory: string;
+  /** Where the load goes when it uses TLS. The plain ports stay open for probes. */
+  secure: Pick<Job, 'ports' | 'tlsDirectory'> | undefined;
 
   private constructor(kind: ServerKind, directory: string, members: readonly ServerProcess[]) {
     this.kind = kind;
@@ -37,7 +41,7 @@ export class Servers {
   }
 
   /** Prepares servers with empty data directories; `start` runs them. One is enough for prepared replies. */
-  static async fresh(kind: ServerKind, size: number): Promise<Servers> {
+  static async fresh(kind: ServerKind, size: number, { tls = false } = {}): Promise<Servers> {
     await mkdir(cacheDir, { recursive: true });
     const directory = await mkdtemp(join(cacheDir, `bench-${kind}-`));
     directories.add(directory);
@@ -47,12 +51,16 @@ export class Servers {
     const portOf = (id: number, which: number): number => ports[(id - 1) * portsPerMember + which];
     const lines = ids.map((id) => `server.${id}=127.0.0.1:${portOf(id, 2)}:${portOf(id, 3)}`);
     const ensembleLines = count === 1 ? [] : ['initLimit=10', 'syncLimit=5', ...lines];
+    const sharedTls = tls ? await prepareTls(directory) : [];
     const members: ServerProcess[] = [];
     for (const id of ids) {
       const place = { directory: join(directory, `${id}`), port: portOf(id, 0), adminPort: portOf(id, 1) };
-      members.push(await ServerProcess.prepare(kind, { ...place, id, ensembleLines }));
+      const tlsLines = tls ? [...sharedTls, `secureClientPort=${portOf(id, 4)}`] : [];
+      members.push(await ServerProcess.prepare(kind, { ...place, id, ensembleLines, tlsLines }));
     }
-    return new Servers(kind, directory, members);
+    const servers = new Servers(kind, directory, members);
+    if (tls) servers.secure = { ports: ids.map((id) => portOf(id, 4)), tlsDirectory: directory };
+    return servers;
   }
 
   get ports(): readonly number[] {

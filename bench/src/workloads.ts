@@ -7,6 +7,10 @@ import { createFrame, dataBytes, getFrame, multiFrame, pathAt, putDigits, replyB
 export interface Job {
   /** Connections are dealt out over these ports in turns, as clients deal themselves out over a connection string. */
   readonly ports: readonly number[];
+  /** Has the stores, if these ports use TLS. */
+  readonly tlsDirectory?: string | undefined;
+  /** Pace of connectChurn; as fast as possible without it. */
+  readonly perMinute?: number;
   readonly workload: WorkloadName;
   readonly connections: number;
   /** Requests in flight on each connection. */

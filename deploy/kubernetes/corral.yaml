@@ -1,5 +1,6 @@
 # 3 servers that vote, one per node of the cluster. Before use: set the image, and the size and class of the
 # volumes. Clients connect to corral:2181.
+# The pods need the secret corral-tls, which "corral init" writes to kubernetes/secret.yaml.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -17,6 +18,11 @@ data:
     # Probes and metrics come from outside of the pod.
     admin.serverAddress=0.0.0.0
     admin.serverPort=8080
+    # Members encrypt their traffic and check the certificates of each other.
+    sslQuorum=true
+    ssl.quorum.keyStore.location=/etc/corral-tls/members.pem
+    ssl.quorum.trustStore.location=/etc/corral-tls/members-ca.pem
+    ssl.quorum.crl.location=/etc/corral-tls/members-crl.pem
     server.1=corral-0.corral-peers:2888:3888:participant;0.0.0.0:2181
     server.2=corral-1.corral-peers:2888:3888:participant;0.0.0.0:2181
     server.3=corral-2.corral-peers:2888:3888:participant;0.0.0.0:2181
@@ -177,10 +183,13 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: config, mountPath: /etc/corral, readOnly: true }
+            - { name: tls, mountPath: /etc/corral-tls, readOnly: true }
             - { name: tmp, mountPath: /tmp }
       volumes:
         - name: config
           configMap: { name: corral }
+        - name: tls
+          secret: { secretName: corral-tls, optional: false }
         - name: tmp
           emptyDir: {}
   volumeClaimTemplates:

@@ -107,3 +107,17 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} refuses clients that are beyond a limit'
           description: The log names the limit and the client.
+
+      - alert: CorralCertificateExpires
+        expr: certificate_days_left{job="corral"} < 30
+        labels: { severity: warning }
+        annotations:
+          summary: 'A certificate of {{ $labels.instance }} expires in {{ $value }} days'
+          description: The log names the file. A renewed one is loaded without a restart.
+
+      - alert: CorralAuditEventsLost
+        expr: increase(audit_events_lost{job="corral"}[10m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} cannot write its audit log'
+          description: The log has the reason.

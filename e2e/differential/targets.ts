@@ -9,6 +9,7 @@ import { superDigest } from './pools.ts';
 /** Alike everywhere. Nothing is reaped during a run, and nothing waits for a disk: this tier does not ask about either. */
 const settings = {
   'DigestAuthenticationProvider.superDigest': superDigest,
+  'auth.failuresPerMinute': 0, // Apache has no such limit
   enforceQuota: true,
   forceSync: 'no',
   snapCount: 2000,

@@ -2,7 +2,7 @@
 // machine in place of the three addresses.
 
 import type { ChildProcess } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -30,6 +30,7 @@ function moved(text: string, folder: string, ports: readonly Ports[], sid: numbe
   return text
     .replace(/^dataDir=.*$/m, `dataDir=${join(folder, 'data')}`)
     .replace(/^server\.(\d)=.*$/gm, (_, id: string) => `server.${id}=${place(Number(id))}`)
+    .replaceAll('/etc/corral/', `${folder}/`)
     .replace(/^admin\.server.*\n/gm, '')
     .concat(`\nadmin.serverPort=${ports[sid - 1].admin}\n`);
 }
@@ -52,6 +53,9 @@ export async function initialised({ checks }: UnderTest) {
     for (const sid of sids) {
       const folder = join(out, `server-${sid}`);
       const file = join(folder, 'zoo.cfg');
+      const certs = join(out, 'certs', 'members');
+      await run(process.execPath, [corral, 'certs', 'renew', `server-${sid}`, '--hosts', '127.0.0.1', '--dir', certs]);
+      copyFileSync(join(certs, `server-${sid}.pem`), join(folder, 'tls', 'members.pem'));
       writeFileSync(file, moved(readFileSync(file, 'utf8'), folder, ports, sid));
       children.push(start(process.execPath, [corral, 'server', file], { cwd: folder, stdio: 'ignore' }));
     }

@@ -35,7 +35,7 @@ export async function rolling({ checks, name, candidate, peer }: Mixture) {
   }
 }
 
-class Rolling {
+export class Rolling {
   readonly ensemble: Ensemble;
   readonly checks: Checks;
   readonly name: string;

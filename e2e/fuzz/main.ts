@@ -2,6 +2,7 @@
 // works on. At the end the server must be alive, small, and the healthy client's data untouched.
 //
 //   npm run test:fuzz -- [--frames 200000] [--seed N] [--server corral|apache] [--attackers 10]
+//   npm run test:fuzz -- --secure    # only the damaged frames, behind TLS, with SASL and the audit log on
 
 import { createHash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -13,6 +14,7 @@ import { Random } from '../lib/random.ts';
 import { Seeds, plant } from './seeds.ts';
 import { Checks, truthy } from '../lib/checks.ts';
 import { stackOf } from '../lib/errors.ts';
+import { secured } from '../lib/secured.ts';
 import { Server } from '../lib/server.ts';
 import type { Usage } from '../lib/server.ts';
 import { Wire, op } from '../lib/wire/wire.ts';
@@ -23,6 +25,7 @@ const values = readOptions(import.meta.url, {
   frames: { type: 'string', default: '200000' },
   seed: { type: 'string', default: `${Date.now() % 1_000_000_007}` },
   attackers: { type: 'string', default: '10' },
+  secure: { type: 'boolean', default: false },
 });
 const frames = Number(values.frames);
 const seed = Number(values.seed);
@@ -31,7 +34,13 @@ const superCredential = 'super:fuzz-campaign';
 const superDigest = `super:${createHash('sha1').update(superCredential).digest('base64')}`;
 
 const checks = new Checks();
-const server = await Server.fresh(values.server, { 'DigestAuthenticationProvider.superDigest': superDigest });
+const security = values.secure ? await secured() : undefined;
+const server = await Server.fresh(values.server, {
+  'DigestAuthenticationProvider.superDigest': superDigest,
+  'auth.failuresPerMinute': 0,
+  ...security?.settings,
+});
+const attackedPort = (await security?.tunnel(server.port)) ?? server.port;
 console.log(`seed ${seed}`);
 try {
   await campaign();
@@ -50,7 +59,8 @@ async function campaign() {
   await planter.close();
   control.start();
   const context = { server, port: server.port, control, apache: values.server === 'apache' };
-  for (const [name, body] of Object.entries(directed)) await checks.check(`bad input: ${name}`, () => body(context));
+  for (const [name, body] of values.secure ? [] : Object.entries(directed))
+    await checks.check(`bad input: ${name}`, () => body(context));
   // The size to come back to is taken after a first part of the campaign, when the code is warm.
   await checks.check('a first part to warm up', () => attack(control, Math.round(frames / 20), seed));
   await settle(control);
@@ -58,7 +68,7 @@ async function campaign() {
   console.log(`       warm: ${Math.round(warm.rss / megabyte)} MB, ${warm.handles} handles`);
   await checks.check(`${frames} damaged frames`, () => attack(control, frames, seed + 1));
   await settle(control);
-  for (const [name, body] of Object.entries(greedy)) {
+  for (const [name, body] of values.secure ? [] : Object.entries(greedy)) {
     await checks.check(`greed: ${name}`, () => body(context));
     control.nameFailure(`during greed: ${name}`);
   }
@@ -71,7 +81,7 @@ async function attack(control: Control, wanted: number, from: number): Promise<v
   const attackers = Array.from({ length: Number(values.attackers) }, (_, index) => {
     const random = new Random(from * 1000 + index);
     const seeds = new Seeds(random, values.server === 'apache' ? [op.createTtl] : []);
-    return new Attacker({ port: server.port, random, seeds, protectedSession: control.wire.sessionId });
+    return new Attacker({ port: attackedPort, random, seeds, protectedSession: control.wire.sessionId });
   });
   const sum = (key: keyof Attacker['stats']) => attackers.reduce((total, attacker) => total + attacker.stats[key], 0);
   const idle = { at: Date.now(), frames: 0 };

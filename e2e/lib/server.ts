@@ -51,7 +51,12 @@ export interface Usage {
 }
 
 /** Settings that count only as properties on the command line (-D), not in zoo.cfg. */
-const jvmOnly = ['znode.container.checkIntervalMs', 'znode.container.maxNeverUsedIntervalMs', 'jute.maxbuffer'];
+const jvmOnly = [
+  'znode.container.checkIntervalMs',
+  'znode.container.maxNeverUsedIntervalMs',
+  'jute.maxbuffer',
+  'java.security.auth.login.config',
+];
 
 const defaults: Settings = {
   tickTime: 500,

@@ -5,6 +5,7 @@
 //
 //   npm run test:fuzz:peers -- [--messages 40000] [--seed N] [--attackers 6]
 //   npm run test:fuzz:peers -- --only 'stands still' [--server apache]    # these behaviours and nothing else
+//   npm run test:fuzz:peers -- --secure    # without those behaviours, behind TLS and with SASL on
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Ensemble } from '../ensemble/ensemble.ts';
@@ -18,6 +19,7 @@ import { PeerSeeds } from './seeds.ts';
 import { Random } from '../lib/random.ts';
 import { Checks, truthy } from '../lib/checks.ts';
 import { stackOf } from '../lib/errors.ts';
+import { secured } from '../lib/secured.ts';
 import type { Usage } from '../lib/server.ts';
 import { Wire, body, op } from '../lib/wire/wire.ts';
 import { readOptions } from '../lib/options.ts';
@@ -26,6 +28,7 @@ const values = readOptions(import.meta.url, {
   messages: { type: 'string', default: '40000' },
   seed: { type: 'string', default: `${Date.now() % 1_000_000_007}` },
   attackers: { type: 'string', default: '6' },
+  secure: { type: 'boolean', default: false },
   only: { type: 'string' },
   server: { type: 'string', default: 'corral' },
 });
@@ -36,18 +39,28 @@ const calmRoom = 150 * megabyte;
 /** Under a load of large values a server grows to 700 MB before it collects its garbage; queues come on top of that. */
 const loadedMax = 900 * megabyte;
 const loadMs = 7000;
-const settings = { initLimit: 10, syncLimit: 10, 'admin.enableServer': false };
+const security = values.secure ? await secured() : undefined;
+const settings = { initLimit: 10, syncLimit: 10, 'admin.enableServer': false, ...security?.settings };
 
 const checks = new Checks();
 const ensemble = await Ensemble.prepare(new Array<string>(3).fill(values.server), { settings });
 const { members } = ensemble;
+if (security !== undefined) {
+  for (const { ports } of members)
+    Object.assign(ports, {
+      leader: await security.tunnel(ports.leader),
+      election: await security.tunnel(ports.election),
+    });
+}
 console.log(`seed ${seed}`);
 try {
   await ensemble.start();
   if (values.only === undefined) await campaign();
   const behaviours = { ensemble, checks, only: values.only };
-  await new Hostiles(behaviours).run();
-  await new Elections(behaviours).run();
+  if (!values.secure) {
+    await new Hostiles(behaviours).run();
+    await new Elections(behaviours).run();
+  }
 } catch (error) {
   checks.record('the campaign ran to its end', false, stackOf(error));
 } finally {

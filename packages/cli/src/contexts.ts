@@ -11,6 +11,8 @@ export interface SavedContext {
   readonly server: string;
   /** Of the digest scheme; the password comes from one of the next two. */
   readonly user?: string;
+  /** The user logs in by SASL instead. */
+  readonly sasl?: boolean;
   readonly passwordEnv?: string;
   readonly passwordCommand?: string;
   /** PEM files. */

@@ -46,6 +46,7 @@ const byCode: { readonly [C in ZkErrorCode]?: ExitCode } = {
   NotEmpty: exitCodes.conflict,
   OperationTimeout: exitCodes.timeout,
   QueueFull: exitCodes.connect,
+  SessionClosedRequireAuth: exitCodes.auth,
 };
 
 const fileProblems: Readonly<Record<string, string | undefined>> = {

@@ -155,7 +155,12 @@ function globalOptions(program: Command): void {
       ),
     )
     .option('--context <name>', 'connect as saved with `corral context add`')
-    .option('--auth <scheme:id>', 'identity of this connection, such as digest:user:password', collect, [])
+    .option(
+      '--auth <scheme:id>',
+      'identity of this connection: digest:user:password or sasl:user:password',
+      collect,
+      [],
+    )
     .addOption(new Option('-o, --output <format>', 'how to print data').choices([...outputFormats]).default('text'))
     .addOption(
       new Option('--timeout <time>', 'longest time to connect and for each request: 500ms, 5s, 2m')

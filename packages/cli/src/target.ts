@@ -2,7 +2,7 @@
 
 import { exec } from 'node:child_process';
 import { promisify } from 'node:util';
-import type { ClientOptions } from '@corral/client';
+import type { ClientOptions, DigestMd5Options } from '@corral/client';
 import type { Context } from './context.ts';
 import { readContexts } from './contexts.ts';
 import type { SavedContext } from './contexts.ts';
@@ -11,6 +11,7 @@ import { UsageError } from './exit-codes.ts';
 export interface Target {
   readonly server: string;
   readonly auth: NonNullable<ClientOptions['auth']>;
+  readonly sasl?: DigestMd5Options | undefined;
   readonly tls: ClientOptions['tls'];
 }
 
@@ -35,7 +36,19 @@ export async function resolveTarget(asked: Asked, context: Context): Promise<Tar
   const fromEnv = given(context, 'CORRAL_AUTH');
   const identities = [...asked.auth, ...(fromEnv === undefined ? [] : [fromEnv])];
   const auth = [...identities.map(identity), ...(saved === undefined ? [] : await savedAuth(saved, context))];
-  return { server, auth, tls: saved === undefined ? undefined : await savedTls(saved, context) };
+  return {
+    server,
+    auth: auth.filter(({ scheme }) => scheme !== 'sasl'),
+    sasl: loginOf(auth.find(({ scheme }) => scheme === 'sasl')?.id),
+    tls: saved === undefined ? undefined : await savedTls(saved, context),
+  };
+}
+
+function loginOf(id: string | undefined): DigestMd5Options | undefined {
+  if (id === undefined) return undefined;
+  const cut = id.indexOf(':');
+  if (cut <= 0) throw new UsageError('a SASL login is sasl:user:password');
+  return { username: id.slice(0, cut), password: id.slice(cut + 1) };
 }
 
 /** A context that was asked for by name counts before the environment, the one in use after it. */
@@ -57,7 +70,7 @@ function identity(text: string): { scheme: string; id: string } {
 
 async function savedAuth(saved: SavedContext, context: Context): Promise<{ scheme: string; id: string }[]> {
   if (saved.user === undefined) return [];
-  return [{ scheme: 'digest', id: `${saved.user}:${await password(saved, context)}` }];
+  return [{ scheme: saved.sasl === true ? 'sasl' : 'digest', id: `${saved.user}:${await password(saved, context)}` }];
 }
 
 async function password({ user, passwordEnv, passwordCommand }: SavedContext, context: Context): Promise<string> {
@@ -82,6 +95,6 @@ async function savedTls({ tls }: SavedContext, context: Context): Promise<Client
   if (tls === undefined) return undefined;
   const read = async (path: string | undefined): Promise<Buffer | undefined> =>
     path === undefined ? undefined : Buffer.from(await context.readFile(path));
-  const [ca, cert, key] = [await read(tls.ca), await read(tls.cert), await read(tls.key)];
+  const [ca, cert, key] = [await read(tls.ca), await read(tls.cert), await read(tls.key ?? tls.cert)];
   return { ...(ca && { ca }), ...(cert && { cert }), ...(key && { key }) };
 }

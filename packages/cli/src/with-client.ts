@@ -1,7 +1,7 @@
 // Runs a command's work on a client: connects, limits the time, and closes whatever happens.
 
 import type { Command } from 'commander';
-import type { CallOptions, Client, RetryDelay } from '@corral/client';
+import type { CallOptions, Client, ClientOptions, RetryDelay } from '@corral/client';
 import type { OutputFormat } from './output.ts';
 import type { Target } from './target.ts';
 
@@ -33,11 +33,13 @@ export async function withClient<T>(
   { target, timeout }: Pick<GlobalOptions, 'target' | 'timeout'>,
   lifetime: 'one command' | 'until interrupted',
   work: (task: Task) => Promise<T>,
+  more: Pick<ClientOptions, 'readOnly'> = {},
 ): Promise<T> {
-  const { connect } = await import('@corral/client');
+  const { connect, digestMd5 } = await import('@corral/client');
   const retry = lifetime === 'one command' ? { retry: oneRound } : {};
   const tls = target.tls === undefined ? {} : { tls: target.tls };
-  const client = await connect(target.server, { timeout, auth: target.auth, ...tls, ...retry });
+  const sasl = target.sasl && { sasl: digestMd5(target.sasl) };
+  const client = await connect(target.server, { timeout, auth: target.auth, ...tls, ...sasl, ...retry, ...more });
   try {
     return await work({ client, call: { timeout } });
   } finally {

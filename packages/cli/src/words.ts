@@ -1,6 +1,6 @@
 // The four-letter words, asked of every server of the command line, or of their AdminServers.
 
-import { parseAddress } from '@corral/client';
+import { serversOf } from './cluster/connection.ts';
 import type { Endpoint } from '@corral/client';
 import { adminAddresses, askByWord } from './cluster/admin.ts';
 import type { Answer } from './cluster/admin.ts';
@@ -27,7 +27,7 @@ export interface Heard {
 }
 
 export async function askWord(word: string, globals: GlobalOptions, admin?: string): Promise<Heard> {
-  const address = parseAddress(globals.server);
+  const address = serversOf(globals.target);
   const askMs = Math.min(globals.timeout, askMsMax);
   const asked =
     admin === undefined

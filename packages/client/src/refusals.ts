@@ -7,6 +7,10 @@ const meanings: Readonly<Record<string, string>> = {
   ENETUNREACH: 'there is no way to this network',
   EADDRNOTAVAIL: 'there is no way to this address',
   ERR_TLS_CERT_ALTNAME_INVALID: 'its certificate is for another name',
+  ERR_TLS_REFUSED: 'check the TLS options of this client',
+  ERR_SSL_WRONG_VERSION_NUMBER: 'this port does not use TLS',
+  ERR_SSL_PACKET_LENGTH_TOO_LONG: 'this port does not use TLS',
+  ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED: 'the server wants a certificate of this client: give tls.cert and tls.key',
   CERT_HAS_EXPIRED: 'its certificate has expired',
   DEPTH_ZERO_SELF_SIGNED_CERT: 'its certificate is not trusted: name its authority with tls.ca',
   SELF_SIGNED_CERT_IN_CHAIN: 'its certificate is not trusted: name its authority with tls.ca',
@@ -25,5 +29,8 @@ export const isRefusal = (cause: Error): boolean => meaningOf(cause) !== undefin
 /** The failure in words. */
 export function explained(cause: Error): string {
   const meaning = meaningOf(cause);
-  return meaning === undefined ? cause.message : `${cause.message} (${meaning})`;
+  // The messages of OpenSSL hold addresses and source files; their reason is the readable part.
+  const { reason, library } = cause as { readonly reason?: string; readonly library?: string };
+  const text = library !== undefined && reason !== undefined ? reason : cause.message;
+  return meaning === undefined ? text : `${text} (${meaning})`;
 }

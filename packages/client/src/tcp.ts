@@ -5,6 +5,7 @@ import { connect as connectTcp, isIP } from 'node:net';
 import type { Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { ConnectionOptions } from 'node:tls';
+import { tlsRefusalIn } from '@corral/protocol';
 import type { Link, LinkEvents, Target, Transport } from './transport.ts';
 
 /** Options of `tcpTransport`. */
@@ -33,9 +34,15 @@ function openSocket(target: Target, events: LinkEvents, tls: ConnectionOptions |
   const socket = tls === undefined ? dialTcp(target) : dialTls(target, tls);
   let cause: Error | null = null;
   let pending: Uint8Array[] = [];
+  let isFirst = true;
   socket.setNoDelay(true);
   socket.on(tls === undefined ? 'connect' : 'secureConnect', () => events.opened());
-  socket.on('data', (bytes: Uint8Array) => events.received(bytes));
+  socket.on('data', (bytes: Uint8Array) => {
+    const refusal = isFirst ? tlsRefusalIn(bytes) : undefined;
+    isFirst = false;
+    if (refusal === undefined) events.received(bytes);
+    else socket.destroy(Object.assign(new Error(refusal), { code: 'ERR_TLS_REFUSED' }));
+  });
   socket.on('error', (error) => (cause = error));
   socket.on('close', () => events.closed(cause));
   const flush = (): void => {

@@ -5,6 +5,7 @@
 import type { EnsembleConfig, JuteWriter, SessionId, Zxid } from '@corral/protocol';
 import type { Identity } from './acl/schemes.ts';
 import type { RecoveryTarget } from './log/recovery.ts';
+import type { Budgets } from './pipeline/throttle.ts';
 import type { Probe } from './probe.ts';
 
 export type { RecoveryTarget } from './log/recovery.ts';
@@ -108,10 +109,14 @@ export interface EnsembleHost extends Host {
 /** Two epochs, and the number of the history they belong to. */
 export type EpochFile = 'acceptedEpoch' | 'currentEpoch' | 'historyId';
 
+/** The limits for which a client is turned away. */
+export type Limit = 'handshakes' | 'failures' | 'budget' | 'wait' | 'largeRequests';
+
 export type Note =
   | { readonly kind: 'sessionExpired'; readonly session: SessionId }
   | { readonly kind: 'sessionMoved'; readonly session: SessionId; readonly address: string }
   | { readonly kind: 'authFailed'; readonly scheme: string; readonly address: string }
+  | { readonly kind: 'throttled'; readonly limit: Limit; readonly address: string }
   | { readonly kind: 'softQuotaExceeded'; readonly path: string }
   | EnsembleNote;
 
@@ -159,6 +164,8 @@ export type Input =
   | (Moment & { readonly kind: 'start' })
   /** Another server is to lead: this one keeps out of elections for `restMs`, or for good when it stops. */
   | (Moment & { readonly kind: 'handOver'; readonly restMs: number })
+  /** An operator has changed the request budgets. */
+  | (Moment & { readonly kind: 'budgets'; readonly budgets: Budgets })
   /** `connection` is a small number, free again after `closed`. */
   | (Moment & { readonly kind: 'opened'; readonly connection: number; readonly link: Link } & ClientOrigin)
   /** bytes[start, end) arrived; the memory is only borrowed. */

@@ -24,6 +24,7 @@ export type EngineView = Pick<
   | 'permissions'
   | 'schemes'
   | 'memory'
+  | 'throttle'
   | 'stats'
 >;
 
@@ -94,6 +95,8 @@ export abstract class Engine {
         return this.pipeline.connections.drained(input);
       case 'tick':
         return this.tick();
+      case 'budgets':
+        return void (this.pipeline.ctx.throttle.budgets = input.budgets);
       case 'diskFailed':
         return this.halt(`the disk failed: ${input.reason}`);
       case 'snapshotDone':
@@ -119,6 +122,11 @@ export abstract class Engine {
   protected halt(reason: string): void {
     this.#isHalted = true;
     this.#host.halt(reason);
+  }
+
+  /** The host stops: this server will not learn the outcome of the writes in flight. */
+  stopped(): void {
+    this.pipeline.ctx.audit?.abandon();
   }
 
   // Facts.

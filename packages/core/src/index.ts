@@ -61,6 +61,7 @@ export { QuorumVerifier } from './zab/quorum.ts';
 export { nextConfig, votersOf } from './zab/leading/reconfiguration.ts';
 export { RestoredState } from './state/restored-state.ts';
 export type {
+  ClientOrigin,
   DiskOp,
   EnsembleHost,
   EnsembleInput,
@@ -69,6 +70,7 @@ export type {
   Host,
   Input,
   InputBody,
+  Limit,
   Link,
   Moment,
   Note,
@@ -78,7 +80,10 @@ export type {
   SnapshotSource,
 } from './effects.ts';
 export type { ReplicaOptions } from './options.ts';
-export type { Probe } from './probe.ts';
+export { superIdentity } from './acl/schemes.ts';
+export type { Identity } from './acl/schemes.ts';
+export type { Budgets, HandshakeLimits } from './pipeline/throttle.ts';
+export type { AuditEvent, Probe } from './probe.ts';
 export { originOf, stamped } from './effects.ts';
 export type { ReplicaStats, Spread } from './stats.ts';
 export type { Connection } from './pipeline/connection.ts';

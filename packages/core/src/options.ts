@@ -1,6 +1,19 @@
 // Configuration of a replica, with ZooKeeper's defaults.
 
+import type { SaslAcceptor } from '@corral/protocol';
 import type { Digester } from './acl/schemes.ts';
+import type { ThrottleOptions } from './pipeline/throttle.ts';
+
+interface SaslOptions {
+  /** Begins an exchange; the host supplies users and nonces. Undefined when this server knows no users. */
+  readonly accept: (() => SaslAcceptor) | undefined;
+  /** Users who pass every check. */
+  readonly superUsers: readonly string[];
+  /** An ACL entry with this id matches every user. */
+  readonly anyUser: string | undefined;
+  /** A client that fails stays connected, without the identity. */
+  readonly allowsFailed: boolean;
+}
 
 export interface ReplicaOptions {
   readonly serverId: number;
@@ -20,6 +33,16 @@ export interface ReplicaOptions {
   /** Hash behind the digest scheme. */
   readonly digest: Digester;
   readonly superDigest: string | undefined;
+  /** These two switch the schemes of their names on. */
+  readonly x509?: boolean;
+  readonly sasl?: SaslOptions | undefined;
+  readonly throttle?: ThrottleOptions;
+  /** Writes in flight at which every client waits, also one that has none of them; 0 means no limit. */
+  readonly inFlightMax?: number;
+  /** A request that has waited longer for others to finish is refused; 0 means no limit. */
+  readonly waitMaxMs?: number;
+  /** A request of more than `thresholdBytes` ends its connection if the writes in flight would exceed `bytesMax` with it. */
+  readonly largeRequests?: { readonly thresholdBytes: number; readonly bytesMax: number } | undefined;
   /** When not empty, a connection needs an identity of one of these schemes for every operation. */
   readonly requiredSchemes: readonly string[];
   /** Requests in flight, all clients together, before connections are no longer read. */

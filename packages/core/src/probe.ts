@@ -1,7 +1,24 @@
 // Measuring points on the way of requests and transactions. Session and xid name a request, a zxid names a transaction,
 // and `proposed` links the two.
 
-import type { SessionId, Zxid } from '@corral/protocol';
+import type { Acl, SessionId, Zxid } from '@corral/protocol';
+import type { Identity } from './acl/schemes.ts';
+
+export interface AuditEvent {
+  readonly operation: string;
+  readonly path?: string | undefined;
+  /** Flags of a create. */
+  readonly createMode?: number;
+  readonly acl?: readonly Acl[];
+  readonly session?: SessionId | undefined;
+  /** Missing when the server acts by itself. */
+  readonly address?: string;
+  /** As whoAmI shows them. */
+  readonly identities?: readonly Identity[];
+  /** Error code, 0 for success. Undefined when this server lost its role before it learned the outcome. */
+  readonly code: number | undefined;
+  readonly zxid?: Zxid;
+}
 
 /** Durations in ms and sizes of a member's part in the ensemble, under ZooKeeper's names. */
 export type ZabMeasure =
@@ -19,6 +36,8 @@ export type ZabMeasure =
 export interface Probe {
   /** A client of this server has sent a request, and may do so. */
   admitted?(session: SessionId | undefined, xid: number, opcode: number): void;
+  /** An event for the audit log. */
+  readonly audited?: (event: AuditEvent) => void;
   /** This server has made a transaction of a request. */
   proposed?(session: SessionId, xid: number, zxid: Zxid): void;
   /** `count` transactions are durable here. The duration includes the disk operations before them. */

@@ -58,6 +58,10 @@ export class ReplicaStats {
   /** Connections closed because they held too much memory; watches refused for the same reason. */
   cutOff = 0;
   watchesRefused = 0;
+  /** Handshakes and requests that were turned away, by limit. */
+  readonly throttled = { handshakes: 0, failures: 0, budget: 0, wait: 0, largeRequests: 0 };
+  /** Times that a client had to wait for `inFlightMax`. */
+  throttleWaits = 0;
   lastReplyBytes = -1;
   minReplyBytes = -1;
   maxReplyBytes = -1;

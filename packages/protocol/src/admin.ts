@@ -148,6 +148,8 @@ export type AdminAnswers = {
   readonly restore: { readonly last_zxid: number };
   readonly ruok: Nothing;
   readonly server_stats: ServerStats;
+  /** Not in Apache: requests per second that are in force now. */
+  readonly set_budgets: { readonly per_address: number; readonly per_identity: number };
   readonly set_trace_mask: { readonly tracemask: Long };
   readonly snapshot: Nothing;
   readonly stat_reset: Nothing;

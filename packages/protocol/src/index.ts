@@ -111,3 +111,8 @@ export type { Member, MemberAddress, MemberRole } from './quorum/member.ts';
 export { formatEnsembleConfig, parseEnsembleConfig, sameMembers } from './quorum/ensemble-config.ts';
 export type { EnsembleConfig } from './quorum/ensemble-config.ts';
 export type { AdminAnswers, AdminCommandName, AdminConnection } from './admin.ts';
+export { authPacket, authStatus, isAuthPacket, parseAuthPacket } from './quorum/auth-packet.ts';
+export { digestAcceptor, digestInitiator, digestSecret, saslServices } from './sasl/digest-md5.ts';
+export type { DigestLogin, SaslAcceptor, SaslService } from './sasl/digest-md5.ts';
+export { sameSecret } from './same-secret.ts';
+export { tlsRefusalIn, tlsRefusals } from './tls-refusals.ts';

@@ -2,10 +2,12 @@
 
 import { existsSync, readFileSync } from 'node:fs';
 import type { EnsembleOptions, ReplicaOptions } from '@corral/core';
-import { loadConfig } from './config/load.ts';
+import { hasClientTls, hasMemberTls } from './config/check-security.ts';
+import { ConfigError, loadConfig } from './config/load.ts';
 import type { LoadedConfig } from './config/load.ts';
 import { rows } from './config/sources.ts';
 import { ensembleOptions, replicaOptions } from './replica-options.ts';
+import { Security } from './security/security.ts';
 
 /** Keys of zoo.cfg; jute.maxbuffer and its like, which are system properties, may stand here too. */
 export type FlatSettings = Readonly<Record<string, string | number | boolean>>;
@@ -39,8 +41,12 @@ export function coreOptions(
 ): { readonly replica: ReplicaOptions; readonly ensemble: EnsembleOptions | undefined } {
   const all = { dataDir: '/data', clientPort: 2181, ...settings };
   const { config, ensemble } = loadSettings(all, (path) => (path.endsWith('/myid') ? String(sid) : undefined));
+  if (hasClientTls(config) || hasMemberTls(config) || config.quorumSasl || config.auditEnabled)
+    throw new ConfigError([
+      'settings of TLS, of SASL between members and of the audit log need a server with sockets and files',
+    ]);
   return {
-    replica: replicaOptions(config, startedAt, ensemble !== undefined),
+    replica: replicaOptions(config, startedAt, ensemble !== undefined, new Security({ config, ensemble }).acceptSasl),
     ensemble: ensemble && ensembleOptions(config, ensemble),
   };
 }

@@ -2,7 +2,7 @@
 
 import { readdirSync, statSync } from 'node:fs';
 import * as path from 'node:path';
-import type { Connection, Engine, EngineView, RecoveryResult, RestoredState } from '@corral/core';
+import type { Budgets, Connection, Engine, EngineView, RecoveryResult, RestoredState } from '@corral/core';
 import { digestVersion } from '@corral/protocol';
 import { opName, ops, zxidOf } from '@corral/protocol';
 import { authorizationOf } from './admin/authorization.ts';
@@ -31,11 +31,21 @@ import { copyMemberCounters, memberFacts, memberGauges, modeOf } from './member-
 import { copyRequestCounters } from './replica-metrics.ts';
 import { processGauges } from './process-gauges.ts';
 import { dataDirs } from './restore.ts';
+import type { AuditLog } from './security/audit-log.ts';
+import type { Security } from './security/security.ts';
 import { takeSnapshotFile } from './snapshot-on-demand.ts';
 import { compatibleVersion } from './version.ts';
 
 /** How long a server that hands over keeps out of elections: time for the others to agree on one of them. */
 const restMs = 1000;
+
+interface FactSources {
+  readonly metrics: Metrics;
+  readonly host: EngineHost;
+  readonly listener: ClientListener;
+  readonly security: Security;
+  readonly audit: AuditLog | undefined;
+}
 
 export class HostFacts implements ServerFacts {
   readonly config: Config;
@@ -43,6 +53,8 @@ export class HostFacts implements ServerFacts {
   readonly version = compatibleVersion;
   readonly metrics: Metrics;
   readonly log: LogFacts;
+  readonly security: Security;
+  readonly #audit: AuditLog | undefined;
   readonly #host: EngineHost;
   readonly #listener: ClientListener;
   #state: 'starting' | 'serving' | 'stopping' = 'starting';
@@ -54,9 +66,7 @@ export class HostFacts implements ServerFacts {
   /** `restore` replaces the tree by a snapshot and resolves to the zxid it then stands for. */
   constructor(
     loaded: LoadedConfig,
-    metrics: Metrics,
-    host: EngineHost,
-    listener: ClientListener,
+    { metrics, host, listener, security, audit }: FactSources,
     restore: (snapshot: AsyncIterable<Uint8Array>) => Promise<number>,
   ) {
     this.#restore = restore;
@@ -64,6 +74,8 @@ export class HostFacts implements ServerFacts {
     this.initialConfiguration = loaded.initialText;
     this.#host = host;
     this.#listener = listener;
+    this.security = security;
+    this.#audit = audit;
     this.metrics = metrics;
     this.log = new LogFacts(metrics, host, loaded.config.fsyncWarningThresholdMs);
   }
@@ -157,14 +169,14 @@ export class HostFacts implements ServerFacts {
       approximate_data_size: tree.dataBytes,
       global_sessions: sessions.size,
       local_sessions: locals.size,
-      connection_drop_probability: 0,
+      connection_drop_probability: this.#view.throttle.shedShare,
       last_client_response_size: stats.lastReplyBytes,
       max_client_response_size: stats.maxReplyBytes,
       min_client_response_size: stats.minReplyBytes,
-      outstanding_tls_handshake: 0,
+      outstanding_tls_handshake: this.#listener.handshakes.size,
       auth_failed_count: stats.authFailures,
       txns_too_long_count: stats.txnsTooLong,
-      ...this.#plainConnections(),
+      ...withoutCertificate(this.#view.connections.values()),
     };
   }
 
@@ -176,21 +188,20 @@ export class HostFacts implements ServerFacts {
     refused.reset();
     for (const { path: limited, refusals } of this.#view.state.quotas.all())
       if (refusals > 0) refused.of(namespaceOf(limited)).add(refusals);
-    metrics.counter('connection_rejected').value = this.#listener.rejected;
+    const { rejected, handshakes } = this.#listener;
     const { ports } = this.#host;
+    metrics.counter('connection_rejected').value = rejected + this.#view.stats.throttled.handshakes;
+    metrics.counter('unsuccessful_handshake').value = handshakes.failures + (ports?.network.handshakes.failures ?? 0);
+    metrics.counter('tls_handshake_exceeded').value = handshakes.displaced;
+    metrics.counter('audit_events_lost').value = this.#audit?.lost ?? 0;
     if (this.#zab !== undefined) copyMemberCounters(this.#zab, metrics);
     if (ports !== undefined) metrics.counter('strangers_refused').value = ports.network.strangersRefused;
   }
 
-  #plainConnections(): { non_mtls_remote_conn_count: number; non_mtls_local_conn_count: number } {
-    let local = 0;
-    for (const { address } of this.#listener.connections.values())
-      if (address.startsWith('127.') || address === '::1') local++;
-    return { non_mtls_remote_conn_count: this.#listener.connections.size - local, non_mtls_local_conn_count: local };
-  }
-
   roleGauges(): Readonly<Partial<Record<RoleGaugeName, number>>> {
-    return this.#zab === undefined ? {} : memberGauges(this.#zab);
+    return this.#zab === undefined
+      ? {}
+      : { ...memberGauges(this.#zab), members_unauthenticated: Number(this.security.isOpenEnsemble) };
   }
 
   quotas(): readonly QuotaFact[] {
@@ -291,6 +302,12 @@ export class HostFacts implements ServerFacts {
     this.#traceMask = mask;
   }
 
+  setBudgets(changes: Partial<Budgets>): Budgets {
+    const budgets = { ...this.#view.throttle.budgets, ...changes };
+    this.#host.step({ kind: 'budgets', budgets });
+    return budgets;
+  }
+
   resetConnectionStats(): void {
     for (const connection of this.#view.connections.values()) connection.resetStats();
   }
@@ -302,7 +319,7 @@ export class HostFacts implements ServerFacts {
   }
 
   authorize(credential: Credential): Promise<Authorization> {
-    return Promise.resolve(authorizationOf(this.#view, credential));
+    return Promise.resolve(authorizationOf(this.#view, credential, this.config.x509SuperUser));
   }
 
   slowFsyncs(): number {
@@ -316,6 +333,14 @@ export class HostFacts implements ServerFacts {
   async restore(snapshot: AsyncIterable<Uint8Array>): Promise<{ readonly lastZxid: number }> {
     return { lastZxid: await this.#restore(snapshot) };
   }
+}
+
+function withoutCertificate(
+  connections: Iterable<Connection>,
+): Record<`non_mtls_${'remote' | 'local'}_conn_count`, number> {
+  const all = [...connections].filter(({ identities }) => !identities.some(({ scheme }) => scheme === 'x509'));
+  const local = all.filter(({ address }) => address.startsWith('127.') || address === '::1').length;
+  return { non_mtls_remote_conn_count: all.length - local, non_mtls_local_conn_count: local };
 }
 
 /** The first element of a path. */

@@ -1,8 +1,9 @@
 // Drives one engine: feeds it what sockets, disk and clock have to say, one input at a time, and carries out its
 // effects. Holds no rules of its own about requests or transactions.
 
-import { Disk, Member, Replica, Shell, originOf, stamped } from '@corral/core';
+import { Disk, Member, Replica, Shell, stamped } from '@corral/core';
 import type {
+  ClientOrigin,
   Compression,
   Engine,
   HistoryDirs,
@@ -145,14 +146,14 @@ export class EngineHost {
     this.#checkIdle();
   }
 
-  opened(link: ClientConnection): void {
+  opened(link: ClientConnection, origin: ClientOrigin): void {
     if (this.#isReplacing) return void link.socket.destroy();
-    const { id: connection, address } = link;
+    const { id: connection } = link;
     this.engine.step({
       kind: 'opened',
       connection,
       link,
-      ...originOf(address),
+      ...origin,
       now: performance.now(),
       wall: Date.now(),
     });
@@ -194,7 +195,9 @@ export class EngineHost {
       state.tree.lastZxid = nextZxid(Math.max(state.tree.lastZxid, this.engine.inspect().tree.lastZxid) as Zxid);
       const engine = new Replica(this.options, this.#shell, state);
       await this.storeSnapshot(engine);
+      const { budgets } = this.engine.inspect().throttle;
       this.engine = engine;
+      this.step({ kind: 'budgets', budgets });
       this.digests.length = 0;
       this.disk.roll();
       return state.tree.lastZxid;
@@ -225,6 +228,7 @@ export class EngineHost {
   }
 
   stop(): void {
+    this.engine.stopped();
     this.#shell.stop();
     this.ports?.close();
   }

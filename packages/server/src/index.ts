@@ -27,3 +27,9 @@ export { isUnused, planImport, runImport } from './storage/import.ts';
 export { Purger } from './storage/purge.ts';
 export { describeLogEnd, inspectLog, inspectSnapshot, isSoundEnd, logScanner } from './storage/inspect.ts';
 export type { LogFacts, SnapshotFacts } from './storage/inspect.ts';
+/** The files of TLS and SASL. `@corral/server/authority` makes certificates. */
+export { daysUntil, warningDays } from './security/security.ts';
+export { readCertificates, readKeyPair } from './security/stores.ts';
+export { ownCredentials } from './security/tls-context.ts';
+export { readUsersFile, usersFileLine } from './security/users.ts';
+export { hostsOf, subjectOf } from './security/x509.ts';

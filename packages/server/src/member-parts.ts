@@ -16,6 +16,7 @@ import { KnownPeers } from './net/known-peers.ts';
 import type { HeldPorts } from './net/peer-network.ts';
 import { ensembleOptions } from './replica-options.ts';
 import { recoveryOptions, reportRestored } from './restore.ts';
+import type { Security } from './security/security.ts';
 import { NodeFiles } from './storage/node-files.ts';
 
 /** This file in an empty data directory means that the ensemble is new and the server has lost nothing. */
@@ -113,6 +114,7 @@ export function memberParts(
   { config, configFile }: LoadedConfig,
   place: EnsemblePlace,
   held: HeldPorts,
+  { memberTls, memberLogins }: Pick<Security, 'memberTls' | 'memberLogins'>,
 ): Omit<MemberParts, 'moveClients'> {
   const canKeep = config.reconfigEnabled && configFile !== undefined;
   const { tickTimeMs, initLimitTicks, connectToLearnerMasterLimitTicks } = config;
@@ -127,6 +129,8 @@ export function memberParts(
       bindTries: config.electionPortBindRetry,
       nameTries: 30,
       held,
+      tls: memberTls && { ...memberTls, dials: config.sslQuorum, isUnified: config.quorumPortUnification },
+      logins: memberLogins,
       // A server that joins is in no configuration yet.
       known: new KnownPeers(config.quorumAllowedAddresses ?? (config.reconfigEnabled ? 'any' : [])),
     },

@@ -8,6 +8,7 @@ import type { Logger } from './log.ts';
 import type { ListenAddress, PeerEvents } from './net/peer-network.ts';
 import { PeerNetwork } from './net/peer-network.ts';
 import type { PeerNetworkOptions } from './net/peer-network.ts';
+import { handshakeReporter } from './note-log.ts';
 
 export interface MemberParts {
   readonly ensemble: EnsembleOptions;
@@ -107,5 +108,6 @@ function eventsOf(feed: (input: InputBody) => void, logger: Logger): PeerEvents 
     closed: ({ id: connection }) => feed({ kind: 'peerClosed', connection }),
     dialFailed: (dial, reason) => feed({ kind: 'dialFailed', dial, reason }),
     refused: (port, reason) => logger.warn({ port }, `${port} port: ${reason}`),
+    handshakeFailed: handshakeReporter(logger, 'between members'),
   };
 }

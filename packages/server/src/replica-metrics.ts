@@ -73,7 +73,11 @@ export function copyRequestCounters(stats: ReplicaStats, metrics: Metrics): void
   metrics.counter('greedy_connections_cut').value = stats.cutOff;
   metrics.counter('watches_refused').value = stats.watchesRefused;
   metrics.counter('cnxn_closed_without_zk_server_running').value = stats.closedWithoutLeader;
-  metrics.counter('large_requests_rejected').value = stats.tooLarge;
+  metrics.counter('large_requests_rejected').value = stats.tooLarge + stats.throttled.largeRequests;
+  metrics.counter('throttled_ops').value = stats.throttled.wait + stats.throttled.budget;
+  metrics.counter('budget_exceeded_count').value = stats.throttled.budget;
+  metrics.counter('auth_attempts_refused').value = stats.throttled.failures;
+  metrics.counter('request_throttle_wait_count').value = stats.throttleWaits;
   let total = 0;
   for (const name of opNames) {
     const count = stats.operations(opcodes[name]);

@@ -2,7 +2,9 @@
 
 import { createHash, randomBytes } from 'node:crypto';
 import { limits } from '@corral/protocol';
-import type { EnsembleOptions, ReplicaOptions } from '@corral/core';
+import type { SaslAcceptor } from '@corral/protocol';
+import type { EnsembleOptions, HandshakeLimits, ReplicaOptions } from '@corral/core';
+import { hasClientTls, requiredSchemes } from './config/check-security.ts';
 import type { Config } from './config/load.ts';
 import type { EnsemblePlace } from './config/members.ts';
 
@@ -39,8 +41,15 @@ export function ensembleOptions(config: Config, { sid, config: members, nextConf
 }
 
 /** A server on its own knows every session there is: none of them is local. */
-export function replicaOptions(config: Config, startedAt: number, isMember: boolean): ReplicaOptions {
+export function replicaOptions(
+  config: Config,
+  startedAt: number,
+  isMember: boolean,
+  acceptSasl?: () => SaslAcceptor,
+): ReplicaOptions {
   return {
+    ...schemeOptions(config, acceptSasl),
+    ...throttleOptions(config),
     serverId: isMember ? config.serverId : standaloneSessionServerId,
     tickMs: config.tickTimeMs,
     minSessionTimeoutMs: config.minSessionTimeoutMs,
@@ -57,7 +66,7 @@ export function replicaOptions(config: Config, startedAt: number, isMember: bool
     superDigest: config.superDigest?.reveal(),
     localSessionsEnabled: isMember && config.localSessionsEnabled,
     localSessionsUpgradingEnabled: config.localSessionsUpgradingEnabled,
-    requiredSchemes: config.enforceAuthEnabled ? config.enforceAuthSchemes : [],
+    requiredSchemes: requiredSchemes(config),
     outstandingMax: config.globalOutstandingLimit,
     outputBytesMax,
     inputTotalBytesMax: config.clientInputBytesMax,
@@ -76,5 +85,52 @@ export function replicaOptions(config: Config, startedAt: number, isMember: bool
     closeSessionPaths: config.closeSessionTxnEnabled,
     seed: randomBytes(4).readInt32BE(),
     startedAt,
+  };
+}
+
+function schemeOptions(
+  config: Config,
+  accept: (() => SaslAcceptor) | undefined,
+): Pick<ReplicaOptions, 'x509' | 'sasl'> {
+  const { saslSuperUsers: superUsers, saslAnyUser: anyUser, allowSaslFailedClients: allowsFailed } = config;
+  const hasSasl = accept !== undefined || config.authProviders.includes('sasl');
+  return {
+    x509: hasClientTls(config) || config.adminNeedClientAuth || config.authProviders.includes('x509'),
+    sasl: hasSasl ? { accept, superUsers, anyUser, allowsFailed } : undefined,
+  };
+}
+
+function throttleOptions(
+  config: Config,
+): Pick<ReplicaOptions, 'throttle' | 'inFlightMax' | 'waitMaxMs' | 'largeRequests'> {
+  const { largeRequestThreshold: thresholdBytes, largeRequestMaxBytes: bytesMax } = config;
+  return {
+    throttle: {
+      budgets: { perAddress: config.budgetPerAddress, perIdentity: config.budgetPerIdentity },
+      handshakes: config.connectionTokens > 0 ? handshakeLimits(config) : undefined,
+      failuresPerMinute: config.authFailuresPerMinute,
+    },
+    inFlightMax: config.requestThrottleMaxRequests,
+    waitMaxMs: config.throttledOpWaitTimeMs,
+    largeRequests: thresholdBytes < 0 ? undefined : { thresholdBytes, bytesMax },
+  };
+}
+
+function handshakeLimits(config: Config): HandshakeLimits {
+  const costs = config.connectionWeighted
+    ? {
+        global: config.connectionGlobalWeight,
+        local: config.connectionLocalWeight,
+        renewal: config.connectionRenewWeight,
+      }
+    : { global: 1, local: 1, renewal: 1 };
+  return {
+    costs,
+    tokens: config.connectionTokens * costs.global,
+    tokensPerMs: (config.connectionFillCount * costs.global) / config.connectionFillMs,
+    adjustMs: config.connectionFreezeMs < 0 ? Infinity : config.connectionFreezeMs,
+    shareUp: config.connectionDropIncrease,
+    shareDown: config.connectionDropDecrease,
+    calmDeficit: config.connectionDecreaseRatio,
   };
 }

@@ -29,7 +29,7 @@ export async function runServer(argv: readonly string[], env: NodeJS.ProcessEnv)
   const logger = makeLogger(loaded);
   await logger.open();
   const server = await start(loaded, logger);
-  return server === undefined ? exitCodes.failed : serve(server, loaded, logger);
+  return typeof server === 'number' ? server : serve(server, loaded, logger);
 }
 
 /** Relative paths are meant from here. */
@@ -47,7 +47,8 @@ function makeLogger({ config }: LoadedConfig): Logger {
   return new Logger({ level: config.logLevel, format, destination: process.stdout, now: () => Date.now() });
 }
 
-async function start(loaded: LoadedConfig, logger: Logger): Promise<CorralServer | undefined> {
+/** Resolves to the exit code when the server does not start. */
+async function start(loaded: LoadedConfig, logger: Logger): Promise<CorralServer | number> {
   const { config } = loaded;
   for (const { key, reason } of loaded.ignored) logger.warn({ key, reason }, 'setting ignored');
   for (const notice of loaded.notices) logger.warn({}, notice);
@@ -63,7 +64,7 @@ async function start(loaded: LoadedConfig, logger: Logger): Promise<CorralServer
     logger.fatal({ reason }, 'the server does not start');
     logger.flush();
     process.stderr.write(`corral server: ${reason}\n`);
-    return undefined;
+    return error instanceof ConfigError ? exitCodes.usage : exitCodes.failed;
   }
 }
 
@@ -88,10 +89,14 @@ async function serve(server: CorralServer, loaded: LoadedConfig, logger: Logger)
 }
 
 function announce(server: CorralServer, { config, configFile }: LoadedConfig, logger: Logger): void {
-  const where = `${config.clientPortAddress ?? '0.0.0.0'}:${server.port}`;
+  const { port, securePort } = server;
+  const where = {
+    ...(config.clientPort !== undefined && { clients: `${config.clientPortAddress ?? '0.0.0.0'}:${port}` }),
+    ...(securePort !== undefined && { tlsClients: `${config.secureClientPortAddress ?? '0.0.0.0'}:${securePort}` }),
+  };
   const isServing = server.host.engine.isServing;
   const message = isServing ? 'serving clients' : 'listening; clients are served when there is a leader';
-  logger.info({ clients: where, dataDir: config.dataDir, config: configFile ?? 'defaults' }, message);
+  logger.info({ ...where, dataDir: config.dataDir, config: configFile ?? 'defaults' }, message);
 }
 
 /**

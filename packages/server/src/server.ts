@@ -1,7 +1,7 @@
 // A Corral server: storage, replica, admin port and client port. `startServer` starts it; `stop` ends it, and it ends
 // itself when it must not continue.
 
-import { run, secureStart } from '@corral/core';
+import { originOf, run, secureStart } from '@corral/core';
 import { formatZxid } from '@corral/protocol';
 import type { HostPort } from '@corral/protocol';
 import type { AdminServer } from './admin/http.ts';
@@ -17,8 +17,12 @@ import type { Logger } from './log.ts';
 import type { ClientConnection } from './net/client-connection.ts';
 import { writeInSteps } from './net/write-in-steps.ts';
 import { ClientListener } from './net/client-listener.ts';
-import { checkPortIsFree } from './net/check-port.ts';
+import { checkPortsAreFree } from './net/check-port.ts';
 import type { HeldPorts } from './net/peer-network.ts';
+import { handshakeReporter } from './note-log.ts';
+import { AuditLog } from './security/audit-log.ts';
+import { Security } from './security/security.ts';
+import { identitiesOf } from './security/x509.ts';
 import { clientsMax } from './process-gauges.ts';
 import { requestProbe, warnOfLongRequests } from './replica-metrics.ts';
 import { replicaOptions } from './replica-options.ts';
@@ -55,6 +59,9 @@ export class CorralServer {
   readonly #unlock: () => void;
   readonly #stopPurging: () => void;
   #stopGuarding: (() => void) | undefined;
+  readonly #security: Security;
+  readonly #audit: AuditLog | undefined;
+  #stopWatching: (() => void) | undefined;
   #admin: AdminServer[] = [];
   #end: (reason: string | undefined) => void = () => undefined;
   #stopping: Promise<void> | undefined;
@@ -65,19 +72,21 @@ export class CorralServer {
   static async start(loaded: LoadedConfig, logger: Logger, options: StartOptions = {}): Promise<CorralServer> {
     const { config } = loaded;
     const { held = noPorts, beforeServing } = options;
-    await checkPortIsFree(config); // before anything is written
+    const security = new Security(loaded);
+    await checkPortsAreFree(config); // before anything is written
     ensureDirs(config);
     const unlock = await lockDataDirs([config.dataDir, config.dataLogDir], (dir) =>
       logger.warn({ dir }, 'this file system has no sockets: nothing keeps a second server from this directory'),
     );
     let server: CorralServer | undefined;
     try {
-      server = new CorralServer(loaded, logger, unlock, held);
+      server = new CorralServer(loaded, logger, unlock, held, security);
       if (loaded.isNewId) keepId(config);
       await server.#open(beforeServing);
       return server;
     } catch (error) {
       if (server !== undefined) {
+        server.#listener.stopAccepting();
         server.host.stop();
         server.#stopPurging();
         await Promise.all(server.#admin.map((admin) => admin.close()));
@@ -87,13 +96,15 @@ export class CorralServer {
     }
   }
 
-  private constructor(loaded: LoadedConfig, logger: Logger, unlock: () => void, held: HeldPorts) {
+  private constructor(loaded: LoadedConfig, logger: Logger, unlock: () => void, held: HeldPorts, security: Security) {
     const { config } = loaded;
+    const audit = (this.#audit = config.auditEnabled ? new AuditLog(config, logger) : undefined);
+    this.#security = security;
     this.config = config;
     this.#logger = logger;
     this.#unlock = unlock;
     this.ended = new Promise((resolve) => (this.#end = resolve));
-    const options = replicaOptions(config, Date.now(), loaded.ensemble !== undefined);
+    const options = replicaOptions(config, Date.now(), loaded.ensemble !== undefined, security.acceptSasl);
     const { ensemble } = loaded;
     const began = performance.now();
     const storage = new NodeStorage({
@@ -114,13 +125,17 @@ export class CorralServer {
     const metrics = new Metrics();
     const parts: HostParts = {
       options,
-      member: place && { ...memberParts(loaded, place, held), moveClients: (client) => this.#moveClients(client) },
+      member: place && {
+        ...memberParts(loaded, place, held, security),
+        moveClients: (client) => this.#moveClients(client),
+      },
       storage,
       dirs: dataDirs(config),
       compression: config.snapshotCompression === 'GZ' ? 'gz' : 'none',
       logger,
       probe: {
         ...requestProbe(metrics),
+        ...(audit && { audited: audit.record }),
         ...warnOfLongRequests(logger, options.frameBytesMax),
         ...(place && memberProbe(metrics, options.serverId)),
       },
@@ -132,7 +147,11 @@ export class CorralServer {
     };
     this.host = new EngineHost(parts, restored);
     this.#listener = this.#makeListener();
-    this.facts = new HostFacts(loaded, metrics, this.host, this.#listener, (snapshot) => this.#restore(snapshot));
+    this.facts = new HostFacts(
+      loaded,
+      { metrics, host: this.host, listener: this.#listener, security, audit },
+      (snapshot) => this.#restore(snapshot),
+    );
     this.facts.restored(restored.result, restoredMs);
     this.#stopPurging = startPurging(config.purgeIntervalHours, () => this.#purge());
   }
@@ -159,6 +178,12 @@ export class CorralServer {
     this.port = await this.#listener.listen();
     host.start();
     this.facts.startedServing();
+    this.#stopWatching = this.#security.start(this.#logger);
+    this.#audit?.record({ operation: 'serverStart', code: 0 });
+  }
+
+  get securePort(): number | undefined {
+    return this.#listener.securePort;
   }
 
   /** A reconfiguration may say where clients are served from now on; those that are connected stay. */
@@ -171,10 +196,22 @@ export class CorralServer {
 
   #makeListener(): ClientListener {
     const { config, host } = this;
+    const tls = this.#security.clientTls;
     return new ClientListener(
       {
         host: config.clientPortAddress,
-        port: config.clientPort ?? 0,
+        port: config.clientPort,
+        secure: tls && {
+          tls,
+          host: config.secureClientPortAddress,
+          port: config.secureClientPort,
+          isUnified: config.clientPortUnification,
+        },
+        handshakes: {
+          max: config.handshakesMax,
+          timeoutMs: config.sessionlessCnxnTimeoutMs,
+          failed: handshakeReporter(this.#logger, 'client port'),
+        },
         backlog: config.clientPortListenBacklog,
         perAddressMax: config.maxClientCnxns,
         totalMax: clientsMax(config.maxCnxns),
@@ -182,7 +219,13 @@ export class CorralServer {
         backlogBytesMax,
       },
       {
-        opened: (connection) => host.opened(connection),
+        opened: (connection, { isSecure, subject }) => {
+          const origin = originOf(connection.address, isSecure);
+          host.opened(connection, {
+            ...origin,
+            identities: [...origin.identities, ...identitiesOf(subject, config.x509SuperUser)],
+          });
+        },
         received: (connection, bytes, start, end) => host.received(connection, bytes, start, end),
         drained: (connection) => host.drained(connection),
         closed: (connection) => host.closed(connection),
@@ -210,7 +253,10 @@ export class CorralServer {
     if (!this.config.adminEnabled && !this.config.metricsProvider.endsWith('PrometheusMetricsProvider')) return [];
     const { startAdminServer, startMetricsServer } = await import('./admin/http.ts');
     const onError = (error: unknown): void => this.#logger.error({ error: String(error) }, 'admin request failed');
-    const opening = [startAdminServer, startMetricsServer].map((open) => open(this.facts, { onError }));
+    const tls = this.#security.adminTls;
+    const https = tls && { tls, failed: handshakeReporter(this.#logger, 'admin port') };
+    const options = { onError, https, audit: this.#audit?.record };
+    const opening = [startAdminServer, startMetricsServer].map((open) => open(this.facts, options));
     const opened = await Promise.allSettled(opening); // neither keeps the other from being opened
     for (const one of opened) if (one.status === 'fulfilled' && one.value !== undefined) this.#admin.push(one.value);
     const failed = opened.find(({ status }) => status === 'rejected');
@@ -247,6 +293,7 @@ export class CorralServer {
     this.#listener.stopAccepting();
     this.#stopPurging();
     this.#stopGuarding?.();
+    this.#stopWatching?.();
     // A member takes no more requests and leaves its role when those in flight are answered: the others look for a leader
     // while this one is still closing its files.
     if (this.host.engine.zab !== undefined) this.host.step({ kind: 'handOver', restMs: Infinity });
@@ -256,6 +303,8 @@ export class CorralServer {
     this.#listener.destroyAll();
     await Promise.all(this.#admin.map((server) => server.close()));
     if (this.#failure === undefined) await this.#closeLog();
+    this.#audit?.record({ operation: 'serverStop', code: undefined });
+    this.#audit?.flush();
     this.#unlock();
     const zxid = formatZxid(this.host.engine.inspect().tree.lastZxid);
     this.#logger.info({ zxid }, 'stopped');

@@ -1,6 +1,7 @@
 // Why a server did not start, in one sentence that says what to do. Only what nobody has foreseen keeps its stack.
 
 import { RecoveryRefused } from '@corral/core';
+import { ConfigError } from './config/load.ts';
 import type { LoadedConfig } from './config/load.ts';
 import { DataDirInUse } from './data-lock.ts';
 import { explainFileError } from './file-errors.ts';
@@ -13,7 +14,8 @@ interface Failure extends NodeJS.ErrnoException {
 }
 
 export function explainStartError(error: unknown, loaded: Pick<LoadedConfig, 'config' | 'ensemble'>): string {
-  if (error instanceof RecoveryRefused || error instanceof DataDirInUse) return error.message;
+  if (error instanceof RecoveryRefused || error instanceof DataDirInUse || error instanceof ConfigError)
+    return error.message;
   if (!(error instanceof Error)) return String(error);
   const failure: Failure = error;
   const text =
@@ -41,6 +43,8 @@ function network(
     : `; name an address of this machine, or none for all of them`;
   switch (code) {
     case 'EADDRINUSE':
+      if (port !== undefined && port === config.secureClientPort)
+        return `port ${port} is in use by another program; stop it or choose another secureClientPort`;
       return port === config.clientPort || port === undefined
         ? `port ${config.clientPort} is in use by another program; stop it or choose another clientPort`
         : `port ${port} of ${host} is in use by another program; stop it or choose another port in ${where}`;

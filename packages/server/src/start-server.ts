@@ -19,7 +19,12 @@ export interface RunningServer {
  * server.N lines that the caller has taken for it.
  */
 export async function startServer(settings: FlatSettings, held: HeldPorts = new Map()): Promise<RunningServer> {
-  const loaded = loadSettings({ clientPortAddress: '127.0.0.1', 'admin.enableServer': false, ...settings });
+  const loaded = loadSettings({
+    clientPortAddress: '127.0.0.1',
+    ...('secureClientPort' in settings && { secureClientPortAddress: '127.0.0.1' }),
+    'admin.enableServer': false,
+    ...settings,
+  });
   const logger = new Logger({ level: 'error', format: 'json', destination: process.stderr, now: () => Date.now() });
   const server = await CorralServer.start(loaded, logger, { held });
   const adminUrls = await server.openAdmin();

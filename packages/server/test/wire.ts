@@ -3,6 +3,8 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
+import { connect as connectTls } from 'node:tls';
+import type { ConnectionOptions } from 'node:tls';
 import { JuteReader, JuteWriter, ops } from '@corral/protocol';
 import type { OpName, OpRequest, OpResponse } from '@corral/protocol';
 
@@ -12,6 +14,7 @@ export const openAcl = [{ perms: 31, id: { scheme: 'world', id: 'anyone' } }];
 
 /** Options of a handshake. */
 export interface OpenOptions {
+  readonly tls?: ConnectionOptions | undefined;
   readonly timeoutMs?: number;
   /** The client can do with a server that has no leader. */
   readonly readOnly?: boolean;
@@ -42,10 +45,10 @@ export class WireClient {
   static async open(
     port: number,
     earlier?: { sessionId: bigint; password: Uint8Array },
-    { timeoutMs = 10_000, readOnly = false }: OpenOptions = {},
+    { timeoutMs = 10_000, readOnly = false, tls }: OpenOptions = {},
   ): Promise<WireClient> {
-    const socket = connect(port, '127.0.0.1');
-    await once(socket, 'connect');
+    const socket = tls === undefined ? connect(port, '127.0.0.1') : connectTls(port, '127.0.0.1', tls);
+    await once(socket, tls === undefined ? 'connect' : 'secureConnect');
     const client = new WireClient(socket);
     const frame = await client.exchange((w) => {
       w.int(0);

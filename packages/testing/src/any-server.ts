@@ -2,6 +2,7 @@
 // processes, and facts about the running core.
 
 import type { Engine } from '@corral/core';
+import type { Credentials } from '@corral/server/authority';
 import type { Door } from './door.ts';
 import { srvrText } from './srvr.ts';
 import { TcpPort } from './tcp-port.ts';
@@ -33,9 +34,9 @@ export abstract class AnyServer {
     return this.#tcp?.port;
   }
 
-  async listen(): Promise<number> {
+  async listen(tls: Credentials | undefined): Promise<number> {
     if (this.#tcp !== undefined) return this.#tcp.port;
-    this.#tcp = new TcpPort(this.door, this.srvr);
+    this.#tcp = new TcpPort(this.door, this.srvr, tls);
     return this.#tcp.listen();
   }
 

@@ -48,6 +48,16 @@ export abstract class TestService implements AsyncDisposable {
     return this.world.optionsOf({});
   }
 
+  /**
+   * The authority of the TCP ports in PEM, as the client option `tls` takes it. Throws without `tls: 'self-signed'`.
+   * @example
+   * const zk = await connect(server.connectString, { tls: server.tls });
+   */
+  get tls(): { readonly ca: string } {
+    if (this.world.tls === undefined) throw new Error("this server has no TLS: start it with tls: 'self-signed'");
+    return { ca: this.world.tls.ca };
+  }
+
   /** Connects a client without a port. It is closed together with the server at the latest. */
   async connect(options: ConnectOptions & { readonly chroot?: string } = {}): Promise<Client> {
     this.#refuseWhenClosed();

@@ -2,6 +2,8 @@
 
 import { createServer } from 'node:net';
 import type { AddressInfo, Server, Socket } from 'node:net';
+import { createServer as createTlsServer } from 'node:tls';
+import type { Credentials } from '@corral/server/authority';
 import type { Door } from './door.ts';
 
 export class TcpPort {
@@ -12,10 +14,16 @@ export class TcpPort {
   port = 0;
 
   /** `srvr` answers the word of that name; without it words are for whoever is behind the door. */
-  constructor(door: Door, srvr?: () => string) {
+  constructor(door: Door, srvr: (() => string) | undefined, tls: Credentials | undefined) {
     this.#door = door;
     this.#srvr = srvr;
-    this.#server = createServer({ noDelay: true }, (socket) => this.#accept(socket));
+    const accept = (socket: Socket): void => this.#accept(socket);
+    this.#server =
+      tls === undefined ? createServer({ noDelay: true }, accept) : createTlsServer({ ...tls, noDelay: true }, accept);
+    this.#server.on('connection', (socket) => {
+      this.#sockets.add(socket.unref());
+      socket.on('close', () => this.#sockets.delete(socket));
+    });
     this.#server.unref();
   }
 
@@ -39,8 +47,6 @@ export class TcpPort {
 
   #accept(socket: Socket): void {
     if (!this.#door.isOpen) return void socket.destroy();
-    socket.unref();
-    this.#sockets.add(socket);
     const connection = this.#door.accept({
       address: '127.0.0.1',
       received: (bytes) => socket.write(bytes),
@@ -54,9 +60,6 @@ export class TcpPort {
       else connection.received(bytes);
     });
     socket.on('error', () => socket.destroy()); // a reset says no more than the close that follows
-    socket.on('close', () => {
-      this.#sockets.delete(socket);
-      connection.hungUp();
-    });
+    socket.on('close', () => connection.hungUp());
   }
 }

@@ -10,6 +10,7 @@ import type { CoreOptions } from './machine.ts';
 import { DiskServer, holdPort } from './disk-server.ts';
 import { MemoryServer } from './memory-server.ts';
 import { PeerNetwork, hostOf } from './peer-network.ts';
+import { secured } from './security.ts';
 import { TestService } from './service.ts';
 import { folderOf } from './storage.ts';
 import type { Folder } from './storage.ts';
@@ -75,7 +76,7 @@ export class TestEnsemble extends TestService {
 
   /** Opens a TCP port for clients at every member and returns the connection string. */
   async listen(): Promise<string> {
-    await Promise.all(this.world.servers.map((server) => server.listen()));
+    await Promise.all(this.world.servers.map((server) => server.listen(this.world.tls)));
     return this.connectString;
   }
 
@@ -258,7 +259,7 @@ async function inMemory(world: World, options: EnsembleOptions): Promise<TestEns
     return server;
   });
   // Ports come first, because tools read them from the configuration.
-  const ports = tcp ? await Promise.all(servers.map((server) => server.listen())) : [];
+  const ports = tcp ? await Promise.all(servers.map((server) => server.listen(world.tls))) : [];
   const clientOf = (host: string): string => (tcp ? `127.0.0.1:${ports[hosts.indexOf(host)]}` : '2181');
   plans = plansOf(options, hosts, (host, role) => `${host}:2888:3888:${role};${clientOf(host)}`, ports);
   return new TestEnsemble(world, servers, peers, options);
@@ -303,11 +304,12 @@ export async function startEnsemble(options: EnsembleOptions = {}): Promise<Test
   }
   const folder = folderOf(options);
   const world = new World(options);
-  const ensemble = folder === undefined ? await inMemory(world, options) : await onDisk(world, options, folder);
+  const all = await secured(world, options);
+  const ensemble = folder === undefined ? await inMemory(world, all) : await onDisk(world, all, folder);
   try {
     ensemble.heal();
     await Promise.all(ensemble.members.map((member) => member.start()));
-    if (options.tcp === true) await ensemble.listen();
+    if (all.tcp === true) await ensemble.listen();
     await ensemble.waitUntilSame();
     return ensemble;
   } catch (error) {

@@ -8,6 +8,7 @@ import type { Client } from '@corral/client';
 import type { CoreOptions } from './machine.ts';
 import { DiskServer } from './disk-server.ts';
 import { MemoryServer } from './memory-server.ts';
+import { secured } from './security.ts';
 import { TestService } from './service.ts';
 import { folderOf } from './storage.ts';
 import type { VirtualClock } from './time.ts';
@@ -32,6 +33,18 @@ export interface ServerOptions {
    * @default false
    */
   readonly tcp?: boolean;
+  /**
+   * Opens the TCP port with TLS, under a certificate for 127.0.0.1 that is made for this test. Clients trust it with the
+   * server's property `tls`, and need no certificate of their own.
+   */
+  readonly tls?: 'self-signed';
+  /**
+   * Passwords of the users that can log in by SASL DIGEST-MD5.
+   * @example
+   * await using server = await startServer({ users: { bob: 'secret' } });
+   * await using zk = await server.connect({ sasl: digestMd5({ username: 'bob', password: 'secret' }) });
+   */
+  readonly users?: Readonly<Record<string, string>>;
   /** Settings of the server, by their names in zoo.cfg. */
   readonly config?: FlatSettings;
   /**
@@ -59,8 +72,7 @@ export class TestServer extends TestService {
   readonly #server: TestedServer;
 
   /** @internal */
-  constructor(options: ServerOptions) {
-    const world = new World(options);
+  constructor(world: World, options: ServerOptions) {
     super(world, options);
     const settings = { ...testSettings, ...options.config };
     const folder = folderOf(options);
@@ -84,7 +96,7 @@ export class TestServer extends TestService {
 
   /** Opens a TCP port and returns the connection string. */
   async listen(): Promise<string> {
-    await this.#server.listen();
+    await this.#server.listen(this.world.tls);
     return this.connectString;
   }
 
@@ -153,10 +165,12 @@ export class TestServer extends TestService {
  * await zk.create('/greeting', 'hello');
  */
 export async function startServer(options: ServerOptions = {}): Promise<TestServer> {
-  const server = new TestServer(options);
+  const world = new World(options);
+  const all = await secured(world, options);
+  const server = new TestServer(world, all);
   try {
     await server.start();
-    if (options.tcp === true) await server.listen();
+    if (all.tcp === true) await server.listen();
     return server;
   } catch (error) {
     await server.close();

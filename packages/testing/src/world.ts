@@ -3,6 +3,7 @@
 import type { Engine } from '@corral/core';
 import { connect, createClient } from '@corral/client';
 import type { Client, ClientOptions, ConnectOptions } from '@corral/client';
+import type { Credentials } from '@corral/server/authority';
 import { Faults } from './faults.ts';
 import type { FaultInjector } from './faults.ts';
 import type { FrameFacts, FrameOp } from './frames.ts';
@@ -58,7 +59,7 @@ export interface TestedServer extends Reachable {
   /** Ends a session as if its time were up; false when another server decides. */
   expire(session: bigint): boolean;
   /** Opens a TCP port; the same one as long as the test lasts. */
-  listen(): Promise<number>;
+  listen(tls: Credentials | undefined): Promise<number>;
   /** Gives up everything, for good. */
   dispose(): Promise<void>;
 }
@@ -77,6 +78,8 @@ export class World {
   /** Sessions that somebody was given and nobody here has closed, or lost. They may have ended. */
   readonly openSessions = new Set<bigint>();
   /** Functions to call when everything is closed. */
+  /** Of the TCP ports, if they use TLS. */
+  tls: (Credentials & { readonly ca: string }) | undefined;
   readonly cleanUps: (() => void)[] = [];
   readonly #faults = new Faults();
   readonly #listeners = new Set<TestListener>();

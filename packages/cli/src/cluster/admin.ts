@@ -7,6 +7,9 @@ import { UsageError } from '../exit-codes.ts';
 import { hex } from '../output.ts';
 import type { Target } from '../target.ts';
 import { timeLimit } from '../time.ts';
+import type { Port, Servers } from './connection.ts';
+import { fetchWith } from './https.ts';
+import type { Fetch } from './https.ts';
 
 /** An answer of another server: its fields are known, their contents are not. */
 export type Unread<T> = { readonly [Field in keyof T]?: unknown };
@@ -22,23 +25,26 @@ export interface Heard<Name extends AdminCommandName = 'ruok'> {
   readonly reason: string | null;
 }
 
-export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
-
 const defaultPort = 8080;
 
-/** `host:port` or `host`, with commas between; without any, the usual port on the hosts of --server. */
-export function adminAddresses(text: string | undefined, { endpoints }: Address): Endpoint[] {
+/** `[https://]host[:port]`, with commas between; without any, the usual port on the hosts of --server. */
+export function adminAddresses(text: string | undefined, { endpoints }: Servers): Port[] {
   if (text === undefined)
     return [...new Set(endpoints.map(({ host }) => host))].map((host) => ({ host, port: defaultPort }));
   return text.split(',').map((part) => {
-    const [, bracketed, bare, port] = /^(?:\[([0-9a-f:.]+)\]|([^:\s]+))(?::(\d{1,5}))?$/i.exec(part.trim()) ?? [];
+    const [, bracketed, bare, port] =
+      /^(?:\[([0-9a-f:.]+)\]|([^:\s]+))(?::(\d{1,5}))?$/i.exec(part.trim().replace(/^https?:\/\//, '')) ?? [];
     const host = bracketed ?? bare;
     if (host === undefined) throw new UsageError(`--admin ${part}: expected host:port, an IPv6 address in brackets`);
-    return { host, port: port === undefined ? defaultPort : Number(port) };
+    const secure = part.trim().startsWith('https://') && { tls: endpoints.at(0)?.tls ?? {} };
+    return { host, port: port === undefined ? defaultPort : Number(port), ...secure };
   });
 }
 
 export const shown = ({ host, port }: Endpoint): string => `${host.includes(':') ? `[${host}]` : host}:${port}`;
+
+export const commandUrl = (endpoint: Port, command: string): string =>
+  `${endpoint.tls === undefined ? 'http' : 'https'}://${shown(endpoint)}/commands/${command}`;
 
 /** Asks by the name of a command, with parameters behind it, if any; so the fields of the answer are known. */
 export const askCommand: <Name extends AdminCommandName>(
@@ -51,17 +57,17 @@ export const askCommand: <Name extends AdminCommandName>(
 
 /** Asks by any name that the server may know, such as a four-letter word. */
 export async function askByWord(
-  endpoint: Endpoint,
+  endpoint: Port,
   command: string,
   timeoutMs: number,
   init: RequestInit = {},
-  request: Fetch = fetch,
+  request: Fetch = fetchWith(endpoint.tls),
 ): Promise<Heard> {
   const at = shown(endpoint);
   try {
     const signal = timeLimit(timeoutMs);
     // Nobody else is meant: what an identity was given for does not go where an answer points to.
-    const response = await request(`http://${at}/commands/${command}`, { redirect: 'error', ...init, signal });
+    const response = await request(commandUrl(endpoint, command), { redirect: 'error', ...init, signal });
     return { at, answer: await readAnswer(response), reason: null };
   } catch (error) {
     return { at, answer: null, reason: reasonOf(error, timeoutMs) };

@@ -2,10 +2,13 @@
 // operator prefers that. A server that does not answer is a result, not an error.
 
 import { connect } from 'node:net';
+import { connect as connectTls } from 'node:tls';
 import type { Endpoint } from '@corral/client';
+import { tlsRefusalIn } from '@corral/protocol';
 import type { AdminAnswers } from '@corral/protocol';
 import { askCommand, hexOf, objectsIn, textOf } from './admin.ts';
 import type { Answer } from './admin.ts';
+import type { Port } from './connection.ts';
 
 export interface Latency {
   readonly min: number;
@@ -36,7 +39,7 @@ export type Ask = (endpoint: Endpoint) => Promise<ServerFacts>;
 const answerBytesMax = 1 << 20;
 
 /** Asks with `srvr` on the client port. */
-export async function askServer(endpoint: Endpoint, timeoutMs: number): Promise<ServerFacts> {
+export async function askServer(endpoint: Port, timeoutMs: number): Promise<ServerFacts> {
   try {
     return readSrvr(await fourLetterWord('srvr', endpoint, timeoutMs));
   } catch (error) {
@@ -50,15 +53,15 @@ class NoAnswer extends Error {
   override readonly message = 'it closes the connection without an answer';
 }
 
-export function fourLetterWord(word: string, { host, port }: Endpoint, timeoutMs: number): Promise<string> {
+export function fourLetterWord(word: string, { host, port, tls }: Port, timeoutMs: number): Promise<string> {
   return new Promise((resolve, reject) => {
-    const socket = connect({ host, port });
+    const socket = tls === undefined ? connect({ host, port }) : connectTls({ ...tls, host, port });
     let answer = '';
     const timer = setTimeout(() => socket.destroy(new TimedOut()), timeoutMs);
     socket.setEncoding('utf8');
     // Not `end`: some servers drop a connection that is closed for writing before they have answered.
     let isConnected = false;
-    socket.on('connect', () => {
+    socket.on(tls === undefined ? 'connect' : 'secureConnect', () => {
       isConnected = true;
       socket.write(word);
     });
@@ -72,7 +75,9 @@ export function fourLetterWord(word: string, { host, port }: Endpoint, timeoutMs
     });
     socket.on('close', () => {
       clearTimeout(timer);
+      const refusal = tlsRefusalIn(Buffer.from(answer));
       if (answer === '') reject(new NoAnswer());
+      else if (refusal !== undefined) reject(new Error(refusal));
       else resolve(answer);
     });
   });

@@ -1,24 +1,38 @@
-// A session with one of some servers, as the command line's --server wants it but for the choice of servers.
+// The servers of the command line one by one, for commands that choose among them or ask each.
 
+import type { ConnectionOptions } from 'node:tls';
+import { parseAddress } from '@corral/client';
 import type { Address, Client, Endpoint } from '@corral/client';
+import type { Target } from '../target.ts';
+import { withClient } from '../with-client.ts';
 
-/** One round over the servers: a person waits. */
-const oneRound = (attempt: number): number | null => (attempt === 0 ? 0 : null);
+/** A port, and how to reach it. The ports in the configuration of an ensemble use no TLS. */
+export interface Port extends Endpoint {
+  readonly tls?: ConnectionOptions | undefined;
+}
 
+export interface Servers extends Address {
+  readonly endpoints: readonly Port[];
+}
+
+export function serversOf({ server, tls: saved }: Target): Servers {
+  const address = parseAddress(server);
+  const tls = saved ?? (address.tls ? {} : undefined);
+  return tls === undefined ? address : { ...address, endpoints: address.endpoints.map((one) => ({ ...one, tls })) };
+}
+
+/** A session with one of some servers, without the chroot. It uses TLS if the command line does: credentials travel in it. */
 export async function withSession<T>(
-  address: Address,
+  target: Target,
   endpoints: readonly Endpoint[],
   timeout: number,
   work: (client: Client) => Promise<T>,
 ): Promise<T> {
-  const { connect } = await import('@corral/client');
-  const hosts = endpoints.map(({ host, port }) => (host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`));
-  const auth = address.credentials === null ? [] : [{ scheme: 'digest', id: address.credentials }];
-  const tls = address.tls ? { tls: {} } : {};
-  const client = await connect(hosts, { timeout, auth, retry: oneRound, readOnly: 'allow', ...tls });
-  try {
-    return await work(client);
-  } finally {
-    await client.close();
-  }
+  const { credentials, tls } = parseAddress(target.server);
+  const server = endpoints
+    .map(({ host, port }) => (host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`))
+    .join();
+  const auth = [...target.auth, ...(credentials === null ? [] : [{ scheme: 'digest', id: credentials }])];
+  const chosen = { ...target, server, auth, tls: target.tls ?? (tls ? {} : undefined) };
+  return withClient({ target: chosen, timeout }, 'one command', ({ client }) => work(client), { readOnly: 'allow' });
 }

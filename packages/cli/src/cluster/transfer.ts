@@ -2,7 +2,8 @@
 
 import type { Endpoint } from '@corral/client';
 import { askCommand } from './admin.ts';
-import type { Fetch, Heard } from './admin.ts';
+import type { Heard } from './admin.ts';
+import type { Fetch } from './https.ts';
 
 export interface Transfer {
   readonly from: number;

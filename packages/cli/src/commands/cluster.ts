@@ -85,12 +85,12 @@ async function decision(zxid: string, admin: string | undefined, command: Comman
 
 async function transfer(admin: string | undefined, command: Command, context: Context): Promise<void> {
   const globals = globalsOf(command);
-  const [{ parseAddress }, { adminAddresses, authorizationOf }, { transferLeader }] = await Promise.all([
-    import('@corral/client'),
+  const [{ serversOf }, { adminAddresses, authorizationOf }, { transferLeader }] = await Promise.all([
+    import('../cluster/connection.ts'),
     import('../cluster/admin.ts'),
     import('../cluster/transfer.ts'),
   ]);
-  const address = parseAddress(globals.server);
+  const address = serversOf(globals.target);
   const done = await transferLeader(adminAddresses(admin, address), authorizationOf(globals, address), globals.timeout);
   if (globals.output === 'text')
     context.stdout.write(`server ${done.to} leads instead of server ${done.from}, after ${done.ms} ms\n`);

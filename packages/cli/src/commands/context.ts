@@ -1,5 +1,6 @@
 // corral context add | ls | use | rm: connections by name, so that nobody types hosts and passwords.
 
+import { resolve } from 'node:path';
 import type { Command } from 'commander';
 import type { Context } from '../context.ts';
 import { contextsFile, readContexts, writeContexts } from '../contexts.ts';
@@ -11,6 +12,7 @@ import { globalsOf } from '../with-client.ts';
 
 interface AddFlags {
   readonly user?: string;
+  readonly sasl?: boolean;
   readonly passwordEnv?: string;
   readonly passwordCommand?: string;
   readonly ca?: string;
@@ -25,11 +27,12 @@ export function registerContext(program: Command, context: Context): void {
     .argument('<name>')
     .argument('<hosts>', 'h1,h2:2181/chroot')
     .option('--user <name>', 'of the digest scheme')
+    .option('--sasl', 'the user logs in by SASL instead')
     .option('--password-env <variable>', 'where its password is')
     .option('--password-command <command>', 'prints its password: pass show zk')
     .option('--ca <file>', 'PEM file that signs the servers; switches TLS on')
     .option('--cert <file>', 'PEM file of our certificate')
-    .option('--key <file>', 'PEM file of its key')
+    .option('--key <file>', 'PEM file of its key, unless that is in the same file')
     .description('save a connection and use it; passwords are not saved, only where they are')
     .action((name: string, hosts: string, flags: AddFlags) => add(name, entryOf(hosts, flags), context));
   saved
@@ -83,17 +86,25 @@ const unknown = (name: string): UsageError =>
   new UsageError(`there is no context "${name}"; corral context ls shows those there are`);
 
 function entryOf(server: string, flags: AddFlags): SavedContext {
-  const { user, passwordEnv, passwordCommand, ca, cert, key } = flags;
+  const { user, sasl, passwordEnv, passwordCommand, ca, cert, key } = flags;
   // A password in the address would be saved in the clear.
   if (server.includes('@'))
     throw new UsageError('give the user with --user and its password with --password-env or --password-command');
   if (user !== undefined && passwordEnv === undefined && passwordCommand === undefined) {
     throw new UsageError('--user needs --password-env or --password-command');
   }
-  const tls = { ...(ca && { ca }), ...(cert && { cert }), ...(key && { key }) };
+  if (sasl === true && user === undefined) throw new UsageError('--sasl needs --user');
+  if (key !== undefined && cert === undefined) throw new UsageError('--key needs --cert');
+  // The context is used from other directories too.
+  const tls = {
+    ...(ca && { ca: resolve(ca) }),
+    ...(cert && { cert: resolve(cert) }),
+    ...(key && { key: resolve(key) }),
+  };
   return {
     server,
     ...(user && { user }),
+    ...(sasl && { sasl }),
     ...(passwordEnv && { passwordEnv }),
     ...(passwordCommand && { passwordCommand }),
     ...(Object.keys(tls).length === 0 ? {} : { tls }),

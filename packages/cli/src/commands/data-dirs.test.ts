@@ -120,10 +120,10 @@ describe('corral doctor --config', () => {
   };
 
   it('says of every key whether it is used', async () => {
-    const { code, out } = await review('tickTime=2000', 'snapCount=5', 'sslQuorumReloadCertFiles=true');
+    const { code, out } = await review('tickTime=2000', 'snapCount=5', 'ssl.allowReverseDnsLookup=true');
     expect(code).toBe(0);
     expect(out).toMatch(/^ok {7}.*zoo\.cfg:3: tickTime=2000$/m);
-    expect(out).toMatch(/^note {5}.*sslQuorumReloadCertFiles has no effect: /m);
+    expect(out).toMatch(/^note {5}.*ssl.allowReverseDnsLookup has no effect: /m);
     expect(fs.existsSync(data)).toBe(false);
   });
 

@@ -14,6 +14,7 @@ interface DevFlags {
   readonly port: string;
   readonly seed?: string;
   readonly persist?: string;
+  readonly tls?: boolean;
 }
 
 export function registerDev(program: Command, context: Context): void {
@@ -23,6 +24,7 @@ export function registerDev(program: Command, context: Context): void {
     .option('--port <port>', 'for clients of one server; the next free one when it is taken', '2181')
     .option('--seed <file>', 'an export to begin with')
     .option('--persist <folder>', 'keep the data there; in memory otherwise')
+    .option('--tls', 'clients need TLS; the certificate is made for this run')
     .description('start servers to play with, in this process')
     .action(async (flags: DevFlags, command: Command) => {
       const nodes = parseCount(flags.nodes);
@@ -32,7 +34,12 @@ export function registerDev(program: Command, context: Context): void {
       // From now on Ctrl-C ends it in order, and leaves no folder behind.
       context.interrupted();
       const { startPlayground } = await import('../dev/playground.ts');
-      const playground = await startPlayground({ nodes, port: parseCount(flags.port), persist: flags.persist });
+      const playground = await startPlayground({
+        nodes,
+        port: parseCount(flags.port),
+        persist: flags.persist,
+        tls: flags.tls === true,
+      });
       try {
         if (flags.seed !== undefined) await seed(playground, flags.seed, context);
         greet(playground, nodes, context, colorsFor(context.stdout, context, globalsOf(command).color));
@@ -47,13 +54,14 @@ export function registerDev(program: Command, context: Context): void {
 }
 
 function greet(
-  { connectString, adminUrl }: Playground,
+  { connectString, adminUrl, caFile }: Playground,
   nodes: number,
   { stdout, stderr, terminal }: Context,
   { bold }: Colors,
 ): void {
   stdout.write(`${connectString}\n`);
   if (adminUrl !== null) stderr.write(`${bold('admin')}   ${adminUrl}\n`);
+  if (caFile !== undefined) stderr.write(`${bold('trust')}   export NODE_EXTRA_CA_CERTS=${caFile}\n`);
   stderr.write(`${bold('try')}     corral -s ${connectString} tree /\n`);
   stderr.write(`        corral cli -server ${connectString}\n`);
   if (nodes > 1 && nodes % 2 === 0)
@@ -65,7 +73,7 @@ function greet(
   else stderr.write('Ctrl-C ends it\n');
 }
 
-async function seed({ connectString }: Playground, file: string, context: Context): Promise<void> {
+async function seed({ connectString, caFile }: Playground, file: string, context: Context): Promise<void> {
   const [{ connect }, { readNodes }, { writable }, { parseDocument }, { apply, compare }, { readText }] =
     await Promise.all([
       import('@corral/client'),
@@ -76,7 +84,10 @@ async function seed({ connectString }: Playground, file: string, context: Contex
       import('../values.ts'),
     ]);
   const nodes = writable(await parseDocument(await readText(file, context)), '/', { acl: true });
-  const client = await connect(connectString);
+  const client = await connect(
+    connectString,
+    caFile === undefined ? {} : { tls: { ca: await readText(caFile, context) } },
+  );
   try {
     // With --persist most of it may be there from the last time, and have changed since: that stays.
     const there = await readNodes(client, '/', {});

@@ -1,6 +1,7 @@
 // corral init --ensemble 3: writes what several machines, or Kubernetes, need to run an ensemble. Touches nothing but its
 // own folder, and no file that is there already.
 
+import { readdirSync } from 'node:fs';
 import { mkdir, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Command } from 'commander';
@@ -10,7 +11,6 @@ import { printJson } from '../output.ts';
 import { examples } from '../verb.ts';
 import { globalsOf } from '../with-client.ts';
 import type { InitOptions } from '../init/plan.ts';
-import type { Files } from '../init/machine.ts';
 
 interface InitFlags extends InitOptions {
   readonly dir: string;
@@ -34,11 +34,14 @@ export function registerInit(program: Command, context: Context): void {
     .option('--install-dir <path>', 'the clone of Corral on the machines', '/opt/corral')
     .option('--user <name>', 'the user it runs as', 'corral')
     .option('--reconfig', 'members can be changed while the ensemble runs (reconfigEnabled=true)')
-    .option('--force', 'overwrite files that are there')
+    .option('--tls', 'clients need TLS and a certificate too, as members do')
+    .option('--no-member-tls', 'members neither encrypt nor authenticate')
+    .option('--force', 'overwrite files that are there; certificate authorities stay')
     .action((flags: InitFlags, own: Command) => init(flags, own, context));
   examples(
     command,
     'init --ensemble 3 --hosts zk1,zk2,zk3',
+    'init --ensemble 3 --hosts zk1,zk2,zk3 --tls',
     'init --ensemble 5 --observers 2 --dir ./ensemble --reconfig',
     'init --ensemble 3 --hosts zk1,zk2,zk3 --data-log-dir /var/log/corral',
   );
@@ -48,15 +51,21 @@ async function init(flags: InitFlags, command: Command, context: Context): Promi
   const { makePlan } = await import('../init/plan.ts');
   const plan = makePlan(flags);
   const { ensembleFiles } = await import('../init/files.ts');
-  const files = ensembleFiles(plan);
-  if (flags.force !== true) await refuseToOverwrite(flags.dir, files);
+  const { certificateFiles } = await import('../init/certificates.ts');
+  const texts = ensembleFiles(plan);
+  if (flags.force !== true) await refuseToOverwrite(flags.dir, [...texts.keys(), 'certs']);
+  const secrets = await certificateFiles(plan, flags.dir);
+  const files = new Map([...texts, ...secrets]);
   for (const [name, content] of files) {
     const path = join(flags.dir, name);
     await mkdir(dirname(path), { recursive: true });
-    await writeFile(path, content);
+    await writeFile(path, content, { mode: secrets.has(name) ? 0o600 : 0o666 });
   }
   const { output } = globalsOf(command);
-  const paths = [...files.keys()].map((name) => join(flags.dir, name));
+  const authorities = plan.tls.flatMap((purpose) =>
+    readdirSync(join(flags.dir, 'certs', purpose)).map((name) => join('certs', purpose, name)),
+  );
+  const paths = [...files.keys(), ...authorities].map((name) => join(flags.dir, name));
   if (output !== 'text') {
     await printJson(context, output, { files: paths });
     return;
@@ -71,9 +80,9 @@ async function init(flags: InitFlags, command: Command, context: Context): Promi
   context.stderr.write(`Next steps: ${join(flags.dir, 'README.txt')}\n`);
 }
 
-async function refuseToOverwrite(dir: string, files: Files): Promise<void> {
+async function refuseToOverwrite(dir: string, names: readonly string[]): Promise<void> {
   const there: string[] = [];
-  for (const name of files.keys()) if (await exists(join(dir, name))) there.push(join(dir, name));
+  for (const name of names) if (await exists(join(dir, name))) there.push(join(dir, name));
   if (there.length === 0) return;
   const rest = there.length === 1 ? '' : ` and ${there.length - 1} more`;
   throw new UsageError(

@@ -131,7 +131,7 @@ describe('corral top, ping and four-letter words', () => {
   });
 
   it('show who leads a playground', async () => {
-    const { connectString, stop } = await startPlayground({ nodes: 3, port: 0, persist: undefined });
+    const { connectString, stop } = await startPlayground({ nodes: 3, port: 0, persist: undefined, tls: false });
     const rows = (await json('top', '-s', connectString)) as { role: string; nodes: number }[];
     await stop();
     expect(rows.map(({ role }) => role).toSorted()).toEqual(['follower', 'follower', 'leader']);
@@ -314,7 +314,7 @@ describe('corral dev', () => {
   });
 
   it('lets an ensemble be mistreated by keys', async () => {
-    const playground = await startPlayground({ nodes: 3, port: 0, persist: undefined });
+    const playground = await startPlayground({ nodes: 3, port: 0, persist: undefined, tls: false });
     try {
       expect(await obey('s', playground)).toMatch(/leading/);
       expect(await obey('k1', playground)).toBe('server 1 is dead');

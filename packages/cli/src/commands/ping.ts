@@ -4,11 +4,12 @@ import type { Command } from 'commander';
 import { parseAddress } from '@corral/client';
 import type { Endpoint } from '@corral/client';
 import { tableText } from '../cluster/table.ts';
+import { withSession } from '../cluster/connection.ts';
 import type { Context } from '../context.ts';
 import { report } from '../output.ts';
 import { parseCount } from '../values.ts';
 import { examples } from '../verb.ts';
-import { globalsOf, withClient } from '../with-client.ts';
+import { globalsOf } from '../with-client.ts';
 import type { GlobalOptions } from '../with-client.ts';
 import { ProblemsFound } from './data-files.ts';
 
@@ -45,13 +46,13 @@ async function ping({ host, port }: Endpoint, count: number, globals: GlobalOpti
   const server = host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
   const began = performance.now();
   try {
-    const target = { ...globals.target, server };
-    return await withClient({ ...globals, target }, 'one command', async ({ client, call }) => {
+    const { target, timeout } = globals;
+    return await withSession(target, [{ host, port }], timeout, async (client) => {
       const connectMs = round(performance.now() - began);
       const times: number[] = [];
       for (let n = 0; n < count; n++) {
         const sent = performance.now();
-        await client.exists('/', call);
+        await client.exists('/', { timeout });
         times.push(performance.now() - sent);
       }
       const sum = times.reduce((total, time) => total + time, 0);

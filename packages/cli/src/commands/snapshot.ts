@@ -82,11 +82,11 @@ export function registerSnapshot(program: Command, context: Context): void {
 }
 
 async function asking(admin: string | undefined, globals: GlobalOptions, context: Context) {
-  const [{ parseAddress }, { adminAddresses, authorizationOf }] = await Promise.all([
-    import('@corral/client'),
+  const [{ serversOf }, { adminAddresses, authorizationOf }] = await Promise.all([
+    import('../cluster/connection.ts'),
     import('../cluster/admin.ts'),
   ]);
-  const address = parseAddress(globals.server);
+  const address = serversOf(globals.target);
   const [endpoint] = adminAddresses(admin, address);
   const authorization = authorizationOf(globals, address);
   return { endpoint, authorization, timeoutMs: globals.timeout, signal: context.interrupted() };

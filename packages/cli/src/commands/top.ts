@@ -1,7 +1,7 @@
 // corral top: the servers and what they do, again and again.
 
 import type { Command } from 'commander';
-import { parseAddress } from '@corral/client';
+import { serversOf } from '../cluster/connection.ts';
 import type { Endpoint } from '@corral/client';
 import { fourLetterWord } from '../cluster/ask.ts';
 import { tableText } from '../cluster/table.ts';
@@ -49,7 +49,7 @@ export function registerTop(program: Command, context: Context): void {
     .description('roles, load and latency of the servers, as they change')
     .action(async (flags: TopFlags, command: Command) => {
       const globals = globalsOf(command);
-      const { endpoints } = parseAddress(globals.server);
+      const { endpoints } = serversOf(globals.target);
       const everyMs = parseDuration(flags.every);
       const isScreen = context.stdout.isTTY === true && globals.output === 'text';
       const count = flags.count === undefined ? (isScreen ? Infinity : 1) : parseCount(flags.count);

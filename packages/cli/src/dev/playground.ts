@@ -1,9 +1,10 @@
 // Servers to play with, in this process: one real server with its files, or an ensemble in memory.
 
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { FlatSettings } from '@corral/server';
 import { UsageError } from '../exit-codes.ts';
 
 const portMax = 65_535;
@@ -12,6 +13,8 @@ const timerMax = 2 ** 31 - 1;
 export interface Playground {
   readonly connectString: string;
   readonly adminUrl: string | null;
+  /** The authority that clients must trust, if they need TLS. */
+  readonly caFile?: string;
   /** A server of an ensemble, to be mistreated. */
   readonly member?: (id: number) => PlayMember | null;
   readonly status?: () => string;
@@ -27,13 +30,25 @@ export interface PlayMember {
 
 export interface PlaygroundOptions {
   readonly nodes: number;
+  readonly tls: boolean;
   readonly port: number;
   readonly persist: string | undefined;
 }
 
-export function startPlayground(options: PlaygroundOptions): Promise<Playground> {
-  return options.nodes === 1 ? alone(options) : ensemble(options);
+export async function startPlayground(options: PlaygroundOptions): Promise<Playground> {
+  const scratch = await mkdtemp(join(tmpdir(), 'corral-dev-'));
+  const tidy = (): Promise<void> => rm(scratch, { recursive: true, force: true });
+  try {
+    const servers = await (options.nodes === 1 ? alone : ensemble)(options, scratch);
+    const secure = options.tls && { connectString: `zks://${servers.connectString}`, caFile: caFileIn(scratch) };
+    return { ...servers, ...secure, stop: () => servers.stop().finally(tidy) };
+  } catch (error) {
+    await tidy();
+    throw error;
+  }
 }
+
+const caFileIn = (scratch: string): string => join(scratch, 'ca.pem');
 
 const playSettings = {
   'admin.enableServer': true,
@@ -44,34 +59,38 @@ const playSettings = {
 } as const;
 
 /** A real server: everything that production has, the admin pages among it. */
-async function alone({ port, persist }: PlaygroundOptions): Promise<Playground> {
+async function alone({ port, persist, tls }: PlaygroundOptions, scratch: string): Promise<Playground> {
   const { startServer } = await import('@corral/server');
   const clientPort = await freePortFrom(port);
-  const folder = persist ?? (await mkdtemp(join(tmpdir(), 'corral-dev-')));
-  const tidy = async (): Promise<void> => {
-    if (persist === undefined) await rm(folder, { recursive: true, force: true });
+  const ports = tls ? await securePort(clientPort, scratch) : { clientPort };
+  const server = await startServer({ ...playSettings, ...ports, dataDir: persist ?? scratch });
+  return {
+    connectString: `127.0.0.1:${server.port}`,
+    adminUrl: server.adminUrls[0] ?? null,
+    stop: () => server.stop(),
   };
-  try {
-    const server = await startServer({ ...playSettings, clientPort, dataDir: folder });
-    return {
-      connectString: `127.0.0.1:${server.port}`,
-      adminUrl: server.adminUrls[0] ?? null,
-      async stop() {
-        await server.stop();
-        await tidy();
-      },
-    };
-  } catch (error) {
-    await tidy();
-    throw error;
-  }
 }
 
-async function ensemble({ nodes, persist }: PlaygroundOptions): Promise<Playground> {
+async function securePort(secureClientPort: number, scratch: string): Promise<FlatSettings> {
+  const { keyStoreOf, localCredentials } = await import('@corral/server/authority');
+  const credentials = await localCredentials();
+  const keyStore = join(scratch, 'server.pem');
+  await writeFile(keyStore, keyStoreOf(credentials));
+  await writeFile(caFileIn(scratch), credentials.ca);
+  return { secureClientPort, 'ssl.keyStore.location': keyStore, 'ssl.clientAuth': 'none' };
+}
+
+async function ensemble({ nodes, persist, tls }: PlaygroundOptions, scratch: string): Promise<Playground> {
   const { startEnsemble } = await import('@corral/testing');
   if (persist !== undefined)
     throw new UsageError('--persist keeps the data of one server; npm run ensemble runs three on disk');
-  const servers = await startEnsemble({ size: nodes, tcp: true, leaks: 'ignore' });
+  const servers = await startEnsemble({
+    size: nodes,
+    tcp: true,
+    leaks: 'ignore',
+    ...(tls && { tls: 'self-signed' as const }),
+  });
+  if (tls) await writeFile(caFileIn(scratch), servers.tls.ca);
   // Ports of a test do not keep its process alive. Without a terminal, nothing else would.
   const held = setInterval(() => undefined, timerMax);
   return {

@@ -1,7 +1,10 @@
 // Brings the facts for `corral doctor` from a running ensemble.
 
 import { perms } from '@corral/protocol';
-import { survey } from '../cluster/survey.ts';
+import { shown } from '../cluster/admin.ts';
+import { fourLetterWord } from '../cluster/ask.ts';
+import { serversOf } from '../cluster/connection.ts';
+import { askMsMax, survey } from '../cluster/survey.ts';
 import type { Context } from '../context.ts';
 import { hasCode, walk } from '../tree.ts';
 import { withClient } from '../with-client.ts';
@@ -19,13 +22,20 @@ export async function examineLive(globals: GlobalOptions, context: Context): Pro
       tree: await lookAtTree(task),
       ...(await tryWrite(task)),
     }));
-    return { status, ...rest };
+    return { status, metrics: await metricsOf(globals), ...rest };
   } catch (error) {
     // Then what the servers say of themselves, or why they say nothing, is all there is. A server whose whitelist keeps it
     // from telling may serve all the same.
     if (!(error instanceof Error) || error.name !== 'ConnectError' || hasCode(error, 'AuthFailed')) throw error;
     return { status, tree: null, clockAheadMs: null, writeMs: null };
   }
+}
+
+async function metricsOf({ target }: GlobalOptions): Promise<Map<string, string>> {
+  const asked = serversOf(target).endpoints.map(
+    async (endpoint) => [shown(endpoint), await fourLetterWord('mntr', endpoint, askMsMax).catch(() => '')] as const,
+  );
+  return new Map(await Promise.all(asked));
 }
 
 async function lookAtTree({ client, call }: Task): Promise<TreeFacts> {

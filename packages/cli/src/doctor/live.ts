@@ -2,7 +2,7 @@
 // collects the facts.
 
 import type { ClusterStatus } from '../cluster/members.ts';
-import { byteText } from '../verb.ts';
+import { byteText, counted } from '../verb.ts';
 
 export interface Finding {
   readonly level: 'ok' | 'warning' | 'problem';
@@ -27,6 +27,8 @@ export interface LiveFacts {
   /** Milliseconds by which this machine's clock is ahead of the servers'. */
   readonly clockAheadMs: number | null;
   readonly writeMs: number | null;
+  /** Answers to `mntr`, by address. */
+  readonly metrics?: ReadonlyMap<string, string>;
 }
 
 const limits = {
@@ -38,12 +40,13 @@ const limits = {
   clockMs: 1000,
   writeMs: 100,
   lag: 1000,
+  certificateDays: 30,
 };
 export const treeLimits = { children: limits.children, bytes: limits.bytes };
 
 export function findings({ tree, ...facts }: LiveFacts): Finding[] {
   if (tree === null) return members(facts);
-  const ofServers = [members, agreement, versions, latency, clock, writes].flatMap((check) => check(facts));
+  const ofServers = [members, agreement, versions, latency, clock, writes, security].flatMap((check) => check(facts));
   return [...ofServers, ...[crowds, access].flatMap((check) => check(tree))];
 }
 
@@ -103,6 +106,27 @@ function writes({ writeMs }: ServerFacts): Finding[] {
     return [{ level: 'warning', text: 'a write could not be tried', advice: 'no node may be made at /: give --auth' }];
   if (writeMs <= limits.writeMs) return [{ level: 'ok', text: `a write takes ${writeMs} ms` }];
   return [{ level: 'warning', text: `a write takes ${writeMs} ms`, advice: 'give dataLogDir a disk of its own' }];
+}
+
+function security({ metrics = new Map() }: ServerFacts): Finding[] {
+  const found: Finding[] = [];
+  for (const [address, text] of metrics) {
+    const days = Number(/^zk_certificate_days_left\s+(\S+)/m.exec(text)?.[1]);
+    if (days < limits.certificateDays) {
+      found.push({
+        level: days < 0 ? 'problem' : 'warning',
+        text: `a certificate or revocation list of ${address} ${days < 0 ? 'has expired' : `expires in ${counted(days, 'day')}`}`,
+        advice: 'its log names the file: corral certs renew',
+      });
+    }
+    if (/^zk_members_unauthenticated\s+1/m.test(text))
+      found.push({
+        level: 'warning',
+        text: `${address} does not authenticate the other members`,
+        advice: 'set up TLS between them: docs/guide/secure.md',
+      });
+  }
+  return found;
 }
 
 function crowds(tree: TreeFacts): Finding[] {

@@ -3,7 +3,9 @@
 // a server that waits for the others must not be restarted for that.
 
 import { reconfigLines, serverLines, timing } from './machine.ts';
-import type { Plan } from './plan.ts';
+import type { Files } from './machine.ts';
+import type { Plan, Purpose } from './plan.ts';
+import { tlsLines } from './tls.ts';
 
 const name = 'corral';
 const peers = `${name}-peers`;
@@ -13,7 +15,25 @@ const adminPort = 8080;
 const drainSeconds = 5;
 const graceSeconds = 60;
 
-type KubernetesPlan = Pick<Plan, 'members' | 'ports' | 'reconfig'>;
+type KubernetesPlan = Pick<Plan, 'members' | 'ports' | 'reconfig' | 'tls'>;
+
+const tlsDir = '/etc/corral-tls';
+const podHost = (id: number): string => `${name}-${id - 1}.${peers}`;
+
+/** Names for the one certificate that all pods share. Clients also come through the service. */
+export const clusterHosts = ({ members }: KubernetesPlan, purpose: Purpose): string[] => [
+  ...members.map(({ id }) => podHost(id)),
+  ...(purpose === 'clients' ? [name] : []),
+];
+
+export const kubernetesSecret = (files: Files): string => `# Holds private keys: keep it out of version control.
+apiVersion: v1
+kind: Secret
+metadata:
+  name: ${name}-tls
+  labels: { app: ${name} }
+stringData:
+${[...files].map(([file, text]) => `  ${file}: |\n${indented(text.trim().split('\n'), 4)}`).join('')}`;
 
 export function kubernetesManifest(plan: KubernetesPlan): string {
   const { ports } = plan;
@@ -21,14 +41,14 @@ export function kubernetesManifest(plan: KubernetesPlan): string {
   const voters = plan.members.filter(({ role }) => role === 'participant').length;
   return `# ${voters} servers that vote, one per node of the cluster. Before use: set the image, and the size and class of the
 # volumes. Clients connect to ${name}:${ports.client}.
-${documents.join('---\n')}`;
+${plan.tls.length > 0 ? `# The pods need the secret ${name}-tls, which "corral init" writes to kubernetes/secret.yaml.\n` : ''}${documents.join('---\n')}`;
 }
 
 const indented = (lines: readonly string[], spaces: number): string =>
   lines.map((line) => `${' '.repeat(spaces)}${line}\n`).join('');
 
 function configMap(plan: KubernetesPlan): string {
-  const members = plan.members.map((member) => ({ ...member, host: `${name}-${member.id - 1}.${peers}` }));
+  const members = plan.members.map((member) => ({ ...member, host: podHost(member.id) }));
   const lines = [
     'dataDir=/data',
     ...timing,
@@ -36,7 +56,8 @@ function configMap(plan: KubernetesPlan): string {
     'admin.serverAddress=0.0.0.0',
     `admin.serverPort=${adminPort}`,
     ...(plan.reconfig ? reconfigLines : []),
-    ...serverLines({ members, ports: plan.ports }),
+    ...tlsLines(plan, tlsDir),
+    ...serverLines({ ...plan, members }),
   ];
   return `apiVersion: v1
 kind: ConfigMap
@@ -143,7 +164,7 @@ spec:
         - { port: ${ports.election} }
 `;
 
-function statefulSet({ members, ports }: KubernetesPlan): string {
+function statefulSet({ members, ports, tls }: KubernetesPlan): string {
   return `apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -186,6 +207,8 @@ spec:
 ${container(ports)}      volumes:
         - name: config
           configMap: { name: ${name} }
+        - name: tls
+          secret: { secretName: ${name}-tls, optional: ${tls.length === 0} }
         - name: tmp
           emptyDir: {}
   volumeClaimTemplates:
@@ -239,5 +262,6 @@ const container = (ports: Plan['ports']): string => `      containers:
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: config, mountPath: /etc/corral, readOnly: true }
+            - { name: tls, mountPath: ${tlsDir}, readOnly: true }
             - { name: tmp, mountPath: /tmp }
 `;

@@ -2,15 +2,18 @@
 
 import { formatMember } from '@corral/protocol';
 import type { Plan, PlannedMember } from './plan.ts';
+import { tlsLines } from './tls.ts';
 
 /** Files by name, as they will stand below the folder of `corral init`. */
 export type Files = ReadonlyMap<string, string>;
 
 /** All `server.N` lines: the same on every machine. */
-export function serverLines({ members, ports }: Pick<Plan, 'members' | 'ports'>): string[] {
+export function serverLines({ members, ports, tls }: Pick<Plan, 'members' | 'ports' | 'tls'>): string[] {
+  // A port in these lines is one without TLS.
+  const plain = !tls.includes('clients') && { client: { host: '0.0.0.0', port: ports.client } };
   return members.map(({ id, host, role }) => {
     const addresses = [{ host, quorumPort: ports.quorum, electionPort: ports.election }];
-    return `server.${id}=${formatMember({ sid: id, addresses, role, client: { host: '0.0.0.0', port: ports.client } })}`;
+    return `server.${id}=${formatMember({ sid: id, addresses, role, ...plain })}`;
   });
 }
 
@@ -41,6 +44,7 @@ export function zooCfg(plan: Plan, { id, host, role }: PlannedMember): string {
     '',
     ...timing,
     '',
+    ...tlsLines(plan, `${plan.confDir}/tls`),
     ...(role === 'observer' ? ['peerType=observer'] : []),
     ...(reconfig ? reconfigLines : []),
     '# host:quorum port:election port:role;client port. The same lines on every server.',

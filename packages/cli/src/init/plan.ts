@@ -15,7 +15,11 @@ export interface InitOptions {
   readonly installDir: string;
   readonly user: string;
   readonly reconfig?: boolean;
+  readonly tls?: boolean;
+  readonly memberTls?: boolean;
 }
+
+export type Purpose = 'members' | 'clients';
 
 export interface Ports {
   readonly client: number;
@@ -41,6 +45,8 @@ export interface Plan {
   readonly user: string;
   /** Members may be changed while the ensemble runs; the server rewrites its configuration then. */
   readonly reconfig: boolean;
+  /** The connections that use TLS. */
+  readonly tls: readonly Purpose[];
   /** The hosts were not given: the names in the files have to be replaced. */
   readonly hostsAreInvented: boolean;
 }
@@ -69,6 +75,10 @@ export function makePlan(options: InitOptions): Plan {
     installDir: absolute(options.installDir, '--install-dir'),
     user: userName(options.user),
     reconfig: options.reconfig === true,
+    tls: [
+      ...(options.memberTls === false ? [] : ['members' as const]),
+      ...(options.tls === true ? ['clients' as const] : []),
+    ],
     hostsAreInvented: options.hosts === undefined,
   };
 }

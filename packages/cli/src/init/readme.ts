@@ -7,13 +7,12 @@ import type { Plan } from './plan.ts';
 
 export function readme(plan: Plan): string {
   const { members, ports, dataDir, dataLogDir, confDir, installDir, user } = plan;
-  const first = members[0].host;
   const dirs = [...new Set([dataDir, dataLogDir])].join(' ');
   const lines = [
     `An ensemble of ${count(plan.voters, 'voter')}${observersWords(plan)}: ${toleranceOf(plan.voters)}.`,
     '',
     ...(plan.hostsAreInvented
-      ? ['The host names are made up: replace them in every zoo.cfg, or run corral init again with --hosts a,b,c.', '']
+      ? ['The host names are made up: run corral init again with --hosts a,b,c --force.', '']
       : []),
     'On every machine (server-N is the folder for server N):',
     ...members.map(({ id, host, role }) => `  server-${id}  ${host}${role === 'observer' ? '  (observer)' : ''}`),
@@ -23,7 +22,7 @@ export function readme(plan: Plan): string {
     `1. Node 20.19 or newer as /usr/bin/node, and a compiled clone of Corral in ${installDir}`,
     '   (npm ci && npm run build).',
     `2. Open the ports: ${ports.client} for clients; ${ports.quorum} and ${ports.election} for the other servers`,
-    '   and for nobody else, as nothing on them asks for a password.',
+    `   and for nobody else${plan.tls.includes('members') ? '' : ', as nothing on them asks for a password'}.`,
     '3. Copy the folder of that machine to it, and there, as root, inside of the folder:',
     '',
     `     useradd --system --home-dir ${dataDir} --shell /usr/sbin/nologin ${user}`,
@@ -34,6 +33,7 @@ export function readme(plan: Plan): string {
           `     install -o ${user} -g ${user} -m 0640 zoo.cfg ${confDir}/`,
         ]
       : [`     install -d -m 0755 ${confDir}`, `     install -m 0644 zoo.cfg ${confDir}/`]),
+    ...(plan.tls.length > 0 ? [`     install -D -o ${user} -g ${user} -m 0600 -t ${confDir}/tls tls/*`] : []),
     `     install -o ${user} -g ${user} -m 0640 data/myid ${dataDir}/`,
     `     install -o ${user} -g ${user} -m 0640 ${logFolder(plan)}/initialize ${dataLogDir}/`,
     '     install -m 0644 corral.service /etc/systemd/system/',
@@ -43,20 +43,49 @@ export function readme(plan: Plan): string {
     '   again: a server that has lost its data must not vote as if it had had none. Observers have no such file.',
     '4. When more than half of the voters run:',
     '',
-    `     node ${installDir}/packages/cli/bin/corral.js cluster status --server ${first}:${ports.client}`,
+    ...statusCommands(plan).map((command) => `     node ${installDir}/packages/cli/bin/corral.js ${command}`),
     '',
+    ...certificateLines(plan),
     'KUBERNETES',
     '',
     '1. Build the image in a clone: docker build -t corral -f docker/Dockerfile <clone>, and push it where your',
     '   cluster finds it.',
     '2. Set its name, and size and class of the volumes, in kubernetes/corral.yaml.',
-    '3. kubectl apply -f kubernetes/corral.yaml',
+    '3. kubectl apply -f kubernetes/',
     '   The hosts and directories of the machines above do not matter there.',
     '',
-    'More: docs/guide/ensemble.md and docs/guide/rolling-restart.md in the clone.',
+    'More: docs/guide/ensemble.md, docs/guide/secure.md and docs/guide/rolling-restart.md in the clone.',
     '',
   ];
   return lines.join('\n');
+}
+
+function statusCommands({ members, ports, tls }: Plan): string[] {
+  const servers = members.map(({ host }) => `${host.includes(':') ? `[${host}]` : host}:${ports.client}`);
+  if (!tls.includes('clients')) return [`cluster status --server ${servers[0]}`];
+  return [
+    `context add admin ${servers.join()} --ca certs/clients/ca.pem --cert certs/clients/admin.pem`,
+    'cluster status',
+  ];
+}
+
+function certificateLines({ tls, confDir }: Plan): string[] {
+  if (tls.length === 0) return [];
+  return [
+    'CERTIFICATES',
+    '',
+    'The folder certs holds the keys that sign certificates. Keep it safe, and off the servers.',
+    'The certificates expire in five years, and the servers warn 30 days before. Renewal needs no restart:',
+    '',
+    ...tls.flatMap((purpose) => [
+      `     corral certs renew --dir certs/${purpose}`,
+      `     # then copy certs/${purpose}/server-N.pem to ${confDir}/tls/${purpose}.pem on server N`,
+    ]),
+    '',
+    ...(tls.includes('clients')
+      ? ['Each client needs a certificate: corral certs issue NAME --dir certs/clients', '']
+      : []),
+  ];
 }
 
 const observersWords = ({ members, voters }: Plan): string =>

@@ -4,7 +4,7 @@
 import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ConfigError, dataDirHolder, loadConfig } from '@corral/server';
+import { ConfigError, dataDirHolder, loadConfig, ownCredentials } from '@corral/server';
 import type { Config, LoadedConfig } from '@corral/server';
 import { fourLetterWord } from '../cluster/ask.ts';
 import type { Context } from '../context.ts';
@@ -89,7 +89,9 @@ async function start(config: Config, service: Service): Promise<number> {
   // Its answers would be taken for those of the one that is started here.
   if ((await answers(config)) !== undefined) {
     context.stdout.write('FAILED TO START\n');
-    context.stderr.write(`another server answers on port ${config.clientPort}: stop it or choose another clientPort\n`);
+    context.stderr.write(
+      `another server answers on port ${portOf(config).port}: stop it or choose another clientPort\n`,
+    );
     return exitCodes.failed;
   }
   const logDir = resolve(cwd, context.env['ZOO_LOG_DIR'] ?? config.dataDir);
@@ -153,18 +155,25 @@ async function stop(config: Config, service: Service): Promise<number> {
   return say(context, 'STOPPED');
 }
 
-async function answers({ clientPort, clientPortAddress }: Config): Promise<string | undefined> {
-  if (clientPort === undefined) return undefined;
-  return fourLetterWord('srvr', { host: hostOf(clientPortAddress), port: clientPort }, askMs).catch(() => undefined);
+/** The plain port, or else the one with TLS. */
+const portOf = (config: Config): { host: string; port: number; isSecure: boolean } =>
+  config.clientPort === undefined
+    ? { host: hostOf(config.secureClientPortAddress), port: config.secureClientPort!, isSecure: true }
+    : { host: hostOf(config.clientPortAddress), port: config.clientPort, isSecure: false };
+
+async function answers(config: Config): Promise<string | undefined> {
+  const { isSecure, ...endpoint } = portOf(config);
+  // The certificate need not name localhost, and nothing secret is asked.
+  const tls = isSecure ? { ...ownCredentials(config), rejectUnauthorized: false } : undefined;
+  return fourLetterWord('srvr', { ...endpoint, tls }, askMs).catch(() => undefined);
 }
 
 const hostOf = (address: string | undefined): string =>
   address === undefined || address === '0.0.0.0' || address === '::' ? 'localhost' : address;
 
 async function status(config: Config, context: Service['context']): Promise<number> {
-  const host = hostOf(config.clientPortAddress);
-  const port = config.clientPort === undefined ? 'Client port not found' : `Client port found: ${config.clientPort}`;
-  context.stdout.write(`${port}. Client address: ${host}. Client SSL: false.\n`);
+  const { host, port, isSecure } = portOf(config);
+  context.stdout.write(`Client port found: ${port}. Client address: ${host}. Client SSL: ${isSecure}.\n`);
   const mode = /^Mode: .*$/m.exec((await answers(config)) ?? '')?.[0];
   if (mode !== undefined) return say(context, mode);
   say(context, 'Error contacting service. It is probably not running.');

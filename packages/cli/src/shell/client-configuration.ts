@@ -1,4 +1,4 @@
-// -client-configuration: the TLS part of a Java client's properties file. Key stores in PEM and PKCS12, trust stores in PEM.
+// -client-configuration: the TLS part of a Java client's properties file.
 
 import type { ConnectionOptions } from 'node:tls';
 import type { Context } from '../context.ts';
@@ -9,28 +9,21 @@ export async function clientTls(path: string, context: Context): Promise<Connect
   const get = (name: string): string | undefined => settings.get(`zookeeper.${name}`);
   if (get('client.secure') !== 'true') return undefined;
   const options: ConnectionOptions = {};
-  const keyStore = get('ssl.keyStore.location');
-  const passphrase = get('ssl.keyStore.password');
-  if (keyStore !== undefined) {
-    const bytes = Buffer.from(await context.readFile(keyStore));
-    if (isPem(keyStore, get('ssl.keyStore.type'))) Object.assign(options, { key: bytes, cert: bytes });
-    else if (/\.jks$/i.test(keyStore)) throw new ShellError(`${keyStore}: convert the key store to PEM or PKCS12`);
-    else options.pfx = bytes;
-    if (passphrase !== undefined) options.passphrase = passphrase;
-  }
-  const trustStore = get('ssl.trustStore.location');
-  if (trustStore !== undefined) {
-    if (!isPem(trustStore, get('ssl.trustStore.type'))) {
-      throw new ShellError(`${trustStore}: give the trust store as PEM (keytool -exportcert -rfc)`);
+  const { ConfigError, readCertificates, readKeyPair } = await import('@corral/server');
+  const [keyStore, trustStore] = [get('ssl.keyStore.location'), get('ssl.trustStore.location')];
+  try {
+    if (keyStore !== undefined) {
+      const { key, chain } = readKeyPair({ file: keyStore, password: get('ssl.keyStore.password') });
+      Object.assign(options, { key: key.export({ format: 'pem', type: 'pkcs8' }), cert: chain.join('') });
     }
-    options.ca = Buffer.from(await context.readFile(trustStore));
+    if (trustStore !== undefined)
+      options.ca = readCertificates({ file: trustStore, password: get('ssl.trustStore.password') }).map(String);
+  } catch (error) {
+    throw error instanceof ConfigError ? new ShellError(error.message) : error;
   }
   if (get('ssl.hostnameVerification') === 'false') options.checkServerIdentity = () => undefined;
   return options;
 }
-
-const isPem = (path: string, type: string | undefined): boolean =>
-  type?.toUpperCase() === 'PEM' || /\.pem$/i.test(path);
 
 function parse(text: string): Map<string, string> {
   const pairs = [...text.matchAll(/^\s*([^#!\s=:]+)\s*[=:]\s*(.*?)\s*$/gm)];

@@ -9,9 +9,10 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import type { ReadableStream } from 'node:stream/web';
 import { systemClock } from '@corral/client';
-import type { Endpoint } from '@corral/client';
 import { NodeFiles, inspectSnapshot } from '@corral/server';
-import { askCommand, hexOf, readAnswer, shown } from '../cluster/admin.ts';
+import { askCommand, hexOf, readAnswer, shown, commandUrl } from '../cluster/admin.ts';
+import type { Port } from '../cluster/connection.ts';
+import { fetchWith } from '../cluster/https.ts';
 import { UsageError } from '../exit-codes.ts';
 import type { Progress } from '../move/progress.ts';
 import { hasCode } from '../tree.ts';
@@ -24,7 +25,7 @@ export interface Saved {
 }
 
 interface Asking {
-  readonly endpoint: Endpoint;
+  readonly endpoint: Port;
   /** Scheme and credential, as the Authorization header has them. */
   readonly authorization: string;
   /** For the first byte of the answer; the rest takes as long as it takes. */
@@ -127,7 +128,7 @@ async function request({ endpoint, authorization, timeoutMs, signal }: Asking): 
   const late = new AbortController();
   const cancel = systemClock.after(timeoutMs, () => late.abort());
   try {
-    const response = await fetch(`http://${at}/commands/snapshot?streaming=true`, {
+    const response = await fetchWith(endpoint.tls)(commandUrl(endpoint, 'snapshot?streaming=true'), {
       headers: { authorization },
       redirect: 'error',
       signal: AbortSignal.any([signal, late.signal]),

@@ -1,18 +1,5 @@
-import { createHash } from 'node:crypto';
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { digestMd5 } from './digest-md5.ts';
-import { md5 } from './md5.ts';
-
-describe('MD5', () => {
-  it('is the one that everybody else computes', () => {
-    fc.assert(
-      fc.property(fc.uint8Array({ maxLength: 200 }), (data) => {
-        expect(Buffer.from(md5(data)).toString('hex')).toBe(createHash('md5').update(data).digest('hex'));
-      }),
-    );
-  });
-});
 
 describe('DIGEST-MD5', () => {
   const text = (bytes: unknown): string => new TextDecoder().decode(bytes as Uint8Array);

@@ -177,7 +177,7 @@ describe('a list that is shown', () => {
     acl('ip', '1.2.3.4', 16),
     acl('digest', 'x\n:y\nz'),
   ];
-  test('hides hashes from those without ADMIN', () => {
+  test('hides hashes from those without ADMIN (CVE-2019-0201)', () => {
     expect(permissions.redact(list, [ip])).toEqual([
       acl('digest', 'ann:x', 1),
       acl('world', 'anyone', 1),
@@ -235,15 +235,17 @@ describe('the digest scheme', () => {
   const digest = schemes.get('digest')!;
   const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
   test('names the user before the first colon and hashes the whole credential', () => {
-    expect(digest.authenticate(bytes('ann:p:w'), { address: '' })).toEqual([
+    expect(digest.authenticate(bytes('ann:p:w'), { address: '', identities: [] })).toEqual([
       { scheme: 'digest', id: 'ann:YW5uOnA6dw==' },
     ]);
-    expect(digest.authenticate(bytes('ann'), { address: '' })).toEqual([{ scheme: 'digest', id: 'ann:YW5u' }]);
-    expect(digest.authenticate(null, { address: '' })).toBeUndefined();
+    expect(digest.authenticate(bytes('ann'), { address: '', identities: [] })).toEqual([
+      { scheme: 'digest', id: 'ann:YW5u' },
+    ]);
+    expect(digest.authenticate(null, { address: '', identities: [] })).toBeUndefined();
     expect(digest.userName('ann:hash')).toBe('ann');
   });
   test('knows super by its digest, and adds its own identity as well', () => {
-    expect(digest.authenticate(bytes('super:pw'), { address: '' })).toEqual([
+    expect(digest.authenticate(bytes('super:pw'), { address: '', identities: [] })).toEqual([
       superIdentity,
       { scheme: 'digest', id: 'super:c3VwZXI6cHc=' },
     ]);

@@ -1,7 +1,7 @@
 // The table of authentication schemes: what an id must look like in an ACL, whom it matches, and what an auth packet has
 // to prove. A scheme that is not in the table does not exist; adding one is adding a row.
 
-import { decodeText } from '@corral/protocol';
+import { decodeText, encodeText, sameSecret } from '@corral/protocol';
 import { base64 } from './base64.ts';
 import { IpRanges, inRange, parseRange } from './ip-address.ts';
 
@@ -14,6 +14,8 @@ export interface Identity {
 export interface AuthContext {
   /** Literal address of the client. */
   readonly address: string;
+  /** Identities that the client has already. */
+  readonly identities: readonly Identity[];
 }
 
 /** Permission bits that a list gives to an identity. */
@@ -48,6 +50,10 @@ export interface SchemeOptions {
   readonly digest: Digester;
   /** `super:hash` whose owner passes every check; undefined when there is none. */
   readonly superDigest: string | undefined;
+  /** Switches the scheme `x509` on. */
+  readonly x509?: boolean | undefined;
+  /** Switches the scheme `sasl` on. An entry with the id `anyUser` matches every user of it. */
+  readonly sasl?: { readonly anyUser: string | undefined } | undefined;
 }
 
 export const superIdentity: Identity = { scheme: 'super', id: '' };
@@ -96,9 +102,50 @@ function digestScheme(options: SchemeOptions): Scheme {
       const user = text.split(':', 1)[0];
       const id = `${user}:${base64(options.digest(credential))}`;
       const own = { scheme: 'digest', id };
-      return id === options.superDigest ? [superIdentity, own] : [own];
+      const { superDigest } = options;
+      const isSuper = superDigest !== undefined && sameSecret(encodeText(superDigest), encodeText(id));
+      return isSuper ? [superIdentity, own] : [own];
     },
     userName: (identity) => identity.split(':', 1)[0],
+  };
+}
+
+/** For identities that a connection proves by other means than an auth packet. */
+const provenNames = {
+  authenticated: true,
+  isByName: true,
+  matches: (identity: string, aclId: string) => identity === aclId,
+  grants: byName,
+  userName: (identity: string) => identity,
+};
+
+/** A list of `type=value`, in which quotes and backslashes protect separators. */
+function isDistinguishedName(id: string): boolean {
+  const bare = id.replace(/\\./gs, '_').replace(/"[^"]*"/g, '_');
+  return id === '' || bare.split(/[,;+]/).every((part) => /^\s*[A-Za-z\d.]+\s*=[^"\\]*$/.test(part));
+}
+
+const x509Scheme: Scheme = {
+  ...provenNames,
+  isValidId: isDistinguishedName,
+  // The packet adds nothing: it only asks whether the certificate was accepted.
+  authenticate: (_, { identities }) => (identities.some(({ scheme }) => scheme === 'x509') ? [] : undefined),
+};
+
+/** As in ZooKeeper, the user named `super` matches every entry of this scheme. */
+function saslScheme(anyUser: string | undefined): Scheme {
+  return {
+    ...provenNames,
+    isByName: false,
+    isValidId: (id) => !id.includes('@') || /^[^/@]*(\/[^/@]*)?@[^/@]*$/.test(id),
+    matches: (identity, aclId) => identity === aclId || identity === 'super' || aclId === anyUser,
+    grants(list) {
+      const named = byName(list);
+      const all = list.reduce((bits, { perms }) => bits | perms, 0);
+      const common = anyUser === undefined ? 0 : named(anyUser);
+      return (identity) => (identity === 'super' ? all : named(identity) | common);
+    },
+    authenticate: () => undefined,
   };
 }
 
@@ -107,5 +154,7 @@ export type SchemeTable = ReadonlyMap<string, Scheme>;
 export function makeSchemes(options: SchemeOptions): SchemeTable {
   const table = new Map<string, Scheme>([['ip', ipScheme]]);
   if (options.digestEnabled) table.set('digest', digestScheme(options));
+  if (options.x509 === true) table.set('x509', x509Scheme);
+  if (options.sasl !== undefined) table.set('sasl', saslScheme(options.sasl.anyUser));
   return table;
 }

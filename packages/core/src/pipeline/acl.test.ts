@@ -217,3 +217,17 @@ describe('an auth packet', () => {
     expect(client.callRaw(opcodes.create, body(null, null)).err).toBe(InvalidAcl);
   });
 });
+
+test('CVE-2024-23944: a recursive watch names no node that its client may not read, also after an ACL has changed', () => {
+  const server = new MemoryReplica();
+  const [watcher, owner] = [server.connect(), server.connect()];
+  const acl = [{ perms: 31, id: { scheme: 'auth', id: '' } }];
+  owner.authenticate('digest', 'ann:pw');
+  watcher.call('addWatch', { path: '/', mode: 1 });
+  owner.create('/open');
+  owner.create('/closed', { acl });
+  owner.call('setACL', { path: '/open', acl, version: -1 });
+  for (const path of ['/open', '/closed'])
+    expect([owner.setData(path, 'x').err, owner.delete(path).err]).toEqual([0, 0]);
+  expect(watcher.events()).toEqual(['created /open']);
+});

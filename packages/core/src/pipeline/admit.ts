@@ -5,10 +5,11 @@
 import { JuteReader, ProtocolError, copyBytes, errorCodes, opcodes, records } from '@corral/protocol';
 import type { OpName } from '@corral/protocol';
 import { invariant } from '../invariant.ts';
-import { authenticate, declineSasl, isAdmitted } from './auth.ts';
+import { authenticate, isAdmitted, saslStep } from './auth.ts';
 import { blocks } from './connection.ts';
 import type { Connection, DeferredFrame, Waiting, WaitingSync } from './connection.ts';
 import type { Context } from './context.ts';
+import { refusesFrame, refusesRequest } from './limits.ts';
 import * as reads from './reads.ts';
 import type { ReadBehaviour, Request } from './reads.ts';
 import { replyHeader } from './reply.ts';
@@ -50,7 +51,7 @@ const behaviours: { readonly [N in OpName]: Behaviour } = {
   multiRead: read(reads.multiRead),
   auth: { kind: 'immediate', run: authenticate },
   setWatches: read(watchOps.setWatches),
-  sasl: { kind: 'immediate', run: declineSasl },
+  sasl: { kind: 'immediate', run: saslStep },
   getEphemerals: read(reads.getEphemerals),
   getAllChildrenNumber: read(reads.getAllChildrenNumber),
   setWatches2: read(watchOps.setWatches2),
@@ -82,6 +83,9 @@ export interface Next {
   readonly isHeld: boolean;
   /** Whether too much is in flight to take more requests. */
   readonly isFull: boolean;
+  /** Whether that holds even for clients that have nothing in flight. */
+  readonly isThrottled: boolean;
+  readonly bytesInFlight: number;
 }
 
 export class Admission {
@@ -128,19 +132,15 @@ export class Admission {
     let at = start;
     while (end - at >= 4 && connection.isOpen) {
       const length = (bytes[at] << 24) | (bytes[at + 1] << 16) | (bytes[at + 2] << 8) | bytes[at + 3];
-      if (length <= 0 || length > this.#ctx.options.frameBytesMax) {
-        this.#ctx.stats.tooLarge++;
-        this.#ctx.host.probe?.tooLong?.(connection.address, length);
-        this.#ctx.hangUp(connection);
-        break;
-      }
-      if (end - at - 4 < length || this.#mustStall(connection)) break;
+      if (refusesFrame(this.#ctx, connection, length, this.#next)) this.#ctx.hangUp(connection);
+      if (!connection.isOpen || end - at - 4 < length || this.#mustStall(connection)) break;
       at += 4 + length;
       const before = work.spent;
       this.#frame(connection, bytes, at - length, at);
       work.spend(costs.request + (length >> bytesShift));
       work.charge(connection, before);
     }
+    if (connection.stalled === 'no') connection.stalledAt = undefined;
     return connection.isOpen ? at : end;
   }
 
@@ -154,11 +154,14 @@ export class Admission {
     if (link.out.length + link.backlog > outputMax) connection.stalled = 'output';
     else if (
       this.#next.isHeld ||
+      this.#next.isThrottled ||
       ((connection.waiting.length > 0 || connection.isRevalidating) && this.#mustWait(connection))
     )
       connection.stalled = 'outstanding';
     else if (this.#ctx.work.mustWait(connection)) connection.stalled = 'turn';
     else return false;
+    if (connection.stalled === 'outstanding') connection.stalledAt ??= this.#ctx.now;
+    if (this.#next.isThrottled) this.#ctx.stats.throttleWaits++;
     this.#ctx.stalled.add(connection);
     link.pause();
     return true;
@@ -204,9 +207,11 @@ export class Admission {
     if (connection.session !== undefined) ctx.heard(connection.session);
     if (xid > 0) connection.lastXid = xid;
     if (!isAdmitted(ctx, connection)) {
+      ctx.audit?.record(connection, 'auth', errorCodes.SessionClosedRequireAuth);
       replyHeader(ctx, connection, xid, 0, errorCodes.SessionClosedRequireAuth);
       return ctx.hangUp(connection);
     }
+    if (refusesRequest(ctx, connection, opcode)) return this.#fail(connection, xid, errorCodes.ThrottledOp);
     ctx.host.probe?.admitted?.(connection.session?.id, xid, opcode);
     if (behaviour?.kind === 'write') return this.#write(connection, xid, opcode);
     if (behaviour?.kind === 'sync') {
@@ -229,6 +234,7 @@ export class Admission {
   }
 
   #write(connection: Connection, xid: number, opcode: number): void {
+    this.#ctx.audit?.asked(connection, opcode, this.#body);
     try {
       this.#next.write(connection, xid, opcode, this.#body);
     } catch (error) {
@@ -237,8 +243,14 @@ export class Admission {
     }
   }
 
-  /** Answers an error behind whatever is in flight. */
+  /** Ends the request that was just admitted with an error. */
   refuse(connection: Connection, xid: number, code: number): void {
+    this.#ctx.audit?.refused(connection, code);
+    this.#fail(connection, xid, code);
+  }
+
+  /** Answers an error behind whatever is in flight. */
+  #fail(connection: Connection, xid: number, code: number): void {
     if (connection.waiting.length > 0) connection.waiting.push({ kind: 'error', xid, code });
     else this.#answerError(connection, xid, code);
   }

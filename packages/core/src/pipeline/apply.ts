@@ -14,6 +14,7 @@ type DecidedWrite = Omit<Write, 'kind' | 'touched' | 'digest' | 'bytes'>;
 export function applyAndReply(ctx: Context, write: DecidedWrite): void {
   const { connection, header, txn } = write;
   const latency = Math.max(0, Math.round(ctx.now - write.receivedAt));
+  ctx.audit?.decided(connection, write.opcode, header, txn);
   if (connection === undefined || connection.state === 'gone') {
     ctx.host.probe?.applied?.('leader', latency, header.zxid);
     ctx.state.apply(header, txn);

@@ -4,7 +4,7 @@
 import type { Session } from '../sessions/session-table.ts';
 import type { Identity } from '../acl/schemes.ts';
 import type { ClientOrigin, Link } from '../effects.ts';
-import type { DigestHalves } from '@corral/protocol';
+import type { DigestHalves, SaslAcceptor } from '@corral/protocol';
 import type { Txn, TxnHeader } from '../log/txn.ts';
 
 /** A write between its proposal and its application: the transaction and whoever waits for the answer. */
@@ -92,6 +92,7 @@ export class Connection {
   readonly proven = new Set<string>();
   identityBytes = 0;
   identitiesRefused = 0;
+  sasl: SaslAcceptor | undefined;
   waiting: Waiting[] = [];
   /** Requests that are kept until their turn comes: each may be large, or have a large answer. */
   deferred = 0;
@@ -100,6 +101,8 @@ export class Connection {
   stashLength = 0;
   /** turn: it has used up what one turn of the loop has for everybody. */
   stalled: 'no' | 'outstanding' | 'output' | 'turn' = 'no';
+  /** Since when the requests in the stash have waited for writes in flight. */
+  stalledAt: number | undefined;
   spent = 0;
   spentAt = 0;
   dirty = false;

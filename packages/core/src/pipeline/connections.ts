@@ -4,7 +4,7 @@
 import type { DiskOp, Input } from '../effects.ts';
 import { invariant } from '../invariant.ts';
 import { sweptPerTurn } from '../watches/watch-table.ts';
-import type { Admission } from './admit.ts';
+import type { Admission, Next } from './admit.ts';
 import { Connection } from './connection.ts';
 import type { Context } from './context.ts';
 import type { SessionOwners } from './session-owners.ts';
@@ -18,8 +18,7 @@ export interface ConnectionParts {
   readonly ordering: Ordering;
   readonly admission: Admission;
   readonly holders: SessionOwners;
-  /** Whether too much is in flight to take more requests. */
-  readonly isFull: () => boolean;
+  readonly load: Pick<Next, 'isFull' | 'isThrottled'>;
 }
 
 export class Connections {
@@ -127,8 +126,12 @@ export class Connections {
   /** Takes requests of clients that waited for others to be answered, if there is room for more. */
   resumeWaiting(): void {
     const { stalled } = this.#ctx;
-    if (stalled.size === 0 || this.#isHeld || this.#parts.isFull()) return;
-    for (const connection of [...stalled]) if (connection.stalled === 'outstanding') this.#resume(connection);
+    const { load } = this.#parts;
+    if (stalled.size === 0 || this.#isHeld || load.isFull) return;
+    for (const connection of [...stalled]) {
+      if (load.isThrottled) return; // the others keep their place in line
+      if (connection.stalled === 'outstanding') this.#resume(connection);
+    }
   }
 
   /** Takes requests of clients whose answers the network took at once: no `drained` follows. False if there are none. */

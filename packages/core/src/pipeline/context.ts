@@ -9,13 +9,15 @@ import type { Session, SessionTable } from '../sessions/session-table.ts';
 import type { SessionIds } from '../sessions/session-id.ts';
 import type { Permissions } from '../acl/permissions.ts';
 import type { SchemeTable } from '../acl/schemes.ts';
-import type { Host } from '../effects.ts';
+import type { Host, Limit } from '../effects.ts';
 import type { ReplicaOptions } from '../options.ts';
 import type { Arena } from './arena.ts';
+import type { Audit } from './audit.ts';
 import type { Connection } from './connection.ts';
 import type { Outstanding } from './outstanding.ts';
 import type { ReplicaStats } from '../stats.ts';
 import type { ClientMemory } from './memory.ts';
+import type { Throttle } from './throttle.ts';
 import type { Work } from './work.ts';
 
 export interface Context {
@@ -41,6 +43,12 @@ export interface Context {
   readonly memory: ClientMemory;
   /** How much was done since the last turn. */
   readonly work: Work;
+  /** Survives the pipeline. */
+  readonly throttle: Throttle;
+  /** Counts and reports that a client has met a limit. */
+  throttled(connection: Connection, limit: Limit): void;
+  /** There when the host keeps an audit log. */
+  readonly audit: Audit | undefined;
   /** No leader: clients may only read. */
   readonly isReadOnly: boolean;
   /** The client of a session was heard. */

@@ -71,6 +71,7 @@ export class LocalSessions {
       locals.remove(session.id);
       stats.staleSessionsExpired++;
       host.note({ kind: 'sessionExpired', session: session.id });
+      this.#ctx.audit?.expired(session.id);
       this.#holders.ended(session.id);
     }
   }

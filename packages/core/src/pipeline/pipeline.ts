@@ -18,6 +18,7 @@ import { WatchTable, sweptPerTurn } from '../watches/watch-table.ts';
 import { Admission } from './admit.ts';
 import type { Next } from './admit.ts';
 import { Arena } from './arena.ts';
+import { Audit } from './audit.ts';
 import type { Connection, DeferredFrame } from './connection.ts';
 import { Connections } from './connections.ts';
 import type { Context } from './context.ts';
@@ -29,6 +30,7 @@ import type { Ordering } from './ordering.ts';
 import { Outstanding } from './outstanding.ts';
 import { Proposals } from './proposals.ts';
 import { Sessions } from './sessions.ts';
+import { Throttle } from './throttle.ts';
 import { Work } from './work.ts';
 import { inFlightBytesMax } from './write-queue.ts';
 
@@ -61,7 +63,7 @@ export class Pipeline implements Next {
     this.ordering = ordering;
     const admission = (this.#admission = new Admission(ctx, this));
     const holders = (this.#holders = new SessionOwners(options.serverId, ctx.hangUp, before?.owners));
-    this.connections = new Connections(byId, { ctx, ordering, admission, holders, isFull: () => this.isFull });
+    this.connections = new Connections(byId, { ctx, ordering, admission, holders, load: this });
     const proposals = ordering.kind === 'leading' ? new Proposals({ ctx, admission, holders }, ordering) : undefined;
     this.proposals = proposals;
     this.learner = new LearnerSide(ctx, admission, holders, ordering, () => this.connections.resumeWaiting());
@@ -83,7 +85,12 @@ export class Pipeline implements Next {
       digestEnabled: options.digestSchemeEnabled,
       digest: options.digest,
       superDigest: options.superDigest,
+      x509: options.x509,
+      sasl: options.sasl,
     });
+    const work = new Work(() => host.requestTurn());
+    const audited = host.probe?.audited;
+    before?.audit?.abandon();
     return {
       options,
       host,
@@ -100,7 +107,13 @@ export class Pipeline implements Next {
       stalled: new Set(),
       stats: before?.stats ?? new ReplicaStats(),
       memory: new ClientMemory(options.inputTotalBytesMax ?? 0, options.outputTotalBytesMax ?? 0),
-      work: new Work(() => host.requestTurn()),
+      work,
+      throttle: before?.throttle ?? new Throttle(options.throttle),
+      throttled: ({ address }, limit) => {
+        this.ctx.stats.throttled[limit]++;
+        host.note({ kind: 'throttled', limit, address });
+      },
+      audit: audited && new Audit({ tree: state.tree, schemes, work }, audited),
       isReadOnly: ordering.kind === 'readOnly',
       heard: (session) => this.sessions.heard(session),
       arena: new Arena(),
@@ -118,9 +131,17 @@ export class Pipeline implements Next {
     return (this.proposals?.count ?? 0) + this.learner.count;
   }
 
+  get bytesInFlight(): number {
+    return (this.proposals?.bytes ?? 0) + this.learner.bytes;
+  }
+
   get isFull(): boolean {
-    const bytes = (this.proposals?.bytes ?? 0) + this.learner.bytes;
-    return bytes >= inFlightBytesMax || this.outstandingCount >= this.ctx.options.outstandingMax;
+    return this.bytesInFlight >= inFlightBytesMax || this.outstandingCount >= this.ctx.options.outstandingMax;
+  }
+
+  get isThrottled(): boolean {
+    const { inFlightMax = 0 } = this.ctx.options;
+    return inFlightMax > 0 && this.outstandingCount >= inFlightMax;
   }
 
   get isHeld(): boolean {
@@ -138,6 +159,7 @@ export class Pipeline implements Next {
   expire(): void {
     this.sessions.expire();
     this.connections.expire();
+    this.ctx.throttle.sweep(this.ctx.now);
   }
 
   /** The host's event loop has turned: work that was too much for one turn continues. */

@@ -1,8 +1,9 @@
 // Sessions at the server of their client: a greeting begins one or moves it here; its client, time or the leader ends it.
 
-import { errorCodes, opcodes, records } from '@corral/protocol';
+import { errorCodes, opcodes, records, sameSecret } from '@corral/protocol';
 import type { JuteReader, SessionId } from '@corral/protocol';
-import { newSessionId, samePassword, sessionPassword } from '../sessions/session-id.ts';
+import type { Limit } from '../effects.ts';
+import { newSessionId, sessionPassword } from '../sessions/session-id.ts';
 import type { Session } from '../sessions/session-table.ts';
 import type { Admission } from './admit.ts';
 import type { Connection } from './connection.ts';
@@ -47,16 +48,26 @@ export class Sessions {
     if (ctx.isReadOnly && !mayBeReadOnly) return ctx.hangUp(connection);
     // A client that has seen the future must not be served the past: it will find a server that is up to date.
     if (request.lastZxidSeen > BigInt(ctx.tree.lastZxid)) return ctx.hangUp(connection);
+    const scope = ctx.options.localSessionsEnabled === true ? 'local' : 'global';
+    if (!ctx.throttle.admitsHandshake(request.sessionId === 0n ? scope : 'renewal', ctx.now))
+      return this.#turnAway(connection, 'handshakes');
     const { minSessionTimeoutMs, maxSessionTimeoutMs } = ctx.options;
     const timeoutMs = Math.min(Math.max(request.timeOut, minSessionTimeoutMs), maxSessionTimeoutMs);
     if (request.sessionId === 0n) this.#open(connection, timeoutMs);
     else this.#reattach(connection, request.sessionId as SessionId, request.passwd, timeoutMs);
   }
 
+  /** The client gets no answer, so it keeps its session and tries again. */
+  #turnAway(connection: Connection, limit: Limit): void {
+    this.#ctx.throttled(connection, limit);
+    this.#ctx.hangUp(connection);
+  }
+
   #open(connection: Connection, timeoutMs: number): void {
     const ctx = this.#ctx;
     const { holders, proposals, learner } = this.#parts;
     const id = newSessionId(ctx);
+    ctx.audit?.record(connection, 'createSession', 0, { session: id });
     if (ctx.isReadOnly || ctx.options.localSessionsEnabled === true)
       return this.#locals.open(connection, id, timeoutMs);
     connection.session = ctx.sessions.add(id, timeoutMs);
@@ -72,8 +83,15 @@ export class Sessions {
     const isLocal = ctx.locals.get(id) !== undefined;
     // Whether a session that others know is alive cannot be said without a leader.
     if (ctx.isReadOnly && !isLocal) return ctx.hangUp(connection);
+    if (!ctx.throttle.admitsAttempt('session', connection.address, ctx.now))
+      return this.#turnAway(connection, 'failures');
     // A stranger must not be able to cut the owner of a session off: nothing happens to its connection before this check.
-    if (password === null || !samePassword(sessionPassword(id), password)) return greet(ctx, connection, false);
+    const isOwner = password !== null && sameSecret(sessionPassword(id), password);
+    ctx.audit?.record(connection, 'resumeSession', isOwner ? 0 : errorCodes.AuthFailed, { session: id });
+    if (!isOwner) {
+      ctx.throttle.attemptFailed('session', connection.address, ctx.now);
+      return greet(ctx, connection, false);
+    }
     if (learner.isLearning && !isLocal) return learner.revalidate(connection, id, timeoutMs);
     const table = isLocal ? ctx.locals : ctx.sessions;
     const session = table.get(id);
@@ -158,6 +176,7 @@ export class Sessions {
     const { stats, host } = this.#ctx;
     stats.staleSessionsExpired++;
     host.note({ kind: 'sessionExpired', session: id });
+    this.#ctx.audit?.expired(id);
     this.#parts.proposals!.closeSession(undefined, 0, id);
   }
 

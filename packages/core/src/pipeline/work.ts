@@ -26,6 +26,8 @@ export const costs = {
   aclByte: 0.5,
   /** One credential: a hash, and a line in the log when it is refused. */
   credential: 500,
+  /** One line of the audit log. */
+  audited: 300,
 } as const;
 
 /** Bytes are counted by this many bits less: 64 are copied for one unit. */

@@ -1,6 +1,7 @@
+import { sameSecret } from '@corral/protocol';
 import type { SessionId } from '@corral/protocol';
 import { expect, test } from 'vitest';
-import { firstSessionId, nextSessionId, samePassword, sessionPassword } from './session-id.ts';
+import { firstSessionId, nextSessionId, sessionPassword } from './session-id.ts';
 
 test('the first id holds the server number, then the clock without its top bits', () => {
   expect(firstSessionId(3, 0x12_3456_789a)).toBe(0x0312_3456_789a_0000n);
@@ -30,12 +31,12 @@ test('the password is what java.util.Random makes of the id', () => {
 
 test('passwords are compared to the last byte and by length', () => {
   const password = sessionPassword(5n as SessionId);
-  expect(samePassword(password, password.slice())).toBe(true);
-  expect(samePassword(password, password.slice(0, 15))).toBe(false);
-  expect(samePassword(password, Uint8Array.of(...password, 0))).toBe(false);
+  expect(sameSecret(password, password.slice())).toBe(true);
+  expect(sameSecret(password, password.slice(0, 15))).toBe(false);
+  expect(sameSecret(password, Uint8Array.of(...password, 0))).toBe(false);
   for (let at = 0; at < 16; at++) {
     const wrong = password.slice();
     wrong[at] ^= 1;
-    expect(samePassword(password, wrong)).toBe(false);
+    expect(sameSecret(password, wrong)).toBe(false);
   }
 });

@@ -71,10 +71,3 @@ export function sessionPassword(id: SessionId): Uint8Array {
   }
   return password;
 }
-
-/** Compares without telling by its duration where the first difference is. */
-export function samePassword(a: Uint8Array, b: Uint8Array): boolean {
-  let difference = a.length ^ b.length;
-  for (let i = 0; i < a.length; i++) difference |= a[i] ^ (b[i] ?? 0);
-  return difference === 0;
-}

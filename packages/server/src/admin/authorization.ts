@@ -3,16 +3,22 @@
 import type { EngineView } from '@corral/core';
 import { perms } from '@corral/protocol';
 import type { Acl } from '@corral/protocol';
+import { identitiesOf } from '../security/x509.ts';
 import type { Authorization, Credential } from './facts.ts';
 import { isLoopbackAddress } from './four-letter.ts';
 
-export function authorizationOf(view: EngineView, { scheme, credential, address }: Credential): Authorization {
+export function authorizationOf(
+  view: EngineView,
+  { scheme, credential, address, subject }: Credential,
+  superUser?: string,
+): Authorization {
   const { schemes, permissions, tree } = view;
   const bytes = new TextEncoder().encode(credential);
-  const proven = scheme === 'ip' ? [] : schemes.get(scheme)?.authenticate(bytes, { address });
+  const identities = identitiesOf(subject, superUser);
+  const proven = scheme === 'ip' ? [] : schemes.get(scheme)?.authenticate(bytes, { address, identities });
   if (proven === undefined) return 'unknown';
   const acl = tree.acl(0);
-  const own = scheme === 'ip' ? [{ scheme: 'ip', id: address }] : proven;
+  const own = scheme === 'ip' ? [{ scheme: 'ip', id: address }] : scheme === 'x509' ? identities : proven;
   // Anybody can invent a user of the digest scheme: what the list gives to everyone is for callers on this machine alone.
   const isHere = scheme === 'ip' && isLoopbackAddress(address);
   const mayAll = Object.values(perms).every(

@@ -121,6 +121,15 @@ export const commands: readonly { [Name in CommandName]: Command<Name> }[Command
     run: serverStats,
   },
   {
+    name: 'set_budgets',
+    meaning:
+      'Sets `perAddress=N` and `perIdentity=N`, the settings `budget.*`, until this server restarts. Not in Apache.',
+    aliases: [],
+    always: true,
+    guard: 'changes',
+    run: setBudgets,
+  },
+  {
     name: 'set_trace_mask',
     meaning: 'Keeps `traceMask=N`, which has no further effect.',
     aliases: ['stmk'],
@@ -314,6 +323,14 @@ function serverStats(facts: ServerFacts): AdminAnswers['server_stats'] {
     client_response: responses,
     node_count: gauges.znode_count,
   };
+}
+
+function setBudgets(facts: ServerFacts, query: Readonly<Record<string, string>>): Answer<'set_budgets'> {
+  const changes = Object.entries(query);
+  if (!changes.every(([name, value]) => /^per(Address|Identity)$/.test(name) && /^\d{1,9}$/.test(value)))
+    return { error: 'expected perAddress=N or perIdentity=N, in requests per second; 0 is no limit' };
+  const budgets = facts.setBudgets(Object.fromEntries(changes.map(([name, value]) => [name, Number(value)])));
+  return { per_address: budgets.perAddress, per_identity: budgets.perIdentity };
 }
 
 function setTraceMask(facts: ServerFacts, query: Readonly<Record<string, string>>): Answer<'set_trace_mask'> {

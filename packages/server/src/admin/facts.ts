@@ -4,6 +4,8 @@
 
 import type { Decision } from '@corral/core';
 import type { EnsembleConfig } from '@corral/protocol';
+import type { Budgets } from '@corral/core';
+import type { Security } from '../security/security.ts';
 import type { Config } from '../config/load.ts';
 import type { GaugeName, RoleGaugeName } from './metrics-table.ts';
 import type { Metrics } from './metrics.ts';
@@ -115,6 +117,8 @@ export interface Credential {
   readonly credential: string;
   /** Address of the caller, without port. */
   readonly address: string;
+  /** Of the caller's certificate. */
+  readonly subject?: string | undefined;
 }
 
 /**
@@ -160,6 +164,9 @@ export interface ServerFacts {
   /** Undefined before the first one. */
   lastSnapshot(): { readonly zxid: number; readonly takenAt: number } | undefined;
 
+  readonly security: Pick<Security, 'warnings' | 'daysLeft'>;
+  /** Returns the budgets that are in force now. */
+  setBudgets(changes: Partial<Budgets>): Budgets;
   traceMask(): bigint;
   setTraceMask(mask: bigint): void;
   /** Statistics of every connection start again. */

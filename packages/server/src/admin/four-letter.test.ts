@@ -137,7 +137,7 @@ describe('the first bytes of a connection', () => {
   });
 });
 
-describe('without a whitelist', () => {
+describe('without a whitelist (CVE-2017-5637)', () => {
   it('other machines get the words that show no client', () => {
     for (const word of ['conf', 'dirs', 'envi', 'hash', 'isro', 'mntr', 'ruok', 'srvr', 'wchs'] as const) {
       expect(ask(word, fakeFacts(), elsewhere)).not.toContain('whitelist');

@@ -142,7 +142,7 @@ describe('snapshot and restore', () => {
     payload: Buffer.alloc(100_000),
   });
 
-  it('need an identity that may do everything with the root', async () => {
+  it('need an identity that may do everything with the root (CVE-2025-58457)', async () => {
     const cases: readonly (readonly [Record<string, string>, number, string])[] = [
       [{}, 401, 'Auth info is missing for the command'],
       [{ authorization: '' }, 401, 'Auth info is missing for the command'],
@@ -212,7 +212,7 @@ describe('snapshot and restore', () => {
     expect(facts.metrics.counter('snapshot_error_count').value).toBe(1);
   });
 
-  it('know the caller by its socket; by the last forwarded address only when told so', async () => {
+  it('know the caller by its socket; by the last forwarded address only when told so (CVE-2024-51504)', async () => {
     const forged = {
       authorization: 'ip',
       'x-forwarded-for': '10.0.0.1, 10.0.0.2',

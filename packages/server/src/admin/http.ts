@@ -4,14 +4,19 @@
 // It answers on loopback unless told otherwise, and takes care of what reaches a loopback port all the same: web pages
 // the operator has open (Host and Origin are checked, no CORS headers), large bodies, slow callers.
 
+import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { Readable } from 'node:stream';
 
+import type { AuditEvent } from '@corral/core';
+import { errorCodes } from '@corral/protocol';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 
 import { commands } from './commands.ts';
 import type { Command } from './commands.ts';
+import { serveHttps, subjectAt } from './https.ts';
+import type { HttpsOptions } from './https.ts';
 import { KnownHosts } from './known-hosts.ts';
 import { makeRoom } from './make-room.ts';
 import type { ServerFacts } from './facts.ts';
@@ -21,11 +26,14 @@ import { LongMap, jsonPieces, renderJson } from './json.ts';
 import type { Fields } from './json.ts';
 import { isPrometheusProvider, prometheusContentType, prometheusText } from './metrics-text.ts';
 import { RateLimiter, checkIdentity, privileged, runPrivileged } from './snapshot-commands.ts';
-import type { Outcome } from './snapshot-commands.ts';
+import type { Caller, Outcome } from './snapshot-commands.ts';
 
 export interface AdminOptions {
   /** Told about failures that the caller only hears of in general words. */
   readonly onError?: (error: unknown) => void;
+  readonly https?: Pick<HttpsOptions, 'tls' | 'failed'> | undefined;
+  /** Told about every command that needs an identity. */
+  readonly audit?: ((event: AuditEvent) => void) | undefined;
   /** Adds routes, such as the console, under the same checks. */
   readonly extend?: (app: FastifyInstance) => void | Promise<void>;
 }
@@ -58,7 +66,22 @@ export async function startAdminServer(
   options: AdminOptions = {},
 ): Promise<AdminServer | undefined> {
   const { adminEnabled, adminAddress, adminPort } = facts.config;
-  return adminEnabled ? listen(await buildAdminApp(facts, options), adminAddress, adminPort) : undefined;
+  if (!adminEnabled) return undefined;
+  const app = await buildAdminApp(facts, options);
+  if (options.https === undefined) return listen(app, adminAddress, adminPort);
+  const handshakes = serveHttps(app.server, {
+    ...options.https,
+    isUnified: !facts.config.adminForceHttps,
+    max: limits.connectionsMax,
+    timeoutMs: limits.headMsMax,
+    plainAccepted: () => facts.metrics.counter('insecure_admin_count').add(1),
+  });
+  app.addHook('preClose', (done) => {
+    handshakes.abortAll();
+    done();
+  });
+  // For the name localhost, the library would open a second server on the other address, without TLS.
+  return listen(app, (await lookup(adminAddress)).address, adminPort, 'https');
 }
 
 /** Opens the port of the Prometheus provider, if the configuration names that provider. */
@@ -71,11 +94,11 @@ export async function startMetricsServer(
   return listen(await buildMetricsApp(facts, options), metricsAddress, metricsPort);
 }
 
-async function listen(app: FastifyInstance, host: string, port: number): Promise<AdminServer> {
+async function listen(app: FastifyInstance, host: string, port: number, scheme = 'http'): Promise<AdminServer> {
   await app.listen({ host, port });
   const bound = app.server.address() as AddressInfo;
   const shownHost = bound.family === 'IPv6' ? `[${bound.address}]` : bound.address;
-  return { url: `http://${shownHost}:${bound.port}`, close: () => app.close() };
+  return { url: `${scheme}://${shownHost}:${bound.port}`, close: () => app.close() };
 }
 
 /** The AdminServer without a port, as tests want it. */
@@ -95,12 +118,13 @@ export async function buildAdminApp(facts: ServerFacts, options: AdminOptions = 
   serveMetrics(app, facts);
   app.get('/livez', serveLiveness);
   for (const path of ['/readyz', '/health'])
-    app.get(path, (_, reply) => {
+    app.get(path, (request, reply) => {
       const { serving, reason } = facts.serving();
+      const warnings = 'verbose' in queryOf(request) ? facts.security.warnings() : [];
       return reply
         .code(serving ? 200 : 503)
         .type('text/plain; charset=utf-8')
-        .send(serving ? 'ok\n' : `${reason}\n`);
+        .send([serving ? 'ok' : reason, ...warnings.map((text) => `warning: ${text}`), ''].join('\n'));
     });
   app.get('/', (_, reply) => reply.type('text/html; charset=utf-8').send(startPage(base)));
   await options.extend?.(app);
@@ -219,20 +243,21 @@ async function serveCommand(
   const query = queryOf(request);
   const { authorization } = request.headers;
   const callerAddress = callerAddressOf(request, facts.config.useForwardedFor);
+  const caller = { authorization, callerAddress, subject: subjectAt(request.socket) };
   if (guarded !== undefined) {
     const outcome = await runPrivileged(
       facts,
       {
         name: guarded.name,
         method: request.method,
-        authorization,
-        callerAddress,
+        ...caller,
         query,
         body: request.body instanceof Readable ? (request.body as AsyncIterable<Uint8Array>) : undefined,
       },
       limiter,
       options.onError ?? (() => undefined),
     );
+    options.audit?.(auditEventOf(primary, caller, outcome));
     return sendOutcome(reply, guarded.name, outcome);
   }
   const method = command?.guard === 'changes' ? 'POST' : 'GET';
@@ -240,10 +265,19 @@ async function serveCommand(
     return sendFields(reply.code(500), primary, {}, `${primary} needs the method ${method}`);
   }
   if (command !== undefined && needsIdentity(command, callerAddress)) {
-    const denied = await checkIdentity(facts, { authorization, callerAddress });
+    const denied = await checkIdentity(facts, caller);
+    options.audit?.(auditEventOf(primary, caller, denied));
     if (denied !== undefined) return sendOutcome(reply, command.name, denied);
   }
   return sendFields(reply, primary, command?.run(facts, query) ?? {});
+}
+
+function auditEventOf(name: string, { authorization, callerAddress, subject }: Caller, outcome?: Outcome): AuditEvent {
+  const ids = { ip: callerAddress, x509: subject, digest: /^\s*digest +([^:]*):/.exec(authorization ?? '')?.[1] };
+  const identities = Object.entries(ids).flatMap(([scheme, id]) => (id === undefined ? [] : [{ scheme, id }]));
+  const status = outcome?.kind === 'refused' ? outcome.status : 200;
+  const failure = status === 401 || status === 403 ? errorCodes.NoAuth : errorCodes.SystemError;
+  return { operation: `admin.${name}`, address: callerAddress, identities, code: status === 200 ? 0 : failure };
 }
 
 /** Words show clients to callers on the same machine alone, and so do these commands. */

@@ -38,6 +38,7 @@ export const gauges = {
 
 /** Values that exist only in some roles; a server reports those of its present role. */
 export const roleGauges = {
+  members_unauthenticated: '1 when members talk beyond loopback and need neither a certificate nor SASL.',
   quorum_size: 'Voting members.',
   observer_master_id: 'The server that this observer gets everything from.',
   learners: 'Followers and observers connected to this leader.',
@@ -91,7 +92,10 @@ export const counters = {
   sessionless_connections_expired: 'Connections closed because no session was begun in time.',
   stale_sessions_expired: 'Sessions expired.',
   request_commit_queued: 'Decided transactions that were applied.',
-  throttled_ops: 'Of a request throttle, which Corral does not have: always 0.',
+  throttled_ops: 'Requests refused because they waited too long or exceeded a budget.',
+  budget_exceeded_count: 'Those among them that exceeded a budget.',
+  auth_attempts_refused: 'Logins refused unchecked, after too many wrong passwords from their address.',
+  audit_events_lost: 'Events that could not be written to the audit log.',
   learner_proposal_received_count: 'Proposals received from a leader.',
   learner_commit_received_count: 'Decisions received from a leader.',
   sync_processor_request_queued: 'Transactions handed to the log.',
@@ -100,12 +104,12 @@ export const counters = {
   stale_requests: 'A request goes with its connection: always 0.',
   stale_requests_dropped: 'A request goes with its connection: always 0.',
   stale_replies: 'A reply goes with its connection: always 0.',
-  request_throttle_wait_count: 'Of a request throttle, which Corral does not have: always 0.',
+  request_throttle_wait_count: 'Times that a client waited for request_throttle_max_requests.',
   large_requests_rejected: 'Large requests refused.',
   digest_mismatches_count: 'Transactions after which the digest of the tree differed.',
-  unsuccessful_handshake: 'Of TLS, which Corral does not speak yet: always 0.',
-  insecure_admin_count: 'Of ports for both HTTP and HTTPS, which Corral does not have: always 0.',
-  tls_handshake_exceeded: 'Of a limit that Corral does not have: always 0.',
+  unsuccessful_handshake: 'Failed TLS handshakes of clients, and failed TLS or SASL handshakes of members that called.',
+  insecure_admin_count: 'Connections without TLS to an AdminServer that offers it.',
+  tls_handshake_exceeded: 'TLS handshakes that were ended to make room for others.',
   cnxn_closed_without_zk_server_running: 'Connections closed because the server did not serve.',
   skip_learner_request_to_next_processor_count: 'Of a switch of the Java server: always 0.',
   requests_not_forwarded_to_commit_processor: 'Of a switch of the Java server: always 0.',
@@ -125,6 +129,11 @@ export const counterSets = {
   quota_exceeded_error_per_namespace: 'Writes refused because of a quota.',
 } as const;
 
+/** There only on a server that uses TLS. */
+export const tlsGauges = {
+  certificate_days_left: 'Whole days until the first certificate or revocation list in use expires.',
+} as const;
+
 /** Count, sum, least and largest of what was recorded. */
 export const summaries = {
   fsynctime: 'Time of an fsync of the log.',
@@ -134,7 +143,7 @@ export const summaries = {
   follower_sync_time: 'Time of a follower to catch up.',
   observer_sync_time: 'Time of an observer to catch up.',
   election_time: 'Time of an election.',
-  connection_token_deficit: 'Of a connection throttle, which Corral does not have: always 0.',
+  connection_token_deficit: 'Not measured: always 0. See connection_rejected.',
   inflight_snap_count: 'Snapshots being sent to members when one began.',
   inflight_diff_count: 'Log tails being sent to members when one began.',
   node_created_watch_count: 'Watches fired by one creation.',
@@ -200,7 +209,7 @@ export const advancedSummaries = {
   sync_processor_queue_time_ms: 'Counted in sync_processor_queue_and_flush_time_ms: always 0.',
   sync_processor_queue_flush_time_ms: 'Time to make a group of transactions durable.',
   quorum_ack_latency: 'Time until a majority has acknowledged.',
-  request_throttle_queue_time_ms: 'Of a request throttle, which Corral does not have: always 0.',
+  request_throttle_queue_time_ms: 'Not measured: always 0. See request_throttle_wait_count.',
   jvm_pause_time_ms: 'How late each tick of the server came: pauses of the event loop.',
 } as const;
 

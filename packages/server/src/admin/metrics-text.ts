@@ -55,6 +55,8 @@ export function* monitorEntries(facts: ServerFacts): Generator<MonitorEntry> {
 function* gaugeValues(facts: ServerFacts): Generator<[string, number]> {
   const values = facts.gauges();
   for (const name of Object.keys(gauges) as (keyof typeof gauges)[]) yield [name, values[name]];
+  const daysLeft = facts.security.daysLeft();
+  if (daysLeft !== undefined) yield ['certificate_days_left', daysLeft];
   const roleValues = facts.roleGauges();
   for (const name of Object.keys(roleGauges) as (keyof typeof roleGauges)[]) {
     const value = roleValues[name];
@@ -116,6 +118,7 @@ interface Sample {
 const helpTexts: Readonly<Record<string, string>> = {
   ...table.gauges,
   ...table.roleGauges,
+  ...table.tlsGauges,
   ...table.gaugeSets,
   ...table.counters,
   ...table.counterSets,

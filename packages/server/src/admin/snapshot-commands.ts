@@ -25,11 +25,16 @@ export const privileged = [
 
 export type PrivilegedName = (typeof privileged)[number]['name'];
 
-export interface PrivilegedCall {
-  readonly name: PrivilegedName;
-  readonly method: string;
+export interface Caller {
   readonly authorization: string | undefined;
   readonly callerAddress: string;
+  /** Of its certificate. */
+  readonly subject: string | undefined;
+}
+
+export interface PrivilegedCall extends Caller {
+  readonly name: PrivilegedName;
+  readonly method: string;
   readonly query: Readonly<Record<string, string>>;
   /** The snapshot to restore. */
   readonly body: AsyncIterable<Uint8Array> | undefined;
@@ -100,10 +105,7 @@ export async function runPrivileged(
   }
 }
 
-export async function checkIdentity(
-  facts: ServerFacts,
-  call: Pick<PrivilegedCall, 'authorization' | 'callerAddress'>,
-): Promise<Outcome | undefined> {
+export async function checkIdentity(facts: ServerFacts, call: Caller): Promise<Outcome | undefined> {
   const verdict = await identify(facts, call);
   return verdict === 'granted' ? undefined : refusals[verdict];
 }
@@ -115,16 +117,13 @@ const refusals = {
   reader: refused(403, 'Not authorized'),
 } as const;
 
-async function identify(
-  facts: ServerFacts,
-  call: Pick<PrivilegedCall, 'authorization' | 'callerAddress'>,
-): Promise<Authorization | 'missing'> {
+async function identify(facts: ServerFacts, call: Caller): Promise<Authorization | 'missing'> {
   const written = call.authorization?.trim() ?? '';
   if (written === '') return 'missing';
   const space = written.indexOf(' ');
   const scheme = space < 0 ? written : written.slice(0, space);
   const credential = space < 0 ? '' : written.slice(space + 1).trim();
-  return await facts.authorize({ scheme, credential, address: call.callerAddress });
+  return await facts.authorize({ scheme, credential, address: call.callerAddress, subject: call.subject });
 }
 
 /** Answers when this server has stopped to lead; who leads next is not known then. */

@@ -14,6 +14,8 @@ export interface Draft {
   readonly values: Values;
   readonly sources: Record<SettingName, string>;
   readonly memberLines: { readonly text: string; readonly where: string; readonly isWrong: boolean }[];
+  /** Values of the families of settings, by the key that gave each. */
+  readonly families: Map<SettingName, Map<string, unknown>>;
   readonly problems: string[];
   readonly ignored: IgnoredSetting[];
   readonly notices: string[];

@@ -50,11 +50,11 @@ const dialect: Readonly<Record<string, readonly [key: string, valueOf: (value: s
   ZOO_PROMETHEUS_METRICS_PORT_NUMBER: ['metricsProvider.httpPort', same],
   ZOO_PRE_ALLOC_SIZE: ['preAllocSize', same],
   ZOO_SNAPCOUNT: ['snapCount', same],
-  // Asked for security that is not there yet: the rows of these keys stop the start.
+  // These stop the start unless other settings name the stores and users that they need.
   ZOO_TLS_CLIENT_ENABLE: ['secureClientPort', when('3181')],
   ZOO_TLS_QUORUM_ENABLE: ['sslQuorum', when('true')],
   ZOO_ENABLE_AUTH: ['sessionRequireClientSASLAuth', when('true')],
-  ZOO_ENABLE_QUORUM_AUTH: ['quorum.auth.enableSasl', when('true')],
+  ZOO_ENABLE_QUORUM_AUTH: ['quorum.auth.serverRequireSasl', when('true')],
 };
 
 /** Read elsewhere, or about what only the other images have. */

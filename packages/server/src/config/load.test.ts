@@ -33,8 +33,8 @@ describe('a wrong value', () => {
       'DigestAuthenticationProvider.superDigest=[secret]: expected user:<digest>',
     ],
     [
-      'sessionRequireClientSASLAuth=true',
-      'sessionRequireClientSASLAuth=true: not supported by this version, and starting without it would be less safe ' +
+      'ssl.ocsp=true',
+      'ssl.ocsp=true: not supported by this version, and starting without it would be less safe ' +
         'than what was asked for',
     ],
   ];
@@ -232,33 +232,32 @@ describe('where settings come from', () => {
 });
 
 describe('a setting that asks for security', () => {
-  const asking = [
-    'authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider',
-    'authProvider.sasl=org.example.Mine',
-    'requireClientAuthScheme=sasl',
-    'allowSaslFailedClients=false',
-    'audit.enable=true',
-    'audit.enable=TRUE',
-    'portUnification=true',
-  ];
-  for (const line of asking)
-    it(`stops the start: ${line}`, () => {
-      expect(problemsOf(() => loadFile(line))).toEqual([
-        expect.stringMatching(/^\/srv\/zoo\.cfg:3: .* starting without it would be less safe than what was asked for$/),
-      ]);
-    });
-
-  it('stops it as a property too', () => {
-    expect(problemsOf(() => load(['-Dzookeeper.audit.enable=true']))).toEqual([
-      expect.stringContaining('the audit log is not part of this version'),
-    ]);
+  it.each([
+    ['authProvider.sasl=org.example.Mine', 'Corral runs no Java classes'],
+    ['audit.impl.class=org.example.Mine', 'Corral runs no Java classes'],
+    ['ssl.ocsp=true', 'ssl.crl.location checks for revocation'],
+    ['ssl.crl=true', 'needs ssl.crl.location'],
+    ['secureClientPort=2281', 'needs ssl.keyStore.location'],
+    ['ssl.keyStore.location=k\nsecureClientPort=2281', 'needs ssl.trustStore.location'],
+    ['sslQuorum=true\nssl.quorum.keyStore.location=k', 'needs ssl.quorum.trustStore.location'],
+    ['quorum.auth.serverRequireSasl=true', 'needs quorum.auth.learnerRequireSasl=true'],
+    ['admin.needClientAuth=true\nssl.quorum.trustStore.location=t', 'needs admin.forceHttps=true'],
+    ['enforce.auth.schemes=x509\nenforce.auth.enabled=true', 'x509 needs a TLS port'],
+  ])('stops the start when it cannot get it: %s', (lines, problem) => {
+    expect(problemsOf(() => loadFile(lines))).toEqual([expect.stringMatching(`^/srv/zoo.cfg:3: .*${problem}`)]);
   });
 
-  it('does not where it asks for nothing that is missing', () => {
-    const { ignored } = loadFile(
-      'audit.enable=false\nallowSaslFailedClients=true\nauthProvider.1=org.apache.zookeeper.server.auth.IPAuthenticationProvider',
-    );
-    expect(ignored.map(({ key }) => key)).toEqual(['audit.enable', 'allowSaslFailedClients', 'authProvider.1']);
+  it('is reported when nothing uses it', () => {
+    const { ignored } = loadFile('ssl.keyStore.location=k\naudit.file=a');
+    expect(ignored.map(({ key }) => key)).toEqual(['ssl.keyStore.location', 'audit.file']);
+  });
+
+  it('may be a family of keys, of which each counts once', () => {
+    expect(loadFile('superUser=a\nsuperUser.1=b\nsuperUser.x=c\nsuperUser.1=d').config.saslSuperUsers).toEqual([
+      'a',
+      'd',
+      'c',
+    ]);
   });
 });
 

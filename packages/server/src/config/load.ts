@@ -7,11 +7,12 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { resolve } from 'node:path';
 import type { Member } from '@corral/protocol';
+import { checkSecurity } from './check-security.ts';
 import { quote } from './draft.ts';
 import type { Draft, IgnoredSetting, Values } from './draft.ts';
 import { explainFileError } from '../file-errors.ts';
 import { secretPlaceholder } from './kinds.ts';
-import { isSecretKey, meaningOf } from './names.ts';
+import { bareKey, isSecretKey, meaningOf } from './names.ts';
 import type { EnsemblePlace } from './members.ts';
 import { membersOf, onlyMember, placeOf, readMyId, takeServer } from './membership.ts';
 import type { Setting } from './setting.ts';
@@ -70,6 +71,7 @@ export function loadConfig(
     values: Object.fromEntries(rows.map(([name, row]) => [name, row.fallback])) as Values,
     sources: Object.fromEntries(rows.map(([name]) => [name, 'default'])) as Record<SettingName, string>,
     memberLines: [],
+    families: new Map(),
     problems: [...collected.problems],
     ignored: [...collected.ignored],
     notices: [],
@@ -166,11 +168,16 @@ function takeValue(draft: Draft, entry: RawEntry, name: SettingName, row: Settin
     draft.ignored.push({ key: row.key, reason: row.remark ?? 'not supported by this version' });
   }
   const before = draft.sources[name];
-  if (before !== 'default' && String(draft.values[name]) !== String(parsed.value)) {
+  let { value } = parsed;
+  if (row.isFamily === true) {
+    const family = draft.families.get(name) ?? new Map<string, unknown>();
+    draft.families.set(name, family.set(bareKey(entry.key), value));
+    value = [...family.values()].flat();
+  } else if (before !== 'default' && String(draft.values[name]) !== String(parsed.value)) {
     draft.notices.push(`${entry.where}: ${row.key} was set before by ${before}; this one counts`);
   }
   // The kind of a row yields the type of that row's value: the table ties them together when it is compiled.
-  (draft.values as Record<SettingName, unknown>)[name] = parsed.value;
+  (draft.values as Record<SettingName, unknown>)[name] = value;
   draft.sources[name] = entry.where;
 }
 
@@ -210,7 +217,8 @@ function takeClientPort(draft: Draft, collected: Collected, own: Member | undefi
     if (host !== anyAddress && elsewhere === undefined) values.clientPortAddress = host;
   }
   if (values.clientPort !== undefined) return;
-  if (collected.configFile === undefined) values.clientPort = defaultClientPort;
+  if (collected.configFile === undefined && values.secureClientPort === undefined)
+    values.clientPort = defaultClientPort;
   // A wrong line of a member may be the one that names the port.
   else if (
     values.secureClientPort === undefined &&
@@ -234,11 +242,7 @@ function checkTogether(draft: Draft): void {
         `maxSessionTimeout=${values.maxSessionTimeoutMs}`,
     );
   }
-  const unknownScheme = values.enforceAuthSchemes.find((scheme) => scheme !== 'digest' && scheme !== 'ip');
-  if (values.enforceAuthEnabled && (values.enforceAuthSchemes.length === 0 || unknownScheme !== undefined)) {
-    const shown = values.enforceAuthSchemes.join(',');
-    problems.push(`${sources.enforceAuthSchemes}: enforce.auth.schemes=${quote(shown)}: expected digest, ip or both`);
-  }
+  checkSecurity(draft);
   if (!/^(\/[A-Za-z0-9._~-]+)+$/.test(values.adminCommandUrl)) {
     problems.push(
       `${sources.adminCommandUrl}: admin.commandURL=${quote(values.adminCommandUrl)}: expected a path like /commands`,

@@ -18,6 +18,11 @@ const prefix = 'zookeeper.';
 
 const byKey = new Map(rows.map(([name, row]) => [row.key, name]));
 
+function nameOf(key: string): SettingName | undefined {
+  const head = byKey.get(key.split('.')[0]);
+  return head !== undefined && settings[head].isFamily === true ? head : byKey.get(key);
+}
+
 const byAlias = new Map(rows.flatMap(([name, { alias }]) => (alias === undefined ? [] : [[alias, name]])));
 
 /** Follows Apache: a key of zoo.cfg that is not its own becomes the system property with the prefix before it. */
@@ -38,7 +43,7 @@ function meaningInFile(entry: RawEntry): Meaning {
   if (key.startsWith('server.') || /^(group|weight)\.\d+$/.test(key)) return { kind: 'server' };
   const bare = bareKey(key);
   if (bare !== key && isKnown(bare)) return ignored(`in a configuration file the key is ${bare}, without "${prefix}"`);
-  const name = byKey.get(key);
+  const name = nameOf(key);
   const origin = name === undefined ? undefined : settings[name].from;
   if (origin === 'plain') return ignored(`it counts only as a system property; start with -D${key}=…`);
   return name === undefined || origin === 'start' ? withoutRow(entry, key) : rowMeaning(name);
@@ -49,7 +54,7 @@ function meaningOfProperty(entry: RawEntry): Meaning {
   const alias = byAlias.get(key);
   if (alias !== undefined) return rowMeaning(alias);
   const bare = bareKey(key);
-  const name = byKey.get(bare);
+  const name = nameOf(bare);
   const origin = name === undefined ? undefined : settings[name].from;
   if (name === undefined || origin === 'start') return withoutRow(entry, bare);
   if (entry.naming === 'argument' && origin !== 'plain') return rowMeaning(name);
@@ -66,11 +71,11 @@ function withoutRow(entry: RawEntry, bare: string): Meaning {
   return ignored(known?.reason ?? unknownReason(bare));
 }
 
-const bareKey = (key: string): string => (key.startsWith(prefix) ? key.slice(prefix.length) : key);
+export const bareKey = (key: string): string => (key.startsWith(prefix) ? key.slice(prefix.length) : key);
 
 const rowMeaning = (name: SettingName): Meaning => ({ kind: 'row', name, row: settings[name] });
 const ignored = (reason: string): Meaning => ({ kind: 'ignored', reason });
-const isKnown = (key: string): boolean => byKey.has(key) || ignoredKeyOf(key) !== undefined;
+const isKnown = (key: string): boolean => nameOf(key) !== undefined || ignoredKeyOf(key) !== undefined;
 
 function ignoredKeyOf(key: string): (typeof ignoredKeys)[number] | undefined {
   return ignoredKeys.find((row) => (row.key.endsWith('.*') ? key.startsWith(row.key.slice(0, -1)) : row.key === key));

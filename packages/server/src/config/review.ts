@@ -1,5 +1,6 @@
 // Explains the effect of a configuration key by key, without starting a server: for users who come from ZooKeeper.
 
+import { Security } from '../security/security.ts';
 import { ConfigError, loadConfig } from './load.ts';
 import type { LoadedConfig } from './load.ts';
 import { valueText } from './shown.ts';
@@ -21,6 +22,7 @@ export function reviewConfig(input: Parameters<typeof loadConfig>[0]): Reviewed[
 }
 
 function reviewed({ config, sources, ignored, notices, ensemble }: LoadedConfig): Reviewed[] {
+  const warnings = new Security({ config, ensemble }).warnings();
   const used = rows
     .filter(([name]) => sources[name] !== 'default')
     .map(([name, row]) => `${sources[name]}: ${row.key}=${valueText(row, config[name])}`);
@@ -31,6 +33,6 @@ function reviewed({ config, sources, ignored, notices, ensemble }: LoadedConfig)
   return [
     ...[...used, ...members].map((text): Reviewed => ({ level: 'ok', text })),
     ...ignored.map(({ key, reason }): Reviewed => ({ level: 'note', text: `${key} has no effect: ${reason}` })),
-    ...notices.map((text): Reviewed => ({ level: 'note', text })),
+    ...[...notices, ...warnings].map((text): Reviewed => ({ level: 'note', text })),
   ];
 }

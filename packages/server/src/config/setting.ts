@@ -35,6 +35,8 @@ export interface Setting<T> {
   readonly alias?: string;
   /** Of a row without effect: why, or what gives the same protection here. */
   readonly remark?: string;
+  /** `key.<anything>` sets it too, and the values of all these keys make up a list. */
+  readonly isFamily?: boolean;
 }
 
 export interface Extras {
@@ -72,6 +74,10 @@ export const plain = builder('plain');
 export const start = builder('start');
 
 export const ensemble = <T>(setting: Setting<T>): Setting<T> => ({ ...setting, status: 'ensemble' });
+export const family = (setting: Setting<readonly string[]>): Setting<readonly string[]> => ({
+  ...setting,
+  isFamily: true,
+});
 export const later = <T>(setting: Setting<T>, remark?: string): Setting<T> => withStatus(setting, 'later', remark);
 export const refused = <T>(setting: Setting<T>, remark?: string): Setting<T> => withStatus(setting, 'refused', remark);
 

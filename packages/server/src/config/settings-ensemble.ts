@@ -2,7 +2,7 @@
 // has company. A chapter of the table in settings.ts.
 
 import { boolean, integer, path, peers, port, word, yesNo } from './kinds.ts';
-import { cfg, ensemble, later, property, refused } from './setting.ts';
+import { cfg, ensemble, later, property } from './setting.ts';
 
 /** A million proposals before the end: no batch is larger. */
 const counterMax = 0xffffffff - (1 << 20);
@@ -42,21 +42,11 @@ export const ensembleSettings = {
       'quorum.allowedAddresses',
       peers,
       undefined,
-      'From where somebody may speak at the quorum and election ports, as members do not authenticate: `members`, from the ' +
+      'From where somebody may speak at the quorum and election ports, with or without authentication: `members`, from the ' +
         "addresses of the configuration's members only; a list of IP addresses and subnets: from these besides; `any`. " +
         'A member that calls from another address than its name has must be in the list. Not in Apache.',
       { fallbackText: 'members; any with reconfigEnabled=true, since servers join that no configuration names yet' },
     ),
-  ),
-  sslQuorum: refused(cfg('sslQuorum', boolean, false, 'Members talk over TLS.')),
-  quorumPortUnification: refused(cfg('portUnification', boolean, false, 'Members may talk over TLS or plainly.')),
-  sslQuorumReloadCertFiles: later(cfg('sslQuorumReloadCertFiles', boolean, false, 'Reload changed certificates.')),
-  quorumAuthEnableSasl: refused(cfg('quorum.auth.enableSasl', boolean, false, 'Members may authenticate by SASL.')),
-  quorumAuthServerRequireSasl: refused(
-    cfg('quorum.auth.serverRequireSasl', boolean, false, 'Members must authenticate when they connect.'),
-  ),
-  quorumAuthLearnerRequireSasl: refused(
-    cfg('quorum.auth.learnerRequireSasl', boolean, false, 'Members must authenticate to the leader.'),
   ),
   multiAddressEnabled: ensemble(
     cfg('multiAddress.enabled', boolean, false, 'A member may have several addresses.', {

@@ -19,23 +19,6 @@ const group = (
       ...(asksForSecurity === undefined ? {} : { asksForSecurity }),
     }));
 
-const stores = (prefix: string) =>
-  ['keyStore', 'trustStore']
-    .flatMap((store) => ['location', 'password', 'passwordPath', 'type'].map((part) => `${prefix}.${store}.${part}`))
-    .join(' ');
-
-const tlsKeys = (prefix: string) =>
-  [stores(prefix)]
-    .concat(
-      (
-        'protocol enabledProtocols ciphersuites clientAuth hostnameVerification clientHostnameVerification crl ocsp ' +
-        'allowReverseDnsLookup handshakeDetectionTimeoutMillis context.supplier.class'
-      )
-        .split(' ')
-        .map((name) => `${prefix}.${name}`),
-    )
-    .join(' ');
-
 export const ignoredKeys: readonly IgnoredKey[] = [
   ...group(
     'cfg',
@@ -138,54 +121,14 @@ export const ignoredKeys: readonly IgnoredKey[] = [
     `disableAutoWatchReset request.timeout client.secure sasl.client sasl.client.* sasl.clientconfig
      server.realm server.principal`,
   ),
-  ...group('property', 'TLS is not part of this version', `${tlsKeys('ssl')} ssl.authProvider client.certReload`),
-  ...group('property', 'TLS is not part of this version', `${tlsKeys('ssl.quorum')} fips-mode`),
+  ...group('property', 'Corral has no Kerberos', 'kerberos.* kinit requireKerberosConfig security.auth_to_local'),
+  ...group('cfg', 'Corral has no Kerberos', 'quorum.auth.kerberos.servicePrincipal'),
+  ...group('property', 'it belongs to a Java class, EnsembleAuthenticationProvider', 'ensembleAuthName'),
   ...group(
     'property',
-    'identities by certificate need TLS, which is not part of this version',
-    'X509AuthenticationProvider.superUser',
+    'Corral runs no Java classes; audit.file and audit.format say where the audit log goes',
+    'audit.impl.class',
+    (name) => !/\.(Slf4j|Log4j)AuditLogger$/.test(name.trim()),
   ),
-  ...group(
-    'property',
-    'SASL and Kerberos are not part of this version',
-    `sasl.serverconfig letAnySaslUserDoX SASLAuthenticationProvider.superPassword
-     superUser superUser.* kerberos.* kinit requireKerberosConfig security.auth_to_local`,
-  ),
-  ...group(
-    'cfg',
-    'SASL and Kerberos are not part of this version',
-    `quorum.auth.learner.saslLoginContext quorum.auth.server.saslLoginContext
-     quorum.auth.kerberos.servicePrincipal`,
-  ),
-  ...group(
-    'property',
-    'it names Java classes; digest, ip and world are built in, others are not part of this version',
-    'ensembleAuthName',
-  ),
-  ...group(
-    'property',
-    'it names Java classes; digest, ip and world are built in, others are not part of this version',
-    'authProvider.*',
-    (name) => !/\.(Digest|IP)AuthenticationProvider$/.test(name.trim()),
-  ),
-  ...group(
-    'property',
-    'clients cannot authenticate by SASL in this version',
-    'requireClientAuthScheme',
-    (schemes) => schemes.trim() !== '',
-  ),
-  ...group(
-    'property',
-    'clients cannot authenticate by SASL in this version',
-    'allowSaslFailedClients',
-    (value) => value.trim().toLowerCase() !== 'true',
-  ),
-  ...group(
-    'property',
-    'the audit log is not part of this version',
-    'audit.enable',
-    (value) => value.trim().toLowerCase() === 'true',
-  ),
-  ...group('property', 'the audit log is not part of this version', 'audit.impl.class'),
   ...group('cfg', 'two-server ensembles with an oracle are not supported', 'oraclePath'),
 ];

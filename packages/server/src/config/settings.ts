@@ -3,10 +3,12 @@
 //
 // Where a default differs from Apache's, its row says so. An object below is a chapter of the reference.
 
-import { address, boolean, decimal, hash, integer, list, path, port, secret, text, word, yesNo } from './kinds.ts';
-import { cfg, ensemble, later, plain, property, refused, start } from './setting.ts';
+import { address, boolean, hash, integer, list, path, port, secret, text, word, yesNo } from './kinds.ts';
+import { cfg, ensemble, plain, property, start } from './setting.ts';
 import type { Setting } from './setting.ts';
 import { ensembleSettings } from './settings-ensemble.ts';
+import { auditSettings, saslSettings, tlsSettings } from './settings-security.ts';
+import { throttleSettings } from './settings-throttle.ts';
 
 const ms = { unit: 'milliseconds' } as const;
 /** Sign for "not set, worked out from other settings", as in Apache. */
@@ -21,9 +23,16 @@ const network = {
     flag: '--client-address',
     fallbackText: 'all addresses',
   }),
-  secureClientPort: refused(cfg('secureClientPort', port, undefined, 'Port for clients that use TLS.')),
-  secureClientPortAddress: later(cfg('secureClientPortAddress', address, undefined, 'Address of the TLS port.')),
-  clientPortUnification: refused(property('client.portUnification', boolean, false, 'TLS and plain on one port.')),
+  secureClientPort: cfg(
+    'secureClientPort',
+    port,
+    undefined,
+    'Port for clients that use TLS. Without clientPort it is the only one.',
+  ),
+  secureClientPortAddress: cfg('secureClientPortAddress', address, undefined, 'Address of the TLS port.', {
+    fallbackText: 'all addresses',
+  }),
+  clientPortUnification: property('client.portUnification', boolean, false, 'clientPort accepts TLS as well.'),
   clientPortListenBacklog: cfg(
     'clientPortListenBacklog',
     integer({ min: -1, max: 65535 }),
@@ -133,15 +142,6 @@ const sessions = {
   ),
 };
 
-/** Settings that have no effect in Apache either while the throttle is off. */
-const tuning = <T>(setting: Setting<T>): Setting<T> => later(setting, 'it tunes a throttle that Corral does not have');
-
-/** Protection that is asked for in Apache's words, and what gives it here. */
-const insteadOf = {
-  large: 'clientInputBytesMax bounds the bytes of all requests that are on their way',
-  requests: 'globalOutstandingLimit bounds the requests in work, and each client has its share of every turn',
-} as const;
-
 /** A value below zero is the same as 0, as in Apache. */
 const none = { raisedToMin: true } as const;
 
@@ -203,69 +203,7 @@ const limits = {
     'Bytes by which a record in the log or between servers may exceed a request.',
     { fallbackText: 'jute.maxbuffer' },
   ),
-  largeRequestMaxBytes: refused(
-    property('largeRequestMaxBytes', integer({ unit: 'bytes' }), 104857600, 'Bytes of large requests in work.'),
-    insteadOf.large,
-  ),
-  largeRequestThreshold: refused(
-    property('largeRequestThreshold', integer({ min: -1, unit: 'bytes' }), -1, 'From here on a request is large.'),
-    insteadOf.large,
-  ),
-  requestThrottleMaxRequests: refused(
-    property('request_throttle_max_requests', integer(), 0, 'Requests in work before others wait; 0 is no limit.'),
-    insteadOf.requests,
-  ),
-  throttledOpWaitTimeMs: refused(
-    property('throttled_op_wait_time', integer(ms), 0, 'Requests that waited longer are refused; 0 is no limit.'),
-    insteadOf.requests,
-  ),
-  requestThrottleStallTimeMs: tuning(
-    property('request_throttle_stall_time', integer({ min: 1, ...ms }), 100, 'Longest step of such a wait.'),
-  ),
-  requestThrottleDropStale: tuning(
-    property('request_throttle_drop_stale', boolean, true, 'Drop waiting requests that nobody waits for any more.'),
-  ),
-  requestStaleLatencyCheck: tuning(
-    property('request_stale_latency_check', boolean, false, 'Requests older than the session timeout are stale.'),
-  ),
-  requestStaleConnectionCheck: tuning(
-    property('request_stale_connection_check', boolean, true, 'Requests of closed connections are stale.'),
-  ),
-  connectionThrottleTokens: refused(
-    property('connection_throttle_tokens', integer(), 0, 'Token bucket for new connections; 0 turns it off.'),
-    'maxClientCnxns bounds the connections of one address, maxCnxns all of them',
-  ),
-  connectionThrottleFillTime: tuning(property('connection_throttle_fill_time', integer(ms), 1, 'Time between fills.')),
-  connectionThrottleFillCount: tuning(property('connection_throttle_fill_count', integer(), 1, 'Tokens of a fill.')),
-  connectionThrottleFreezeTime: tuning(
-    property('connection_throttle_freeze_time', integer({ min: -1, ...ms }), -1, 'Time between drop adjustments.'),
-  ),
-  connectionThrottleDropIncrease: tuning(
-    property('connection_throttle_drop_increase', decimal({ min: 0, max: 1 }), 0.02, 'Step up of the drop chance.'),
-  ),
-  connectionThrottleDropDecrease: tuning(
-    property('connection_throttle_drop_decrease', decimal({ min: 0, max: 1 }), 0.002, 'Step down of the drop chance.'),
-  ),
-  connectionThrottleDecreaseRatio: tuning(
-    property(
-      'connection_throttle_decrease_ratio',
-      decimal({ min: 0, max: 1 }),
-      0,
-      'Fill level that begins a step down.',
-    ),
-  ),
-  connectionThrottleWeightEnabled: tuning(
-    property('connection_throttle_weight_enabled', boolean, false, 'Count kinds of connections differently.'),
-  ),
-  connectionThrottleGlobalWeight: tuning(
-    property('connection_throttle_global_session_weight', integer(), 3, 'Tokens for a new global session.'),
-  ),
-  connectionThrottleRenewWeight: tuning(
-    property('connection_throttle_renew_session_weight', integer(), 2, 'Tokens for a renewed session.'),
-  ),
-  connectionThrottleLocalWeight: tuning(
-    property('connection_throttle_local_session_weight', integer(), 1, 'Tokens for a new local session.'),
-  ),
+  ...throttleSettings,
 };
 
 const nodes = {
@@ -308,9 +246,6 @@ const security = {
     false,
     'Take the address of AdminServer callers from the last entry of X-Forwarded-For. Only behind a proxy that sets it.',
   ),
-  sessionRequireClientSaslAuth: refused(
-    property('sessionRequireClientSASLAuth', boolean, false, 'Clients must authenticate by SASL.'),
-  ),
   enforceAuthEnabled: property(
     'enforce.auth.enabled',
     boolean,
@@ -321,7 +256,7 @@ const security = {
     'enforce.auth.schemes',
     list,
     [],
-    'Schemes that enforce.auth.enabled accepts: digest, ip.',
+    'Schemes that enforce.auth.enabled accepts: digest, ip, sasl, x509.',
   ),
 };
 
@@ -362,9 +297,14 @@ const operations = {
   ),
   adminSnapshotEnabled: property('admin.snapshot.enabled', boolean, true, 'The command snapshot is available.'),
   adminRestoreEnabled: property('admin.restore.enabled', boolean, true, 'The command restore is available.'),
-  adminPortUnification: refused(property('admin.portUnification', boolean, false, 'HTTP and HTTPS on one port.')),
-  adminForceHttps: refused(property('admin.forceHttps', boolean, false, 'Answer HTTPS only.')),
-  adminNeedClientAuth: refused(property('admin.needClientAuth', boolean, false, 'Callers need a certificate.')),
+  adminPortUnification: property('admin.portUnification', boolean, false, 'HTTP and HTTPS on one port.'),
+  adminForceHttps: property(
+    'admin.forceHttps',
+    boolean,
+    false,
+    'HTTPS only. As in Apache, it uses the files of ssl.quorum.*.',
+  ),
+  adminNeedClientAuth: property('admin.needClientAuth', boolean, false, 'Callers need a certificate.'),
   metricsProvider: cfg(
     'metricsProvider.className',
     text,
@@ -395,6 +335,9 @@ export const chapters = {
   'Limits and throttling': limits,
   'Kinds of nodes': nodes,
   'Access control': security,
+  TLS: tlsSettings,
+  SASL: saslSettings,
+  'Audit log': auditSettings,
   'Operations and logging': operations,
   Ensembles: ensembleSettings,
 };
@@ -406,6 +349,9 @@ export const settings = {
   ...limits,
   ...nodes,
   ...security,
+  ...tlsSettings,
+  ...saslSettings,
+  ...auditSettings,
   ...operations,
   ...ensembleSettings,
 };

@@ -3,15 +3,17 @@
 import { createServer } from 'node:net';
 import type { Config } from '../config/load.ts';
 
-/** Rejects, as a server that listens would, when the client port cannot be bound. */
-export async function checkPortIsFree({
-  clientPort = 0,
-  clientPortAddress,
-}: Pick<Config, 'clientPort' | 'clientPortAddress'>): Promise<void> {
-  if (clientPort === 0) return;
+/** Rejects, as a server that listens would, when a port for clients cannot be bound. */
+export async function checkPortsAreFree(config: Config): Promise<void> {
+  await check(config.clientPortAddress, config.clientPort);
+  await check(config.secureClientPortAddress, config.secureClientPort);
+}
+
+async function check(host: string | undefined, port = 0): Promise<void> {
+  if (port === 0) return;
   const probe = createServer();
   await new Promise<void>((resolve, reject) => {
     probe.once('error', reject);
-    probe.listen(clientPort, clientPortAddress, () => probe.close(() => resolve()));
+    probe.listen(port, host, () => probe.close(() => resolve()));
   });
 }

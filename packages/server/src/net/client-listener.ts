@@ -1,14 +1,31 @@
-// The client port: accepts connections within the limits, tells four-letter words from frames by the first four bytes,
+// The client ports: accepts connections within the limits, tells four-letter words from frames by the first four bytes,
 // and hands everything else to whoever drives the replica.
 
 import { createServer } from 'node:net';
 import type { AddressInfo, Server, Socket } from 'node:net';
+import { tlsRefusals } from '@corral/protocol';
 import { ClientConnection, plainAddress } from './client-connection.ts';
-import { readAcceptedInto } from './shared-reads.ts';
+import { Handshakes } from './handshakes.ts';
+import type { HandshakeOptions } from './handshakes.ts';
+import { readAcceptedInto, readEvents } from './shared-reads.ts';
+import { acceptTls, startsTls } from './tls.ts';
+import type { Accepted, Tls } from './tls.ts';
+
+interface SecurePorts {
+  readonly tls: Tls;
+  readonly host: string | undefined;
+  /** Port for TLS alone. */
+  readonly port: number | undefined;
+  /** The other port accepts TLS as well. */
+  readonly isUnified: boolean;
+}
 
 export interface ListenerOptions {
   readonly host: string | undefined;
-  readonly port: number;
+  /** Undefined when all clients use the TLS port. */
+  readonly port: number | undefined;
+  readonly secure?: SecurePorts | undefined;
+  readonly handshakes: HandshakeOptions;
   /** Connections the system keeps waiting; -1 leaves it to the system. */
   readonly backlog: number;
   /** Limits for connections from one address and in total; 0 means no limit. */
@@ -21,7 +38,7 @@ export interface ListenerOptions {
 
 /** Events of connections. The bytes are valid only during the call. */
 export interface ListenerEvents {
-  opened(connection: ClientConnection): void;
+  opened(connection: ClientConnection, proof: Omit<Accepted, 'socket'>): void;
   received(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): void;
   drained(connection: ClientConnection): void;
   closed(connection: ClientConnection): void;
@@ -37,6 +54,8 @@ export class ClientListener {
   readonly #options: ListenerOptions;
   readonly #events: ListenerEvents;
   #server: Server;
+  readonly #secureServer: Server;
+  readonly handshakes: Handshakes;
   readonly #connections = new Map<number, ClientConnection>();
   readonly #perAddress = new Map<string, number>();
   readonly #freeIds: number[] = [];
@@ -49,11 +68,13 @@ export class ClientListener {
     this.#options = options;
     this.#events = events;
     this.#server = this.#makeServer();
+    this.#secureServer = this.#makeServer('secure');
+    this.handshakes = new Handshakes(options.handshakes);
   }
 
-  #makeServer(): Server {
+  #makeServer(kind: 'plain' | 'secure' = 'plain'): Server {
     const server = createServer({ pauseOnConnect: true, noDelay: true, keepAlive: this.#options.keepAlive });
-    server.on('connection', (socket) => this.#accept(socket));
+    server.on('connection', (socket) => this.#accept(socket, kind));
     return server;
   }
 
@@ -61,9 +82,15 @@ export class ClientListener {
     return this.#connections;
   }
 
-  /** Starts to listen; resolves to the port. */
-  listen(): Promise<number> {
-    return this.#bind(this.#server, this.#options.host, this.#options.port);
+  /** Starts to listen; resolves to the plain port, or to the TLS port if there is no other. */
+  async listen(): Promise<number> {
+    const { host, port, secure } = this.#options;
+    if (secure?.port !== undefined) await this.#bind(this.#secureServer, secure.host, secure.port);
+    return port === undefined ? this.securePort! : this.#bind(this.#server, host, port);
+  }
+
+  get securePort(): number | undefined {
+    return (this.#secureServer.address() as AddressInfo | null)?.port;
   }
 
   /**
@@ -105,6 +132,8 @@ export class ClientListener {
   /** Accepts nobody any more. */
   stopAccepting(): void {
     this.#server.close();
+    this.#secureServer.close();
+    this.handshakes.abortAll();
   }
 
   /** Cuts every connection. */
@@ -112,7 +141,7 @@ export class ClientListener {
     for (const { socket } of this.#connections.values()) socket.destroy();
   }
 
-  #accept(accepted: Socket): void {
+  #accept(accepted: Socket, kind: 'plain' | 'secure'): void {
     const address = plainAddress(accepted.remoteAddress ?? '');
     const reason = this.#refusal(address);
     if (reason !== undefined) {
@@ -121,30 +150,43 @@ export class ClientListener {
       accepted.destroy();
       return;
     }
+    const { secure } = this.#options;
+    if (secure === undefined || (kind === 'plain' && !secure.isUnified))
+      return this.#open(accepted, address, undefined);
+    const policy = { isUnified: kind === 'plain', refusals: tlsRefusals };
+    this.handshakes.run(accepted, acceptTls(accepted, secure.tls, policy), ({ socket, ...proof }) => {
+      if (!socket.destroyed) this.#open(socket, address, proof);
+    });
+  }
+
+  /** `proof`: the outcome of the handshake, if the port has one. */
+  #open(accepted: Socket, address: string, proof: Omit<Accepted, 'socket'> | undefined): void {
     const id = this.#freeIds.pop() ?? this.#nextId++;
     const first: { state: 'waiting' | 'frames' | 'word'; bytes: Uint8Array } = {
       state: 'waiting',
       bytes: new Uint8Array(0),
     };
-    const socket = readAcceptedInto(this.#readBuffer, accepted, (bytes) => {
+    const received = (bytes: Uint8Array): void => {
       if (first.state === 'frames') this.#events.received(connection, bytes, 0, bytes.length);
       else if (first.state === 'waiting') this.#firstBytes(connection, first, bytes);
-    });
+    };
+    const socket =
+      proof === undefined ? readAcceptedInto(this.#readBuffer, accepted, received) : readEvents(accepted, received);
     const connection = new ClientConnection(id, socket, this.#options.backlogBytesMax);
     this.#connections.set(id, connection);
     this.#perAddress.set(address, (this.#perAddress.get(address) ?? 0) + 1);
     socket.on('error', () => socket.destroy()); // a reset says no more than the close that follows
     socket.on('drain', () => this.#events.drained(connection));
     socket.on('close', () => this.#closed(connection, address));
-    this.#events.opened(connection);
+    this.#events.opened(connection, proof ?? { isSecure: false });
     socket.resume();
   }
 
   #refusal(address: string): string | undefined {
     const { perAddressMax, totalMax } = this.#options;
-    if (totalMax > 0 && this.#connections.size >= totalMax)
+    if (totalMax > 0 && this.#connections.size + this.handshakes.size >= totalMax)
       return `${totalMax} connections are open, as many as maxCnxns or the file descriptors of this process allow`;
-    const open = this.#perAddress.get(address) ?? 0;
+    const open = (this.#perAddress.get(address) ?? 0) + this.handshakes.from(address);
     if (perAddressMax > 0 && open >= perAddressMax)
       return `maxClientCnxns: ${perAddressMax} connections from this address are open`;
     return undefined;
@@ -162,8 +204,16 @@ export class ClientListener {
       return;
     }
     first.bytes = new Uint8Array(0);
-    first.state = this.#events.word(connection, all, 0) ? 'word' : 'frames';
+    first.state = this.#refusesTls(connection, all) || this.#events.word(connection, all, 0) ? 'word' : 'frames';
     if (first.state === 'frames') this.#events.received(connection, all, 0, all.length);
+  }
+
+  #refusesTls({ socket, address }: ClientConnection, bytes: Uint8Array): boolean {
+    if (!startsTls(bytes)) return false;
+    this.#options.handshakes.failed(address, 'it uses TLS, which this port does not; see secureClientPort');
+    socket.write(tlsRefusals.noTls);
+    socket.destroySoon();
+    return true;
   }
 
   #closed(connection: ClientConnection, address: string): void {

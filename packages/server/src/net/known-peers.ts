@@ -1,5 +1,5 @@
-// From which addresses somebody may speak at the ports between members. Members do not prove who they are, so the address is
-// all there is to tell them from strangers: those that the configuration names, and those that the operator adds.
+// From which addresses somebody may speak at the ports between members. This is checked before TLS and SASL, and
+// without them it is the only check: the addresses that the configuration names, and those that the operator adds.
 
 import { lookup } from 'node:dns/promises';
 import { BlockList, isIP } from 'node:net';
@@ -76,10 +76,26 @@ export class KnownPeers {
 
   #collect(): void {
     const known = [...this.#hosts].flatMap((host) => (isIP(host) === 0 ? (this.#addresses.get(host) ?? []) : [host]));
-    // A server that listens on one loopback address may call from another.
-    const isLocal = known.some((address) => contains(loopback, address));
-    this.#members = blockListOf(isLocal ? [...known, '127.0.0.0/8', '::1'] : known);
+    this.#members = sourcesOf(known);
   }
+
+  get hosts(): ReadonlySet<string> {
+    return this.#hosts;
+  }
+}
+
+export const isLoopback = (address: string): boolean => contains(loopback, address);
+
+/** A server that listens on one loopback address may call from another. */
+const sourcesOf = (addresses: readonly string[]): BlockList =>
+  blockListOf(addresses.some(isLoopback) ? [...addresses, '127.0.0.0/8', '::1'] : addresses);
+
+/** Whether one of these hosts calls from the address. Names are looked up one by one, and only as far as needed. */
+export async function isAddressOf(hosts: readonly string[], address: string): Promise<boolean> {
+  if (contains(sourcesOf(hosts.filter((host) => isIP(host) !== 0)), address)) return true;
+  for (const name of hosts.filter((host) => isIP(host) === 0))
+    if (contains(sourcesOf(await lookupAll(name).catch(() => [])), address)) return true;
+  return false;
 }
 
 async function lookupAll(host: string): Promise<readonly string[]> {

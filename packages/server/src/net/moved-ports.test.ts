@@ -45,7 +45,16 @@ const nothing = (): void => undefined;
 
 function clientListener(): ClientListener {
   const listener = new ClientListener(
-    { host, port: 0, backlog: -1, perAddressMax: 0, totalMax: 0, keepAlive: false, backlogBytesMax: 1 << 20 },
+    {
+      host,
+      port: 0,
+      backlog: -1,
+      perAddressMax: 0,
+      totalMax: 0,
+      keepAlive: false,
+      backlogBytesMax: 1 << 20,
+      handshakes: { max: 0, timeoutMs: 1, failed: nothing },
+    },
     { opened: nothing, received: nothing, drained: nothing, closed: nothing, refused: nothing, word: () => false },
   );
   opened.push({ close: () => (listener.stopAccepting(), listener.destroyAll()) });
@@ -81,7 +90,7 @@ test('the ports for members move together, or not at all', async () => {
       held: new Map(),
       known: new KnownPeers('any'),
     },
-    { ...events, refused: nothing },
+    { ...events, refused: nothing, handshakeFailed: nothing },
   );
   opened.push(network);
   const [election, quorum, next] = [await freePort(), await freePort(), await freePort()];

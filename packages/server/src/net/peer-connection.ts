@@ -1,5 +1,5 @@
 // A socket to another member: the host's side of a PeerLink. All data of one step of the replica is sent with one
-// system call. TLS and SASL between members will wrap the socket in peer-network.ts, without changes here.
+// system call.
 
 import type { Socket } from 'node:net';
 import type { PeerLink } from '@corral/core';
@@ -16,6 +16,8 @@ export class PeerConnection implements PeerLink {
   readonly address: string;
   #isClosing = false;
   #isCorked = false;
+  /** Calls that wait for SASL. */
+  #held: (() => void)[] | undefined;
 
   constructor(id: number, socket: Socket) {
     this.id = id;
@@ -29,6 +31,7 @@ export class PeerConnection implements PeerLink {
 
   send(bytes: Uint8Array): void {
     const { socket } = this;
+    if (this.#held !== undefined) return void this.#held.push(() => this.send(bytes));
     if (this.#isClosing || socket.destroyed) return;
     if (!this.#isCorked) {
       this.#isCorked = true;
@@ -43,6 +46,7 @@ export class PeerConnection implements PeerLink {
   }
 
   close(): void {
+    if (this.#held !== undefined) return void this.#held.push(() => this.close());
     if (this.#isClosing) return;
     this.#isClosing = true;
     const { socket } = this;
@@ -50,6 +54,24 @@ export class PeerConnection implements PeerLink {
     if (socket.destroyed) return;
     const timer = setTimeout(() => socket.destroy(), lingerMs);
     socket.once('close', () => clearTimeout(timer));
+  }
+
+  /**
+   * Of all that `open` and later steps send, only the first message leaves before `release`: SASL on the election port
+   * follows the greeting, which the core writes.
+   */
+  holdAfterGreeting(open: () => void): void {
+    const held: (() => void)[] = (this.#held = []);
+    open();
+    this.#held = undefined;
+    held.shift()?.();
+    this.#held = held;
+  }
+
+  release(): void {
+    const held = this.#held ?? [];
+    this.#held = undefined;
+    for (const call of held) call();
   }
 
   pause(): void {

@@ -20,6 +20,7 @@ async function door(known: KnownPeers) {
     received: (_, bytes) => void told.push(`received ${bytes.length}`),
     drained: () => undefined,
     closed: () => void told.push('closed'),
+    handshakeFailed: () => undefined,
     dialFailed: () => undefined,
     refused: (_, reason) => void refusals.push(reason),
   };

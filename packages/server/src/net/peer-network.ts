@@ -5,11 +5,18 @@
 import { connect, createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
 import type { PeerAddress, PeerPort } from '@corral/core';
+import { isAuthPacket } from '@corral/protocol';
+import type { DigestLogin } from '@corral/protocol';
+import type { MemberLogins } from '../security/users.ts';
+import { Handshakes } from './handshakes.ts';
 import type { KnownPeers } from './known-peers.ts';
 import { PeerConnection } from './peer-connection.ts';
+import { acceptSasl, dialSasl } from './peer-sasl.ts';
 import { timerMs } from '../timers.ts';
-import { readAcceptedInto, readInto } from './shared-reads.ts';
+import { readAcceptedInto, readEvents, readInto } from './shared-reads.ts';
 import type { Received } from './shared-reads.ts';
+import { acceptTls, dialTls, startsTls } from './tls.ts';
+import type { Tls } from './tls.ts';
 
 export interface PeerEvents {
   opened(connection: PeerConnection, port: PeerPort, dial: number | undefined): void;
@@ -20,6 +27,8 @@ export interface PeerEvents {
   dialFailed(dial: number, reason: string): void;
   /** Too many connections, one from a strange address, or one that failed before it was anything. */
   refused(port: PeerPort, reason: string): void;
+  /** TLS or SASL has failed, in either direction. */
+  readonly handshakeFailed: (address: string, reason: string) => void;
 }
 
 export interface PeerNetworkOptions {
@@ -32,6 +41,9 @@ export interface PeerNetworkOptions {
   readonly nameTries: number;
   readonly held: HeldPorts;
   readonly known: KnownPeers;
+  /** `dials`: this member calls with TLS. `isUnified`: it accepts callers without. */
+  readonly tls?: (Tls & { readonly dials: boolean; readonly isUnified: boolean }) | undefined;
+  readonly logins?: (() => MemberLogins) | undefined;
 }
 
 /**
@@ -55,12 +67,37 @@ const inboundMax = 256;
 const waitingMax = 64;
 /** Proposals of a thousand clients come as one read. */
 const readBufferBytes = 256 * 1024;
+/** For TLS and SASL together; a Java server that has just started takes seconds. */
+const handshakeMs = 20_000;
 const bindAgainMs = 1000;
 const complaintPauseMs = 10_000;
+
+/** A socket after TLS and SASL, and the bytes for the core that were read with them. */
+interface Secured {
+  readonly socket: Socket;
+  readonly rest: Uint8Array;
+}
+
+const noBytes = new Uint8Array(0);
+
+/** Also for a socket that has closed already: a caller may greet and leave at once. */
+function whenClosed(socket: Socket, task: () => void): void {
+  if (socket.destroyed) setImmediate(task);
+  else socket.once('close', task);
+}
+
+/** The core refuses TLS and SASL as garbage, and cannot say why. The empty token that opens SASL may follow a greeting. */
+function mismatchIn(bytes: Uint8Array, readsBefore: number): string | undefined {
+  if (readsBefore === 0 && startsTls(bytes)) return 'it uses TLS, which needs portUnification or sslQuorum here';
+  return isAuthPacket(bytes.subarray(-16)) === true
+    ? 'it uses SASL, which needs quorum.auth.enableSasl here'
+    : undefined;
+}
 
 /** A socket reads for a connection that is made only when the socket is open. */
 class Reads {
   readonly #events: PeerEvents;
+  #count = 0;
   connection: PeerConnection | undefined;
 
   constructor(events: PeerEvents) {
@@ -68,8 +105,18 @@ class Reads {
   }
 
   readonly received: Received = (bytes) => {
-    if (this.connection !== undefined) this.#events.received(this.connection, bytes);
+    const { connection } = this;
+    if (connection === undefined) return;
+    const mismatch = this.#count < 2 ? mismatchIn(bytes, this.#count++) : undefined;
+    if (mismatch !== undefined) this.#events.handshakeFailed(connection.socket.remoteAddress ?? '', mismatch);
+    this.#events.received(connection, bytes);
   };
+
+  /** Begins to read after a handshake, first what that has left over. */
+  continueWith({ socket, rest }: Secured): void {
+    readEvents(socket, this.received).resume();
+    if (rest.length > 0) this.received(new Uint8Array(rest));
+  }
 }
 
 export class PeerNetwork {
@@ -83,6 +130,7 @@ export class PeerNetwork {
   readonly #complainedAt: Record<PeerPort, number> = { election: -Infinity, quorum: -Infinity };
   readonly #readBuffer = new Uint8Array(readBufferBytes);
   readonly #waiting = new Set<Socket>();
+  readonly handshakes: Handshakes;
   #nextId = 0;
   #isClosed = false;
   /** Connections from addresses that are no member's. */
@@ -91,6 +139,7 @@ export class PeerNetwork {
   constructor(options: PeerNetworkOptions, events: PeerEvents) {
     this.#options = options;
     this.#events = events;
+    this.handshakes = new Handshakes({ max: inboundMax, timeoutMs: handshakeMs, failed: events.handshakeFailed });
   }
 
   get connections(): ReadonlyMap<number, PeerConnection> {
@@ -193,16 +242,34 @@ export class PeerNetwork {
   }
 
   #admit(port: PeerPort, accepted: Socket): void {
-    if (this.#isClosed || this.#inbound[port] >= inboundMax) {
-      accepted.destroy();
-      return this.#complain(port, `more than ${inboundMax} connections`);
+    const { tls, logins } = this.#options;
+    if (this.#isClosed) return void accepted.destroy();
+    const reads = new Reads(this.#events);
+    if (tls !== undefined || logins !== undefined)
+      return this.handshakes.run(accepted, this.#checkCaller(port, accepted), (secured) => {
+        if (this.#openInbound(port, secured.socket, reads)) reads.continueWith(secured);
+      });
+    const socket = readAcceptedInto(this.#readBuffer, accepted, reads.received);
+    if (this.#openInbound(port, socket, reads)) socket.resume();
+  }
+
+  async #checkCaller(port: PeerPort, raw: Socket): Promise<Secured> {
+    const { tls, logins, known } = this.#options;
+    const socket =
+      tls === undefined ? raw : (await acceptTls(raw, tls, { isUnified: tls.isUnified, hosts: known.hosts })).socket;
+    return { socket, rest: logins === undefined ? noBytes : await acceptSasl(socket, port, logins()) };
+  }
+
+  #openInbound(port: PeerPort, socket: Socket, reads: Reads): boolean {
+    if (this.#inbound[port] >= inboundMax) {
+      socket.destroy();
+      this.#complain(port, `more than ${inboundMax} connections`);
+      return false;
     }
     this.#inbound[port]++;
-    const reads = new Reads(this.#events);
-    const socket = readAcceptedInto(this.#readBuffer, accepted, reads.received);
-    socket.once('close', () => this.#inbound[port]--);
-    this.#open(socket, reads, port, undefined);
-    socket.resume();
+    whenClosed(socket, () => this.#inbound[port]--);
+    this.#events.opened(this.#register(socket, reads), port, undefined);
+    return true;
   }
 
   /** Dials all addresses at once; the first connection wins. The names are resolved now, not earlier. */
@@ -214,49 +281,80 @@ export class PeerNetwork {
       sockets.delete(socket);
       this.#dialling.delete(socket);
       socket.destroy();
-      if (isDecided || sockets.size > 0) return;
+      if (isDecided || this.#isClosed || sockets.size > 0) return;
       isDecided = true;
       this.#events.dialFailed(dial, reason);
     };
+    const { keepAlive, tls, logins } = this.#options;
+    const isPlain = tls?.dials !== true && logins?.().own === undefined;
     for (const { host, port: number } of addresses) {
       const reads = new Reads(this.#events);
-      const onread = readInto(this.#readBuffer, reads.received);
-      const { keepAlive } = this.#options;
-      const socket = connect({ host, port: number, noDelay: true, keepAlive, onread });
+      const sharedReads = isPlain && { onread: readInto(this.#readBuffer, reads.received) };
+      const socket = connect({ host, port: number, noDelay: true, keepAlive, ...sharedReads });
       sockets.add(socket);
       this.#dialling.add(socket);
       const timer = setTimeout(() => failed(socket, `no answer within ${timeoutMs} ms`), timerMs(timeoutMs));
-      socket.once('close', () => clearTimeout(timer));
-      socket.on('error', (error) => failed(socket, error.message));
-      socket.once('connect', () => {
+      const ready = (secured?: Secured): void => {
         clearTimeout(timer);
         this.#dialling.delete(socket);
         if (isDecided || this.#isClosed) return void socket.destroy();
         isDecided = true;
         for (const other of sockets) if (other !== socket) other.destroy();
-        socket.removeAllListeners('error');
-        this.#open(socket, reads, port, dial);
+        const connection = this.#register(secured?.socket ?? socket, reads);
+        const login = port === 'election' ? logins?.().own : undefined;
+        if (login !== undefined) return this.#greetAndLogIn(connection, reads, dial, login);
+        this.#events.opened(connection, port, dial);
+        if (secured !== undefined) reads.continueWith(secured);
+      };
+      const refused = ({ message }: Error): void => {
+        if (!isDecided && !this.#isClosed) this.#events.handshakeFailed(`${host}:${number}`, message);
+        failed(socket, message);
+      };
+      socket.once('close', () => {
+        clearTimeout(timer);
+        this.#dialling.delete(socket);
       });
+      socket.on('error', (error) => failed(socket, error.message));
+      socket.once('connect', () =>
+        isPlain ? ready() : void this.#checkDialled(port, socket, host).then(ready, refused),
+      );
     }
   }
 
-  #open(socket: Socket, reads: Reads, port: PeerPort, dial: number | undefined): void {
+  async #checkDialled(port: PeerPort, raw: Socket, host: string): Promise<Secured> {
+    const { tls, logins } = this.#options;
+    const socket = tls?.dials === true ? await dialTls(raw, tls, host) : raw;
+    const login = port === 'quorum' ? logins?.().own : undefined;
+    return { socket, rest: login === undefined ? noBytes : await dialSasl(socket, login) };
+  }
+
+  #greetAndLogIn(connection: PeerConnection, reads: Reads, dial: number, login: DigestLogin): void {
+    const { socket } = connection;
+    connection.holdAfterGreeting(() => this.#events.opened(connection, 'election', dial));
+    this.handshakes.run(socket, dialSasl(socket, login), (rest) => {
+      connection.release();
+      if (!socket.destroyed) reads.continueWith({ socket, rest });
+    });
+  }
+
+  #register(socket: Socket, reads: Reads): PeerConnection {
     const connection = (reads.connection = new PeerConnection(++this.#nextId, socket));
     this.#connections.set(connection.id, connection);
     socket.on('error', () => socket.destroy()); // a reset says no more than the close that follows
     socket.on('drain', () => this.#events.drained(connection));
     socket.on('end', () => socket.destroy());
-    socket.on('close', () => {
+    whenClosed(socket, () => {
       this.#connections.delete(connection.id);
       this.#events.closed(connection);
     });
-    this.#events.opened(connection, port, dial);
+    return connection;
   }
 
   /** Ends everything at once. */
   close(): void {
     this.#isClosed = true;
     for (const server of this.#servers.values()) server.close();
+    this.handshakes.abortAll();
     for (const socket of [...this.#dialling, ...this.#waiting]) socket.destroy();
     for (const { socket } of this.#connections.values()) socket.destroy();
   }

@@ -32,3 +32,7 @@ export function readAcceptedInto(buffer: Uint8Array, accepted: Socket, received:
   (accepted as { _handle?: unknown })._handle = null;
   return socket;
 }
+
+/** For a socket that has been through a handshake, and so cannot move any more. The core gets no Buffer, as elsewhere. */
+export const readEvents = (socket: Socket, received: Received): Socket =>
+  socket.on('data', ({ buffer, byteOffset, length }: Buffer) => received(new Uint8Array(buffer, byteOffset, length)));

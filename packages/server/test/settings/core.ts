@@ -2,7 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import { SnapshotReader } from '@corral/core';
-import type { RecoveryTarget } from '@corral/core';
+import type { RecoveryTarget, ReplicaOptions } from '@corral/core';
 import { errorCodes } from '@corral/protocol';
 import { MemoryReplica } from '../../../core/src/testing/memory-replica.ts';
 import { bytesOf, open } from '../../../core/src/testing/test-client.ts';
@@ -12,7 +12,7 @@ import type { FlatSettings } from '../../src/embedded.ts';
 import { proof } from './proof.ts';
 import type { Proofs } from './proof.ts';
 
-const replicaOf = (settings: FlatSettings, more: { serverId?: number } = {}): MemoryReplica =>
+export const replicaOf = (settings: FlatSettings, more: Partial<ReplicaOptions> = {}): MemoryReplica =>
   new MemoryReplica({ ...coreOptions(settings, { sid: 1, startedAt: 1_700_000_000_000 }).replica, ...more });
 
 const create = (client: TestClient, path: string, data = '', flags = 0): number =>

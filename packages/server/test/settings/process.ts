@@ -15,6 +15,7 @@ import { loadSettings } from '../../src/embedded.ts';
 import { memberParts } from '../../src/member-parts.ts';
 import type { PeerNetworkOptions } from '../../src/net/peer-network.ts';
 import type { FlatSettings } from '../../src/embedded.ts';
+import { Security } from '../../src/security/security.ts';
 import { startServer } from '../../src/start-server.ts';
 import type { RunningServer } from '../../src/start-server.ts';
 import { freePorts } from '../free-ports.ts';
@@ -188,7 +189,7 @@ const printed = (flag: string, isSo: (output: string) => boolean) => (_: FlatSet
 /** Options of the ports between members. net/peer-network.test.ts tests that the listeners obey them. */
 const dialling = (look: (options: PeerNetworkOptions) => unknown) => (settings: FlatSettings) => {
   const loaded = loadSettings({ dataDir: '/d', clientPort: 1, tickTime: 100, ...asMember, ...settings }, () => '1');
-  return look(memberParts(loaded, loaded.ensemble!, new Map()).network);
+  return look(memberParts(loaded, loaded.ensemble!, new Map(), new Security(loaded)).network);
 };
 
 export const processProofs: Proofs = {

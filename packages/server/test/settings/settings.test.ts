@@ -5,12 +5,24 @@ import { describe, expect, it } from 'vitest';
 import type { IgnoredSetting } from '../../src/config/draft.ts';
 import { loadSettings } from '../../src/embedded.ts';
 import { rows } from '../../src/config/sources.ts';
+import { auditProofs } from './audit.ts';
 import { clusterProofs } from './cluster.ts';
 import { coreProofs } from './core.ts';
 import { processProofs } from './process.ts';
 import type { Proof, Proofs } from './proof.ts';
+import { saslProofs } from './sasl.ts';
+import { throttleProofs } from './throttle.ts';
+import { tlsProofs } from './tls.ts';
 
-const proofs: Proofs = { ...coreProofs, ...clusterProofs, ...processProofs };
+const proofs: Proofs = {
+  ...coreProofs,
+  ...clusterProofs,
+  ...processProofs,
+  ...tlsProofs,
+  ...saslProofs,
+  ...throttleProofs,
+  ...auditProofs,
+};
 
 const intMax = 2 ** 31 - 1;
 const isActive = (status: string): boolean => status === 'honoured' || status === 'ensemble';
@@ -54,6 +66,26 @@ describe('without a part in this version', () => {
  */
 const bounds: Readonly<Record<string, readonly [least: number, largest: number, below: 'refused' | 'raised']>> = {
   clientPort: [0, 65_535, 'refused'],
+  secureClientPort: [0, 65_535, 'refused'],
+  'budget.perAddress': [0, intMax, 'refused'],
+  'budget.perIdentity': [0, intMax, 'refused'],
+  'auth.failuresPerMinute': [0, intMax, 'refused'],
+  request_throttle_max_requests: [0, intMax, 'refused'],
+  throttled_op_wait_time: [0, intMax, 'refused'],
+  connection_throttle_tokens: [0, intMax, 'refused'],
+  largeRequestThreshold: [-1, intMax, 'refused'],
+  connection_throttle_freeze_time: [-1, intMax, 'refused'],
+  'netty.server.outstandingHandshake.limit': [-1, intMax, 'refused'],
+  largeRequestMaxBytes: [1, intMax, 'refused'],
+  connection_throttle_fill_time: [1, intMax, 'refused'],
+  connection_throttle_fill_count: [1, intMax, 'refused'],
+  connection_throttle_global_session_weight: [1, intMax, 'refused'],
+  connection_throttle_renew_session_weight: [1, intMax, 'refused'],
+  connection_throttle_local_session_weight: [1, intMax, 'refused'],
+  'ssl.handshakeDetectionTimeoutMillis': [1, intMax, 'refused'],
+  'ssl.quorum.handshakeDetectionTimeoutMillis': [1, intMax, 'refused'],
+  'audit.fileBytesMax': [1024, intMax, 'refused'],
+  'audit.filesKept': [1, 1000, 'refused'],
   clientPortListenBacklog: [-1, 65_535, 'refused'],
   'autopurge.purgeInterval': [0, intMax, 'raised'],
   'autopurge.snapRetainCount': [3, intMax, 'raised'],

@@ -1,0 +1,32 @@
+// TLS 1.3 for `--tls`: mutual, with one P-256 certificate for servers and generator, and the same settings for each kind.
+
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { createSecureContext } from 'node:tls';
+import type { SecureContext } from 'node:tls';
+
+const suite = 'TLS_AES_128_GCM_SHA256';
+
+/** Writes the stores into `directory`, and returns the lines of zoo.cfg that all members share. */
+export async function prepareTls(directory: string): Promise<string[]> {
+  const { keyStoreOf, localCredentials } = await import('@corral/server/authority');
+  const credentials = await localCredentials();
+  writeFileSync(join(directory, 'own.pem'), keyStoreOf(credentials));
+  writeFileSync(join(directory, 'ca.pem'), credentials.ca);
+  return [
+    'serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory',
+    'secureClientPortAddress=127.0.0.1',
+    'sslQuorum=true',
+    ...['ssl', 'ssl.quorum'].flatMap((prefix) => [
+      `${prefix}.keyStore.location=${join(directory, 'own.pem')}`,
+      `${prefix}.trustStore.location=${join(directory, 'ca.pem')}`,
+      `${prefix}.enabledProtocols=TLSv1.3`,
+      `${prefix}.ciphersuites=${suite}`,
+    ]),
+  ];
+}
+
+export function clientContext(directory: string): SecureContext {
+  const own = readFileSync(join(directory, 'own.pem'));
+  return createSecureContext({ key: own, cert: own, ca: readFileSync(join(directory, 'ca.pem')) });
+}

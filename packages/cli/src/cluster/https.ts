@@ -1,0 +1,29 @@
+// Requests to an AdminServer, by HTTP or HTTPS. Node's fetch cannot show a certificate or trust a private authority.
+
+import type { IncomingMessage } from 'node:http';
+import { request } from 'node:https';
+import { Readable } from 'node:stream';
+import type { ConnectionOptions } from 'node:tls';
+
+export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
+
+/** With `tls` it sends no body and follows no redirect. */
+export function fetchWith(tls: ConnectionOptions | undefined): Fetch {
+  if (tls === undefined) return fetch;
+  const { ca, cert, key } = tls;
+  return (url, { method, headers, signal }) =>
+    new Promise<IncomingMessage>((resolve, reject) => {
+      const options = {
+        ca,
+        cert,
+        key,
+        method,
+        headers: Object.fromEntries(new Headers(headers)),
+        signal: signal ?? undefined,
+      };
+      request(url, options, resolve).on('error', reject).end();
+    }).then((answer) => {
+      const fields = Object.entries(answer.headers).map(([name, value]) => [name, String(value)]);
+      return new Response(Readable.toWeb(answer), { status: answer.statusCode ?? 500, headers: fields });
+    });
+}

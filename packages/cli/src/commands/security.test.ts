@@ -1,0 +1,150 @@
+// The guide "Secure it" runs the ordinary use of these commands against a server. This file has the rest.
+
+import { copyFileSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { startServer } from '@corral/server';
+import { afterAll, expect, it, onTestFinished } from 'vitest';
+import { parse } from 'yaml';
+import { startPlayground } from '../dev/playground.ts';
+import { corralBesideServer } from '../testing/corral.ts';
+import type { Ran } from '../testing/corral.ts';
+
+const corral = corralBesideServer();
+const root = mkdtempSync(join(tmpdir(), 'corral-certs-'));
+afterAll(() => rmSync(root, { recursive: true }));
+
+async function authority() {
+  const dir = mkdtempSync(join(root, 'd'));
+  const certs = (line: string): Promise<Ran> => corral(['certs', ...line.split(' '), '--dir', dir]);
+  await certs('init');
+  await certs('issue zk --hosts 127.0.0.1,::1,zk.example --days 10');
+  return { certs, file: (name: string) => join(dir, name) };
+}
+
+/** Runs command lines in a new context. */
+async function contextOf(server: string, ca: string, cert?: string): Promise<(line: string) => Promise<Ran>> {
+  const files = Object.fromEntries([ca, cert ?? ca].map((file) => [file, readFileSync(file)]));
+  const name = String(Math.random());
+  await corral(['context', 'add', name, server, '--ca', ca, ...(cert === undefined ? [] : ['--cert', cert])]);
+  return (line) => corral([...line.split(' '), '--context', name, '--timeout', '5m'], { files });
+}
+
+it('renewal keeps hosts and lifetime, and keys are for their owner', async () => {
+  const { certs, file } = await authority();
+  const before = readFileSync(file('zk.pem'), 'utf8');
+  expect((await certs('renew')).out).toMatch(
+    /CN=zk {2}for 127.0.0.1,0:0:0:0:0:0:0:1,zk.example .*\(9 days left, renew it\)\n$/,
+  );
+  expect(readFileSync(file('zk.pem'), 'utf8')).not.toBe(before);
+  expect(['zk.pem', 'ca.key'].map((name) => statSync(file(name)).mode & 0o777)).toEqual([0o600, 0o600]);
+});
+
+it.each([
+  ['init', 'has an authority already'],
+  ['issue zk', 'exists already'],
+  ['issue ca', 'is not ca, crl or issued'],
+  ['issue ../up', 'a name has up to 64'],
+  ['issue a --hosts zk:2181', 'leave ports out'],
+  ['issue a --days 0', 'expected a number from 1'],
+  ['revoke nobody -y', 'no certificate to nobody'],
+])('certs %s is refused', async (line, problem) => {
+  expect(await (await authority()).certs(line)).toMatchObject({
+    code: 2,
+    err: expect.stringContaining(problem) as string,
+  });
+});
+
+it('commands that ask servers one by one use TLS too, and a refused client is told why', async () => {
+  const { certs, file } = await authority();
+  await certs('issue gone');
+  copyFileSync(file('gone.pem'), file('before-renewal'));
+  await certs('renew gone');
+  await certs('revoke gone -y');
+  const stores = ['ssl', 'ssl.quorum'].flatMap((prefix): [string, string][] => [
+    [`${prefix}.keyStore.location`, file('zk.pem')],
+    [`${prefix}.trustStore.location`, file('ca.pem')],
+    [`${prefix}.crl.location`, file('crl.pem')],
+  ]);
+  const admin = {
+    'admin.enableServer': true,
+    'admin.serverPort': 0,
+    'admin.forceHttps': true,
+    'admin.needClientAuth': true,
+  };
+  const server = await startServer({
+    dataDir: file('data'),
+    secureClientPort: 0,
+    ...admin,
+    ...Object.fromEntries(stores),
+  });
+  onTestFinished(() => server.stop());
+  const address = `127.0.0.1:${server.port}`;
+  const run = await contextOf(address, file('ca.pem'), file('zk.pem'));
+  const https = `--admin ${server.adminUrls[0]}`;
+  for (const line of [
+    'ping',
+    'srvr',
+    'sessions',
+    'cluster status',
+    `mntr ${https}`,
+    `snapshot save ${file('saved')} ${https}`,
+  ])
+    expect(await run(line), line).toMatchObject({ code: 0 });
+  expect((await run('doctor')).out).toContain('expires in 9 days');
+  const refused = [
+    await corral(['ls', '/', '-s', address]),
+    await corral(['ping', '-s', `zks://127.0.0.1:${corral.port}`]),
+    await (await contextOf(address, file('ca.pem')))('ls /'),
+    await (await contextOf(address, file('ca.pem'), file('before-renewal')))('ls /'),
+  ];
+  const reasons = ['requires TLS', 'does not use TLS', 'wants a certificate', 'certificate revoked'];
+  expect(refused.map(({ out, err }) => out + err)).toEqual(
+    reasons.map((reason) => expect.stringContaining(reason) as string),
+  );
+});
+
+it.each([1, 3])('dev --tls serves with %i servers', async (nodes) => {
+  const { connectString, caFile, stop } = await startPlayground({ nodes, port: 0, persist: undefined, tls: true });
+  onTestFinished(stop);
+  expect((await (await contextOf(connectString, caFile!))('ls /')).out).toBe('zookeeper\n');
+});
+
+it('init --tls gives members and clients an authority each, which --force keeps', async () => {
+  const dir = join(root, 'init');
+  const init = ['init', '--ensemble', '3', '--tls', '--dir', dir];
+  const read = (name: string): string => readFileSync(join(dir, name), 'utf8');
+  await corral(init);
+  const [members, clients] = [read('server-1/tls/members-ca.pem'), read('server-1/tls/clients-ca.pem')];
+  await corral([...init, '--force']);
+  expect(members).not.toBe(clients);
+  expect(parse(read('kubernetes/secret.yaml'))).toMatchObject({
+    stringData: { 'members-ca.pem': members, 'clients-ca.pem': clients },
+  });
+  expect(read('server-1/zoo.cfg').match(/.*2181/g)).toEqual(['secureClientPort=2181']);
+  for (const name of ['server-1/tls/members.pem', 'kubernetes/secret.yaml'])
+    expect(statSync(join(dir, name)).mode & 0o777).toBe(0o600);
+});
+
+it('users are added, changed and removed, and no password is stored', async () => {
+  const file = join(root, 'users');
+  const users = (line: string): Promise<Ran> =>
+    corral(['users', ...line.split(' '), '--file', file], { env: { P: 'hidden' } });
+  for (const line of ['add bo', 'add bob', 'add bob --password-env P', 'rm bo']) await users(line);
+  for (const line of ['add a:b', 'add c --password-env UNSET', 'rm bo']) expect((await users(line)).code).toBe(2);
+  expect((await users('ls')).out).toBe('bob\n');
+  expect(readFileSync(file, 'utf8')).toMatch(/^bob:zk-sasl-md5:[\da-f]{32}\n$/);
+});
+
+it('CVE-2016-5017: the shell answers a command of any length', async () => {
+  for (const length of [1023, 1024, 1025, 500_000]) {
+    const { code, out, err } = await corral([
+      'cli',
+      '-server',
+      `127.0.0.1:${corral.port}`,
+      'get',
+      `/${'a'.repeat(length)}`,
+    ]);
+    expect([code, (out + err).includes('Node does not exist')]).toEqual([1, true]);
+  }
+});

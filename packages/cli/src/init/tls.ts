@@ -1,0 +1,28 @@
+// TLS in the files of `corral init`. Members and clients have separate authorities, so that no certificate of a client
+// is any good on the ports between members.
+
+import type { Plan, Purpose } from './plan.ts';
+
+const storeLines = (prefix: string, dir: string, purpose: Purpose): string[] => [
+  `${prefix}.keyStore.location=${dir}/${purpose}.pem`,
+  `${prefix}.trustStore.location=${dir}/${purpose}-ca.pem`,
+  `${prefix}.crl.location=${dir}/${purpose}-crl.pem`,
+];
+
+/** The lines of zoo.cfg for files in `dir`. */
+export function tlsLines({ tls, ports }: Pick<Plan, 'tls' | 'ports'>, dir: string): string[] {
+  const lines = {
+    members: [
+      '# Members encrypt their traffic and check the certificates of each other.',
+      'sslQuorum=true',
+      ...storeLines('ssl.quorum', dir, 'members'),
+    ],
+    clients: [
+      '# Clients need TLS and a certificate. The holder of admin.pem may do everything.',
+      `secureClientPort=${ports.client}`,
+      ...storeLines('ssl', dir, 'clients'),
+      'X509AuthenticationProvider.superUser=CN=admin',
+    ],
+  };
+  return tls.flatMap((purpose) => lines[purpose]);
+}

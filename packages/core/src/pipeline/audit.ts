@@ -1,0 +1,169 @@
+// Events for the audit log. A write is reported by the server that its client is connected to, because a transaction names
+// neither its author's identities nor, when it failed, its path. No event holds the data of a node or the hash of a password.
+
+import { ProtocolError, opcodes, readAcls } from '@corral/protocol';
+import type { JuteReader, SessionId, Zxid } from '@corral/protocol';
+import { withoutHashes } from '../acl/permissions.ts';
+import type { Identity, SchemeTable } from '../acl/schemes.ts';
+import type { SingleTxn, Txn, TxnHeader } from '../log/txn.ts';
+import type { AuditEvent } from '../probe.ts';
+import type { ReadView } from '../tree/read-view.ts';
+import type { Connection } from './connection.ts';
+import { costs } from './work.ts';
+import type { Work } from './work.ts';
+
+/** One step of a request. */
+type Action = Pick<AuditEvent, 'operation' | 'path' | 'createMode' | 'acl'>;
+type Author = Pick<AuditEvent, 'session' | 'address' | 'identities'>;
+
+interface Asked {
+  readonly author: Author;
+  readonly action: Action;
+  /** Of a multi. */
+  readonly parts: readonly Action[];
+}
+
+/** ZooKeeper's names. */
+const operations = new Map<number, string>([
+  [opcodes.create, 'create'],
+  [opcodes.create2, 'create'],
+  [opcodes.createContainer, 'create'],
+  [opcodes.createTTL, 'create'],
+  [opcodes.delete, 'delete'],
+  [opcodes.setData, 'setData'],
+  [opcodes.setACL, 'setAcl'],
+  [opcodes.multi, 'multiOperation'],
+  [opcodes.reconfig, 'reconfig'],
+]);
+
+interface AuditParts {
+  readonly tree: ReadView;
+  readonly schemes: SchemeTable;
+  readonly work: Work;
+}
+
+export class Audit {
+  readonly #parts: AuditParts;
+  readonly #report: (event: AuditEvent) => void;
+  /** Writes in flight, oldest first. They outlive their connection: hanging up must not hide a write. */
+  readonly #asked = new Map<Connection, Asked[]>();
+  readonly #shown = new WeakMap<readonly Identity[], readonly Identity[]>();
+
+  constructor(parts: AuditParts, report: (event: AuditEvent) => void) {
+    this.#parts = parts;
+    this.#report = (event) => {
+      parts.work.spend(costs.audited);
+      report(event);
+    };
+  }
+
+  /** Something that a client did, and that is no write. */
+  record(connection: Connection, operation: string, code: number, other: Author = {}): void {
+    const { session = connection.session?.id, identities = connection.identities } = other;
+    this.#report({ operation, code, session, address: connection.address, identities: this.#names(identities) });
+  }
+
+  expired(session: SessionId): void {
+    this.#report({ operation: 'expireSession', session, code: 0 });
+  }
+
+  /** A write is about to be handled; `refused` or `decided` follows. Leaves `body` where it is. */
+  asked(connection: Connection, opcode: number, body: JuteReader): void {
+    if (opcode === opcodes.closeSession) return this.record(connection, 'closeSession', 0);
+    if (!operations.has(opcode)) return;
+    const { session, address, identities } = connection;
+    const author = { session: session?.id, address, identities: this.#names(identities) };
+    const queue = this.#asked.get(connection) ?? [];
+    queue.push({ author, ...actionsIn(opcode, body) });
+    this.#asked.set(connection, queue);
+  }
+
+  /** The request that is being handled gets an error and no transaction. */
+  refused(connection: Connection, code: number): void {
+    const asked = operations.has(connection.lastOpcode) ? this.#take(connection, 'pop') : undefined;
+    if (asked !== undefined) this.#report({ ...asked.author, ...asked.action, code });
+  }
+
+  /** A transaction is about to be applied. `connection` is there when a client of this server has asked for it. */
+  decided(connection: Connection | undefined, opcode: number, { zxid, clientId }: TxnHeader, txn: Txn): void {
+    if (txn.kind === 'closeSession') return this.#deletesEphemerals(clientId, zxid);
+    if (txn.kind === 'createSession') return;
+    if (opcode === opcodes.deleteContainer && txn.kind === 'delete')
+      return this.#report({ operation: 'delete', path: txn.path, code: 0, zxid });
+    const asked = connection !== undefined && operations.has(opcode) ? this.#take(connection, 'shift') : undefined;
+    if (asked === undefined) return;
+    const { author, action, parts } = asked;
+    if (txn.kind !== 'multi') return this.#report({ ...author, ...action, ...outcomeOf(txn), zxid });
+    const failed = txn.parts.findIndex((part) => part.kind === 'error' && part.code !== 0);
+    if (failed >= 0)
+      return this.#report({ ...author, ...action, path: parts[failed]?.path, ...outcomeOf(txn.parts[failed]), zxid });
+    txn.parts.forEach((part, at) => {
+      if (part.kind !== 'check')
+        this.#report({ ...author, ...parts[at], operation: part.kind, ...outcomeOf(part), zxid });
+    });
+  }
+
+  /** The role has ended. The next leader may or may not decide the writes in flight. */
+  abandon(): void {
+    for (const { author, action, parts } of [...this.#asked.values()].flat())
+      for (const one of [action, ...parts]) this.#report({ ...author, ...one, code: undefined });
+    this.#asked.clear();
+  }
+
+  #deletesEphemerals(session: SessionId, zxid: Zxid): void {
+    const { tree } = this.#parts;
+    const operation = 'ephemeralZNodeDeletionOnSessionCloseOrExpire';
+    for (const node of tree.ephemeralsOf(session))
+      this.#report({ operation, session, path: tree.path(node), code: 0, zxid });
+  }
+
+  #take(connection: Connection, end: 'shift' | 'pop'): Asked | undefined {
+    const queue = this.#asked.get(connection);
+    if (queue?.length === 1) this.#asked.delete(connection);
+    return queue?.[end]();
+  }
+
+  #names(identities: readonly Identity[]): readonly Identity[] {
+    let shown = this.#shown.get(identities);
+    if (shown === undefined) this.#shown.set(identities, (shown = shownIdentities(this.#parts.schemes, identities)));
+    return shown;
+  }
+}
+
+const shownIdentities = (schemes: SchemeTable, identities: readonly Identity[]): readonly Identity[] =>
+  identities.map(({ scheme, id }) => ({ scheme, id: schemes.get(scheme)?.userName(id) ?? id }));
+
+/** The transaction knows the final name of a sequential node, and the identities behind an `auth` entry. */
+function outcomeOf(txn: SingleTxn): Pick<AuditEvent, 'code' | 'path' | 'acl'> {
+  if (txn.kind === 'error') return { code: txn.code };
+  return { code: 0, path: txn.path, ...('acl' in txn && { acl: withoutHashes(txn.acl) }) };
+}
+
+/** Reads as much of a request as can be read. */
+function actionsIn(opcode: number, body: JuteReader): Omit<Asked, 'author'> {
+  const { at } = body;
+  const parts: Action[] = [];
+  let action: Action = { operation: operations.get(opcode)! };
+  try {
+    if (opcode === opcodes.multi) {
+      for (let type = body.int(); !body.bool(); type = body.int()) {
+        body.int();
+        parts.push(readAction(type, body));
+      }
+    } else if (opcode !== opcodes.reconfig) action = readAction(opcode, body);
+  } catch (error) {
+    if (!(error instanceof ProtocolError)) throw error;
+  }
+  body.at = at;
+  return { action, parts };
+}
+
+function readAction(opcode: number, body: JuteReader): Action {
+  const operation = operations.get(opcode) ?? 'check';
+  const path = body.text() ?? undefined;
+  if (operation === 'create' || operation === 'setData') body.buffer();
+  const acl = operation === 'create' || operation === 'setAcl' ? withoutHashes(readAcls(body) ?? []) : undefined;
+  const flagsOrVersion = body.int();
+  if (opcode === opcodes.createTTL) body.long();
+  return { operation, path, ...(acl && { acl }), ...(operation === 'create' && { createMode: flagsOrVersion }) };
+}

@@ -1,0 +1,42 @@
+// The packets of SASL between members: a magic number, a status and a token, without a frame around them.
+
+import { ProtocolError } from '../errors.ts';
+import { JuteReader } from '../jute/reader.ts';
+import { JuteWriter } from '../jute/writer.ts';
+import { saslTokenBytesMax } from '../sasl/digest-md5.ts';
+
+const magic = 0x5f2435013501edccn;
+const headBytes = 16;
+
+export const authStatus = { error: -1, inProgress: 0, success: 1 } as const;
+
+export interface AuthPacket {
+  readonly status: number;
+  readonly token: Uint8Array;
+  /** Length of the packet. */
+  readonly consumed: number;
+}
+
+/** Whether the bytes begin with such a packet; undefined when more are needed to tell. */
+export const isAuthPacket = (bytes: Uint8Array): boolean | undefined =>
+  bytes.length < 8 ? undefined : new JuteReader(bytes, 0, 8).long() === magic;
+
+/** Undefined when more bytes are needed. Throws ProtocolError for anything else than such a packet. */
+export function parseAuthPacket(bytes: Uint8Array): AuthPacket | undefined {
+  if (isAuthPacket(bytes) === false) throw new ProtocolError('it does not use SASL');
+  if (bytes.length < headBytes) return undefined;
+  const head = new JuteReader(bytes, 8, headBytes);
+  const status = head.int();
+  const length = head.int();
+  if (length < -1 || length > saslTokenBytesMax) throw new ProtocolError(`it sent a SASL token of ${length} bytes`);
+  const consumed = headBytes + Math.max(0, length);
+  return bytes.length < consumed ? undefined : { status, token: bytes.subarray(headBytes, consumed), consumed };
+}
+
+export function authPacket(status: number, token: Uint8Array): Uint8Array {
+  const out = new JuteWriter();
+  out.long(magic);
+  out.int(status);
+  out.buffer(token);
+  return out.toBytes();
+}

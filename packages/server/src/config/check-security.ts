@@ -1,0 +1,83 @@
+// Security settings that contradict each other or lack a partner. Their files are checked in the folder security.
+
+import { quote } from './draft.ts';
+import type { Draft } from './draft.ts';
+import { settings } from './settings.ts';
+import type { SettingName, SettingValues } from './settings.ts';
+
+export const hasClientTls = (values: SettingValues): boolean =>
+  values.secureClientPort !== undefined || values.clientPortUnification;
+
+export const hasMemberTls = (values: SettingValues): boolean => values.sslQuorum || values.quorumPortUnification;
+
+export const hasAdminTls = (values: SettingValues): boolean =>
+  values.adminEnabled && (values.adminForceHttps || values.adminPortUnification);
+
+/** A client needs an identity of one of these, unless there are none. As in Apache, a demand for SASL comes first. */
+export function requiredSchemes(values: SettingValues): readonly string[] {
+  if (values.requiresSasl || values.requiredScheme === 'sasl') return ['sasl'];
+  return values.enforceAuthEnabled ? values.enforceAuthSchemes : [];
+}
+
+const schemes = ['digest', 'ip', 'sasl', 'x509'];
+
+/** The first setting needs the second. */
+const needs: readonly (readonly [SettingName, SettingName])[] = [
+  ['secureClientPort', 'ssl.keyStore'],
+  ['secureClientPortAddress', 'secureClientPort'],
+  ['clientPortUnification', 'ssl.keyStore'],
+  ['clientPortUnification', 'clientPort'],
+  ['sslQuorum', 'ssl.quorum.keyStore'],
+  ['sslQuorum', 'ssl.quorum.trustStore'],
+  ['quorumPortUnification', 'ssl.quorum.keyStore'],
+  ['quorumPortUnification', 'ssl.quorum.trustStore'],
+  ['adminForceHttps', 'ssl.quorum.keyStore'],
+  ['adminPortUnification', 'ssl.quorum.keyStore'],
+  ['adminNeedClientAuth', 'ssl.quorum.trustStore'],
+  ['adminNeedClientAuth', 'adminForceHttps'],
+  ['ssl.crl', 'ssl.crlFile'],
+  ['ssl.quorum.crl', 'ssl.quorum.crlFile'],
+  ['saslSection', 'jaasFile'],
+  ['quorumSasl', 'jaasFile'],
+  ['quorumSaslDials', 'quorumSasl'],
+  ['quorumSaslRequired', 'quorumSaslDials'],
+];
+
+export function checkSecurity(draft: Draft): void {
+  const { values, sources, problems } = draft;
+  const isOn = (name: SettingName): boolean => values[name] !== undefined && values[name] !== false;
+  const problem = (name: SettingName, text: string): void =>
+    void problems.push(`${sources[name]}: ${settings[name].key}=${quote(String(values[name]))}: ${text}`);
+  for (const [name, partner] of needs) {
+    const { key, kind, from } = settings[partner];
+    if (isOn(name) && !isOn(partner))
+      problem(name, `needs ${from === 'plain' ? '-D' : ''}${key}${kind.name === 'boolean' ? '=true' : ''}`);
+  }
+  const checksClients = hasClientTls(values) && values['ssl.clientAuth'] !== 'none';
+  if (checksClients && isOn('ssl.keyStore') && !isOn('ssl.trustStore'))
+    problem(
+      'ssl.keyStore',
+      'needs ssl.trustStore.location to check the certificates of clients, or ssl.clientAuth=none',
+    );
+  if ((values.secureClientPort ?? 0) > 0 && values.secureClientPort === values.clientPort)
+    problem(
+      'secureClientPort',
+      'expected another port than clientPort; client.portUnification=true serves both on one',
+    );
+  const enforced = values.enforceAuthSchemes;
+  if (values.enforceAuthEnabled && (enforced.length === 0 || enforced.some((scheme) => !schemes.includes(scheme))))
+    problem('enforceAuthSchemes', `expected some of ${schemes.join(', ')}`);
+  if (requiredSchemes(values).includes('x509') && !checksClients)
+    problem('enforceAuthSchemes', 'x509 needs a TLS port that asks clients for a certificate');
+  noteUnused(draft);
+}
+
+/** Somebody who names a key store or an audit file believes that it is used. */
+function noteUnused({ values, ignored }: Draft): void {
+  const unused = (name: SettingName, isUsed: boolean, reason: string): void => {
+    if (values[name] !== undefined && !isUsed) ignored.push({ key: settings[name].key, reason });
+  };
+  unused('ssl.keyStore', hasClientTls(values), 'no client port uses TLS; set secureClientPort');
+  unused('ssl.quorum.keyStore', hasMemberTls(values) || hasAdminTls(values), 'members use no TLS; set sslQuorum=true');
+  unused('auditFile', values.auditEnabled, 'the audit log is off; set audit.enable=true');
+}

@@ -1,0 +1,234 @@
+// Settings of TLS, SASL and the audit log: three chapters of the table in settings.ts.
+
+import { boolean, integer, list, path, secret, text, word } from './kinds.ts';
+import type { Kind } from './kinds.ts';
+import { cfg, ensemble, family, later, plain, property, refused } from './setting.ts';
+import type { Setting } from './setting.ts';
+
+const storeType = word(['PEM', 'PKCS12', 'JKS', 'BCFKS', 'auto'], 'auto');
+
+/** The same keys exist below `ssl.` for clients, and below `ssl.quorum.` for members and the AdminServer. */
+function tlsRows(prefix: 'ssl' | 'ssl.quorum') {
+  const row: typeof property = (key, ...rest) => property(`${prefix}.${key}`, ...rest);
+  return {
+    keyStore: row(
+      'keyStore.location',
+      path,
+      undefined,
+      'File with the private key and certificate chain of this server.',
+    ),
+    keyStoreType: row('keyStore.type', storeType, 'auto', 'Its format; auto goes by the content. BCFKS is refused.'),
+    keyStorePassword: row('keyStore.password', secret, undefined, 'Its password.'),
+    keyStorePasswordPath: row('keyStore.passwordPath', path, undefined, 'File with its password; takes precedence.'),
+    trustStore: row(
+      'trustStore.location',
+      path,
+      undefined,
+      'File with the certificates that are trusted. Unlike Apache, Corral never falls back to the public authorities.',
+    ),
+    trustStoreType: row(
+      'trustStore.type',
+      storeType,
+      'auto',
+      'Its format; auto goes by the content. BCFKS is refused.',
+    ),
+    trustStorePassword: row('trustStore.password', secret, undefined, 'Its password.'),
+    trustStorePasswordPath: row(
+      'trustStore.passwordPath',
+      path,
+      undefined,
+      'File with its password; takes precedence.',
+    ),
+    clientAuth: row(
+      'clientAuth',
+      word(['none', 'want', 'need'], 'need'),
+      'need',
+      'Whether callers show a certificate.',
+    ),
+    protocol: row('protocol', word(['TLSv1.2', 'TLSv1.3', 'TLS']), 'TLSv1.3', 'Newest version; the oldest is TLSv1.2.'),
+    enabledProtocols: row('enabledProtocols', list, undefined, 'Exactly these versions instead: TLSv1.2, TLSv1.3.'),
+    cipherSuites: row('ciphersuites', list, undefined, 'Cipher suites by their standard names, as Java writes them.', {
+      fallbackText: 'AES-GCM and ChaCha20 with forward secrecy',
+    }),
+    verifiesHosts: row(
+      'hostnameVerification',
+      boolean,
+      true,
+      'A certificate must name the host that was dialled; false also turns off the next check.',
+    ),
+    verifiesCallers: row(
+      'clientHostnameVerification',
+      boolean,
+      prefix === 'ssl.quorum',
+      'The certificate of a caller must hold its address, or a name that resolves to it.',
+    ),
+    crl: row('crl', boolean, false, `Insist on revocation lists: ${prefix}.crl.location must be set.`),
+    crlFile: row(
+      'crl.location',
+      path,
+      undefined,
+      'File with a revocation list of every authority in use, in PEM or DER. Not in Apache, which downloads them.',
+    ),
+    firstByteMs: row(
+      'handshakeDetectionTimeoutMillis',
+      integer({ min: 1, unit: 'milliseconds' }),
+      5000,
+      'A caller that sends nothing for this long is disconnected.',
+    ),
+    ocsp: refused(
+      row('ocsp', boolean, false, 'Ask an OCSP responder.'),
+      `${prefix}.crl.location checks for revocation`,
+    ),
+    contextSupplier: refused(
+      row('context.supplier.class', text, undefined, 'Java class that supplies the keys.'),
+      `put them into ${prefix}.keyStore.location`,
+    ),
+    reverseDns: later(
+      row('allowReverseDnsLookup', boolean, false, 'Accept the name that an address resolves to.'),
+      'the owner of an address can forge its reverse name, so Corral never asks for it',
+    ),
+  };
+}
+
+type TlsRows = ReturnType<typeof tlsRows>;
+type Prefixed<P extends string, T> = { readonly [N in keyof T & string as `${P}.${N}`]: T[N] };
+
+export type TlsPrefix = Parameters<typeof tlsRows>[0];
+type TlsValues = { readonly [N in keyof TlsRows]: TlsRows[N] extends Setting<infer T> ? T : never };
+export type TlsSettings = TlsValues & { readonly prefix: TlsPrefix };
+
+const prefixed = <P extends TlsPrefix>(prefix: P): Prefixed<P, TlsRows> =>
+  Object.fromEntries(Object.entries(tlsRows(prefix)).map(([name, row]) => [`${prefix}.${name}`, row])) as Prefixed<
+    P,
+    TlsRows
+  >;
+
+/** The values below one prefix. */
+export function tlsSettingsOf(config: Prefixed<TlsPrefix, TlsValues>, prefix: TlsPrefix): TlsSettings {
+  const names = Object.keys(tlsRows(prefix)) as (keyof TlsRows)[];
+  return { ...(Object.fromEntries(names.map((name) => [name, config[`${prefix}.${name}`]])) as TlsValues), prefix };
+}
+
+const reloads = 'when they change; open connections stay. Differs from Apache, where it is off.';
+
+export const tlsSettings = {
+  ...prefixed('ssl'),
+  certReload: property('client.certReload', boolean, true, `Read the files of ssl.* again ${reloads}`),
+  handshakesMax: property(
+    'netty.server.outstandingHandshake.limit',
+    integer({ min: -1 }),
+    1000,
+    'Unfinished handshakes of clients; one more ends the oldest of the address that has most. 0 or -1 is no limit, ' +
+      'which is the default of Apache.',
+  ),
+  x509SuperUser: property(
+    'X509AuthenticationProvider.superUser',
+    text,
+    undefined,
+    'Subject of the certificate that may do everything, as `corral certs inspect` prints it.',
+  ),
+  sslAuthProvider: refused(
+    property('ssl.authProvider', text, 'x509', 'Scheme of a Java class that checks certificates.'),
+    'the subject of a certificate becomes an x509 identity',
+  ),
+  fipsMode: refused(
+    property('fips-mode', boolean, false, 'Use only what FIPS 140 allows.'),
+    'Corral makes no claim to FIPS compliance',
+  ),
+  sslQuorum: ensemble(cfg('sslQuorum', boolean, false, 'Members talk over TLS, on the quorum and election ports.')),
+  quorumPortUnification: ensemble(
+    cfg('portUnification', boolean, false, 'Accept members with and without TLS, during a rolling upgrade.'),
+  ),
+  ...prefixed('ssl.quorum'),
+  quorumCertReload: cfg('sslQuorumReloadCertFiles', boolean, true, `Read the files of ssl.quorum.* again ${reloads}`),
+};
+
+const provider: Kind<readonly string[]> = {
+  name: 'class',
+  expects:
+    'the SASL, X509, Digest or IP AuthenticationProvider of org.apache.zookeeper.server.auth; Corral runs no Java classes',
+  secret: false,
+  parse(name) {
+    const scheme = /^org\.apache\.zookeeper\.server\.auth\.(SASL|X509|Digest|IP)AuthenticationProvider$/.exec(
+      name,
+    )?.[1];
+    return scheme === undefined ? undefined : { value: [scheme.toLowerCase()] };
+  },
+};
+
+const userName: Kind<readonly string[]> = { ...text, parse: (name) => ({ value: [name] }) };
+
+export const saslSettings = {
+  usersFile: property(
+    'sasl.usersFile',
+    path,
+    undefined,
+    'Users of SASL DIGEST-MD5, as `corral users` writes them; read again when it changes. Not in Apache.',
+  ),
+  jaasFile: plain(
+    'java.security.auth.login.config',
+    path,
+    undefined,
+    'JAAS file with users and passwords for DIGEST-MD5.',
+  ),
+  saslSection: property('sasl.serverconfig', text, undefined, 'Its section with the users of clients.', {
+    fallbackText: 'Server',
+  }),
+  authProviders: family(
+    property(
+      'authProvider',
+      provider,
+      [],
+      'Also `authProvider.<any>`. Allows the scheme sasl or x509 in ACLs, which users or a key store do as well.',
+    ),
+  ),
+  requiresSasl: property('sessionRequireClientSASLAuth', boolean, false, 'Clients must authenticate by SASL.'),
+  requiredScheme: property(
+    'requireClientAuthScheme',
+    word(['sasl', 'none'], 'none'),
+    'none',
+    'sasl means the same. Differs from Apache, which ignores this key.',
+  ),
+  allowSaslFailedClients: property(
+    'allowSaslFailedClients',
+    boolean,
+    false,
+    'A client whose SASL fails stays connected without the identity, unless SASL is required.',
+  ),
+  saslSuperUsers: family(
+    property('superUser', userName, [], 'Also `superUser.<any>`. A SASL user who may do everything.'),
+  ),
+  saslSuperPassword: property(
+    'SASLAuthenticationProvider.superPassword',
+    secret,
+    undefined,
+    'Password of the user `super`, who matches every sasl entry of an ACL.',
+  ),
+  saslAnyUser: property('letAnySaslUserDoX', text, undefined, 'An ACL entry sasl:<this> matches every SASL user.'),
+  quorumSasl: ensemble(cfg('quorum.auth.enableSasl', boolean, false, 'Answer members that authenticate by SASL.')),
+  quorumSaslDials: ensemble(
+    cfg('quorum.auth.learnerRequireSasl', boolean, false, 'Authenticate when calling a member.'),
+  ),
+  quorumSaslRequired: ensemble(cfg('quorum.auth.serverRequireSasl', boolean, false, 'Refuse callers that do not.')),
+  quorumLearnerSection: ensemble(
+    cfg('quorum.auth.learner.saslLoginContext', text, 'QuorumLearner', 'JAAS section with the login of this member.'),
+  ),
+  quorumServerSection: ensemble(
+    cfg('quorum.auth.server.saslLoginContext', text, 'QuorumServer', 'JAAS section with the users of members.'),
+  ),
+};
+
+export const auditSettings = {
+  auditEnabled: property('audit.enable', boolean, false, 'Record writes, sessions, logins and admin commands.'),
+  auditFormat: property('audit.format', word(['apache', 'json']), 'apache', 'Form of its lines. Not in Apache.'),
+  auditFile: property('audit.file', path, undefined, 'File of the audit log. Not in Apache.', {
+    fallbackText: 'standard output',
+  }),
+  auditFileBytesMax: property(
+    'audit.fileBytesMax',
+    integer({ min: 1024, unit: 'bytes' }),
+    100 << 20,
+    'Size at which the file becomes `<file>.1` and a new one begins.',
+  ),
+  auditFilesKept: property('audit.filesKept', integer({ min: 1, max: 1000 }), 10, 'Older files that are kept.'),
+};

@@ -1,0 +1,155 @@
+// TLS handshakes on connected sockets, for every port. A socket comes back only after its peer was checked, and a failure
+// says in words what the peer did.
+
+import { X509Certificate } from 'node:crypto';
+import type { Socket } from 'node:net';
+import { TLSSocket, connect } from 'node:tls';
+import type { SecureContext } from 'node:tls';
+import { hostsOf, namesHost, subjectOf } from '../security/x509.ts';
+import { isAddressOf } from './known-peers.ts';
+
+export interface Tls {
+  /** Of the settings, for messages. */
+  readonly prefix: string;
+  /** Asked for each handshake: the files may have changed. */
+  readonly context: () => SecureContext;
+  readonly clientAuth: 'none' | 'want' | 'need';
+  readonly verifiesHosts: boolean;
+  readonly verifiesCallers: boolean;
+  readonly firstByteMs: number;
+}
+
+export interface Accepted {
+  /** Nothing has been read from it; `resume` begins. */
+  readonly socket: Socket;
+  readonly isSecure: boolean;
+  /** Of the caller's certificate. */
+  readonly subject?: string;
+}
+
+export interface PortPolicy {
+  /** Callers without TLS are let in too. */
+  readonly isUnified: boolean;
+  /** Last words to a caller that is refused. Node cannot send the alerts that TLS has for it. */
+  readonly refusals?: { readonly needsTls: string; readonly certificate: (reason: string) => string };
+  /** Names that a wildcard in a caller's certificate may stand for. */
+  readonly hosts?: Iterable<string>;
+}
+
+/** The caller left without a byte, as the health check of a load balancer does. */
+export class NothingSent extends Error {}
+
+/** No frame, word, packet or HTTP request begins with the type of a TLS handshake record. */
+export const startsTls = (bytes: Uint8Array): boolean => bytes[0] === 0x16 && (bytes.length === 1 || bytes[1] === 3);
+
+const lookupsMax = 32;
+
+/** Rejects with the reason, and leaves it to the caller to destroy `raw`. */
+export async function acceptTls(raw: Socket, tls: Tls, policy: PortPolicy): Promise<Accepted> {
+  const { remoteAddress = '' } = raw;
+  if (!startsTls(await firstBytes(raw, tls.firstByteMs))) {
+    if (policy.isUnified) return { socket: raw, isSecure: false };
+    if (policy.refusals !== undefined) raw.write(policy.refusals.needsTls);
+    throw new Error('it does not use TLS, which this port requires');
+  }
+  // Not a tls.Server, which cannot take a finished context. So the verdict on the certificate has to be read here.
+  const socket = new TLSSocket(raw, {
+    isServer: true,
+    secureContext: tls.context(),
+    requestCert: tls.clientAuth !== 'none',
+    rejectUnauthorized: tls.clientAuth === 'need',
+  });
+  socket.on('_tlsError', () => socket.destroy()); // such a socket reports a damaged record in no other way
+  await handshake(socket, 'secure');
+  const failure = (socket as TLSSocket & { ssl: { verifyError(): Error | null } }).ssl.verifyError();
+  const certificate = socket.getPeerX509Certificate();
+  if (certificate === undefined) {
+    if (tls.clientAuth === 'need') throw new Error(noCertificate);
+    return { socket, isSecure: true };
+  }
+  const subject = subjectOf(certificate);
+  const refuse = async (reason: string): Promise<never> => {
+    const words = policy.refusals?.certificate(reason);
+    if (words !== undefined) await new Promise((resolve) => socket.write(words, resolve));
+    throw new Error(reason);
+  };
+  if (failure !== null) return refuse(`${reasonOf(failure)} (${subject})`);
+  if (tls.verifiesCallers && !(await namesCaller(certificate, remoteAddress, policy.hosts ?? [])))
+    return refuse(
+      `${isFor(certificate)}, not for the address that it calls from (${tls.prefix}.clientHostnameVerification)`,
+    );
+  return { socket, isSecure: true, subject };
+}
+
+/** Sends no server name and offers no application protocol, as ZooKeeper does not. */
+export async function dialTls(raw: Socket, tls: Tls, host: string): Promise<Socket> {
+  const socket = connect({
+    socket: raw,
+    secureContext: tls.context(),
+    rejectUnauthorized: true, // whatever NODE_TLS_REJECT_UNAUTHORIZED says
+    checkServerIdentity: (_, { raw: der }) => {
+      const certificate = new X509Certificate(der);
+      if (!tls.verifiesHosts || namesHost(certificate, host)) return undefined;
+      return new Error(`${isFor(certificate)}, not for ${host} (${tls.prefix}.hostnameVerification)`);
+    },
+  });
+  await handshake(socket, 'secureConnect');
+  return socket;
+}
+
+const isFor = (certificate: X509Certificate): string =>
+  `its certificate is for ${hostsOf(certificate).join(', ') || 'no host'}`;
+
+/** Looks up the names of the certificate, never the address: its owner could forge that answer (CVE-2026-24281). */
+async function namesCaller(certificate: X509Certificate, address: string, known: Iterable<string>): Promise<boolean> {
+  const named = [...[...known].filter((host) => namesHost(certificate, host)), ...hostsOf(certificate)];
+  return isAddressOf([...new Set(named)].filter((host) => !host.includes('*')).slice(0, lookupsMax), address);
+}
+
+/** Leaves the bytes in the socket. */
+function firstBytes(socket: Socket, timeoutMs: number): Promise<Uint8Array> {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(() => socket.destroy(), timeoutMs);
+    const closed = (): void => {
+      clearTimeout(timer);
+      reject(new NothingSent());
+    };
+    socket.once('close', closed).once('data', (bytes: Buffer) => {
+      clearTimeout(timer);
+      socket.off('close', closed).pause().unshift(bytes);
+      resolve(bytes);
+    });
+    socket.resume();
+  });
+}
+
+function handshake(socket: TLSSocket, event: 'secure' | 'secureConnect'): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const ended = (): void => reject(new Error(unfinished));
+    socket.on('error', (error: Error) => reject(new Error(reasonOf(error))));
+    socket.once('close', ended).once('end', ended);
+    socket.once(event, () => {
+      socket.off('close', ended).off('end', ended);
+      resolve();
+    });
+  });
+}
+
+const noCertificate = 'it has shown no certificate';
+const unfinished = 'it left during the TLS handshake: it may not use TLS, or not trust this server';
+
+const reasons: readonly (readonly [code: RegExp, reason: string])[] = [
+  [/PEER_DID_NOT_RETURN/, noCertificate],
+  [/ECONNRESET|EPIPE/, unfinished],
+  [/WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG/, 'it does not use TLS'],
+  [/SELF_SIGNED|UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)/, 'no authority of the trust store has signed the certificate'],
+  [
+    /UNABLE_TO_GET_CRL/,
+    'no authority of the trust store has signed the certificate, or crl.location has no list of that one',
+  ],
+  [/ALERT_(UNKNOWN_CA|BAD_CERTIFICATE|CERTIFICATE_)/, 'it does not accept the certificate of this server'],
+];
+
+function reasonOf({ code = '', reason, message }: Error & { code?: string; reason?: string }): string {
+  return reasons.find(([pattern]) => pattern.test(code))?.[1] ?? reason ?? message;
+}

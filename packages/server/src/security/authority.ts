@@ -1,0 +1,136 @@
+// A small certificate authority, for `corral certs`, `corral init` and the test kit. A running server never loads it.
+
+import 'reflect-metadata'; // the library below needs it first
+import { KeyObject, createPrivateKey, randomBytes, webcrypto } from 'node:crypto';
+import { isIP } from 'node:net';
+import * as x509 from '@peculiar/x509';
+
+/** A certificate and its private key, in PEM. */
+export interface Credentials {
+  readonly cert: string;
+  readonly key: string;
+}
+
+export interface CertificateRequest {
+  /** Common name: the holder's identity is `x509:CN=<name>`. */
+  readonly name: string;
+  /** Names and addresses of a server. A certificate without any is for a client. */
+  readonly hosts?: readonly string[];
+  /** Ends with the authority at the latest. */
+  readonly days: number;
+}
+
+/** Every TLS library has P-256, and it signs many times faster than RSA. */
+const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
+const dayMs = 86_400_000;
+
+/** Begins a day early, for machines whose clock is behind. */
+const validity = (days: number, now: number): { notBefore: Date; notAfter: Date } => ({
+  notBefore: new Date(now - dayMs),
+  notAfter: new Date(now + days * dayMs),
+});
+
+const newKeys = (): Promise<webcrypto.CryptoKeyPair> =>
+  webcrypto.subtle.generateKey(algorithm, true, ['sign', 'verify']);
+const newSerial = (): string => `01${randomBytes(15).toString('hex')}`;
+
+const credentialsOf = (certificate: x509.X509Certificate, { privateKey }: webcrypto.CryptoKeyPair): Credentials => ({
+  cert: `${certificate.toString('pem')}\n`,
+  key: KeyObject.from(privateKey).export({ format: 'pem', type: 'pkcs8' }).toString(),
+});
+
+/** The form that `ssl.keyStore.location` takes, in Corral and in Apache. */
+export const keyStoreOf = ({ key, cert }: Credentials): string => key + cert;
+
+/** Its name is unique, so that an old and a new authority can share a trust store. */
+export async function createAuthority(days: number, now = Date.now()): Promise<Credentials> {
+  const keys = await newKeys();
+  const certificate = await x509.X509CertificateGenerator.createSelfSigned({
+    ...validity(days, now),
+    serialNumber: newSerial(),
+    name: [{ CN: [`Corral CA ${randomBytes(4).toString('hex')}`] }],
+    keys,
+    signingAlgorithm: algorithm,
+    extensions: [
+      new x509.BasicConstraintsExtension(true, 0, true),
+      new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign, true),
+      await x509.SubjectKeyIdentifierExtension.create(keys.publicKey),
+    ],
+  });
+  return credentialsOf(certificate, keys);
+}
+
+async function signerOf({ cert, key }: Credentials) {
+  const { subjectName, publicKey, notAfter } = new x509.X509Certificate(cert);
+  const der = createPrivateKey(key).export({ format: 'der', type: 'pkcs8' });
+  const signingKey = await webcrypto.subtle.importKey('pkcs8', der, algorithm, false, ['sign']);
+  return {
+    signature: { issuer: subjectName, signingKey, signingAlgorithm: algorithm },
+    keyIdentifier: await x509.AuthorityKeyIdentifierExtension.create(publicKey),
+    end: notAfter,
+  };
+}
+
+/** Makes a new key and its certificate. */
+export async function issue(
+  authority: Credentials,
+  request: CertificateRequest,
+  now = Date.now(),
+): Promise<Credentials> {
+  const { name, hosts = [], days } = request;
+  const { signature, keyIdentifier, end } = await signerOf(authority);
+  const { notBefore, notAfter } = validity(days, now);
+  const { clientAuth, serverAuth } = x509.ExtendedKeyUsage;
+  const names = hosts.map((value) => ({ type: isIP(value) === 0 ? 'dns' : 'ip', value }) as const);
+  const keys = await newKeys();
+  const certificate = await x509.X509CertificateGenerator.create({
+    ...signature,
+    notBefore,
+    notAfter: notAfter < end ? notAfter : end,
+    serialNumber: newSerial(),
+    subject: [{ CN: [name] }],
+    publicKey: keys.publicKey,
+    extensions: [
+      keyIdentifier,
+      new x509.BasicConstraintsExtension(false, undefined, true),
+      new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
+      // Members call each other, so a server is a client too.
+      new x509.ExtendedKeyUsageExtension(names.length > 0 ? [serverAuth, clientAuth] : [clientAuth]),
+      ...(names.length > 0 ? [new x509.SubjectAlternativeNameExtension(names)] : []),
+    ],
+  });
+  return credentialsOf(certificate, keys);
+}
+
+/** A revocation list with these certificates and those of the list `before`. It lasts as long as the authority. */
+export async function revocationList(
+  authority: Credentials,
+  certs: readonly string[],
+  before?: string,
+): Promise<string> {
+  const { signature, keyIdentifier, end } = await signerOf(authority);
+  const revoked = [
+    ...(before === undefined ? [] : new x509.X509Crl(before).entries),
+    ...certs.map((cert) => new x509.X509Certificate(cert)),
+  ];
+  const { notBefore } = validity(0, Date.now());
+  const list = await x509.X509CrlGenerator.create({
+    ...signature,
+    thisUpdate: notBefore,
+    nextUpdate: end,
+    extensions: [keyIdentifier],
+    entries: [...new Set(revoked.map(({ serialNumber }) => serialNumber))].map((serialNumber) => ({
+      serialNumber,
+      revocationDate: notBefore,
+      reason: x509.X509CrlReason.privilegeWithdrawn,
+    })),
+  });
+  return `${x509.PemConverter.encode(list.rawData, 'X509 CRL')}\n`;
+}
+
+/** For a server on this machine. The key of its authority `ca` is thrown away. */
+export async function localCredentials(): Promise<Credentials & { readonly ca: string }> {
+  const authority = await createAuthority(365);
+  const request = { name: 'localhost', hosts: ['localhost', '127.0.0.1', '::1'], days: 365 };
+  return { ...(await issue(authority, request)), ca: authority.cert };
+}

@@ -1,0 +1,131 @@
+// The keys, certificates and users of one server: read before it starts, and kept up to date while it runs.
+
+import { saslServices } from '@corral/protocol';
+import type { SaslAcceptor } from '@corral/protocol';
+import { isLoopback } from '../net/known-peers.ts';
+import { hasAdminTls, hasClientTls, hasMemberTls, requiredSchemes } from '../config/check-security.ts';
+import type { Config, LoadedConfig } from '../config/load.ts';
+import { tlsSettingsOf } from '../config/settings-security.ts';
+import type { TlsSettings } from '../config/settings-security.ts';
+import type { Logger } from '../log.ts';
+import type { Tls } from '../net/tls.ts';
+import { loadTlsContext } from './tls-context.ts';
+import type { Expiry, TlsContext } from './tls-context.ts';
+import { acceptorFor, loadClientUsers, loadMemberLogins } from './users.ts';
+import type { MemberLogins } from './users.ts';
+import { Watched, unusable } from './watched.ts';
+
+const pollMs = 500;
+const dayMs = 86_400_000;
+
+/** Warnings begin so long before a certificate expires. */
+export const warningDays = 30;
+
+export const daysUntil = (at: number, now: number): number => Math.floor((at - now) / dayMs);
+
+type Place = Pick<LoadedConfig, 'config' | 'ensemble'>;
+
+export class Security {
+  readonly clientTls: Tls | undefined;
+  readonly memberTls: Tls | undefined;
+  readonly adminTls: Tls | undefined;
+  /** Begins the SASL exchange of a client. */
+  readonly acceptSasl: (() => SaslAcceptor) | undefined;
+  readonly memberLogins: (() => MemberLogins) | undefined;
+  readonly #place: Place;
+  readonly #watched: Watched<unknown>[] = [];
+  readonly #contexts: Watched<TlsContext>[] = [];
+
+  /** Throws ConfigError when a file cannot be used. */
+  constructor(place: Place) {
+    const { config } = place;
+    this.#place = place;
+    if (hasClientTls(config)) this.clientTls = this.#tls(tlsSettingsOf(config, 'ssl'), config.certReload);
+    if (hasMemberTls(config) || hasAdminTls(config)) {
+      const tls = this.#tls(tlsSettingsOf(config, 'ssl.quorum'), config.quorumCertReload);
+      if (hasMemberTls(config)) this.memberTls = tls;
+      if (hasAdminTls(config))
+        this.adminTls = { ...tls, clientAuth: config.adminNeedClientAuth ? 'need' : 'none', verifiesCallers: false };
+    }
+    const users = this.#watch('users', [config.jaasFile, config.usersFile], () => loadClientUsers(config));
+    if (users.value !== undefined) this.acceptSasl = () => acceptorFor(saslServices.clients, () => users.value);
+    else if (requiredSchemes(config).includes('sasl'))
+      throw unusable(
+        'SASL is required of clients, but there are no users',
+        'set sasl.usersFile, or -Djava.security.auth.login.config to a file with a section Server',
+      );
+    if (config.quorumSasl) {
+      const logins = this.#watch('logins of members', [config.jaasFile], () => loadMemberLogins(config));
+      this.memberLogins = () => logins.value;
+    }
+  }
+
+  #watch<T>(what: string, files: readonly (string | undefined)[], load: () => T): Watched<T> {
+    const watched = new Watched(what, files, load);
+    if (files.some((file) => file !== undefined)) this.#watched.push(watched);
+    return watched;
+  }
+
+  #tls(settings: TlsSettings, reloads: boolean): Tls {
+    const { prefix, keyStore, keyStorePasswordPath, trustStore, trustStorePasswordPath, crlFile } = settings;
+    const files = reloads ? [keyStore, keyStorePasswordPath, trustStore, trustStorePasswordPath, crlFile] : [];
+    const context = this.#watch(`certificates of ${prefix}.*`, files, () => loadTlsContext(settings, Date.now()));
+    this.#contexts.push(context);
+    const { clientAuth, verifiesHosts, firstByteMs } = settings;
+    const verifiesCallers = verifiesHosts && settings.verifiesCallers;
+    return {
+      prefix,
+      clientAuth,
+      verifiesHosts,
+      verifiesCallers,
+      firstByteMs,
+      context: () => context.value.secureContext,
+    };
+  }
+
+  /** Follows the files, and logs the warnings now and once a day. Returns the function that ends it. */
+  start(logger: Logger): () => void {
+    const warn = (): void => this.warnings().forEach((warning) => logger.warn({}, warning));
+    const poll = (): void => this.#watched.forEach((watched) => watched.poll(logger, performance.now()));
+    const timers = [setInterval(warn, dayMs), ...(this.#watched.length > 0 ? [setInterval(poll, pollMs)] : [])];
+    warn();
+    return () => timers.forEach(clearInterval);
+  }
+
+  get #expiries(): Expiry[] {
+    return this.#contexts.flatMap(({ value }) => value.expiries);
+  }
+
+  /** Until the first certificate or revocation list expires; undefined without TLS. */
+  daysLeft(now = Date.now()): number | undefined {
+    return this.#contexts.length === 0 ? undefined : daysUntil(Math.min(...this.#expiries.map(({ at }) => at)), now);
+  }
+
+  /** Members do not authenticate, and not all of them are on this machine. */
+  get isOpenEnsemble(): boolean {
+    return isOpenEnsemble(this.#place);
+  }
+
+  /** Matters that an operator should attend to, although the server runs. */
+  warnings(now = Date.now()): string[] {
+    const expiring = this.#expiries
+      .filter(({ at }) => daysUntil(at, now) < warningDays)
+      .map(({ what, at }) => `${what} ${at > now ? 'expires' : 'expired'} at ${new Date(at).toISOString()}; renew it`);
+    const problems = this.#watched.flatMap(({ problem }) => problem ?? []);
+    return [...new Set(expiring), ...problems, ...(this.isOpenEnsemble ? [openEnsemble] : [])];
+  }
+}
+
+const openEnsemble =
+  'members do not have to authenticate: anybody who gets through to the quorum and election ports can read and change ' +
+  'all data. Use sslQuorum=true without portUnification; see docs/guide/secure.md';
+
+const authenticatesMembers = (config: Config): boolean =>
+  config.quorumSaslRequired ||
+  (config.sslQuorum && !config.quorumPortUnification && config['ssl.quorum.clientAuth'] === 'need');
+
+function isOpenEnsemble({ config, ensemble }: Place): boolean {
+  if (ensemble === undefined || authenticatesMembers(config)) return false;
+  const addresses = [...ensemble.config.members.values()].flatMap((member) => member.addresses);
+  return config.quorumListenOnAllIps || addresses.some(({ host }) => host !== 'localhost' && !isLoopback(host));
+}

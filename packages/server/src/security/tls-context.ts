@@ -1,0 +1,143 @@
+// From the settings below one prefix, and their files, to a context for handshakes.
+
+import { constants } from 'node:crypto';
+import type { X509Certificate } from 'node:crypto';
+import { createSecureContext, getCiphers } from 'node:tls';
+import type { SecureContext, SecureContextOptions } from 'node:tls';
+import type { Config } from '../config/load.ts';
+import { tlsSettingsOf } from '../config/settings-security.ts';
+import type { TlsSettings } from '../config/settings-security.ts';
+import { pemBlocks, readCertificates, readKeyPair } from './stores.ts';
+import type { KeyPair, StoreFile } from './stores.ts';
+import { readSecurityFile, unusable } from './watched.ts';
+import { nextUpdateOf, subjectOf } from './x509.ts';
+
+export interface Expiry {
+  readonly what: string;
+  /** Milliseconds since 1970. */
+  readonly at: number;
+}
+
+export interface TlsContext {
+  readonly secureContext: SecureContext;
+  /** Everything without which handshakes fail. */
+  readonly expiries: readonly Expiry[];
+}
+
+const versions = ['TLSv1.2', 'TLSv1.3'] as const;
+
+const defaultSuites = ['AES_128_GCM_SHA256', 'AES_256_GCM_SHA384', 'CHACHA20_POLY1305_SHA256'].flatMap((cipher) =>
+  ['TLS_', 'TLS_ECDHE_ECDSA_WITH_', 'TLS_ECDHE_RSA_WITH_'].map((exchange) => exchange + cipher),
+);
+
+/** Throws ConfigError when something is missing, damaged or not valid at `now`. */
+export function loadTlsContext(settings: TlsSettings, now: number): TlsContext {
+  const keyStore = storeOf(settings, 'keyStore')!;
+  const trustStore = storeOf(settings, 'trustStore');
+  const { key, chain } = readKeyPair(keyStore);
+  const trusted = trustStore === undefined ? [] : readCertificates(trustStore);
+  const lists = settings.crlFile === undefined ? [] : readLists(settings.crlFile);
+  const expiries = [
+    ...chain.map((certificate) => expiryOf(certificate, keyStore)),
+    ...neededOf(trusted, chain).map((certificate) => expiryOf(certificate, trustStore!)),
+    ...lists,
+  ];
+  const expired = expiries.find(({ at }) => at <= now);
+  if (expired !== undefined) throw unusable(expired.what, `expired at ${new Date(expired.at).toISOString()}; renew it`);
+  if (Date.parse(chain[0].validFrom) > now)
+    throw unusable(expiries[0].what, `not valid before ${chain[0].validFrom}; check the clock`);
+  const options: SecureContextOptions = {
+    ...protocolsOf(settings),
+    ...pemOf({ key, chain }),
+    ca: trusted.map(String),
+    crl: lists.map(({ pem }) => pem),
+    // Java trusts any certificate of the store, not only roots.
+    allowPartialTrustChain: true,
+    honorCipherOrder: true,
+    dhparam: 'auto',
+    sessionIdContext: 'corral',
+    // A resumed session would skip the check of a certificate that has expired since.
+    secureOptions: constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION,
+  };
+  try {
+    return { secureContext: createSecureContext(options), expiries };
+  } catch (error) {
+    throw unusable(`${settings.prefix}.*`, `TLS cannot be set up with these files (${(error as Error).message})`);
+  }
+}
+
+/** Key and certificates of the server's own TLS port, with which a tool beside it can call that port. Throws ConfigError. */
+export const ownCredentials = (config: Config): Pick<SecureContextOptions, 'key' | 'cert'> =>
+  pemOf(readKeyPair(storeOf(tlsSettingsOf(config, 'ssl'), 'keyStore')!));
+
+const pemOf = ({ key, chain }: KeyPair): Pick<SecureContextOptions, 'key' | 'cert'> => ({
+  key: key.export({ format: 'pem', type: 'pkcs8' }),
+  cert: chain.join(''),
+});
+
+function storeOf(settings: TlsSettings, store: 'keyStore' | 'trustStore'): StoreFile | undefined {
+  const file = settings[store];
+  const passwordFile = settings[`${store}PasswordPath`];
+  if (file === undefined) return undefined;
+  const password =
+    passwordFile === undefined
+      ? settings[`${store}Password`]?.reveal()
+      : readSecurityFile(passwordFile)
+          .toString()
+          .replace(/\r?\n$/, '');
+  return { file, type: settings[`${store}Type`], password };
+}
+
+const expiryOf = (certificate: X509Certificate, { file }: StoreFile): Expiry => ({
+  what: `the certificate ${subjectOf(certificate)} in ${file}`,
+  at: Date.parse(certificate.validTo),
+});
+
+/** Trust stores collect old authorities. Only the server's own one matters, or else the one that lasts longest. */
+function neededOf(trusted: readonly X509Certificate[], chain: readonly X509Certificate[]): X509Certificate[] {
+  const own = trusted.filter((issuer) => chain.some((link) => link.checkIssued(issuer)));
+  return (own.length > 0 ? own : trusted).toSorted((a, b) => Date.parse(b.validTo) - Date.parse(a.validTo)).slice(0, 1);
+}
+
+function readLists(file: string): (Expiry & { readonly pem: string })[] {
+  const bytes = readSecurityFile(file);
+  const blocks = pemBlocks(bytes.toString(), 'X509 CRL').map((block) => Buffer.from(block.split('-----')[2], 'base64'));
+  try {
+    return (blocks.length > 0 ? blocks : [bytes]).map((der) => ({
+      what: `a revocation list in ${file}`,
+      at: nextUpdateOf(der),
+      pem: `-----BEGIN X509 CRL-----\n${der.toString('base64').replace(/.{1,64}/g, '$&\n')}-----END X509 CRL-----\n`,
+    }));
+  } catch {
+    throw unusable(file, 'is not a revocation list in PEM or DER');
+  }
+}
+
+/** A version without a cipher suite is off, as in Java; OpenSSL would use its own suites for it. */
+function protocolsOf({
+  prefix,
+  protocol,
+  enabledProtocols,
+  cipherSuites = defaultSuites,
+}: TlsSettings): SecureContextOptions {
+  const asked: readonly string[] = enabledProtocols ?? (protocol === 'TLSv1.2' ? [protocol] : versions);
+  if (asked.length === 0 || !asked.every((name) => versions.some((version) => version === name)))
+    throw unusable(`${prefix}.enabledProtocols=${asked.join()}`, 'expected TLSv1.2, TLSv1.3 or both');
+  const unknown = cipherSuites.find(
+    (suite) => !suite.startsWith('TLS_') || !getCiphers().includes(openSslName(suite).toLowerCase()),
+  );
+  if (unknown !== undefined)
+    throw unusable(`${prefix}.ciphersuites`, `${unknown} is not available; expected names like ${defaultSuites[2]}`);
+  const usable = versions.filter(
+    (version) =>
+      asked.includes(version) && cipherSuites.some((suite) => suite.includes('_WITH_') === (version === 'TLSv1.2')),
+  );
+  if (usable.length === 0) throw unusable(`${prefix}.ciphersuites`, `names no suite of ${asked.join(' or ')}`);
+  return { minVersion: usable[0], maxVersion: usable.at(-1), ciphers: cipherSuites.map(openSslName).join(':') };
+}
+
+/** TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256 is ECDHE-RSA-AES128-SHA256. The suites of TLS 1.3 keep their names. */
+function openSslName(suite: string): string {
+  if (!suite.includes('_WITH_')) return suite;
+  return suite.replace(/^TLS_(RSA_)?|WITH_|CBC_|(?<=AES)_|(?<=POLY1305)_SHA256/g, '').replaceAll('_', '-');
+}

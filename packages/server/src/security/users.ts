@@ -1,0 +1,103 @@
+// The users of SASL DIGEST-MD5: those of clients, from a JAAS file or a users file, and those of members.
+
+import { randomBytes } from 'node:crypto';
+import { digestAcceptor, digestSecret, saslServices } from '@corral/protocol';
+import type { DigestLogin, SaslAcceptor, SaslService } from '@corral/protocol';
+import type { Config } from '../config/load.ts';
+import { parseJaas } from './jaas.ts';
+import { readSecurityFile, unusable } from './watched.ts';
+
+/** Secrets by user name. */
+export type Users = ReadonlyMap<string, Uint8Array>;
+
+export interface MemberLogins {
+  readonly users: Users;
+  /** With which this member calls the others, if it authenticates. */
+  readonly own: DigestLogin | undefined;
+  readonly isRequired: boolean;
+}
+
+type Options = ReadonlyMap<string, string>;
+
+const { realm } = saslServices.clients;
+
+export const newNonce = (): string => randomBytes(24).toString('base64');
+
+export const acceptorFor = (service: SaslService, users: () => Users | undefined): SaslAcceptor =>
+  digestAcceptor(service, (name) => users()?.get(name), newNonce());
+
+/** Undefined when nothing configures SASL for clients. Throws ConfigError. */
+export function loadClientUsers({ jaasFile, saslSection, usersFile, saslSuperPassword }: Config): Users | undefined {
+  const sources: Users[] = [];
+  if (jaasFile !== undefined) {
+    const options = saslSection === undefined ? sectionOf(jaasFile, 'Server') : neededSection(jaasFile, saslSection);
+    if (options !== undefined) sources.push(usersIn(options, saslServices.clients));
+  }
+  if (usersFile !== undefined) sources.push(readUsersFile(usersFile));
+  if (saslSuperPassword !== undefined) {
+    const password = saslSuperPassword.reveal();
+    if (password === '') throw unusable('SASLAuthenticationProvider.superPassword', 'must not be empty');
+    sources.push(new Map([['super', digestSecret({ username: 'super', password }, realm)]]));
+  }
+  return sources.length === 0 ? undefined : new Map(sources.flatMap((users) => [...users]));
+}
+
+/** Throws ConfigError. */
+export function loadMemberLogins(config: Config): MemberLogins {
+  const file = config.jaasFile!;
+  const users = usersIn(neededSection(file, config.quorumServerSection), saslServices.quorum);
+  if (users.size === 0)
+    throw unusable(file, `the section ${config.quorumServerSection} needs user_<name>="<password>"`);
+  if (!config.quorumSaslDials) return { users, own: undefined, isRequired: false };
+  const options = neededSection(file, config.quorumLearnerSection);
+  const [username, password] = [options.get('username'), options.get('password')];
+  if (username === undefined || password === undefined)
+    throw unusable(file, `the section ${config.quorumLearnerSection} needs username and password`);
+  return { users, own: { username, password }, isRequired: config.quorumSaslRequired };
+}
+
+function sectionOf(file: string, section: string): Options | undefined {
+  const modules = parseJaas(file, readSecurityFile(file).toString()).get(section);
+  // Installations of Kafka name its PlainLoginModule, and ZooKeeper reads the same options from it.
+  const other = modules?.find(({ name }) => !/\.(Digest|Plain)LoginModule$/.test(name));
+  if (other !== undefined)
+    throw unusable(
+      file,
+      `the section ${section} uses ${other.name}. Corral has DIGEST-MD5 only (DigestLoginModule): the Kerberos library of ` +
+        'Node cannot finish GSSAPI as a server. Client certificates are the closest replacement',
+    );
+  return modules && new Map(modules.flatMap(({ options }) => [...options]));
+}
+
+function neededSection(file: string, section: string): Options {
+  const options = sectionOf(file, section);
+  if (options === undefined) throw unusable(file, `has no section ${section}`);
+  return options;
+}
+
+function usersIn(options: Options, service: SaslService): Users {
+  const users = new Map<string, Uint8Array>();
+  for (const [option, password] of options) {
+    const username = /^user_(.+)/.exec(option)?.[1];
+    if (username !== undefined) users.set(username, digestSecret({ username, password }, service.realm));
+  }
+  return users;
+}
+
+/** Lines of `user:realm:secret`, as htdigest writes them. Throws ConfigError. */
+export function readUsersFile(file: string): Users {
+  const users = new Map<string, Uint8Array>();
+  for (const [index, line] of readSecurityFile(file).toString().split('\n').entries()) {
+    if (/^\s*(#|$)/.test(line)) continue;
+    const [, name, lineRealm, secret] = /^([^:]+):([^:]+):([\da-f]{32})$/i.exec(line.trim()) ?? [];
+    const where = `${file}:${index + 1}`;
+    if (lineRealm !== realm)
+      throw unusable(where, `expected user:${realm}:<32 hex digits>, as \`corral users add\` writes it`);
+    if (users.has(name)) throw unusable(where, 'this user has a line already');
+    users.set(name, Buffer.from(secret, 'hex'));
+  }
+  return users;
+}
+
+export const usersFileLine = (login: DigestLogin): string =>
+  `${login.username}:${realm}:${Buffer.from(digestSecret(login, realm)).toString('hex')}\n`;

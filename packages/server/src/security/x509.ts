@@ -1,0 +1,103 @@
+// Facts in certificates and revocation lists that Node does not give in the form needed here.
+
+import type { X509Certificate } from 'node:crypto';
+import { createRequire } from 'node:module';
+import { isIP } from 'node:net';
+import { superIdentity } from '@corral/core';
+import type { Identity } from '@corral/core';
+import type * as Forge from 'node-forge';
+
+type Node = Forge.asn1.Asn1;
+
+const require = createRequire(import.meta.url);
+const library = (): typeof Forge.asn1 => require('node-forge/lib/asn1') as typeof Forge.asn1;
+
+const childrenOf = (node: Node): Node[] => node.value as Node[];
+const tagOf = (node: Node): number => node.tagClass | node.type;
+
+/** The fields of the signed part. */
+const fieldsOf = (der: Buffer): Node[] => childrenOf(childrenOf(library().fromDer(der.toString('latin1')))[0]);
+
+const tags = { utf8: 12, sequence: 16, printable: 19, teletex: 20, ia5: 22, utcTime: 23, time: 24, bmp: 30 };
+
+/** RFC 2253 names no other attribute. */
+const keywords = new Map([
+  ['2.5.4.3', 'CN'],
+  ['2.5.4.6', 'C'],
+  ['2.5.4.7', 'L'],
+  ['2.5.4.8', 'ST'],
+  ['2.5.4.9', 'STREET'],
+  ['2.5.4.10', 'O'],
+  ['2.5.4.11', 'OU'],
+  ['0.9.2342.19200300.100.1.1', 'UID'],
+  ['0.9.2342.19200300.100.1.25', 'DC'],
+]);
+
+/** The subject as Java writes it. ACLs compare it as text, so every server of a mixed ensemble must spell it alike. */
+export function subjectOf({ raw }: X509Certificate): string {
+  // After signature algorithm, issuer and validity.
+  const subject = fieldsOf(raw).filter((field) => tagOf(field) === tags.sequence)[3];
+  return childrenOf(subject)
+    .map((part) => childrenOf(part).map(attributeText).join('+'))
+    .reverse()
+    .join(',');
+}
+
+function attributeText(attribute: Node): string {
+  const asn1 = library();
+  const [type, value] = childrenOf(attribute);
+  const oid = asn1.derToOid(type.value as string);
+  const keyword = keywords.get(oid);
+  const text = keyword === undefined ? undefined : textOf(value);
+  if (text === undefined) return `${keyword ?? oid}=#${asn1.toDer(value).toHex()}`;
+  const escaped = text
+    .replace(/[,=+<>#;"\\]/g, '\\$&')
+    .replaceAll('\0', '\\00')
+    .replace(/^[ \r]+|[ \r]+$/g, (blanks) => blanks.replace(/[ \r]/g, '\\$&'));
+  return `${keyword}=${escaped}`;
+}
+
+function textOf(node: Node): string | undefined {
+  if (typeof node.value !== 'string') return undefined;
+  if (tagOf(node) === tags.utf8) return Buffer.from(node.value, 'latin1').toString();
+  return [tags.printable, tags.teletex, tags.ia5, tags.bmp].includes(tagOf(node)) ? node.value : undefined;
+}
+
+/** When a revocation list runs out, in milliseconds since 1970. */
+export function nextUpdateOf(crl: Buffer): number {
+  const asn1 = library();
+  const next = fieldsOf(crl)
+    .filter((field) => [tags.utcTime, tags.time].includes(tagOf(field)))
+    .at(1);
+  if (next === undefined) return Infinity;
+  const text = next.value as string;
+  return (tagOf(next) === tags.utcTime ? asn1.utcTimeToDate(text) : asn1.generalizedTimeToDate(text)).getTime();
+}
+
+const serverAuth = '1.3.6.1.5.5.7.3.1';
+
+/** Old certificates of servers name their host so. In one that is for clients only, the common name is a person or a program. */
+const isNamedBySubject = ({ subjectAltName, keyUsage = [serverAuth] }: X509Certificate): boolean =>
+  subjectAltName === undefined && keyUsage.includes(serverAuth);
+
+/** The host names and addresses of a certificate. */
+export function hostsOf(certificate: X509Certificate): string[] {
+  const { subjectAltName = '', subject = '' } = certificate;
+  // Node quotes and escapes an entry with a comma in it, so none can pose as two.
+  const found = isNamedBySubject(certificate)
+    ? subject.matchAll(/^CN=([\w.:*-]+)$/gm)
+    : subjectAltName.matchAll(/(?:^|, )(?:DNS|IP Address):([^,"]+)/g);
+  return Array.from(found, ([, host]) => host);
+}
+
+export function namesHost(certificate: X509Certificate, host: string): boolean {
+  const bare = host.replace(/\.$|%.*/, '');
+  if (isIP(bare) !== 0) return certificate.checkIP(bare) !== undefined || hostsOf(certificate).includes(bare);
+  return certificate.checkHost(bare, { subject: isNamedBySubject(certificate) ? 'default' : 'never' }) !== undefined;
+}
+
+/** The identities of a client that has shown a certificate with this subject. An empty subject names nobody. */
+export function identitiesOf(subject: string | undefined, superUser: string | undefined): Identity[] {
+  if (subject === undefined || subject === '') return [];
+  return [{ scheme: 'x509', id: subject }, ...(subject === superUser ? [superIdentity] : [])];
+}

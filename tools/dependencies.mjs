@@ -1,0 +1,47 @@
+// Every package that an installation of Corral runs, also the indirect ones, must be in allowed-dependencies.txt. A new one
+// fails here until somebody has looked at it and added its name. With --sbom, prints them as a CycloneDX bill of materials.
+
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+
+/** @param {string} name */
+const read = (name) => readFileSync(new URL(name, import.meta.url), 'utf8');
+const { packages } = JSON.parse(read('../package-lock.json'));
+
+/** The place where Node finds a package. @param {string} from @param {string} name @returns {string} */
+function placeOf(from, name) {
+  const place = `${from}/node_modules/${name}`.replace(/^\//, '');
+  return place in packages || from === '' ? place : placeOf(from.replace(/\/?[^/]*$/, ''), name);
+}
+
+// npm's own --omit=dev would leave out a package that the development tools use as well.
+const places = new Set(Object.keys(packages).filter((place) => /^packages\/[^/]+$/.test(place)));
+for (const place of places) {
+  const { dependencies, optionalDependencies, peerDependencies = {}, peerDependenciesMeta = {} } = packages[place];
+  const peers = Object.keys(peerDependencies).filter((name) => !peerDependenciesMeta[name]?.optional);
+  for (const name of [...Object.keys({ ...dependencies, ...optionalDependencies }), ...peers])
+    places.add(placeOf(place, name));
+}
+const shipped = [...places].map((place) => ({ name: place.replace(/.*node_modules\//, ''), ...packages[place] }));
+const foreign = shipped.filter(({ name }) => !name.startsWith('@corral/'));
+const allowed = read('allowed-dependencies.txt').trim().split('\n');
+
+const problems = [
+  ...foreign.filter(({ name }) => !allowed.includes(name)).map(({ name }) => `${name} is not allowed`),
+  ...foreign.filter((one) => one.hasInstallScript).map(({ name }) => `${name} runs a script when it is installed`),
+  ...allowed.filter((name) => !foreign.some((one) => one.name === name)).map((name) => `${name} is not used any more`),
+];
+for (const problem of new Set(problems)) console.error(`tools/allowed-dependencies.txt: ${problem}`);
+process.exitCode = problems.length === 0 ? 0 : 1;
+
+if (process.argv.includes('--sbom')) {
+  const args = ['sbom', '--sbom-format', 'cyclonedx', '--package-lock-only'];
+  /** @type {{ components: { 'bom-ref': string }[], dependencies: { ref: string, dependsOn: string[] }[] }} */
+  const bom = JSON.parse(execFileSync('npm', args, { encoding: 'utf8', maxBuffer: 1 << 26 }));
+  const refs = new Set([packages[''], ...shipped].map(({ name, version }) => `${name}@${version}`));
+  const components = bom.components.filter((one) => refs.has(one['bom-ref']));
+  const dependencies = bom.dependencies
+    .filter(({ ref }) => refs.has(ref))
+    .map(({ ref, dependsOn }) => ({ ref, dependsOn: dependsOn.filter((other) => refs.has(other)) }));
+  console.log(JSON.stringify({ ...bom, components, dependencies }, null, 2));
+}
