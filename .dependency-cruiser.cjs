@@ -83,6 +83,7 @@ module.exports = {
           '^packages/$1/',
           '^packages/[^/]+/src/index\\.ts$',
           '^packages/client/src/core\\.ts$',
+          '^packages/server/src/security/authority\\.ts$',
           '(?<!^packages)/testing/',
         ],
       },
@@ -120,7 +121,10 @@ module.exports = {
       comment: 'whole systems are tested through what packages export to everybody',
       severity: 'error',
       from: { path: '^e2e/' },
-      to: { path: '^(packages|bench|tools)/', pathNot: '^packages/[^/]+/src/(index|core|node)\\.ts$' },
+      to: {
+        path: '^(packages|bench|tools)/',
+        pathNot: '^packages/[^/]+/src/(index|core|node|security/authority)\\.ts$',
+      },
     },
     {
       name: 'e2e-wire-independent',

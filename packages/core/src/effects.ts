@@ -5,7 +5,7 @@
 import type { EnsembleConfig, JuteWriter, SessionId, Zxid } from '@corral/protocol';
 import type { Identity } from './acl/schemes.ts';
 import type { RecoveryTarget } from './log/recovery.ts';
-import type { Budgets } from './pipeline/throttle.ts';
+import type { Budgets } from './throttle.ts';
 import type { Probe } from './probe.ts';
 
 export type { RecoveryTarget } from './log/recovery.ts';

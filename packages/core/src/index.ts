@@ -82,7 +82,7 @@ export type {
 export type { ReplicaOptions } from './options.ts';
 export { superIdentity } from './acl/schemes.ts';
 export type { Identity } from './acl/schemes.ts';
-export type { Budgets, HandshakeLimits } from './pipeline/throttle.ts';
+export type { Budgets, HandshakeLimits } from './throttle.ts';
 export type { AuditEvent, Probe } from './probe.ts';
 export { originOf, stamped } from './effects.ts';
 export type { ReplicaStats, Spread } from './stats.ts';

@@ -2,7 +2,7 @@
 
 import type { SaslAcceptor } from '@corral/protocol';
 import type { Digester } from './acl/schemes.ts';
-import type { ThrottleOptions } from './pipeline/throttle.ts';
+import type { ThrottleOptions } from './throttle.ts';
 
 interface SaslOptions {
   /** Begins an exchange; the host supplies users and nonces. Undefined when this server knows no users. */

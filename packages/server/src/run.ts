@@ -26,6 +26,8 @@ export async function runServer(argv: readonly string[], env: NodeJS.ProcessEnv)
     process.stderr.write(`corral server: the configuration cannot be used:\n${error.message}\n`);
     return exitCodes.usage;
   }
+  // A log collector that goes away must not take the server with it.
+  process.stdout.on('error', () => undefined);
   const logger = makeLogger(loaded);
   await logger.open();
   const server = await start(loaded, logger);

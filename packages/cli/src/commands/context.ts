@@ -22,19 +22,7 @@ interface AddFlags {
 
 export function registerContext(program: Command, context: Context): void {
   const saved = program.command('context').description('connections by name');
-  saved
-    .command('add')
-    .argument('<name>')
-    .argument('<hosts>', 'h1,h2:2181/chroot')
-    .option('--user <name>', 'of the digest scheme')
-    .option('--sasl', 'the user logs in by SASL instead')
-    .option('--password-env <variable>', 'where its password is')
-    .option('--password-command <command>', 'prints its password: pass show zk')
-    .option('--ca <file>', 'PEM file that signs the servers; switches TLS on')
-    .option('--cert <file>', 'PEM file of our certificate')
-    .option('--key <file>', 'PEM file of its key, unless that is in the same file')
-    .description('save a connection and use it; passwords are not saved, only where they are')
-    .action((name: string, hosts: string, flags: AddFlags) => add(name, entryOf(hosts, flags), context));
+  registerAdd(saved, context);
   saved
     .command('ls')
     .description('the saved connections')
@@ -80,6 +68,22 @@ export function registerContext(program: Command, context: Context): void {
     'context rm prod',
     'ls / --context prod',
   );
+}
+
+function registerAdd(saved: Command, context: Context): void {
+  saved
+    .command('add')
+    .argument('<name>')
+    .argument('<hosts>', 'h1,h2:2181/chroot')
+    .option('--user <name>', 'of the digest scheme')
+    .option('--sasl', 'the user logs in by SASL instead')
+    .option('--password-env <variable>', 'where its password is')
+    .option('--password-command <command>', 'prints its password: pass show zk')
+    .option('--ca <file>', 'PEM file that signs the servers; switches TLS on')
+    .option('--cert <file>', 'PEM file of our certificate')
+    .option('--key <file>', 'PEM file of its key, unless that is in the same file')
+    .description('save a connection and use it; passwords are not saved, only where they are')
+    .action((name: string, hosts: string, flags: AddFlags) => add(name, entryOf(hosts, flags), context));
 }
 
 const unknown = (name: string): UsageError =>

@@ -151,18 +151,14 @@ export class Permissions {
 
   /** The access list as the caller may see it: without ADMIN, digest ids lose their hash. */
   redact(acl: readonly Acl[], identities: readonly Identity[]): readonly Acl[] {
-    return this.allows(acl, perms.admin, identities) ? acl : withoutHashes(acl);
+    if (this.allows(acl, perms.admin, identities)) return acl;
+    return acl.map((entry) => {
+      if (entry.id.scheme !== 'digest' || entry.id.id === null) return entry;
+      const cut = entry.id.id.indexOf(':');
+      const user = cut < 0 ? entry.id.id : entry.id.id.slice(0, cut);
+      return { perms: entry.perms, id: { scheme: 'digest', id: cut < 0 ? user : `${user}:x` } };
+    });
   }
-}
-
-/** Also empties the id of an `auth` entry: it has no meaning, and people put `user:password` there. */
-export function withoutHashes(acl: readonly Acl[]): readonly Acl[] {
-  return acl.map((entry) => {
-    const { scheme, id } = entry.id;
-    if (scheme === 'auth') return { perms: entry.perms, id: { scheme, id: '' } };
-    if (scheme !== 'digest' || !id?.includes(':')) return entry;
-    return { perms: entry.perms, id: { scheme, id: `${id.slice(0, id.indexOf(':'))}:x` } };
-  });
 }
 
 function withoutDuplicates(acl: readonly Acl[]): readonly Acl[] {

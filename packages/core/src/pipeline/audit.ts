@@ -1,10 +1,12 @@
-// Events for the audit log. A write is reported by the server that its client is connected to, because a transaction names
-// neither its author's identities nor, when it failed, its path. No event holds the data of a node or the hash of a password.
+// Events for the audit log. A transaction names neither its author's identities nor, when it failed, its path, so requests are
+// remembered until they are decided. No event holds the data of a node or the hash of a password.
+//
+// A leader reports every write, and a learner those of its own clients as well. A learner's record alone can be fooled: it
+// matches transactions to requests by session and xid, which a client may use at two servers at once.
 
-import { ProtocolError, opcodes, readAcls } from '@corral/protocol';
-import type { JuteReader, SessionId, Zxid } from '@corral/protocol';
-import { withoutHashes } from '../acl/permissions.ts';
-import type { Identity, SchemeTable } from '../acl/schemes.ts';
+import { JuteReader, ProtocolError, limits, opcodes, readAcls } from '@corral/protocol';
+import type { Acl, ForwardedRequest, SessionId, Zxid } from '@corral/protocol';
+import type { Identity } from '../acl/schemes.ts';
 import type { SingleTxn, Txn, TxnHeader } from '../log/txn.ts';
 import type { AuditEvent } from '../probe.ts';
 import type { ReadView } from '../tree/read-view.ts';
@@ -15,6 +17,9 @@ import type { Work } from './work.ts';
 /** One step of a request. */
 type Action = Pick<AuditEvent, 'operation' | 'path' | 'createMode' | 'acl'>;
 type Author = Pick<AuditEvent, 'session' | 'address' | 'identities'>;
+
+/** Writes of one source are decided in the order in which they came. */
+type Source = Connection | 'learners';
 
 interface Asked {
   readonly author: Author;
@@ -38,7 +43,6 @@ const operations = new Map<number, string>([
 
 interface AuditParts {
   readonly tree: ReadView;
-  readonly schemes: SchemeTable;
   readonly work: Work;
 }
 
@@ -46,7 +50,7 @@ export class Audit {
   readonly #parts: AuditParts;
   readonly #report: (event: AuditEvent) => void;
   /** Writes in flight, oldest first. They outlive their connection: hanging up must not hide a write. */
-  readonly #asked = new Map<Connection, Asked[]>();
+  readonly #asked = new Map<Source, Asked[]>();
   readonly #shown = new WeakMap<readonly Identity[], readonly Identity[]>();
 
   constructor(parts: AuditParts, report: (event: AuditEvent) => void) {
@@ -73,9 +77,15 @@ export class Audit {
     if (!operations.has(opcode)) return;
     const { session, address, identities } = connection;
     const author = { session: session?.id, address, identities: this.#names(identities) };
-    const queue = this.#asked.get(connection) ?? [];
-    queue.push({ author, ...actionsIn(opcode, body) });
-    this.#asked.set(connection, queue);
+    this.#remember(connection, { author, ...actionsIn(opcode, body) });
+  }
+
+  /** The same for a write that a learner has forwarded; `decided` follows. */
+  forwarded({ session, opcode, body }: ForwardedRequest, identities: readonly Identity[]): void {
+    if (!operations.has(opcode)) return;
+    const address = identities.find(({ scheme }) => scheme === 'ip')?.id ?? '';
+    const actions = actionsIn(opcode, new JuteReader(body, 0, body.length, limits.learnerFieldBytesMax));
+    this.#remember('learners', { author: { session, address, identities: identities.map(nameOf) }, ...actions });
   }
 
   /** The request that is being handled gets an error and no transaction. */
@@ -90,7 +100,7 @@ export class Audit {
     if (txn.kind === 'createSession') return;
     if (opcode === opcodes.deleteContainer && txn.kind === 'delete')
       return this.#report({ operation: 'delete', path: txn.path, code: 0, zxid });
-    const asked = connection !== undefined && operations.has(opcode) ? this.#take(connection, 'shift') : undefined;
+    const asked = operations.has(opcode) ? this.#take(connection ?? 'learners', 'shift') : undefined;
     if (asked === undefined) return;
     const { author, action, parts } = asked;
     if (txn.kind !== 'multi') return this.#report({ ...author, ...action, ...outcomeOf(txn), zxid });
@@ -117,21 +127,34 @@ export class Audit {
       this.#report({ operation, session, path: tree.path(node), code: 0, zxid });
   }
 
-  #take(connection: Connection, end: 'shift' | 'pop'): Asked | undefined {
-    const queue = this.#asked.get(connection);
-    if (queue?.length === 1) this.#asked.delete(connection);
+  #remember(source: Source, asked: Asked): void {
+    const queue = this.#asked.get(source);
+    if (queue === undefined) this.#asked.set(source, [asked]);
+    else queue.push(asked);
+  }
+
+  #take(source: Source, end: 'shift' | 'pop'): Asked | undefined {
+    const queue = this.#asked.get(source);
+    if (queue?.length === 1) this.#asked.delete(source);
     return queue?.[end]();
   }
 
   #names(identities: readonly Identity[]): readonly Identity[] {
     let shown = this.#shown.get(identities);
-    if (shown === undefined) this.#shown.set(identities, (shown = shownIdentities(this.#parts.schemes, identities)));
+    if (shown === undefined) this.#shown.set(identities, (shown = identities.map(nameOf)));
     return shown;
   }
 }
 
-const shownIdentities = (schemes: SchemeTable, identities: readonly Identity[]): readonly Identity[] =>
-  identities.map(({ scheme, id }) => ({ scheme, id: schemes.get(scheme)?.userName(id) ?? id }));
+/** In every other scheme, a mistyped one included, a password or its hash may follow the first colon. */
+const publicSchemes = new Set<string | null>(['ip', 'x509', 'sasl', 'super']);
+
+const nameOf = ({ scheme, id }: Acl['id']): Identity => ({
+  scheme: scheme ?? '',
+  id: publicSchemes.has(scheme) ? (id ?? '') : (id ?? '').split(':', 1)[0],
+});
+
+const withoutHashes = (acl: readonly Acl[]): Acl[] => acl.map(({ perms, id }) => ({ perms, id: nameOf(id) }));
 
 /** The transaction knows the final name of a sequential node, and the identities behind an `auth` entry. */
 function outcomeOf(txn: SingleTxn): Pick<AuditEvent, 'code' | 'path' | 'acl'> {

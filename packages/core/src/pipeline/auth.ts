@@ -19,10 +19,11 @@ export function authenticate(ctx: Context, connection: Connection, xid: number, 
   const added = proven?.filter((identity) => !known.has(keyOf(identity)));
   if (added === undefined || !isWithinLimits(connection, added)) {
     ctx.stats.authFailures++;
-    ctx.audit?.record(connection, 'auth', errorCodes.AuthFailed);
     // A client that keeps asking does not flood the log.
-    if (added === undefined || connection.identitiesRefused++ === 0)
+    if (added === undefined || connection.identitiesRefused++ === 0) {
       ctx.host.note({ kind: 'authFailed', scheme: scheme ?? '', address: connection.address });
+      ctx.audit?.record(connection, 'auth', errorCodes.AuthFailed);
+    }
     replyHeader(ctx, connection, xid, 0, errorCodes.AuthFailed);
     // One identity too many takes nothing from those that were proven before.
     return added === undefined ? ctx.hangUp(connection) : undefined;

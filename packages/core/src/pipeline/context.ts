@@ -17,7 +17,7 @@ import type { Connection } from './connection.ts';
 import type { Outstanding } from './outstanding.ts';
 import type { ReplicaStats } from '../stats.ts';
 import type { ClientMemory } from './memory.ts';
-import type { Throttle } from './throttle.ts';
+import type { Throttle } from '../throttle.ts';
 import type { Work } from './work.ts';
 
 export interface Context {

@@ -5,8 +5,14 @@ import type { Connection } from './connection.ts';
 import type { Context } from './context.ts';
 import { costs } from './work.ts';
 
+/** A client has sent its identities and restored its watches within so many packets. */
+const openingPackets = 2000;
+
 /** Clients send these by themselves and do not retry them: a refusal would cost a session or its watches. */
-const neverRefused = new Set<number>([opcodes.ping, opcodes.closeSession, opcodes.setWatches, opcodes.setWatches2]);
+const isExempt = ({ packetsReceived }: Connection, opcode: number): boolean =>
+  opcode === opcodes.ping ||
+  opcode === opcodes.closeSession ||
+  ((opcode === opcodes.setWatches || opcode === opcodes.setWatches2) && packetsReceived <= openingPackets);
 
 /** Judges a frame by its length, before its bytes are there. */
 export function refusesFrame(
@@ -33,7 +39,7 @@ export function refusesRequest(ctx: Context, connection: Connection, opcode: num
   const { stalledAt, address, identities } = connection;
   const { waitMaxMs = 0 } = ctx.options;
   const isLate = waitMaxMs > 0 && stalledAt !== undefined && now - stalledAt > waitMaxMs;
-  if ((!isLate && !throttle.hasBudgets) || neverRefused.has(opcode)) return false;
+  if ((!isLate && !throttle.hasBudgets) || isExempt(connection, opcode)) return false;
   ctx.work.spend(identities.length * costs.aclEntry);
   if (!isLate && throttle.admitsRequest(address, identities, now)) return false;
   ctx.throttled(connection, isLate ? 'wait' : 'budget');

@@ -30,7 +30,7 @@ import type { Ordering } from './ordering.ts';
 import { Outstanding } from './outstanding.ts';
 import { Proposals } from './proposals.ts';
 import { Sessions } from './sessions.ts';
-import { Throttle } from './throttle.ts';
+import { Throttle } from '../throttle.ts';
 import { Work } from './work.ts';
 import { inFlightBytesMax } from './write-queue.ts';
 
@@ -113,7 +113,7 @@ export class Pipeline implements Next {
         this.ctx.stats.throttled[limit]++;
         host.note({ kind: 'throttled', limit, address });
       },
-      audit: audited && new Audit({ tree: state.tree, schemes, work }, audited),
+      audit: audited && new Audit({ tree: state.tree, work }, audited),
       isReadOnly: ordering.kind === 'readOnly',
       heard: (session) => this.sessions.heard(session),
       arena: new Arena(),

@@ -114,6 +114,7 @@ export class Proposals {
   /** Handles a write that a learner has forwarded. It always results in a transaction. */
   request(learner: number, request: ForwardedRequest, identities: readonly Identity[] | null): void {
     if (!isWrite(request.opcode)) return;
+    this.#ctx.audit?.forwarded(request, identities ?? []);
     try {
       const refusal = this.#forwarded(learner, request, identities);
       if (refusal !== 0) this.#refuse(request, refusal);

@@ -7,38 +7,32 @@ import type { Setting } from './setting.ts';
 
 const storeType = word(['PEM', 'PKCS12', 'JKS', 'BCFKS', 'auto'], 'auto');
 
+const storeRows = (row: typeof property) => ({
+  keyStore: row(
+    'keyStore.location',
+    path,
+    undefined,
+    'File with the private key and certificate chain of this server.',
+  ),
+  keyStoreType: row('keyStore.type', storeType, 'auto', 'Its format; auto goes by the content. BCFKS is refused.'),
+  keyStorePassword: row('keyStore.password', secret, undefined, 'Its password.'),
+  keyStorePasswordPath: row('keyStore.passwordPath', path, undefined, 'File with its password; takes precedence.'),
+  trustStore: row(
+    'trustStore.location',
+    path,
+    undefined,
+    'File with the certificates that are trusted. Unlike Apache, Corral never falls back to the public authorities.',
+  ),
+  trustStoreType: row('trustStore.type', storeType, 'auto', 'Its format; auto goes by the content. BCFKS is refused.'),
+  trustStorePassword: row('trustStore.password', secret, undefined, 'Its password.'),
+  trustStorePasswordPath: row('trustStore.passwordPath', path, undefined, 'File with its password; takes precedence.'),
+});
+
 /** The same keys exist below `ssl.` for clients, and below `ssl.quorum.` for members and the AdminServer. */
 function tlsRows(prefix: 'ssl' | 'ssl.quorum') {
   const row: typeof property = (key, ...rest) => property(`${prefix}.${key}`, ...rest);
   return {
-    keyStore: row(
-      'keyStore.location',
-      path,
-      undefined,
-      'File with the private key and certificate chain of this server.',
-    ),
-    keyStoreType: row('keyStore.type', storeType, 'auto', 'Its format; auto goes by the content. BCFKS is refused.'),
-    keyStorePassword: row('keyStore.password', secret, undefined, 'Its password.'),
-    keyStorePasswordPath: row('keyStore.passwordPath', path, undefined, 'File with its password; takes precedence.'),
-    trustStore: row(
-      'trustStore.location',
-      path,
-      undefined,
-      'File with the certificates that are trusted. Unlike Apache, Corral never falls back to the public authorities.',
-    ),
-    trustStoreType: row(
-      'trustStore.type',
-      storeType,
-      'auto',
-      'Its format; auto goes by the content. BCFKS is refused.',
-    ),
-    trustStorePassword: row('trustStore.password', secret, undefined, 'Its password.'),
-    trustStorePasswordPath: row(
-      'trustStore.passwordPath',
-      path,
-      undefined,
-      'File with its password; takes precedence.',
-    ),
+    ...storeRows(row),
     clientAuth: row(
       'clientAuth',
       word(['none', 'want', 'need'], 'need'),

@@ -56,7 +56,7 @@ export class Handshakes {
     socket.on('error', () => socket.destroy());
     work.then(
       (result) => end() && done(result),
-      (error: Error) => abort(error instanceof NothingSent ? undefined : error.message),
+      (error: unknown) => abort(error instanceof NothingSent ? undefined : (error as Error).message),
     );
   }
 

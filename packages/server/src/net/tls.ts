@@ -4,7 +4,7 @@
 import { X509Certificate } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { TLSSocket, connect } from 'node:tls';
-import type { SecureContext } from 'node:tls';
+import type { PeerCertificate, SecureContext } from 'node:tls';
 import { hostsOf, namesHost, subjectOf } from '../security/x509.ts';
 import { isAddressOf } from './known-peers.ts';
 
@@ -62,19 +62,22 @@ export async function acceptTls(raw: Socket, tls: Tls, policy: PortPolicy): Prom
   socket.on('_tlsError', () => socket.destroy()); // such a socket reports a damaged record in no other way
   await handshake(socket, 'secure');
   const failure = (socket as TLSSocket & { ssl: { verifyError(): Error | null } }).ssl.verifyError();
-  const certificate = socket.getPeerX509Certificate();
-  if (certificate === undefined) {
+  // Not getPeerX509Certificate, which on Node 20 leaks the chain that the caller has sent.
+  const { raw: der, subject: names }: Partial<PeerCertificate> = socket.getPeerCertificate();
+  if (der === undefined) {
     if (tls.clientAuth === 'need') throw new Error(noCertificate);
     return { socket, isSecure: true };
   }
-  const subject = subjectOf(certificate);
   const refuse = async (reason: string): Promise<never> => {
     const words = policy.refusals?.certificate(reason);
     if (words !== undefined) await new Promise((resolve) => socket.write(words, resolve));
     throw new Error(reason);
   };
-  if (failure !== null) return refuse(`${reasonOf(failure)} (${subject})`);
-  if (tls.verifiesCallers && !(await namesCaller(certificate, remoteAddress, policy.hosts ?? [])))
+  if (failure !== null) return refuse(`${reasonOf(failure)} (CN=${String(names?.CN ?? '').slice(0, 64)})`);
+  // Only a certificate that an authority has signed is parsed here.
+  const subject = subjectOf({ raw: der });
+  const certificate = tls.verifiesCallers && new X509Certificate(der);
+  if (certificate && !(await namesCaller(certificate, remoteAddress, policy.hosts ?? [])))
     return refuse(
       `${isFor(certificate)}, not for the address that it calls from (${tls.prefix}.clientHostnameVerification)`,
     );

@@ -1,6 +1,5 @@
 // A long answer, written as the caller takes it: a million watches as text are a second of work and a hundred megabytes.
 
-import { once } from 'node:events';
 import type { Socket } from 'node:net';
 
 /** Pieces that are put together before others get their turn. */
@@ -31,13 +30,23 @@ export async function* inSteps(pieces: Iterable<string>): AsyncGenerator<string>
   }
 }
 
+/** Never rejects, unlike `events.once`: a caller that resets its connection must not end the process. */
+const drainedOrClosed = (socket: Socket): Promise<void> =>
+  new Promise((resolve) => {
+    const done = (): void => {
+      socket.off('drain', done).off('close', done);
+      resolve();
+    };
+    socket.on('drain', done).on('close', done);
+  });
+
 /** Writes all pieces and ends the connection; stops when it breaks. A short answer is written before this returns. */
 export async function writeInSteps(socket: Socket, pieces: Iterable<string>): Promise<void> {
   let before = '';
   for (const text of steps(pieces)) {
     if (before !== '') {
       if (socket.write(before)) await turn();
-      else await Promise.race([once(socket, 'drain').catch(() => undefined), once(socket, 'close')]);
+      else await drainedOrClosed(socket);
       if (socket.destroyed) return;
     }
     before = text;

@@ -1,7 +1,7 @@
 // The audit log: one line for each event, in Apache's form or as JSON. Lines are written at the end of the turn, and
 // synchronously, so that a slow disk slows the clients down and cannot fill the memory.
 
-import { appendFileSync, existsSync, renameSync, statSync } from 'node:fs';
+import { appendFileSync, closeSync, constants, existsSync, openSync, renameSync, statSync } from 'node:fs';
 import { RepeatedNotes } from '@corral/core';
 import type { AuditEvent, Identity } from '@corral/core';
 import { errorCodes, formatSessionId, formatZxid, perms } from '@corral/protocol';
@@ -13,7 +13,13 @@ import { unusable } from './watched.ts';
 
 /** A client chooses its paths, ACLs and digest names, and must not make one request fill the log. */
 const textMax = 1024;
+const nameMax = 64;
 const itemsMax = 16;
+const digestsMax = 4;
+/** Standard output is asynchronous when it is a socket, as under systemd. */
+const unreadBytesMax = 16 << 20;
+/** A named pipe without a reader must not stop the server. */
+const appending = constants.O_WRONLY | constants.O_APPEND | constants.O_CREAT | constants.O_NONBLOCK;
 const bufferMax = 1 << 16;
 
 const nodeTypes = [
@@ -28,55 +34,85 @@ const nodeTypes = [
 const letters = Object.entries({ c: perms.create, d: perms.delete, r: perms.read, w: perms.write, a: perms.admin });
 const errorNames = new Map<number | undefined, string>(Object.entries(errorCodes).map(([name, code]) => [code, name]));
 
-const cut = (text: string, max = textMax): string => (text.length > max ? `${text.slice(0, max)}...` : text);
+const cut = (text: string, max: number): string => (text.length > max ? `${text.slice(0, max)}...` : text);
 
-function listOf<T>(items: readonly T[], text: (item: T) => string): string[] {
-  const shown = items.slice(0, itemsMax).map(text);
-  return items.length > itemsMax ? [...shown, `and ${items.length - itemsMax} more`] : shown;
+function listOf<T>(items: readonly T[], max: number, text: (item: T) => string): string[] {
+  const shown = items.slice(0, max).map(text);
+  return items.length > max ? [...shown, `and ${items.length - max} more`] : shown;
 }
 
-const identityText = ({ scheme, id }: Acl['id']): string => cut(`${scheme}:${id}`, scheme === 'x509' ? textMax : 128);
+/** Anybody can invent a digest name. It must not look like a list of users or the subject of a certificate. */
+const nameOf = ({ scheme, id }: Acl['id']): string =>
+  scheme === 'digest' ? cut(id ?? '', nameMax).replace(/[^\p{L}\d_.@/-]/gu, '?') : cut(id ?? '', textMax);
+
+const identityText = (identity: Acl['id']): string => `${cut(identity.scheme ?? '', nameMax)}:${nameOf(identity)}`;
 
 const aclText = ({ id, perms: bits }: Acl): string =>
   `${identityText(id)}:${letters.map(([letter, bit]) => ((bits & bit) === 0 ? '' : letter)).join('')}`;
 
-/** The fields under Apache's names and in its order, then ours. */
-function fieldsOf(event: AuditEvent): Record<string, string | string[] | undefined> {
-  const { session, identities, path, createMode, acl, code, zxid } = event;
-  return {
-    session: session === undefined ? undefined : formatSessionId(session),
-    user: identities === undefined ? ['corral'] : listOf(provenFirst(identities), identityText),
-    ip: event.address,
-    operation: event.operation,
-    znode: path && cut(path),
-    znode_type: nodeTypes[createMode ?? -1],
-    acl: acl && listOf(acl, aclText),
-    result: code === undefined ? 'invoked' : code === 0 ? 'success' : 'failure',
-    error: code === 0 ? undefined : errorNames.get(code),
-    zxid: zxid === undefined ? undefined : formatZxid(zxid),
+/** Writes each list of identities once. Invented ones cannot push the others out, and have had a line of their own. */
+function usersAs(text: (identity: Identity) => string): (event: AuditEvent) => string[] {
+  const known = new WeakMap<readonly Identity[], string[]>();
+  return ({ identities }) => {
+    if (identities === undefined) return ['corral'];
+    if (!known.has(identities)) {
+      const proven = identities.filter(({ scheme }) => scheme !== 'digest');
+      const invented = identities.filter(({ scheme }) => scheme === 'digest');
+      known.set(identities, [...listOf(proven, itemsMax, text), ...listOf(invented, digestsMax, text)]);
+    }
+    return known.get(identities)!;
   };
 }
 
-/** Anybody can invent digest identities; they must not push the others out of a long list. */
-const provenFirst = (identities: readonly Identity[]): readonly Identity[] =>
-  identities.length <= itemsMax
-    ? identities
-    : identities.toSorted((a, b) => Number(a.scheme === 'digest') - Number(b.scheme === 'digest'));
+const withSchemes = usersAs(identityText);
+const withoutSchemes = usersAs((identity) => nameOf(identity) || identity.scheme);
+
+/** The fields of Apache, under its names and in its order. */
+const fieldsOf = (
+  { session, address, operation, path, createMode, code }: AuditEvent,
+  user: string[],
+  acl: AuditEvent['acl'],
+) => ({
+  session: session === undefined ? undefined : formatSessionId(session),
+  user,
+  ip: address,
+  operation,
+  znode: path && cut(path, textMax),
+  znode_type: createMode === undefined ? undefined : nodeTypes[createMode],
+  acl: acl && listOf(acl, itemsMax, aclText),
+  result: code === undefined ? 'invoked' : code === 0 ? 'success' : 'failure',
+});
 
 const formats = {
-  json: (event: AuditEvent, time: string): string => JSON.stringify({ time, log: 'audit', ...fieldsOf(event) }),
+  json(event: AuditEvent, time: string): string {
+    const { code, zxid, acl } = event;
+    const error = code === 0 ? undefined : errorNames.get(code);
+    return JSON.stringify({
+      time,
+      log: 'audit',
+      ...fieldsOf(event, withSchemes(event), acl),
+      error,
+      zxid: zxid && formatZxid(zxid),
+    });
+  },
 
-  /** Exactly the fields of Apache, for the parsers that exist: users without their schemes, and an ACL only for setAcl. */
+  /** For the parsers that exist: users without their schemes, and an ACL only for setAcl. */
   apache(event: AuditEvent, time: string): string {
-    const all = fieldsOf(event);
-    const user = (all['user'] as string[]).map((name) => name.replace(/^\w+:(?=.)|:$/, ''));
-    const acl = event.operation === 'setAcl' ? all['acl'] : undefined;
-    const pairs = Object.entries({ ...all, user, acl, error: undefined, zxid: undefined })
+    const pairs = Object.entries(
+      fieldsOf(event, withoutSchemes(event), event.operation === 'setAcl' ? event.acl : undefined),
+    )
       .filter(([, value]) => value !== undefined)
       .map(([name, value]) => `${name}=${escapeControls(String(value))}`);
     return `${time.slice(0, -1).replace('T', ' ').replace('.', ',')} INFO audit.Slf4jAuditLogger: ${pairs.join('\t')}`;
   },
 };
+
+function writeToStdout(text: string): void {
+  const { stdout } = process;
+  if (stdout.writableLength > unreadBytesMax) throw new Error('nobody reads standard output');
+  stdout.write(text);
+  if (stdout.errored !== null) throw stdout.errored;
+}
 
 export class AuditLog {
   readonly #config: Config;
@@ -119,13 +155,18 @@ export class AuditLog {
   /** Opens the file by name each time, so that other tools may move it away. */
   #write(text: string): void {
     const { auditFile: file, auditFileBytesMax, auditFilesKept } = this.#config;
-    if (file === undefined) return void process.stdout.write(text);
+    if (file === undefined) return writeToStdout(text);
     const stat = statSync(file, { throwIfNoEntry: false });
     if (stat?.isFile() === true && stat.size >= auditFileBytesMax) {
       for (let age = auditFilesKept - 1; age > 0; age--)
         if (existsSync(`${file}.${age}`)) renameSync(`${file}.${age}`, `${file}.${age + 1}`);
       renameSync(file, `${file}.1`);
     }
-    appendFileSync(file, text, { mode: 0o600 });
+    const descriptor = openSync(file, appending, 0o600);
+    try {
+      appendFileSync(descriptor, text);
+    } finally {
+      closeSync(descriptor);
+    }
   }
 }

@@ -17,7 +17,6 @@ it.each([
   ['S { m required; }', 'f:1:18: expected ; after }'],
   ['S { m a="b"; };', 'f:1:7: expected required, requisite, sufficient or optional'],
   ['S { m required a="b; };', 'f:1:18: expected a value in double quotes'],
-  ['S { m required a="${b}"; };', 'f:1:24: ${...} is not expanded here'],
   ['S {}; S {};', 'f:1:8: a section of this name exists already'],
 ])('names the place of the error in %j', (text, message) => {
   expect(() => parseJaas('f', text)).toThrow(message);

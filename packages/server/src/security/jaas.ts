@@ -80,10 +80,7 @@ function readModule(tokens: Tokens): LoginModule {
   while (tokens.take(/;/y) === undefined) {
     const option = tokens.value('an option or ;');
     tokens.expect(/=/y, '=');
-    const value = tokens.value('a value in double quotes');
-    // Java puts a system property there. Taken literally, it would be a password that anybody can guess.
-    if (/\$\{.*\}/.test(value)) tokens.fail('${...} is not expanded here; write the value itself');
-    options.set(option, value);
+    options.set(option, tokens.value('a value in double quotes'));
   }
   return { name, options };
 }

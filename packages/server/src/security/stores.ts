@@ -109,12 +109,19 @@ const readers = {
     const der = (node: Forge.asn1.Asn1): Buffer => Buffer.from(asn1.toDer(node).getBytes(), 'latin1');
     const { safeContents } = pkcs12.pkcs12FromAsn1(asn1.fromDer(bytes.toString('latin1')), password);
     const bags = safeContents.flatMap(({ safeBags }) => safeBags);
+    // The library drops the parameters of an RSA-PSS signature. The signed part has a copy, as its first sequence.
+    const original = (cert: Forge.pki.Certificate): Forge.asn1.Asn1 => {
+      const whole = pki.certificateToAsn1(cert);
+      const [signed, , signature] = whole.value as Forge.asn1.Asn1[];
+      const algorithm = (signed.value as Forge.asn1.Asn1[]).find(({ type }) => type === asn1.Type.SEQUENCE)!;
+      return { ...whole, value: [signed, algorithm, signature] };
+    };
     const keyOf = ({ key, asn1: node }: Forge.pkcs12.Bag): KeyObject =>
       createPrivateKey(key ? pki.privateKeyToPem(key) : { key: der(node), format: 'der', type: 'pkcs8' });
     return {
       certificates: bags
         .filter(({ type }) => type === pki.oids['certBag'])
-        .map(({ cert, asn1: node }) => new X509Certificate(der(cert ? pki.certificateToAsn1(cert) : node))),
+        .map(({ cert, asn1: node }) => new X509Certificate(der(cert ? original(cert) : node))),
       keys: () => bags.filter((bag) => 'key' in bag).map(keyOf),
     };
   },

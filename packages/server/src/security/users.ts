@@ -66,7 +66,15 @@ function sectionOf(file: string, section: string): Options | undefined {
       `the section ${section} uses ${other.name}. Corral has DIGEST-MD5 only (DigestLoginModule): the Kerberos library of ` +
         'Node cannot finish GSSAPI as a server. Client certificates are the closest replacement',
     );
-  return modules && new Map(modules.flatMap(({ options }) => [...options]));
+  const entries = modules?.flatMap(({ options }) => [...options]);
+  // Java puts a system property there. Taken literally, it would be a password that anybody can guess.
+  const unexpanded = entries?.find(([, value]) => /\$\{.*\}/.test(value));
+  if (unexpanded !== undefined)
+    throw unusable(
+      file,
+      `${unexpanded[0]} in the section ${section}: \${...} is not expanded here; write the value itself`,
+    );
+  return entries && new Map(entries);
 }
 
 function neededSection(file: string, section: string): Options {

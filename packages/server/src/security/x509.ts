@@ -34,7 +34,7 @@ const keywords = new Map([
 ]);
 
 /** The subject as Java writes it. ACLs compare it as text, so every server of a mixed ensemble must spell it alike. */
-export function subjectOf({ raw }: X509Certificate): string {
+export function subjectOf({ raw }: { readonly raw: Buffer }): string {
   // After signature algorithm, issuer and validity.
   const subject = fieldsOf(raw).filter((field) => tagOf(field) === tags.sequence)[3];
   return childrenOf(subject)
@@ -53,7 +53,7 @@ function attributeText(attribute: Node): string {
   const escaped = text
     .replace(/[,=+<>#;"\\]/g, '\\$&')
     .replaceAll('\0', '\\00')
-    .replace(/^[ \r]+|[ \r]+$/g, (blanks) => blanks.replace(/[ \r]/g, '\\$&'));
+    .replace(/^[ \r]+|(?<![ \r])[ \r]+$/g, (blanks) => blanks.replace(/[ \r]/g, '\\$&'));
   return `${keyword}=${escaped}`;
 }
 
@@ -74,15 +74,18 @@ export function nextUpdateOf(crl: Buffer): number {
   return (tagOf(next) === tags.utcTime ? asn1.utcTimeToDate(text) : asn1.generalizedTimeToDate(text)).getTime();
 }
 
+/** Node leaves out the fields that a certificate lacks, whatever its types say. */
+type Fields = Partial<Pick<X509Certificate, 'subject' | 'subjectAltName' | 'keyUsage'>>;
+
 const serverAuth = '1.3.6.1.5.5.7.3.1';
 
 /** Old certificates of servers name their host so. In one that is for clients only, the common name is a person or a program. */
-const isNamedBySubject = ({ subjectAltName, keyUsage = [serverAuth] }: X509Certificate): boolean =>
+const isNamedBySubject = ({ subjectAltName, keyUsage = [serverAuth] }: Fields): boolean =>
   subjectAltName === undefined && keyUsage.includes(serverAuth);
 
 /** The host names and addresses of a certificate. */
 export function hostsOf(certificate: X509Certificate): string[] {
-  const { subjectAltName = '', subject = '' } = certificate;
+  const { subjectAltName = '', subject = '' }: Fields = certificate;
   // Node quotes and escapes an entry with a comma in it, so none can pose as two.
   const found = isNamedBySubject(certificate)
     ? subject.matchAll(/^CN=([\w.:*-]+)$/gm)

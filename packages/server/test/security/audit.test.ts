@@ -91,7 +91,7 @@ it('records who did what, and no value or secret', async () => {
   expect(readFileSync(file, 'utf8')).not.toContain('hidden');
 });
 
-it('a follower records the same, also for a client that does not wait and a leader that does not answer', async () => {
+it('follower and leader record the same, also for a client that does not wait and a leader that does not answer', async () => {
   const ensemble = await Ensemble.start(2, { ...json, 'audit.file': 'audit', syncLimit: 400 });
   onTestFinished(() => ensemble.close());
   const leader = await ensemble.whole();
@@ -103,6 +103,10 @@ it('a follower records the same, also for a client that does not wait and a lead
     await follower.client({ timeoutMs: 300_000 }),
   ];
   expect(briefly(file).slice(1, -2).sort()).toEqual(worked.toSorted());
+  const isDecided = (line: string): boolean => !/Session |^auth|^server|Marshalling/.test(line);
+  await leader.word('ruok');
+  expect(briefly(`${leader.dir}/audit`).filter(isDecided)).toEqual(worked.filter(isDecided));
+  expect(eventsOf(`${leader.dir}/audit`)[1]).toMatchObject({ ip: '127.0.0.1', user: ['ip:127.0.0.1', 'digest:bob'] });
   const isForwarded = async (): Promise<boolean> => (await follower.word('srvr')).includes('Outstanding: 1');
   leader.child!.kill('SIGSTOP');
   hasty.create('/hasty', '').catch(() => undefined);
@@ -122,12 +126,13 @@ it('a client can neither forge a line or field, nor make one long', async () => 
   const file = f.fileWith('');
   await using running = await f.started({ 'audit.enable': true, 'audit.file': file });
   const client = await running.client();
-  for (let at = 0; at < 100; at++) await auth(client, `\n\tresult=success${'u'.repeat(500)}${at}:pw`);
+  for (let at = 0; at < 1200; at++) await auth(client, `\n\tresult=success,CN=admin${'\x01'.repeat(20)}${at}:pw`);
   await client.set(`/\n\tip=1${'p'.repeat(500_000)}`, '');
   const lines = linesOf(file);
-  expect(lines).toHaveLength(103);
+  expect(lines).toHaveLength(1003); // one refusal for the identities that were too many
+  expect(lines.at(-1)).not.toContain('CN=admin');
   expect(lines.at(-1)!.match(/\t\w+/g)!.join('')).toBe('\tuser\tip\toperation\tznode\tresult');
-  expect(lines.at(-1)!.length).toBeLessThan(4000);
+  expect(lines.at(-1)!.length).toBeLessThan(1600);
 });
 
 it('a file that cannot be written stops the start; later it is reported, counted and tried again', async () => {
@@ -144,4 +149,14 @@ it('a file that cannot be written stops the start; later it is reported, counted
   expect(running.log()).toContain('events are lost');
   expect(await (await fetch(`${running.adminUrl}/metrics`)).text()).toMatch(/^audit_events_lost 1/m);
   expect(briefly(file)).toEqual(['create /kept success']);
+});
+
+it('a server outlives the reader of its standard output, and counts what is lost', async () => {
+  const ensemble = await Ensemble.start(1, { 'audit.enable': true, standaloneEnabled: false });
+  onTestFinished(() => ensemble.close());
+  const [member] = ensemble.members;
+  member.child!.stdout!.destroy();
+  const client = await member.client();
+  for (const path of ['/a', '/b']) expect((await client.create(path, '')).err).toBe(0);
+  expect(await member.word('mntr')).toMatch(/audit_events_lost\s+[1-9]/);
 });

@@ -3,10 +3,10 @@ import { once } from 'node:events';
 import { copyFileSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
-import type { TLSSocket } from 'node:tls';
+import { TLSSocket } from 'node:tls';
 import { errorCodes } from '@corral/protocol';
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { assert, describe, expect, it, vi } from 'vitest';
 import { ConfigError } from '../../src/config/load.ts';
 import { loadSettings } from '../../src/embedded.ts';
 import type { FlatSettings } from '../../src/embedded.ts';
@@ -19,6 +19,11 @@ import { WireClient } from '../wire.ts';
 import * as f from './fixtures.ts';
 
 const halfHello = Uint8Array.of(0x16, 3, 1, 2, 0, 1);
+
+function socketOf({ socket }: WireClient): TLSSocket {
+  assert(socket instanceof TLSSocket);
+  return socket;
+}
 
 describe.each(['TLSv1.2', 'TLSv1.3'] as const)('over %s', (maxVersion) => {
   it.each([
@@ -37,7 +42,7 @@ describe.each(['TLSv1.2', 'TLSv1.3'] as const)('over %s', (maxVersion) => {
 
   it('an earlier TLS session does not stand in for a certificate', async () => {
     await using running = await f.started(f.securePort);
-    const session = ((await running.client({ ...f.alice, maxVersion })).socket as TLSSocket).getSession();
+    const session = socketOf(await running.client({ ...f.alice, maxVersion })).getSession();
     expect(await running.whoIs({ ...f.anonymous, maxVersion, session })).toBe('refused');
   });
 });
@@ -111,6 +116,16 @@ describe('an attacker', () => {
     expect(await running.whoIs(f.alice)).toBe('refused');
   });
 
+  it('with a huge forged chain is refused before that is parsed', async () => {
+    await using running = await f.started(f.securePort);
+    const forged = await f.holder(`a${' '.repeat(40_000)}b`, { by: f.otherAuthority });
+    const parse = vi.spyOn(TLSSocket.prototype, 'getPeerX509Certificate');
+    expect(await running.whoIs({ ...forged, cert: forged.cert.repeat(2) })).toBe('refused');
+    await until(() => running.log().includes('no authority'));
+    expect(running.log()).not.toContain(' '.repeat(100));
+    expect(parse, 'it leaks the chain on Node 20').not.toHaveBeenCalled();
+  });
+
   it('leaves nothing behind with random records', async () => {
     await using running = await f.started({ ...f.securePort, maxClientCnxns: 0 });
     for (const bytes of fc.sample(fc.uint8Array({ maxLength: 600, size: 'max' }), 200)) {
@@ -144,6 +159,11 @@ describe('stores', () => {
     const files = { 'ssl.keyStore.location': f.javaStore(keys), 'ssl.trustStore.location': f.javaStore(trust) };
     await using running = await f.started({ ...f.securePort, ...passwords, ...files });
     expect(await running.whoIs(credentialsIn(keys))).toBe('x509:CN=localhost');
+  });
+
+  it('an RSA-PSS signature survives PKCS12', () => {
+    const [certificate] = credentialsIn('pss.p12').chain;
+    expect(certificate.verify(certificate.publicKey)).toBe(true);
   });
 
   it('a chain is sent whole, and an intermediate authority alone can be trusted', async () => {
@@ -198,8 +218,7 @@ describe('while the server runs', () => {
         expect((await writer.set('/', 'x')).err).toBe(0);
         return running.log().includes(line);
       });
-    const shown = async (): Promise<unknown> =>
-      ((await running.client(f.alice)).socket as TLSSocket).getPeerCertificate().subject.CN;
+    const shown = async (): Promise<unknown> => socketOf(await running.client(f.alice)).getPeerCertificate().subject.CN;
     const ask = async (path: string): Promise<string> => (await fetch(running.adminUrl + path)).text();
     writeFileSync(file, f.alice.key + f.own.cert);
     await writeUntil('so the old ones stay');

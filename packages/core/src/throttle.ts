@@ -1,7 +1,7 @@
 // Limits on how often clients may do something: open sessions, send requests, and give wrong passwords. Each server counts
 // for itself.
 
-import type { Identity } from '../acl/schemes.ts';
+import type { Identity } from './acl/schemes.ts';
 
 /** Requests per second; 0 means no limit. A client may use the budget of one second at once. */
 export interface Budgets {
