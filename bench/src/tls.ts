@@ -28,5 +28,6 @@ export async function prepareTls(directory: string): Promise<string[]> {
 
 export function clientContext(directory: string): SecureContext {
   const own = readFileSync(join(directory, 'own.pem'));
-  return createSecureContext({ key: own, cert: own, ca: readFileSync(join(directory, 'ca.pem')) });
+  // The client chooses the curve. Java and Go begin with this one; some builds of Node with P-384, which costs twice as much.
+  return createSecureContext({ ecdhCurve: 'X25519', key: own, cert: own, ca: readFileSync(join(directory, 'ca.pem')) });
 }

@@ -11,6 +11,7 @@ import type { UnderTest } from '../lib/checks.ts';
 import { corral } from '../lib/places.ts';
 import { run, start, stop } from '../lib/process.ts';
 import { freePort } from '../lib/server.ts';
+import { fourLetter } from '../lib/wire/wire.ts';
 
 const sids = [1, 2, 3, 4];
 
@@ -30,17 +31,23 @@ function moved(text: string, folder: string, ports: readonly Ports[], sid: numbe
   return text
     .replace(/^dataDir=.*$/m, `dataDir=${join(folder, 'data')}`)
     .replace(/^server\.(\d)=.*$/gm, (_, id: string) => `server.${id}=${place(Number(id))}`)
+    .replace(/^secureClientPort=.*$/m, `secureClientPort=${ports[sid - 1].client}`)
     .replaceAll('/etc/corral/', `${folder}/`)
     .replace(/^admin\.server.*\n/gm, '')
     .concat(`\nadmin.serverPort=${ports[sid - 1].admin}\n`);
 }
+
+type Admin = (...args: string[]) => Promise<string>;
+
+const launch = (folder: string): ChildProcess =>
+  start(process.execPath, [corral, 'server', join(folder, 'zoo.cfg')], { cwd: folder, stdio: 'ignore' });
 
 export async function initialised({ checks }: UnderTest) {
   const dir = mkdtempSync(join(tmpdir(), 'corral-init-'));
   const children: ChildProcess[] = [];
   try {
     const out = join(dir, 'out');
-    const flags = ['--ensemble', '3', '--observers', '1', '--hosts', 'zk1,zk2,zk3,zk4', '--reconfig'];
+    const flags = ['--ensemble', '3', '--observers', '1', '--hosts', 'zk1,zk2,zk3,zk4', '--reconfig', '--tls'];
     await run(process.execPath, [corral, 'init', '--dir', out, ...flags]);
     const ports: Ports[] = [];
     while (ports.length < sids.length)
@@ -57,9 +64,28 @@ export async function initialised({ checks }: UnderTest) {
       await run(process.execPath, [corral, 'certs', 'renew', `server-${sid}`, '--hosts', '127.0.0.1', '--dir', certs]);
       copyFileSync(join(certs, `server-${sid}.pem`), join(folder, 'tls', 'members.pem'));
       writeFileSync(file, moved(readFileSync(file, 'utf8'), folder, ports, sid));
-      children.push(start(process.execPath, [corral, 'server', file], { cwd: folder, stdio: 'ignore' }));
+      children.push(launch(folder));
     }
-    await checks.check('init: the servers that were written become an ensemble', () => becomesOne(ports));
+    const env = { CORRAL_CONFIG: join(dir, 'contexts.json') };
+    const admin: Admin = (...args) => run(process.execPath, [corral, ...args], { env, allowFailure: true });
+    const [ca, cert] = ['ca.pem', 'admin.pem'].map((name) => join(out, 'certs', 'clients', name));
+    await admin('context', 'add', 'admin', `127.0.0.1:${ports[0].client}`, '--ca', ca, '--cert', cert);
+    await checks.check('init: the servers that were written become an ensemble', () => becomesOne(admin));
+    await checks.check('init: a member with nothing but a TLS port is removed, added and restarted', async () => {
+      const { quorum, election, client } = ports[3];
+      for (const change of [
+        ['remove', '4'],
+        ['add', `server.4=127.0.0.1:${quorum}:${election}:observer;127.0.0.1:${client}`],
+      ]) {
+        const output = await admin('cluster', ...change, '-y', '--timeout', '2m');
+        truthy(output.includes('done:'), output);
+      }
+      await becomesOne(admin);
+      await stop(children[3]);
+      children[3] = launch(join(out, 'server-4'));
+      await becomesOne(admin);
+      equal(await fourLetter(client, 'ruok'), 'This port requires TLS.\n');
+    });
     await checks.check('init: a server is ready only while it is in step', () => isReady(ports, children));
   } finally {
     for (const child of children) await stop(child, 'SIGKILL');
@@ -67,12 +93,11 @@ export async function initialised({ checks }: UnderTest) {
   }
 }
 
-async function becomesOne(ports: readonly Ports[]) {
-  const hosts = ports.map(({ client }) => `127.0.0.1:${client}`).join(',');
+async function becomesOne(admin: Admin) {
   let status = '';
   for (let tries = 0; tries < 40 && !/3 voters, 3 up.*1 observer, 1 up/.test(status); tries++) {
     await sleep(500);
-    status = await run(process.execPath, [corral, '-s', hosts, 'cluster', 'status'], { allowFailure: true });
+    status = await admin('cluster', 'status');
   }
   truthy(status.includes('3 voters, 3 up, survives 1 failure; 1 observer, 1 up'), status);
 }

@@ -9,7 +9,7 @@ export interface Explanation {
 export const explanations: Readonly<Record<string, Explanation>> = {
   AuthFailed: {
     meaning: 'The server does not accept the identity, and has closed the connection.',
-    advice: 'check scheme and id of --auth or of the context: digest:user:password',
+    advice: 'check scheme and id of --auth or of the context: digest:user:password or sasl:user:password',
   },
   BadArguments: {
     meaning:
@@ -22,7 +22,8 @@ export const explanations: Readonly<Record<string, Explanation>> = {
   },
   ConnectFailed: {
     meaning: 'No server could be reached at any of the addresses.',
-    advice: 'check --server; corral ping tries it alone, corral dev starts a server to play with',
+    advice:
+      'check --server; corral ping tries it alone, corral dev starts a server to play with; for TLS see corral context add --help',
   },
   ConnectionLoss: {
     meaning: 'The connection broke before the answer came. A write that was under way may have happened or not.',
@@ -76,6 +77,11 @@ export const explanations: Readonly<Record<string, Explanation>> = {
   ReconfigInProgress: {
     meaning: 'Another change of the membership is under way.',
     advice: 'wait until corral cluster status shows it done',
+  },
+  SessionClosedRequireAuth: {
+    meaning:
+      'The server requires an identity of a certain scheme, such as sasl or x509, and has closed the connection.',
+    advice: 'give one: --auth sasl:user:password, or corral context add with --sasl or --cert',
   },
   SessionExpired: {
     meaning: 'The servers had not heard of this session for its whole timeout, and ended it with its ephemerals.',

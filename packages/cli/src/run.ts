@@ -23,7 +23,12 @@ export async function run(argv: readonly string[], process: Context): Promise<nu
     return exitCodes.ok;
   }
   // The compatible shell reads its own options.
-  if (argv[0] === 'cli') return (await import('./shell/start.ts')).zkCli(argv.slice(1), context);
+  if (argv[0] === 'cli') {
+    return (await import('./shell/start.ts')).zkCli(argv.slice(1), context).catch((error: unknown) => {
+      context.stderr.write(`corral: ${messageOf(error)}\n`);
+      return exitCodeOf(error);
+    });
+  }
   const program = await makeProgram(argv, context);
   try {
     await program.parseAsync(argv, { from: 'user' });
@@ -142,17 +147,17 @@ export async function makeProgram(argv: readonly string[], context: Context): Pr
 }
 
 const neverConnects = (command: Command): boolean =>
-  ['context', 'completion', 'cheat', 'explain'].includes(command.name()) ||
+  ['context', 'completion', 'cheat', 'explain', 'certs', 'users', 'init'].includes(command.name()) ||
   (command.parent !== null && neverConnects(command.parent));
 
 function globalOptions(program: Command): void {
   const collect = (text: string, before: string[]): string[] => [...before, text];
   program
     .addOption(
-      new Option('-s, --server <hosts>', 'where to connect: h1,h2:2181/chroot or zk://user:pw@h1,h2/chroot').default(
-        undefined,
-        'the context in use, CORRAL_SERVER, or 127.0.0.1:2181',
-      ),
+      new Option(
+        '-s, --server <hosts>',
+        'where to connect: h1,h2:2181/chroot or zk://user:pw@h1,h2/chroot; zks:// for TLS',
+      ).default(undefined, 'the context in use, CORRAL_SERVER, or 127.0.0.1:2181'),
     )
     .option('--context <name>', 'connect as saved with `corral context add`')
     .option(

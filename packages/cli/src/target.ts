@@ -30,9 +30,9 @@ function given({ env }: Context, name: string): string | undefined {
   return env[name] === '' ? undefined : env[name];
 }
 
-export async function resolveTarget(asked: Asked, context: Context): Promise<Target> {
+export async function resolveTarget(asked: Asked, context: Context, fallback = defaultServer): Promise<Target> {
   const saved = await chosen(asked, context);
-  const server = asked.server ?? saved?.server ?? given(context, 'CORRAL_SERVER') ?? defaultServer;
+  const server = asked.server ?? saved?.server ?? given(context, 'CORRAL_SERVER') ?? fallback;
   const fromEnv = given(context, 'CORRAL_AUTH');
   const identities = [...asked.auth, ...(fromEnv === undefined ? [] : [fromEnv])];
   const auth = [...identities.map(identity), ...(saved === undefined ? [] : await savedAuth(saved, context))];

@@ -221,7 +221,8 @@ export class ConnectError extends ZkError {
     attempts: readonly AttemptFailure[],
     cause: Error | null = null,
   ) {
-    const listed = attempts.map(({ endpoint, cause }) => `${endpoint}: ${explained(cause)}`).join('; ');
+    const failures = attempts.map(({ endpoint, cause }) => `${endpoint}: ${explained(cause)}`).join('; ');
+    const listed = code === 'AuthFailed' && cause !== null ? cause.message.replace(/^AuthFailed: /, '') : failures;
     super(code, {
       op: 'connect',
       ...(listed === '' ? {} : { message: listed }),

@@ -188,7 +188,12 @@ export class CorralServer {
 
   /** A reconfiguration may say where clients are served from now on; those that are connected stay. */
   async #moveClients(client: HostPort): Promise<void> {
-    if (this.#stopping !== undefined) return;
+    if (this.#stopping !== undefined || client.port === this.config.secureClientPort) return;
+    if (this.config.clientPort === undefined)
+      this.#logger.warn(
+        { port: client.port },
+        'the new configuration opens a port WITHOUT TLS: it does not name secureClientPort',
+      );
     const host = client.host === anyAddress ? this.config.clientPortAddress : client.host;
     this.port = await this.#listener.moveTo(host, client.port);
     this.#logger.info({ clients: `${host ?? anyAddress}:${this.port}` }, 'clients are served at another address');

@@ -8,7 +8,7 @@ import { tlsRefusalIn } from '@corral/protocol';
 import type { AdminAnswers } from '@corral/protocol';
 import { askCommand, hexOf, objectsIn, textOf } from './admin.ts';
 import type { Answer } from './admin.ts';
-import type { Port } from './connection.ts';
+import type { Port, Servers } from './connection.ts';
 
 export interface Latency {
   readonly min: number;
@@ -46,6 +46,15 @@ export async function askServer(endpoint: Port, timeoutMs: number): Promise<Serv
     const kind = error instanceof NoAnswer ? 'not serving' : 'unreachable';
     return { kind, reason: reasonOf(error, timeoutMs) };
   }
+}
+
+/** A configuration does not say which of its ports use TLS. The question is no secret, so it may be asked without. */
+export async function askMember(endpoint: Port, { endpoints }: Servers, timeoutMs: number): Promise<ServerFacts> {
+  const tls = endpoints.at(0)?.tls;
+  const facts = await askServer({ ...endpoint, tls }, timeoutMs);
+  if (facts.kind !== 'unreachable' || tls === endpoint.tls) return facts;
+  const plain = await askServer(endpoint, timeoutMs);
+  return plain.kind === 'unreachable' ? facts : plain;
 }
 
 /** Somebody is there and has nothing to say. */

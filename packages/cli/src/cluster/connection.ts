@@ -6,7 +6,7 @@ import type { Address, Client, Endpoint } from '@corral/client';
 import type { Target } from '../target.ts';
 import { withClient } from '../with-client.ts';
 
-/** A port, and how to reach it. The ports in the configuration of an ensemble use no TLS. */
+/** A port, and how to reach it. */
 export interface Port extends Endpoint {
   readonly tls?: ConnectionOptions | undefined;
 }

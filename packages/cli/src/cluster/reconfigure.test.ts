@@ -54,7 +54,7 @@ async function change(wanted: Change, flags: ReconfigureFlags = {}, around: { st
     timeout: 1000,
     yes: false,
     color: false,
-    target: { server: '', auth: [], tls: undefined },
+    target: { server: 'zk', auth: [], tls: undefined },
   } as const;
   const context = {
     env: {},

@@ -9,7 +9,8 @@ import { UsageError } from '../exit-codes.ts';
 import { printJson } from '../output.ts';
 import { withClient } from '../with-client.ts';
 import type { GlobalOptions } from '../with-client.ts';
-import { askServer } from './ask.ts';
+import { askMember } from './ask.ts';
+import { serversOf } from './connection.ts';
 import { isAnyAddress, preview, previewJson, previewText } from './change.ts';
 import type { Change, Preview } from './change.ts';
 
@@ -39,7 +40,7 @@ export async function reconfigure(
 ): Promise<void> {
   await withClient(globals, 'one command', async ({ client, call }) => {
     const before = await currentConfig(client, call);
-    const planned = await withSilentJoiners(plan(before, change), globals.timeout);
+    const planned = await withSilentJoiners(plan(before, change), globals);
     const isText = globals.output === 'text';
     if (flags.dryRun === true) {
       if (isText) context.stdout.write(previewText(planned));
@@ -75,13 +76,13 @@ function plan(before: EnsembleConfig, change: Change): Preview {
 }
 
 /** A voter that does not run counts as a failure from the moment it belongs to the ensemble. */
-async function withSilentJoiners(planned: Preview, timeoutMs: number): Promise<Preview> {
+async function withSilentJoiners(planned: Preview, { target, timeout }: GlobalOptions): Promise<Preview> {
   const { before, after } = planned;
   const joining = [...after.members.values()].filter(({ sid, client }) => !before.members.has(sid) && client);
   const warnings = await Promise.all(
     joining.map(async ({ sid, addresses, role, client }) => {
       const host = isAnyAddress(client!.host) ? addresses[0].host : client!.host;
-      const facts = await askServer({ host, port: client!.port }, Math.min(timeoutMs, askMsMax));
+      const facts = await askMember({ host, port: client!.port }, serversOf(target), Math.min(timeout, askMsMax));
       if (facts.kind !== 'unreachable') return [];
       const counts = role === 'participant' ? ', and it counts as a failure until it runs' : '';
       return [`server ${sid} does not answer at ${host}:${client!.port} (${facts.reason})${counts}`];

@@ -3,7 +3,7 @@
 import type { Context } from '../context.ts';
 import type { GlobalOptions } from '../with-client.ts';
 import type { Target } from '../target.ts';
-import { askAdmin, askServer, fourLetterWord } from './ask.ts';
+import { askAdmin, askMember, fourLetterWord } from './ask.ts';
 import { collect } from './collect.ts';
 import { serversOf, withSession } from './connection.ts';
 import type { Port } from './connection.ts';
@@ -21,7 +21,8 @@ export async function survey(
   const address = serversOf(target);
   const askMs = Math.min(timeout, askMsMax);
   const { seen, config } = await collect(address, {
-    ask: (endpoint) => (adminPort === undefined ? askServer(endpoint, askMs) : askAdmin(endpoint, adminPort, askMs)),
+    ask: (endpoint) =>
+      adminPort === undefined ? askMember(endpoint, address, askMs) : askAdmin(endpoint, adminPort, askMs),
     async readConfig(endpoints) {
       try {
         return (await withSession(target, endpoints, timeout, (client) => client.getConfig({ timeout }))).config;

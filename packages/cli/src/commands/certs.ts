@@ -50,14 +50,18 @@ export function registerCerts(program: Command, context: Context): void {
   verb('renew [names...]', 'replace these key stores, or all; servers load them without a restart', renew)
     .option('--hosts <a,b>', 'other names and addresses than before')
     .option('--days <n>', 'how long they are valid (default: as long as before)');
-  verb('revoke <name>', 'add all certificates of a holder to crl.pem', async (folder, [name], _, command) => {
-    if (!(await confirmed(context, globalsOf(command), `Revoke the certificates of ${name}`))) return [];
-    await folder.revoke(name);
-    context.stderr.write(
-      `revoked: servers that have ${folder.crlFile} as their crl.location refuse new connections of ${name}\n`,
-    );
-    return [];
-  });
+  verb(
+    'revoke <name>',
+    'add all certificates of a holder to crl.pem, and delete its key store',
+    async (folder, [name], _, command) => {
+      if (!(await confirmed(context, globalsOf(command), `Revoke the certificates of ${name}`))) return [];
+      await folder.revoke(name);
+      context.stderr.write(
+        `revoked, and ${folder.fileOf(name)} deleted: servers that have ${folder.crlFile} as their crl.location refuse new connections of ${name}\n`,
+      );
+      return [];
+    },
+  );
   verb('inspect [files...]', 'show the certificates of the folder, or of PEM, PKCS12 and JKS files', (folder, files) =>
     Promise.resolve(files.length > 0 ? files : [folder.caFile, ...folder.names().map((name) => folder.fileOf(name))]),
   ).option('--password-env <variable>', 'where the password of the files is');
@@ -80,7 +84,8 @@ const issue: Verb = async (folder, [name], { hosts, days }) => {
 };
 
 const renew: Verb = async (folder, names, { hosts, days }) => {
-  if (hosts !== undefined && names.length !== 1) throw new UsageError('--hosts needs exactly one name');
+  if (hosts !== undefined && names.length !== 1)
+    throw new UsageError('--hosts is for one certificate: corral certs renew NAME --hosts a,b');
   const requests = (names.length > 0 ? names : folder.names()).map((name) => {
     const old = folder.certificateOf(name);
     // A certificate begins a day before it is issued.

@@ -22,9 +22,11 @@ async function authority() {
   return { certs, file: (name: string) => join(dir, name) };
 }
 
+const filesOf = (...files: string[]) => Object.fromEntries(files.map((file) => [file, readFileSync(file)]));
+
 /** Runs command lines in a new context. */
 async function contextOf(server: string, ca: string, cert?: string): Promise<(line: string) => Promise<Ran>> {
-  const files = Object.fromEntries([ca, cert ?? ca].map((file) => [file, readFileSync(file)]));
+  const files = filesOf(ca, cert ?? ca);
   const name = String(Math.random());
   await corral(['context', 'add', name, server, '--ca', ca, ...(cert === undefined ? [] : ['--cert', cert])]);
   return (line) => corral([...line.split(' '), '--context', name, '--timeout', '5m'], { files });
@@ -91,6 +93,10 @@ it('commands that ask servers one by one use TLS too, and a refused client is to
     `snapshot save ${file('saved')} ${https}`,
   ])
     expect(await run(line), line).toMatchObject({ code: 0 });
+  expect(
+    (await corral(['cli', 'ls', '/'], { env: { CORRAL_SERVER: '' }, files: filesOf(file('ca.pem'), file('zk.pem')) }))
+      .out,
+  ).toContain('[zookeeper]');
   expect((await run('doctor')).out).toContain('expires in 9 days');
   const refused = [
     await corral(['ls', '/', '-s', address]),
@@ -121,7 +127,7 @@ it('init --tls gives members and clients an authority each, which --force keeps'
   expect(parse(read('kubernetes/secret.yaml'))).toMatchObject({
     stringData: { 'members-ca.pem': members, 'clients-ca.pem': clients },
   });
-  expect(read('server-1/zoo.cfg').match(/.*2181/g)).toEqual(['secureClientPort=2181']);
+  expect(read('server-1/zoo.cfg')).toContain('secureClientPort=2181');
   for (const name of ['server-1/tls/members.pem', 'kubernetes/secret.yaml'])
     expect(statSync(join(dir, name)).mode & 0o777).toBe(0o600);
 });

@@ -8,12 +8,10 @@ import { tlsLines } from './tls.ts';
 export type Files = ReadonlyMap<string, string>;
 
 /** All `server.N` lines: the same on every machine. */
-export function serverLines({ members, ports, tls }: Pick<Plan, 'members' | 'ports' | 'tls'>): string[] {
-  // A port in these lines is one without TLS.
-  const plain = !tls.includes('clients') && { client: { host: '0.0.0.0', port: ports.client } };
+export function serverLines({ members, ports }: Pick<Plan, 'members' | 'ports'>): string[] {
   return members.map(({ id, host, role }) => {
     const addresses = [{ host, quorumPort: ports.quorum, electionPort: ports.election }];
-    return `server.${id}=${formatMember({ sid: id, addresses, role, ...plain })}`;
+    return `server.${id}=${formatMember({ sid: id, addresses, role, client: { host: '0.0.0.0', port: ports.client } })}`;
   });
 }
 

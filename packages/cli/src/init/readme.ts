@@ -53,6 +53,9 @@ export function readme(plan: Plan): string {
     '2. Set its name, and size and class of the volumes, in kubernetes/corral.yaml.',
     '3. kubectl apply -f kubernetes/',
     '   The hosts and directories of the machines above do not matter there.',
+    ...(plan.tls.includes('clients')
+      ? ['   Clients in other namespaces need corral.NAMESPACE.svc among the --hosts of certs/clients/kubernetes.pem.']
+      : []),
     '',
     'More: docs/guide/ensemble.md, docs/guide/secure.md and docs/guide/rolling-restart.md in the clone.',
     '',
@@ -81,6 +84,11 @@ function certificateLines({ tls, confDir }: Plan): string[] {
       `     corral certs renew --dir certs/${purpose}`,
       `     # then copy certs/${purpose}/server-N.pem to ${confDir}/tls/${purpose}.pem on server N`,
     ]),
+    '',
+    'To lock a holder out, run "corral certs revoke NAME --dir certs/KIND", and copy crl.pem from there to',
+    `${confDir}/tls/KIND-crl.pem on every server. A new server needs the same files in tls as the others:`,
+    '',
+    ...tls.map((purpose) => `     corral certs issue server-N --hosts HOST --days 1825 --dir certs/${purpose}`),
     '',
     ...(tls.includes('clients')
       ? ['Each client needs a certificate: corral certs issue NAME --dir certs/clients', '']

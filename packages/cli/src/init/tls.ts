@@ -22,6 +22,9 @@ export function tlsLines({ tls, ports }: Pick<Plan, 'tls' | 'ports'>, dir: strin
       `secureClientPort=${ports.client}`,
       ...storeLines('ssl', dir, 'clients'),
       'X509AuthenticationProvider.superUser=CN=admin',
+      '# Also if a mistake in a server line should open a port without TLS.',
+      'enforce.auth.enabled=true',
+      'enforce.auth.schemes=x509',
     ],
   };
   return tls.flatMap((purpose) => lines[purpose]);

@@ -1,8 +1,9 @@
 // The shell's connection: a client, the events that it prints, and the watches that it knows to have set. A call that
 // finds no server fails after one round, as zkCli's does; the connection itself keeps trying.
 
-import { createClient, exponentialBackoff, ZkError } from '@corral/client';
+import { createClient, digestMd5, exponentialBackoff, ZkError } from '@corral/client';
 import type { CallOptions, Client, ClientOptions, ClientState, WatchEvent } from '@corral/client';
+import type { Target } from '../target.ts';
 import { ShellError, errorLine } from './shell-error.ts';
 import { WatchBook } from './watch-book.ts';
 
@@ -11,6 +12,8 @@ export interface LinkOptions {
   readonly sessionTimeout: number;
   readonly readOnly: boolean;
   readonly tls: ClientOptions['tls'];
+  /** A context. Its identities go to its servers only, not to others that `connect` names. */
+  readonly saved?: Target | undefined;
 }
 
 /** Prints one line of a watch block. */
@@ -55,6 +58,7 @@ export class Link {
   constructor(options: LinkOptions, announce: Announce) {
     this.server = options.server;
     this.#announce = announce;
+    const saved = options.saved?.server === options.server ? options.saved : undefined;
     this.client = createClient(options.server, {
       sessionTimeout: options.sessionTimeout,
       readOnly: options.readOnly ? 'allow' : 'refuse',
@@ -64,6 +68,8 @@ export class Link {
         return exponentialBackoff(attempt, random);
       },
       ...(options.tls === undefined ? {} : { tls: options.tls }),
+      ...(saved && { auth: saved.auth }),
+      ...(saved?.sasl && { sasl: digestMd5(saved.sasl) }),
     });
     this.client.on('state', (state, cause) => this.#stateChanged(state, cause));
   }

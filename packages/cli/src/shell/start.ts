@@ -3,6 +3,7 @@
 
 import type { Context } from '../context.ts';
 import { linesOf } from '../lines.ts';
+import { resolveTarget } from '../target.ts';
 import { clientTls } from './client-configuration.ts';
 import { helpLines } from './commands.ts';
 import type { LinkOptions } from './link.ts';
@@ -22,7 +23,7 @@ export async function zkCli(argv: readonly string[], context: Context): Promise<
       `${helpLines.join('\n')}\n\nWithout a command it reads commands, from the terminal or from standard input.\n`,
     );
     context.stdout.write(
-      'Options: -server host:port[,...][/chroot]  -timeout ms  -r  -waitforconnection  -client-configuration file\n',
+      'Options: -server host:port[,...][/chroot]  -timeout ms  -r  -waitforconnection  -client-configuration file  --context name\n',
     );
     return 0;
   }
@@ -40,7 +41,9 @@ export async function zkCli(argv: readonly string[], context: Context): Promise<
 
 /** Options come before the command; the first word that is none begins it. */
 async function readStart(argv: readonly string[], context: Context): Promise<Start> {
-  let { server, sessionTimeout } = { ...defaults, server: context.env['CORRAL_SERVER'] ?? defaults.server };
+  let { sessionTimeout } = defaults;
+  let server: string | undefined;
+  let name: string | undefined;
   let [readOnly, wait, at] = [false, false, 0];
   let tls: LinkOptions['tls'];
   const value = (option: string): string | undefined => {
@@ -52,11 +55,17 @@ async function readStart(argv: readonly string[], context: Context): Promise<Sta
     const option = argv[at];
     if (option === '-server') server = value(option) ?? server;
     else if (option === '-timeout') sessionTimeout = Number(value(option) ?? sessionTimeout);
+    else if (option === '--context') name = value(option);
     else if (option === '-r') readOnly = true;
     else if (option === '-waitforconnection') wait = true;
     else if (option === '-client-configuration') tls = await clientTls(value(option) ?? '', context);
   }
-  return { link: { server, sessionTimeout, readOnly, tls }, wait, command: argv.slice(at) };
+  const saved = await resolveTarget({ server, context: name, auth: [] }, context, defaults.server);
+  return {
+    link: { server: saved.server, sessionTimeout, readOnly, tls: tls ?? saved.tls, saved },
+    wait,
+    command: argv.slice(at),
+  };
 }
 
 async function runLines(shell: Shell, context: Context): Promise<void> {

@@ -64,6 +64,8 @@ export function checkSecurity(draft: Draft): void {
       'secureClientPort',
       'expected another port than clientPort; client.portUnification=true serves both on one',
     );
+  if (values.x509SuperUser?.includes('=') === false)
+    problem('x509SuperUser', 'expected the subject of a certificate, such as CN=admin');
   const enforced = values.enforceAuthSchemes;
   if (values.enforceAuthEnabled && (enforced.length === 0 || enforced.some((scheme) => !schemes.includes(scheme))))
     problem('enforceAuthSchemes', `expected some of ${schemes.join(', ')}`);

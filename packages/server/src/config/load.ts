@@ -200,7 +200,10 @@ const mayNameMembers = ({ entries }: Collected): boolean =>
 /** The own server.N line may name the client port instead of clientPort, but not contradict it. */
 function takeClientPort(draft: Draft, collected: Collected, own: Member | undefined): void {
   const { values, sources } = draft;
-  if (own?.client !== undefined) {
+  if (own?.client !== undefined && own.client.port === values.secureClientPort) {
+    // A server that joins must have a port in its line, also one that has no plain port.
+    if (own.client.host !== anyAddress) values.secureClientPortAddress ??= own.client.host;
+  } else if (own?.client !== undefined) {
     const { host, port } = own.client;
     if (values.clientPort !== undefined && values.clientPort !== port) {
       draft.problems.push(

@@ -14,6 +14,7 @@ import type { Expiry, TlsContext } from './tls-context.ts';
 import { acceptorFor, loadClientUsers, loadMemberLogins } from './users.ts';
 import type { MemberLogins } from './users.ts';
 import { Watched, unusable } from './watched.ts';
+import { namesHost } from './x509.ts';
 
 const pollMs = 500;
 const dayMs = 86_400_000;
@@ -34,7 +35,7 @@ export class Security {
   readonly memberLogins: (() => MemberLogins) | undefined;
   readonly #place: Place;
   readonly #watched: Watched<unknown>[] = [];
-  readonly #contexts: Watched<TlsContext>[] = [];
+  readonly #contexts = new Map<TlsSettings['prefix'], Watched<TlsContext>>();
 
   /** Throws ConfigError when a file cannot be used. */
   constructor(place: Place) {
@@ -70,7 +71,7 @@ export class Security {
     const { prefix, keyStore, keyStorePasswordPath, trustStore, trustStorePasswordPath, crlFile } = settings;
     const files = reloads ? [keyStore, keyStorePasswordPath, trustStore, trustStorePasswordPath, crlFile] : [];
     const context = this.#watch(`certificates of ${prefix}.*`, files, () => loadTlsContext(settings, Date.now()));
-    this.#contexts.push(context);
+    this.#contexts.set(prefix, context);
     const { clientAuth, verifiesHosts, firstByteMs } = settings;
     const verifiesCallers = verifiesHosts && settings.verifiesCallers;
     return {
@@ -93,17 +94,29 @@ export class Security {
   }
 
   get #expiries(): Expiry[] {
-    return this.#contexts.flatMap(({ value }) => value.expiries);
+    return [...this.#contexts.values()].flatMap(({ value }) => value.expiries);
   }
 
   /** Until the first certificate or revocation list expires; undefined without TLS. */
   daysLeft(now = Date.now()): number | undefined {
-    return this.#contexts.length === 0 ? undefined : daysUntil(Math.min(...this.#expiries.map(({ at }) => at)), now);
+    return this.#contexts.size === 0 ? undefined : daysUntil(Math.min(...this.#expiries.map(({ at }) => at)), now);
   }
 
   /** Members do not authenticate, and not all of them are on this machine. */
   get isOpenEnsemble(): boolean {
     return isOpenEnsemble(this.#place);
+  }
+
+  #unnamedHosts(): string[] {
+    const { ensemble } = this.#place;
+    if (ensemble === undefined || this.memberTls?.verifiesHosts !== true) return [];
+    const { certificate } = this.#contexts.get('ssl.quorum')!.value;
+    return (ensemble.config.members.get(ensemble.sid)?.addresses ?? [])
+      .filter(({ host }) => !['0.0.0.0', '::'].includes(host) && !namesHost(certificate, host))
+      .map(
+        ({ host }) =>
+          `the other members will refuse this one: its certificate does not name ${host}, the host of server.${ensemble.sid}`,
+      );
   }
 
   /** Matters that an operator should attend to, although the server runs. */
@@ -112,7 +125,7 @@ export class Security {
       .filter(({ at }) => daysUntil(at, now) < warningDays)
       .map(({ what, at }) => `${what} ${at > now ? 'expires' : 'expired'} at ${new Date(at).toISOString()}; renew it`);
     const problems = this.#watched.flatMap(({ problem }) => problem ?? []);
-    return [...new Set(expiring), ...problems, ...(this.isOpenEnsemble ? [openEnsemble] : [])];
+    return [...new Set(expiring), ...problems, ...this.#unnamedHosts(), ...(this.isOpenEnsemble ? [openEnsemble] : [])];
   }
 }
 

@@ -247,6 +247,11 @@ describe('warnings', () => {
   const securityOf = (settings: FlatSettings): Security =>
     new Security(loadSettings({ dataDir: '/d', clientPort: 1, ...settings }, () => '1'));
 
+  it('tell a member whose certificate is for another host', () => {
+    const settings = { 'server.1': 'zk1:2:3', 'server.2': 'zk2:2:3', sslQuorum: true, ...f.stores('ssl.quorum') };
+    expect(securityOf(settings).warnings()).toEqual([expect.stringContaining('does not name zk1')]);
+  });
+
   it('begin 30 days before a certificate expires', () => {
     const first = Date.parse(new X509Certificate(f.own.cert).validTo) - 30 * f.dayMs;
     expect([first, first + 1].map((now) => securityOf(f.securePort).warnings(now).length)).toEqual([0, 1]);
@@ -260,7 +265,7 @@ describe('warnings', () => {
     ['zk', { sslQuorum: true, portUnification: true }, 1],
     ['zk', { sslQuorum: true, 'ssl.quorum.clientAuth': 'want' }, 1],
   ])('tell whether members at %s with %j are open to strangers', (host, settings, count) => {
-    const members = { 'server.1': `${host}:2:3`, 'server.2': `${host}:4:5` };
+    const members = { 'server.1': '127.0.0.1:2:3', 'server.2': `${host}:4:5` };
     expect(securityOf({ ...members, ...f.stores('ssl.quorum'), ...settings }).warnings()).toHaveLength(count);
   });
 });
