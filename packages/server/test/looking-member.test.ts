@@ -78,7 +78,9 @@ async function answersAsWithoutLeader(): Promise<void> {
     expect(command).toBe(name);
     if (error !== notServing) answering.push(name);
   }
-  expect(answering.join(' ')).toBe('decision environment get_trace_mask set_trace_mask system_properties zabstate');
+  expect(answering.join(' ')).toBe(
+    'decision environment get_trace_mask set_budgets set_trace_mask system_properties zabstate',
+  );
   expect([(await fetch(`${admin}/livez`)).status, (await fetch(`${admin}/readyz`)).status]).toEqual([200, 503]);
 }
 

@@ -110,6 +110,14 @@ const notInThisLoad = [
   'greedy_connections_cut',
   'watches_refused',
   'strangers_refused',
+  'audit_events_lost',
+  'auth_attempts_refused',
+  'budget_exceeded_count',
+  'insecure_admin_count',
+  'request_throttle_wait_count',
+  'throttled_ops',
+  'tls_handshake_exceeded',
+  'unsuccessful_handshake',
 ];
 
 it('every metric moves on some server, but for those about what the load does not contain or Corral does not have', () => {

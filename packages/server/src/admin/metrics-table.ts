@@ -143,7 +143,7 @@ export const summaries = {
   follower_sync_time: 'Time of a follower to catch up.',
   observer_sync_time: 'Time of an observer to catch up.',
   election_time: 'Time of an election.',
-  connection_token_deficit: 'Not measured: always 0. See connection_rejected.',
+  connection_token_deficit: 'Not measured (see connection_rejected): always 0.',
   inflight_snap_count: 'Snapshots being sent to members when one began.',
   inflight_diff_count: 'Log tails being sent to members when one began.',
   node_created_watch_count: 'Watches fired by one creation.',
@@ -209,7 +209,7 @@ export const advancedSummaries = {
   sync_processor_queue_time_ms: 'Counted in sync_processor_queue_and_flush_time_ms: always 0.',
   sync_processor_queue_flush_time_ms: 'Time to make a group of transactions durable.',
   quorum_ack_latency: 'Time until a majority has acknowledged.',
-  request_throttle_queue_time_ms: 'Not measured: always 0. See request_throttle_wait_count.',
+  request_throttle_queue_time_ms: 'Not measured (see request_throttle_wait_count): always 0.',
   jvm_pause_time_ms: 'How late each tick of the server came: pauses of the event loop.',
 } as const;
 

@@ -4,6 +4,7 @@ import { quote } from './draft.ts';
 import type { Draft } from './draft.ts';
 import { settings } from './settings.ts';
 import type { SettingName, SettingValues } from './settings.ts';
+import { rows } from './sources.ts';
 
 export const hasClientTls = (values: SettingValues): boolean =>
   values.secureClientPort !== undefined || values.clientPortUnification;
@@ -74,12 +75,15 @@ export function checkSecurity(draft: Draft): void {
   noteUnused(draft);
 }
 
-/** Somebody who names a key store or an audit file believes that it is used. */
-function noteUnused({ values, ignored }: Draft): void {
+/** Somebody who names a key store, an audit file or a limit believes that it is used. */
+function noteUnused({ values, sources, ignored }: Draft): void {
   const unused = (name: SettingName, isUsed: boolean, reason: string): void => {
-    if (values[name] !== undefined && !isUsed) ignored.push({ key: settings[name].key, reason });
+    if (sources[name] !== 'default' && !isUsed) ignored.push({ key: settings[name].key, reason });
   };
   unused('ssl.keyStore', hasClientTls(values), 'no client port uses TLS; set secureClientPort');
   unused('ssl.quorum.keyStore', hasMemberTls(values) || hasAdminTls(values), 'members use no TLS; set sslQuorum=true');
+  unused('largeRequestMaxBytes', values.largeRequestThreshold >= 0, 'no request is large; set largeRequestThreshold');
+  for (const [name] of rows.filter(([, { key }]) => /^connection_throttle_(?!tokens)/.test(key)))
+    unused(name, values.connectionTokens > 0, 'the throttle is off; set connection_throttle_tokens');
   unused('auditFile', values.auditEnabled, 'the audit log is off; set audit.enable=true');
 }

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { Security } from '../security/security.ts';
 import { loadConfig } from './load.ts';
 import type { LoadedConfig } from './load.ts';
 
@@ -91,14 +92,14 @@ describe('variables of the second dialect', () => {
     expect(sids('a:2888:3888')).toEqual([]);
   });
 
-  it('that ask for security stop the start', () => {
+  it('that ask for security stop the start without its files', () => {
     for (const name of [
       'ZOO_TLS_CLIENT_ENABLE',
       'ZOO_TLS_QUORUM_ENABLE',
       'ZOO_ENABLE_AUTH',
       'ZOO_ENABLE_QUORUM_AUTH',
     ]) {
-      expect(() => load({ [name]: 'yes' }), name).toThrow(/less safe/);
+      expect(() => new Security(load({ [name]: 'yes' })), name).toThrow(/: needs |there are no users/);
       expect(load({ [name]: 'no' }).ignored, name).toEqual([]);
     }
   });

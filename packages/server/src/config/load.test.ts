@@ -35,7 +35,7 @@ describe('a wrong value', () => {
     [
       'ssl.ocsp=true',
       'ssl.ocsp=true: not supported by this version, and starting without it would be less safe ' +
-        'than what was asked for',
+        'than what was asked for. Remove it: ssl.crl.location checks for revocation',
     ],
   ];
   for (const [line, message] of cases) {
@@ -207,21 +207,8 @@ describe('where settings come from', () => {
       'ticktime: unknown key; did you mean tickTime?',
       'nio.numWorkerThreads: it sizes a Java thread pool or its shutdown; Corral has one thread for requests',
       'foo: unknown key',
-      'authProvider.1: it names Java classes; digest, ip and world are built in, others are not part of this version',
-      'connection_throttle_fill_time: it tunes a throttle that Corral does not have',
+      'connection_throttle_fill_time: the throttle is off; set connection_throttle_tokens',
     ]);
-  });
-
-  it.each([
-    ['connection_throttle_tokens', '10', '0', 'maxClientCnxns'],
-    ['request_throttle_max_requests', '100', '0', 'globalOutstandingLimit'],
-    ['throttled_op_wait_time', '500', '0', 'globalOutstandingLimit'],
-    ['largeRequestMaxBytes', '1000000', '104857600', 'clientInputBytesMax'],
-    ['largeRequestThreshold', '4096', '-1', 'clientInputBytesMax'],
-  ])('%s=%s asks for protection that is had otherwise: no start, unless it is off', (key, value, off, instead) => {
-    expect(() => loadFile(`${key}=${value}\n`)).toThrow(`${key}=${value}: not supported by this version`);
-    expect(() => loadFile(`${key}=${value}\n`)).toThrow(new RegExp(`Remove it: ${instead} bounds`));
-    expect(loadFile(`${key}=${off}\n`).ignored).toEqual([]);
   });
 
   it('values below a minimum that Apache raises are raised, with a notice', () => {
@@ -285,7 +272,7 @@ describe('the result', () => {
 
   it('never shows a secret', () => {
     const sentinel = 'SENTINEL';
-    const secretKeys = ignoredKeys.filter((row) => row.secret).map((row) => `${row.key}=${sentinel}`);
+    const secretKeys = rows.filter(([, { key }]) => /password$/i.test(key)).map(([, { key }]) => `${key}=${sentinel}`);
     const loaded = loadFile(
       ['DigestAuthenticationProvider.superDigest=super:SENTINEL', 'my.password=SENTINEL', ...secretKeys].join('\n'),
     );

@@ -86,8 +86,7 @@ export function isSecretKey(key: string): boolean {
   const bare = bareKey(key);
   const name = byKey.get(bare);
   if (name !== undefined) return settings[name].kind.secret;
-  const known = ignoredKeyOf(bare);
-  return known === undefined ? /passw|secret|token|credential|digest|private/i.test(bare) : known.secret;
+  return /passw|secret|token|credential|digest|private/i.test(bare);
 }
 
 function unknownReason(key: string): string {

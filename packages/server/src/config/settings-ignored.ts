@@ -15,7 +15,6 @@ const group = (
       key,
       from,
       reason,
-      secret: /password|superPassword/i.test(key) && !/passwordPath/i.test(key),
       ...(asksForSecurity === undefined ? {} : { asksForSecurity }),
     }));
 

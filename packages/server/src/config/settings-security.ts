@@ -143,6 +143,7 @@ const provider: Kind<readonly string[]> = {
     'the SASL, X509, Digest or IP AuthenticationProvider of org.apache.zookeeper.server.auth; Corral runs no Java classes',
   secret: false,
   parse(name) {
+    if (name === '') return { value: [] };
     const scheme = /^org\.apache\.zookeeper\.server\.auth\.(SASL|X509|Digest|IP)AuthenticationProvider$/.exec(
       name,
     )?.[1];
@@ -150,7 +151,7 @@ const provider: Kind<readonly string[]> = {
   },
 };
 
-const userName: Kind<readonly string[]> = { ...text, parse: (name) => ({ value: [name] }) };
+const userName: Kind<readonly string[]> = { ...text, parse: (name) => ({ value: name === '' ? [] : [name] }) };
 
 export const saslSettings = {
   usersFile: property(

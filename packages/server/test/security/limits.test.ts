@@ -3,7 +3,8 @@ import { expect, it } from 'vitest';
 import type { MemoryReplica } from '../../../core/src/testing/memory-replica.ts';
 import type { TestClient } from '../../../core/src/testing/test-client.ts';
 import { replicaOf } from '../settings/core.ts';
-import { jaas } from './fixtures.ts';
+import { WireClient } from '../wire.ts';
+import { adminPort, alice, idle, jaas, securePort, started, stores } from './fixtures.ts';
 import { logIn } from './sasl-login.ts';
 
 const { ThrottledOp, AuthFailed } = errorCodes;
@@ -59,4 +60,37 @@ it('an address that guesses passwords gets no more verdicts for a while, and oth
   expect(logIn(from(replica, '10.0.0.2'), 'bob', 'secret')).toBe(0);
   replica.pass(30_000);
   expect(logIn(replica.connect(), 'bob', 'secret')).toBe(0);
+});
+
+it('each limit has a metric that moves', async () => {
+  await using running = await started({
+    ...securePort,
+    ...adminPort,
+    ...stores('ssl.quorum'),
+    'admin.portUnification': true,
+    'netty.server.outstandingHandshake.limit': 1,
+    'budget.perAddress': 2,
+    'auth.failuresPerMinute': 1,
+    request_throttle_max_requests: 1,
+  });
+  await idle(running.server.securePort!);
+  const client = await running.client(alice);
+  client.socket.cork();
+  const writes = Array.from({ length: 100 }, () => client.set('/', ''));
+  client.socket.uncork();
+  const guesses = [1n, 2n].map((sessionId) =>
+    WireClient.open(running.server.port, { sessionId, password: new Uint8Array(16) }),
+  );
+  await Promise.allSettled([...writes, ...guesses]);
+  const metrics = await (await fetch(`${running.adminUrl.replace('https', 'http')}/metrics`)).text();
+  const names = [
+    'auth_attempts_refused',
+    'budget_exceeded_count',
+    'insecure_admin_count',
+    'request_throttle_wait_count',
+    'throttled_ops',
+    'tls_handshake_exceeded',
+    'unsuccessful_handshake',
+  ];
+  expect(names.filter((name) => !new RegExp(`^${name} [1-9]`, 'm').test(metrics))).toEqual([]);
 });
