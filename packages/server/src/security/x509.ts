@@ -84,8 +84,8 @@ const isNamedBySubject = ({ subjectAltName, keyUsage = [serverAuth] }: Fields): 
   subjectAltName === undefined && keyUsage.includes(serverAuth);
 
 /** The host names and addresses of a certificate. */
-export function hostsOf(certificate: X509Certificate): string[] {
-  const { subjectAltName = '', subject = '' }: Fields = certificate;
+export function hostsOf(certificate: Fields): string[] {
+  const { subjectAltName = '', subject = '' } = certificate;
   // Node quotes and escapes an entry with a comma in it, so none can pose as two.
   const found = isNamedBySubject(certificate)
     ? subject.matchAll(/^CN=([\w.:*-]+)$/gm)
