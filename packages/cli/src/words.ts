@@ -1,5 +1,6 @@
 // The four-letter words, asked of every server of the command line, or of their AdminServers.
 
+import { shown } from './host-port.ts';
 import { serversOf } from './cluster/connection.ts';
 import type { Endpoint } from '@corral/client';
 import { adminAddresses, askByWord } from './cluster/admin.ts';
@@ -18,7 +19,6 @@ export interface WordAnswer {
 }
 
 const askMsMax = 5000;
-const shown = ({ host, port }: Endpoint): string => (host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`);
 
 export interface Heard {
   readonly answers: readonly WordAnswer[];

@@ -3,6 +3,7 @@
 
 import type { Address, Endpoint } from '@corral/client';
 import type { AdminAnswers, AdminCommandName } from '@corral/protocol';
+import { shown } from '../host-port.ts';
 import { UsageError } from '../exit-codes.ts';
 import { hex } from '../output.ts';
 import type { Target } from '../target.ts';
@@ -40,8 +41,6 @@ export function adminAddresses(text: string | undefined, { endpoints }: Servers)
     return { host, port: port === undefined ? defaultPort : Number(port), ...secure };
   });
 }
-
-export const shown = ({ host, port }: Endpoint): string => `${host.includes(':') ? `[${host}]` : host}:${port}`;
 
 export const commandUrl = (endpoint: Port, command: string): string =>
   `${endpoint.tls === undefined ? 'http' : 'https'}://${shown(endpoint)}/commands/${command}`;

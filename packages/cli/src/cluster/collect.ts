@@ -5,6 +5,7 @@ import { lookup } from 'node:dns/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Address, Endpoint } from '@corral/client';
 import type { EnsembleConfig, Member } from '@corral/protocol';
+import { shown } from '../host-port.ts';
 import type { Ask, ServerFacts } from './ask.ts';
 import { isAnyAddress } from './change.ts';
 import type { Seen } from './members.ts';
@@ -148,5 +149,3 @@ async function addressesOf(host: string): Promise<string[]> {
   );
   return Promise.race([found, sleep(resolveMsMax, [], { ref: false })]);
 }
-
-const shown = ({ host, port }: Endpoint): string => (host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`);

@@ -3,6 +3,7 @@
 import type { ConnectionOptions } from 'node:tls';
 import { parseAddress } from '@corral/client';
 import type { Address, Client, Endpoint } from '@corral/client';
+import { shown } from '../host-port.ts';
 import type { Target } from '../target.ts';
 import { withClient } from '../with-client.ts';
 
@@ -29,9 +30,7 @@ export async function withSession<T>(
   work: (client: Client) => Promise<T>,
 ): Promise<T> {
   const { credentials, tls } = parseAddress(target.server);
-  const server = endpoints
-    .map(({ host, port }) => (host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`))
-    .join();
+  const server = endpoints.map(shown).join();
   const auth = [...target.auth, ...(credentials === null ? [] : [{ scheme: 'digest', id: credentials }])];
   const chosen = { ...target, server, auth, tls: target.tls ?? (tls ? {} : undefined) };
   return withClient({ target: chosen, timeout }, 'one command', ({ client }) => work(client), { readOnly: 'allow' });

@@ -3,6 +3,7 @@
 import type { Command } from 'commander';
 import { parseAddress } from '@corral/client';
 import type { Endpoint } from '@corral/client';
+import { shown } from '../host-port.ts';
 import { tableText } from '../cluster/table.ts';
 import { withSession } from '../cluster/connection.ts';
 import type { Context } from '../context.ts';
@@ -42,12 +43,12 @@ export function registerPing(program: Command, context: Context): void {
 
 const round = (ms: number): number => Math.round(ms * 100) / 100;
 
-async function ping({ host, port }: Endpoint, count: number, globals: GlobalOptions): Promise<Row> {
-  const server = host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
+async function ping(endpoint: Endpoint, count: number, globals: GlobalOptions): Promise<Row> {
+  const server = shown(endpoint);
   const began = performance.now();
   try {
     const { target, timeout } = globals;
-    return await withSession(target, [{ host, port }], timeout, async (client) => {
+    return await withSession(target, [endpoint], timeout, async (client) => {
       const connectMs = round(performance.now() - began);
       const times: number[] = [];
       for (let n = 0; n < count; n++) {

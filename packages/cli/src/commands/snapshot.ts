@@ -7,6 +7,7 @@ import { NodeFiles, inspectSnapshot } from '@corral/server';
 import type { SnapshotFacts } from '@corral/server';
 import type { Command } from 'commander';
 import type { Context } from '../context.ts';
+import { shown } from '../host-port.ts';
 import { UsageError } from '../exit-codes.ts';
 import { showDifferences } from '../move/differences.ts';
 import { filePlace } from '../move/place.ts';
@@ -119,7 +120,6 @@ async function restore(
 ): Promise<void> {
   const facts = inspectSnapshot(new NodeFiles(), file);
   if (!facts.valid) throw new UsageError(`${file} is damaged: ${facts.problem}`);
-  const { shown } = await import('../cluster/admin.ts');
   const asked = await asking(admin, globals, context);
   const question = `Replace all that the server at ${shown(asked.endpoint)} holds by ${facts.summary.nodes} nodes`;
   if (!(await confirmed(context, globals, question))) return;

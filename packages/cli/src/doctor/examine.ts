@@ -1,7 +1,7 @@
 // Brings the facts for `corral doctor` from a running ensemble.
 
 import { perms } from '@corral/protocol';
-import { shown } from '../cluster/admin.ts';
+import { shown } from '../host-port.ts';
 import { fourLetterWord } from '../cluster/ask.ts';
 import { serversOf } from '../cluster/connection.ts';
 import { askMsMax, survey } from '../cluster/survey.ts';

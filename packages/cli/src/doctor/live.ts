@@ -1,6 +1,7 @@
 // The checks of `corral doctor` for a running ensemble. Each check is a function from facts to findings; examine.ts
 // collects the facts.
 
+import { warningDays } from '@corral/server';
 import type { ClusterStatus } from '../cluster/members.ts';
 import { byteText, counted } from '../verb.ts';
 
@@ -40,7 +41,6 @@ const limits = {
   clockMs: 1000,
   writeMs: 100,
   lag: 1000,
-  certificateDays: 30,
 };
 export const treeLimits = { children: limits.children, bytes: limits.bytes };
 
@@ -112,7 +112,7 @@ function security({ metrics = new Map() }: ServerFacts): Finding[] {
   const found: Finding[] = [];
   for (const [address, text] of metrics) {
     const days = Number(/^zk_certificate_days_left\s+(\S+)/m.exec(text)?.[1]);
-    if (days < limits.certificateDays) {
+    if (days < warningDays) {
       found.push({
         level: days < 0 ? 'problem' : 'warning',
         text: `a certificate or revocation list of ${address} ${days < 0 ? 'has expired' : `expires in ${counted(days, 'day')}`}`,

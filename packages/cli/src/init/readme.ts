@@ -1,6 +1,7 @@
 // README.txt beside what `corral init` wrote: the next steps, with the commands to copy.
 
 import { zxidZero } from '@corral/protocol';
+import { shown } from '../host-port.ts';
 import { count, quorumFacts, survivesWords } from '../cluster/quorum.ts';
 import { logFolder } from './machine.ts';
 import type { Plan } from './plan.ts';
@@ -64,7 +65,7 @@ export function readme(plan: Plan): string {
 }
 
 function statusCommands({ members, ports, tls }: Plan): string[] {
-  const servers = members.map(({ host }) => `${host.includes(':') ? `[${host}]` : host}:${ports.client}`);
+  const servers = members.map(({ host }) => shown({ host, port: ports.client }));
   if (!tls.includes('clients')) return [`cluster status --server ${servers[0]}`];
   return [
     `context add admin ${servers.join()} --ca certs/clients/ca.pem --cert certs/clients/admin.pem`,

@@ -12,10 +12,8 @@ export async function clientTls(path: string, context: Context): Promise<Connect
   const { ConfigError, readCertificates, readKeyPair } = await import('@corral/server');
   const [keyStore, trustStore] = [get('ssl.keyStore.location'), get('ssl.trustStore.location')];
   try {
-    if (keyStore !== undefined) {
-      const { key, chain } = readKeyPair({ file: keyStore, password: get('ssl.keyStore.password') });
-      Object.assign(options, { key: key.export({ format: 'pem', type: 'pkcs8' }), cert: chain.join('') });
-    }
+    if (keyStore !== undefined)
+      Object.assign(options, readKeyPair({ file: keyStore, password: get('ssl.keyStore.password') }).pem);
     if (trustStore !== undefined)
       options.ca = readCertificates({ file: trustStore, password: get('ssl.trustStore.password') }).map(String);
   } catch (error) {

@@ -4,7 +4,7 @@
 import { appendFileSync, closeSync, constants, existsSync, openSync, renameSync, statSync } from 'node:fs';
 import { RepeatedNotes } from '@corral/core';
 import type { AuditEvent, Identity } from '@corral/core';
-import { errorCodes, formatSessionId, formatZxid, perms } from '@corral/protocol';
+import { errorName, formatSessionId, formatZxid, perms } from '@corral/protocol';
 import type { Acl } from '@corral/protocol';
 import { escapeControls } from '../config/escape.ts';
 import type { Config } from '../config/load.ts';
@@ -32,7 +32,6 @@ const nodeTypes = [
   'persistent_sequential_with_ttl',
 ];
 const letters = Object.entries({ c: perms.create, d: perms.delete, r: perms.read, w: perms.write, a: perms.admin });
-const errorNames = new Map<number | undefined, string>(Object.entries(errorCodes).map(([name, code]) => [code, name]));
 
 const cut = (text: string, max: number): string => (text.length > max ? `${text.slice(0, max)}...` : text);
 
@@ -86,7 +85,7 @@ const fieldsOf = (
 const formats = {
   json(event: AuditEvent, time: string): string {
     const { code, zxid, acl } = event;
-    const error = code === 0 ? undefined : errorNames.get(code);
+    const error = code === undefined || code === 0 ? undefined : errorName(code);
     return JSON.stringify({
       time,
       log: 'audit',

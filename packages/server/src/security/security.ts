@@ -104,7 +104,10 @@ export class Security {
 
   /** Members do not authenticate, and not all of them are on this machine. */
   get isOpenEnsemble(): boolean {
-    return isOpenEnsemble(this.#place);
+    const { config, ensemble } = this.#place;
+    if (ensemble === undefined || authenticatesMembers(config)) return false;
+    const addresses = [...ensemble.config.members.values()].flatMap((member) => member.addresses);
+    return config.quorumListenOnAllIps || addresses.some(({ host }) => host !== 'localhost' && !isLoopback(host));
   }
 
   #unnamedHosts(): string[] {
@@ -136,9 +139,3 @@ const openEnsemble =
 const authenticatesMembers = (config: Config): boolean =>
   config.quorumSaslRequired ||
   (config.sslQuorum && !config.quorumPortUnification && config['ssl.quorum.clientAuth'] === 'need');
-
-function isOpenEnsemble({ config, ensemble }: Place): boolean {
-  if (ensemble === undefined || authenticatesMembers(config)) return false;
-  const addresses = [...ensemble.config.members.values()].flatMap((member) => member.addresses);
-  return config.quorumListenOnAllIps || addresses.some(({ host }) => host !== 'localhost' && !isLoopback(host));
-}

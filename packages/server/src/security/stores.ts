@@ -22,7 +22,8 @@ interface Store {
 }
 
 export interface KeyPair {
-  readonly key: KeyObject;
+  /** Key and chain as the options of TLS take them. */
+  readonly pem: { readonly key: string | Buffer; readonly cert: string };
   /** The certificate of the key, then its issuers. */
   readonly chain: readonly X509Certificate[];
 }
@@ -48,7 +49,7 @@ export function readKeyPair(store: StoreFile): KeyPair {
     const chain = new Set([leaf]);
     for (const link of chain)
       chain.add(byEnd.find((issuer) => link.checkIssued(issuer) && link.verify(issuer.publicKey)) ?? link);
-    return { key, chain: [...chain] };
+    return { pem: { key: key.export({ format: 'pem', type: 'pkcs8' }), cert: [...chain].join('') }, chain: [...chain] };
   }
   throw unusable(store.file, 'the private key does not belong to any certificate in this file');
 }

@@ -35,7 +35,7 @@ const defaultSuites = ['AES_128_GCM_SHA256', 'AES_256_GCM_SHA384', 'CHACHA20_POL
 export function loadTlsContext(settings: TlsSettings, now: number): TlsContext {
   const keyStore = storeOf(settings, 'keyStore')!;
   const trustStore = storeOf(settings, 'trustStore');
-  const { key, chain } = readKeyPair(keyStore);
+  const { pem: own, chain } = readKeyPair(keyStore);
   const trusted = trustStore === undefined ? [] : readCertificates(trustStore);
   const lists = settings.crlFile === undefined ? [] : readLists(settings.crlFile);
   const expiries = [
@@ -49,7 +49,7 @@ export function loadTlsContext(settings: TlsSettings, now: number): TlsContext {
     throw unusable(expiries[0].what, `not valid before ${chain[0].validFrom}; check the clock`);
   const options: SecureContextOptions = {
     ...protocolsOf(settings),
-    ...pemOf({ key, chain }),
+    ...own,
     ca: trusted.map(String),
     crl: lists.map(({ pem }) => pem),
     // Java trusts any certificate of the store, not only roots.
@@ -68,13 +68,8 @@ export function loadTlsContext(settings: TlsSettings, now: number): TlsContext {
 }
 
 /** Key and certificates of the server's own TLS port, with which a tool beside it can call that port. Throws ConfigError. */
-export const ownCredentials = (config: Config): Pick<SecureContextOptions, 'key' | 'cert'> =>
-  pemOf(readKeyPair(storeOf(tlsSettingsOf(config, 'ssl'), 'keyStore')!));
-
-const pemOf = ({ key, chain }: KeyPair): Pick<SecureContextOptions, 'key' | 'cert'> => ({
-  key: key.export({ format: 'pem', type: 'pkcs8' }),
-  cert: chain.join(''),
-});
+export const ownCredentials = (config: Config): KeyPair['pem'] =>
+  readKeyPair(storeOf(tlsSettingsOf(config, 'ssl'), 'keyStore')!).pem;
 
 function storeOf(settings: TlsSettings, store: 'keyStore' | 'trustStore'): StoreFile | undefined {
   const file = settings[store];

@@ -144,8 +144,8 @@ describe('an attacker', () => {
 describe('stores', () => {
   const passwords = { 'ssl.keyStore.password': 'changeit', 'ssl.trustStore.password': 'changeit' };
   const credentialsIn = (name: string) => {
-    const { key, chain } = readKeyPair({ file: f.javaStore(name), password: 'changeit' });
-    return { key: key.export({ format: 'pem', type: 'pkcs8' }), cert: chain.join(''), ca: String(chain.at(-1)), chain };
+    const { pem, chain } = readKeyPair({ file: f.javaStore(name), password: 'changeit' });
+    return { ...pem, ca: String(chain.at(-1)), chain };
   };
 
   it.each([
