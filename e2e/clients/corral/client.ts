@@ -14,8 +14,10 @@ const [address, release] = process.argv.slice(2);
 /** Releases before 3.5 know neither containers nor persistent watches. */
 const old = release === '3.4';
 const lines = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
-const zk = await connect(`${address}/suite`, { sessionTimeout: 40_000 });
-const bare = await connect(address, { sessionTimeout: 40_000 });
+// Apache may leave a connection unanswered that it accepted while it was starting.
+const timeouts = { sessionTimeout: 40_000, attemptTimeout: 5000 };
+const zk = await connect(`${address}/suite`, timeouts);
+const bare = await connect(address, timeouts);
 await bare.create('/suite');
 
 async function refused(promise: Promise<unknown>, code: ZkErrorCode): Promise<ZkError> {

@@ -39,6 +39,16 @@ describe('connecting', () => {
     expect(log).toEqual(['session null -> 1', 'connected']);
   });
 
+  it('has time for another attempt within the session timeout when its only server stays silent once', async () => {
+    const ensemble = new FakeEnsemble();
+    ensemble.manners.set('only', 'accepts and says nothing');
+    const { clock, client } = start(ensemble, 'only');
+    await clock.advance(100);
+    ensemble.manners.delete('only');
+    await clock.advance(sessionTimeout / 2);
+    expect(client.state).toBe('connected');
+  });
+
   it('resolves the name again for every attempt', async () => {
     const ensemble = new FakeEnsemble();
     ensemble.names.set('h', ['old']);

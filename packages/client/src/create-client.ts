@@ -35,7 +35,7 @@ export interface CommonClientOptions extends ScopeOptions {
   readonly sessionTimeout?: number;
   /**
    * Milliseconds that one address may take to accept the connection and the session.
-   * @default the session timeout divided by the number of hosts, at least 1000
+   * @default the session timeout divided by the number of hosts (by 3 if there are fewer), at least 1000
    */
   readonly attemptTimeout?: number;
   /** Identities to prove on every connection: `{ scheme: 'digest', id: 'user:password' }`. */
@@ -91,8 +91,8 @@ export interface TransportOption {
 const defaultSessionTimeoutMs = 15_000;
 const defaultCallTimeoutMs = 15_000;
 const defaultConnectTimeoutMs = 30_000;
-/** Assumed size of an ensemble whose hosts are not known yet. */
-const hostsGuessed = 3;
+/** Attempts per session timeout. A server that is starting may accept a connection and never answer on it. */
+const attemptsMin = 3;
 const attemptMsMin = 1000;
 const defaultQueue = { calls: 10_000, bytes: 64 << 20 };
 /** Apache's client has the same limit. */
@@ -188,7 +188,7 @@ function credentialsOf(address: Address, options: CommonClientOptions): Credenti
 
 function sessionOptions(address: Address, options: CommonClientOptions, clock: Clock): SessionOptions {
   const sessionTimeoutMs = options.sessionTimeout ?? defaultSessionTimeoutMs;
-  const share = Math.max(attemptMsMin, sessionTimeoutMs / (address.endpoints.length || hostsGuessed));
+  const share = Math.max(attemptMsMin, sessionTimeoutMs / Math.max(address.endpoints.length, attemptsMin));
   return {
     sessionTimeoutMs,
     attemptTimeoutMs: options.attemptTimeout ?? share,
