@@ -131,6 +131,17 @@ const faults: Readonly<Record<Exclude<FaultKind, 'start'>, Fault>> = {
     node.process?.handOver(cluster.knobs.tickMs * random.between(1, 10));
     return `${node.name} is asked to let another server lead`;
   },
+  retire: ({ cluster, random, node }) => {
+    const { process } = node;
+    const ms = random.between(1, 2 * cluster.knobs.syncLimitMs);
+    process?.handOver(Infinity);
+    cluster.queue.after(ms, () => {
+      if (node.process !== process) return;
+      node.kill();
+      node.start();
+    });
+    return `${node.name} is told to stop, and is restarted after ${ms} ms`;
+  },
   wipe: ({ cluster, node }) => {
     if (!canDoWithout(cluster, node)) return undefined;
     node.wipe();

@@ -19,6 +19,7 @@ export type FaultKind =
       | 'pause'
       | 'wallClock'
       | 'handOver'
+      | 'retire'
     )
   | ('cut' | 'oneWay' | 'isolate' | 'reset' | 'stall' | 'hold' | 'narrow')
   | ('syncFails' | 'ioError' | 'full' | 'stuckDisk' | 'slowDisk' | 'rot')
@@ -71,6 +72,7 @@ const faultGroups: readonly Group[] = [
   { name: 'wipe', kinds: ['wipe', 'oldData'], runs: 10, most: 1 },
   { name: 'rot', kinds: ['rot'], runs: 15, most: 2, least: 1, isLate: true },
   { name: 'handOver', kinds: ['handOver'], runs: 15, most: 4 },
+  { name: 'retire', kinds: ['retire'], runs: 15, most: 3 },
   { name: 'mend', kinds: ['start', 'healNetwork'], runs: 100, most: 8 },
 ];
 

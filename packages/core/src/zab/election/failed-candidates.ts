@@ -69,6 +69,11 @@ export class FailedCandidates {
     return this.isPassedOver(sid, now) && this.#failures.get(sid)!.isOutOfReach;
   }
 
+  /** Passed over, but worth another try if it is needed. */
+  isForgivable(sid: number, now: number): boolean {
+    return this.isPassedOver(sid, now) && !this.isOutOfReach(sid, now);
+  }
+
   /** Whether somebody may be voted for whom this server does not hear itself. */
   get hearsayElects(): boolean {
     return !this.#wasSplit && this.#unreachable < unreachableMax;

@@ -265,10 +265,12 @@ export class Poll {
     const { failed, split } = this.#memory;
     const isTurn = split.attempt(now);
     const own = this.#proposal;
-    if (own === undefined || this.#finalizeAt !== Infinity) return;
-    const other = this.#hindered(now);
-    if (other === undefined && (!isTurn || own.leader === this.#o.sid)) return;
-    failed.notElected(own.leader, splitMs, now);
+    if (this.#finalizeAt !== Infinity) return;
+    const hindered = own && this.#hindered(now);
+    const other = hindered ?? this.#indispensable(now);
+    const givesUp = hindered !== undefined || (other === undefined && isTurn && own?.leader !== this.#o.sid);
+    if (own !== undefined && givesUp) failed.notElected(own.leader, splitMs, now);
+    else if (other === undefined) return;
     if (other !== undefined) failed.forgive(other, now);
     this.round = Math.min(this.round + 1, roundMax);
     this.#startRound();
@@ -283,6 +285,14 @@ export class Poll {
     return this.#received.withinReach.find(
       (vote) =>
         isBetter(vote, least, this.#weight) && this.#isHeard(vote.leader) && !failed.isOutOfReach(vote.leader, now),
+    )?.leader;
+  }
+
+  /** A better candidate that is passed over in vain: it votes for itself, and there is no quorum without it. */
+  #indispensable(now: number): number | undefined {
+    const { failed } = this.#memory;
+    return this.#received.indispensable.find(
+      (vote) => failed.isForgivable(vote.leader, now) && isBetter(vote, this.#proposal, this.#weight),
     )?.leader;
   }
 

@@ -81,3 +81,18 @@ test('when nobody alone can end a split vote, one server after the other gives u
   });
   expect(turns).toEqual([1, 3]);
 });
+
+test.each([
+  { others: [2], isTriedAgain: true },
+  { others: [2, 4], isTriedAgain: false },
+])('a failed candidate is tried again only if $others make no quorum without it', ({ others, isTriedAgain }) => {
+  const { election, take } = open({ sid: 1, config: configOf(5) });
+  for (let i = 0; i < 2; i++) election.didNotLead(3, true, 30_000, 0);
+  election.look(0);
+  for (const from of others) election.receive(from, looks(from, 99), 1);
+  election.receive(3, looks(3, 101), 1);
+  election.tick(2001);
+  take();
+  election.receive(3, looks(3, 101, election.round), 2002);
+  expect(take().includes('2: looking 3/101 2')).toBe(isTriedAgain);
+});

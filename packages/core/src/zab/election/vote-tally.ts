@@ -54,6 +54,16 @@ export class VoteTally {
     return isLeader && needed.isQuorum(this.supporters(vote, isOwn));
   }
 
+  /** The votes of candidates for themselves, if the other servers that have voted are no quorum without them. */
+  get indispensable(): HeardVote[] {
+    const hasVoted = (sid: number): boolean => sid === this.#self || this.#votes.has(sid);
+    return [...this.#votes]
+      .filter(
+        ([from, { leader }]) => leader === from && !this.#quorums().isQuorum((sid) => sid !== from && hasVoted(sid)),
+      )
+      .map(([, vote]) => vote);
+  }
+
   /** The votes that would have a quorum if this server cast them too. */
   get withinReach(): HeardVote[] {
     return [...this.#votes.values()].filter((vote) => this.#quorums().isQuorum(this.supporters(vote, true)));

@@ -317,8 +317,8 @@ export class Learner implements Role {
 
   end(): void {
     this.flush();
-    const { now } = this.#known;
-    if (!this.#hasServed) this.#parts.term.didNotLead(this.leader, this.phase !== 'connecting', now - this.#since);
+    const wasReached = this.phase !== 'connecting' && !this.sync.isKeptOut;
+    if (!this.#hasServed) this.#parts.term.didNotLead(this.leader, wasReached, this.#known.now - this.#since);
     this.#link.close();
     this.#intake.end();
   }

@@ -20,7 +20,9 @@ export class Synchronisation {
   /** The configuration that the leader was elected with. */
   config: EnsembleConfig | undefined;
 
-  /** `reached`: the history is on disk, decided, and ends at zxid. */
+  /** `reached`: the history is on disk, decided, and ends at zxid. */ /** The leader has another history, so more votes for it would not help. */
+  isKeptOut = false;
+
   constructor(parts: RoleParts, leader: number, intake: Intake, reached: (zxid: Zxid) => void) {
     this.#parts = parts;
     this.#leader = leader;
@@ -73,13 +75,14 @@ export class Synchronisation {
       ),
     );
   }
+
   /** The leader has told the number of its history, or that this server's is another one. */
   historyTold({ zxid: number, data }: QuorumPacket, isServing: boolean): void {
     const { identity } = this.#parts;
     if (number < 0) throw new ProtocolError('the number of a history is negative');
     const says = data?.[0];
-    if (says === historySays.refused || identity.contradicts(number))
-      identity.keptOut(this.#leader, number, says === historySays.refused);
+    this.isKeptOut = says === historySays.refused || identity.contradicts(number);
+    if (this.isKeptOut) identity.keptOut(this.#leader, number, says === historySays.refused);
     else if (isServing && says === historySays.counts) identity.keep(number);
     else this.#historyId = number;
   }
