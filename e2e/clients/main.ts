@@ -1,7 +1,7 @@
 // npm run test:interop: the clients people already use, each against a real server process, and Apache's server on a
 // data directory of ours (and the reverse). Nothing is skipped: what cannot be installed is a failed check.
 //
-//   npm run test:interop -- [--server corral|apache] [--only java,zkcli,c,climt,kazoo,recipes,guide,go,node,completion,shell,client,mixed,disk,numbers,ensemble,logins,upgrades,bounds,reconfig,init,forms,...]
+//   npm run test:interop -- [--server corral|apache] [--only java,zkcli,c,climt,kazoo,recipes,guide,go,node,completion,shell,client,mixed,disk,numbers,ensemble,logins,upgrades,roster,bounds,reconfig,init,forms,...]
 //
 // --server ensemble:follower (or leader, observer; apache-ensemble:... for Apache's) runs the clients against one member
 // of an ensemble; the groups follower, leader and observer do the same for all clients.
@@ -29,6 +29,7 @@ import { sameNumbers } from '../disk/numbers.ts';
 import { installPartners } from '../recipes/install.ts';
 import { mixedRecipes } from '../recipes/recipes.ts';
 import { installLogins, logins } from '../secure/logins.ts';
+import { withAndWithoutApache } from '../secure/roster.ts';
 import { rollingUpgrades } from '../secure/upgrades.ts';
 import { sameShell } from './shell/compare.ts';
 import { zkCli } from './zkcli.ts';
@@ -72,6 +73,7 @@ const scenarios: Readonly<Record<string, readonly [Install, (context: UnderTest)
   ensemble: [ensurePeers, mixedEnsembles],
   logins: [installLogins, logins],
   upgrades: [ensurePeers, rollingUpgrades],
+  roster: [ensurePeers, withAndWithoutApache],
   bounds: [ensurePeers, justOverEachBound],
   reconfig: [installReconfigTools, reconfiguration],
   init: [() => Promise.resolve(), initialised],
@@ -91,12 +93,14 @@ async function installReconfigTools() {
   await installPython();
 }
 
-/** The Tab key in real shells. */
-function tabKey({ kind, checks }: UnderTest): Promise<void> {
-  return withServer(kind, checks, (context) => {
-    const args = [asset('clients', 'completion', 'tab.py'), `${context.server.port}`, corral];
-    return drive(context, 'completion', 'python3', args, { expected: 9, timeoutMs: 900_000 });
-  });
+/** The Tab key in real shells. They run side by side, because each mostly waits for its terminal. */
+async function tabKey({ kind, checks }: UnderTest): Promise<void> {
+  const inShell = (shell: string): Promise<void> =>
+    withServer(kind, checks, (context) => {
+      const args = [asset('clients', 'completion', 'tab.py'), `${context.server.port}`, corral, shell];
+      return drive(context, 'completion', 'python3', args, { expected: 3, timeoutMs: 900_000 });
+    });
+  await Promise.all(['bash', 'zsh', 'fish'].map(inShell));
 }
 
 function nodeArgs({ server }: ClientContext): string[] {

@@ -17,7 +17,13 @@ const mixedAcl = [
   { perms: 1, scheme: 'world', id: 'anyone' },
   { perms: 31, scheme: 'ip', id: '127.0.0.1' },
 ];
-const settings = { snapCount: 200, preAllocSize: 64, 'znode.container.checkIntervalMs': 600_000 };
+const settings = {
+  // Apache cannot check keyed passwords.
+  'session.passwords': 'apache',
+  snapCount: 200,
+  preAllocSize: 64,
+  'znode.container.checkIntervalMs': 600_000,
+};
 
 export async function diskInterop({ kind, checks }: UnderTest) {
   await direction({ checks, writer: kind, reader: 'apache' });

@@ -1,5 +1,6 @@
 // Access lists as people write them: `world:anyone:r,digest:user:hash:cdrwa`, or a name for the usual ones.
 
+import { createHash } from 'node:crypto';
 import type { Acl, AclName } from '@corral/client';
 import { perms } from '@corral/protocol';
 import { UsageError } from './exit-codes.ts';
@@ -7,7 +8,7 @@ import { UsageError } from './exit-codes.ts';
 export const aclNames: readonly AclName[] = ['open', 'readOnly', 'creatorAll'];
 const letters = { c: perms.create, d: perms.delete, r: perms.read, w: perms.write, a: perms.admin } as const;
 
-const permText = (bits: number): string =>
+export const permText = (bits: number): string =>
   Object.entries(letters)
     .filter(([, bit]) => (bits & bit) !== 0)
     .map(([letter]) => letter)
@@ -48,4 +49,10 @@ function bitsOf(text: string): number {
     bits |= letters[letter as keyof typeof letters];
   }
   return bits;
+}
+
+export function digestId(text: string): string {
+  const cut = text.indexOf(':');
+  if (cut <= 0) throw new UsageError('give user:password');
+  return `${text.slice(0, cut)}:${createHash('sha1').update(text).digest('base64')}`;
 }

@@ -63,6 +63,7 @@ export const commands: readonly CommandRow[] = [
   row('Data', 'edit', () => import('./commands/edit.ts')),
   row('Data', 'touch', () => import('./commands/touch.ts')),
   row('Data', 'acl', () => import('./commands/acl.ts')),
+  row('Data', 'access', () => import('./commands/access.ts')),
   row('Data', 'quota', () => import('./commands/quota.ts')),
   row('Data', 'txn', () => import('./commands/txn.ts')),
   row('Observe', 'watch', () => import('./commands/watch.ts')),

@@ -93,6 +93,8 @@ export interface EnsembleHost extends Host {
   wakeAt(now: number): void;
   /** Replaces an epoch file, durably, its name included. */
   writeEpoch(op: DiskOp, file: EpochFile, value: number): void;
+  /** The same for the roster. */
+  writeRoster(op: DiskOp, text: string): void;
   /** Cuts the history on disk behind `zxid`, as `truncateHistory` does. */
   truncate(op: DiskOp, zxid: Zxid): void;
   /**

@@ -22,6 +22,8 @@ export type EngineView = Pick<
   | 'connections'
   | 'watches'
   | 'permissions'
+  | 'access'
+  | 'passwords'
   | 'schemes'
   | 'memory'
   | 'throttle'
@@ -144,6 +146,11 @@ export abstract class Engine {
   /** Whether clients can write here. */
   get isServing(): boolean {
     return this.zab?.isServing ?? true;
+  }
+
+  /** Whether access rules are in force, which an Apache member would ignore. */
+  get hasAccessRules(): boolean {
+    return this.state.access.isEnabled;
   }
 
   /** Writes in flight. */

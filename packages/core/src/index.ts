@@ -80,6 +80,10 @@ export type {
   SnapshotSource,
 } from './effects.ts';
 export type { ReplicaOptions } from './options.ts';
+export { AccessError, accessPath, accessSeal, parseAccess, permOfLetter } from './access/document.ts';
+export type { AccessDocument, AccessRole } from './access/document.ts';
+export { AccessRules } from './access/rules.ts';
+export { base64 } from './acl/base64.ts';
 export { superIdentity } from './acl/schemes.ts';
 export type { Identity } from './acl/schemes.ts';
 export type { Budgets, HandshakeLimits } from './throttle.ts';

@@ -29,12 +29,14 @@ import type {
   Ordering,
   RestoredHistory,
 } from './zab/zab.ts';
+import type { RosterRecord } from './log/roster-file.ts';
 
 /** The state on a member's disk when it starts. */
 export interface Recovered {
   readonly state: RestoredState;
   readonly replayed: number;
   readonly epochs: Epochs;
+  readonly roster?: RosterRecord;
   /** The server may have lost what it promised: it has no vote until it is synchronised. */
   readonly isUnknown: boolean;
   /** There is no snapshot on disk. */
@@ -74,7 +76,7 @@ export class Member extends Engine implements Application {
       options: ensemble,
       host,
       app: this,
-      start: { history: historyOf(state), ...recovered },
+      start: { history: historyOf(state), newKey: options.passwords?.newKey, ...recovered },
       roles,
       random: this.random,
       frame: appendRawRecord,
@@ -267,11 +269,12 @@ export class Member extends Engine implements Application {
   /** Begins a role. It takes over the idle connections of the previous role if its state continues. */
   #serve(ordering: PipelineOrdering, continues = false, owners?: ReadonlyMap<SessionId, number>): void {
     const before = this.pipeline;
+    const among = { ...ordering, roster: this.zab.roster };
     this.#parting = undefined;
     const kept = continues ? before.connections.releaseIdle() : [];
     if (!continues) before.connections.closeAll();
     before.connections.flush(this.zab.disk.durable);
-    this.pipeline = new Pipeline(this.options, this.#host, this.state, ordering, { pipeline: before, kept, owners });
+    this.pipeline = new Pipeline(this.options, this.#host, this.state, among, { pipeline: before, kept, owners });
     this.setClock({ now: this.now, wall: this.wall });
     const { connections } = this.pipeline;
     if (ordering.kind !== 'closed') connections.resume();

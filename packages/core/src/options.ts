@@ -3,6 +3,7 @@
 import type { SaslAcceptor } from '@corral/protocol';
 import type { Digester } from './acl/schemes.ts';
 import type { ThrottleOptions } from './throttle.ts';
+import type { PasswordOptions } from './sessions/passwords.ts';
 
 interface SaslOptions {
   /** Begins an exchange; the host supplies users and nonces. Undefined when this server knows no users. */
@@ -36,6 +37,8 @@ export interface ReplicaOptions {
   /** These two switch the schemes of their names on. */
   readonly x509?: boolean;
   readonly sasl?: SaslOptions | undefined;
+  /** Without these, session passwords are Apache's. */
+  readonly passwords?: PasswordOptions | undefined;
   readonly throttle?: ThrottleOptions;
   /** Writes in flight at which every client waits, also one that has none of them; 0 means no limit. */
   readonly inFlightMax?: number;

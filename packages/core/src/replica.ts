@@ -19,7 +19,8 @@ export class Replica extends Engine {
   /** Proposed since the last decision was reported. */
   #proposed = 0;
 
-  constructor(options: ReplicaOptions, host: Host, state: RestoredState, replayed = 0) {
+  /** `key`: the secret behind session passwords. */
+  constructor(options: ReplicaOptions, host: Host, state: RestoredState, replayed = 0, key = '') {
     super(options, host, state, replayed);
     this.#broadcast = new LogBatches(
       host,
@@ -28,6 +29,7 @@ export class Replica extends Engine {
     );
     this.pipeline = new Pipeline(options, host, state, {
       kind: 'leading',
+      roster: { key, isAllCorral: true },
       lastZxid: state.tree.lastZxid,
       propose: (header, txn, digest) => {
         this.#proposed++;

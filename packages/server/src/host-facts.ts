@@ -147,7 +147,7 @@ export class HostFacts implements ServerFacts {
   }
 
   gauges(): Readonly<Record<GaugeName, number>> {
-    const { tree, sessions, locals, stats, watches, memory } = this.#view;
+    const { passwords, state, tree, sessions, locals, stats, watches, memory } = this.#view;
     const { latency } = stats;
     this.#copyCounters();
     return {
@@ -161,6 +161,8 @@ export class HostFacts implements ServerFacts {
       outstanding_requests: this.#host.engine.outstandingCount,
       uptime: Math.round(performance.now() - this.#servingSince),
       znode_count: tree.count + 1, // the root counts twice, as in ZooKeeper
+      session_passwords_keyed: Number(passwords.areKeyed),
+      access_rules_enabled: Number(state.access.isEnabled),
       watch_count: watches.count,
       watch_memory_bytes: watches.bytes,
       client_input_bytes: memory.inputBytes,

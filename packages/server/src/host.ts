@@ -82,6 +82,8 @@ export class EngineHost {
   /** There when this server is a member of an ensemble. */
   readonly ports: MemberPorts | undefined;
   readonly #shell: Shell;
+  /** The secret behind the session passwords of a standalone server. */
+  readonly #key: string | undefined;
   #isReplacing = false;
   #idle: (() => void) | undefined;
   /** Zxid and tree digest at intervals, oldest first. */
@@ -93,6 +95,7 @@ export class EngineHost {
     const ports = member && new MemberPorts(member, logger, (input) => this.step(input));
     this.options = options;
     this.ports = ports;
+    this.#key = restored.roster?.key;
     this.disk = new Disk(parts.storage, parts.dirs, parts.compression);
     this.#shell = new Shell({
       disk: this.disk,
@@ -126,7 +129,7 @@ export class EngineHost {
     });
     this.engine =
       member === undefined
-        ? new Replica(options, this.#shell, restored.state, restored.replayed)
+        ? new Replica(options, this.#shell, restored.state, restored.replayed, this.#key)
         : new Member(options, member.ensemble, this.#shell, restored);
   }
 
@@ -193,7 +196,7 @@ export class EngineHost {
       cutClients();
       await this.settle();
       state.tree.lastZxid = nextZxid(Math.max(state.tree.lastZxid, this.engine.inspect().tree.lastZxid) as Zxid);
-      const engine = new Replica(this.options, this.#shell, state);
+      const engine = new Replica(this.options, this.#shell, state, 0, this.#key);
       await this.storeSnapshot(engine);
       const { budgets } = this.engine.inspect().throttle;
       this.engine = engine;

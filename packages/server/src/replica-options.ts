@@ -1,6 +1,6 @@
 // From configuration to what the core has to know.
 
-import { createHash, randomBytes } from 'node:crypto';
+import { createHash, createHmac, randomBytes } from 'node:crypto';
 import { limits } from '@corral/protocol';
 import type { SaslAcceptor } from '@corral/protocol';
 import type { EnsembleOptions, HandshakeLimits, ReplicaOptions } from '@corral/core';
@@ -64,6 +64,11 @@ export function replicaOptions(
     digestSchemeEnabled: config.digestAuthEnabled,
     digest: (bytes) => createHash(config.digestAlgorithm).update(bytes).digest(),
     superDigest: config.superDigest?.reveal(),
+    passwords: {
+      mode: config.sessionPasswords,
+      newKey: randomBytes(32).toString('hex'),
+      mac: (key, id) => createHmac('sha256', key).update(id.toString()).digest(),
+    },
     localSessionsEnabled: isMember && config.localSessionsEnabled,
     localSessionsUpgradingEnabled: config.localSessionsUpgradingEnabled,
     requiredSchemes: requiredSchemes(config),

@@ -67,9 +67,8 @@ export function restore(config: Config, options: ReplicaOptions, logger: Logger)
     );
     return randomInt(1, 2 ** 40);
   };
-  const restored = bootStandalone(new NodeFiles(), { ...recoveryOptions(config, logger), leftEnsemble }, () => {
-    return new RestoredState(options);
-  });
+  const boot = { ...recoveryOptions(config, logger), leftEnsemble, newKey: options.passwords?.newKey };
+  const restored = bootStandalone(new NodeFiles(), boot, () => new RestoredState(options));
   reportRestored(restored.result, logger);
   return restored;
 }

@@ -16,6 +16,8 @@ export interface Features {
   readonly quotaBytes: number;
   /** 1: visitors change access lists. */
   readonly aclChanges: number;
+  /** 1: somebody keeps changing the access rules for visitors. */
+  readonly accessRules: number;
   /** The tree begins with `wornPath`, whose sequence counter is this far from its end; 0: without that node. */
   readonly sequencesLeft: number;
   /** Longest request and longest transaction. Visitors probe these limits when they are small. */
@@ -31,6 +33,7 @@ export const noFeatures: Features = {
   quotaNodes: 0,
   quotaBytes: 0,
   aclChanges: 0,
+  accessRules: 0,
   sequencesLeft: 0,
   frameBytesMax: 1_048_575,
   txnBytesMax: 2_097_150,
@@ -56,6 +59,7 @@ export function drawFeatures(random: Random): Features {
     ...(random.chance(30) && { aclChanges: 1 }),
     ...(random.chance(12) && { sequencesLeft: random.between(1, 2) }),
     ...(random.chance(15) && { frameBytesMax: smallLimitBytes, txnBytesMax: smallLimitBytes + random.pick([0, 1024]) }),
+    ...(random.chance(15) && { accessRules: 1 }),
   };
 }
 

@@ -103,7 +103,7 @@ export const marks = [
   'fault oldData',
   ...['fault cut', 'fault oneWay', 'fault isolate', 'fault reset', 'fault stall', 'fault hold', 'fault narrow'],
   ...['fault syncFails', 'fault ioError', 'fault full', 'fault stuckDisk', 'fault slowDisk', 'fault wallClock'],
-  ...['fault handOver', 'fault start', 'fault healNetwork'],
+  ...['fault handOver', 'fault retire', 'fault start', 'fault healNetwork'],
   // Transactions.
   ...['txn create', 'txn delete', 'txn setData', 'txn multi', 'txn error', 'txn createSession', 'txn closeSession'],
   'a multi fails at its first part',
@@ -136,6 +136,7 @@ export const marks = [
   ...['visitor delete NoAuth', 'visitor get Ok', 'visitor get NoNode', 'visitor get NoAuth'],
   ...['visitor exists Ok', 'visitor exists NoNode', 'visitor children Ok', 'visitor children NoNode'],
   ...['visitor children NoAuth', 'visitor multi Ok', 'visitor sync Ok', 'visitor watch Ok', 'visitor close Ok'],
+  ...['an access rule forbids a read', 'an access rule withholds an event', 'visitor watch NoAuth'],
   ...['visitor setAcl Ok', 'visitor setAcl NoNode', 'visitor setAcl BadVersion', 'visitor setAcl NoAuth'],
   // Local sessions.
   'a local session writes',

@@ -2,13 +2,14 @@
 
 import { Member, RestoredState } from '@corral/core';
 import type { EnsembleOptions, ReplicaOptions, SnapshotSource } from '@corral/core';
-import { openAcl, zxidZero } from '@corral/protocol';
+import { encodeText, openAcl, zxidZero } from '@corral/protocol';
 import type { SessionId, Zxid } from '@corral/protocol';
 import { dialectOf } from './apache/dialects.ts';
 import { apacheRoles } from './apache/roles.ts';
 import { hasQuota, sequenceMax, upgradesSessions, wornPath } from './features.ts';
 import type { Knobs } from './knobs.ts';
 import type { Machine, MachineKind, MachineSetup, Role } from './machine.ts';
+import { digestOf, wardenId } from './model/access.ts';
 
 /** Settings that a simulation may change; the rest is drawn or fixed. */
 export type MemberSettings = Partial<
@@ -114,6 +115,13 @@ function ensembleOptions(
   };
 }
 
+/** The code is no secret, but it shows when two servers disagree on the key. */
+const passwordsOf = (seed: number): ReplicaOptions['passwords'] => ({
+  mode: 'keyed',
+  newKey: (seed >>> 0).toString(16).padEnd(64, '0'),
+  mac: (key) => encodeText(key),
+});
+
 function replicaOptions(sid: number, seed: number, startedAt: number, knobs: Knobs): ReplicaOptions {
   return {
     serverId: sid,
@@ -131,7 +139,8 @@ function replicaOptions(sid: number, seed: number, startedAt: number, knobs: Kno
     reconfigEnabled: false,
     digestSchemeEnabled: true,
     digest: (bytes) => bytes,
-    superDigest: undefined,
+    superDigest: digestOf(`visitor${wardenId}`),
+    passwords: dialectOf(knobs, sid) === undefined ? passwordsOf(seed) : undefined,
     requiredSchemes: [],
     outstandingMax: 1000,
     outputBytesMax: 1 << 20,

@@ -91,7 +91,7 @@ export class Machine {
     const restored = this.#restored(options, ensemble);
     const engine =
       ensemble === undefined
-        ? new Replica(options, shell, restored.state, restored.replayed)
+        ? new Replica(options, shell, restored.state, restored.replayed, restored.roster?.key)
         : new Member(options, { ...ensemble, ...this.#configs.read(ensemble.config) }, shell, restored);
     run(secureStart(disk.storage, dataDir, restored.isNew, engine, initializeFile), () => undefined);
     this.pace.begin();
@@ -102,7 +102,8 @@ export class Machine {
 
   #restored(options: ReplicaOptions, ensemble: EnsembleOptions | undefined): Restored {
     const makeState = (): RestoredState => new RestoredState(options, ensemble?.commitLogCount ?? 0);
-    if (ensemble === undefined) return bootStandalone(this.#files, { ...dirs, leftEnsemble: () => 1 }, makeState);
+    const alone = { ...dirs, leftEnsemble: () => 1, newKey: options.passwords?.newKey };
+    if (ensemble === undefined) return bootStandalone(this.#files, alone, makeState);
     return bootMember(this.#files, { ...dirs, ...neverDamaged, initializeFile }, makeState);
   }
 

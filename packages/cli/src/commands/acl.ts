@@ -1,9 +1,8 @@
 // corral acl get | set | add | remove | hash: who may do what with a node.
 
-import { createHash } from 'node:crypto';
 import type { Command } from 'commander';
 import type { Acl } from '@corral/client';
-import { aclEntryText, aclJson, aclNames, parseAclText, parseEntry } from '../acl-text.ts';
+import { aclEntryText, aclJson, aclNames, digestId, parseAclText, parseEntry } from '../acl-text.ts';
 import type { Context } from '../context.ts';
 import { UsageError } from '../exit-codes.ts';
 import { countingChanges } from '../move/progress.ts';
@@ -98,10 +97,4 @@ async function pathsOf({ client, call }: Task, top: string): Promise<string[]> {
   const paths: string[] = [];
   for await (const { path } of walk(client, top, call)) paths.push(path);
   return paths;
-}
-
-function digestId(text: string): string {
-  const cut = text.indexOf(':');
-  if (cut <= 0) throw new UsageError('give user:password');
-  return `${text.slice(0, cut)}:${createHash('sha1').update(text).digest('base64')}`;
 }

@@ -4,6 +4,7 @@ import { perms } from '@corral/protocol';
 import type { Acl } from '@corral/protocol';
 import { IdentityIndex } from './identity-index.ts';
 import type { Grant, Grants, Identity, SchemeTable } from './schemes.ts';
+import { sealScheme } from './schemes.ts';
 
 /** A list longer than this is prepared once; to go through a shorter one costs less. */
 const shortListMax = 8;
@@ -37,6 +38,7 @@ export class Permissions {
     if (this.#skip || acl.length === 0) return true;
     const first = acl[0];
     if ((first.perms & mask) !== 0 && first.id.scheme === 'world' && first.id.id === 'anyone') return true;
+    if (first.id.scheme === sealScheme) return true;
     if (acl.length * identities.length <= comparisonsMax) {
       if (identities.some((identity) => identity.scheme === 'super')) return true;
       return acl.some((entry) => (entry.perms & mask) !== 0 && this.#matches(entry, identities));

@@ -56,6 +56,9 @@ export interface SchemeOptions {
   readonly sasl?: { readonly anyUser: string | undefined } | undefined;
 }
 
+/** Marks the node of the access rules, which those rules guard in place of an ACL. It is in no table of schemes. */
+export const sealScheme = 'corral-access';
+
 export const superIdentity: Identity = { scheme: 'super', id: '' };
 
 const ipScheme: Scheme = {

@@ -15,6 +15,7 @@ import type { RestoredState } from '../state/restored-state.ts';
 import type { Steps } from './steps.ts';
 import type { Storage } from './storage.ts';
 import { writeSnapshot } from './whole-file.ts';
+import { ownRoster, readRosterFile } from '../log/roster-file.ts';
 
 /** The parts of a core. */
 export interface Restored extends Recovered {
@@ -34,6 +35,8 @@ export interface MemberBoot extends Omit<MemberRecovery, 'mayBegin'> {
 export interface StandaloneBoot extends RecoveryOptions {
   /** Called when the data is that of a member: returns a number for the history that this server continues alone. */
   readonly leftEnsemble: () => number;
+  /** The key for session passwords, if the directory has none yet. */
+  readonly newKey?: string | undefined;
 }
 
 const split = (path: string): [dir: string, name: string] => {
@@ -50,7 +53,12 @@ function isThere(files: Files, path: string): boolean {
 export function bootMember(files: Files, options: MemberBoot, makeState: () => RestoredState): Restored {
   const mayBegin = isThere(files, options.initializeFile);
   const { result, epochs, isEmpty } = restoreMember(files, { ...options, mayBegin }, makeState);
-  return restored(result, { epochs, isUnknown: epochs.isUnknown, isEmpty });
+  return restored(result, {
+    epochs,
+    roster: readRosterFile(files, options.snapDir),
+    isUnknown: epochs.isUnknown,
+    isEmpty,
+  });
 }
 
 /** Restores a server on its own, with the same errors. */
@@ -60,12 +68,13 @@ export function bootStandalone(files: Files, options: StandaloneBoot, makeState:
   const result = recover(files, options, makeState);
   // A member's data that is continued alone is a different history from here on, even if its zxids look the same.
   if (readHistoryIdFile(files, snapDir) !== 0) writeEpochFile(files, snapDir, 'historyId', options.leftEnsemble());
-  return restored(result, { epochs: { accepted: 0, current: 0 }, isUnknown: false, isEmpty: false });
+  const roster = ownRoster(files, snapDir, options.newKey ?? '');
+  return restored(result, { epochs: { accepted: 0, current: 0 }, roster, isUnknown: false, isEmpty: false });
 }
 
 function restored(
   result: RecoveryResult<RestoredState>,
-  standing: Pick<Recovered, 'epochs' | 'isUnknown' | 'isEmpty'>,
+  standing: Pick<Recovered, 'epochs' | 'roster' | 'isUnknown' | 'isEmpty'>,
 ): Restored {
   const { target: state, replayed } = result;
   state.finish();

@@ -20,6 +20,7 @@ import type { Steps } from './steps.ts';
 import type { Storage } from './storage.ts';
 import { writeSnapshot, writeWhole } from './whole-file.ts';
 import type { Compression, StoredFile } from './whole-file.ts';
+import { rosterFile } from '../log/roster-file.ts';
 
 export type Done<T = void> = (error: Error | undefined, value?: T) => void;
 
@@ -141,6 +142,10 @@ export class Disk {
     this.#do(op, this.#writeSmall(file, encodeText(String(value))), done);
   }
 
+  writeRoster(op: DiskOp, text: string, done: Done<StoredFile>): void {
+    this.#do(op, this.#writeSmall(rosterFile, encodeText(text)), done);
+  }
+
   /** Cuts the history behind `zxid`. */
   truncate(op: DiskOp, zxid: Zxid, done: Done): void {
     this.#do(
@@ -209,7 +214,7 @@ export class Disk {
     const { snapDir } = this.dirs;
     const names = files.list(snapDir);
     this.#hasSnapshot = snapshotsIn(names).length > 0;
-    for (const name of [...epochFiles, newestLogFile].filter((file) => names.includes(file)))
+    for (const name of [...epochFiles, newestLogFile, rosterFile].filter((file) => names.includes(file)))
       this.#small.set(name, files.read(`${snapDir}/${name}`, 0, 4096));
   }
 

@@ -121,6 +121,10 @@ export class Shell implements EnsembleHost {
     this.disk.writeEpoch(op, file, value, this.#answer(op));
   }
 
+  writeRoster(op: DiskOp, text: string): void {
+    this.disk.writeRoster(op, text, this.#answer(op));
+  }
+
   truncate(op: DiskOp, zxid: Zxid): void {
     this.disk.truncate(
       op,

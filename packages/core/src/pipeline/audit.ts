@@ -4,7 +4,7 @@
 // A leader reports every write, and a learner those of its own clients as well. A learner's record alone can be fooled: it
 // matches transactions to requests by session and xid, which a client may use at two servers at once.
 
-import { JuteReader, ProtocolError, limits, opcodes, readAcls } from '@corral/protocol';
+import { JuteReader, ProtocolError, errorCodes, limits, opcodes, readAcls } from '@corral/protocol';
 import type { Acl, ForwardedRequest, SessionId, Zxid } from '@corral/protocol';
 import type { Identity } from '../acl/schemes.ts';
 import type { SingleTxn, Txn, TxnHeader } from '../log/txn.ts';
@@ -51,6 +51,7 @@ export class Audit {
   readonly #report: (event: AuditEvent) => void;
   /** Writes in flight, oldest first. They outlive their connection: hanging up must not hide a write. */
   readonly #asked = new Map<Source, Asked[]>();
+  readonly #resuming = new WeakMap<Connection, { readonly session: SessionId; readonly isOwner: boolean }>();
   readonly #shown = new WeakMap<readonly Identity[], readonly Identity[]>();
 
   constructor(parts: AuditParts, report: (event: AuditEvent) => void) {
@@ -67,13 +68,24 @@ export class Audit {
     this.#report({ operation, code, session, address: connection.address, identities: this.#names(identities) });
   }
 
+  /** A client asks for an existing session; `greeted` follows. */
+  resuming(connection: Connection, session: SessionId, isOwner: boolean): void {
+    this.#resuming.set(connection, { session, isOwner });
+  }
+
+  /** A handshake is answered. */
+  greeted(connection: Connection, isValid: boolean): void {
+    const resuming = this.#resuming.get(connection);
+    const refusal = resuming?.isOwner === false ? errorCodes.AuthFailed : errorCodes.SessionExpired;
+    this.record(connection, resuming ? 'resumeSession' : 'createSession', isValid ? 0 : refusal, resuming);
+  }
+
   expired(session: SessionId): void {
     this.#report({ operation: 'expireSession', session, code: 0 });
   }
 
   /** A write is about to be handled; `refused` or `decided` follows. Leaves `body` where it is. */
   asked(connection: Connection, opcode: number, body: JuteReader): void {
-    if (opcode === opcodes.closeSession) return this.record(connection, 'closeSession', 0);
     if (!operations.has(opcode)) return;
     const { session, address, identities } = connection;
     const author = { session: session?.id, address, identities: this.#names(identities) };
@@ -96,6 +108,8 @@ export class Audit {
 
   /** A transaction is about to be applied. `connection` is there when a client of this server has asked for it. */
   decided(connection: Connection | undefined, opcode: number, { zxid, clientId }: TxnHeader, txn: Txn): void {
+    if (connection !== undefined && opcode === opcodes.closeSession)
+      this.record(connection, 'closeSession', txn.kind === 'error' ? txn.code : 0, { session: clientId });
     if (txn.kind === 'closeSession') return this.#deletesEphemerals(clientId, zxid);
     if (txn.kind === 'createSession') return;
     if (opcode === opcodes.deleteContainer && txn.kind === 'delete')

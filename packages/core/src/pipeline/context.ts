@@ -19,6 +19,8 @@ import type { ReplicaStats } from '../stats.ts';
 import type { ClientMemory } from './memory.ts';
 import type { Throttle } from '../throttle.ts';
 import type { Work } from './work.ts';
+import type { AccessGuard } from '../access/guard.ts';
+import type { SessionPasswords } from '../sessions/passwords.ts';
 
 export interface Context {
   readonly options: ReplicaOptions;
@@ -32,6 +34,8 @@ export interface Context {
   readonly locals: SessionTable;
   /** Survives the pipeline: no id is given out twice. */
   readonly sessionIds: SessionIds;
+  readonly passwords: SessionPasswords;
+  readonly access: AccessGuard;
   readonly watches: WatchTable;
   readonly permissions: Permissions;
   readonly schemes: SchemeTable;

@@ -1,7 +1,7 @@
 import { errorCodes, formatSessionId, opcodes } from '@corral/protocol';
 import type { SessionId } from '@corral/protocol';
 import { describe, expect, test } from 'vitest';
-import { sessionPassword } from '../sessions/session-id.ts';
+import { apachePassword } from '../sessions/session-id.ts';
 import { MemoryReplica } from '../testing/memory-replica.ts';
 import { bytesOf, encodeRequest, frameOf, greetingFrame, open } from '../testing/test-client.ts';
 
@@ -21,7 +21,7 @@ describe('a new session', () => {
     for (const [asked, given] of cases) {
       const welcome = world.connect({ timeoutMs: asked }).welcome!;
       expect(welcome.timeoutMs).toBe(given);
-      expect(welcome.password).toEqual(sessionPassword(welcome.sessionId));
+      expect(welcome.password).toEqual(apachePassword(welcome.sessionId));
       expect(BigInt.asUintN(64, welcome.sessionId) >> 56n).toBe(5n);
     }
     expect(world.tree.lastZxid).toBe(cases.length);
@@ -149,7 +149,7 @@ describe('a session that comes back', () => {
   test('is refused when it is unknown, closed, closing or expired', () => {
     const world = new MemoryReplica();
     const unknown = 0x1234n as SessionId;
-    expect(world.connect({ sessionId: unknown, password: sessionPassword(unknown) }).welcome?.timeoutMs).toBe(0);
+    expect(world.connect({ sessionId: unknown, password: apachePassword(unknown) }).welcome?.timeoutMs).toBe(0);
 
     const closed = world.connect();
     closed.call('closeSession', {});

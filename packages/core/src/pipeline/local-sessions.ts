@@ -52,6 +52,7 @@ export class LocalSessions {
 
   /** The client says farewell: answered behind whatever is in flight. */
   close(connection: Connection, xid: number): void {
+    this.#ctx.audit?.record(connection, 'closeSession', 0);
     connection.state = 'ending';
     this.#admission.endSession(connection, xid);
   }

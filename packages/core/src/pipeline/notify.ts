@@ -66,6 +66,7 @@ export class WatchNotifier implements StateObserver {
     return (id) => {
       const connection = this.#ctx.connections.get(id);
       if (connection === undefined || !this.#ctx.permissions.allows(acl, perms.read, connection.identities)) return;
+      if (!this.#ctx.access.mayRead(connection.identities, path)) return;
       this.#ctx.stats.events[type - 1]++;
       this.#fired++;
       sendEvent(this.#ctx, connection, type, path, zxid);

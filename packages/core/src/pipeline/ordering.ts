@@ -5,6 +5,7 @@ import type { EnsembleConfig, ForwardedRequest, SessionId, Zxid } from '@corral/
 import type { Txn, TxnHeader } from '../log/txn.ts';
 import type { DigestHalves } from '@corral/protocol';
 import type { Identity } from '../acl/schemes.ts';
+import type { RosterView } from '../sessions/passwords.ts';
 
 export interface Leading {
   readonly kind: 'leading';
@@ -46,4 +47,7 @@ export interface Learning {
 }
 
 /** readOnly: no leader, clients that can live with that may read. closed: nobody is served. */
-export type Ordering = Leading | Learning | { readonly kind: 'readOnly' } | { readonly kind: 'closed' };
+export type Ordering = (Leading | Learning | { readonly kind: 'readOnly' } | { readonly kind: 'closed' }) & {
+  /** The servers that take part; by default this one alone, without a key. */
+  readonly roster?: RosterView;
+};

@@ -33,6 +33,8 @@ import { Sessions } from './sessions.ts';
 import { Throttle } from '../throttle.ts';
 import { Work } from './work.ts';
 import { inFlightBytesMax } from './write-queue.ts';
+import { AccessGuard } from '../access/guard.ts';
+import { SessionPasswords } from '../sessions/passwords.ts';
 
 /**
  * The previous role: its counters and watches continue, and no session id is used twice. Local sessions end with it.
@@ -88,6 +90,8 @@ export class Pipeline implements Next {
       x509: options.x509,
       sasl: options.sasl,
     });
+    const permissions = new Permissions(schemes, options.skipAcl);
+    const { roster = { key: '', isAllCorral: true } } = ordering;
     const work = new Work(() => host.requestTurn());
     const audited = host.probe?.audited;
     before?.audit?.abandon();
@@ -102,7 +106,9 @@ export class Pipeline implements Next {
       schemes,
       outstanding: new Outstanding(state.tree, ordering.kind === 'leading' && options.digestEnabled),
       watches: before?.watches ?? new WatchTable(),
-      permissions: new Permissions(schemes, options.skipAcl),
+      permissions,
+      access: new AccessGuard(state, permissions, roster),
+      passwords: new SessionPasswords(options.passwords, roster),
       connections,
       stalled: new Set(),
       stats: before?.stats ?? new ReplicaStats(),

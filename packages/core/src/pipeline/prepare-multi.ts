@@ -6,8 +6,9 @@ import type { JuteReader } from '@corral/protocol';
 import type { ErrorTxn, MultiTxn, SingleTxn } from '../log/txn.ts';
 import type { Context } from './context.ts';
 import { createsEphemeral, prepareSingle } from './prepare.ts';
-import type { Requester } from './prepare.ts';
+import type { Prepared, Requester } from './prepare.ts';
 import { costs } from './work.ts';
+import { accessPath } from '../access/document.ts';
 
 /** The parts of a multi: what each asks for, and where its request begins. There may be fifty thousand. */
 interface Parts {
@@ -58,7 +59,7 @@ function prepareParts(ctx: Context, by: Requester, body: JuteReader, parts: Part
       continue;
     }
     body.at = starts[i];
-    const prepared = prepareSingle(ctx, by, asked[i], body);
+    const prepared = withoutRules(prepareSingle(ctx, by, asked[i], body));
     // Invalid data fails the whole request and names no part.
     if (prepared === errorCodes.MarshallingError) throw new ProtocolError('a part of the multi makes no sense');
     if (typeof prepared === 'number') {
@@ -73,6 +74,12 @@ function prepareParts(ctx: Context, by: Requester, body: JuteReader, parts: Part
   }
   body.at = end;
   return { txn: { kind: 'multi', parts: txns }, opcodes: asked };
+}
+
+/** All parts are judged by the same access rules, so none of them may change those. */
+function withoutRules(part: Prepared): Prepared {
+  const isChange = typeof part !== 'number' && part.kind !== 'check' && part.kind !== 'error';
+  return isChange && part.path === accessPath ? errorCodes.BadArguments : part;
 }
 
 /** Opcodes of the parts, in order; undefined when this is no multi of writes, which the leader will find as well. */

@@ -20,6 +20,7 @@ import type { Room } from '../acl/permissions.ts';
 import type { Identity } from '../acl/schemes.ts';
 import type { Context } from './context.ts';
 import { costs } from './work.ts';
+import { accessPath, accessSeal } from '../access/document.ts';
 
 /** The client that sent the write. */
 export interface Requester {
@@ -127,18 +128,20 @@ function planCreate(ctx: Context, by: Requester, request: CreateArguments): Prep
   if (ephemeral && by.ephemeralRefusal !== 0) return by.ephemeralRefusal;
   if (asked === null) return errorCodes.MarshallingError;
   if (!asked.includes('/') || asked.includes('\0')) return errorCodes.BadArguments;
-  const acl = fixedAcl(ctx, by, request.acl);
+  const isRules = asked === accessPath && !sequentialFlags.has(flags);
+  const acl = isRules ? accessSeal : fixedAcl(ctx, by, request.acl);
   if (typeof acl === 'number') return acl;
   const parentName = parentPath(asked);
   const parent = ctx.outstanding.get(parentName);
+  const path = sequentialFlags.has(flags) ? asked + sequenceSuffix(parent?.cversion ?? 0) : asked;
+  if (!ctx.access.mayWrite(by.identities, path, perms.create)) return errorCodes.NoAuth;
   if (parent === undefined) return errorCodes.NoNode;
   if (!ctx.permissions.allows(parent.acl, perms.create, by.identities)) return errorCodes.NoAuth;
-  const path = sequentialFlags.has(flags) ? asked + sequenceSuffix(parent.cversion) : asked;
-  if (!isValidPath(path)) return errorCodes.BadArguments;
+  if (!isValidPath(path) || parentName === accessPath) return errorCodes.BadArguments;
   if (ctx.outstanding.get(path) !== undefined) return errorCodes.NodeExists;
   if (parent.owner !== 0n) return errorCodes.NoChildrenForEphemerals;
   const dataLength = request.data?.length ?? 0;
-  const refused = ctx.options.enforceQuota ? ctx.state.quotas.check(path, 1, dataLength) : 0;
+  const refused = isRules ? newRulesRefusal(ctx, by, request) : quotaRefusal(ctx, path, 1, dataLength);
   if (refused !== 0) return refused;
 
   const parentCversion = (parent.cversion + 1) | 0;
@@ -149,6 +152,20 @@ function planCreate(ctx: Context, by: Requester, request: CreateArguments): Prep
   const owner = ephemeral ? by.session : 0n;
   ctx.outstanding.add(path, { data, owner, acl, storedOwner: storedOwner(code, ttlMs, owner) });
   return { kind: 'create', code, path, data, acl, ephemeral, parentCversion, ttlMs };
+}
+
+const quotaRefusal = (ctx: Context, path: string, nodes: number, bytes: number): number =>
+  ctx.options.enforceQuota ? ctx.state.quotas.check(path, nodes, bytes) : 0;
+
+/** The access rules must not vanish with a session or a timer. */
+function newRulesRefusal(ctx: Context, by: Requester, { opcode, flags, data }: CreateArguments): number {
+  const isPersistent = flags === createModes.persistent && opcode !== opcodes.createContainer;
+  return isPersistent ? rulesRefusal(ctx, by, data, true) : errorCodes.BadArguments;
+}
+
+function rulesRefusal(ctx: Context, by: Requester, data: Uint8Array | null, isNew: boolean): number {
+  ctx.work.spend((data?.length ?? 0) * costs.aclByte);
+  return ctx.access.refusalOf(by.identities, data, isNew);
 }
 
 /** The list as it will be stored, or the code that refuses it. */
@@ -170,6 +187,7 @@ function prepareDelete(ctx: Context, by: Requester, body: JuteReader): Prepared 
   const version = body.int();
   if (path === null) return errorCodes.MarshallingError;
   if (!path.includes('/') || path.includes('\0') || undeletable.has(path)) return errorCodes.BadArguments;
+  if (!ctx.access.mayWrite(by.identities, path, perms.delete)) return errorCodes.NoAuth;
   const parentName = parentPath(path);
   const parent = ctx.outstanding.get(parentName);
   if (parent === undefined) return errorCodes.NoNode;
@@ -202,11 +220,13 @@ function prepareSetData(ctx: Context, by: Requester, body: JuteReader): Prepared
   const data = body.view();
   const version = body.int();
   if (path === null || !isValidPath(path)) return errorCodes.BadArguments;
+  if (!ctx.access.mayWrite(by.identities, path, perms.write)) return errorCodes.NoAuth;
   const node = ctx.outstanding.get(path);
   if (node === undefined) return errorCodes.NoNode;
   if (!ctx.permissions.allows(node.acl, perms.write, by.identities)) return errorCodes.NoAuth;
   const dataLength = data?.length ?? 0;
-  const refused = ctx.options.enforceQuota ? ctx.state.quotas.check(path, 0, dataLength - node.dataLength) : 0;
+  const refused =
+    path === accessPath ? rulesRefusal(ctx, by, data, false) : quotaRefusal(ctx, path, 0, dataLength - node.dataLength);
   if (refused !== 0) return refused;
   if (version !== -1 && version !== node.version) return errorCodes.BadVersion;
   const next = (node.version + 1) | 0;
@@ -222,6 +242,8 @@ function prepareSetAcl(ctx: Context, by: Requester, body: JuteReader): Prepared 
   if (path === null || !isValidPath(path)) return errorCodes.BadArguments;
   const acl = fixedAcl(ctx, by, asked);
   if (typeof acl === 'number') return acl;
+  if (!ctx.access.mayWrite(by.identities, path, perms.admin)) return errorCodes.NoAuth;
+  if (path === accessPath) return errorCodes.BadArguments;
   const node = ctx.outstanding.get(path);
   if (node === undefined) return errorCodes.NoNode;
   if (!ctx.permissions.allows(node.acl, perms.admin, by.identities)) return errorCodes.NoAuth;
@@ -235,6 +257,7 @@ function prepareCheck(ctx: Context, by: Requester, body: JuteReader): Prepared {
   const path = body.text();
   const version = body.int();
   if (path === null || !isValidPath(path)) return errorCodes.BadArguments;
+  if (!ctx.access.mayWrite(by.identities, path, perms.read)) return errorCodes.NoAuth;
   const node = ctx.outstanding.get(path);
   if (node === undefined) return errorCodes.NoNode;
   if (!ctx.permissions.allows(node.acl, perms.read, by.identities)) return errorCodes.NoAuth;

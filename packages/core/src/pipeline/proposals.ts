@@ -243,6 +243,7 @@ export class Proposals {
     const { joiningServers, leavingServers, newMembers, curConfigId } = records.reconfigRequest.read(body);
     if (!ctx.options.reconfigEnabled) return errorCodes.ReconfigDisabled;
     if (this.#leading.plan === undefined) return errorCodes.Unimplemented;
+    if (!ctx.access.mayWrite(by.identities, systemPaths.config, perms.write)) return errorCodes.NoAuth;
     const node = ctx.outstanding.get(systemPaths.config);
     if (node === undefined) return errorCodes.NoNode;
     const zxid = nextZxid(this.#lastProposed);
@@ -274,6 +275,7 @@ export class Proposals {
     const { wall, now, outstanding } = this.#ctx;
     const header = { clientId, cxid: xid, zxid, time: wall };
     const touched = outstanding.complete();
+    this.#ctx.access.proposed(txn);
     // A failed write changes nothing, and ZooKeeper's servers put no digest behind it. Behind the end of a session without
     // a list they would take it for the list.
     const isBare = txn.kind === 'error' || (txn.kind === 'closeSession' && txn.paths === null);

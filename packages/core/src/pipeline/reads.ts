@@ -64,9 +64,15 @@ export function mayRead(request: Request, node: number, mask: number): boolean {
   return ctx.permissions.allows(acl, mask, request.identities);
 }
 
+/** Whether the access rules forbid the path that lies at [start, end) of the request. */
+function isForbidden({ ctx, body, identities }: Request, start: number, end: number, mask: number): boolean {
+  return ctx.access.guardsReads && !ctx.access.mayRead(identities, decodeText(body.bytes, start, end), mask);
+}
+
 /** Finds the node a request names; answers the error itself and returns -1 when it cannot be read. */
 function readable(request: Request, start: number, end: number, isNull: boolean, mask: number): number {
   if (isNull) return (fail(request, errorCodes.MarshallingError), -1);
+  if (isForbidden(request, start, end, mask)) return (fail(request, errorCodes.NoAuth), -1);
   const node = request.ctx.tree.findBytes(request.body.bytes, start, end);
   if (node < 0) return (fail(request, errorCodes.NoNode), -1);
   if (!mayRead(request, node, mask)) return (fail(request, errorCodes.NoAuth), -1);
@@ -98,7 +104,12 @@ export function exists(request: Request): void {
   const watching = body.bool();
   if (watching && !mayWatch(request)) return;
   if (!isNull && body.bytes.subarray(start, end).includes(0)) return fail(request, errorCodes.BadArguments);
-  if (watching && !isNull && ctx.tree.findBytes(body.bytes, start, end) < 0)
+  if (
+    watching &&
+    !isNull &&
+    ctx.tree.findBytes(body.bytes, start, end) < 0 &&
+    !isForbidden(request, start, end, perms.read)
+  )
     watch(request, start, end, watchKinds.data);
   const node = readable(request, start, end, isNull, perms.read);
   if (node < 0) return;
@@ -251,7 +262,9 @@ export function multiRead(request: Request): void {
   request.ctx.work.spend(parts.length * costs.request);
   for (const part of parts) {
     const node = request.ctx.tree.findBytes(request.body.bytes, part.start, part.end);
-    const code = node < 0 ? errorCodes.NoNode : mayRead(request, node, perms.read) ? 0 : errorCodes.NoAuth;
+    const isDenied =
+      isForbidden(request, part.start, part.end, perms.read) || (node >= 0 && !mayRead(request, node, perms.read));
+    const code = isDenied ? errorCodes.NoAuth : node < 0 ? errorCodes.NoNode : 0;
     if (out.length - frame + (code === 0 ? bytesAtLeast(request, node, part.opcode) : 0) > bytesMax) {
       out.length = frame;
       return fail(request, errorCodes.BadArguments);

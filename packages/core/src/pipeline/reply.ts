@@ -2,7 +2,6 @@
 
 import { limits, records, syncConnected, xids } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
-import { sessionPassword } from '../sessions/session-id.ts';
 import type { Connection } from './connection.ts';
 import type { Context } from './context.ts';
 import { bytesShift } from './work.ts';
@@ -65,11 +64,12 @@ export function greet(ctx: Context, connection: Connection, accepted: boolean): 
   const { session } = connection;
   const out = connection.link.out;
   const isValid = accepted && session !== undefined;
+  ctx.audit?.greeted(connection, isValid);
   const frame = out.beginFrame();
   out.int(0);
   out.int(isValid ? session.timeoutMs : 0);
   out.long(isValid ? session.id : 0n);
-  out.buffer(isValid ? sessionPassword(session.id) : new Uint8Array(limits.passwordBytes));
+  out.buffer(isValid ? ctx.passwords.of(session.id) : new Uint8Array(limits.passwordBytes));
   if (connection.knowsReadOnly) out.bool(ctx.isReadOnly);
   out.endFrame(frame);
   ctx.markDirty(connection);

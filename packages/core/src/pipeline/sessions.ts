@@ -1,9 +1,9 @@
 // Sessions at the server of their client: a greeting begins one or moves it here; its client, time or the leader ends it.
 
-import { errorCodes, opcodes, records, sameSecret } from '@corral/protocol';
+import { errorCodes, opcodes, records } from '@corral/protocol';
 import type { JuteReader, SessionId } from '@corral/protocol';
 import type { Limit } from '../effects.ts';
-import { newSessionId, sessionPassword } from '../sessions/session-id.ts';
+import { newSessionId } from '../sessions/session-id.ts';
 import type { Session } from '../sessions/session-table.ts';
 import type { Admission } from './admit.ts';
 import type { Connection } from './connection.ts';
@@ -67,7 +67,6 @@ export class Sessions {
     const ctx = this.#ctx;
     const { holders, proposals, learner } = this.#parts;
     const id = newSessionId(ctx);
-    ctx.audit?.record(connection, 'createSession', 0, { session: id });
     if (ctx.isReadOnly || ctx.options.localSessionsEnabled === true)
       return this.#locals.open(connection, id, timeoutMs);
     connection.session = ctx.sessions.add(id, timeoutMs);
@@ -86,8 +85,8 @@ export class Sessions {
     if (!ctx.throttle.admitsAttempt('session', connection.address, ctx.now))
       return this.#turnAway(connection, 'failures');
     // A stranger must not be able to cut the owner of a session off: nothing happens to its connection before this check.
-    const isOwner = password !== null && sameSecret(sessionPassword(id), password);
-    ctx.audit?.record(connection, 'resumeSession', isOwner ? 0 : errorCodes.AuthFailed, { session: id });
+    const isOwner = password !== null && ctx.passwords.opens(id, password);
+    ctx.audit?.resuming(connection, id, isOwner);
     if (!isOwner) {
       ctx.throttle.attemptFailed('session', connection.address, ctx.now);
       return greet(ctx, connection, false);

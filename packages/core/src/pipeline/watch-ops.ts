@@ -33,6 +33,7 @@ export function addWatch(request: Request): void {
   const path = body.text();
   const kinds = kindsOfMode.get(body.int());
   if (kinds === undefined || path === null) return fail(request, errorCodes.MarshallingError);
+  if (!ctx.access.mayRead(request.identities, path)) return fail(request, errorCodes.NoAuth);
   if (!mayWatch(request)) return;
   ctx.work.spend(costs.watch);
   ctx.watches.add(path, connection.id, kinds);
@@ -46,6 +47,7 @@ export function checkWatches(request: Request): void {
   const path = body.text();
   const kinds = kindsOfType.get(body.int());
   if (kinds === undefined || path === null) return fail(request, errorCodes.MarshallingError);
+  if (!ctx.access.mayRead(request.identities, path)) return fail(request, errorCodes.NoAuth);
   if ((ctx.watches.kindsOf(path, connection.id) & kinds) === 0) return fail(request, errorCodes.NoWatcher);
   succeed(request);
 }
@@ -55,11 +57,14 @@ export function removeWatches(request: Request): void {
   const path = body.text();
   const kinds = kindsOfType.get(body.int());
   if (kinds === undefined || path === null) return fail(request, errorCodes.MarshallingError);
+  if (!ctx.access.mayRead(request.identities, path)) return fail(request, errorCodes.NoAuth);
   if (!ctx.watches.remove(path, connection.id, kinds)) return fail(request, errorCodes.NoWatcher);
   succeed(request);
 }
 
 type Registration = (request: Request, path: string, since: number) => void;
+
+const kindOfList = [data, data, child, persistent, recursive];
 
 /** The lists of setWatches in wire order: what each entry does at once or registers. */
 const registrations: readonly Registration[] = [
@@ -108,7 +113,11 @@ function restoreWatches(request: Request, lists: number): void {
     if (list === null || list.includes(null)) return fail(request, errorCodes.MarshallingError);
     if (list.length > 0 && !mayWatch(request)) return;
     request.ctx.work.spend(list.length * costs.watch);
-    for (const path of list) registrations[i](request, path!, since);
+    for (const path of list) {
+      if (request.ctx.access.mayRead(request.identities, path!)) registrations[i](request, path!, since);
+      // The client learns nothing of the node, but keeps its watch for a time when the rules allow it.
+      else register(request, path!, kindOfList[i]);
+    }
   }
   succeed(request);
 }

@@ -1,7 +1,7 @@
 import { sameSecret } from '@corral/protocol';
 import type { SessionId } from '@corral/protocol';
 import { expect, test } from 'vitest';
-import { firstSessionId, nextSessionId, sessionPassword } from './session-id.ts';
+import { firstSessionId, nextSessionId, apachePassword } from './session-id.ts';
 
 test('the first id holds the server number, then the clock without its top bits', () => {
   expect(firstSessionId(3, 0x12_3456_789a)).toBe(0x0312_3456_789a_0000n);
@@ -26,11 +26,11 @@ test('the password is what java.util.Random makes of the id', () => {
     });
   };
   for (const id of [1n, 0x100001b484f0003n, -1n, -(1n << 63n)])
-    expect([...sessionPassword(id as SessionId)]).toEqual(oracle(id));
+    expect([...apachePassword(id as SessionId)]).toEqual(oracle(id));
 });
 
 test('passwords are compared to the last byte and by length', () => {
-  const password = sessionPassword(5n as SessionId);
+  const password = apachePassword(5n as SessionId);
   expect(sameSecret(password, password.slice())).toBe(true);
   expect(sameSecret(password, password.slice(0, 15))).toBe(false);
   expect(sameSecret(password, Uint8Array.of(...password, 0))).toBe(false);

@@ -18,6 +18,20 @@ export function nextSessionId(id: SessionId): SessionId {
   return (next === invalidId ? next + 1n : next) as SessionId;
 }
 
+/**
+ * The top four bits of an id's clock are 7 if its password is keyed. No server of Apache's gives out such ids: its clock would
+ * have to show fifteen years of uptime or, in old releases, a start between February 2020 and April 2022.
+ */
+const markMask = 0xfn << 52n;
+const keyedMark = 0x7n << 52n;
+
+export const isKeyedId = (id: SessionId): boolean => (id & markMask) === keyedMark;
+
+function marked(id: SessionId, isKeyed: boolean): SessionId {
+  if (isKeyed) return ((id & ~markMask) | keyedMark) as SessionId;
+  return isKeyedId(id) ? ((id ^ markMask) as SessionId) : id;
+}
+
 /** Gives out the ids of one server, each once. Keep it for as long as the server runs. */
 export class SessionIds {
   readonly #serverId: number;
@@ -41,14 +55,16 @@ export class SessionIds {
 export function newSessionId({
   sessions,
   sessionIds,
+  passwords,
   wall,
 }: {
   readonly sessions: { get(id: SessionId): unknown };
   readonly sessionIds: SessionIds;
+  readonly passwords: { readonly areKeyed: boolean };
   readonly wall: number;
 }): SessionId {
   for (;;) {
-    const id = sessionIds.take(wall);
+    const id = marked(sessionIds.take(wall), passwords.areKeyed);
     if (sessions.get(id) === undefined) return id;
   }
 }
@@ -58,7 +74,7 @@ const multiplier = 0x5deece66dn;
 const mask48 = (1n << 48n) - 1n;
 
 /** The 16 bytes that java.util.Random gives for this id. */
-export function sessionPassword(id: SessionId): Uint8Array {
+export function apachePassword(id: SessionId): Uint8Array {
   const password = new Uint8Array(limits.passwordBytes);
   let state = (BigInt.asUintN(64, id) ^ secret ^ multiplier) & mask48;
   for (let at = 0; at < password.length; at += 4) {

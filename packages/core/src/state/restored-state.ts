@@ -60,6 +60,7 @@ export class RestoredState extends State implements RecoveryTarget {
   snapshotDone(snapshot: { readonly zxid: Zxid; readonly digest?: { readonly zxid: Zxid } | undefined }): void {
     this.tree.finishLoading();
     this.quotas.loaded();
+    this.access.loaded();
     this.tree.lastZxid = this.snapshotZxid = this.base = snapshot.zxid;
     this.comparableFrom = snapshot.digest?.zxid ?? snapshot.zxid;
   }

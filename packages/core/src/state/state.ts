@@ -10,6 +10,7 @@ import { SessionTable } from '../sessions/session-table.ts';
 import { DataTree } from '../tree/data-tree.ts';
 import type { TreeObserver } from '../tree/data-tree.ts';
 import { QuotaKeeper } from '../tree/quota-keeper.ts';
+import { AccessKeeper } from '../access/keeper.ts';
 
 export type StateOptions = Pick<ReplicaOptions, 'tickMs' | 'extendedTypes' | 'emulate353' | 'seed'>;
 
@@ -22,19 +23,21 @@ export class State {
   readonly tree: DataTree;
   readonly sessions: SessionTable;
   readonly quotas: QuotaKeeper;
+  readonly access: AccessKeeper;
   #observer: StateObserver | undefined;
 
   constructor(options: StateOptions) {
     this.tree = new DataTree({ hashSeed: options.seed, ...options });
     this.sessions = new SessionTable(options.tickMs);
     this.quotas = new QuotaKeeper(this.tree);
-    this.tree.observers = [this.quotas];
+    this.access = new AccessKeeper(this.tree);
+    this.tree.observers = [this.quotas, this.access];
   }
 
   /** From now on `observer` hears of every change, after the quotas and in place of the one before. */
   announceTo(observer: StateObserver): void {
     this.#observer = observer;
-    this.tree.observers = [this.quotas, observer];
+    this.tree.observers = [this.quotas, this.access, observer];
   }
 
   /**

@@ -12,11 +12,15 @@ import type { Quorums } from './quorum.ts';
 import { RepeatedNotes } from './repeated-notes.ts';
 import { ZabStats } from './zab-stats.ts';
 import type { EnsembleOptions, Epochs, RestoredHistory } from './zab.ts';
+import type { RosterRecord } from '../log/roster-file.ts';
 
 /** How a member starts: what its disk holds. */
 export interface ZabStart {
   readonly history: RestoredHistory;
   readonly epochs: Epochs;
+  /** For roster.ts. */
+  readonly roster?: RosterRecord;
+  readonly newKey?: string | undefined;
   readonly isUnknown: boolean;
   /** There is no snapshot on disk yet. */
   readonly isEmpty: boolean;

@@ -5,6 +5,7 @@ import type { HistoryIdentity } from './history-identity.ts';
 import type { Known } from './known.ts';
 import type { ZabDisk } from './zab-disk.ts';
 import type { Application, Role, Term } from './zab.ts';
+import type { Roster } from './roster.ts';
 
 export interface RoleParts {
   readonly known: Known;
@@ -13,6 +14,7 @@ export interface RoleParts {
   readonly app: Application;
   /** Identity of this server's history. */
   readonly identity: HistoryIdentity;
+  readonly roster: Roster;
   /** Members whose trees differ. */
   readonly differences: Differences;
 }

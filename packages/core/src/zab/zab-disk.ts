@@ -103,6 +103,10 @@ export class ZabDisk {
     this.#parts.host.writeEpoch(op, file, value);
   }
 
+  writeRoster(text: string): void {
+    this.#parts.host.writeRoster(this.#ops.start(nothing), text);
+  }
+
   writeConfig(which: 'next' | 'active', config: EnsembleConfig): void {
     this.#parts.host.writeConfig(this.#ops.start(nothing), which, config);
   }

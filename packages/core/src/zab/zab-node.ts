@@ -22,6 +22,7 @@ import { Refusals } from './refusals.ts';
 import type { RoleParts, Roles } from './role-parts.ts';
 import { ZabDisk } from './zab-disk.ts';
 import type { Application, EnsembleOptions, Role, Term } from './zab.ts';
+import { Roster } from './roster.ts';
 
 export interface ZabParts {
   readonly options: EnsembleOptions;
@@ -45,10 +46,10 @@ export class ZabNode implements Term {
   readonly known: Known;
   readonly disk: ZabDisk;
   readonly election: Election;
+  readonly roster: Roster;
   readonly #host: EnsembleHost;
   readonly #app: Application;
   readonly #configuration: Configuration;
-  readonly #differences: Differences;
   readonly #parts: RoleParts;
   readonly #elector: Elector;
   readonly #ports: Ports;
@@ -73,7 +74,7 @@ export class ZabNode implements Term {
       this.#elector.mesh.configured(this.known.now);
     });
     const known = (this.known = new Known(options, this.#configuration, start, host));
-    const differences = (this.#differences = new Differences(known, this));
+    const differences = new Differences(known, this);
     this.disk = new ZabDisk({
       host,
       known,
@@ -85,7 +86,8 @@ export class ZabNode implements Term {
       accepted: (zxid) => this.#role?.accepted(zxid),
     });
     const identity = new HistoryIdentity(known, this.disk, this, start.epochs.historyId ?? 0, random);
-    this.#parts = { known, disk: this.disk, term: this, app, identity, differences };
+    this.roster = new Roster(known, this.disk, start.roster, start.newKey);
+    this.#parts = { known, disk: this.disk, term: this, app, identity, roster: this.roster, differences };
     this.#refusals = new Refusals(random, options.initLimitMs);
     this.#elector = new Elector({
       known,
@@ -127,8 +129,7 @@ export class ZabNode implements Term {
 
   /** True when the disk has nothing to do and everything that was proposed is decided. */
   get isSettled(): boolean {
-    const { history } = this.known;
-    return this.disk.isIdle && (!this.isServing || history.committed === history.last);
+    return this.disk.isIdle && (!this.isServing || this.known.history.committed === this.known.history.last);
   }
 
   // Life.
@@ -195,8 +196,8 @@ export class ZabNode implements Term {
   }
 
   leave(reason: string, designated?: number): void {
-    if (this.#role === undefined) return;
     const role = this.#role;
+    if (role === undefined) return;
     const message = `${this.#state} ends: ${reason}`;
     if (role.isServing) {
       this.known.stats.servedUntil = this.known.now;
@@ -243,10 +244,11 @@ export class ZabNode implements Term {
   }
 
   #heard(from: number, notification: Notification): void {
-    const isForThisServer = this.#state === 'looking' && notification.leader === this.known.options.sid;
+    const isLooking = this.#state === 'looking';
+    const isForThisServer = isLooking && notification.leader === this.known.options.sid;
     if (isForThisServer && this.#parts.identity.wasRefused(from)) return;
     if (notification.state === 'looking' && this.known.quorums.isVoter(from)) this.#refusals.cutShort();
-    if (this.#state === 'looking' && this.#differences.heard(from, notification)) this.election.look(this.known.now);
+    if (isLooking && this.#parts.differences.heard(from, notification)) this.election.look(this.known.now);
     this.election.receive(from, notification, this.known.now);
   }
 
@@ -336,9 +338,8 @@ export class ZabNode implements Term {
   }
 
   dial(addresses: readonly PeerAddress[]): number {
-    const dial = ++this.#dials;
-    this.#host.dial(dial, 'quorum', addresses);
-    return dial;
+    this.#host.dial(++this.#dials, 'quorum', addresses);
+    return this.#dials;
   }
 }
 

@@ -139,6 +139,7 @@ export interface Application {
   /** A learner has forwarded the request of a client. */
   request(learner: number, request: ForwardedRequest, identities: Identities): void;
   readonly sessionCount: number;
+  readonly hasAccessRules: boolean;
   readonly pipeline: Clients;
 
   /**

@@ -65,6 +65,8 @@ export const packetTypes = {
    * share.
    */
   shared: 67,
+  /** Another. Leader to learner, before newLeader and after each change: the session key, and which members run Corral. */
+  roster: 68,
 } as const;
 export type PacketName = keyof typeof packetTypes;
 

@@ -1,5 +1,6 @@
 // Permissions of a caller of the admin server, by the access control lists of the tree.
 
+import { accessPath } from '@corral/core';
 import type { EngineView } from '@corral/core';
 import { perms } from '@corral/protocol';
 import type { Acl } from '@corral/protocol';
@@ -19,6 +20,9 @@ export function authorizationOf(
   if (proven === undefined) return 'unknown';
   const acl = tree.acl(0);
   const own = scheme === 'ip' ? [{ scheme: 'ip', id: address }] : scheme === 'x509' ? identities : proven;
+  // These commands show or replace the whole tree, the rules included.
+  if (view.state.access.isEnabled)
+    return view.access.mayRead(own, accessPath) && permissions.allows(acl, perms.admin, own) ? 'granted' : 'denied';
   // Anybody can invent a user of the digest scheme: what the list gives to everyone is for callers on this machine alone.
   const isHere = scheme === 'ip' && isLoopbackAddress(address);
   const mayAll = Object.values(perms).every(

@@ -16,6 +16,8 @@ export const gauges = {
   packets_received: 'Requests and four-letter words read.',
   packets_sent: 'Replies and watch events written.',
   uptime: 'Time since the server began to serve.',
+  session_passwords_keyed: '1 if new sessions get a password that cannot be guessed, else 0. Not in Apache.',
+  access_rules_enabled: '1 if access rules are enforced, else 0. Not in Apache.',
   watch_count: 'Watches set.',
   watch_memory_bytes: 'Memory for watches. Not in Apache.',
   client_input_bytes: 'Bytes of requests that have not arrived completely. Not in Apache.',

@@ -154,6 +154,13 @@ const provider: Kind<readonly string[]> = {
 const userName: Kind<readonly string[]> = { ...text, parse: (name) => ({ value: name === '' ? [] : [name] }) };
 
 export const saslSettings = {
+  sessionPasswords: property(
+    'session.passwords',
+    word(['keyed', 'either', 'apache'], 'keyed'),
+    'keyed',
+    'keyed: session passwords cannot be guessed once every member runs Corral. To keep sessions alive on the way back to ' +
+      'Apache, restart every server with either, and then with apache. Not in Apache.',
+  ),
   usersFile: property(
     'sasl.usersFile',
     path,

@@ -1,12 +1,15 @@
-// The settings of SASL, for clients and between members.
+// The settings of SASL, for clients and between members, and of session passwords.
 
 import { errorCodes } from '@corral/protocol';
+import type { SessionId } from '@corral/protocol';
+import { apachePassword } from '../../../core/src/sessions/session-id.ts';
 import type { TestClient } from '../../../core/src/testing/test-client.ts';
 import type { FlatSettings } from '../../src/embedded.ts';
 import { usersFileLine } from '../../src/security/users.ts';
-import { fileWith, jaas } from '../security/fixtures.ts';
+import { fileWith, jaas, started } from '../security/fixtures.ts';
 import { call, memberSasl } from '../security/peers.ts';
 import { logIn } from '../security/sasl-login.ts';
+import { WireClient } from '../wire.ts';
 import { replicaOf } from './core.ts';
 import { proof } from './proof.ts';
 import type { Proofs } from './proof.ts';
@@ -39,7 +42,17 @@ const optional = { ...memberSasl, ...sections, 'quorum.auth.serverRequireSasl': 
 const hears = (caller: FlatSettings) => async (settings: FlatSettings) => (await call(caller, settings)) === 'heard';
 const isHeard = async (settings: FlatSettings): Promise<boolean> => (await call(settings, memberSasl)) === 'heard';
 
+/** Whether a new session is given Apache's password, and whether that one opens it. */
+async function usesApachePassword(settings: FlatSettings): Promise<boolean[]> {
+  await using running = await started(settings);
+  const { sessionId, password: given } = await running.client();
+  const password = apachePassword(sessionId as SessionId);
+  const thief = await WireClient.open(running.server.port, { sessionId, password });
+  return [Buffer.from(password).equals(given), thief.sessionId === sessionId];
+}
+
 export const saslProofs: Proofs = {
+  sessionPasswords: proof({ keyed: [false, false], either: [false, true], apache: [true, true] }, usesApachePassword),
   usersFile: proof({ [usersFile('secret')]: 0, [usersFile('other')]: AuthFailed }, asBob),
   jaasFile: proof({ [jaasFile]: 0, [fileWith('')]: 'declined' }, asBob),
   saslSection: proof({ Server: 0, Other: AuthFailed }, asBob, users),

@@ -18,6 +18,7 @@ import type { ModelNode, Outcome } from './tree-model.ts';
 import { auditWatches } from './watch-audit.ts';
 import { isWrite } from './visitor.ts';
 import type { Answer, Asked, Visitor } from './visitor.ts';
+import { rulesPath } from './access.ts';
 
 interface Requested {
   readonly visitor: Visitor;
@@ -181,6 +182,8 @@ function follow(ghost: Ghost, model: TreeModel, { clientId, zxid, time }: TxnHea
       ghost.mark('a TTL node is reaped', node?.isContainer === false);
     }
     applied(model, clientId, txn);
+    if (ghost.apache.size > 0 && model.at(rulesPath)?.value.includes('"enabled":true') === true)
+      ghost.fail(36, 'requests', `access rules are enabled at ${hex(zxid)}, although an Apache member takes part`);
   }
 }
 
@@ -224,7 +227,10 @@ function checkAnswer(ghost: Ghost, model: TreeModel, { user }: Visitor, answer: 
     ghost.mark('the usage of a quota is read');
   }
   let expected = describe(node);
-  if (isRead && node === undefined) expected = `error ${errorCodes.NoNode}`;
+  const isForbidden = isRead && !model.permits(user, 'r', path, zxid);
+  ghost.mark('an access rule forbids a read', isForbidden);
+  if (isForbidden) expected = `error ${errorCodes.NoAuth}`;
+  else if (isRead && node === undefined) expected = `error ${errorCodes.NoNode}`;
   else if (isRead && node !== undefined && !mayUse(node, user)) expected = `error ${errorCodes.NoAuth}`;
   if (!isRead && (error !== 0 || reply.stat === undefined)) return; // the transaction says it all
   const found = error === 0 ? describeReply(node, answer) : `error ${error}`;

@@ -9,6 +9,7 @@ import { noFeatures, sequenceMax, upgradesSessions, wornPath } from '../features
 import type { Features } from '../features.ts';
 import { home, quotaRoot, usagePath } from './limits.ts';
 import type { SetAcl, Write } from './questions.ts';
+import { isPermitted, rulesPath } from './access.ts';
 
 export interface ModelNode {
   readonly value: string;
@@ -67,6 +68,8 @@ interface State {
 export const parentOf = (path: string): string => path.slice(0, path.lastIndexOf('/')) || '/';
 const nameOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 
+const letterOf = { delete: 'd', set: 'w', check: 'r', setAcl: 'a' };
+
 const blank: ModelNode = {
   ...{ value: '', version: 0, aclVersion: 0, creates: 0, children: [], czxid: 0, mzxid: 0, pzxid: 0 },
   ...{ mtime: 0, ttlMs: 0, owner: 0n, isContainer: false, user: undefined },
@@ -88,13 +91,18 @@ export class TreeModel {
 
   constructor(features = noFeatures) {
     this.#features = features;
-    for (const path of ['/', quotaRoot]) this.#put(path, blank);
+    for (const path of ['/', parentOf(rulesPath), quotaRoot]) this.#put(path, blank);
     if (features.sequencesLeft > 0) this.#put(wornPath, { ...blank, creates: sequenceMax - features.sequencesLeft });
   }
 
   /** A node as it was behind a transaction. */
   at(path: string, zxid = Infinity): ModelNode | undefined {
     return this.#states.get(path)?.findLast((state) => state.zxid <= zxid)?.node;
+  }
+
+  /** Whether the access rules allowed this behind a transaction. */
+  permits(user: string, letter: string, path: string, zxid = Infinity): boolean {
+    return isPermitted(this.at(rulesPath, zxid)?.value, user, letter, path);
   }
 
   /** The next transaction. */
@@ -127,6 +135,8 @@ export class TreeModel {
   }
 
   write(write: Write | SetAcl, asker: Asker, told?: Outcome): Outcome {
+    if (write.kind !== 'create' && !this.permits(asker.user, letterOf[write.kind], write.path))
+      return { error: errorCodes.NoAuth, path: write.path };
     switch (write.kind) {
       case 'create':
         return this.#create(write, asker, told);
@@ -144,6 +154,8 @@ export class TreeModel {
     const { session, user } = asker;
     const refusal = write.mode === 'ephemeral' ? this.#ephemeralRefusal(session, told) : 0;
     if (refusal !== 0) return { error: refusal, path: write.path };
+    if (!this.permits(user, 'c', write.isSequential === true ? `${write.path}0` : write.path))
+      return { error: errorCodes.NoAuth, path: write.path };
     const parent = this.at(parentOf(write.path));
     if (parent === undefined) return { error: errorCodes.NoNode, path: write.path };
     if (!mayUse(parent, user)) return { error: errorCodes.NoAuth, path: write.path };

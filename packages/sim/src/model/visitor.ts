@@ -159,7 +159,7 @@ export class Visitor extends ClientSession {
     const { asked, error } = answer;
     const { question } = asked;
     const { data, exist, child, persistent, recursive } = this.#watches;
-    if (question.kind === 'watch') (question.isRecursive ? recursive : persistent).add(question.path);
+    if (question.kind === 'watch' && error === 0) (question.isRecursive ? recursive : persistent).add(question.path);
     else if ('watch' in question && question.watch) {
       if (error === 0) (question.kind === 'children' ? child : data).add(question.path);
       else if (question.kind === 'exists' && error === errorCodes.NoNode) exist.add(question.path);

@@ -11,6 +11,7 @@ import { inWords } from './questions.ts';
 import type { TreeModel } from './tree-model.ts';
 import { Visitor } from './visitor.ts';
 import type { Answer } from './visitor.ts';
+import { drawRuling, wardenId } from './access.ts';
 
 const firstId = 60;
 /** While nobody can close a session, no more than this many come. */
@@ -25,12 +26,22 @@ export class Visits {
   readonly #cluster: Cluster;
   readonly #random: Random;
   readonly #sessionMs: number;
+  readonly #warden: Visitor | undefined;
 
   constructor(cluster: Cluster, random: Random, sessionMs: number, count: number) {
     this.#cluster = cluster;
     this.#random = random;
     this.#sessionMs = sessionMs;
     for (let i = 0; i < count; i++) this.#come();
+    if (count === 0 || cluster.knobs.accessRules === 0) return;
+    this.#warden = new Visitor(cluster, wardenId, [...cluster.nodes.keys()], sessionMs);
+    this.#changeRules(random.stream('rules'));
+    this.#warden.start();
+  }
+
+  #changeRules(random: Random): void {
+    const users = this.#present.map(({ user }) => user);
+    if (this.#warden?.isBusy === false) this.#warden.ask(...drawRuling(random, users));
   }
 
   #come(): Visitor {
@@ -56,8 +67,12 @@ export class Visits {
   visit(random: Random): string | undefined {
     const visitor = this.#pick(random);
     const questions = drawQuestions(random, this.#cluster.knobs);
+    const isRuling = this.#warden !== undefined && visitor !== undefined && random.chance(30);
+    if (isRuling) this.#changeRules(random);
     visitor?.ask(...questions);
-    return visitor && `${visitor.user}: ${questions.map(inWords).join(', ')}`;
+    return (
+      visitor && `${isRuling ? 'the access rules change; ' : ''}${visitor.user}: ${questions.map(inWords).join(', ')}`
+    );
   }
 
   /** Somebody writes, leaves the server before the answer, and writes at the next one. The first write may be late. */
@@ -139,7 +154,7 @@ export class Visits {
   }
 
   get areIdle(): boolean {
-    return this.visitors.every(({ isIdle }) => isIdle);
+    return this.visitors.every(({ isIdle }) => isIdle) && this.#warden?.isIdle !== false;
   }
 
   /** Everybody asks once more, so that nothing that was to be heard can still be on its way. */
@@ -212,5 +227,6 @@ export class Visits {
   /** They are gone without a word. */
   stop(): void {
     for (const visitor of this.visitors) visitor.stop();
+    this.#warden?.stop();
   }
 }

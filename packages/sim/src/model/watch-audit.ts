@@ -73,7 +73,8 @@ class WatchedConnection {
     const missed = this.#due.at(0)?.text;
     if (missed !== undefined) return `no event "${missed}" before an answer of ${hex(zxid)}`;
     if (question.kind === 'rewatch') return this.#rewatched(question.since, question.lists, zxid);
-    if (question.kind === 'watch') this.#armed[question.isRecursive ? 'recursive' : 'persistent'].add(question.path);
+    if (question.kind === 'watch' && this.#model.permits(this.#user, 'r', question.path, zxid))
+      this.#armed[question.isRecursive ? 'recursive' : 'persistent'].add(question.path);
     else if (
       'watch' in question &&
       question.watch &&
@@ -92,7 +93,7 @@ class WatchedConnection {
   }
 
   /** Takes watches that go off once out; whoever may not read the node hears nothing. */
-  #isTold({ type, path, user }: Change): boolean {
+  #isTold({ type, path, user, zxid }: Change): boolean {
     const { data, child, persistent } = this.#armed;
     const isLine = type !== 'children';
     const by = {
@@ -103,6 +104,10 @@ class WatchedConnection {
     };
     const kinds = Object.entries(by).filter(([, isWatched]) => isWatched);
     for (const [kind] of kinds) this.#mark(`${kind} watch: ${type}`);
+    if (kinds.length > 0 && !this.#model.permits(this.#user, 'r', path, zxid)) {
+      this.#mark('an access rule withholds an event');
+      return false;
+    }
     const mayKnow = user === undefined || user === this.#user;
     if (kinds.length > 0 && !mayKnow) this.#mark('an event is kept from a stranger');
     return kinds.length > 0 && mayKnow;
@@ -125,7 +130,8 @@ class WatchedConnection {
       const changed = kind === 'child' ? 'children' : kind === 'data' ? 'changed' : 'created';
       const isChanged = node !== undefined && (kind === 'exist' || (kind === 'data' ? node.mzxid : node.pzxid) > since);
       const isDeleted = node === undefined && kind !== 'exist';
-      if (!isDeleted && !isChanged) return void this.#armed[kind === 'child' ? 'child' : 'data'].add(path);
+      if ((!isDeleted && !isChanged) || !this.#model.permits(this.#user, 'r', path, zxid))
+        return void this.#armed[kind === 'child' ? 'child' : 'data'].add(path);
       if (!isDeleted && !mayUse(node!, this.#user)) return;
       const type = isDeleted ? 'deleted' : changed;
       this.#mark(`told at once: ${type}`);

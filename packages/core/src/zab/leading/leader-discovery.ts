@@ -33,7 +33,7 @@ export interface DiscoveryNext {
 export class LeaderDiscovery {
   readonly #leading: Leading;
   readonly #known: Known;
-  readonly #parts: Pick<RoleParts, 'disk' | 'term' | 'identity'>;
+  readonly #parts: Pick<RoleParts, 'disk' | 'term' | 'identity' | 'roster'>;
   readonly #next: DiscoveryNext;
   readonly #discovery: Discovery;
   /** End of the history this server was elected with. */
@@ -147,6 +147,7 @@ export class LeaderDiscovery {
     learner.currentEpoch = current ?? -1;
     if (identity.contradicts(learner.historyId ?? 0, this.#isChosen)) return this.#keepOut(learner);
     learner.state = 'acknowledged';
+    learner.make = learner.historyId === undefined ? 'apache' : 'corral';
     if (this.#isOver) return this.#next.joined(learner);
     if (current === undefined) return; // has promised this epoch before: nothing can be concluded from it
     if (isAhead(current, packet.zxid, epochs.current, this.#initialLast)) {
@@ -170,6 +171,7 @@ export class LeaderDiscovery {
         this.#next.promised(epoch);
       });
     this.#isChosen = true;
+    this.#parts.roster.call(promised);
     this.#parts.disk.secureBase(() => identity.choose(promised, enter));
     for (const learner of promised) if (identity.contradicts(learner.historyId ?? 0, true)) this.#keepOut(learner);
   }

@@ -281,7 +281,7 @@ export class Leader implements Role, Leading {
   #dropLate(): void {
     const { now, options } = this.known;
     for (const learner of [...this.#learners.values()]) {
-      if (learner.isGone) continue;
+      if (learner.isGone || (this.isServing && this.#synchroniser.turnsAway(learner))) continue;
       if (learner.link.backlog > backlogMax && learner.state !== 'sending')
         this.drop(learner, 'it does not read what it is sent');
       else if (now >= learner.deadline) this.drop(learner, `silent for too long (${learner.state})`);

@@ -31,6 +31,8 @@ export class LearnerProgress {
   /** The epoch and the number of that history; undefined for a server that keeps no such number. */
   currentEpoch = -1;
   historyId: number | undefined;
+  /** Known once it has promised the epoch. */
+  make: 'unknown' | 'corral' | 'apache' = 'unknown';
   /** Whether it has acknowledged NEWLEADER. */
   hasHistory = false;
   /** Highest proposal of this epoch that it has accepted. */

@@ -3,6 +3,7 @@
 
 import {
   beginPacket,
+  encodeText,
   endPacket,
   epochOf,
   formatEnsembleConfig,
@@ -88,6 +89,8 @@ export class Synchroniser {
   synchronise(learner: LearnerProgress): void {
     invariant(learner.state === 'acknowledged', 'a learner promises the epoch before it gets the history');
     const { app } = this.#parts;
+    if (this.turnsAway(learner)) return;
+    this.#callRoster();
     const { history, options } = this.#known;
     const plan = options.forceSnapshotSync
       ? ({ kind: 'SNAP' } as const)
@@ -119,6 +122,24 @@ export class Synchroniser {
       to: formatZxid(this.#decided),
     });
     this.feed(learner);
+  }
+
+  /** Drops a learner that would serve its clients without the access rules. */
+  turnsAway(learner: LearnerProgress): boolean {
+    if (learner.make !== 'apache' || !this.#parts.app.hasAccessRules) return false;
+    this.#leading.drop(learner, 'it is an Apache server and would ignore the access rules; see corral access disable');
+    return true;
+  }
+
+  #callRoster(): void {
+    const { learners } = this.#leading;
+    if (!this.#parts.roster.call(learners.values())) return;
+    for (const other of learners.values())
+      if (other.isForwarded) this.#broadcast!.sendTo(other, () => this.#tellRoster(other));
+  }
+
+  #tellRoster({ make, out }: LearnerProgress): void {
+    if (make === 'corral') writePacket(out, packetTypes.roster, zxidNone, encodeText(this.#parts.roster.text));
   }
 
   /** An Apache learner would skip it. */
@@ -158,6 +179,7 @@ export class Synchroniser {
 
   #complete(learner: LearnerProgress): void {
     const { out } = learner;
+    this.#tellRoster(learner);
     this.#tellHistory(learner, historySays.accept);
     const frame = beginPacket(out, packetTypes.newLeader, this.#broadcast!.epochStart);
     // One that is on its way comes as a proposal, like everything that is not decided.

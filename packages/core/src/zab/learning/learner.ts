@@ -150,6 +150,7 @@ export class Learner implements Role {
     [packetTypes.revalidate, (learner, packet) => learner.#revalidated(packet)],
     [packetTypes.sync, (learner) => learner.#synced()],
     [packetTypes.historyId, (learner, packet) => learner.sync.historyTold(packet, learner.isServing)],
+    [packetTypes.roster, (learner, packet) => learner.sync.rosterTold(packet)],
     [packetTypes.handOver, (learner, packet) => learner.#handOver(packet)],
     [packetTypes.shared, (learner, packet) => learner.#parts.differences.checkShared(learner.leader, packet)],
   ]);

@@ -8,6 +8,7 @@ import { historySays } from '../history-identity.ts';
 import type { RoleParts } from '../role-parts.ts';
 import type { Intake } from './intake.ts';
 import { enterEpoch, keepDecided } from './learner-safety.ts';
+import { parseRoster } from '../../log/roster-file.ts';
 
 export class Synchronisation {
   readonly #parts: RoleParts;
@@ -19,10 +20,12 @@ export class Synchronisation {
   #historyId = 0;
   /** The configuration that the leader was elected with. */
   config: EnsembleConfig | undefined;
-
-  /** `reached`: the history is on disk, decided, and ends at zxid. */ /** The leader has another history, so more votes for it would not help. */
+  /** This server must not follow the leader, however many vote for it. */
   isKeptOut = false;
+  /** The leader has sent a roster, so it runs Corral. */
+  #hasRoster = false;
 
+  /** `reached`: the history is on disk, decided, and ends at zxid. */
   constructor(parts: RoleParts, leader: number, intake: Intake, reached: (zxid: Zxid) => void) {
     this.#parts = parts;
     this.#leader = leader;
@@ -87,10 +90,20 @@ export class Synchronisation {
     else this.#historyId = number;
   }
 
+  rosterTold({ data }: QuorumPacket): void {
+    const record = data === null ? undefined : parseRoster(data);
+    if (record === undefined || this.kind === 'none') throw new ProtocolError('a roster is malformed or out of turn');
+    this.#hasRoster = true;
+    this.#parts.roster.adopt(record);
+  }
+
   /** The history is complete. Calls `entered` once it is durable, and this server belongs to the epoch. */
   newLeader({ zxid, data }: QuorumPacket, epoch: Epoch, entered: () => void): void {
     if (this.kind === 'none') throw new ProtocolError('newLeader before any history');
     if (epochOf(zxid) !== epoch) throw new ProtocolError('newLeader of another epoch');
+    this.isKeptOut = !this.#hasRoster && this.#parts.app.hasAccessRules;
+    if (this.isKeptOut) throw new ProtocolError('it is an Apache server and would ignore the access rules');
+    if (!this.#hasRoster) this.#parts.roster.forgetMembers();
     const text = readNewLeader(data);
     this.config = text === undefined ? undefined : parseEnsembleConfig(text);
     if (this.config !== undefined) this.#parts.term.recordProposedConfig(this.config);

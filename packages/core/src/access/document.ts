@@ -1,0 +1,111 @@
+// Access rules as they are stored: one JSON document in one node, so that every change is atomic and has a version.
+
+import { decodeText, isValidPath, perms } from '@corral/protocol';
+import type { Acl } from '@corral/protocol';
+import { parseRange } from '../acl/ip-address.ts';
+import { sealScheme } from '../acl/schemes.ts';
+
+export const accessPath = '/zookeeper/access';
+
+/**
+ * The ACL of that node. No server accepts it from a client, so it proves that a Corral leader has checked the document and its
+ * author. A node without it, which anybody could have made under an Apache leader, is ordinary data.
+ */
+export const accessSeal: readonly Acl[] = [{ perms: perms.all, id: { scheme: sealScheme, id: 'rules' } }];
+
+/** Every server parses the document in one step, and may try each of its patterns for one request. */
+export const accessLimits = { bytesMax: 256 << 10, patternsMax: 256 } as const;
+
+export interface AccessRole {
+  /** `world`, `digest:user:hash`, `ip:range`, `sasl:name` or `x509:subject`; the last two may end with `*`. */
+  readonly members: readonly string[];
+  /** Letters of `cdrwa` by path. An empty text denies everything. */
+  readonly rules: Readonly<Record<string, string>>;
+}
+
+export interface AccessDocument {
+  readonly enabled: boolean;
+  readonly roles: Readonly<Record<string, AccessRole>>;
+  /** Accepts this version even if its author could not change it again. */
+  readonly allowLockOut?: boolean;
+}
+
+export class AccessError extends Error {}
+
+export const permOfLetter: ReadonlyMap<string, number> = new Map([
+  ['c', perms.create],
+  ['d', perms.delete],
+  ['r', perms.read],
+  ['w', perms.write],
+  ['a', perms.admin],
+]);
+
+/** Whether a member stands for more than one name. */
+export const isPattern = (member: string): boolean => member.startsWith('ip:') || member.endsWith('*');
+
+/** Throws AccessError, which says what is wrong. */
+export function parseAccess(data: Uint8Array): AccessDocument {
+  const { bytesMax, patternsMax } = accessLimits;
+  demand(data.length <= bytesMax, `the rules take ${data.length} bytes; the limit is ${bytesMax}`);
+  const { enabled, roles, allowLockOut = false, ...unknown } = objectOf(jsonOf(data), 'the document');
+  refuseKeys(unknown);
+  demand(typeof enabled === 'boolean', '"enabled" must be true or false');
+  demand(typeof allowLockOut === 'boolean', '"allowLockOut" must be true or false');
+  const entries = Object.entries(objectOf(roles, '"roles"')).map(([name, role]) => [name, roleOf(name, role)] as const);
+  const patterns = entries.flatMap(([, { members }]) => members.filter(isPattern)).length;
+  demand(patterns <= patternsMax, `there are ${patterns} addresses and wildcards; the limit is ${patternsMax}`);
+  return { enabled, roles: Object.fromEntries(entries), allowLockOut };
+}
+
+function roleOf(name: string, role: unknown): AccessRole {
+  demand(
+    /^[A-Za-z\d][\w.-]{0,63}$/.test(name),
+    `"${name}" is no role name: use up to 64 letters, digits, "_", "." or "-"`,
+  );
+  const { members, rules, ...unknown } = objectOf(role, `role ${name}`);
+  refuseKeys(unknown);
+  demand(Array.isArray(members), `role ${name} needs a list "members"`);
+  for (const [path, letters] of Object.entries(objectOf(rules, `"rules" of role ${name}`))) {
+    demand(isValidPath(path), `"${path}" is not a valid path`);
+    demand(typeof letters === 'string' && /^[cdrwa]{0,5}$/.test(letters), `${path}: permissions are letters of cdrwa`);
+  }
+  return { members: members.map(memberOf), rules: rules as AccessRole['rules'] };
+}
+
+function memberOf(member: unknown): string {
+  demand(typeof member === 'string', 'a member must be a string');
+  // A name alone proves nothing: anybody can log in to this scheme under any name.
+  if (member.startsWith('digest:'))
+    demand(/^digest:[^:]+:[A-Za-z\d+/]{20,}={0,2}$/.test(member), 'a digest member is written digest:user:hash');
+  else if (member.startsWith('ip:'))
+    demand(parseRange(member.slice(3)) !== undefined, `"${member}" is no address or range`);
+  else
+    demand(
+      /^(world|sasl:.+|x509:(\*|[^=]+=.+))$/.test(member),
+      `"${member}" is no identity: expected world, digest:user, ip:range, sasl:name or x509:CN=name`,
+    );
+  return member;
+}
+
+function jsonOf(data: Uint8Array): unknown {
+  try {
+    return JSON.parse(decodeText(data, 0, data.length));
+  } catch (cause) {
+    throw new AccessError('the rules are not valid JSON', { cause });
+  }
+}
+
+function objectOf(value: unknown, what: string): Record<string, unknown> {
+  demand(typeof value === 'object' && value !== null && !Array.isArray(value), `${what} must be an object`);
+  return value as Record<string, unknown>;
+}
+
+/** A misspelt key must not pass for a rule. */
+function refuseKeys(unknown: object): void {
+  const keys = Object.keys(unknown);
+  demand(keys.length === 0, `unknown key "${keys[0]}"`);
+}
+
+function demand(holds: boolean, problem: string): asserts holds {
+  if (!holds) throw new AccessError(problem);
+}

@@ -1,0 +1,122 @@
+// Evaluates access rules. Among the rules of a caller's roles, those with the longest path at or above a node decide
+// together. Without any, access is denied.
+
+import { inRange } from '../acl/ip-address.ts';
+import type { Identity } from '../acl/schemes.ts';
+import { AccessError, isPattern, parseAccess, permOfLetter } from './document.ts';
+import type { AccessDocument } from './document.ts';
+
+/** The rules that decide for a caller and a node. */
+export interface Verdict {
+  readonly path: string;
+  readonly roles: readonly string[];
+  readonly perms: number;
+}
+
+/** A tree of path segments, so that a request with a very deep path costs no more than the deepest rule. */
+interface Branch {
+  path: string;
+  readonly permsByRole: Map<string, number>;
+  readonly children: Map<string, Branch>;
+}
+
+interface Caller {
+  readonly isSuper: boolean;
+  readonly roles: ReadonlySet<string>;
+  readonly verdicts: Map<Branch, Verdict>;
+}
+
+const newBranch = (): Branch => ({ path: '', permsByRole: new Map(), children: new Map() });
+
+export class AccessRules {
+  readonly document: AccessDocument;
+  readonly #root = newBranch();
+  readonly #rolesByName = new Map<string, string[]>();
+  readonly #patterns: { readonly pattern: string; readonly role: string }[] = [];
+  /** Lists of identities are never changed. */
+  readonly #callers = new WeakMap<readonly Identity[], Caller>();
+
+  /** Returns undefined when the data is no valid document. */
+  static from(data: Uint8Array | null): AccessRules | undefined {
+    try {
+      return data === null ? undefined : new AccessRules(parseAccess(data));
+    } catch (error) {
+      if (!(error instanceof AccessError)) throw error;
+      return undefined;
+    }
+  }
+
+  constructor(document: AccessDocument) {
+    this.document = document;
+    for (const [role, { members, rules }] of Object.entries(document.roles)) {
+      for (const member of new Set(members)) {
+        if (isPattern(member)) this.#patterns.push({ pattern: member, role });
+        else entryOf(this.#rolesByName, member, () => []).push(role);
+      }
+      for (const [path, letters] of Object.entries(rules)) {
+        const names = path === '/' ? [] : path.slice(1).split('/');
+        const branch = names.reduce((above, name) => entryOf(above.children, name, newBranch), this.#root);
+        const bits = letters.split('').reduce((sum, letter) => sum | permOfLetter.get(letter)!, 0);
+        branch.path = path;
+        branch.permsByRole.set(role, bits);
+      }
+    }
+  }
+
+  /** Whether the rules give one of the permissions in `mask`, regardless of whether they are enabled. */
+  grants(identities: readonly Identity[], mask: number, path: string): boolean {
+    return this.#callerOf(identities).isSuper || ((this.decide(identities, path)?.perms ?? 0) & mask) !== 0;
+  }
+
+  /** Returns undefined when no rule applies. */
+  decide(identities: readonly Identity[], path: string): Verdict | undefined {
+    const caller = this.#callerOf(identities);
+    let verdict: Verdict | undefined;
+    let branch: Branch | undefined = this.#root;
+    for (let start = 1; branch !== undefined;) {
+      verdict = verdictAt(branch, caller) ?? verdict;
+      if (start >= path.length) break;
+      const slash = path.indexOf('/', start);
+      const end = slash < 0 ? path.length : slash;
+      branch = branch.children.get(path.slice(start, end));
+      start = end + 1;
+    }
+    return verdict;
+  }
+
+  #callerOf(identities: readonly Identity[]): Caller {
+    let caller = this.#callers.get(identities);
+    if (caller !== undefined) return caller;
+    const roles = new Set(this.#rolesByName.get('world'));
+    for (const { scheme, id } of identities) {
+      const name = `${scheme}:${id}`;
+      for (const role of this.#rolesByName.get(name) ?? []) roles.add(role);
+      if (scheme === 'digest') continue; // has no patterns, and a client may invent a thousand of these
+      for (const { pattern, role } of this.#patterns) if (matches(pattern, name)) roles.add(role);
+    }
+    caller = { roles, isSuper: identities.some(({ scheme }) => scheme === 'super'), verdicts: new Map() };
+    this.#callers.set(identities, caller);
+    return caller;
+  }
+}
+
+function matches(pattern: string, name: string): boolean {
+  if (!pattern.startsWith('ip:')) return name.startsWith(pattern.slice(0, -1));
+  return name.startsWith('ip:') && inRange(name.slice(3), pattern.slice(3));
+}
+
+function verdictAt(branch: Branch, caller: Caller): Verdict | undefined {
+  const { path, permsByRole } = branch;
+  if (permsByRole.size === 0) return undefined;
+  const verdict = entryOf(caller.verdicts, branch, () => {
+    const roles = [...permsByRole.keys()].filter((role) => caller.roles.has(role));
+    return { path, roles, perms: roles.reduce((sum, role) => sum | permsByRole.get(role)!, 0) };
+  });
+  return verdict.roles.length > 0 ? verdict : undefined;
+}
+
+function entryOf<K, V>(map: Map<K, V>, key: K, make: () => NoInfer<V>): V {
+  let value = map.get(key);
+  if (value === undefined) map.set(key, (value = make()));
+  return value;
+}

@@ -1,0 +1,65 @@
+// The roster says which members run Corral, and holds the key from which they derive session passwords. Keyed passwords and
+// access rules need every member to take part, so both wait until the roster is complete. It is kept on disk, so that a member
+// that is down does not weaken the others.
+//
+// The key needs no agreement of its own. A leader stores it before it enters its epoch, and so does each learner. Once that
+// epoch is established, every later leader has entered it or a later one, and so has the key.
+
+import { emptyRoster, formatRoster } from '../log/roster-file.ts';
+import type { RosterRecord } from '../log/roster-file.ts';
+import type { Known } from './known.ts';
+import type { LearnerProgress } from './leading/learner-progress.ts';
+import type { ZabDisk } from './zab-disk.ts';
+
+export class Roster {
+  readonly #known: Known;
+  readonly #disk: ZabDisk;
+  readonly #newKey: string;
+  #record: RosterRecord;
+
+  /** `newKey` becomes the ensemble's key if this server leads before it has heard of one. */
+  constructor(known: Known, disk: ZabDisk, record = emptyRoster, newKey = '') {
+    this.#known = known;
+    this.#disk = disk;
+    this.#record = record;
+    this.#newKey = newKey;
+  }
+
+  get key(): string {
+    return this.#record.key;
+  }
+
+  get text(): string {
+    return formatRoster(this.#record);
+  }
+
+  /** False while a member runs Apache ZooKeeper, or has not joined a Corral leader yet. */
+  get isAllCorral(): boolean {
+    return [...this.#known.quorums.committed.config.members.keys()].every((sid) => this.#record.corral.includes(sid));
+  }
+
+  /** Leading: notes what the learners run that have promised the epoch. Returns whether the roster has changed. */
+  call(learners: Iterable<LearnerProgress>): boolean {
+    const { options, quorums } = this.#known;
+    const corral = new Set([options.sid, ...this.#record.corral.filter((sid) => quorums.knows(sid))]);
+    for (const { sid, make, isGone } of learners) {
+      if (isGone || sid < 0) continue;
+      if (make === 'corral') corral.add(sid);
+      else if (make === 'apache') corral.delete(sid);
+    }
+    return this.adopt({ key: this.key === '' ? this.#newKey : this.key, corral: [...corral].sort((a, b) => a - b) });
+  }
+
+  /** Learning from an Apache leader, which does not say what the others run. */
+  forgetMembers(): void {
+    this.adopt({ key: this.key, corral: [] });
+  }
+
+  /** Stores a roster ahead of every later disk operation. Returns whether it is a new one. */
+  adopt(record: RosterRecord): boolean {
+    if (formatRoster(record) === this.text) return false;
+    this.#record = record;
+    this.#disk.writeRoster(this.text);
+    return true;
+  }
+}
