@@ -1,7 +1,7 @@
 // npm run test:interop: the clients people already use, each against a real server process, and Apache's server on a
 // data directory of ours (and the reverse). Nothing is skipped: what cannot be installed is a failed check.
 //
-//   npm run test:interop -- [--server corral|apache] [--only java,zkcli,c,climt,kazoo,recipes,guide,go,node,completion,shell,client,mixed,disk,numbers,ensemble,logins,upgrades,roster,bounds,reconfig,init,forms,...]
+//   npm run test:interop -- [--server corral|apache] [--only java,zkcli,c,climt,kazoo,recipes,guide,go,node,completion,shell,client,mixed,disk,numbers,ensemble,logins,upgrades,roster,audit,bounds,reconfig,init,forms,...]
 //
 // --server ensemble:follower (or leader, observer; apache-ensemble:... for Apache's) runs the clients against one member
 // of an ensemble; the groups follower, leader and observer do the same for all clients.
@@ -28,6 +28,7 @@ import type { ClientContext } from '../lib/server.ts';
 import { sameNumbers } from '../disk/numbers.ts';
 import { installPartners } from '../recipes/install.ts';
 import { mixedRecipes } from '../recipes/recipes.ts';
+import { sameAudit } from '../secure/audit.ts';
 import { installLogins, logins } from '../secure/logins.ts';
 import { withAndWithoutApache } from '../secure/roster.ts';
 import { rollingUpgrades } from '../secure/upgrades.ts';
@@ -74,6 +75,7 @@ const scenarios: Readonly<Record<string, readonly [Install, (context: UnderTest)
   logins: [installLogins, logins],
   upgrades: [ensurePeers, rollingUpgrades],
   roster: [ensurePeers, withAndWithoutApache],
+  audit: [ensurePeers, sameAudit],
   bounds: [ensurePeers, justOverEachBound],
   reconfig: [installReconfigTools, reconfiguration],
   init: [() => Promise.resolve(), initialised],

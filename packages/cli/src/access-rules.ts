@@ -14,13 +14,13 @@ const noRules: AccessDocument = { enabled: false, roles: {} };
 const seal = accessSeal.map(({ perms, id }) => ({ perms, scheme: id.scheme!, id: id.id! }));
 
 export const lockOut =
-  'this change would lock you out of the rules. First bind yourself to a role that has the permission a on / ' +
-  '(corral access bind, corral access grant), or add --force';
+  'this change would lock you out of the rules. Log in (--auth, --context) as a member of a role that has admin on /, ' +
+  'or add --force';
 
 const refusals: Partial<Record<ZkErrorCode, string>> = {
   NoAuth:
-    `you may not manage the access rules. That takes a rule with the permission a for ${accessPath}, or a superuser. ` +
-    "While the rules are disabled, so does the permission a in the ACL of /: by name, or through a server's loopback address",
+    `you may not manage the access rules. That takes a superuser, or a role that has admin on ${accessPath}. ` +
+    'While the rules are disabled, you can also connect through 127.0.0.1 if the ACL of / gives you admin',
   NewConfigNoQuorum:
     'every member must enforce access rules, but one runs Apache ZooKeeper or has not joined yet; see corral cluster status',
   InvalidAcl: lockOut,
@@ -33,6 +33,7 @@ function explained(error: unknown): never {
 
 /** `version` is undefined when there is no node yet. */
 export async function readRules({ client, call }: Task): Promise<{ document: AccessDocument; version?: number }> {
+  if (client.fullPath('/') !== '/') throw new UsageError('access rules cover the whole tree: connect without a chroot');
   try {
     await client.sync(accessPath, call);
     const [{ data, stat }, { acl }] = await Promise.all([

@@ -39,8 +39,8 @@ export const explanations: Readonly<Record<string, Explanation>> = {
     advice: 'start the new servers as observers first, and add them when corral cluster status shows them in step',
   },
   NoAuth: {
-    meaning: 'The access list of the node does not allow this to any identity of this connection.',
-    advice: 'corral acl get <path> shows the list; connect as somebody on it with --auth digest:user:password',
+    meaning: 'The access list of the node, or an access rule, does not allow this to any identity of this connection.',
+    advice: 'corral acl get <path> and corral access list show who may; log in with --auth digest:user:password',
   },
   NoChildrenForEphemerals: {
     meaning: 'Ephemeral nodes live as long as their session and cannot have children.',

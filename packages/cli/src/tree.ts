@@ -14,7 +14,12 @@ export interface WalkedNode {
 
 export interface WalkOptions {
   readonly maxDepth?: number;
-  /** Called for nodes whose children may not be listed; without it such a node ends the walk with its error. */
+  /** False leaves a node out, with everything below it. */
+  readonly enters?: (path: string) => boolean;
+  /**
+   * Called for nodes whose children may not be listed; without it such a node ends the walk with its error. The node
+   * itself is left out if the server refuses its Stat as well.
+   */
   readonly onDenied?: (path: string) => void;
 }
 
@@ -30,13 +35,20 @@ export async function* walk(
   call: CallOptions,
   options: WalkOptions = {},
 ): AsyncGenerator<WalkedNode> {
-  const look = (path: string, depth: number): Promise<WalkedNode> => visit(client, path, depth, call, options);
-  const first = await look(top, 0);
+  const { onDenied, enters } = options;
+  const look: Look = async (path, depth) => {
+    if (enters?.(path) === false) return null;
+    const visited = visit(client, path, depth, call, options);
+    const node = await (onDenied === undefined ? visited : ifAllowed(visited));
+    if (node === null) onDenied?.(path);
+    return node;
+  };
+  const first = await visit(client, top, 0, call, options);
   yield first;
   yield* below(first, look, options.maxDepth ?? Infinity);
 }
 
-type Look = (path: string, depth: number) => Promise<WalkedNode>;
+type Look = (path: string, depth: number) => Promise<WalkedNode | null>;
 
 async function* below(parent: WalkedNode, look: Look, maxDepth: number): AsyncGenerator<WalkedNode> {
   if (parent.depth >= maxDepth) return;
@@ -76,6 +88,16 @@ export async function ifThere<T>(answer: Promise<T>): Promise<T | null> {
     return await answer;
   } catch (error) {
     if (hasCode(error, 'NoNode')) return null;
+    throw error;
+  }
+}
+
+/** Null for a request that is refused. */
+export async function ifAllowed<T>(answer: Promise<T>): Promise<T | null> {
+  try {
+    return await answer;
+  } catch (error) {
+    if (hasCode(error, 'NoAuth')) return null;
     throw error;
   }
 }

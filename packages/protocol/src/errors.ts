@@ -28,7 +28,7 @@ export const errorTable = {
   ReconfigInProgress: { code: -14, meaning: 'another reconfiguration is running' },
   ApiError: { code: -100, meaning: 'range marker, never sent' },
   NoNode: { code: -101, meaning: 'the node does not exist' },
-  NoAuth: { code: -102, meaning: 'the ACL denies it' },
+  NoAuth: { code: -102, meaning: 'an ACL or an access rule denies it' },
   BadVersion: { code: -103, meaning: 'the version given is not the current one' },
   NoChildrenForEphemerals: { code: -108, meaning: 'ephemeral nodes cannot have children' },
   NodeExists: { code: -110, meaning: 'the node exists already' },

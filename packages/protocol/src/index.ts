@@ -63,6 +63,7 @@ export {
   learnerProtocolVersion,
   readAckEpoch,
   readHistoryId,
+  readRosterBytes,
   readCommitAndActivate,
   readHandOver,
   readInformAndActivate,

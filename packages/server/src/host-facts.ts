@@ -320,6 +320,10 @@ export class HostFacts implements ServerFacts {
     this.#words = 0;
   }
 
+  hasAccessRules(): boolean {
+    return this.#view.state.access.isEnabled;
+  }
+
   authorize(credential: Credential): Promise<Authorization> {
     return Promise.resolve(authorizationOf(this.#view, credential, this.config.x509SuperUser));
   }

@@ -15,6 +15,7 @@ it.each([
   ['grant app r app', 'not a valid path'],
   ['revoke constructor /app', 'has no rule'],
   ['unbind app world', 'has no member'],
+  ['grant app r /app/*', 'no wildcards'],
   ['can bob r /', 'expected world'],
   ['enable', 'lock you out'],
   ['enable --dry-run', 'lock you out'],
@@ -43,6 +44,13 @@ it('keeps a user to a subtree', async () => {
   await (await lock(bob, '/app/locks/one').acquire()).release();
 
   await access('grant app none /app/keys');
+  await as('ann:pw', 'create /app/keys');
+  for (const line of ['tree /app', 'du /app', 'find /app'])
+    expect(await as('bob:pw', line)).toMatchObject({ code: 0, err: 'not allowed to list /app/keys\n' });
+  expect((await as('bob:pw', 'ping')).code).toBe(0);
+  expect((await as('bob:pw', 'doctor')).out).toContain('access rules are enforced');
+  expect((await as('ann:pw', 'export /')).err).toContain('the access rules are left out');
+  expect((await access(`list -s 127.0.0.1:${corral.port}/app`)).err).toContain('without a chroot');
   expect(await access('can digest:bob write /app/x')).toMatchObject({
     code: 0,
     out: 'yes: role app has cdrw on /app\n',

@@ -83,8 +83,10 @@ export function registerAccess(program: Command, context: Context): void {
   );
 }
 
-const grant: Edit = (before, [role, words, path]) =>
-  withRole(before, role, ({ rules }) => ({ rules: { ...rules, [path]: permText(permsOf(words)) } }));
+const grant: Edit = (before, [role, words, path]) => {
+  if (path.includes('*')) throw new UsageError('paths have no wildcards: a rule covers everything below its path');
+  return withRole(before, role, ({ rules }) => ({ rules: { ...rules, [path]: permText(permsOf(words)) } }));
+};
 
 const revoke: Edit = (before, [role, path]) =>
   withRole(before, role, ({ rules }) => {
@@ -144,8 +146,20 @@ async function carryOut(context: Context, command: Command, edit: Edit): Promise
     (dryRun ? rehearse : changeRules)(task, change),
   );
   if (dryRun) await list(context, command, next);
-  else if (!next.enabled && command.name() !== 'disable')
-    context.stderr.write('saved; not enforced before corral access enable\n');
+  else
+    context.stderr.write(
+      `saved; the rules are ${next.enabled ? 'enforced' : 'not enforced until corral access enable'}\n`,
+    );
+  context.stderr.write(lines(warningsOf(next)));
+}
+
+function warningsOf(document: AccessDocument): string[] {
+  const idle = Object.entries(document.roles).filter(([, { rules }]) => Object.keys(rules).length === 0);
+  const isOpen = new AccessRules(document).grants([], perms.admin, accessPath);
+  return [
+    ...idle.map(([role]) => `warning: role ${role} has members, but no rules`),
+    ...(isOpen ? [`warning: anybody can change the rules, because world has admin on ${accessPath}`] : []),
+  ];
 }
 
 /** Foresees a lock-out by the names of the caller's identities. */

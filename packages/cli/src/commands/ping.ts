@@ -13,6 +13,7 @@ import { examples } from '../verb.ts';
 import { globalsOf } from '../with-client.ts';
 import type { GlobalOptions } from '../with-client.ts';
 import { ProblemsFound } from './data-files.ts';
+import { ifAllowed } from '../tree.ts';
 
 interface Row {
   readonly server: string;
@@ -53,7 +54,7 @@ async function ping(endpoint: Endpoint, count: number, globals: GlobalOptions): 
       const times: number[] = [];
       for (let n = 0; n < count; n++) {
         const sent = performance.now();
-        await client.exists('/', { timeout });
+        await ifAllowed(client.exists('/', { timeout })); // a refusal is an answer, too
         times.push(performance.now() - sent);
       }
       const sum = times.reduce((total, time) => total + time, 0);

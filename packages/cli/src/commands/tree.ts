@@ -32,6 +32,10 @@ export function registerTree(program: Command, context: Context): void {
         const options = { maxDepth, onDenied: (hidden: string) => void denied.add(hidden) };
         for await (const node of walk(client, path, call, options)) nodes.push(node);
       });
+      const drawn = new Set(nodes.map((node) => node.path));
+      context.stderr.write(
+        lines([...denied].filter((one) => !drawn.has(one)).map((one) => `not allowed to list ${one}`)),
+      );
       const rows = nodes.map(({ path: found, depth, stat }) => ({ path: found, depth, ...statJson(stat) }));
       const colors = colorsFor(context.stdout, context, globals.color);
       const text = () => lines(draw(nodes, { ...flags, maxDepth, denied, colors }));

@@ -6,7 +6,7 @@ import { fourLetterWord } from '../cluster/ask.ts';
 import { serversOf } from '../cluster/connection.ts';
 import { askMsMax, survey } from '../cluster/survey.ts';
 import type { Context } from '../context.ts';
-import { hasCode, walk } from '../tree.ts';
+import { hasCode, ifAllowed, walk } from '../tree.ts';
 import { withClient } from '../with-client.ts';
 import type { GlobalOptions, Task } from '../with-client.ts';
 import { treeLimits } from './live.ts';
@@ -15,11 +15,13 @@ import type { LiveFacts, TreeFacts } from './live.ts';
 /** Enough to find what stands out, and soon over. */
 const nodesMax = 20_000;
 
+const closedTree: TreeFacts = { nodes: 0, complete: false, crowded: [], heavy: [], worldWritable: false };
+
 export async function examineLive(globals: GlobalOptions, context: Context): Promise<LiveFacts> {
   const status = await survey(globals, context);
   try {
     const rest = await withClient(globals, 'one command', async (task) => ({
-      tree: await lookAtTree(task),
+      tree: (await ifAllowed(lookAtTree(task))) ?? closedTree,
       ...(await tryWrite(task)),
     }));
     return { status, metrics: await metricsOf(globals), ...rest };
@@ -41,8 +43,9 @@ async function metricsOf({ target }: GlobalOptions): Promise<Map<string, string>
 async function lookAtTree({ client, call }: Task): Promise<TreeFacts> {
   const crowded: { path: string; children: number }[] = [];
   const heavy: { path: string; bytes: number }[] = [];
+  const denied: string[] = [];
   let nodes = 0;
-  for await (const { path, stat } of walk(client, '/', call, { onDenied: () => undefined })) {
+  for await (const { path, stat } of walk(client, '/', call, { onDenied: (one) => void denied.push(one) })) {
     nodes += 1;
     if (stat.numChildren >= treeLimits.children) crowded.push({ path, children: stat.numChildren });
     if (stat.dataLength >= treeLimits.bytes) heavy.push({ path, bytes: stat.dataLength });
@@ -50,7 +53,7 @@ async function lookAtTree({ client, call }: Task): Promise<TreeFacts> {
   }
   const { acl } = await client.getAcl('/', call);
   const worldWritable = acl.some(({ scheme, perms: bits }) => scheme === 'world' && (bits & perms.create) !== 0);
-  return { nodes, complete: nodes < nodesMax, crowded, heavy, worldWritable };
+  return { nodes, complete: nodes < nodesMax && denied.length === 0, crowded, heavy, worldWritable };
 }
 
 /** A node that is gone a moment later: how long a write takes, and what time it is over there. */

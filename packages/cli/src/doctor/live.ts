@@ -47,7 +47,7 @@ export const treeLimits = { children: limits.children, bytes: limits.bytes };
 export function findings({ tree, ...facts }: LiveFacts): Finding[] {
   if (tree === null) return members(facts);
   const ofServers = [members, agreement, versions, latency, clock, writes, security].flatMap((check) => check(facts));
-  return [...ofServers, ...[crowds, access].flatMap((check) => check(tree))];
+  return [...ofServers, ...crowds(tree), ...access(tree, facts)];
 }
 
 type ServerFacts = Omit<LiveFacts, 'tree'>;
@@ -119,6 +119,12 @@ function security({ metrics = new Map() }: ServerFacts): Finding[] {
         advice: 'its log names the file: corral certs renew',
       });
     }
+    if (/^zk_session_passwords_keyed\s+0/m.test(text))
+      found.push({
+        level: 'warning',
+        text: `${address} gives out session passwords that any client can compute`,
+        advice: 'every member has to run Corral and to have joined once: docs/guide/secure.md',
+      });
     if (/^zk_members_unauthenticated\s+1/m.test(text))
       found.push({
         level: 'warning',
@@ -146,7 +152,9 @@ function crowds(tree: TreeFacts): Finding[] {
     : [...crowded, ...heavy];
 }
 
-function access(tree: TreeFacts): Finding[] {
+function access(tree: TreeFacts, { metrics }: ServerFacts): Finding[] {
+  if ([...(metrics?.values() ?? [])].some((text) => /^zk_access_rules_enabled\s+1/m.test(text)))
+    return [{ level: 'ok', text: 'access rules are enforced' }];
   if (!tree.worldWritable) return [];
   return [
     {

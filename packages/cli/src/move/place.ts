@@ -62,15 +62,20 @@ const part = ({ nodes, skipped }: Copied, top: string): Copied => ({
 /** A snapshot by its name, or an exported document. */
 async function readFileOf(file: string, context: Context): Promise<Copied> {
   const { isSnapshotFile, readSnapshotNodes } = await import('./snapshot-nodes.ts');
-  if (isSnapshotFile(file)) return readSnapshotNodes(file);
+  if (isSnapshotFile(file)) return warnedOfRules(readSnapshotNodes(file), context);
   return { nodes: await parseDocument(await readText(file, context)), skipped: [] };
+}
+
+function warnedOfRules(copied: Copied, { stderr }: Context): Copied {
+  if (copied.hasRules === true) stderr.write('warning: the access rules are left out; see docs/guide/access.md\n');
+  return copied;
 }
 
 export async function readTree({ client, call }: Task, path: string, context: Context): Promise<Copied> {
   if ((await client.exists(path, call)) === null) return { nodes: [], skipped: [] };
   const shown = progress(context, 'nodes read');
   try {
-    return await readNodes(client, path, call, { onProgress: shown.count });
+    return warnedOfRules(await readNodes(client, path, call, { onProgress: shown.count }), context);
   } finally {
     shown.end();
   }

@@ -8,6 +8,7 @@ import { NodeFiles, inspectSnapshot } from '@corral/server';
 import { isOwn } from '../copy.ts';
 import type { Copied, CopiedNode } from '../copy.ts';
 import { UsageError } from '../exit-codes.ts';
+import { accessPath } from '@corral/core';
 
 /** By its name, as servers give it. */
 export const isSnapshotFile = (file: string): boolean => /(^|\/)snapshot\.[0-9a-f]+(\.gz|\.snappy)?$/i.test(file);
@@ -43,18 +44,20 @@ export function readSnapshotNodes(file: string): Copied {
   const acls = new Map<number, readonly Acl[]>();
   const nodes: CopiedNode[] = [];
   const skipped: string[] = [];
+  let hasRules = false;
   const facts = inspectSnapshot(new NodeFiles(), file, {
     session: () => undefined,
     acl: (id, acl) => void acls.set(id, acl),
     node: (node) => {
       const path = pathOf(node);
       const lifetime = lifetimeOf(node);
+      hasRules ||= path === accessPath;
       if (lifetime.type === 'ephemeral') skipped.push(path);
       else if (!isOwn(path)) nodes.push(copied(path, node, lifetime, aclOf(node, acls) ?? []));
     },
   });
   if (!facts.valid) throw new UsageError(`${file} is damaged: ${facts.problem}`);
-  return { nodes: nodes.sort((a, b) => (a.path < b.path ? -1 : 1)), skipped };
+  return { nodes: nodes.sort((a, b) => (a.path < b.path ? -1 : 1)), skipped, hasRules };
 }
 
 function copied(

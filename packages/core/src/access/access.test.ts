@@ -160,7 +160,7 @@ describe('the node of the rules', () => {
   };
   const data = documentOf(admins);
 
-  test('is created from this machine, or by somebody whom the ACL of the root names', () => {
+  test('is created from this machine, and not by a stranger who has put itself into the ACL of the root', () => {
     expect(server().as('ann', '127.0.0.1').create(accessPath, { data }).err).toBe(0);
     const { as, root } = server();
     expect(as('ann').create(accessPath, { data }).err).toBe(NoAuth);
@@ -170,7 +170,7 @@ describe('the node of the rules', () => {
       version: -1,
     });
     expect(as('bob', '127.0.0.1').create(accessPath, { data }).err).toBe(NoAuth);
-    expect(as('ann').create(accessPath, { data }).err).toBe(0);
+    expect(as('ann').create(accessPath, { data }).err).toBe(NoAuth);
   });
 
   test('takes the permission admin for everything', () => {

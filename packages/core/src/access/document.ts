@@ -76,7 +76,10 @@ function memberOf(member: unknown): string {
   demand(typeof member === 'string', 'a member must be a string');
   // A name alone proves nothing: anybody can log in to this scheme under any name.
   if (member.startsWith('digest:'))
-    demand(/^digest:[^:]+:[A-Za-z\d+/]{20,}={0,2}$/.test(member), 'a digest member is written digest:user:hash');
+    demand(
+      /^digest:[^:]+:[A-Za-z\d+/]{20,}={0,2}$/.test(member),
+      'expected digest:user:hash, as corral acl hash prints it',
+    );
   else if (member.startsWith('ip:'))
     demand(parseRange(member.slice(3)) !== undefined, `"${member}" is no address or range`);
   else

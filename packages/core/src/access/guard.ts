@@ -47,10 +47,10 @@ export class AccessGuard {
   #manages(rules: AccessRules | undefined, identities: readonly Identity[]): boolean {
     if (rules?.grants(identities, perms.admin, accessPath) === true) return true;
     if (rules?.document.enabled === true) return false;
-    // The root is open on most ensembles. That must not let a stranger enable rules that shut everybody else out.
-    const root = this.#state.tree.acl(0);
-    if (this.#permissions.names(root, perms.admin, identities)) return true;
-    return identities.some(isLoopback) && this.#permissions.allows(root, perms.admin, identities);
+    // The ACL of the root is not enough. It is open on most ensembles, and a stranger could shut everybody else out.
+    return (
+      identities.some(isSuperOrLocal) && this.#permissions.allows(this.#state.tree.acl(0), perms.admin, identities)
+    );
   }
 
   /** The error code that refuses a new version of the document; 0 when it is accepted. */
@@ -69,5 +69,5 @@ export class AccessGuard {
   }
 }
 
-const isLoopback = ({ scheme, id }: Identity): boolean =>
-  scheme === 'ip' && (inRange(id, '127.0.0.0/8') || inRange(id, '::1'));
+const isSuperOrLocal = ({ scheme, id }: Identity): boolean =>
+  scheme === 'super' || (scheme === 'ip' && (inRange(id, '127.0.0.0/8') || inRange(id, '::1')));

@@ -15,7 +15,7 @@ import type { RestoredState } from '../state/restored-state.ts';
 import type { Steps } from './steps.ts';
 import type { Storage } from './storage.ts';
 import { writeSnapshot } from './whole-file.ts';
-import { ownRoster, readRosterFile } from '../log/roster-file.ts';
+import { restoreRoster } from '../log/roster-file.ts';
 
 /** The parts of a core. */
 export interface Restored extends Recovered {
@@ -53,12 +53,7 @@ function isThere(files: Files, path: string): boolean {
 export function bootMember(files: Files, options: MemberBoot, makeState: () => RestoredState): Restored {
   const mayBegin = isThere(files, options.initializeFile);
   const { result, epochs, isEmpty } = restoreMember(files, { ...options, mayBegin }, makeState);
-  return restored(result, {
-    epochs,
-    roster: readRosterFile(files, options.snapDir),
-    isUnknown: epochs.isUnknown,
-    isEmpty,
-  });
+  return restored(result, restoreRoster(files, options.snapDir), { epochs, isUnknown: epochs.isUnknown, isEmpty });
 }
 
 /** Restores a server on its own, with the same errors. */
@@ -68,17 +63,19 @@ export function bootStandalone(files: Files, options: StandaloneBoot, makeState:
   const result = recover(files, options, makeState);
   // A member's data that is continued alone is a different history from here on, even if its zxids look the same.
   if (readHistoryIdFile(files, snapDir) !== 0) writeEpochFile(files, snapDir, 'historyId', options.leftEnsemble());
-  const roster = ownRoster(files, snapDir, options.newKey ?? '');
-  return restored(result, { epochs: { accepted: 0, current: 0 }, roster, isUnknown: false, isEmpty: false });
+  const roster = restoreRoster(files, snapDir, options.newKey);
+  return restored(result, roster, { epochs: { accepted: 0, current: 0 }, isUnknown: false, isEmpty: false });
 }
 
 function restored(
   result: RecoveryResult<RestoredState>,
-  standing: Pick<Recovered, 'epochs' | 'roster' | 'isUnknown' | 'isEmpty'>,
+  { roster, notes }: ReturnType<typeof restoreRoster>,
+  standing: Pick<Recovered, 'epochs' | 'isUnknown' | 'isEmpty'>,
 ): Restored {
   const { target: state, replayed } = result;
   state.finish();
-  return { result, state, replayed, isNew: result.snapshotFile === undefined && !standing.isEmpty, ...standing };
+  const isNew = result.snapshotFile === undefined && !standing.isEmpty;
+  return { result: { ...result, notes: [...result.notes, ...notes] }, state, replayed, roster, isNew, ...standing };
 }
 
 const historyIsSetAside = (snapDir: string): RecoveryRefused =>

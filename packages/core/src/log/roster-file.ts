@@ -1,7 +1,7 @@
-// The file of a roster (zab/roster.ts), beside the epochs. The same text travels from a leader to its learners: the key in
-// hexadecimal, then the ids of the servers, separated by blanks.
+// The file of a roster (zab/roster.ts), beside the epochs. The same text travels between leader and learners: the key in
+// hexadecimal, the ids of the servers and a checksum, separated by blanks.
 
-import { decodeText, encodeText } from '@corral/protocol';
+import { crc32, decodeText, encodeText } from '@corral/protocol';
 import type { Files } from './files.ts';
 
 export const rosterFile = 'roster';
@@ -17,27 +17,34 @@ export const emptyRoster: RosterRecord = { key: '', corral: [] };
 
 const bytesMax = 65536;
 
-export const formatRoster = ({ key, corral }: RosterRecord): string => [key, ...corral].join(' ');
+export function formatRoster({ key, corral }: RosterRecord): string {
+  const text = [key, ...corral].join(' ');
+  return `${text} ${crc32(encodeText(text))}`;
+}
 
 /** Returns undefined when the bytes are no roster. */
 export function parseRoster(bytes: Uint8Array): RosterRecord | undefined {
   if (bytes.length > bytesMax) return undefined;
-  const [key, ...sids] = decodeText(bytes, 0, bytes.length).trimEnd().split(' ');
-  const isValid = /^([0-9a-f]{64})?$/.test(key) && sids.every((sid) => /^\d{1,16}$/.test(sid));
-  return isValid ? { key, corral: sids.map(Number) } : undefined;
+  const text = decodeText(bytes, 0, bytes.length);
+  const [key, ...numbers] = text.split(' ');
+  const record = { key, corral: numbers.slice(0, -1).map(Number) };
+  return /^([0-9a-f]{64})?$/.test(key) && formatRoster(record) === text ? record : undefined;
 }
 
-/** A damaged file counts as missing. That may cost sessions, but never data. */
-export function readRosterFile(files: Files, dir: string): RosterRecord {
-  if (!files.list(dir).includes(rosterFile)) return emptyRoster;
-  return parseRoster(files.read(`${dir}/${rosterFile}`, 0, bytesMax)) ?? emptyRoster;
-}
-
-/** The roster of a standalone server, which takes `newKey` if it has none yet. */
-export function ownRoster(files: Files, dir: string, newKey: string): RosterRecord {
-  const found = readRosterFile(files, dir);
-  if (found.key !== '' || newKey === '') return found;
-  const roster = { key: newKey, corral: [] };
-  files.writeDurably(`${dir}/${rosterFile}`, encodeText(formatRoster(roster)));
-  return roster;
+/**
+ * A damaged file counts as missing, with a note. That may cost sessions, but never data. `newKey` is for a standalone
+ * server, which stores it if it finds no other.
+ */
+export function restoreRoster(files: Files, dir: string, newKey = ''): { roster: RosterRecord; notes: string[] } {
+  const path = `${dir}/${rosterFile}`;
+  const found = files.list(dir).includes(rosterFile)
+    ? parseRoster(files.read(path, 0, Math.min(bytesMax, files.size(path))))
+    : emptyRoster;
+  const notes = found === undefined ? [`${path} is damaged: sessions expire unless another member has their key`] : [];
+  let roster = found ?? emptyRoster;
+  if (roster.key === '' && newKey !== '') {
+    roster = { key: newKey, corral: [] };
+    files.writeDurably(path, encodeText(formatRoster(roster)));
+  }
+  return { roster, notes };
 }

@@ -53,6 +53,11 @@ export class WatchNotifier implements StateObserver {
     this.#report(eventTypes.nodeChildrenChanged);
   }
 
+  accessChanged(isEnabled: boolean): void {
+    const message = `the access rules have changed, and are ${isEnabled ? 'enforced' : 'NOT enforced'}`;
+    this.#ctx.host.note({ kind: 'ensemble', level: 'info', message });
+  }
+
   softQuotaExceeded(path: string): void {
     this.#ctx.host.note({ kind: 'softQuotaExceeded', path });
   }

@@ -17,6 +17,7 @@ export type StateOptions = Pick<ReplicaOptions, 'tickMs' | 'extendedTypes' | 'em
 /** Hears of what happens to the state while it serves clients. */
 export interface StateObserver extends TreeObserver {
   softQuotaExceeded(path: string): void;
+  accessChanged?(isEnabled: boolean): void;
 }
 
 export class State {
@@ -47,6 +48,7 @@ export class State {
    */
   apply(header: TxnHeader, txn: Txn, partDone?: (part: SingleTxn, node: number, index: number) => void): number {
     const { tree, sessions } = this;
+    const { rules } = this.access;
     let node = -1;
     switch (txn.kind) {
       case 'createSession':
@@ -68,6 +70,7 @@ export class State {
         node = tree.apply(header, txn);
     }
     for (const path of this.quotas.settle()) this.#observer?.softQuotaExceeded(path);
+    if (this.access.rules !== rules) this.#observer?.accessChanged?.(this.access.isEnabled);
     tree.digest.settle();
     tree.lastZxid = header.zxid;
     return node;

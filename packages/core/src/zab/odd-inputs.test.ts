@@ -2,7 +2,7 @@
 
 import { JuteWriter, opcodes, packetTypes, writePacket, zxidOf } from '@corral/protocol';
 import type { SessionId, Zxid } from '@corral/protocol';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { ConfigFiles } from '../hosting/config-files.ts';
 import { MemoryCluster } from '../testing/memory-cluster.ts';
 import type { ClusterNode } from '../testing/memory-cluster.ts';
@@ -79,4 +79,22 @@ test('a state that is named after an epoch is not given up for one without its l
   parts.known.history.decide(zxidOf(2, 0));
   keepDecided(parts, 3, zxidOf(1, 2));
   expect(() => keepDecided(parts, 3, zxidOf(1, 1))).toThrow(/decided/);
+});
+
+// Otherwise a split vote gives it another try, and two healthy servers can take turns at following it for ever.
+test('a leader of another history counts as out of reach', () => {
+  const { cluster, leader, follower } = used();
+  follower.restart();
+  const failed = vi.spyOn(follower.zab.election, 'didNotLead');
+  cluster.settleUntil(() => follower.zab.role?.phase === 'synchronisation');
+  send(leader, follower, [[packetTypes.historyId, 12345, new Uint8Array(1)]]);
+  expect(failed.mock.calls[0].slice(0, 2)).toEqual([leader.sid, false]);
+});
+
+test.each(['no key', ' 1 2 12345', ' 1'.repeat(40_000)])('a malformed roster is not kept (%#)', (text) => {
+  const { leader, follower } = used();
+  const { role, roster } = follower.zab;
+  const before = roster.text;
+  send(leader, follower, [[packetTypes.roster, -1, new TextEncoder().encode(text)]]);
+  expect([follower.halts, follower.zab.role === role, roster.text]).toEqual([[], false, before]);
 });

@@ -3,7 +3,8 @@
 // that is down does not weaken the others.
 //
 // The key needs no agreement of its own. A leader stores it before it enters its epoch, and so does each learner. Once that
-// epoch is established, every later leader has entered it or a later one, and so has the key.
+// epoch is established, every later leader has entered it or a later one, and so has the key. A leader that has
+// lost its file takes the key of the most advanced learner.
 
 import { emptyRoster, formatRoster } from '../log/roster-file.ts';
 import type { RosterRecord } from '../log/roster-file.ts';
@@ -39,7 +40,7 @@ export class Roster {
   }
 
   /** Leading: notes what the learners run that have promised the epoch. Returns whether the roster has changed. */
-  call(learners: Iterable<LearnerProgress>): boolean {
+  call(learners: readonly LearnerProgress[]): boolean {
     const { options, quorums } = this.#known;
     const corral = new Set([options.sid, ...this.#record.corral.filter((sid) => quorums.knows(sid))]);
     for (const { sid, make, isGone } of learners) {
@@ -47,7 +48,9 @@ export class Roster {
       if (make === 'corral') corral.add(sid);
       else if (make === 'apache') corral.delete(sid);
     }
-    return this.adopt({ key: this.key === '' ? this.#newKey : this.key, corral: [...corral].sort((a, b) => a - b) });
+    const keys = [...learners].sort((a, b) => b.currentEpoch - a.currentEpoch).map(({ key }) => key);
+    const key = [this.key, ...keys].find((one) => one !== '') ?? this.#newKey;
+    return this.adopt({ key, corral: [...corral].sort((a, b) => a - b) });
   }
 
   /** Learning from an Apache leader, which does not say what the others run. */

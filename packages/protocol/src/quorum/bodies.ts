@@ -82,6 +82,9 @@ export function readHistoryId(data: Uint8Array | null): number | undefined {
   return id > -maxHistoryId && id < maxHistoryId ? Number(id) : undefined;
 }
 
+/** The rest of ackEpoch behind that number, where Corral's servers put their roster. */
+export const readRosterBytes = (data: Uint8Array | null): Uint8Array => data?.subarray(12) ?? new Uint8Array(0);
+
 export function writeHistoryId(out: JuteWriter, id: number): void {
   out.long(BigInt(id));
 }

@@ -21,12 +21,13 @@ export function authorizationOf(
   const acl = tree.acl(0);
   const own = scheme === 'ip' ? [{ scheme: 'ip', id: address }] : scheme === 'x509' ? identities : proven;
   // These commands show or replace the whole tree, the rules included.
-  if (view.state.access.isEnabled)
-    return view.access.mayRead(own, accessPath) && permissions.allows(acl, perms.admin, own) ? 'granted' : 'denied';
+  const { isEnabled } = view.state.access;
+  if (isEnabled && !view.access.mayRead(own, accessPath)) return 'denied';
+  const isNamedByRules = isEnabled && !view.access.mayRead([], accessPath);
   // Anybody can invent a user of the digest scheme: what the list gives to everyone is for callers on this machine alone.
   const isHere = scheme === 'ip' && isLoopbackAddress(address);
   const mayAll = Object.values(perms).every(
-    (perm) => permissions.names(acl, perm, own) || (isHere && permissions.allows(acl, perm, own)),
+    (perm) => permissions.names(acl, perm, own) || ((isHere || isNamedByRules) && permissions.allows(acl, perm, own)),
   );
   if (mayAll) return 'granted';
   const mayRead = (list: readonly Acl[]): boolean => permissions.allows(list, perms.read, own);

@@ -179,6 +179,7 @@ export interface ServerFacts {
    * ACL of the root node; and, with the scheme ip, callers on this machine if it gives ALL to everyone.
    */
   authorize(credential: Credential): Promise<Authorization>;
+  hasAccessRules(): boolean;
   takeSnapshot(): Promise<TakenSnapshot>;
   /** Replaces the tree by a snapshot; resolves with the zxid it stands for. */
   restore(snapshot: AsyncIterable<Uint8Array>): Promise<{ readonly lastZxid: number }>;

@@ -264,7 +264,7 @@ async function serveCommand(
   if (request.method !== method) {
     return sendFields(reply.code(500), primary, {}, `${primary} needs the method ${method}`);
   }
-  if (command !== undefined && needsIdentity(command, callerAddress)) {
+  if (command !== undefined && needsIdentity(command, callerAddress, facts)) {
     const denied = await checkIdentity(facts, caller);
     options.audit?.(auditEventOf(primary, caller, denied));
     if (denied !== undefined) return sendOutcome(reply, command.name, denied);
@@ -280,9 +280,9 @@ function auditEventOf(name: string, { authorization, callerAddress, subject }: C
   return { operation: `admin.${name}`, address: callerAddress, identities, code: status === 200 ? 0 : failure };
 }
 
-/** Words show clients to callers on the same machine alone, and so do these commands. */
-const needsIdentity = ({ guard }: Command, callerAddress: string): boolean =>
-  guard === 'changes' || (guard === 'showsClients' && !isLoopbackAddress(callerAddress));
+/** Words show clients to callers on the same machine alone, and so do these commands. They list paths, too. */
+const needsIdentity = ({ guard }: Command, callerAddress: string, facts: ServerFacts): boolean =>
+  guard === 'changes' || (guard === 'showsClients' && (!isLoopbackAddress(callerAddress) || facts.hasAccessRules()));
 
 /** Of a name given twice the last counts; no name is special. */
 function queryOf(request: FastifyRequest): Record<string, string> {

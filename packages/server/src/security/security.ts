@@ -128,7 +128,9 @@ export class Security {
       .filter(({ at }) => daysUntil(at, now) < warningDays)
       .map(({ what, at }) => `${what} ${at > now ? 'expires' : 'expired'} at ${new Date(at).toISOString()}; renew it`);
     const problems = this.#watched.flatMap(({ problem }) => problem ?? []);
-    const { sessionPasswords } = this.#place.config;
+    const { sessionPasswords, superDigest } = this.#place.config;
+    if (superDigest !== undefined && !/^[^:]*:[A-Za-z\d+/]{20,}={0,2}$/.test(superDigest.reveal()))
+      problems.push('superDigest matches no password: set it to the output of corral acl hash, without "digest:"');
     if (sessionPasswords !== 'keyed')
       problems.push(`session.passwords=${sessionPasswords} lets any client take over the session of another`);
     return [...new Set(expiring), ...problems, ...this.#unnamedHosts(), ...(this.isOpenEnsemble ? [openEnsemble] : [])];

@@ -16,14 +16,14 @@ export interface ImportPlan {
 }
 
 const files = new NodeFiles();
-const epochFiles = ['acceptedEpoch', 'currentEpoch'];
+const smallFiles = ['acceptedEpoch', 'currentEpoch', 'roster'];
 
 /** Reads the original to its last byte, and says what would be copied. */
 export function planImport(from: DataDirectories, to: DataDirectories): ImportPlan {
   const [source, target] = [directoriesOf(from), directoriesOf(to)];
   // Snapshots before logs: of an original that somebody writes to, the logs then reach beyond every snapshot.
   const names = files.list(source.snapDir);
-  const kept = [...snapshotsIn(names).map(({ name }) => name), ...epochFiles.filter((name) => names.includes(name))];
+  const kept = [...snapshotsIn(names).map(({ name }) => name), ...smallFiles.filter((name) => names.includes(name))];
   const logs = logFilesIn(files.list(source.logDir)).map(({ name }) => name);
   const pair = (fromDir: string, toDir: string) => (name: string) => ({
     from: path.join(fromDir, name),

@@ -1,4 +1,4 @@
-// Finding 09: a client that knows the id of a session must not be able to compute its password.
+// A client that knows the id of a session must not be able to compute its password.
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -38,7 +38,7 @@ test('a standalone server keeps its key over a restart, and never logs it', asyn
     false,
     true,
   ]);
-  expect(running.log()).not.toContain(readFileSync(join(dataDir, 'version-2', 'roster'), 'utf8'));
+  expect(running.log()).not.toContain(readFileSync(join(dataDir, 'version-2', 'roster'), 'utf8').slice(0, 64));
 });
 
 test('a damaged key opens no session to a guess', async () => {
@@ -47,6 +47,7 @@ test('a damaged key opens no session to a guess', async () => {
   writeFileSync(join(dataDir, 'version-2', 'roster'), 'damaged');
   await using running = await started({ dataDir });
   const { port } = running.server;
+  expect(running.log()).toContain('roster is damaged');
   for (const one of [session, await visit(port)]) expect(await opens(port, guessed(one))).toBe(false);
 });
 

@@ -10,6 +10,7 @@ import {
   packetTypes,
   readAckEpoch,
   readHistoryId,
+  readRosterBytes,
   writeLeaderInfo,
   writePacket,
   zxidNone,
@@ -22,6 +23,7 @@ import type { Greeting, Leading } from './leading.ts';
 import type { LearnerProgress, LearnerState } from './learner-progress.ts';
 import type { Known } from '../known.ts';
 import type { RoleParts } from '../role-parts.ts';
+import { parseRoster } from '../../log/roster-file.ts';
 
 export interface DiscoveryNext {
   /** A quorum has promised the epoch, which is on disk here, too. */
@@ -147,7 +149,9 @@ export class LeaderDiscovery {
     learner.currentEpoch = current ?? -1;
     if (identity.contradicts(learner.historyId ?? 0, this.#isChosen)) return this.#keepOut(learner);
     learner.state = 'acknowledged';
-    learner.make = learner.historyId === undefined ? 'apache' : 'corral';
+    const roster = parseRoster(readRosterBytes(packet.data));
+    learner.make = roster === undefined ? 'apache' : 'corral';
+    learner.key = roster?.key ?? '';
     if (this.#isOver) return this.#next.joined(learner);
     if (current === undefined) return; // has promised this epoch before: nothing can be concluded from it
     if (isAhead(current, packet.zxid, epochs.current, this.#initialLast)) {
@@ -171,7 +175,7 @@ export class LeaderDiscovery {
         this.#next.promised(epoch);
       });
     this.#isChosen = true;
-    this.#parts.roster.call(promised);
+    this.#parts.roster.call(promised.filter(({ make }) => make === 'corral'));
     this.#parts.disk.secureBase(() => identity.choose(promised, enter));
     for (const learner of promised) if (identity.contradicts(learner.historyId ?? 0, true)) this.#keepOut(learner);
   }

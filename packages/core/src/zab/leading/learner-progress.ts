@@ -33,6 +33,8 @@ export class LearnerProgress {
   historyId: number | undefined;
   /** Known once it has promised the epoch. */
   make: 'unknown' | 'corral' | 'apache' = 'unknown';
+  /** The session key that it came with, if any. */
+  key = '';
   /** Whether it has acknowledged NEWLEADER. */
   hasHistory = false;
   /** Highest proposal of this epoch that it has accepted. */

@@ -126,14 +126,18 @@ export class Synchroniser {
 
   /** Drops a learner that would serve its clients without the access rules. */
   turnsAway(learner: LearnerProgress): boolean {
-    if (learner.make !== 'apache' || !this.#parts.app.hasAccessRules) return false;
+    if (!this.#isUnwelcome(learner)) return false;
     this.#leading.drop(learner, 'it is an Apache server and would ignore the access rules; see corral access disable');
     return true;
   }
 
+  #isUnwelcome({ make }: LearnerProgress): boolean {
+    return make === 'apache' && this.#parts.app.hasAccessRules;
+  }
+
   #callRoster(): void {
     const { learners } = this.#leading;
-    if (!this.#parts.roster.call(learners.values())) return;
+    if (!this.#parts.roster.call([...learners.values()].filter((learner) => !this.#isUnwelcome(learner)))) return;
     for (const other of learners.values())
       if (other.isForwarded) this.#broadcast!.sendTo(other, () => this.#tellRoster(other));
   }

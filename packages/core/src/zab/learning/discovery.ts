@@ -59,7 +59,7 @@ export class Discovery {
     invariant(known.epochs.accepted === this.epoch, 'a promise is on disk before it is given', known.epochs);
     const { isUnknown, replacement, history } = known;
     const last = isUnknown || replacement.isDueFrom(this.#leader) ? zxidNone : history.last;
-    this.#link.promise(current, last, identity.told);
+    this.#link.promise(current, last, identity.told, this.#parts.roster.text);
     promised();
   }
 }

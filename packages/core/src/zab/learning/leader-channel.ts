@@ -4,6 +4,7 @@
 import {
   JuteWriter,
   beginPacket,
+  encodeText,
   endPacket,
   limits,
   opcodes,
@@ -73,10 +74,11 @@ export class LeaderChannel implements LeaderAccess {
   }
 
   /** Undefined: this epoch was promised before, so the promise must not count again. */
-  promise(current: Epoch | undefined, last: Zxid, historyId: number): void {
+  promise(current: Epoch | undefined, last: Zxid, historyId: number, roster: string): void {
     this.#packet(packetTypes.ackEpoch, last, (out) => {
       writeAckEpoch(out, current);
       writeHistoryId(out, historyId);
+      out.raw(encodeText(roster));
     });
   }
 

@@ -70,6 +70,7 @@ export function fakeFacts(argv: readonly string[] = [], changes: Partial<ServerF
     directoryBytes: () => ({ dataDir: 67109337, dataLogDir: 67109338 }),
     slowFsyncs: () => 0,
     lastSnapshot: () => ({ zxid: 0x2b, takenAt: 1795377991062 }),
+    hasAccessRules: () => false,
     security: { warnings: () => [], daysLeft: () => undefined },
     setBudgets: (changes) => ({ perAddress: 0, perIdentity: 0, ...changes }),
     traceMask: () => traceMask,
