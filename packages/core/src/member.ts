@@ -2,7 +2,15 @@
 // the request pipeline, which knows sessions and trees, with Zab, which knows bytes with a zxid.
 
 import { counterOf, epochOf, formatZxid } from '@corral/protocol';
-import type { EnsembleConfig, Epoch, ForwardedRequest, HandOver, SessionId, Zxid } from '@corral/protocol';
+import type {
+  EnsembleConfig,
+  Epoch,
+  ForwardedRequest,
+  HandOver,
+  RosterRecord,
+  SessionId,
+  Zxid,
+} from '@corral/protocol';
 import { Engine } from './engine.ts';
 import type { EnsembleHost, Entry, Input, Moment, RecoveryTarget, SnapshotSource } from './effects.ts';
 import { appendRawRecord, appendRecord } from './log/log-codec.ts';
@@ -29,7 +37,6 @@ import type {
   Ordering,
   RestoredHistory,
 } from './zab/zab.ts';
-import type { RosterRecord } from './log/roster-file.ts';
 
 /** The state on a member's disk when it starts. */
 export interface Recovered {

@@ -117,3 +117,5 @@ export { digestAcceptor, digestInitiator, digestSecret, saslServices } from './s
 export type { DigestLogin, SaslAcceptor, SaslService } from './sasl/digest-md5.ts';
 export { sameSecret } from './same-secret.ts';
 export { tlsRefusalIn, tlsRefusals } from './tls-refusals.ts';
+export { emptyRoster, formatRoster, parseRoster, rosterBytesMax } from './quorum/roster.ts';
+export type { RosterRecord } from './quorum/roster.ts';

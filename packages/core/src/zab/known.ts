@@ -1,7 +1,7 @@
 // The facts that a member knows: the time, its configuration, its history, its promises. Every phase of Zab reads them. The
 // history and the epochs change with what is on the disk (zab-disk.ts).
 
-import type { Zxid } from '@corral/protocol';
+import type { RosterRecord, Zxid } from '@corral/protocol';
 import type { EnsembleNote, Host } from '../effects.ts';
 import type { Configuration } from './configuration.ts';
 import { DecisionTrace } from './decision-trace.ts';
@@ -12,7 +12,6 @@ import type { Quorums } from './quorum.ts';
 import { RepeatedNotes } from './repeated-notes.ts';
 import { ZabStats } from './zab-stats.ts';
 import type { EnsembleOptions, Epochs, RestoredHistory } from './zab.ts';
-import type { RosterRecord } from '../log/roster-file.ts';
 
 /** How a member starts: what its disk holds. */
 export interface ZabStart {

@@ -6,8 +6,8 @@
 // epoch is established, every later leader has entered it or a later one, and so has the key. A leader that has
 // lost its file takes the key of the most advanced learner.
 
-import { emptyRoster, formatRoster } from '../log/roster-file.ts';
-import type { RosterRecord } from '../log/roster-file.ts';
+import { emptyRoster, formatRoster } from '@corral/protocol';
+import type { RosterRecord } from '@corral/protocol';
 import type { Known } from './known.ts';
 import type { LearnerProgress } from './leading/learner-progress.ts';
 import type { ZabDisk } from './zab-disk.ts';

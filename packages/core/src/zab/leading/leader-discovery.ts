@@ -8,6 +8,7 @@ import {
   epochMax,
   formatZxid,
   packetTypes,
+  parseRoster,
   readAckEpoch,
   readHistoryId,
   readRosterBytes,
@@ -23,7 +24,6 @@ import type { Greeting, Leading } from './leading.ts';
 import type { LearnerProgress, LearnerState } from './learner-progress.ts';
 import type { Known } from '../known.ts';
 import type { RoleParts } from '../role-parts.ts';
-import { parseRoster } from '../../log/roster-file.ts';
 
 export interface DiscoveryNext {
   /** A quorum has promised the epoch, which is on disk here, too. */

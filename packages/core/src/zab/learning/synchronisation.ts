@@ -2,13 +2,12 @@
 // its end (TRUNC), or replaced by a snapshot (SNAP). The missing transactions then arrive as proposals, and behind the last of
 // them NEWLEADER.
 
-import { ProtocolError, epochOf, formatZxid, parseEnsembleConfig, readNewLeader } from '@corral/protocol';
+import { ProtocolError, epochOf, formatZxid, parseEnsembleConfig, parseRoster, readNewLeader } from '@corral/protocol';
 import type { EnsembleConfig, Epoch, QuorumPacket, Zxid } from '@corral/protocol';
 import { historySays } from '../history-identity.ts';
 import type { RoleParts } from '../role-parts.ts';
 import type { Intake } from './intake.ts';
 import { enterEpoch, keepDecided } from './learner-safety.ts';
-import { parseRoster } from '../../log/roster-file.ts';
 
 export class Synchronisation {
   readonly #parts: RoleParts;
