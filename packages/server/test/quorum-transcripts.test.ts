@@ -277,5 +277,6 @@ it('the recordings hold every type of packet but for those that only Corral send
     packetTypes.differs,
     packetTypes.historyId,
     packetTypes.shared,
+    packetTypes.roster,
   ]);
 });

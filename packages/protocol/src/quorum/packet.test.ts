@@ -92,7 +92,7 @@ describe('packets as Apache servers write them', () => {
     expect(toHex(encode([packet!]))).toBe(hex.replaceAll(/\s/g, ''));
   });
 
-  test('have the nineteen types, each with its own number; four more are extensions', () => {
+  test('have the nineteen types, each with its own number; five more are extensions', () => {
     const theirs = Array.from({ length: 19 }, (_, i) => i + 1);
     expect([...packetNames.keys()].sort((a, b) => a - b)).toEqual([
       ...theirs,
@@ -100,6 +100,7 @@ describe('packets as Apache servers write them', () => {
       packetTypes.differs,
       packetTypes.historyId,
       packetTypes.shared,
+      packetTypes.roster,
     ]);
   });
 });

@@ -102,6 +102,7 @@ it('follower and leader record the same, also for a client that does not wait an
     await follower.client({ timeoutMs: 300_000 }),
     await follower.client({ timeoutMs: 300_000 }),
   ];
+  await follower.word('ruok'); // the line of a session is written in the turn that answers it
   expect(briefly(file).slice(1, -2).sort()).toEqual(worked.toSorted());
   const isDecided = (line: string): boolean => !/Session |^auth|^server|Marshalling/.test(line);
   await leader.word('ruok');
