@@ -2,17 +2,10 @@
 
 import { createHash } from 'node:crypto';
 import type { Acl, AclName } from '@corral/client';
-import { perms } from '@corral/protocol';
+import { permOfLetter, permText } from '@corral/protocol';
 import { UsageError } from './exit-codes.ts';
 
 export const aclNames: readonly AclName[] = ['open', 'readOnly', 'creatorAll'];
-const letters = { c: perms.create, d: perms.delete, r: perms.read, w: perms.write, a: perms.admin } as const;
-
-export const permText = (bits: number): string =>
-  Object.entries(letters)
-    .filter(([, bit]) => (bits & bit) !== 0)
-    .map(([letter]) => letter)
-    .join('');
 
 export const aclEntryText = ({ scheme, id, perms: bits }: Acl): string => `${scheme}:${id}:${permText(bits)}`;
 
@@ -44,9 +37,9 @@ export const isMasked = ({ scheme, id }: Acl): boolean => scheme === 'digest' &&
 function bitsOf(text: string): number {
   let bits = 0;
   for (const letter of text) {
-    if (!Object.hasOwn(letters, letter))
-      throw new UsageError(`"${letter}" is not a permission: they are c, d, r, w and a`);
-    bits |= letters[letter as keyof typeof letters];
+    const bit = permOfLetter.get(letter);
+    if (bit === undefined) throw new UsageError(`"${letter}" is not a permission: they are c, d, r, w and a`);
+    bits |= bit;
   }
   return bits;
 }

@@ -83,21 +83,16 @@ async function visit(
 }
 
 /** Null for a node that is gone. */
-export async function ifThere<T>(answer: Promise<T>): Promise<T | null> {
-  try {
-    return await answer;
-  } catch (error) {
-    if (hasCode(error, 'NoNode')) return null;
-    throw error;
-  }
-}
+export const ifThere = <T>(answer: Promise<T>): Promise<T | null> => nullOn('NoNode', answer);
 
 /** Null for a request that is refused. */
-export async function ifAllowed<T>(answer: Promise<T>): Promise<T | null> {
+export const ifAllowed = <T>(answer: Promise<T>): Promise<T | null> => nullOn('NoAuth', answer);
+
+async function nullOn<T>(code: string, answer: Promise<T>): Promise<T | null> {
   try {
     return await answer;
   } catch (error) {
-    if (hasCode(error, 'NoAuth')) return null;
+    if (hasCode(error, code)) return null;
     throw error;
   }
 }

@@ -57,3 +57,10 @@ export async function readText(argument: string, context: Context): Promise<stri
   const bytes = argument === '-' ? await readAll(context.stdin) : await context.readFile(argument);
   return Buffer.from(bytes).toString();
 }
+
+/** The password in the variable that --password-env names. */
+export function passwordIn({ env }: Context, variable: string): string {
+  const password = env[variable] ?? '';
+  if (password === '') throw new UsageError(`the password is expected in ${variable}, which is empty or not set`);
+  return password;
+}

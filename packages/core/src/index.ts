@@ -26,6 +26,7 @@ export { restoreMember } from './log/restore-member.ts';
 export type { RestoredMember } from './log/restore-member.ts';
 export { isSetAside } from './log/set-aside.ts';
 export type { HistoryDirs } from './log/files.ts';
+export { rosterFile } from './log/roster-file.ts';
 export { newestLogFile } from './log/newest-log.ts';
 export { decidePurge } from './log/purge.ts';
 export type { PurgeDecision, PurgeInput } from './log/purge.ts';
@@ -80,7 +81,7 @@ export type {
   SnapshotSource,
 } from './effects.ts';
 export type { ReplicaOptions } from './options.ts';
-export { AccessError, accessPath, accessSeal, parseAccess, permOfLetter } from './access/document.ts';
+export { AccessError, accessPath, accessSeal, parseAccess } from './access/document.ts';
 export type { AccessDocument, AccessRole } from './access/document.ts';
 export { AccessRules } from './access/rules.ts';
 export { base64 } from './acl/base64.ts';

@@ -6,6 +6,18 @@ import { perms } from './ops.ts';
 import { aclVector } from './records.ts';
 import type { Acl } from './records.ts';
 
+/** Permissions as people write them, in their usual order. */
+export const permOfLetter: ReadonlyMap<string, number> = new Map([
+  ['c', perms.create],
+  ['d', perms.delete],
+  ['r', perms.read],
+  ['w', perms.write],
+  ['a', perms.admin],
+]);
+
+export const permText = (bits: number): string =>
+  [...permOfLetter].map(([letter, bit]) => ((bits & bit) === 0 ? '' : letter)).join('');
+
 export const openAcl: readonly Acl[] = [{ perms: perms.all, id: { scheme: 'world', id: 'anyone' } }];
 
 export function isOpenAcl(acl: readonly Acl[]): boolean {

@@ -1,8 +1,8 @@
 // corral access: roles with permissions on subtrees, which every server enforces in addition to the ACLs of nodes.
 
-import { AccessRules, accessPath, permOfLetter } from '@corral/core';
+import { AccessRules, accessPath } from '@corral/core';
 import type { AccessDocument, Identity } from '@corral/core';
-import { pathProblem, perms } from '@corral/protocol';
+import { pathProblem, permOfLetter, permText, perms } from '@corral/protocol';
 import type { Command } from 'commander';
 import {
   changeRules,
@@ -15,10 +15,11 @@ import {
   withRole,
 } from '../access-rules.ts';
 import type { Change } from '../access-rules.ts';
-import { digestId, permText } from '../acl-text.ts';
+import { digestId } from '../acl-text.ts';
 import type { Context } from '../context.ts';
 import { CodedError, UsageError } from '../exit-codes.ts';
 import { report } from '../output.ts';
+import { passwordIn } from '../values.ts';
 import { examples, lines } from '../verb.ts';
 import { globalsOf, withClient } from '../with-client.ts';
 import type { Task } from '../with-client.ts';
@@ -136,8 +137,7 @@ function permsOf(words: string): number {
 
 async function carryOut(context: Context, command: Command, edit: Edit): Promise<void> {
   const { dryRun = false, force = false, passwordEnv } = command.opts<Flags>();
-  const password = passwordEnv === undefined ? undefined : (context.env[passwordEnv] ?? '');
-  if (password === '') throw new UsageError(`the password is expected in ${passwordEnv}, which is empty or not set`);
+  const password = passwordEnv === undefined ? undefined : passwordIn(context, passwordEnv);
   const change: Change = (before) => ({
     ...edit(before, command.args, password),
     ...(force && { allowLockOut: true }),

@@ -7,6 +7,7 @@ import type { Command } from 'commander';
 import type { Context } from '../context.ts';
 import { UsageError } from '../exit-codes.ts';
 import { report } from '../output.ts';
+import { passwordIn } from '../values.ts';
 import { examples, lines } from '../verb.ts';
 import { writeWhole } from '../whole-file.ts';
 import { globalsOf } from '../with-client.ts';
@@ -26,9 +27,7 @@ export function registerUsers(program: Command, context: Context): void {
       if (!/^[\p{L}\d_][\p{L}\d_./@-]{0,127}$/u.test(username))
         throw new UsageError(`"${username}": a name has up to 128 letters, digits and _ . / @ -`);
       const password =
-        passwordEnv === undefined ? randomBytes(18).toString('base64url') : (context.env[passwordEnv] ?? '');
-      if (password === '')
-        throw new UsageError(`the password is expected in ${passwordEnv}, which is empty or not set`);
+        passwordEnv === undefined ? randomBytes(18).toString('base64url') : passwordIn(context, passwordEnv);
       const isKnown = existsSync(file) && readUsersFile(file).has(username);
       await replaceUser(file, username, usersFileLine({ username, password }));
       context.stderr.write(`${username} ${isKnown ? 'has a new password in' : 'added to'} ${file}\n`);

@@ -1,6 +1,7 @@
 // A snapshot file as a side of diff, sync and export: what a server held at a moment, without a server. Kinds of nodes that
 // servers hide from clients are in there.
 
+import { accessPath } from '@corral/core';
 import type { SnapshotNode } from '@corral/core';
 import { decodeText, perms } from '@corral/protocol';
 import type { Acl } from '@corral/protocol';
@@ -8,7 +9,6 @@ import { NodeFiles, inspectSnapshot } from '@corral/server';
 import { isOwn } from '../copy.ts';
 import type { Copied, CopiedNode } from '../copy.ts';
 import { UsageError } from '../exit-codes.ts';
-import { accessPath } from '@corral/core';
 
 /** By its name, as servers give it. */
 export const isSnapshotFile = (file: string): boolean => /(^|\/)snapshot\.[0-9a-f]+(\.gz|\.snappy)?$/i.test(file);

@@ -32,14 +32,6 @@ export interface AccessDocument {
 
 export class AccessError extends Error {}
 
-export const permOfLetter: ReadonlyMap<string, number> = new Map([
-  ['c', perms.create],
-  ['d', perms.delete],
-  ['r', perms.read],
-  ['w', perms.write],
-  ['a', perms.admin],
-]);
-
 /** Whether a member stands for more than one name. */
 export const isPattern = (member: string): boolean => member.startsWith('ip:') || member.endsWith('*');
 

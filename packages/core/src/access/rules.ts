@@ -1,9 +1,10 @@
 // Evaluates access rules. Among the rules of a caller's roles, those with the longest path at or above a node decide
 // together. Without any, access is denied.
 
+import { permOfLetter } from '@corral/protocol';
 import { inRange } from '../acl/ip-address.ts';
 import type { Identity } from '../acl/schemes.ts';
-import { AccessError, isPattern, parseAccess, permOfLetter } from './document.ts';
+import { AccessError, isPattern, parseAccess } from './document.ts';
 import type { AccessDocument } from './document.ts';
 
 /** The rules that decide for a caller and a node. */

@@ -4,7 +4,7 @@
 import { appendFileSync, closeSync, constants, existsSync, openSync, renameSync, statSync } from 'node:fs';
 import { RepeatedNotes } from '@corral/core';
 import type { AuditEvent, Identity } from '@corral/core';
-import { errorName, formatSessionId, formatZxid, perms } from '@corral/protocol';
+import { errorName, formatSessionId, formatZxid, permText } from '@corral/protocol';
 import type { Acl } from '@corral/protocol';
 import { escapeControls } from '../config/escape.ts';
 import type { Config } from '../config/load.ts';
@@ -31,7 +31,6 @@ const nodeTypes = [
   'persistent_with_ttl',
   'persistent_sequential_with_ttl',
 ];
-const letters = Object.entries({ c: perms.create, d: perms.delete, r: perms.read, w: perms.write, a: perms.admin });
 
 const cut = (text: string, max: number): string => (text.length > max ? `${text.slice(0, max)}...` : text);
 
@@ -46,8 +45,7 @@ const nameOf = ({ scheme, id }: Acl['id']): string =>
 
 const identityText = (identity: Acl['id']): string => `${cut(identity.scheme ?? '', nameMax)}:${nameOf(identity)}`;
 
-const aclText = ({ id, perms: bits }: Acl): string =>
-  `${identityText(id)}:${letters.map(([letter, bit]) => ((bits & bit) === 0 ? '' : letter)).join('')}`;
+const aclText = ({ id, perms: bits }: Acl): string => `${identityText(id)}:${permText(bits)}`;
 
 /** Writes each list of identities once. Invented ones cannot push the others out, and have had a line of their own. */
 function usersAs(text: (identity: Identity) => string): (event: AuditEvent) => string[] {

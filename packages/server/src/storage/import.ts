@@ -3,7 +3,7 @@
 
 import { copyFileSync, existsSync } from 'node:fs';
 import * as path from 'node:path';
-import { logFilesIn, snapshotsIn } from '@corral/core';
+import { logFilesIn, rosterFile, snapshotsIn } from '@corral/core';
 import { diagnose, directoriesOf } from './doctor.ts';
 import type { DataDirectories, Diagnosis } from './doctor.ts';
 import { NodeFiles } from './node-files.ts';
@@ -16,7 +16,7 @@ export interface ImportPlan {
 }
 
 const files = new NodeFiles();
-const smallFiles = ['acceptedEpoch', 'currentEpoch', 'roster'];
+const smallFiles = ['acceptedEpoch', 'currentEpoch', rosterFile];
 
 /** Reads the original to its last byte, and says what would be copied. */
 export function planImport(from: DataDirectories, to: DataDirectories): ImportPlan {
