@@ -102,6 +102,8 @@ function readBack(
     for (const path of all) if (valueIn(reader, path) === 'unreadable') reader.submit({ kind: 'get', path });
     // A long run leaves thousands of nodes, which are read one by one.
     cluster.runUntil(() => reader.isIdle, convergenceMs + readMs * all.length);
+    // An ensemble may have come together on disks that are too slow for any leader to last.
+    if (!reader.isIdle || all.some((path) => valueIn(reader, path) === 'unreadable')) cluster.scheduler.endStalls?.();
   }
   for (const { path, value } of expected) {
     const found = valueIn(reader, path);

@@ -107,3 +107,15 @@ function stopAfter(disk: MemoryFiles, changes: number, work: () => void): boolea
     files = disk;
   }
 }
+
+test.each([1, 6, 15])('a log of %i bytes is damage only if it was whole once, wherever the snapshot is', (size) => {
+  for (const snapshot of [3, 5]) {
+    files.writeDurably(`data/snapshot.${snapshot}`, snapshotOf(snapshot, []));
+    files.writeDurably('logs/log.4', logOf([]).slice(0, size));
+    files.writeDurably('data/newestLog', newestLogContent('logs/log.4'));
+    expect(refusal().facts).toMatchObject({ file: 'logs/log.4', isDamage: true });
+    files.writeDurably('data/newestLog', newestLogContent('logs/log.1'));
+    expect(start()).toBe(snapshot);
+    expect(files.list('logs')).not.toContain('log.4');
+  }
+});

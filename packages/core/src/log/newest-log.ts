@@ -17,12 +17,17 @@ export function forgetNewestLog(files: Files, { snapDir }: HistoryDirs): void {
   if (files.list(snapDir).includes(newestLogFile)) files.remove(`${snapDir}/${newestLogFile}`);
 }
 
+/** The path of the latest log whose first batch was durable; empty when none is recorded. */
+export function readNewestLog(files: Files, snapDir: string): string {
+  if (!files.list(snapDir).includes(newestLogFile)) return '';
+  const text = files.read(`${snapDir}/${newestLogFile}`, 0, 4096);
+  return decodeText(text, 0, text.length).trim();
+}
+
 /** Throws RecoveryRefused when transactions were logged behind `last`, and neither their log nor a later state is there. */
 export function checkNewestLog(files: Files, { snapDir, logDir }: HistoryDirs, last: Zxid): void {
-  if (!files.list(snapDir).includes(newestLogFile)) return;
   const file = `${snapDir}/${newestLogFile}`;
-  const text = files.read(file, 0, 4096);
-  const path = decodeText(text, 0, text.length).trim();
+  const path = readNewestLog(files, snapDir);
   const at = path.lastIndexOf('/');
   const [dir, name] = [path.slice(0, at), path.slice(at + 1)];
   const [expected] = logFilesIn([name]);

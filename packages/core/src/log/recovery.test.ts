@@ -2,6 +2,7 @@ import { formatZxid } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { logFileName, snapshotFileName } from './file-names.ts';
+import { newestLogContent, newestLogFile } from './newest-log.ts';
 import { recover } from './recovery.ts';
 import type { RecoveryResult, RecoveryTarget } from './recovery.ts';
 import { RecoveryRefused } from './recovery-refused.ts';
@@ -337,6 +338,7 @@ describe('every single fault in a small directory', () => {
       const size = files.size(`${dir}/${name}`);
       for (let cut = 0; cut < size; cut++) {
         prepare();
+        files.writeDurably(`${dir}/${newestLogFile}`, newestLogContent(`${dir}/log.7`));
         change(name, (bytes) => bytes.slice(0, cut));
         const got = outcome(whole);
         counts.set(got, (counts.get(got) ?? 0) + 1);

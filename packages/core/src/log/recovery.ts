@@ -12,7 +12,7 @@ import * as faults from './log-faults.ts';
 import { logHeaderBytes } from './log-codec.ts';
 import { LogScanner } from './log-scanner.ts';
 import type { LogEnd, LogRecord } from './log-scanner.ts';
-import { checkNewestLog } from './newest-log.ts';
+import { checkNewestLog, readNewestLog } from './newest-log.ts';
 import { RecoveryRefused } from './recovery-refused.ts';
 import type { RefusalFacts } from './recovery-refused.ts';
 import { Repairs } from './repairs.ts';
@@ -279,12 +279,13 @@ class Recovery<T extends RecoveryTarget> {
   }
 
   /**
-   * A crash while the file was made leaves less than a header, or zeros where the header was to be. Zeros also when a
-   * snapshot is newer: what it holds may have been decided by others while the disk here was still writing.
+   * A crash or a full disk leaves less than a header in a new file, or zeros in its place. A snapshot may be newer than such
+   * a file: others can decide its transactions while the disk here is still writing.
    */
   #cutInHeader(path: string, log: NamedFile): boolean {
     const size = this.#files.size(path);
-    if (size > 0 && size < logHeaderBytes && log.zxid > this.#last) return true;
+    // A log that was recorded as the newest had its header once, so something else has cut it.
+    if (size < logHeaderBytes) return !readNewestLog(this.#files, this.#options.snapDir).endsWith(`/${log.name}`);
     for (let offset = 0; offset < size; offset += 1 << 20) {
       if (this.#files.read(path, offset, 1 << 20).some((byte) => byte !== 0)) return false;
     }

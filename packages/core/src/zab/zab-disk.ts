@@ -2,7 +2,7 @@
 // state in memory changes once the disk is done, whatever role this server has by then.
 
 import { zxidHex } from '@corral/protocol';
-import type { EnsembleConfig, JuteWriter, Zxid } from '@corral/protocol';
+import type { EnsembleConfig, Epoch, JuteWriter, Zxid } from '@corral/protocol';
 import type { DiskOp, EnsembleHost, Entry, EpochFile } from '../effects.ts';
 import { invariant } from '../invariant.ts';
 import type { Differences } from './differences.ts';
@@ -91,7 +91,16 @@ export class ZabDisk {
     else this.#ops.whenLogged(then);
   }
 
-  writeEpoch(file: EpochFile, value: number, then: () => void): void {
+  /**
+   * A learner has the history of this epoch's leader. Its vote returns with the write, even if the role has ended by then:
+   * a restart would give it back too, and the others may need it for a quorum.
+   */
+  enterEpoch(epoch: Epoch, then: () => void): void {
+    this.writeEpoch('currentEpoch', epoch, then, () => (this.#known.isUnknown = false));
+  }
+
+  /** `record` runs once the file is durable, in any role; `then` only in the role that asked. */
+  writeEpoch(file: EpochFile, value: number, then: () => void, record: () => void = nothing): void {
     const { accepted, current } = this.#known.epochs;
     if (file === 'acceptedEpoch') invariant(value > accepted, 'a promise is not taken back', { value, accepted });
     if (file === 'currentEpoch')
@@ -99,7 +108,10 @@ export class ZabDisk {
         value,
         accepted,
       });
-    const op = this.#ops.start(() => (this.#known.epochs[keys[file]] = value), then);
+    const op = this.#ops.start(() => {
+      this.#known.epochs[keys[file]] = value;
+      record();
+    }, then);
     this.#parts.host.writeEpoch(op, file, value);
   }
 

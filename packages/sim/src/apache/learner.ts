@@ -164,13 +164,12 @@ export class ApacheLearner implements Role {
     const { known, disk, ghost } = this.#parts;
     this.#lastAtNewLeader = known.history.last;
     const entered = this.#afterDisk('entered', () => {
-      known.isUnknown = false;
       if (this.#isEarly) ghost.mark('Apache acknowledges proposals before NEWLEADER', this.#following.acknowledge());
       else this.#following.skipDecided();
       this.#line.send('ack', this.#epochStart);
     });
     // Older releases write the epoch first, and lose data by it.
-    disk.whenLogged(() => disk.writeEpoch('currentEpoch', epochOf(this.#epochStart), entered));
+    disk.whenLogged(() => disk.enterEpoch(epochOf(this.#epochStart), entered));
   }
 
   #upToDate(): void {

@@ -2,7 +2,7 @@
 // durable snapshot and the transactions of all durable log files. It is updated with every record, and reads a file
 // again only after cuts and renames. It shares nothing with recovery except the checksum.
 
-import { adler32 } from '@corral/protocol';
+import { adler32, decodeText } from '@corral/protocol';
 import type { SimDisk } from '../disk.ts';
 import { hashBytes } from '../trace.ts';
 import type { SimFile } from '../sim-file.ts';
@@ -29,6 +29,7 @@ const logPrefix = `${dataDir}/log.`;
 const snapshotPrefix = `${dataDir}/snapshot.`;
 const acceptedFile = `${dataDir}/acceptedEpoch`;
 const currentFile = `${dataDir}/currentEpoch`;
+const rosterFile = `${dataDir}/roster`;
 const headerBytes = 16;
 const prefixBytes = 12;
 const twoTo32 = 4294967296;
@@ -90,6 +91,12 @@ export class DurableHistory {
   get currentEpoch(): number {
     this.#refresh();
     return this.#epochs.current;
+  }
+
+  /** Empty when there is none. */
+  get sessionKey(): string {
+    const file = this.#disk.durableNames.get(rosterFile);
+    return file === undefined ? '' : decodeText(file.durable, 0, file.safeSize).split(' ')[0];
   }
 
   // Changes of the disk.

@@ -2,6 +2,7 @@
 
 import type { Attempt, Ghost, ServerView } from './ghost.ts';
 import { counterOfZxid, epochOfZxid, hex, isQuorumOf } from './ghost.ts';
+import { checkLearnerKey } from './session-key.ts';
 
 /** A leader announces an epoch. */
 export function announced(ghost: Ghost, view: ServerView, epoch: number): void {
@@ -27,6 +28,8 @@ export function announced(ghost: Ghost, view: ServerView, epoch: number): void {
     config: undefined,
     isEstablished: false,
     decidedThen: ghost.isQuorum(new Set(self)) ? ghost.lastDecided : undefined,
+    decidedBefore: undefined,
+    key: undefined,
   });
 }
 
@@ -113,7 +116,9 @@ export function isToBegin(ghost: Ghost, attempt: Attempt): void {
 
 /** A server's claim about the end of its history agrees with its disk. */
 export function checkClaim(ghost: Ghost, view: ServerView, where: string, claimed: number): void {
-  const { last } = view.history;
+  const { last, currentEpoch } = view.history;
+  // The claim may leave in the same event in which the epoch became durable, before the auditor has looked at the disk.
+  if (view.isAmnesic) currentEpochChanged(ghost, view, currentEpoch);
   if (view.isAmnesic) {
     if (claimed > 0 || (claimed === 0 && view.hasForgotten))
       ghost.fail(24, 'amnesia', `${view.sid} has lost its disk and claims ${hex(claimed)} in ${where}`);
@@ -163,6 +168,7 @@ export function hasHistory(ghost: Ghost, view: ServerView, leader: number, epoch
   }
   if (view.isForeign === true)
     ghost.fail(51, 'one history', `${sid} has the data of another ensemble, and follows ${leader}`);
+  checkLearnerKey(ghost, view, attempt);
   view.isAmnesic = false;
   view.decidedAtCut = undefined;
   view.isDamaged = false;
@@ -175,6 +181,7 @@ export function hasHistory(ghost: Ghost, view: ServerView, leader: number, epoch
 export function establish(ghost: Ghost, attempt: Attempt): void {
   const { epoch, leader, initialLast } = attempt;
   attempt.isEstablished = true;
+  attempt.decidedBefore = ghost.lastDecided;
   const view = ghost.server(leader);
   markBeginning(ghost, attempt);
   checkQuorums(ghost, attempt);
@@ -301,8 +308,9 @@ export function checkMonotone(
 export function currentEpochChanged(ghost: Ghost, view: ServerView, epoch: number): void {
   // The epochs on the disk of another ensemble are not those of this one.
   if (view.isDamaged && !view.isAmnesic) return;
-  const leader = ghost.promisedTo.get(epoch);
-  if (leader === undefined || leader === view.sid || !view.isVoter) return;
+  // A leader that is a quorum by itself has needed no promise.
+  const leader = ghost.promisedTo.get(epoch) ?? ghost.established.get(epoch);
+  if (leader === undefined || leader === view.sid) return;
   const attempt = ghost.attempt(epoch, leader);
   if (attempt === undefined) return;
   if (ghost.hasHistory(view, attempt.initialLast)) {
@@ -310,5 +318,6 @@ export function currentEpochChanged(ghost: Ghost, view: ServerView, epoch: numbe
     view.isAmnesic = false;
     return;
   }
-  ghost.fail(6, 'history before epoch', `${view.sid} has epoch ${epoch} on disk without ${hex(attempt.initialLast)}`);
+  if (view.isVoter)
+    ghost.fail(6, 'history before epoch', `${view.sid} has epoch ${epoch} on disk without ${hex(attempt.initialLast)}`);
 }

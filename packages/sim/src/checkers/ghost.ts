@@ -40,6 +40,10 @@ export interface Attempt {
   isEstablished: boolean;
   /** Transactions that were decided when a quorum had its history. */
   decidedThen: number | undefined;
+  /** The last transaction that earlier epochs had decided when it was established. */
+  decidedBefore: number | undefined;
+  /** The session key that goes with its history; undefined until it sends NEWLEADER, and for a leader of Apache's. */
+  key: string | undefined;
 }
 
 export interface ServerView {
@@ -52,7 +56,7 @@ export interface ServerView {
   promised: number;
   /** Lost its disk, and was not brought up to date since. */
   isAmnesic: boolean;
-  /** Transactions that were decided when its leader told it to cut its history; set until that is done. */
+  /** Transactions that were decided when its leader told it to cut or replace its history; set until that is done. */
   decidedAtCut: number | undefined;
   /** Something was decided when it lost its disk: it may have been part of that. */
   hasForgotten: boolean;
@@ -205,6 +209,17 @@ export class Ghost {
 
   get lastDecided(): number {
     return this.decided.at(-1)?.zxid ?? 0;
+  }
+
+  /**
+   * The last transaction that was decided in this epoch or before. A superseded leader may cut later ones from a learner: the
+   * learner has promised no later epoch, so no quorum has counted its copy.
+   */
+  decidedBy(epoch: number): number {
+    let last = this.lastDecided;
+    for (const [later, leader] of this.established)
+      if (later > epoch) last = Math.min(last, this.attempt(later, leader)!.decidedBefore!);
+    return last;
   }
 
   server(sid: number): ServerView {

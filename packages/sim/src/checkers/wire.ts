@@ -13,6 +13,7 @@ import { counterOfZxid, epochOfZxid } from './ghost.ts';
 import type { Ghost, ServerView } from './ghost.ts';
 import { Learning } from './learning.ts';
 import * as proposals from './proposals.ts';
+import { checkLeaderKey } from './session-key.ts';
 
 const ignore = (): undefined => undefined;
 
@@ -55,7 +56,7 @@ export class WireAuditor implements NetworkWatcher {
     };
     const fromLeader = (packet: QuorumPacket, name: PacketName, end: number): void => {
       this.#count(name, leader.sid, learner.sid);
-      if (name === 'trunc') learner.decidedAtCut = this.#decidedFor(leader);
+      if (name === 'trunc' || name === 'snap') learner.decidedAtCut = this.ghost.decidedBy(learning.epoch);
       this.#fromLeader(leader, learning, packet, name, end);
       learning.fromLeader(name, packet);
     };
@@ -142,6 +143,7 @@ export class WireAuditor implements NetworkWatcher {
         // A leader that began alone has brought the first configuration into force before it tells anybody.
         if (attempt.isEstablished && ghost.isNewer(attempt.config) && counterOfZxid(attempt.config.version) === 0)
           ghost.configure(attempt.config);
+        checkLeaderKey(ghost, attempt);
         return epochs.isToBegin(ghost, attempt);
       case 'snap':
         // Only an established leader has a state in its own epoch. If it is a quorum by itself, this is the first sign.
@@ -166,12 +168,6 @@ export class WireAuditor implements NetworkWatcher {
       default:
         return;
     }
-  }
-
-  /** A deposed leader cannot know what its successor has decided, and its own learners were not counted for that. */
-  #decidedFor({ leads, applied }: ServerView): number {
-    const { established, lastDecided } = this.ghost;
-    return leads !== undefined && [...established.keys()].some((epoch) => epoch > leads) ? applied : lastDecided;
   }
 
   #proposal(leader: ServerView, { zxid, data }: QuorumPacket): void {

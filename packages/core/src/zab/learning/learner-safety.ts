@@ -53,7 +53,7 @@ export function keepDecided({ known, app }: Pick<RoleParts, 'known' | 'app'>, le
 
 /** History first, then the epoch: the other way round, a crash between them makes a server that looks newer than it is. */
 export function enterEpoch({ disk, identity }: RoleParts, epoch: Epoch, historyId: number, then: () => void): void {
-  disk.whenLogged(() => identity.accept(historyId, () => disk.writeEpoch('currentEpoch', epoch, then)));
+  disk.whenLogged(() => identity.accept(historyId, () => disk.enterEpoch(epoch, then)));
 }
 
 /** A transaction is of no known kind, or out of sequence. The message says which one it is. */

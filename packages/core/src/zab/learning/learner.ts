@@ -193,8 +193,6 @@ export class Learner implements Role {
     const { epoch } = this.#discovery;
     this.sync.newLeader(packet, epoch, () => {
       this.phase = 'established';
-      // The leader counts on this history from the acknowledgement on, so it has a vote.
-      this.#known.isUnknown = false;
       this.#link.acknowledge(epochStart(epoch));
     });
   }
