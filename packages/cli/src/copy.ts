@@ -25,7 +25,7 @@ export interface Copied {
   readonly nodes: readonly CopiedNode[];
   /** Paths of ephemerals, which belong to somebody's session and are not copied. */
   readonly skipped: readonly string[];
-  /** The source has access rules, which are not copied. */
+  /** A snapshot has access rules, which are not copied. */
   readonly hasRules?: boolean;
 }
 
@@ -48,15 +48,10 @@ export async function readNodes(
   const found: { path: string; stat: Stat }[] = [];
   const skipped: string[] = [];
   const isLeftOut = (path: string): boolean => client.fullPath(top) === '/' && isOwn(path);
-  let hasRules = false;
-  const enters = (path: string): boolean => !isLeftOut(path) || path === '/zookeeper';
-  for await (const { path, stat, children } of walk(client, top, call, {
-    maxDepth: recursive ? Infinity : 0,
-    enters,
-  })) {
+  const enters = (path: string): boolean => !isLeftOut(path);
+  for await (const { path, stat } of walk(client, top, call, { maxDepth: recursive ? Infinity : 0, enters })) {
     if (isEphemeral(stat)) skipped.push(path);
-    else if (isLeftOut(path)) hasRules = children.includes('access');
-    else found.push({ path, stat });
+    else if (!isLeftOut(path)) found.push({ path, stat });
   }
   let count = 0;
   const nodes = await inWindows(found, async ({ path }) => {
@@ -64,7 +59,7 @@ export async function readNodes(
     onProgress?.(++count);
     return data === null || acl === null ? null : copied(below(top, path), data, acl.acl);
   });
-  return { nodes: nodes.filter((node) => node !== null), skipped, hasRules };
+  return { nodes: nodes.filter((node) => node !== null), skipped };
 }
 
 function copied(path: string, read: Data, acl: readonly Acl[]): CopiedNode {

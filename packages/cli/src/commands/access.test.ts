@@ -49,7 +49,13 @@ it('keeps a user to a subtree', async () => {
     expect(await as('bob:pw', line)).toMatchObject({ code: 0, err: 'not allowed to list /app/keys\n' });
   expect((await as('bob:pw', 'ping')).code).toBe(0);
   expect((await as('bob:pw', 'doctor')).out).toContain('access rules are enforced');
-  expect((await as('ann:pw', 'export /')).err).toContain('the access rules are left out');
+  await as('bob:pw', 'create /app/public');
+  for (const [user, path] of [
+    ['ann', '/'],
+    ['ann', '/app'],
+    ['bob', '/app/public'],
+  ])
+    expect((await as(`${user}:pw`, `export ${path}`)).err).toContain('the access rules are left out');
   expect((await access(`list -s 127.0.0.1:${corral.port}/app`)).err).toContain('without a chroot');
   expect(await access('can digest:bob write /app/x')).toMatchObject({
     code: 0,

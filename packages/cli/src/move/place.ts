@@ -1,5 +1,7 @@
 // The two sides of export, import, diff and sync: a path on the server of the command line, a path on another one, or a file.
 
+import { ZkError } from '@corral/client';
+import { accessPath } from '@corral/core';
 import type { Context } from '../context.ts';
 import { below, isWithin, readNodes } from '../copy.ts';
 import type { Copied } from '../copy.ts';
@@ -62,20 +64,32 @@ const part = ({ nodes, skipped }: Copied, top: string): Copied => ({
 /** A snapshot by its name, or an exported document. */
 async function readFileOf(file: string, context: Context): Promise<Copied> {
   const { isSnapshotFile, readSnapshotNodes } = await import('./snapshot-nodes.ts');
-  if (isSnapshotFile(file)) return warnedOfRules(readSnapshotNodes(file), context);
-  return { nodes: await parseDocument(await readText(file, context)), skipped: [] };
-}
-
-function warnedOfRules(copied: Copied, { stderr }: Context): Copied {
-  if (copied.hasRules === true) stderr.write('warning: the access rules are left out; see docs/guide/access.md\n');
+  if (!isSnapshotFile(file)) return { nodes: await parseDocument(await readText(file, context)), skipped: [] };
+  const copied = readSnapshotNodes(file);
+  if (copied.hasRules === true) context.stderr.write(rulesWarning);
   return copied;
 }
 
-export async function readTree({ client, call }: Task, path: string, context: Context): Promise<Copied> {
+const rulesWarning = 'warning: the access rules are left out; see docs/guide/access.md\n';
+
+/** A client that may not look at the rules learns from the refusal that they exist. Below a chroot nobody can tell. */
+async function hasRules({ client, call }: Task): Promise<boolean> {
+  if (client.fullPath('/') !== '/') return false;
+  try {
+    return (await client.exists(accessPath, call)) !== null;
+  } catch (error) {
+    if (ZkError.is(error, 'NoAuth')) return true;
+    throw error;
+  }
+}
+
+export async function readTree(task: Task, path: string, context: Context): Promise<Copied> {
+  const { client, call } = task;
   if ((await client.exists(path, call)) === null) return { nodes: [], skipped: [] };
+  if (await hasRules(task)) context.stderr.write(rulesWarning);
   const shown = progress(context, 'nodes read');
   try {
-    return warnedOfRules(await readNodes(client, path, call, { onProgress: shown.count }), context);
+    return await readNodes(client, path, call, { onProgress: shown.count });
   } finally {
     shown.end();
   }

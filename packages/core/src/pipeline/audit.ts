@@ -4,9 +4,10 @@
 // A leader reports every write, and a learner those of its own clients as well. A learner's record alone can be fooled: it
 // matches transactions to requests by session and xid, which a client may use at two servers at once.
 
-import { JuteReader, ProtocolError, errorCodes, limits, opcodes, readAcls } from '@corral/protocol';
+import { JuteReader, ProtocolError, encodeText, errorCodes, limits, opcodes, readAcls } from '@corral/protocol';
 import type { Acl, ForwardedRequest, SessionId, Zxid } from '@corral/protocol';
-import type { Identity } from '../acl/schemes.ts';
+import { base64 } from '../acl/base64.ts';
+import type { Digester, Identity } from '../acl/schemes.ts';
 import type { SingleTxn, Txn, TxnHeader } from '../log/txn.ts';
 import type { AuditEvent } from '../probe.ts';
 import type { ReadView } from '../tree/read-view.ts';
@@ -44,6 +45,7 @@ const operations = new Map<number, string>([
 interface AuditParts {
   readonly tree: ReadView;
   readonly work: Work;
+  readonly digest: Digester;
 }
 
 export class Audit {
@@ -56,16 +58,21 @@ export class Audit {
 
   constructor(parts: AuditParts, report: (event: AuditEvent) => void) {
     this.#parts = parts;
-    this.#report = (event) => {
+    // Every event leaves here, so no other place has to think of secrets.
+    this.#report = ({ identities, acl, ...event }) => {
       parts.work.spend(costs.audited);
-      report(event);
+      report({
+        ...event,
+        ...(identities && { identities: this.#names(identities) }),
+        ...(acl && { acl: acl.map(({ perms, id }) => ({ perms, id: nameOf(id, parts.digest) })) }),
+      });
     };
   }
 
   /** Something that a client did, and that is no write. */
   record(connection: Connection, operation: string, code: number, other: Author = {}): void {
     const { session = connection.session?.id, identities = connection.identities } = other;
-    this.#report({ operation, code, session, address: connection.address, identities: this.#names(identities) });
+    this.#report({ operation, code, session, address: connection.address, identities });
   }
 
   /** A client asks for an existing session; `greeted` follows. */
@@ -88,7 +95,7 @@ export class Audit {
   asked(connection: Connection, opcode: number, body: JuteReader): void {
     if (!operations.has(opcode)) return;
     const { session, address, identities } = connection;
-    const author = { session: session?.id, address, identities: this.#names(identities) };
+    const author = { session: session?.id, address, identities };
     this.#remember(connection, { author, ...actionsIn(opcode, body) });
   }
 
@@ -97,7 +104,7 @@ export class Audit {
     if (!operations.has(opcode)) return;
     const address = identities.find(({ scheme }) => scheme === 'ip')?.id ?? '';
     const actions = actionsIn(opcode, new JuteReader(body, 0, body.length, limits.learnerFieldBytesMax));
-    this.#remember('learners', { author: { session, address, identities: identities.map(nameOf) }, ...actions });
+    this.#remember('learners', { author: { session, address, identities }, ...actions });
   }
 
   /** The request that is being handled gets an error and no transaction. */
@@ -155,7 +162,8 @@ export class Audit {
 
   #names(identities: readonly Identity[]): readonly Identity[] {
     let shown = this.#shown.get(identities);
-    if (shown === undefined) this.#shown.set(identities, (shown = identities.map(nameOf)));
+    if (shown === undefined)
+      this.#shown.set(identities, (shown = identities.map((identity) => nameOf(identity, this.#parts.digest))));
     return shown;
   }
 }
@@ -163,17 +171,19 @@ export class Audit {
 /** In every other scheme, a mistyped one included, a password or its hash may follow the first colon. */
 const publicSchemes = new Set<string | null>(['ip', 'x509', 'sasl', 'super']);
 
-const nameOf = ({ scheme, id }: Acl['id']): Identity => ({
-  scheme: scheme ?? '',
-  id: publicSchemes.has(scheme) ? (id ?? '') : (id ?? '').split(':', 1)[0],
-});
-
-const withoutHashes = (acl: readonly Acl[]): Acl[] => acl.map(({ perms, id }) => ({ perms, id: nameOf(id) }));
+function nameOf({ scheme, id }: Acl['id'], digest: Digester): Identity {
+  const whole = { scheme: scheme ?? '', id: id ?? '' };
+  if (publicSchemes.has(scheme)) return whole;
+  const [name, hash] = whole.id.split(':', 2);
+  // A credential without a colon is its own user name, so that name is the secret.
+  const isSecret = scheme === 'digest' && hash === base64(digest(encodeText(name)));
+  return { ...whole, id: isSecret ? '' : name };
+}
 
 /** The transaction knows the final name of a sequential node, and the identities behind an `auth` entry. */
 function outcomeOf(txn: SingleTxn): Pick<AuditEvent, 'code' | 'path' | 'acl'> {
   if (txn.kind === 'error') return { code: txn.code };
-  return { code: 0, path: txn.path, ...('acl' in txn && { acl: withoutHashes(txn.acl) }) };
+  return { code: 0, path: txn.path, ...('acl' in txn && { acl: txn.acl }) };
 }
 
 /** Reads as much of a request as can be read. */
@@ -199,7 +209,7 @@ function readAction(opcode: number, body: JuteReader): Action {
   const operation = operations.get(opcode) ?? 'check';
   const path = body.text() ?? undefined;
   if (operation === 'create' || operation === 'setData') body.buffer();
-  const acl = operation === 'create' || operation === 'setAcl' ? withoutHashes(readAcls(body) ?? []) : undefined;
+  const acl = operation === 'create' || operation === 'setAcl' ? (readAcls(body) ?? []) : undefined;
   const flagsOrVersion = body.int();
   if (opcode === opcodes.createTTL) body.long();
   return { operation, path, ...(acl && { acl }), ...(operation === 'create' && { createMode: flagsOrVersion }) };

@@ -119,7 +119,7 @@ export class Pipeline implements Next {
         this.ctx.stats.throttled[limit]++;
         host.note({ kind: 'throttled', limit, address });
       },
-      audit: audited && new Audit({ tree: state.tree, work }, audited),
+      audit: audited && new Audit({ tree: state.tree, work, digest: options.digest }, audited),
       isReadOnly: ordering.kind === 'readOnly',
       heard: (session) => this.sessions.heard(session),
       arena: new Arena(),

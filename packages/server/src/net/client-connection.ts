@@ -45,7 +45,8 @@ export class ClientConnection implements Link {
     if (socket.destroyed) return out.clear();
     socket.write(out.view());
     if (socket.writableLength > 0) {
-      out.detach(firstCapacity);
+      // The socket still needs these bytes. With TLS that is so after every write.
+      out.split(firstCapacity);
       if (socket.writableLength > this.#backlogMax) socket.destroy();
     } else if (out.bytes.length > keptCapacity) out.detach(firstCapacity);
     else out.clear();

@@ -91,6 +91,26 @@ it('records who did what, and no value or secret', async () => {
   expect(readFileSync(file, 'utf8')).not.toContain('hidden');
 });
 
+it('a credential without a colon is a secret as a whole', async () => {
+  const file = f.fileWith('');
+  await using running = await f.started({ ...json, ...f.adminPort, 'audit.file': file });
+  const client = await running.client();
+  await auth(client, 'hidden');
+  const acl = [{ perms: 31, id: { scheme: 'auth', id: '' } }];
+  await client.call('create', { path: '/own', data: null, acl, flags: 0 });
+  await fetch(`${running.adminUrl}/commands/stat_reset`, {
+    method: 'POST',
+    headers: { authorization: 'digest hidden' },
+  });
+  await running.server.stop();
+  expect(eventsOf(file).find(({ znode }) => znode === '/own')).toMatchObject({
+    user: ['ip:127.0.0.1', 'digest:'],
+    acl: ['digest::cdrwa'],
+  });
+  expect(briefly(file)).toContain('admin.stat_reset NoAuth');
+  expect(readFileSync(file, 'utf8')).not.toContain('hidden');
+});
+
 it('follower and leader record the same, also for a client that does not wait and a leader that does not answer', async () => {
   const ensemble = await Ensemble.start(2, { ...json, 'audit.file': 'audit', syncLimit: 400 });
   onTestFinished(() => ensemble.close());
