@@ -65,3 +65,12 @@ export const damaged = (
   advice:
     'in an ensemble: empty this directory and let the server fetch its data; alone: restore a backup, ' + orRepair,
 });
+
+/** `first`: the transaction that the file is named after. */
+export const emptied = (file: string, first: Zxid): RefusalFacts => ({
+  file,
+  offset: 0,
+  lostFrom: first,
+  problem: 'the newest transaction log of this server has lost all its transactions',
+  advice: `restore the file from a backup, ${orRepair}`,
+});

@@ -108,14 +108,35 @@ function stopAfter(disk: MemoryFiles, changes: number, work: () => void): boolea
   }
 }
 
-test.each([1, 6, 15])('a log of %i bytes is damage only if it was whole once, wherever the snapshot is', (size) => {
-  for (const snapshot of [3, 5]) {
-    files.writeDurably(`data/snapshot.${snapshot}`, snapshotOf(snapshot, []));
-    files.writeDurably('logs/log.4', logOf([]).slice(0, size));
-    files.writeDurably('data/newestLog', newestLogContent('logs/log.4'));
-    expect(refusal().facts).toMatchObject({ file: 'logs/log.4', isDamage: true });
-    files.writeDurably('data/newestLog', newestLogContent('logs/log.1'));
-    expect(start()).toBe(snapshot);
-    expect(files.list('logs')).not.toContain('log.4');
-  }
+const whole = logOf(history(6).slice(3));
+const remains = [0, 1, 6, 15, 16, 30].map((size) => whole.slice(0, size));
+
+test.each([...remains, new Uint8Array(whole.length), new Uint8Array(4096)].map((bytes) => ({ bytes })))(
+  'a last log of $bytes.length bytes and no record is damage only if it once had one, wherever the snapshot is',
+  ({ bytes }) => {
+    for (const snapshot of [3, 5]) {
+      files.writeDurably(`data/snapshot.${snapshot}`, snapshotOf(snapshot, []));
+      files.writeDurably('logs/log.4', bytes);
+      files.writeDurably('data/newestLog', newestLogContent('logs/log.4'));
+      expect(refusal().facts).toMatchObject({ file: 'logs/log.4', lostFrom: 4, isDamage: true });
+      files.writeDurably('data/newestLog', newestLogContent('logs/log.1'));
+      expect(start()).toBe(snapshot);
+      expect(files.list('logs')).not.toContain('log.4');
+    }
+  },
+);
+
+test('a log that the snapshot reaches into is damaged if it is cut in its header and another epoch follows', () => {
+  files.writeDurably('data/snapshot.5', snapshotOf(5, []));
+  files.writeDurably('logs/log.4', whole.slice(0, 6));
+  files.writeDurably('logs/log.100000001', logOf(history(2, 1)));
+  files.writeDurably('data/newestLog', newestLogContent('logs/log.100000001'));
+  expect(refusal().facts).toMatchObject({ file: 'logs/log.4', isDamage: true });
+});
+
+test('the newest log is still missed after a start has removed the remains of a later one', () => {
+  files.writeDurably('logs/log.7', whole.slice(0, 6));
+  expect(start()).toBe(6);
+  files.remove('logs/log.4');
+  expect(refusal().facts).toMatchObject({ file: 'logs/log.4' });
 });

@@ -17,8 +17,12 @@ export function forgetNewestLog(files: Files, { snapDir }: HistoryDirs): void {
   if (files.list(snapDir).includes(newestLogFile)) files.remove(`${snapDir}/${newestLogFile}`);
 }
 
-/** The path of the latest log whose first batch was durable; empty when none is recorded. */
-export function readNewestLog(files: Files, snapDir: string): string {
+/** Whether this is the latest log whose first batch was durable, in whichever directory it is now. */
+export const isNewestLog = (files: Files, snapDir: string, path: string): boolean =>
+  readNewestLog(files, snapDir).endsWith(path.slice(path.lastIndexOf('/')));
+
+/** Empty when none is recorded. */
+function readNewestLog(files: Files, snapDir: string): string {
   if (!files.list(snapDir).includes(newestLogFile)) return '';
   const text = files.read(`${snapDir}/${newestLogFile}`, 0, 4096);
   return decodeText(text, 0, text.length).trim();

@@ -12,7 +12,7 @@ import * as faults from './log-faults.ts';
 import { logHeaderBytes } from './log-codec.ts';
 import { LogScanner } from './log-scanner.ts';
 import type { LogEnd, LogRecord } from './log-scanner.ts';
-import { checkNewestLog, readNewestLog } from './newest-log.ts';
+import { checkNewestLog, isNewestLog } from './newest-log.ts';
 import { RecoveryRefused } from './recovery-refused.ts';
 import type { RefusalFacts } from './recovery-refused.ts';
 import { Repairs } from './repairs.ts';
@@ -228,7 +228,13 @@ class Recovery<T extends RecoveryTarget> {
       if (!this.#skipsOldDamage(path, scanner)) break;
     }
     this.#options.progress?.({ file: path, replayed: this.#replayed });
+    if (previous < 0 && scanner.ending.kind !== 'damaged') this.#checkWasEmpty(path, log);
     this.#settleEnding(path, log, following, scanner.ending);
+  }
+
+  /** No crash takes the records from a log that was recorded as the newest. */
+  #checkWasEmpty(path: string, log: NamedFile): void {
+    if (isNewestLog(this.#files, this.#options.snapDir, path)) throw this.#damage(faults.emptied(path, log.zxid));
   }
 
   /** Damage that lies wholly before the snapshot costs nothing. */
@@ -267,7 +273,7 @@ class Recovery<T extends RecoveryTarget> {
       case 'damaged':
         throw this.#damage(faults.damaged(path, end, this.#last));
       case 'header':
-        if (this.#cutInHeader(path, log)) return this.#emptyFile(path, following);
+        if (this.#cutInHeader(path, log, following)) return this.#emptyFile(path, following);
         throw this.#damage({
           file: path,
           offset: 0,
@@ -282,10 +288,9 @@ class Recovery<T extends RecoveryTarget> {
    * A crash or a full disk leaves less than a header in a new file, or zeros in its place. A snapshot may be newer than such
    * a file: others can decide its transactions while the disk here is still writing.
    */
-  #cutInHeader(path: string, log: NamedFile): boolean {
+  #cutInHeader(path: string, log: NamedFile, following: NamedFile | undefined): boolean {
     const size = this.#files.size(path);
-    // A log that was recorded as the newest had its header once, so something else has cut it.
-    if (size < logHeaderBytes) return !readNewestLog(this.#files, this.#options.snapDir).endsWith(`/${log.name}`);
+    if (size < logHeaderBytes && (following === undefined || log.zxid > this.#last)) return true;
     for (let offset = 0; offset < size; offset += 1 << 20) {
       if (this.#files.read(path, offset, 1 << 20).some((byte) => byte !== 0)) return false;
     }

@@ -2,7 +2,7 @@
 
 import { markBytes, readMark } from './durable-mark.ts';
 import { sectorBytes } from './log-scanner.ts';
-import { forgetNewestLog } from './newest-log.ts';
+import { forgetNewestLog, isNewestLog } from './newest-log.ts';
 import type { Files, HistoryDirs } from './files.ts';
 
 export class Repairs {
@@ -44,7 +44,7 @@ export class Repairs {
     if (this.#removed.has(path)) return;
     this.#removed.add(path);
     this.#changes.push(() => {
-      forgetNewestLog(this.#files, this.#dirs);
+      if (isNewestLog(this.#files, this.#dirs.snapDir, path)) forgetNewestLog(this.#files, this.#dirs);
       this.#files.remove(path);
     });
   }

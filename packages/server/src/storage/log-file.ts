@@ -64,7 +64,13 @@ export class NodeLogFile implements LogFile {
   }
 
   write(position: number, parts: readonly Uint8Array[]): Task {
-    return (done) => this.#write(position, parts, done);
+    if (position > 0 || this.#options.forceSync) return (done) => this.#write(position, parts, done);
+    // A start takes the newest log for damaged if it has no record, so the first batch is durable even with forceSync=no.
+    return (done) =>
+      this.#write(position, parts, (error) => {
+        if (error !== undefined) done(error);
+        else fs.fdatasync(this.#fd, (failure) => done(failure ?? undefined));
+      });
   }
 
   #write(position: number, parts: readonly Uint8Array[], done: Done): void {
