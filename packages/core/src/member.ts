@@ -89,7 +89,7 @@ export class Member extends Engine implements Application {
       frame: appendRawRecord,
     });
     // In the very first snapshot already: an Apache server that starts on it shows its clients what it finds there.
-    this.configured(this.zab.known.quorums.committed.config);
+    this.configured();
   }
 
   get isIdle(): boolean {
@@ -288,8 +288,16 @@ export class Member extends Engine implements Application {
     else if (continues) connections.hold();
   }
 
-  configured(config: EnsembleConfig): void {
-    this.state.configure(config, this.wall);
+  /** A proposed configuration that the tree has applied stays there, so that a snapshot passes it on with the history. */
+  configured(): void {
+    const { committed, lastSeen } = this.zab.known.quorums;
+    const version = (lastSeen && this.appliedConfig?.version) ?? 0;
+    const isProposed = lastSeen !== undefined && version > committed.version && version <= lastSeen.version;
+    if (!isProposed) this.state.configure(committed.config, this.wall);
+  }
+
+  get appliedConfig(): EnsembleConfig | undefined {
+    return this.state.config;
   }
 
   request(learner: number, request: ForwardedRequest, identities: Identities): void {
@@ -317,6 +325,9 @@ export class Member extends Engine implements Application {
       },
       get isComplete() {
         return reader.done;
+      },
+      get config() {
+        return state.config;
       },
       source: (zxid) => {
         state.snapshotDone({ zxid });
@@ -346,7 +357,6 @@ export class Member extends Engine implements Application {
     this.state = state;
     this.#digests.comparableFrom = state.comparableFrom;
     this.#serve({ kind: 'closed' });
-    this.configured(this.zab.known.quorums.committed.config);
   }
 }
 

@@ -55,6 +55,11 @@ class MemberMachine implements Machine {
   get isServing(): boolean {
     return this.#member.zab.isServing;
   }
+  get electsBy(): Machine['electsBy'] {
+    const { state, known } = this.#member.zab;
+    if (state !== 'looking') return undefined;
+    return { committed: known.quorums.committed.version, newest: known.quorums.newest.version };
+  }
   get applied(): Zxid {
     return this.#member.applied;
   }

@@ -1,7 +1,15 @@
 // The replicated state: the tree, the sessions, and the usage of quotas, which every replica keeps by itself. A transaction
 // changes it in one place, `apply`, whether it comes from the log, from a leader or from a client of this server.
 
-import { counterOf, encodeText, formatEnsembleConfig, systemPaths } from '@corral/protocol';
+import {
+  EnsembleConfigError,
+  counterOf,
+  decodeText,
+  encodeText,
+  formatEnsembleConfig,
+  parseEnsembleConfig,
+  systemPaths,
+} from '@corral/protocol';
 import type { EnsembleConfig, SessionId, Zxid } from '@corral/protocol';
 import { reconfigType } from '../log/reconfig-txn.ts';
 import type { SingleTxn, Txn, TxnHeader } from '../log/txn.ts';
@@ -83,6 +91,19 @@ export class State {
     for (let node = 0; node < tree.indexEnd; node++)
       if (tree.isLive(node) && (isBetween(tree.mzxid(node)) || isBetween(tree.pzxid(node)))) return true;
     return false;
+  }
+
+  /** The configuration in /zookeeper/config. Undefined after a superuser has overwritten it, which changes the node's zxid. */
+  get config(): EnsembleConfig | undefined {
+    const node = this.tree.find(systemPaths.config);
+    const data = node < 0 ? null : this.tree.data(node);
+    try {
+      const config = data === null ? undefined : parseEnsembleConfig(decodeText(data, 0, data.length));
+      return config !== undefined && config.version === this.tree.mzxid(node) ? config : undefined;
+    } catch (error) {
+      if (error instanceof EnsembleConfigError) return undefined;
+      throw error;
+    }
   }
 
   /** Writes the configuration that is in force where clients read it, unless it is there already. */

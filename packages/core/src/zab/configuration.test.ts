@@ -33,16 +33,16 @@ test('what is proposed is kept beside what is in force, until it is in force its
 
 test('a proposal that the log here has lost binds nobody', () => {
   const { it, held } = configuration(true, c15);
-  it.forgetBeyond(c15.version);
+  it.forgetBeyond(c15.version, () => c15);
   expect(held()).toEqual([c10, c15]);
-  it.forgetBeyond(c11.version);
+  it.forgetBeyond(c11.version, () => c10);
   expect(held()).toEqual([c10, undefined]);
 });
 
 test('the first configuration is kept although no log has it: others may have it in force', () => {
   const first = { ...c15, version: epochStart(9) };
   const { it, held } = configuration(true, first);
-  it.forgetBeyond(c11.version);
+  it.forgetBeyond(c11.version, () => c10);
   expect(held()).toEqual([c10, first]);
 });
 
@@ -66,13 +66,13 @@ test('a proposal stays while an older one comes into force', () => {
 
 test('what an earlier leader proposed is given up, on disk too; what the present one proposes is not', () => {
   const { it, files, held } = configuration(true, c15);
-  it.abandonProposed(epoch(1));
+  it.adopt(c10, epoch(1));
   expect(held()).toEqual([c10, c15]);
-  it.abandonProposed(epoch(2));
+  it.adopt(c10, epoch(2));
   expect(held()).toEqual([c10, undefined]);
   expect(files).toEqual([['next', c10]]);
   it.propose(c21);
-  it.abandonProposed(epoch(2));
+  it.adopt(c10, epoch(2));
   expect(held()).toEqual([c10, c21]);
 });
 
@@ -90,4 +90,33 @@ test('what others only say is in force is kept in no file until a leader confirm
   configuration.activate(configOf(4, 0, 2));
   configuration.activate(configOf(4, 0, 2));
   expect([configuration.quorums.committed.version, kept]).toEqual([2, ['active 2']]);
+});
+
+test('a lost proposal gives way to the one before it, unless that is beyond the history as well', () => {
+  const { it, files, held } = configuration(true, c21);
+  it.forgetBeyond(c15.version, () => c15);
+  expect(held()).toEqual([c10, c15]);
+  expect(files).toEqual([['next', c15]]);
+  it.forgetBeyond(c11.version, () => c21);
+  expect(held()).toEqual([c10, undefined]);
+});
+
+test("a leader's configuration replaces a newer one that was cut, in one write", () => {
+  const { it, files, held } = configuration(true, c15);
+  it.adopt(c11, epoch(2));
+  it.adopt(c11, epoch(3));
+  expect(held()).toEqual([c10, c11]);
+  expect(files).toEqual([['next', c11]]);
+});
+
+test('a configuration that the history gains is written although others have already told of it', () => {
+  const { it, files, held } = configuration();
+  it.believe(c15);
+  it.propose(c11);
+  it.propose(c15);
+  expect(held()).toEqual([c15, undefined]);
+  expect(files).toEqual([
+    ['next', c11],
+    ['next', c15],
+  ]);
 });

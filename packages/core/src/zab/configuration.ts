@@ -1,16 +1,24 @@
-// The configuration of a member: the one in force and the newer one that was proposed last, each kept in a file of the
-// host. Both come by many ways (a proposal, a new leader, a notification, a file), and an older one never replaces a newer.
+// The configuration of a member: the one in force and a newer one that is proposed, each kept in a file of the host.
+//
+// The proposed one follows the history. A server that leads without a configuration of its history ignores voters that may
+// have gone on without it. A server that keeps one that was cut waits for voters that nobody has chosen, or brings them in.
+// So the file is written before the history gains the configuration, and corrected after the history has lost it.
 
 import { epochOf } from '@corral/protocol';
 import type { EnsembleConfig, Epoch, Zxid } from '@corral/protocol';
 import { isEpochStart } from './history.ts';
+import type { History } from './history.ts';
 import { Quorums } from './quorum.ts';
+import type { Application } from './zab.ts';
 
 export class Configuration {
   quorums: Quorums;
   readonly #isFixed: boolean;
-  /** In force in memory only: what others say, and no leader has confirmed. */
-  #hearsay: Zxid | undefined;
+  #active: EnsembleConfig;
+  /** Counts only while it is newer than the active one. */
+  #next: EnsembleConfig;
+  /** In force in memory only: others say so, and no leader has confirmed it. */
+  #hearsay: EnsembleConfig | undefined;
   readonly #keep: (which: 'next' | 'active', config: EnsembleConfig) => void;
 
   /** `keep` writes the file; the quorums are those of the change by then. */
@@ -22,55 +30,67 @@ export class Configuration {
     },
     keep: (which: 'next' | 'active', config: EnsembleConfig) => void,
   ) {
-    this.quorums = new Quorums(options.config, options.nextConfig);
+    this.#active = options.config;
+    this.#next = options.nextConfig ?? options.config;
+    this.quorums = new Quorums(this.#active, this.#next);
     this.#isFixed = !options.reconfigEnabled;
     this.#keep = keep;
   }
 
-  /**
-   * Forgets a proposed configuration that is not in the log, which ends at `last`: its file was written, and power failed.
-   * This server has never acknowledged it, so nothing was decided by its help, and it needs nobody's consent. The
-   * first configuration of an ensemble stays: its version is the start of an epoch, and it is in nobody's log.
-   */
-  forgetBeyond(last: Zxid): void {
-    const { lastSeen } = this.quorums;
-    if (lastSeen !== undefined && lastSeen.version > last && !isEpochStart(lastSeen.version)) this.#dropProposed();
+  /** The history is about to gain this configuration. */
+  propose(config: EnsembleConfig): void {
+    if (config.version > this.#next.version) this.#setNext(config);
   }
 
-  propose(config: EnsembleConfig): void {
-    const { committed, newest } = this.quorums;
-    if (this.#isFixed || config.version <= newest.version) return;
-    this.quorums = new Quorums(committed.config, config);
-    this.#keep('next', config);
+  /**
+   * The history ends at `last`, after a start or a cut. A proposal beyond that gives way to the newest configuration that is
+   * left. The first configuration of an ensemble stays: its version is the start of an epoch, and it is in nobody's log.
+   */
+  forgetBeyond(last: Zxid, newestLeft: () => EnsembleConfig | undefined): void {
+    const { version } = this.#next;
+    if (version <= last || version <= this.#active.version || isEpochStart(version)) return;
+    const left = newestLeft();
+    this.#setNext(left !== undefined && left.version <= last ? left : this.#active);
+  }
+
+  /** The history is now that of the leader of `epoch`, which holds nothing newer than `config` from earlier epochs. */
+  adopt(config: EnsembleConfig, epoch: Epoch): void {
+    if (epochOf(this.#next.version) < epoch) this.#setNext(config);
+    else this.propose(config);
   }
 
   /** Brings into force what others say is in force, as long as this server runs. */
   believe(config: EnsembleConfig): void {
-    const { committed, lastSeen } = this.quorums;
-    if (this.#isFixed || config.version <= committed.version) return;
-    this.quorums = new Quorums(config, lastSeen?.config);
-    this.#hearsay = config.version;
+    if (this.#isFixed || config.version <= this.quorums.committed.version) return;
+    this.#hearsay = config;
+    this.quorums = new Quorums(config, this.#next);
   }
 
   activate(config: EnsembleConfig): void {
-    const { committed, lastSeen } = this.quorums;
-    if (this.#isFixed || config.version < committed.version) return;
-    if (config.version === committed.version && this.#hearsay !== config.version) return;
+    if (this.#isFixed || config.version <= this.#active.version) return;
+    if (config.version < this.quorums.committed.version) return;
     this.#hearsay = undefined;
-    this.quorums = new Quorums(config, lastSeen?.config);
+    this.#active = config;
+    this.quorums = new Quorums(config, this.#next);
     this.#keep('active', config);
   }
 
-  /** The leader of `epoch` is established without what an earlier one proposed: no majority of that is needed any more. */
-  abandonProposed(epoch: Epoch): void {
-    const { lastSeen } = this.quorums;
-    if (lastSeen !== undefined && epochOf(lastSeen.version) < epoch) this.#dropProposed();
+  /** A proposal is dropped by overwriting its file with the active configuration, or it would be back at the next start. */
+  #setNext(config: EnsembleConfig): void {
+    const newer = (one: EnsembleConfig): EnsembleConfig => (one.version > this.#active.version ? one : this.#active);
+    const next = newer(config);
+    if (this.#isFixed || next.version === newer(this.#next).version) return;
+    this.#next = next;
+    this.quorums = new Quorums(this.#hearsay ?? this.#active, next);
+    this.#keep('next', next);
   }
+}
 
-  /** The file is overwritten too, or the proposal would be back at the next start. */
-  #dropProposed(): void {
-    const { committed } = this.quorums;
-    this.quorums = new Quorums(committed.config);
-    this.#keep('next', committed.config);
+/** The newest configuration in a history: in a transaction that is not applied yet, or else in the state. */
+export function newestConfigIn(history: History, app: Application): EnsembleConfig | undefined {
+  for (let at = history.length - 1; at >= history.indexAfter(app.applied); at--) {
+    const config = app.configOf(history.at(at)!);
+    if (config !== undefined) return config;
   }
+  return app.appliedConfig;
 }

@@ -25,6 +25,8 @@ export interface ZabDiskParts {
   readonly requestTurn: () => void;
   /** Everything that was logged up to zxid is durable. */
   readonly accepted: (zxid: Zxid) => void;
+  /** The history was cut or replaced, on disk and in memory. */
+  readonly replaced: () => void;
 }
 
 export class ZabDisk {
@@ -134,6 +136,7 @@ export class ZabDisk {
       () => {
         if (isInMemory) history.cut(zxid);
         if (mustReload) this.#reload(goOn);
+        else this.#parts.replaced();
       },
       () => {
         if (!mustReload) then();
@@ -145,7 +148,10 @@ export class ZabDisk {
   /** Memory has what was cut: it is dropped and restored from the disk. */
   #reload(then: () => void): void {
     const reload = this.#parts.app.reload();
-    const op = this.#ops.start(() => this.#known.restoreHistory(reload.adopt()), then);
+    const op = this.#ops.start(() => {
+      this.#known.restoreHistory(reload.adopt());
+      this.#parts.replaced();
+    }, then);
     this.#parts.host.reload(op, () => reload.makeTarget());
   }
 
@@ -160,6 +166,7 @@ export class ZabDisk {
       this.#needsBase = false;
       replacement.from = undefined;
       differences.replaced();
+      this.#parts.replaced();
     };
     const op = this.#ops.start(adopt, then);
     const aside = differences.mustKeep ? `differing-${zxidHex(history.last)}` : undefined;

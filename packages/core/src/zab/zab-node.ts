@@ -6,7 +6,7 @@ import { formatZxid } from '@corral/protocol';
 import type { EnsembleConfig, Epoch, JuteWriter, Notification } from '@corral/protocol';
 import type { DiskOp, EnsembleHost, EnsembleInput, PeerAddress } from '../effects.ts';
 import { invariant } from '../invariant.ts';
-import { Configuration } from './configuration.ts';
+import { Configuration, newestConfigIn } from './configuration.ts';
 import { Differences } from './differences.ts';
 import type { Election } from './election/election.ts';
 import { Elector } from './election/elector.ts';
@@ -84,6 +84,7 @@ export class ZabNode implements Term {
       isEmpty: start.isEmpty,
       requestTurn: () => this.requestTurn(),
       accepted: (zxid) => this.#role?.accepted(zxid),
+      replaced: () => this.#matchHistory(),
     });
     const identity = new HistoryIdentity(known, this.disk, this, start.epochs.historyId ?? 0, random);
     this.roster = new Roster(known, this.disk, start.roster, start.newKey);
@@ -135,9 +136,8 @@ export class ZabNode implements Term {
   // Life.
 
   start(): void {
-    this.#configuration.forgetBeyond(this.known.history.last);
+    this.#matchHistory();
     this.#refusals.stayAway(this.known.now, 0);
-    this.#app.configured(this.known.quorums.committed.config);
     this.#look();
   }
 
@@ -264,11 +264,17 @@ export class ZabNode implements Term {
 
   activate(config: EnsembleConfig): void {
     this.#configuration.activate(config);
-    this.#app.configured(this.known.quorums.committed.config);
+    this.#app.configured();
   }
 
-  abandonProposed(epoch: Epoch): void {
-    this.#configuration.abandonProposed(epoch);
+  adoptConfig(config: EnsembleConfig, epoch: Epoch): void {
+    this.#configuration.adopt(config, epoch);
+  }
+
+  #matchHistory(): void {
+    const { history } = this.known;
+    this.#configuration.forgetBeyond(history.last, () => newestConfigIn(history, this.#app));
+    this.#app.configured();
   }
 
   /** A newer configuration was heard of: a looking server looks for the leader by it. Returns whether it does. */

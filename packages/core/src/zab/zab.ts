@@ -47,6 +47,8 @@ export interface IncomingSnapshot {
   /** Takes bytes[start, end); returns where the stream ended, or `end` while it goes on. Throws ProtocolError. */
   push(bytes: Uint8Array, start: number, end: number): number;
   readonly isComplete: boolean;
+  /** The configuration in the complete state, if it holds one. */
+  readonly config: EnsembleConfig | undefined;
   /** The received state as a snapshot file, named `zxid`. */
   source(zxid: Zxid): SnapshotSource;
   /** From now on this is the state. */
@@ -133,8 +135,10 @@ export interface Application {
   handedOver(over: HandOver, epoch: Epoch): void;
   /** Serves nobody any more; memory stays at what is decided. */
   stop(): void;
-  /** The ensemble's configuration as clients read it in /zookeeper/config. */
-  configured(config: EnsembleConfig): void;
+  /** The configuration may have changed: /zookeeper/config has to show it. */
+  configured(): void;
+  /** What /zookeeper/config holds; undefined when that is no configuration. */
+  readonly appliedConfig: EnsembleConfig | undefined;
 
   /** A learner has forwarded the request of a client. */
   request(learner: number, request: ForwardedRequest, identities: Identities): void;
@@ -167,8 +171,8 @@ export interface Term {
   recordProposedConfig(config: EnsembleConfig): void;
   /** Brings a configuration into force. */
   activate(config: EnsembleConfig): void;
-  /** The leader of `epoch` is established: what earlier ones proposed and it has not is given up. */
-  abandonProposed(epoch: Epoch): void;
+  /** The history is now that of the leader of `epoch`: its configuration replaces what earlier leaders proposed. */
+  adoptConfig(config: EnsembleConfig, epoch: Epoch): void;
   /** The role has a leader that a quorum follows: LOOKING servers are told of it. */
   established(state: Role['kind'], epoch: Epoch): void;
   /** Ends the role and looks for a leader again, or follows the designated one. */

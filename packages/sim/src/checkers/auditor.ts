@@ -137,6 +137,8 @@ export class Auditor {
     // It has closed that connection, and the end of it may still be on its way.
     if (machine.role === 'looking' || machine.role === 'leading') view.servesOn = undefined;
     if (applied !== view.applied) state.applied(this.ghost, view, applied, machine.digest);
+    const { electsBy } = machine;
+    if (electsBy !== undefined) configs.checkElectorate(this.ghost, view, electsBy);
   }
 
   appending(sid: number, bytes: Uint8Array): void {

@@ -1,11 +1,12 @@
-// Invariant 23: one configuration follows the other. That decisions need majorities of both is checked where decisions are
+// Invariants 23 and 53: one configuration follows the other. That decisions need majorities of both is checked where decisions are
 // (proposals.ts, epochs.ts); here it is what servers then have on disk and in memory.
 
 import { counterOf, epochOf } from '@corral/protocol';
 import type { EnsembleConfig } from '@corral/protocol';
+import type { Machine } from '../machine.ts';
 import { beginsAlone, establish } from './epochs.ts';
 import type { Ghost, ServerView } from './ghost.ts';
-import { hex } from './ghost.ts';
+import { counterOfZxid, epochOfZxid, hex } from './ghost.ts';
 import { decide } from './proposals.ts';
 
 /** A configuration is in force on a disk: it is decided, and no older than the one before it. */
@@ -41,6 +42,25 @@ function decidedUnheard(ghost: Ghost, view: ServerView, config: EnsembleConfig):
         establish(ghost, attempt);
   if (!ghost.isNewer(config)) return;
   for (const { zxid } of ghost.undecidedTo(config.version)) decide(ghost, zxid, view.sid);
+}
+
+/**
+ * A server that looks for a leader may be elected with its history. So it has to know the newest configuration in that
+ * history, and must not wait for one that was cut from it (53).
+ */
+export function checkElectorate(
+  ghost: Ghost,
+  { sid, history, isAmnesic, isDamaged }: ServerView,
+  { committed, newest }: NonNullable<Machine['electsBy']>,
+): void {
+  const { last, currentEpoch } = history;
+  // An interrupted synchronisation has left it transactions of an epoch that it has not entered, so it cannot win.
+  if (isAmnesic || isDamaged || epochOfZxid(last) > currentEpoch) return;
+  const logged = ghost.proposals.get(last)?.configVersion ?? 0;
+  if (newest < logged)
+    ghost.fail(53, 'electorate', `${sid} has configuration ${hex(logged)} in its history, and knows ${hex(newest)}`);
+  else if (newest > Math.max(committed, logged) && counterOfZxid(newest) > 0)
+    ghost.fail(53, 'electorate', `${sid} waits for configuration ${hex(newest)}, which is not in its history`);
 }
 
 /** Configuration of a member, as text. */

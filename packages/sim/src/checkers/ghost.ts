@@ -16,6 +16,8 @@ export interface Proposal {
   readonly hash: number;
   /** The transaction before it in its leader's history. */
   readonly previous: number;
+  /** The newest reconfiguration in that history, this transaction included; 0 when there is none. */
+  readonly configVersion: number;
   readonly leader: number;
   readonly payload: Uint8Array;
 }

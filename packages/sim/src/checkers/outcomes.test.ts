@@ -21,6 +21,7 @@ const idleKind = (starts: (setup: MachineSetup) => void = () => undefined): Mach
     role: 'looking',
     epoch: 0,
     isServing: false,
+    electsBy: undefined,
     applied: setup.recovered.state.tree.lastZxid,
     digest: 0n,
     read: () => undefined,

@@ -31,11 +31,12 @@ export function proposed(ghost: Ghost, sid: number, txn: LoggedTxn, payload: Uin
   if (!isNext) ghost.fail(2, 'primary counter', `${sid} proposes ${hex(txn.zxid)} without ${hex(before)}`);
   if (!attempt.isEstablished) establish(ghost, attempt);
   const { zxid, hash } = txn;
-  ghost.proposals.set(zxid, { zxid, hash, previous: before, leader: sid, payload: payload.slice() });
-  ghost.newestProposal = Math.max(ghost.newestProposal, zxid);
   const { txn: content } = readTxnPayload(payload, 0, payload.length);
-  markTxn(ghost, content);
   const config = configIn(content);
+  const configVersion = config?.version ?? ghost.proposals.get(before)?.configVersion ?? 0;
+  ghost.proposals.set(zxid, { zxid, hash, previous: before, configVersion, leader: sid, payload: payload.slice() });
+  ghost.newestProposal = Math.max(ghost.newestProposal, zxid);
+  markTxn(ghost, content);
   // A leader that does not know yet that it is deposed proposes in vain.
   const isDeposed = [...ghost.established.keys()].some((later) => later > epoch);
   markProposal(ghost, zxid, isDeposed);

@@ -207,7 +207,6 @@ export class Learner implements Role {
     this.#hasServed = true;
     this.#deadline = now + options.syncLimitMs;
     if (this.sync.config !== undefined) term.activate(this.sync.config);
-    term.abandonProposed(epoch);
     this.#link.acknowledge(epochStart(epoch));
     this.#acceptance.begin();
     this.#apply();

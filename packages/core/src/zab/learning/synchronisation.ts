@@ -65,17 +65,20 @@ export class Synchronisation {
 
   snap(zxid: Zxid): void {
     this.#begin('SNAP');
-    const { disk, app } = this.#parts;
+    const { disk, app, term } = this.#parts;
     keepDecided(this.#parts, this.#leader, zxid);
     const snapshot = app.receiveSnapshot();
-    this.#intake.stream(snapshot, () =>
+    this.#intake.stream(snapshot, () => {
+      // This server may be elected with the snapshot even if NEWLEADER, which names the configuration, never comes.
+      const { config } = snapshot;
+      if (config !== undefined && config.version <= zxid) term.recordProposedConfig(config);
       this.#intake.waitFor((done) =>
         disk.install(snapshot, zxid, () => {
           this.#reached(zxid);
           done();
         }),
-      ),
-    );
+      );
+    });
   }
 
   /** The leader has told the number of its history, or that this server's is another one. */
@@ -105,7 +108,7 @@ export class Synchronisation {
     if (!this.#hasRoster) this.#parts.roster.forgetMembers();
     const text = readNewLeader(data);
     this.config = text === undefined ? undefined : parseEnsembleConfig(text);
-    if (this.config !== undefined) this.#parts.term.recordProposedConfig(this.config);
+    if (this.config !== undefined) this.#parts.term.adoptConfig(this.config, epoch);
     const number = this.#historyId;
     this.#intake.waitFor((done) =>
       enterEpoch(this.#parts, epoch, number, () => {
