@@ -85,6 +85,12 @@ export const formatKnobs = (knobs: Knobs): string =>
     .join(',');
 
 const positive = new Set(['voters', 'tickMs', 'initLimitMs', 'syncLimitMs', 'windowBytes', 'counterMax']);
+/** Switches, modes and percentages. */
+const most = new Map([
+  ...['aclChanges', 'accessRules', 'calm', 'writer', 'newsAsked', 'core', 'idle'].map((name) => [name, 1] as const),
+  ['localSessions', 2],
+  ...['splitDelivery', 'lateTurn', 'lateTimer', 'newLogFile', 'anyOrder', 'echoes'].map((name) => [name, 100] as const),
+]);
 
 /** Puts `name=value,...` in the place of what `base` says. */
 export function parseKnobs<K extends Knobs>(text: string, base: K): K {
@@ -96,6 +102,8 @@ export function parseKnobs<K extends Knobs>(text: string, base: K): K {
     const least = positive.has(name) ? 1 : 0;
     if (!/^\d+$/.test(value ?? '') || Number(value) < least)
       throw new TypeError(`${part}: this knob takes a whole number from ${least} up`);
+    if (Number(value) > (most.get(name) ?? Infinity))
+      throw new TypeError(`${part}: this knob takes at most ${most.get(name)}`);
     knobs[name] = Number(value);
   }
   return knobs as unknown as K;

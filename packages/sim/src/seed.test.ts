@@ -31,4 +31,16 @@ describe('the line of a run', () => {
   it('refuses knobs that do not exist', () => {
     expect(() => runSeed(1, { knobs: 'voter=3' })).toThrow('no such knob: voter=3');
   });
+
+  it('refuses values that mean nothing', () => {
+    expect(() => runSeed(1, { knobs: 'localSessions=7' })).toThrow('localSessions=7: this knob takes at most 2');
+  });
+
+  it('never mixes Apache members with reconfigurations: what is forced wins over what is drawn', () => {
+    const seeds = Array.from({ length: 40 }, (_, i) => i + 1);
+    const knobsOf = (knobs: string) => seeds.map((seed) => runSeed(seed, { knobs, only: [] }).knobs);
+    expect(knobsOf('apache=6').filter(({ apache, reconfigs }) => apache !== 6 || reconfigs > 0)).toEqual([]);
+    expect(knobsOf('reconfigs=2').filter(({ apache, reconfigs }) => apache > 0 || reconfigs !== 2)).toEqual([]);
+    expect(() => runSeed(2, { knobs: 'apache=6,reconfigs=2' })).toThrow('cannot run with reconfigs=2');
+  });
 });

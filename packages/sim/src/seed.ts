@@ -1,12 +1,13 @@
 // One simulated run by its seed, told in one line, and how to run it again. The same seed always tells the same line.
 
+import { fitMixed } from './apache/dialects.ts';
 import { formatKnobs, parseKnobs } from './knobs.ts';
 import { memberKind } from './member-machine.ts';
 import { randomRun } from './random-run.ts';
 import type { RunReport } from './random-run.ts';
 import { Random } from './random.ts';
 import { drawRunKnobs } from './run-knobs.ts';
-import type { Tier } from './run-knobs.ts';
+import type { RunKnobs, Tier } from './run-knobs.ts';
 
 /** Options of a run besides its seed. */
 export interface SeedOptions {
@@ -25,7 +26,7 @@ export function runSeed(seed: number, { tier = 'small', knobs = '', only, note }
     kind: memberKind,
     seed,
     tier,
-    knobs: (drawn) => parseKnobs(knobs, drawn),
+    knobs: (drawn) => force(knobs, drawn),
     ...(only && { only: new Set(only) }),
     ...(note && { note }),
   });
@@ -33,7 +34,12 @@ export function runSeed(seed: number, { tier = 'small', knobs = '', only, note }
 
 /** Checks `name=value,...` before a campaign begins. Throws a TypeError that says what is wrong. */
 export function checkKnobs(knobs: string): void {
-  parseKnobs(knobs, drawRunKnobs(new Random(0), 'small'));
+  force(knobs, drawRunKnobs(new Random(0), 'small'));
+}
+
+function force(knobs: string, drawn: RunKnobs): RunKnobs {
+  const names = knobs.split(',').map((part) => part.split('=')[0]);
+  return fitMixed(parseKnobs(knobs, drawn), names);
 }
 
 /** Everything about a run in one line. */

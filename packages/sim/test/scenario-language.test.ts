@@ -15,6 +15,10 @@ test.each([
   [['for k in 1..3', 'boot A B C'], /line 2: "for k in 1..3" has no "end"/],
   [['end'], /line 2: "end" without a "for"/],
   [['boot A B C', 'run $ms'], /line 3: "\$ms" stands in no loop over ms/],
+  [['boot A B C', 'for k in 1..3', 'kill A', 'end'], /line 3: .*put "boot" inside the loop/],
+  [['for k in crash points', 'boot A B C', 'crash A after 3 any', 'end'], /line 2: the loop never uses \$k/],
+  [['boot A B C with apache=8'], /line 2: apache=8 names a server that is not there/],
+  [['boot A B C joiners D with apache=1'], /line 2: .*cannot be reconfigured/],
   [['elect C'], /line 2: "elect C" before "boot"/],
 ])('a script with a mistake is refused with its line and what is allowed: %j', (lines, message) => {
   expect(() => run(...lines)).toThrow(message);
@@ -48,4 +52,8 @@ test('a loop tells of each turn in one line, and a turn that fails is named', ()
 test('two runs of a script give the same transcript', () => {
   const script = ['boot A B C with seed=5', 'elect C', 'puts 5 @C', 'power B', 'start B', 'settle'];
   expect(run(...script).transcript).toBe(run(...script).transcript);
+});
+
+test('a refusal is named', () => {
+  expect(run('boot A B C', 'settle', 'reconfig remove A').failure).toMatch(/ReconfigDisabled; .*with reconfig=1/);
 });

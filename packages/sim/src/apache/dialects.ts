@@ -53,3 +53,16 @@ export function drawMixed(random: Random, voters: number): Mixed {
   const apache = random.between(1, 2 ** voters - 2) + (random.below(4) << voters);
   return { apache, apacheRelease: random.pick([...dialects.keys()]), ...leftOut };
 }
+
+/**
+ * Resolves a clash between Apache members and what they cannot do: a drawn knob gives way to one in `forced`.
+ * Throws a TypeError when both are forced.
+ */
+export function fitMixed<K extends Knobs>(knobs: K, forced: readonly string[]): K {
+  if (knobs.apache === 0) return knobs;
+  const names = Object.keys(leftOut) as (keyof typeof leftOut)[];
+  const clash = names.find((name) => forced.includes(name) && knobs[name] !== leftOut[name]);
+  if (clash === undefined) return { ...knobs, ...leftOut };
+  if (!forced.includes('apache')) return { ...knobs, apache: 0 };
+  throw new TypeError(`simulated Apache members cannot run with ${clash}=${knobs[clash]}; leave out one of the two`);
+}

@@ -31,9 +31,13 @@ export function readBoot(text: string, line: number, base: Knobs): Boot | undefi
   if (!'ABCDEFGHI'.startsWith(all))
     throw new ScenarioError(
       line,
-      `"${text}": servers are named A, B, C, ... in this order, observers behind voters, joiners last`,
+      `"${text}": servers are named A, B, C, ... in this order, observers after voters, joiners last`,
     );
   const { knobs, settings, seed } = readSettings(settingsText, line, base);
+  if (knobs.apache >= 2 ** all.length)
+    throw new ScenarioError(line, `apache=${knobs.apache} names a server that is not there (1 is A, 2 is B, 4 is C)`);
+  if (knobs.apache > 0 && (joiners !== '' || settings.reconfigEnabled === true))
+    throw new ScenarioError(line, 'simulated Apache members cannot be reconfigured; leave out joiners and reconfig=1');
   return {
     knobs: { ...knobs, voters: voters.length, observers: observers.length, joiners: joiners.length },
     settings: joiners === '' ? settings : { reconfigEnabled: true, ...settings },

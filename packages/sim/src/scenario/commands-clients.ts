@@ -1,5 +1,6 @@
 // Commands of clients: sessions, and what they ask for.
 
+import { errorCodes, errorName } from '@corral/protocol';
 import type { ClientOp, Done, SimClient } from '../clients.ts';
 import { changeMembers, replaceMembers } from '../reconfigurations.ts';
 import { sidOfName } from '../addresses.ts';
@@ -113,7 +114,7 @@ export const clientCommands: readonly Command[] = [
       const done = stage.wait(ask(stage, words));
       told(stage, done);
       if (done.outcome === 'unknown') throw new Unmet(`"${words.op}": the connection broke before the answer`);
-      if (done.outcome === 'refused') throw new Unmet(`"${words.op}" was refused with error ${done.error}`);
+      if (done.outcome === 'refused') throw refusal(words.op, done.error);
     },
   },
   {
@@ -157,7 +158,12 @@ const longName = (number: number, bytes: number): string => `/${String(number).p
 function putAgain(stage: Stage, words: Words): void {
   const done = stage.wait(ask(stage, words));
   if (done.outcome === 'unknown') return putAgain(stage, words);
-  if (done.outcome === 'refused') throw new Unmet(`"${words.op}" was refused with error ${done.error}`);
+  if (done.outcome === 'refused') throw refusal(words.op, done.error);
 }
 
 export const operationPattern = operations;
+
+function refusal(op: string | undefined, error: number): Unmet {
+  const advice = error === errorCodes.ReconfigDisabled ? '; boot the ensemble with joiners, or with reconfig=1' : '';
+  return new Unmet(`"${op}" was refused with ${errorName(error)}${advice}`);
+}

@@ -80,7 +80,7 @@ export const serverCommands: readonly Command[] = [
     act: (stage, { name, writes }) => bringOldData(stage.cluster, stage.node(name!), Number(writes)),
   },
   {
-    usage: 'elect A: runs until A leads',
+    usage: 'elect A: waits until A leads; the longest history wins, and then the last letter',
     pattern: exactly(`elect (?<name>${server})`),
     act: (stage, { name }) => {
       const node = stage.node(name!);

@@ -51,6 +51,7 @@ class ScenarioRun {
   checkAll(blocks: readonly Block[], values: ReadonlyMap<string, string>): void {
     for (const block of blocks) {
       if (block.kind === 'loop') {
+        checkLoop(block);
         const first = block.values === 'crash points' ? '1' : block.values[0];
         this.checkAll(block.body, new Map([...values, [block.variable, first]]));
         continue;
@@ -145,6 +146,17 @@ class ScenarioRun {
     this.events += stage.cluster.queue.count;
     this.#stage = undefined;
   }
+}
+
+const textsOf = (blocks: readonly Block[]): string[] =>
+  blocks.flatMap((block) => (block.kind === 'loop' ? textsOf(block.body) : [block.text]));
+
+function checkLoop({ line, variable, values, body }: Loop): void {
+  const texts = textsOf(body);
+  if (!texts.some((text) => /^(boot|cluster)\b/.test(text)))
+    throw new ScenarioError(line, 'each turn of a loop is a new ensemble: put "boot" inside the loop');
+  if (values === 'crash points' && !texts.some((text) => text.includes(`$${variable}`)))
+    throw new ScenarioError(line, `the loop never uses $${variable}: write "crash A after $${variable} any"`);
 }
 
 /** Facts about a turn of a loop: crashes, failed starts, kinds of synchronisation, the end. */
