@@ -83,7 +83,12 @@ export function agreedPlace(place: EnsemblePlace, config: Config, state: Restore
       advice: check.advice,
     });
   if (check.notice !== undefined) logger.warn({}, check.notice);
-  return { ...place, nextConfig: check.next, isLeftAlone: check.isLeftAlone === true };
+  return {
+    ...place,
+    nextConfig: check.next,
+    overruledVersion: check.overruledVersion,
+    isLeftAlone: check.isLeftAlone === true,
+  };
 }
 
 /** Whether the other voters can decide without this server, so that it can get from them what it has lost. */

@@ -17,11 +17,15 @@ const finalizeMs = 200;
 const commitLogBytes = 32 << 20;
 
 /** Additional options for a member of an ensemble. */
-export function ensembleOptions(config: Config, { sid, config: members, nextConfig }: EnsemblePlace): EnsembleOptions {
+export function ensembleOptions(
+  config: Config,
+  { sid, config: members, nextConfig, overruledVersion }: EnsemblePlace,
+): EnsembleOptions {
   return {
     sid,
     config: members,
     ...(nextConfig === undefined ? {} : { nextConfig }),
+    overruledVersion,
     peerType: config.peerType === 'observer' ? 'observer' : 'participant',
     tickMs: config.tickTimeMs,
     initLimitMs: config.initLimitTicks * config.tickTimeMs,

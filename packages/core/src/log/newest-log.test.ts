@@ -111,20 +111,34 @@ function stopAfter(disk: MemoryFiles, changes: number, work: () => void): boolea
 const whole = logOf(history(6).slice(3));
 const remains = [0, 1, 6, 15, 16, 30].map((size) => whole.slice(0, size));
 
-test.each([...remains, new Uint8Array(whole.length), new Uint8Array(4096)].map((bytes) => ({ bytes })))(
-  'a last log of $bytes.length bytes and no record is damage only if it once had one, wherever the snapshot is',
-  ({ bytes }) => {
-    for (const snapshot of [3, 5]) {
-      files.writeDurably(`data/snapshot.${snapshot}`, snapshotOf(snapshot, []));
-      files.writeDurably('logs/log.4', bytes);
-      files.writeDurably('data/newestLog', newestLogContent('logs/log.4'));
-      expect(refusal().facts).toMatchObject({ file: 'logs/log.4', lostFrom: 4, isDamage: true });
-      files.writeDurably('data/newestLog', newestLogContent('logs/log.1'));
-      expect(start()).toBe(snapshot);
-      expect(files.list('logs')).not.toContain('log.4');
-    }
-  },
-);
+const withoutRecords = [...remains, new Uint8Array(whole.length), new Uint8Array(4096)].map((bytes) => ({ bytes }));
+
+test.each(withoutRecords)('the newest log is damaged when $bytes.length bytes and no record are left', ({ bytes }) => {
+  files.writeDurably('logs/log.4', bytes);
+  expect(refusal().facts).toMatchObject({ file: 'logs/log.4', lostFrom: 4, isDamage: true });
+});
+
+test.each(withoutRecords)('$bytes.length bytes of a new log are removed, wherever the snapshot is', ({ bytes }) => {
+  for (const snapshot of [3, 5]) {
+    files.writeDurably(`data/snapshot.${snapshot}`, snapshotOf(snapshot, []));
+    files.writeDurably('logs/log.4', bytes);
+    files.writeDurably('data/newestLog', newestLogContent('logs/log.1'));
+    expect(start()).toBe(snapshot);
+    expect(files.list('logs')).not.toContain('log.4');
+  }
+});
+
+test('the snapshot with which a running server has answered an emptied log is enough', () => {
+  files.writeDurably('logs/log.4', new Uint8Array(0));
+  files.writeDurably('data/snapshot.6', snapshotOf(6, []));
+  expect(start()).toBe(6);
+});
+
+test('the remains of a later log do not stand in for the newest one', () => {
+  files.writeDurably('logs/log.7', new Uint8Array(0));
+  files.remove('logs/log.4');
+  expect(refusal().facts).toMatchObject({ file: 'logs/log.4' });
+});
 
 test('a log that the snapshot reaches into is damaged if it is cut in its header and another epoch follows', () => {
   files.writeDurably('data/snapshot.5', snapshotOf(5, []));

@@ -5,6 +5,8 @@
 import { decodeText, encodeText } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
 import { logFilesIn } from './file-names.ts';
+import type { NamedFile } from './file-names.ts';
+import { logHeaderBytes } from './log-codec.ts';
 import type { Files, HistoryDirs } from './files.ts';
 import { RecoveryRefused } from './recovery-refused.ts';
 
@@ -36,7 +38,9 @@ export function checkNewestLog(files: Files, { snapDir, logDir }: HistoryDirs, l
   const [dir, name] = [path.slice(0, at), path.slice(at + 1)];
   const [expected] = logFilesIn([name]);
   if (expected === undefined || expected.zxid <= last) return;
-  if (logFilesIn(files.list(logDir)).some(({ zxid }) => zxid >= expected.zxid)) return;
+  const standsIn = (log: NamedFile): boolean =>
+    log.zxid === expected.zxid || (log.zxid > expected.zxid && files.size(`${logDir}/${log.name}`) > logHeaderBytes);
+  if (logFilesIn(files.list(logDir)).some(standsIn)) return;
   if (dir !== logDir && files.list(dir).includes(name)) {
     throw new RecoveryRefused({
       file: path,

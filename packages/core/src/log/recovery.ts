@@ -232,9 +232,10 @@ class Recovery<T extends RecoveryTarget> {
     this.#settleEnding(path, log, following, scanner.ending);
   }
 
-  /** No crash takes the records from a log that was recorded as the newest. */
+  /** No crash takes the records from a log that was recorded as the newest. A later snapshot excuses it like a missing one. */
   #checkWasEmpty(path: string, log: NamedFile): void {
-    if (isNewestLog(this.#files, this.#options.snapDir, path)) throw this.#damage(faults.emptied(path, log.zxid));
+    if (log.zxid > this.#last && isNewestLog(this.#files, this.#options.snapDir, path))
+      throw this.#damage(faults.emptied(path, log.zxid));
   }
 
   /** Damage that lies wholly before the snapshot costs nothing. */
@@ -290,7 +291,8 @@ class Recovery<T extends RecoveryTarget> {
    */
   #cutInHeader(path: string, log: NamedFile, following: NamedFile | undefined): boolean {
     const size = this.#files.size(path);
-    if (size < logHeaderBytes && (following === undefined || log.zxid > this.#last)) return true;
+    const isUnfinished = following === undefined && !isNewestLog(this.#files, this.#options.snapDir, path);
+    if (size < logHeaderBytes && (isUnfinished || log.zxid > this.#last)) return true;
     for (let offset = 0; offset < size; offset += 1 << 20) {
       if (this.#files.read(path, offset, 1 << 20).some((byte) => byte !== 0)) return false;
     }

@@ -120,3 +120,10 @@ test('a configuration that the history gains is written although others have alr
     ['next', c15],
   ]);
 });
+
+test('a lost proposal does not give way to a configuration that the start has overruled', () => {
+  const options = { config: c10, nextConfig: c21, overruledVersion: c15.version, reconfigEnabled: true };
+  const it = new Configuration(options, () => undefined);
+  it.forgetBeyond(c15.version, () => c15);
+  expect(it.quorums.newest.config).toBe(c10);
+});

@@ -9,11 +9,12 @@ import type { EnsembleConfig, Epoch, Zxid } from '@corral/protocol';
 import { isEpochStart } from './history.ts';
 import type { History } from './history.ts';
 import { Quorums } from './quorum.ts';
-import type { Application } from './zab.ts';
+import type { Application, EnsembleOptions } from './zab.ts';
 
 export class Configuration {
   quorums: Quorums;
   readonly #isFixed: boolean;
+  readonly #overruled: Zxid | undefined;
   #active: EnsembleConfig;
   /** Counts only while it is newer than the active one. */
   #next: EnsembleConfig;
@@ -23,17 +24,14 @@ export class Configuration {
 
   /** `keep` writes the file; the quorums are those of the change by then. */
   constructor(
-    options: {
-      readonly config: EnsembleConfig;
-      readonly nextConfig?: EnsembleConfig;
-      readonly reconfigEnabled: boolean;
-    },
+    options: Pick<EnsembleOptions, 'config' | 'nextConfig' | 'overruledVersion' | 'reconfigEnabled'>,
     keep: (which: 'next' | 'active', config: EnsembleConfig) => void,
   ) {
     this.#active = options.config;
     this.#next = options.nextConfig ?? options.config;
     this.quorums = new Quorums(this.#active, this.#next);
     this.#isFixed = !options.reconfigEnabled;
+    this.#overruled = options.overruledVersion;
     this.#keep = keep;
   }
 
@@ -50,7 +48,8 @@ export class Configuration {
     const { version } = this.#next;
     if (version <= last || version <= this.#active.version || isEpochStart(version)) return;
     const left = newestLeft();
-    this.#setNext(left !== undefined && left.version <= last ? left : this.#active);
+    const binds = left !== undefined && left.version <= last && left.version !== this.#overruled;
+    this.#setNext(binds ? left : this.#active);
   }
 
   /** The history is now that of the leader of `epoch`, which holds nothing newer than `config` from earlier epochs. */

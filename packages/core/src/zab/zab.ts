@@ -13,6 +13,8 @@ export interface EnsembleOptions {
   readonly config: EnsembleConfig;
   /** Proposed before the server stopped, newer than `config`. */
   readonly nextConfig?: EnsembleConfig;
+  /** Of a configuration in the data that must not come back, as in a backup of another ensemble. */
+  readonly overruledVersion?: Zxid | undefined;
   readonly peerType: 'participant' | 'observer';
   readonly tickMs: number;
   readonly initLimitMs: number;

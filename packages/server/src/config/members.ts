@@ -12,6 +12,8 @@ export interface EnsemblePlace {
   readonly config: EnsembleConfig;
   /** Proposed before the server stopped, newer than `config`. */
   readonly nextConfig: EnsembleConfig | undefined;
+  /** Of a newer list in the data, over which the files prevail. */
+  readonly overruledVersion?: Zxid | undefined;
   /** The file that lists the members, when it is not the configuration file itself. */
   readonly dynamicFile?: string | undefined;
   /** The data still has the others in its list, whom the file `initialize` has declared gone. */

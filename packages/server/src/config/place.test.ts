@@ -237,3 +237,12 @@ describe('the members in the files and those in the data', () => {
     expect(canDecideApart(list(1, 2, 3), list(1, 2, 3, 4, 5))).toBe(true);
   });
 });
+
+it('a newer list of the same voters in the data is overruled, unless it is the proposed one', () => {
+  const listOf = (host: string, version: number): EnsembleConfig =>
+    parseEnsembleConfig(`server.1=${host}:2888:3888\nversion=${version}`);
+  const [config, logged] = [listOf('here', 1), listOf('elsewhere', 2)];
+  const listed = { config, reconfigEnabled: true, dynamicFile: 'zoo.cfg.dynamic.1', mayBegin: false };
+  expect(checkMembers({ ...listed, next: listOf('here', 3) }, logged)).toMatchObject({ overruledVersion: 2 });
+  expect(checkMembers({ ...listed, next: logged }, logged)).toEqual({ kind: 'fine', next: logged });
+});

@@ -4,7 +4,7 @@
 // ensemble. A member that then served alone would acknowledge writes that the ensemble never sees, so contradictions stop
 // the start. All decisions are rows of one table; the first row that applies decides.
 
-import type { EnsembleConfig } from '@corral/protocol';
+import type { EnsembleConfig, Zxid } from '@corral/protocol';
 import { votersOf } from '@corral/core';
 
 /** Facts from the files, before any data is read. */
@@ -142,6 +142,8 @@ export type MembersCheck =
       readonly kind: 'fine';
       readonly next: EnsembleConfig | undefined;
       readonly notice?: string;
+      /** Of the list in the data, when the files count instead. */
+      readonly overruledVersion?: Zxid;
       /** The others were members, and the file `initialize` says that they are gone. */
       readonly isLeftAlone?: boolean;
     }
@@ -150,8 +152,12 @@ export type MembersCheck =
 /** Compares the list of members in the files with the one in the data (`logged`). */
 export function checkMembers(listed: ListedMembers, logged: EnsembleConfig | undefined): MembersCheck {
   const { config, next, reconfigEnabled, dynamicFile, mayBegin } = listed;
-  if (logged === undefined || logged.members.size === 0 || haveSameVoters(config, logged))
-    return { kind: 'fine', next };
+  if (logged === undefined || logged.members.size === 0) return { kind: 'fine', next };
+  // The same numbers may stand for other machines: the data may be a backup of another ensemble.
+  if (haveSameVoters(config, logged)) {
+    const isOverruled = logged.version > config.version && logged.version !== next?.version;
+    return { kind: 'fine', next, ...(isOverruled && { overruledVersion: logged.version }) };
+  }
   // The configuration that this server logged last binds it even without the file, because decisions need a majority of
   // both.
   if (reconfigEnabled && logged.version > config.version)

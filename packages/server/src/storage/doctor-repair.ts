@@ -5,6 +5,7 @@ import * as path from 'node:path';
 import {
   LogScanner,
   RecoveryRefused,
+  isNewestLog,
   logFilesIn,
   logHeaderBytes,
   newestLogFile,
@@ -154,6 +155,9 @@ class RepairPlan {
     for (const log of later.reverse()) this.#moveAside(log);
     if (offset <= logHeaderBytes) this.#moveAside(file);
     else this.#keepBeginning(file, offset);
+    // In a copy of a directory the note names the original's log, which a start would otherwise ask for.
+    if (offset <= logHeaderBytes && isNewestLog(this.#files, this.#snapDir, file))
+      this.#moveAside(path.join(this.#snapDir, newestLogFile));
     return true;
   }
 

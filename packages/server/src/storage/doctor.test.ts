@@ -160,6 +160,19 @@ describe('repairing', () => {
     fs.rmSync(`${dataDir}-copy`, { recursive: true, force: true });
   });
 
+  test('an emptied newest log is given up in a copy whose original is still there', async () => {
+    use('apache-3.8.0-standalone');
+    fs.writeFileSync(at('newestLog'), at('log.453'));
+    const copy = `${dataDir}-copy`;
+    fs.cpSync(dataDir, copy, { recursive: true });
+    fs.truncateSync(at('log.453').replace(dataDir, copy), 0);
+    expect(diagnose({ dataDir: copy }).starts).toBe(false);
+    const { diagnosis, losses } = await repair({ dataDir: copy }, 'x');
+    expect(diagnosis).toMatchObject({ starts: true, lastZxid: 0x452 });
+    expect(losses).toHaveLength(1);
+    fs.rmSync(copy, { recursive: true });
+  });
+
   test('nothing is moved when the server would not start afterwards', async () => {
     use('apache-3.8.0-standalone');
     for (const name of ['snapshot.215', 'snapshot.43e', 'snapshot.452', 'log.217']) fs.rmSync(at(name));
