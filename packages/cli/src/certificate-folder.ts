@@ -2,11 +2,11 @@
 
 import { createPrivateKey } from 'node:crypto';
 import type { X509Certificate } from 'node:crypto';
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { appendFile, mkdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readCertificates, subjectOf } from '@corral/server';
-import { createAuthority, issue, keyStoreOf, revocationList } from '@corral/server/authority';
+import { createAuthority, isRevoked, issue, keyStoreOf, revocationList } from '@corral/server/authority';
 import type { CertificateRequest, Credentials } from '@corral/server/authority';
 import { UsageError } from './exit-codes.ts';
 import { writeWhole } from './whole-file.ts';
@@ -80,6 +80,10 @@ export class CertificateFolder {
     await rm(this.fileOf(name), { force: true });
   }
 
+  hasRevoked(certificate: X509Certificate): boolean {
+    return existsSync(this.crlFile) && isRevoked(readFileSync(this.crlFile, 'utf8'), String(certificate));
+  }
+
   #issuedTo(name: string): X509Certificate[] {
     this.#mustExist();
     const file = join(this.#dir, own.issued);
@@ -101,6 +105,8 @@ export class CertificateFolder {
 
   #mustExist(): void {
     if (!this.exists)
-      throw new UsageError(`${this.#dir} has no authority; run corral certs init, or name its folder with --dir`);
+      throw new UsageError(
+        `${this.#dir} has no authority; name its folder with --dir (corral init makes certs/members and certs/clients), or make one with corral certs init`,
+      );
   }
 }

@@ -13,8 +13,9 @@ export const explanations: Readonly<Record<string, Explanation>> = {
   },
   BadArguments: {
     meaning:
-      'The server refuses the request itself: a path that is not allowed, a TTL out of bounds, or a bad membership.',
-    advice: '/ and the nodes of the server below /zookeeper stay; for memberships see corral cluster reconfig --help',
+      'The server refuses the request itself: a path that is not allowed, a TTL out of bounds, a bad membership, or malformed access rules.',
+    advice:
+      '/ and the nodes of the server below /zookeeper stay; see corral cluster reconfig --help for memberships, and corral access --help for rules',
   },
   BadVersion: {
     meaning: 'Somebody else changed the node since you read it: every change adds one to its version.',
@@ -32,7 +33,7 @@ export const explanations: Readonly<Record<string, Explanation>> = {
   InvalidAcl: {
     meaning: 'An access list is empty, or names a scheme that the server does not know, or an id it cannot read.',
     advice:
-      'write world:anyone:r, digest:user:hash:cdrwa (corral acl hash user:password), ip:10.0.0.0/8:r or auth::cdrwa',
+      'write world:anyone:r, digest:user:hash:cdrwa (corral acl hash user:password), ip:10.0.0.0/8:r, x509:CN=name:r, sasl:name:r or auth::cdrwa',
   },
   NewConfigNoQuorum: {
     meaning: 'A majority of the new membership is not there or not up to date.',
@@ -92,8 +93,8 @@ export const explanations: Readonly<Record<string, Explanation>> = {
     advice: 'connect again',
   },
   ThrottledOp: {
-    meaning: 'The request waited too long at the server and was dropped.',
-    advice: 'corral top shows what keeps it busy',
+    meaning: 'The server dropped the request: this client has used up a budget, or the request waited too long.',
+    advice: 'send fewer requests, or raise budget.* on the server; corral top shows what keeps it busy',
   },
   TooLarge: {
     meaning: 'A request or reply is larger than what is allowed.',

@@ -91,10 +91,31 @@ async function password({ user, passwordEnv, passwordCommand }: SavedContext, co
   }
 }
 
-async function savedTls({ tls }: SavedContext, context: Context): Promise<ClientOptions['tls']> {
+/** Reads the files of a context. Throws UsageError, which names the file, when they cannot be used. */
+export async function savedTls({ tls }: SavedContext, context: Context): Promise<ClientOptions['tls']> {
   if (tls === undefined) return undefined;
   const read = async (path: string | undefined): Promise<Buffer | undefined> =>
     path === undefined ? undefined : Buffer.from(await context.readFile(path));
   const [ca, cert, key] = [await read(tls.ca), await read(tls.cert), await read(tls.key ?? tls.cert)];
+  if (ca?.includes('-----BEGIN CERTIFICATE') === false) throw new UsageError(`${tls.ca} holds no certificate in PEM`);
+  if (cert !== undefined && key !== undefined) await checkPair(cert, key, tls.cert!, tls.key ?? tls.cert!);
   return { ...(ca && { ca }), ...(cert && { cert }), ...(key && { key }) };
+}
+
+/** OpenSSL would complain only when it connects, and name no file. */
+async function checkPair(cert: Buffer, key: Buffer, certFile: string, keyFile: string): Promise<void> {
+  if (!cert.includes('-----BEGIN CERTIFICATE')) throw new UsageError(`${certFile} holds no certificate in PEM`);
+  if (!key.includes('PRIVATE KEY-----'))
+    throw new UsageError(`${keyFile} holds no private key; name its file with --key`);
+  if (key.includes('ENCRYPTED'))
+    throw new UsageError(
+      `the key in ${keyFile} is encrypted; decrypt it with openssl pkey, into a file that only you can read`,
+    );
+  const { createSecureContext } = await import('node:tls');
+  try {
+    createSecureContext({ cert, key });
+  } catch (error) {
+    const problem = `the key in ${keyFile} does not belong to the certificate in ${certFile}, or one of them is damaged`;
+    throw new UsageError(problem, { cause: error });
+  }
 }

@@ -69,7 +69,8 @@ export class Proving {
 
   /** The server's part of a SASL exchange. Returns the error to close with if it refused. */
   challenged(link: number, err: number, reader: JuteReader): ZkError | null {
-    if (err !== 0) return makeError('AuthFailed', { op: 'sasl', message: 'the server refused the proof' });
+    if (err !== 0)
+      return makeError('AuthFailed', { op: 'sasl', message: 'the server refused the login: wrong user or password?' });
     const { token } = records.saslToken.read(reader);
     // Going on without the identity would only turn into NoAuth somewhere else.
     if (token === null) this.#effects.hangUp(link, new Error('the server does not know SASL'));

@@ -11,6 +11,7 @@ const meanings: Readonly<Record<string, string>> = {
   ERR_SSL_WRONG_VERSION_NUMBER: 'this port does not use TLS',
   ERR_SSL_PACKET_LENGTH_TOO_LONG: 'this port does not use TLS',
   ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED: 'the server wants a certificate of this client: give tls.cert and tls.key',
+  INVALID_PURPOSE: 'its certificate was issued for a client, not for a server',
   CERT_HAS_EXPIRED: 'its certificate has expired',
   DEPTH_ZERO_SELF_SIGNED_CERT: 'its certificate is not trusted: name its authority with tls.ca',
   SELF_SIGNED_CERT_IN_CHAIN: 'its certificate is not trusted: name its authority with tls.ca',

@@ -21,7 +21,7 @@ export const errorTable = {
   MarshallingError: { code: -5, meaning: 'the request could not be decoded' },
   Unimplemented: { code: -6, meaning: 'operation unknown or switched off' },
   OperationTimeout: { code: -7, meaning: 'the client gave up waiting' },
-  BadArguments: { code: -8, meaning: 'invalid path, flags, TTL or reconfiguration' },
+  BadArguments: { code: -8, meaning: 'invalid path, flags, TTL, reconfiguration or access rules' },
   InvalidState: { code: -9, meaning: 'used by the C client only' },
   UnknownSession: { code: -12, meaning: 'session unknown to this server' },
   NewConfigNoQuorum: { code: -13, meaning: 'no connected quorum of the new configuration' },
@@ -47,7 +47,10 @@ export const errorTable = {
   ReconfigDisabled: { code: -123, meaning: 'reconfiguration is switched off' },
   SessionClosedRequireAuth: { code: -124, meaning: 'the server requires another authentication scheme' },
   QuotaExceeded: { code: -125, meaning: 'a hard quota would be exceeded' },
-  ThrottledOp: { code: -127, meaning: 'the request waited too long and was dropped' },
+  ThrottledOp: {
+    code: -127,
+    meaning: 'the request exceeded a budget of its client, or waited too long, and was dropped',
+  },
 } as const satisfies Record<string, ErrorRow>;
 
 export type ErrorName = keyof typeof errorTable;

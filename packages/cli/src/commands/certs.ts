@@ -33,7 +33,8 @@ export function registerCerts(program: Command, context: Context): void {
     return command.option('--dir <folder>', 'folder of the authority', 'certs').action(async () => {
       const flags = command.opts<Flags>();
       const { CertificateFolder } = await import('../certificate-folder.ts');
-      await show(await run(new CertificateFolder(flags.dir), command.args, flags, command), command, context);
+      const folder = new CertificateFolder(flags.dir);
+      await show(folder, await run(folder, command.args, flags, command), command, context);
     });
   };
   verb(
@@ -116,7 +117,12 @@ function parseHosts(text: string | undefined): string[] | undefined {
   return hosts;
 }
 
-async function show(files: readonly string[], command: Command, context: Context): Promise<void> {
+async function show(
+  folder: CertificateFolder,
+  files: readonly string[],
+  command: Command,
+  context: Context,
+): Promise<void> {
   const { passwordEnv } = command.opts<Flags>();
   const password = passwordEnv === undefined ? '' : context.env[passwordEnv];
   if (password === undefined) throw new UsageError(`the password is expected in ${passwordEnv}, which is not set`);
@@ -127,12 +133,13 @@ async function show(files: readonly string[], command: Command, context: Context
       hosts: hostsOf(certificate),
       expires: new Date(certificate.validTo).toISOString(),
       daysLeft: daysUntil(Date.parse(certificate.validTo), Date.now()),
+      revoked: folder.hasRevoked(certificate),
     })),
   );
-  const textOf = ({ file, subject, hosts, expires, daysLeft }: (typeof rows)[number]): string => {
+  const textOf = ({ file, subject, hosts, expires, daysLeft, revoked }: (typeof rows)[number]): string => {
     const left =
       daysLeft < 0 ? 'EXPIRED' : `${counted(daysLeft, 'day')} left${daysLeft < warningDays ? ', renew it' : ''}`;
-    return `${file}  ${subject}${hosts.length > 0 ? `  for ${hosts.join()}` : ''}  until ${expires.slice(0, 10)} (${left})`;
+    return `${file}  ${subject}${hosts.length > 0 ? `  for ${hosts.join()}` : ''}  until ${expires.slice(0, 10)} (${revoked ? 'REVOKED' : left})`;
   };
   await report(context, globalsOf(command).output, { value: rows, rows, text: () => lines(rows.map(textOf)) });
 }

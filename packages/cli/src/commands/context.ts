@@ -7,6 +7,7 @@ import { contextsFile, readContexts, writeContexts } from '../contexts.ts';
 import type { SavedContext } from '../contexts.ts';
 import { UsageError } from '../exit-codes.ts';
 import { report } from '../output.ts';
+import { savedTls } from '../target.ts';
 import { examples, lines } from '../verb.ts';
 import { globalsOf } from '../with-client.ts';
 
@@ -116,6 +117,7 @@ function entryOf(server: string, flags: AddFlags): SavedContext {
 }
 
 async function add(name: string, entry: SavedContext, context: Context): Promise<void> {
+  await savedTls(entry, context);
   const { contexts } = await readContexts(context);
   await writeContexts(context, { current: name, contexts: { ...contexts, [name]: entry } });
   context.stderr.write(`saved in ${contextsFile(context)} and in use\n`);

@@ -1,5 +1,6 @@
 // The guide "Secure it" runs the ordinary use of these commands against a server. This file has the rest.
 
+import { createPrivateKey } from 'node:crypto';
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -28,9 +29,41 @@ const filesOf = (...files: string[]) => Object.fromEntries(files.map((file) => [
 async function contextOf(server: string, ca: string, cert?: string): Promise<(line: string) => Promise<Ran>> {
   const files = filesOf(ca, cert ?? ca);
   const name = String(Math.random());
-  await corral(['context', 'add', name, server, '--ca', ca, ...(cert === undefined ? [] : ['--cert', cert])]);
+  await corral(['context', 'add', name, server, '--ca', ca, ...(cert === undefined ? [] : ['--cert', cert])], {
+    files,
+  });
   return (line) => corral([...line.split(' '), '--context', name, '--timeout', '5m'], { files });
 }
+
+it('a context with key material that cannot work is refused, with the name of the file', async () => {
+  const { certs, file } = await authority();
+  await certs('issue other');
+  const [ca, zk, other] = ['ca.pem', 'zk.pem', 'other.pem'].map(file);
+  const encrypted = createPrivateKey(readFileSync(zk)).export({
+    format: 'pem',
+    type: 'pkcs8',
+    cipher: 'aes-128-cbc',
+    passphrase: 'x',
+  });
+  const files = { ...filesOf(ca, zk, other), '/encrypted': Buffer.from(encrypted) };
+  for (const [flags, problem] of [
+    [`--cert ${zk} --key ${other}`, `the key in ${other} does not belong to the certificate in ${zk}`],
+    [`--cert ${zk} --key /encrypted`, 'the key in /encrypted is encrypted'],
+    [`--cert ${ca}`, `${ca} holds no private key`],
+    ['--ca /encrypted', '/encrypted holds no certificate'],
+  ]) {
+    const { code, err } = await corral(`context add bad zk1 ${flags}`.split(' '), { files });
+    expect([code, err]).toEqual([2, expect.stringContaining(problem)]);
+  }
+});
+
+it('inspect shows that a copy of a certificate is revoked', async () => {
+  const { certs, file } = await authority();
+  copyFileSync(file('zk.pem'), file('copy'));
+  expect((await certs(`inspect ${file('copy')}`)).out).not.toContain('REVOKED');
+  await certs('revoke zk -y');
+  expect((await certs(`inspect ${file('copy')}`)).out).toContain('(REVOKED)');
+});
 
 it('renewal keeps hosts and lifetime, and keys are for their owner', async () => {
   const { certs, file } = await authority();

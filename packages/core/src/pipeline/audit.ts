@@ -169,14 +169,15 @@ export class Audit {
 }
 
 /** In every other scheme, a mistyped one included, a password or its hash may follow the first colon. */
-const publicSchemes = new Set<string | null>(['ip', 'x509', 'sasl', 'super']);
+const publicSchemes = new Set<string | null>(['world', 'ip', 'x509', 'sasl', 'super']);
 
 function nameOf({ scheme, id }: Acl['id'], digest: Digester): Identity {
   const whole = { scheme: scheme ?? '', id: id ?? '' };
   if (publicSchemes.has(scheme)) return whole;
-  const [name, hash] = whole.id.split(':', 2);
-  // A credential without a colon is its own user name, so that name is the secret.
-  const isSecret = scheme === 'digest' && hash === base64(digest(encodeText(name)));
+  const [name, hash]: (string | undefined)[] = whole.id.split(':', 2);
+  // A credential without a colon is its own user name, so that name is the secret. If it was not UTF-8, nobody can tell.
+  const isSecret =
+    name === undefined || hash === undefined || name.includes('\ufffd') || hash === base64(digest(encodeText(name)));
   return { ...whole, id: isSecret ? '' : name };
 }
 

@@ -21,7 +21,9 @@ export function authenticate(ctx: Context, connection: Connection, xid: number, 
     ctx.stats.authFailures++;
     // A client that keeps asking does not flood the log.
     if (added === undefined || connection.identitiesRefused++ === 0) {
-      ctx.host.note({ kind: 'authFailed', scheme: scheme ?? '', address: connection.address });
+      // With swapped arguments the scheme is the credential.
+      const shown = rules === undefined ? 'unknown' : scheme!;
+      ctx.host.note({ kind: 'authFailed', scheme: shown, address: connection.address });
       ctx.audit?.record(connection, 'auth', errorCodes.AuthFailed);
     }
     replyHeader(ctx, connection, xid, 0, errorCodes.AuthFailed);

@@ -1,6 +1,7 @@
 // Finds the row of the table for an entry, and explains keys that have none. Used by load.ts.
 
 import { ignoredKeys } from './settings-ignored.ts';
+import { auditSettings, saslSettings, tlsSettings } from './settings-security.ts';
 import { settings } from './settings.ts';
 import type { SettingName } from './settings.ts';
 import type { Setting } from './setting.ts';
@@ -17,6 +18,11 @@ export type Meaning =
 const prefix = 'zookeeper.';
 
 const byKey = new Map(rows.map(([name, row]) => [row.key, name]));
+
+/** A typo in one of these must not start a server without the protection. */
+const securityKeys = new Set(
+  Object.values({ ...tlsSettings, ...saslSettings, ...auditSettings }).map(({ key }) => key),
+);
 
 function nameOf(key: string): SettingName | undefined {
   const head = byKey.get(key.split('.')[0]);
@@ -68,7 +74,11 @@ function withoutRow(entry: RawEntry, bare: string): Meaning {
   if (known?.asksForSecurity?.(entry.value) === true) return { kind: 'refused', reason: known.reason };
   if (known === undefined && entry.naming === 'property' && bare === entry.key)
     return ignored('it is not a system property of ZooKeeper');
-  return ignored(known?.reason ?? unknownReason(bare));
+  if (known !== undefined) return ignored(known.reason);
+  const nearest = nearestKey(bare);
+  if (nearest === undefined) return ignored('unknown key');
+  if (securityKeys.has(nearest)) return { kind: 'refused', reason: `unknown key (did you mean ${nearest}?)` };
+  return ignored(`unknown key; did you mean ${nearest}?`);
 }
 
 export const bareKey = (key: string): string => (key.startsWith(prefix) ? key.slice(prefix.length) : key);
@@ -87,11 +97,6 @@ export function isSecretKey(key: string): boolean {
   const name = byKey.get(bare);
   if (name !== undefined) return settings[name].kind.secret;
   return /passw|secret|token|credential|digest|private/i.test(bare);
-}
-
-function unknownReason(key: string): string {
-  const nearest = nearestKey(key);
-  return nearest === undefined ? 'unknown key' : `unknown key; did you mean ${nearest}?`;
 }
 
 function nearestKey(key: string): string | undefined {

@@ -7,7 +7,7 @@ import { valueText } from './shown.ts';
 import { rows } from './sources.ts';
 
 export interface Reviewed {
-  /** `ok` is used as written, `note` is not used or used differently, with a `problem` a server does not start. */
+  /** `ok` is used as written, `note` is not used or used differently, with a `problem` a server cannot serve. */
   readonly level: 'ok' | 'note' | 'problem';
   readonly text: string;
 }
@@ -22,7 +22,8 @@ export function reviewConfig(input: Parameters<typeof loadConfig>[0]): Reviewed[
 }
 
 function reviewed({ config, sources, ignored, notices, ensemble }: LoadedConfig): Reviewed[] {
-  const warnings = new Security({ config, ensemble }).warnings();
+  const security = new Security({ config, ensemble });
+  const problems = security.unnamedHosts();
   const used = rows
     .filter(([name]) => sources[name] !== 'default')
     .map(([name, row]) => `${sources[name]}: ${row.key}=${valueText(row, config[name])}`);
@@ -33,6 +34,9 @@ function reviewed({ config, sources, ignored, notices, ensemble }: LoadedConfig)
   return [
     ...[...used, ...members].map((text): Reviewed => ({ level: 'ok', text })),
     ...ignored.map(({ key, reason }): Reviewed => ({ level: 'note', text: `${key} has no effect: ${reason}` })),
-    ...[...notices, ...warnings].map((text): Reviewed => ({ level: 'note', text })),
+    ...[...notices, ...security.warnings()].map((text): Reviewed => ({
+      level: problems.includes(text) ? 'problem' : 'note',
+      text,
+    })),
   ];
 }

@@ -128,6 +128,10 @@ export async function revocationList(
   return `${x509.PemConverter.encode(list.rawData, 'X509 CRL')}\n`;
 }
 
+/** Whether a list in PEM names a certificate. Serial numbers are random, so those of other authorities do not match. */
+export const isRevoked = (list: string, cert: string): boolean =>
+  new x509.X509Crl(list).findRevoked(new x509.X509Certificate(cert)) !== null;
+
 /** For a server on this machine. The key of its authority `ca` is thrown away. */
 export async function localCredentials(): Promise<Credentials & { readonly ca: string }> {
   const authority = await createAuthority(365);

@@ -110,7 +110,8 @@ export class Security {
     return config.quorumListenOnAllIps || addresses.some(({ host }) => host !== 'localhost' && !isLoopback(host));
   }
 
-  #unnamedHosts(): string[] {
+  /** Among the warnings too. With any of these, this member cannot join the others. */
+  unnamedHosts(): string[] {
     const { ensemble } = this.#place;
     if (ensemble === undefined || this.memberTls?.verifiesHosts !== true) return [];
     const { certificate } = this.#contexts.get('ssl.quorum')!.value;
@@ -133,7 +134,7 @@ export class Security {
       problems.push('superDigest matches no password: set it to the output of corral acl hash, without "digest:"');
     if (sessionPasswords !== 'keyed')
       problems.push(`session.passwords=${sessionPasswords} lets any client take over the session of another`);
-    return [...new Set(expiring), ...problems, ...this.#unnamedHosts(), ...(this.isOpenEnsemble ? [openEnsemble] : [])];
+    return [...new Set(expiring), ...problems, ...this.unnamedHosts(), ...(this.isOpenEnsemble ? [openEnsemble] : [])];
   }
 }
 

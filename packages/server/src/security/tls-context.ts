@@ -10,7 +10,7 @@ import type { TlsSettings } from '../config/settings-security.ts';
 import { pemBlocks, readCertificates, readKeyPair } from './stores.ts';
 import type { KeyPair, StoreFile } from './stores.ts';
 import { readSecurityFile, unusable } from './watched.ts';
-import { nextUpdateOf, subjectOf } from './x509.ts';
+import { canServe, isListOf, nextUpdateOf, subjectOf } from './x509.ts';
 
 export interface Expiry {
   readonly what: string;
@@ -37,7 +37,7 @@ export function loadTlsContext(settings: TlsSettings, now: number): TlsContext {
   const trustStore = storeOf(settings, 'trustStore');
   const { pem: own, chain } = readKeyPair(keyStore);
   const trusted = trustStore === undefined ? [] : readCertificates(trustStore);
-  const lists = settings.crlFile === undefined ? [] : readLists(settings.crlFile);
+  const lists = settings.crlFile === undefined ? [] : readLists(settings.crlFile, trusted);
   const expiries = [
     ...chain.map((certificate) => expiryOf(certificate, keyStore)),
     ...neededOf(trusted, chain).map((certificate) => expiryOf(certificate, trustStore!)),
@@ -47,6 +47,11 @@ export function loadTlsContext(settings: TlsSettings, now: number): TlsContext {
   if (expired !== undefined) throw unusable(expired.what, `expired at ${new Date(expired.at).toISOString()}; renew it`);
   if (Date.parse(chain[0].validFrom) > now)
     throw unusable(expiries[0].what, `not valid before ${chain[0].validFrom}; check the clock`);
+  if (!canServe(chain[0]))
+    throw unusable(
+      expiries[0].what,
+      'is for clients only; a server needs one from corral certs issue NAME --hosts HOST',
+    );
   const options: SecureContextOptions = {
     ...protocolsOf(settings),
     ...own,
@@ -95,13 +100,24 @@ function neededOf(trusted: readonly X509Certificate[], chain: readonly X509Certi
   return (own.length > 0 ? own : trusted).toSorted((a, b) => Date.parse(b.validTo) - Date.parse(a.validTo)).slice(0, 1);
 }
 
-function readLists(file: string): (Expiry & { readonly pem: string })[] {
+type List = Expiry & { readonly der: Buffer; readonly pem: string };
+
+/** Without a list of its authority every certificate is refused, so the wrong file would lock everybody out. */
+function readLists(file: string, trusted: readonly X509Certificate[]): List[] {
+  const lists = parseLists(file);
+  if (trusted.length > 0 && !lists.some(({ der }) => trusted.some((authority) => isListOf(der, authority))))
+    throw unusable(file, 'has no revocation list of an authority in the trust store');
+  return lists;
+}
+
+function parseLists(file: string): List[] {
   const bytes = readSecurityFile(file);
   const blocks = pemBlocks(bytes.toString(), 'X509 CRL').map((block) => Buffer.from(block.split('-----')[2], 'base64'));
   try {
     return (blocks.length > 0 ? blocks : [bytes]).map((der) => ({
       what: `a revocation list in ${file}`,
       at: nextUpdateOf(der),
+      der,
       pem: `-----BEGIN X509 CRL-----\n${der.toString('base64').replace(/.{1,64}/g, '$&\n')}-----END X509 CRL-----\n`,
     }));
   } catch {

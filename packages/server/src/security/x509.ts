@@ -74,10 +74,25 @@ export function nextUpdateOf(crl: Buffer): number {
   return (tagOf(next) === tags.utcTime ? asn1.utcTimeToDate(text) : asn1.generalizedTimeToDate(text)).getTime();
 }
 
+/** Whether a revocation list names the subject of this certificate as its issuer. */
+export function isListOf(crl: Buffer, { raw }: X509Certificate): boolean {
+  const nameIn = (der: Buffer, at: number): string =>
+    library()
+      .toDer(fieldsOf(der).filter((field) => tagOf(field) === tags.sequence)[at])
+      .getBytes();
+  return nameIn(crl, 1) === nameIn(raw, 3);
+}
+
 /** Node leaves out the fields that a certificate lacks, whatever its types say. */
 type Fields = Partial<Pick<X509Certificate, 'subject' | 'subjectAltName' | 'keyUsage'>>;
 
 const serverAuth = '1.3.6.1.5.5.7.3.1';
+
+const anyPurpose = '2.5.29.37.0';
+
+/** Whether clients accept it from a server. */
+export const canServe = ({ keyUsage = [serverAuth] }: Fields): boolean =>
+  keyUsage.includes(serverAuth) || keyUsage.includes(anyPurpose);
 
 /** Old certificates of servers name their host so. In one that is for clients only, the common name is a person or a program. */
 const isNamedBySubject = ({ subjectAltName, keyUsage = [serverAuth] }: Fields): boolean =>

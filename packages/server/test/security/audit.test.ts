@@ -91,13 +91,17 @@ it('records who did what, and no value or secret', async () => {
   expect(readFileSync(file, 'utf8')).not.toContain('hidden');
 });
 
-it('a credential without a colon is a secret as a whole', async () => {
+it('a malformed credential is a secret as a whole', async () => {
   const file = f.fileWith('');
   await using running = await f.started({ ...json, ...f.adminPort, 'audit.file': file });
   const client = await running.client();
   await auth(client, 'hidden');
   const acl = [{ perms: 31, id: { scheme: 'auth', id: '' } }];
   await client.call('create', { path: '/own', data: null, acl, flags: 0 });
+  await client.call('auth', { type: 0, scheme: 'digest', auth: Buffer.from('hidden-\xe4', 'latin1') });
+  for (const scheme of ['digest', 'auth', 'bob'])
+    await client.call('setACL', { path: '/', acl: [{ perms: 31, id: { scheme, id: 'hidden' } }], version: 9 });
+  await client.call('auth', { type: 0, scheme: 'bob:hidden', auth: Buffer.from('digest') });
   await fetch(`${running.adminUrl}/commands/stat_reset`, {
     method: 'POST',
     headers: { authorization: 'digest hidden' },
@@ -108,6 +112,8 @@ it('a credential without a colon is a secret as a whole', async () => {
     acl: ['digest::cdrwa'],
   });
   expect(briefly(file)).toContain('admin.stat_reset NoAuth');
+  expect(running.log()).toContain('authentication failed');
+  expect(running.log()).not.toContain('hidden');
   expect(readFileSync(file, 'utf8')).not.toContain('hidden');
 });
 

@@ -2,12 +2,14 @@ import { X509Certificate, createPrivateKey } from 'node:crypto';
 import { once } from 'node:events';
 import { copyFileSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
+import { dirname } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { TLSSocket } from 'node:tls';
 import { errorCodes } from '@corral/protocol';
 import fc from 'fast-check';
 import { assert, describe, expect, it, vi } from 'vitest';
 import { ConfigError } from '../../src/config/load.ts';
+import { reviewConfig } from '../../src/config/review.ts';
 import { loadSettings } from '../../src/embedded.ts';
 import type { FlatSettings } from '../../src/embedded.ts';
 import { keyStoreOf, revocationList } from '../../src/security/authority.ts';
@@ -18,6 +20,8 @@ import { until } from '../ensemble.ts';
 import { WireClient } from '../wire.ts';
 import * as f from './fixtures.ts';
 
+const otherList = f.fileWith(await revocationList(f.otherAuthority, []));
+const clientOnly = await f.holder('client', { hosts: [] });
 const halfHello = Uint8Array.of(0x16, 3, 1, 2, 0, 1);
 
 function socketOf({ socket }: WireClient): TLSSocket {
@@ -191,6 +195,9 @@ describe('stores', () => {
     ['trustStore.location', f.fileWith(f.authority.cert + f.own.cert.slice(0, 200)), 'damaged'],
     ['trustStore.location', f.expired.file, 'expired at'],
     ['crl.location', f.caFile, 'is not a revocation list'],
+    ['crl.location', otherList, 'has no revocation list of an authority in the trust store'],
+    ['keyStore.location', clientOnly.file, 'is for clients only'],
+    ['clientauth', 'need', 'did you mean ssl.clientAuth'],
     ['enabledProtocols', 'TLSv1.1', 'expected TLSv1.2, TLSv1.3 or both'],
     ['ciphersuites', 'TLS_RSA_WITH_NULL_SHA', 'is not available'],
   ])('a bad ssl.%s stops the start before anything is written (%#)', async (key, value, problem) => {
@@ -250,6 +257,10 @@ describe('warnings', () => {
   it('tell a member whose certificate is for another host', () => {
     const settings = { 'server.1': 'zk1:2:3', 'server.2': 'zk2:2:3', sslQuorum: true, ...f.stores('ssl.quorum') };
     expect(securityOf(settings).warnings()).toEqual([expect.stringContaining('does not name zk1')]);
+    const dataDir = dirname(f.fileWith('1', 'myid'));
+    const lines = Object.entries({ dataDir, clientPort: 1, ...settings }).map(([key, value]) => `${key}=${value}\n`);
+    const found = reviewConfig({ argv: [f.fileWith(lines.join(''), 'zoo.cfg')], env: {}, cwd: dataDir });
+    expect(found.find(({ text }) => text.includes('does not name zk1'))?.level).toBe('problem');
   });
 
   it('begin 30 days before a certificate expires', () => {
