@@ -7,6 +7,7 @@ import { tlsRefusals } from '@corral/protocol';
 import { ClientConnection, plainAddress } from './client-connection.ts';
 import { Handshakes } from './handshakes.ts';
 import type { HandshakeOptions } from './handshakes.ts';
+import { Pacer } from './pacer.ts';
 import { readAcceptedInto, readEvents } from './shared-reads.ts';
 import { acceptTls, startsTls } from './tls.ts';
 import type { Accepted, Tls } from './tls.ts';
@@ -56,6 +57,7 @@ export class ClientListener {
   #server: Server;
   readonly #secureServer: Server;
   readonly handshakes: Handshakes;
+  readonly #pacer = new Pacer();
   readonly #connections = new Map<number, ClientConnection>();
   readonly #perAddress = new Map<string, number>();
   readonly #freeIds: number[] = [];
@@ -153,7 +155,7 @@ export class ClientListener {
     const { secure } = this.#options;
     if (secure === undefined || (kind === 'plain' && !secure.isUnified))
       return this.#open(accepted, address, undefined);
-    const policy = { isUnified: kind === 'plain', refusals: tlsRefusals };
+    const policy = { isUnified: kind === 'plain', refusals: tlsRefusals, pacer: this.#pacer };
     this.handshakes.run(accepted, acceptTls(accepted, secure.tls, policy), ({ socket, ...proof }) => {
       if (!socket.destroyed) this.#open(socket, address, proof);
     });

@@ -7,6 +7,7 @@ import { TLSSocket, connect } from 'node:tls';
 import type { PeerCertificate, SecureContext } from 'node:tls';
 import { hostsOf, namesHost, subjectOf } from '../security/x509.ts';
 import { isAddressOf } from './known-peers.ts';
+import type { Pacer } from './pacer.ts';
 
 export interface Tls {
   /** Of the settings, for messages. */
@@ -34,6 +35,8 @@ export interface PortPolicy {
   readonly refusals?: { readonly needsTls: string; readonly certificate: (reason: string) => string };
   /** Names that a wildcard in a caller's certificate may stand for. */
   readonly hosts?: Iterable<string>;
+  /** Says when a handshake may begin; without it, at once. */
+  readonly pacer?: Pacer;
 }
 
 /** The caller left without a byte, as the health check of a load balancer does. */
@@ -52,6 +55,8 @@ export async function acceptTls(raw: Socket, tls: Tls, policy: PortPolicy): Prom
     if (policy.refusals !== undefined) raw.write(policy.refusals.needsTls);
     throw new Error('it does not use TLS, which this port requires');
   }
+  await policy.pacer?.turn();
+  if (raw.destroyed) throw new Error(unfinished);
   // Not a tls.Server, which cannot take a finished context. So the verdict on the certificate has to be read here.
   const socket = new TLSSocket(raw, {
     isServer: true,
