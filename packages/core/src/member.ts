@@ -222,12 +222,8 @@ export class Member extends Engine implements Application {
     this.pipeline.connections.closeAll();
     this.state.apply(header, txn);
     if (this.#digests.agree(header.zxid, digest, this.pipeline.ctx) !== false) return;
-    const facts = { zxid: formatZxid(header.zxid) };
-    this.zab.known.note(
-      'error',
-      'the data of this server differs from that of the leader whose history it goes on with',
-      facts,
-    );
+    const message = 'the data of this server differs from that of the leader whose history it goes on with';
+    this.zab.known.note('error', message, { zxid: formatZxid(header.zxid) });
   }
 
   decided(zxid: Zxid): void {
@@ -288,12 +284,9 @@ export class Member extends Engine implements Application {
     else if (continues) connections.hold();
   }
 
-  /** A proposed configuration that the tree has applied stays there, so that a snapshot passes it on with the history. */
   configured(): void {
     const { committed, lastSeen } = this.zab.known.quorums;
-    const version = (lastSeen && this.appliedConfig?.version) ?? 0;
-    const isProposed = lastSeen !== undefined && version > committed.version && version <= lastSeen.version;
-    if (!isProposed) this.state.configure(committed.config, this.wall);
+    this.state.configure(committed.config, lastSeen?.config, this.wall);
   }
 
   get appliedConfig(): EnsembleConfig | undefined {

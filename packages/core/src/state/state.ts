@@ -99,15 +99,22 @@ export class State {
     const data = node < 0 ? null : this.tree.data(node);
     try {
       const config = data === null ? undefined : parseEnsembleConfig(decodeText(data, 0, data.length));
-      return config !== undefined && config.version === this.tree.mzxid(node) ? config : undefined;
+      return config?.version === this.tree.mzxid(node) ? config : undefined;
     } catch (error) {
       if (error instanceof EnsembleConfigError) return undefined;
       throw error;
     }
   }
 
-  /** Writes the configuration that is in force where clients read it, unless it is there already. */
-  configure(config: EnsembleConfig, time: number): void {
+  /**
+   * Writes the configuration that is in force where clients read it, unless it is there already. A newer one that was applied,
+   * up to the `proposed` one, stays: a snapshot has to pass it on with the history.
+   */
+  configure(config: EnsembleConfig, proposed: EnsembleConfig | undefined, time: number): void {
+    if (proposed !== undefined) {
+      const applied = this.config?.version ?? 0;
+      if (applied > config.version && applied <= proposed.version) return;
+    }
     const { tree } = this;
     const data = encodeText(formatEnsembleConfig(config));
     const node = tree.find(systemPaths.config);

@@ -47,9 +47,9 @@ export class ZabNode implements Term {
   readonly disk: ZabDisk;
   readonly election: Election;
   readonly roster: Roster;
+  readonly configuration: Configuration;
   readonly #host: EnsembleHost;
   readonly #app: Application;
-  readonly #configuration: Configuration;
   readonly #parts: RoleParts;
   readonly #elector: Elector;
   readonly #ports: Ports;
@@ -69,11 +69,11 @@ export class ZabNode implements Term {
     this.#host = host;
     this.#app = app;
     this.#roles = roles;
-    this.#configuration = new Configuration(options, (which, config) => {
+    this.configuration = new Configuration(options, (which, config) => {
       this.disk.writeConfig(which, config);
       this.#elector.mesh.configured(this.known.now);
     });
-    const known = (this.known = new Known(options, this.#configuration, start, host));
+    const known = (this.known = new Known(options, this.configuration, start, host));
     const differences = new Differences(known, this);
     this.disk = new ZabDisk({
       host,
@@ -258,29 +258,21 @@ export class ZabNode implements Term {
 
   // Configuration.
 
-  recordProposedConfig(config: EnsembleConfig): void {
-    this.#configuration.propose(config);
-  }
-
   activate(config: EnsembleConfig): void {
-    this.#configuration.activate(config);
+    this.configuration.activate(config);
     this.#app.configured();
-  }
-
-  adoptConfig(config: EnsembleConfig, epoch: Epoch): void {
-    this.#configuration.adopt(config, epoch);
   }
 
   #matchHistory(): void {
     const { history } = this.known;
-    this.#configuration.forgetBeyond(history.last, () => newestConfigIn(history, this.#app));
+    this.configuration.forgetBeyond(history.last, () => newestConfigIn(history, this.#app));
     this.#app.configured();
   }
 
   /** A newer configuration was heard of: a looking server looks for the leader by it. Returns whether it does. */
   #heardOf(config: EnsembleConfig): boolean {
     if (!this.known.options.reconfigEnabled || this.#state !== 'looking') return false;
-    this.#configuration.believe(config);
+    this.configuration.believe(config);
     this.#elector.mesh.configured(this.known.now);
     return true;
   }

@@ -139,7 +139,7 @@ export interface Application {
   stop(): void;
   /** The configuration may have changed: /zookeeper/config has to show it. */
   configured(): void;
-  /** What /zookeeper/config holds; undefined when that is no configuration. */
+  /** The configuration in /zookeeper/config, if it holds one. */
   readonly appliedConfig: EnsembleConfig | undefined;
 
   /** A learner has forwarded the request of a client. */
@@ -169,12 +169,10 @@ export interface Term {
   requestTurn(): void;
   /** Connects to another member's quorum port; returns the number that the connection or the failure comes with. */
   dial(addresses: readonly PeerAddress[]): number;
-  /** Keeps a configuration that is proposed. */
-  recordProposedConfig(config: EnsembleConfig): void;
+  /** Keeps the proposed configuration in step with the history. */
+  readonly configuration: { propose(config: EnsembleConfig): void; adopt(config: EnsembleConfig, epoch: Epoch): void };
   /** Brings a configuration into force. */
   activate(config: EnsembleConfig): void;
-  /** The history is now that of the leader of `epoch`: its configuration replaces what earlier leaders proposed. */
-  adoptConfig(config: EnsembleConfig, epoch: Epoch): void;
   /** The role has a leader that a quorum follows: LOOKING servers are told of it. */
   established(state: Role['kind'], epoch: Epoch): void;
   /** Ends the role and looks for a leader again, or follows the designated one. */

@@ -96,7 +96,7 @@ export class Broadcast implements Ordering {
   /** From the proposal `zxid` on, decisions need quorums of the present configuration and of this one. */
   reconfigure(zxid: Zxid, config: EnsembleConfig): void {
     this.#pending.propose(zxid, config);
-    this.#term.recordProposedConfig(config);
+    this.#term.configuration.propose(config);
   }
 
   /**

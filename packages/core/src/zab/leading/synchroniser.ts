@@ -77,7 +77,7 @@ export class Synchroniser {
     const { options } = this.#known;
     if (!options.reconfigEnabled || this.#config.version !== 0) return this.#config;
     const config = { ...this.#config, version: epochStart(epoch) };
-    this.#parts.term.recordProposedConfig(config);
+    this.#parts.term.configuration.propose(config);
     return config;
   }
 

@@ -63,7 +63,7 @@ export class Acceptance {
       throw new UnreadableTxn(`proposal ${formatZxid(zxid)} does not follow ${formatZxid(last)}`);
     const config = this.#parts.app.check(zxid, data);
     this.#parts.disk.log(zxid, data);
-    if (config !== undefined) this.#parts.term.recordProposedConfig(config);
+    if (config !== undefined) this.#parts.term.configuration.propose(config);
   }
 
   /** Throws ProtocolError. */

@@ -71,7 +71,7 @@ export class Synchronisation {
     this.#intake.stream(snapshot, () => {
       // This server may be elected with the snapshot even if NEWLEADER, which names the configuration, never comes.
       const { config } = snapshot;
-      if (config !== undefined && config.version <= zxid) term.recordProposedConfig(config);
+      if (config !== undefined && config.version <= zxid) term.configuration.propose(config);
       this.#intake.waitFor((done) =>
         disk.install(snapshot, zxid, () => {
           this.#reached(zxid);
@@ -108,7 +108,7 @@ export class Synchronisation {
     if (!this.#hasRoster) this.#parts.roster.forgetMembers();
     const text = readNewLeader(data);
     this.config = text === undefined ? undefined : parseEnsembleConfig(text);
-    if (this.config !== undefined) this.#parts.term.adoptConfig(this.config, epoch);
+    if (this.config !== undefined) this.#parts.term.configuration.adopt(this.config, epoch);
     const number = this.#historyId;
     this.#intake.waitFor((done) =>
       enterEpoch(this.#parts, epoch, number, () => {
