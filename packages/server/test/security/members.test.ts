@@ -1,5 +1,6 @@
 import dns from 'node:dns/promises';
 import { syncBuiltinESMExports } from 'node:module';
+import { connect } from 'node:tls';
 import { authPacket, authStatus } from '@corral/protocol';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { FlatSettings } from '../../src/embedded.ts';
@@ -138,9 +139,12 @@ it('CVE-2026-24281: the names of a certificate are looked up, and never the addr
   expect([reverse.mock.calls, service.mock.calls]).toEqual([[], []]);
 });
 
-it('the certificate of a client is not that of a member, whatever its name', async () => {
-  for (const name of ['localhost', '127.0.0.1'])
-    expect(await call(holding(await f.holder(name, { hosts: [] })), memberTls)).toContain(
-      'its certificate is for no host',
-    );
+// Corral refuses to start with such a key store, so the caller is a plain TLS client.
+it.each(['localhost', '127.0.0.1'])('the certificate of the client %s is not that of a member', async (name) => {
+  using listener = new Peer(memberTls);
+  const { ca, cert, key } = await f.holder(name, { hosts: [] });
+  const socket = connect({ host: '127.0.0.1', port: await listener.listen('quorum'), ca, cert, key });
+  socket.on('error', () => socket.destroy()).end('a message');
+  await until(() => listener.failures.length + listener.opened > 0);
+  expect(listener.failures.join()).toContain('its certificate is for no host');
 });

@@ -1,6 +1,6 @@
 // Expectations of a scenario, now or within a time: roles, memory, disks, packets and answers.
 
-import { parseEnsembleConfig, systemPaths } from '@corral/protocol';
+import { formatEnsembleConfig, parseEnsembleConfig, systemPaths } from '@corral/protocol';
 import { nameOf } from '../addresses.ts';
 import type { SimNode } from '../node.ts';
 import { operationPattern } from './commands-clients.ts';
@@ -88,6 +88,15 @@ export const expectCommands: readonly Command[] = [
     `voters (?<voters>[A-I]+) in (?<names>${servers})`,
     (stage, { voters, names }) =>
       stage.nodes(names!).every((node) => votersIn(machineOf(node)?.read(systemPaths.config)) === voters),
+  ),
+  wanted(
+    'expect voters ABD in force at ABCD [within 1s]: as their files say',
+    `voters (?<voters>[A-I]+) in force at (?<names>${servers})`,
+    (stage, { voters, names }) =>
+      stage.nodes(names!).every(({ sid }) => {
+        const { config = stage.cluster.configFor(sid) } = stage.cluster.auditor.ghost.server(sid);
+        return votersIn(formatEnsembleConfig(config)) === voters;
+      }),
   ),
   wanted('expect no leader [within 5s]', 'no leader', ({ cluster }) => cluster.leaders.length === 0),
   wanted('expect one leader [within 5s]', 'one leader', ({ cluster }) => cluster.leaders.length === 1),
