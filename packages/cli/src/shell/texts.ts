@@ -1,7 +1,7 @@
 // How the compatible shell prints what it found: byte for byte as zkCli does, which prints as Java does.
 
 import type { Acl, Stat } from '@corral/client';
-import { perms } from '@corral/client';
+import { permOfLetter, permText } from '@corral/protocol';
 import { hex } from '../output.ts';
 
 /** One after the other until one of them knows a name for the time zone: `CET` is not a word in America. */
@@ -50,20 +50,6 @@ export function statLines(stat: Stat): string[] {
   ];
 }
 
-const permLetters: readonly (readonly [string, number])[] = [
-  ['c', perms.create],
-  ['d', perms.delete],
-  ['r', perms.read],
-  ['w', perms.write],
-  ['a', perms.admin],
-];
-
-export const permText = (bits: number): string =>
-  permLetters
-    .filter(([, bit]) => (bits & bit) !== 0)
-    .map(([letter]) => letter)
-    .join('');
-
 export const aclLines = (acl: readonly Acl[]): string[] =>
   acl.flatMap(({ scheme, id, perms: bits }) => [`'${scheme},'${id}`, `: ${permText(bits)}`]);
 
@@ -86,9 +72,9 @@ export function parseAcl(text: string, complain: (line: string) => void): Acl[] 
 function parsePerms(letters: string, complain: (line: string) => void): number {
   let bits = 0;
   for (const letter of letters) {
-    const known = permLetters.find(([name]) => name === letter);
+    const known = permOfLetter.get(letter);
     if (known === undefined) complain(`Unknown perm type: ${letter}`);
-    else bits |= known[1];
+    else bits |= known;
   }
   return bits;
 }
