@@ -1,0 +1,28 @@
+// npm run test:artefacts: builds everything that is released, and tries it as a user would.
+//
+//   npm run test:artefacts -- [--only AREA,...]
+
+import { Checks } from '../lib/checks.ts';
+import { messageOf } from '../lib/errors.ts';
+import { readOptions } from '../lib/options.ts';
+
+/** Each area installs the tools that it needs, so any of them can run alone. */
+const areas: Readonly<Record<string, (checks: Checks) => Promise<void>>> = {
+};
+
+const { only } = readOptions(import.meta.url, { only: { type: 'string' } });
+const checks = new Checks();
+for (const name of only?.split(',') ?? Object.keys(areas)) {
+  if (!(name in areas)) {
+    checks.record(`area ${name} exists`, false, `choose from ${Object.keys(areas).join(', ')}`);
+    continue;
+  }
+  const started = Date.now();
+  try {
+    await areas[name](checks.under(name));
+  } catch (error) {
+    checks.record(`${name}: runs to its end`, false, messageOf(error));
+  }
+  console.log(`       (${name}: ${((Date.now() - started) / 1000).toFixed(1)} s)`);
+}
+checks.finish();
