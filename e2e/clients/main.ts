@@ -5,6 +5,7 @@
 //
 // --server ensemble:follower (or leader, observer; apache-ensemble:... for Apache's) runs the clients against one member
 // of an ensemble; the groups follower, leader and observer do the same for all clients.
+// --half 1 and --half 2 each run every second group, so that two programs can share the work.
 
 import { apacheClasspath, ensureApache } from '../lib/apache.ts';
 import { cliMt } from './c/cli.ts';
@@ -19,6 +20,7 @@ import { reconfiguration } from '../ensemble/reconfig.ts';
 import { OneOf, roles } from '../ensemble/one-of.ts';
 import { Checks } from '../lib/checks.ts';
 import type { UnderTest } from '../lib/checks.ts';
+import { installing } from '../lib/claims.ts';
 import { drive } from '../lib/driver.ts';
 import { messageOf } from '../lib/errors.ts';
 import { installC, installGo, installJava, installNode, installShells, installPython, paths } from '../lib/install.ts';
@@ -115,10 +117,14 @@ async function main() {
   const values = readOptions(import.meta.url, {
     server: { type: 'string', default: 'corral' },
     only: { type: 'string' },
+    half: { type: 'string' },
+  }, ({ half }) => {
+    if (half !== undefined && half !== '1' && half !== '2') throw new Error(`--half ${half}: expected 1 or 2`);
   });
   const checks = new Checks();
   const all = { ...groups, ...(OneOf.parse(values.server) ? {} : scenarios) };
-  const wanted = values.only?.split(',') ?? Object.keys(all);
+  const named = values.only?.split(',') ?? Object.keys(all);
+  const wanted = named.filter((_, at) => values.half === undefined || at % 2 === Number(values.half) - 1);
   for (const name of wanted) {
     if (!(name in all)) checks.record(`group ${name} exists`, false, `choose from ${Object.keys(all).join(', ')}`);
     else await runGroup(name, { kind: values.server, checks });
@@ -135,7 +141,7 @@ async function throughMember(role: string, { kind, checks }: UnderTest): Promise
 async function runGroup(name: string, { kind, checks }: UnderTest): Promise<void> {
   const [install] = name in groups ? groups[name] : scenarios[name];
   const started = Date.now();
-  if (!(await checks.check(`${name}: installed`, install))) return;
+  if (!(await checks.check(`${name}: installed`, () => installing(install)))) return;
   try {
     if (name in groups) await withServer(kind, checks, groups[name][1]);
     else await scenarios[name][1]({ kind, checks });

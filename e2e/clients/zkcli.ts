@@ -80,7 +80,7 @@ export async function zkCli({ server, checks }: ClientContext) {
     await cli.end('SIGKILL');
   }
   await checks.check('zkcli: one command on its command line', async () => {
-    const output = await run('java', [...java, '-server', server.connectString, 'ls', '/'], { timeoutMs: 30_000 });
+    const output = await run('java', [...java, '-server', server.connectString, 'ls', '/']);
     if (!/\[.*zookeeper.*\]/.test(output)) throw new Error(output.slice(-500));
   });
 }

@@ -5,6 +5,7 @@ import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync }
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { apacheClasspath, apacheVersion, ensureApache } from '../lib/apache.ts';
+import { installing } from '../lib/claims.ts';
 import { asset, store } from '../lib/places.ts';
 import { run } from '../lib/process.ts';
 
@@ -30,10 +31,14 @@ export function peerClasspath(kind: string): string {
 
 export async function ensurePeers() {
   await ensureApache();
+  if (!existsSync(join(old, 'zookeeper.jar'))) await installing(installPeers);
+}
+
+async function installPeers() {
   if (!existsSync(join(extras, 'slf4j-simple-2.0.13.jar'))) {
     const pom = asset('ensemble', 'pom.xml');
     const goal = ['dependency:copy-dependencies', `-DoutputDirectory=${extras}`];
-    await run('mvn', ['-B', '-q', '-f', pom, ...goal], { timeoutMs: 300_000 });
+    await run('mvn', ['-B', '-q', '-f', pom, ...goal]);
   }
   if (existsSync(join(old, 'zookeeper.jar'))) return;
   const jars = (await fromDebian().catch(() => null)) ?? fromMaven();

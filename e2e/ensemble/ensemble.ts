@@ -83,7 +83,7 @@ export class Ensemble<M extends Member = Member> {
   }
 
   /** The member that leads; waits for one. */
-  async leader(timeoutMs = 30_000): Promise<M> {
+  async leader(timeoutMs = 120_000): Promise<M> {
     const deadline = Date.now() + timeoutMs;
     for (;;) {
       for (const member of this.running) if ((await member.mode()) === 'leader') return member;

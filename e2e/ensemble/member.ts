@@ -100,7 +100,7 @@ export class Member extends Server {
     return fourLetter(this.port, word, 2000, this.address);
   }
 
-  override async ready(timeoutMs = 60_000) {
+  override async ready(timeoutMs = 120_000) {
     const deadline = Date.now() + timeoutMs;
     while (Date.now() < deadline && this.alive()) {
       if ((await this.mode()) !== null) return;

@@ -87,7 +87,7 @@ class Growth {
   }
 
   /** Waits until every one of these serves in one of the roles, exactly one of them as leader. */
-  async roles(expected: Readonly<Record<number, string>>, timeoutMs = 30_000) {
+  async roles(expected: Readonly<Record<number, string>>, timeoutMs = 120_000) {
     const deadline = Date.now() + timeoutMs;
     const wanted = Object.entries(expected);
     for (;;) {
@@ -108,7 +108,7 @@ class Growth {
 }
 
 const cluster = (hosts: string, ...args: readonly string[]) =>
-  run(process.execPath, [corral, '-s', `zk://super:secret@${hosts}`, 'cluster', ...args], { timeoutMs: 30_000 });
+  run(process.execPath, [corral, '-s', `zk://super:secret@${hosts}`, 'cluster', ...args]);
 
 /** Types these lines; each is followed by what must be answered. */
 async function zkCli(hosts: string, ...lines: readonly (readonly [string, ...RegExp[]])[]): Promise<void> {
@@ -124,7 +124,7 @@ async function zkCli(hosts: string, ...lines: readonly (readonly [string, ...Reg
 }
 
 const kazoo = (hosts: string, { joining = '-', members = '-' }: { joining?: string; members?: string }) =>
-  run(paths.python, [asset('ensemble', 'reconfig.py'), hosts, joining, '-', members], { timeoutMs: 60_000 });
+  run(paths.python, [asset('ensemble', 'reconfig.py'), hosts, joining, '-', members]);
 
 /** A client that must not notice: its session, its ephemeral node, and what its watch on the configuration says. */
 class Witness {

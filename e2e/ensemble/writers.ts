@@ -65,7 +65,7 @@ export class Writer {
   }
 
   /** Waits for a word that has not been waited for yet. */
-  async until(word: string, timeoutMs = 30_000) {
+  async until(word: string, timeoutMs = 120_000) {
     const deadline = Date.now() + timeoutMs;
     for (;;) {
       const at = this.words.indexOf(word);
@@ -87,7 +87,7 @@ export class Writer {
   }
 
   /** Waits until this many more writes have been acknowledged. */
-  async progress(count: number, timeoutMs = 30_000) {
+  async progress(count: number, timeoutMs = 120_000) {
     const goal = this.acked + count;
     const deadline = Date.now() + timeoutMs;
     while (this.acked < goal) {

@@ -25,7 +25,7 @@ export class Dialogue {
     return this.text;
   }
 
-  async hear(pattern: RegExp, line: string | null, timeoutMs = 20_000): Promise<void> {
+  async hear(pattern: RegExp, line: string | null, timeoutMs = 120_000): Promise<void> {
     const deadline = Date.now() + timeoutMs;
     while (!pattern.test(this.text)) {
       if (Date.now() > deadline || this.child.exitCode !== null) {

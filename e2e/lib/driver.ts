@@ -25,7 +25,7 @@ export async function drive(
   name: string,
   command: string,
   args: readonly string[],
-  { timeoutMs = 90_000, expected }: DriveOptions = {},
+  { timeoutMs = 600_000, expected }: DriveOptions = {},
 ): Promise<void> {
   const child = start(command, args);
   const said = { count: 0, stderr: '' };

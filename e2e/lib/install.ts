@@ -4,8 +4,12 @@ import { createHash } from 'node:crypto';
 import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { apacheClasspath, ensureApache } from './apache.ts';
+import { installing } from './claims.ts';
 import { asset, store } from './places.ts';
 import { run } from './process.ts';
+
+/** Only ends an installation that hangs: other tests may keep the machine busy meanwhile. */
+const installMs = 1_200_000;
 
 /** Does the work only when one of the files it depends on has changed, or its product is missing. */
 export async function once(
@@ -19,9 +23,13 @@ export async function once(
   const stamp = join(store, `${name}.stamp`);
   const wanted = hash.digest('hex');
   mkdirSync(store, { recursive: true });
-  if (existsSync(product) && existsSync(stamp) && readFileSync(stamp, 'utf8') === wanted) return;
-  await work();
-  writeFileSync(stamp, wanted);
+  const isDone = () => existsSync(product) && existsSync(stamp) && readFileSync(stamp, 'utf8') === wanted;
+  if (isDone()) return;
+  await installing(async () => {
+    if (isDone()) return;
+    await work();
+    writeFileSync(stamp, wanted);
+  });
 }
 
 export const paths = {
@@ -49,7 +57,7 @@ async function installWithPip(name: string, product: string, requirements: strin
   await once(name, product, [requirements], async () => {
     await run('python3', ['-m', 'venv', join(store, name)]);
     const python = join(store, name, 'bin', 'python');
-    await run(python, ['-m', 'pip', 'install', '-q', '-r', requirements], { timeoutMs: 240_000 });
+    await run(python, ['-m', 'pip', 'install', '-q', '-r', requirements], { timeoutMs: installMs });
   });
 }
 
@@ -63,7 +71,7 @@ export async function installGo(): Promise<void> {
   const folder = asset('clients', 'go');
   const files = ['main.go', 'go.mod', 'go.sum'].map((name) => join(folder, name));
   await once('go', paths.go, files, () =>
-    run('go', ['build', '-o', paths.go, '.'], { cwd: folder, timeoutMs: 240_000 }),
+    run('go', ['build', '-o', paths.go, '.'], { cwd: folder, timeoutMs: installMs }),
   );
 }
 
@@ -97,6 +105,8 @@ export async function installShells(): Promise<void> {
 
 export async function aptInstall(names: readonly string[]): Promise<void> {
   const env = { DEBIAN_FRONTEND: 'noninteractive' };
-  await run('apt-get', ['update', '-q'], { env, timeoutMs: 240_000 });
-  await run('apt-get', ['install', '-y', '-q', '--no-install-recommends', ...names], { env, timeoutMs: 240_000 });
+  await installing(async () => {
+    await run('apt-get', ['update', '-q'], { env, timeoutMs: installMs });
+    await run('apt-get', ['install', '-y', '-q', '--no-install-recommends', ...names], { env, timeoutMs: installMs });
+  });
 }

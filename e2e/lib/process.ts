@@ -23,7 +23,7 @@ export interface RunOptions {
 
 /** Runs a command to its end and returns its output; a failure carries the tail of what it printed. */
 export async function run(command: string, args: readonly string[], options: RunOptions = {}): Promise<string> {
-  const { cwd, env, input, timeoutMs = 120_000, allowFailure = false } = options;
+  const { cwd, env, input, timeoutMs = 600_000, allowFailure = false } = options;
   const child = spawn(command, args, { cwd, env: { ...process.env, ...env }, detached: true });
   let output = '';
   const collect = (chunk: Buffer) => (output += chunk.toString());

@@ -10,6 +10,7 @@ import type { ChildProcess } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { apacheClasspath, ensureApache } from './apache.ts';
 import type { Checks } from './checks.ts';
+import { claim } from './claims.ts';
 import { corral } from './places.ts';
 import { start, stop } from './process.ts';
 import { fourLetter } from './wire/wire.ts';
@@ -151,7 +152,7 @@ export class Server {
   }
 
   /** Waits until the server answers 'srvr' as a serving server does. */
-  async ready(timeoutMs = 30_000): Promise<void> {
+  async ready(timeoutMs = 120_000): Promise<void> {
     const deadline = Date.now() + timeoutMs;
     while (Date.now() < deadline && this.alive()) {
       const text = await fourLetter(this.port, 'srvr').catch(() => '');
@@ -203,8 +204,6 @@ export class Server {
   }
 }
 
-const given = new Set<number>();
-
 /**
  * A port nobody listens on, below those that the system gives to outgoing connections: one of these would otherwise take it
  * before its server starts.
@@ -212,9 +211,8 @@ const given = new Set<number>();
 export async function freePort(): Promise<number> {
   for (;;) {
     const port = 11_000 + Math.floor(Math.random() * 21_000);
-    if (given.has(port) || !(await isFree(port))) continue;
-    given.add(port);
-    return port;
+    // The claim is kept, because a server that is killed comes back on its port.
+    if ((await claim(`port-${port}`)) && (await isFree(port))) return port;
   }
 }
 

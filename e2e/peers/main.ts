@@ -105,7 +105,7 @@ async function attack(wanted: number, from: number): Promise<void> {
   });
   const sum = (key: keyof PeerAttacker['stats']) => attackers.reduce((total, { stats }) => total + stats[key], 0);
   const started = Date.now();
-  const enough = () => sum('messages') >= wanted || Date.now() - started > 300_000;
+  const enough = () => sum('messages') >= wanted || Date.now() - started > 1_200_000;
   await Promise.all(attackers.map((attacker) => attacker.run(enough)));
   const seconds = ((Date.now() - started) / 1000).toFixed(1);
   console.log(
@@ -116,7 +116,7 @@ async function attack(wanted: number, from: number): Promise<void> {
 }
 
 async function whole() {
-  const deadline = Date.now() + 30_000;
+  const deadline = Date.now() + 120_000;
   for (;;) {
     const modes = await Promise.all(members.map((member) => member.mode()));
     if (modes.filter((mode) => mode === 'leader').length === 1 && !modes.includes(null)) return;
@@ -135,7 +135,7 @@ async function standstill() {
   await load(leader);
   still.thaw();
   // Until it has read what came meanwhile, it takes itself for a follower as before.
-  const deadline = Date.now() + 30_000;
+  const deadline = Date.now() + 120_000;
   while (!still.logText().slice(frozen).includes('following: established')) {
     truthy(Date.now() < deadline, 'the member that stood still does not come back');
     await sleep(50);

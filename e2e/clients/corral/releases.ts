@@ -28,7 +28,7 @@ export async function ensureReleases() {
     'dependency:copy-dependencies',
     `-DoutputDirectory=${oldest}`,
   ];
-  await run('mvn', goal, { timeoutMs: 300_000 });
+  await run('mvn', goal);
 }
 
 interface ReleaseOptions {
