@@ -4,14 +4,10 @@
 import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import * as path from 'node:path';
-import * as zlib from 'node:zlib';
-import { ProtocolError } from '@corral/protocol';
 import type { Files } from '@corral/core';
-import { unpackSnappyStream } from './snappy-stream.ts';
+import { snapshotChunks } from './snapshot-chunks.ts';
 
 const chunkBytes = 1 << 20;
-/** A piece of a snapshot is gone through several times, and this much stays in the processor's cache meanwhile. */
-const snapshotChunkBytes = 1 << 17;
 
 export class NodeFiles implements Files {
   list(dir: string): string[] {
@@ -38,10 +34,19 @@ export class NodeFiles implements Files {
   }
 
   *readSnapshot(file: string): Iterable<Uint8Array> {
-    const extension = path.extname(file).toLowerCase();
-    if (extension === '.gz') yield* inPieces(gunzip(file, fs.readFileSync(file)));
-    else if (extension === '.snappy') yield* unpackSnappyStream(fs.readFileSync(file));
-    else yield* readChunks(file);
+    const fd = fs.openSync(file, 'r');
+    let buffer = new Uint8Array(0);
+    let offset = 0;
+    try {
+      yield* snapshotChunks(path.extname(file).toLowerCase(), (length) => {
+        if (buffer.length < length) buffer = new Uint8Array(length);
+        const count = readFully(fd, buffer.subarray(0, length), offset);
+        offset += count;
+        return buffer.subarray(0, count);
+      });
+    } finally {
+      fs.closeSync(fd);
+    }
   }
 
   truncate(file: string, size: number): void {
@@ -174,34 +179,4 @@ function readFully(fd: number, bytes: Uint8Array, offset: number): number {
 
 function writeFully(fd: number, bytes: Uint8Array, offset = 0): void {
   for (let done = 0; done < bytes.length;) done += fs.writeSync(fd, bytes, done, bytes.length - done, offset + done);
-}
-
-/** One buffer for the whole file: a chunk is valid until the next one is asked for. */
-function* readChunks(file: string): Iterable<Uint8Array> {
-  const fd = fs.openSync(file, 'r');
-  try {
-    const buffer = new Uint8Array(snapshotChunkBytes);
-    for (let offset = 0; ;) {
-      const count = fs.readSync(fd, buffer, 0, buffer.length, offset);
-      if (count === 0) return;
-      offset += count;
-      yield buffer.subarray(0, count);
-    }
-  } finally {
-    fs.closeSync(fd);
-  }
-}
-
-/** A reader copies what it is given, so the whole would be in memory twice. */
-function* inPieces(bytes: Uint8Array): Iterable<Uint8Array> {
-  for (let at = 0; at < bytes.length; at += snapshotChunkBytes) yield bytes.subarray(at, at + snapshotChunkBytes);
-}
-
-/** Damage to the compressed form is damage to the snapshot, not a failure of the disk. */
-function gunzip(file: string, packed: Uint8Array): Uint8Array {
-  try {
-    return zlib.gunzipSync(packed);
-  } catch (error) {
-    throw new ProtocolError(`${path.basename(file)} cannot be decompressed`, { cause: error });
-  }
 }

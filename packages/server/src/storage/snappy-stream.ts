@@ -9,15 +9,21 @@ const versionsSupported = 1;
 /** Java writes 32 KiB blocks; a damaged length must not ask for gigabytes. */
 const blockBytesMax = 1 << 26;
 
-export function* unpackSnappyStream(packed: Uint8Array): Iterable<Uint8Array> {
-  if (packed.length < 16 || magic.some((byte, at) => packed[at] !== byte))
+/** The next bytes of a file, fewer only at its end. They are valid until the next call. */
+export type ReadNext = (length: number) => Uint8Array;
+
+export function* unpackSnappyStream(read: ReadNext): Iterable<Uint8Array> {
+  const header = read(16);
+  if (header.length < 16 || magic.some((byte, at) => header[at] !== byte))
     throw new ProtocolError('not a snappy stream');
-  const r = new JuteReader(packed, magic.length, packed.length, packed.length);
-  r.int();
-  if (r.int() > versionsSupported) throw new ProtocolError('a snappy stream of a newer version');
-  while (r.remaining > 0) {
-    const block = r.view();
-    if (block === null) throw new ProtocolError('a snappy block without a length');
+  if (new JuteReader(header, 12).int() > versionsSupported)
+    throw new ProtocolError('a snappy stream of a newer version');
+  for (let prefix = read(4); prefix.length > 0; prefix = read(4)) {
+    const length = new JuteReader(prefix).int();
+    if (length < 0 || length > blockBytesMax)
+      throw new ProtocolError(`a snappy block has the impossible length ${length}`);
+    const block = read(length);
+    if (block.length < length) throw new ProtocolError('the snappy stream ends inside a block');
     yield unpackBlock(block);
   }
 }

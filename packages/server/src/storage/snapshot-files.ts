@@ -1,14 +1,13 @@
 // Reading snapshots beside the traffic. Older data may be purged because of one, so it counts only when it verifies.
 
 import { createReadStream } from 'node:fs';
-import { readFile } from 'node:fs/promises';
 import * as path from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { createGunzip } from 'node:zlib';
 import { SnapshotReader } from '@corral/core';
 import type { SnapshotSink, SnapshotSummary } from '@corral/core';
 import { ProtocolError } from '@corral/protocol';
-import { errorCode } from './node-files.ts';
-import { unpackSnappyStream } from './snappy-stream.ts';
+import { NodeFiles, errorCode } from './node-files.ts';
 
 /** Reads a snapshot to its end beside the traffic. Rejects with a ProtocolError when it is damaged. */
 export async function readSnapshotFile(file: string, sink: SnapshotSink): Promise<SnapshotSummary> {
@@ -20,7 +19,8 @@ export async function readSnapshotFile(file: string, sink: SnapshotSink): Promis
 async function* openSnapshot(file: string): AsyncIterable<Uint8Array> {
   const extension = path.extname(file).toLowerCase();
   if (extension === '.snappy') {
-    yield* unpackSnappyStream(await readFile(file));
+    // Only Apache writes these, and no thread unpacks them: the clients are heard after each block.
+    for (const block of new NodeFiles().readSnapshot(file)) yield await setImmediate(block);
     return;
   }
   const stream = createReadStream(file, { highWaterMark: 64 * 1024 });
