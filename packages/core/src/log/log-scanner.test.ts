@@ -125,3 +125,23 @@ test('reading can go on behind damage', () => {
   expect(scanner.resume()).toBe(true);
   expect(scanner.next()?.zxid).toBe(6);
 });
+
+test.each([
+  ['one bit', [0x40, 0, 0, 0]],
+  ['its sign', [0x80, 0, 0, 0]],
+  ['every bit', [0x7f, 0xff, 0xff, 0xff]],
+])('damage to %s of a length is found in a log of 5 GiB without reading gigabytes at once', (_, bits) => {
+  const size = 5 * 2 ** 30;
+  const beginning = Uint8Array.from(whole);
+  bits.forEach((bit, at) => (beginning[offsets[4] + 8 + at] |= bit));
+  const read = (offset: number, length: number): Uint8Array => {
+    expect(length).toBeLessThan(2 ** 29);
+    const bytes = new Uint8Array(Math.min(length, size - offset));
+    bytes.set(beginning.subarray(offset, offset + bytes.length));
+    if (offset + bytes.length === size) bytes[bytes.length - 1] = 1;
+    return bytes;
+  };
+  const scanner = new LogScanner({ size, read });
+  while (scanner.next() !== undefined);
+  expect(scanner.ending).toMatchObject({ kind: 'damaged', offset: offsets[4], next: { zxid: 6 } });
+});

@@ -42,6 +42,8 @@ export type LogEnd =
   | { readonly kind: 'header'; readonly offset: 0; readonly reason: string };
 
 const windowBytes = 1 << 20;
+/** Four times the largest request. A log may have gigabytes, and damage must not make anybody read them at once. */
+const recordBytesMax = 1 << 28;
 /** A disk persists whole sectors; a hole left by power loss starts and ends at their borders. */
 export const sectorBytes = 512;
 /** So many bytes of a mark prove what they are; for fewer, a later mark has to say that nothing here was confirmed. */
@@ -131,6 +133,7 @@ export class LogScanner {
     const payloadEnd = recordPrefixBytes + length;
     const end = offset + payloadEnd + 1;
     if (end > this.#source.size) return { problem: 'the file ends inside a record', cutOff: true };
+    if (length > recordBytesMax) return { problem: `a record has the impossible length ${length}` };
     const bytes = this.#view(offset, end - offset);
     if (bytes[payloadEnd] !== endOfRecord) return { problem: 'a record does not end with its end mark', end };
     if (!checksumFits(bytes, payloadEnd)) return { problem: 'the checksum of a record is wrong', end };
@@ -226,7 +229,7 @@ export class LogScanner {
     // No record is as short as a mark: so little is the beginning of a write, over what is left of the last mark.
     if (dataEnd <= offset + markBytes) return true;
     const { end } = found;
-    const bytes = this.#source.read(offset, Math.max(dataEnd, end ?? 0) - offset);
+    const bytes = this.#source.read(offset, Math.max(Math.min(dataEnd, offset + recordBytesMax), end ?? 0) - offset);
     if (end !== undefined && checksumFits(bytes, end - offset - 1)) {
       // Only the end mark can be missing: alone in its sector, or as the last byte of a write that came to a short end.
       return bytes[end - offset - 1] === 0 && ((end - 1) % sectorBytes === 0 || dataEnd < end);

@@ -166,7 +166,7 @@ class RepairPlan {
     const copy = this.#quarantined(file);
     this.#files.copy(file, copy);
     this.#actions.push(`${this.#word('copy')} ${file} to ${copy}`);
-    this.#files.writeDurably(file, this.#files.read(file, 0, bytes));
+    this.#files.truncate(file, bytes);
     this.#actions.push(`${this.#word('cut')} ${file} to its ${bytes} intact bytes`);
   }
 

@@ -4,12 +4,14 @@ import * as path from 'node:path';
 import type { Files } from '@corral/core';
 import type { NodeFiles } from './node-files.ts';
 
-/** The file under a name after the changes: new bytes, a real file of that path, or none. */
-type Content = Uint8Array | string | undefined;
+/** The file under a name after the changes: new bytes, a real file up to its `end` (a log may not fit into memory), or none. */
+type Content = Uint8Array | { readonly path: string; readonly end: number };
+
+const whole = (file: string): Content => ({ path: file, end: Infinity });
 
 export class PlannedFiles implements Files {
   readonly #real: NodeFiles;
-  readonly #changed = new Map<string, Content>();
+  readonly #changed = new Map<string, Content | undefined>();
   readonly #steps: (() => void)[] = [];
 
   constructor(real: NodeFiles) {
@@ -22,7 +24,7 @@ export class PlannedFiles implements Files {
   }
 
   #at(file: string): Content {
-    return this.#changed.has(file) ? this.#changed.get(file) : file;
+    return this.#changed.get(file) ?? whole(file);
   }
 
   list(dir: string): string[] {
@@ -37,23 +39,26 @@ export class PlannedFiles implements Files {
 
   size(file: string): number {
     const content = this.#at(file);
-    return content instanceof Uint8Array ? content.length : this.#real.size(content ?? file);
+    return content instanceof Uint8Array ? content.length : Math.min(this.#real.size(content.path), content.end);
   }
 
   read(file: string, offset: number, length: number): Uint8Array {
     const content = this.#at(file);
     if (content instanceof Uint8Array) return content.slice(offset, offset + length);
-    return this.#real.read(content ?? file, offset, length);
+    return this.#real.read(content.path, offset, Math.min(length, content.end - offset));
   }
 
   *readSnapshot(file: string): Iterable<Uint8Array> {
     const content = this.#at(file);
     if (content instanceof Uint8Array) yield content;
-    else yield* this.#real.readSnapshot(content ?? file);
+    else yield* this.#real.readSnapshot(content.path);
   }
 
   truncate(file: string, size: number): void {
-    this.writeDurably(file, this.read(file, 0, size));
+    const content = this.#at(file);
+    const end = Math.min(size, this.size(file));
+    this.#changed.set(file, content instanceof Uint8Array ? content.subarray(0, end) : { ...content, end });
+    this.#steps.push(() => this.#real.truncate(file, end));
   }
 
   rename(from: string, to: string): void {

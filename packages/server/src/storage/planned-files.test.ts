@@ -1,0 +1,26 @@
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { NodeFiles } from './node-files.ts';
+import { PlannedFiles } from './planned-files.ts';
+
+test('a log of 5 GiB is cut in the plan, and on the disk only when the plan is carried out', () => {
+  const dir = fs.mkdtempSync(join(tmpdir(), 'corral-planned-'));
+  onTestFinished(() => fs.rmSync(dir, { recursive: true }));
+  const [log, size] = [join(dir, 'log.1'), 5 * 2 ** 30];
+  fs.writeFileSync(log, 'abcdef');
+  fs.truncateSync(log, size);
+  const large = new PlannedFiles(new NodeFiles());
+  large.truncate(log, size - 10);
+  expect([large.size(log), large.read(log, size - 12, 100).length, large.read(log, size - 5, 1).length]).toEqual([
+    size - 10,
+    2,
+    0,
+  ]);
+  const small = new PlannedFiles(new NodeFiles());
+  small.truncate(log, 3);
+  expect(fs.statSync(log).size).toBe(size);
+  small.carryOut();
+  expect(fs.readFileSync(log, 'utf8')).toBe('abc');
+});
