@@ -71,6 +71,16 @@ describe('corral snapshot', () => {
     expect((await corral(['get', '/shop/till'])).out).toBe('open');
   });
 
+  it('restores a snapshot that is read in many pieces', async () => {
+    const value = (number: number): string => String(number).repeat(700_000);
+    for (const number of [1, 2, 3]) await corral(['create', '-p', `/large/${number}`, value(number)]);
+    const saved = await save();
+    await corral(['rm', '-r', '-y', '/large']);
+    expect(await corral(['snapshot', 'restore', saved, '-y', ...admin()])).toMatchObject({ code: 0, err: '' });
+    expect((await corral(['get', '/large/2'])).out === value(2)).toBe(true);
+    await corral(['rm', '-r', '-y', '/large']);
+  });
+
   it('does not touch a server with a damaged file, nor the disk without an answer', async () => {
     const saved = await save();
     await truncate(saved, 100);

@@ -156,10 +156,15 @@ function refusal(at: string, status: number, error: string | null | undefined): 
   return new Refused(isDenied ? 'NoAuth' : 'Refused', `${at} refuses: ${error ?? `status ${status}`}${advice}`);
 }
 
+/** A stream reads ahead of what it has sent, and the reader of a file uses its memory again. */
+function* copiedChunks(file: string): Iterable<Uint8Array> {
+  for (const chunk of new NodeFiles().readSnapshot(file)) yield Buffer.from(chunk);
+}
+
 /** Sends a snapshot to a server, which replaces all of its data, and returns the resulting zxid. */
 export async function restoreSnapshot(asking: Asking, file: string): Promise<string> {
   const { endpoint, authorization, timeoutMs } = asking;
-  const body = Readable.toWeb(Readable.from(new NodeFiles().readSnapshot(file))) as ReadableStream<Uint8Array>;
+  const body = Readable.toWeb(Readable.from(copiedChunks(file))) as ReadableStream<Uint8Array>;
   const headers = { authorization, 'content-type': 'application/octet-stream' };
   const init = { method: 'POST', headers, body, duplex: 'half' } as RequestInit;
   const { at, answer, reason } = await askCommand(endpoint, 'restore', timeoutMs, init);

@@ -9,7 +9,10 @@ export interface Files {
   size(path: string): number;
   /** Reads up to `length` bytes at `offset` into a new array; shorter only at the end of the file. */
   read(path: string, offset: number, length: number): Uint8Array;
-  /** Whole content, decompressed according to the extension (.gz, .snappy), as chunks of any size. */
+  /**
+   * Whole content, decompressed according to the extension (.gz, .snappy), as chunks of any size. A chunk is valid only until
+   * the next one is asked for.
+   */
   readSnapshot(path: string): Iterable<Uint8Array>;
   /**
    * Replaces a file by a durable copy of its first `size` bytes. A cut in place blanks the rest of the last block, and a power
