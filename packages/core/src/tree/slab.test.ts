@@ -1,3 +1,4 @@
+import { crc32 } from '@corral/protocol';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Slab } from './slab.ts';
@@ -106,6 +107,20 @@ describe('memory', () => {
       for (const [i, address] of blocks.entries()) slab.free(address, i * 9);
     }
     expect(slab.capacityBytes).toBeLessThanOrEqual(2 << 20);
+  });
+
+  test('goes on beyond the last chunk that has addresses', () => {
+    const slab = new Slab(1);
+    while (slab.allocate(96) > 0);
+    const content = contentOf(1, 100);
+    const before = slab.capacityBytes;
+    const addresses = [slab.store(content, 0, 100), slab.storeFrom(new DataView(content.buffer), 0, 100)];
+    for (const address of addresses) {
+      expect(read(slab, address, 100)).toEqual(content);
+      expect(slab.crc32(address, 100, 0) >>> 0).toBe(crc32(content));
+    }
+    for (const address of addresses) slab.free(address, 100);
+    expect(slab.capacityBytes).toBe(before);
   });
 
   test('wastes at most a quarter of a block', () => {

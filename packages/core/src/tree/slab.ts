@@ -14,8 +14,8 @@ const chunkBytes = chunkUnits << unitShift;
 const unitMask = chunkUnits - 1;
 /** The first chunk begins like this and doubles, so that a small tree is small. */
 const firstUnits = 1 << 11;
-/** Positive addresses reach 16 GiB. */
-const chunksMax = 2 ** 31 / chunkUnits;
+/** Positive addresses reach 16 GiB. Beyond that, small values get memory of their own as well. */
+const addressableChunks = 2 ** 31 / chunkUnits;
 /** Largest block that lives in a shared chunk. */
 const classBytesMax = 65536;
 /** Longer pieces are copied faster by the engine. */
@@ -45,12 +45,14 @@ export class Slab {
   readonly #large: Uint8Array[] = [];
   /** Numbers of large values that were freed. */
   readonly #freeLarge: number[] = [];
+  readonly #chunksMax: number;
   #bump = 0;
   #bumpEnd = 0;
   /** Bytes of all chunks. */
   capacityBytes = 0;
 
-  constructor() {
+  constructor(chunksMax: number = addressableChunks) {
+    this.#chunksMax = chunksMax;
     this.#startChunk(firstUnits);
   }
 
@@ -111,7 +113,7 @@ export class Slab {
       return free;
     }
     const units = classSizes[sizeClass] >> unitShift;
-    while (this.#bump + units > this.#bumpEnd) this.#makeRoom();
+    while (this.#bump + units > this.#bumpEnd) if (!this.#makeRoom()) return this.#allocateLarge(size);
     const address = this.#bump;
     this.#bump += units;
     return address;
@@ -121,7 +123,7 @@ export class Slab {
   free(address: number, size: number): void {
     if (size === 0) return;
     invariant(address !== 0, 'only memory that was allocated is given back');
-    if (size > classBytesMax) {
+    if (address < 0) {
       this.capacityBytes -= size;
       this.#large[~address] = empty;
       this.#freeLarge.push(~address);
@@ -148,7 +150,7 @@ export class Slab {
     if (size > wordCopyBytesMax)
       return this.store(new Uint8Array(source.buffer, source.byteOffset + start, size), 0, size);
     const address = this.allocate(size);
-    const view = this.#views[address >> chunkUnitShift];
+    const view = this.#view(address);
     const at = this.offset(address);
     let i = 0;
     for (; i + 8 <= size; i += 8) {
@@ -159,9 +161,16 @@ export class Slab {
     return address;
   }
 
-  #makeRoom(): void {
+  /** False when the addresses are used up. To throw would stop every server on the same write, and again at each start. */
+  #makeRoom(): boolean {
+    if (this.#chunks[0].length < chunkBytes) this.#doubleFirst();
+    else if (this.#chunks.length < this.#chunksMax) this.#startChunk(chunkUnits);
+    else return false;
+    return true;
+  }
+
+  #doubleFirst(): void {
     const [first] = this.#chunks;
-    if (first.length === chunkBytes) return this.#startChunk(chunkUnits);
     const larger = new Uint8Array(first.length * 2);
     larger.set(first);
     this.#chunks[0] = larger;
@@ -171,7 +180,6 @@ export class Slab {
   }
 
   #startChunk(units: number): void {
-    if (this.#chunks.length === chunksMax) throw new Error('the tree holds more than 16 GiB of small values');
     const bytes = units << unitShift;
     const chunk = new Uint8Array(bytes);
     const first = (this.#chunks.push(chunk) - 1) * chunkUnits;
