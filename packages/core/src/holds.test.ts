@@ -1,7 +1,7 @@
 // Nothing that a large tree asks of a server may hold its event loop. These tests count the work of a step instead of timing
 // it: rows that it looks at, and memory that it asks for. `npm run bench:tree` has the milliseconds.
 
-import { openAcl } from '@corral/protocol';
+import { opcodes, openAcl } from '@corral/protocol';
 import type { SessionId, Zxid } from '@corral/protocol';
 import { afterEach, expect, test, vi } from 'vitest';
 import { SnapshotReader } from './log/snapshot-reader.ts';
@@ -10,6 +10,7 @@ import { snapshotOf } from './state/snapshots.ts';
 import { MemoryCluster } from './testing/memory-cluster.ts';
 import { MemoryReplica, plainOptions } from './testing/memory-replica.ts';
 import { digests } from './testing/started-cluster.ts';
+import { frameOf } from './testing/test-client.ts';
 import { NodeStore } from './tree/node-store.ts';
 
 /** Enough that a walk through all of them, or a copy of their rows, is far beyond every bound here. */
@@ -132,6 +133,33 @@ test('a leader sends its tree over many turns, however fast the network is', () 
   expect(digests(cluster).size).toBe(1);
   expect(sentByTurn.reduce((sum, bytes) => sum + bytes)).toBeGreaterThan(6_000_000);
   expect(Math.max(...sentByTurn)).toBeLessThan(megabyte);
+});
+
+/** The memory that a server asks for while it gets these requests, in the pieces of a network. */
+function bytesToReceive(count: number, dataBytes: number, pieceBytes: number): number {
+  const world = new MemoryReplica({ frameBytesMax: 2 * dataBytes, fieldBytesMax: 2 * dataBytes });
+  const client = world.connect();
+  // Nothing is made of its data, and so nothing is copied.
+  const frame = frameOf(1, opcodes.ping, new Uint8Array(dataBytes));
+  const meter = new Meter();
+  meter.step(() => {
+    for (let i = 0; i < count; i++)
+      for (let at = 0; at < frame.length; at += pieceBytes) {
+        const end = Math.min(at + pieceBytes, frame.length);
+        world.step({ kind: 'received', connection: client.id, bytes: frame, start: at, end });
+        world.settle();
+      }
+  });
+  expect(client.replies()).toHaveLength(count);
+  return meter.most.bytes;
+}
+
+test('requests that arrive in pieces use the same memory again', () => {
+  expect(bytesToReceive(200, 16_384, 10_000)).toBeLessThan(megabyte / 2);
+});
+
+test('a request of many megabytes is not copied for each of its pieces', () => {
+  expect(bytesToReceive(1, 8 * megabyte, 65_536)).toBeLessThan(24 * megabyte);
 });
 
 // These two are one step each, because nobody may see half of them.

@@ -13,6 +13,7 @@ import { refusesFrame, refusesRequest } from './limits.ts';
 import * as reads from './reads.ts';
 import type { ReadBehaviour, Request } from './reads.ts';
 import { replyHeader } from './reply.ts';
+import { Spares } from './spares.ts';
 import * as watchOps from './watch-ops.ts';
 import { bytesShift, costs } from './work.ts';
 
@@ -93,6 +94,7 @@ export class Admission {
   readonly #next: Next;
   readonly #body: JuteReader;
   readonly #request: Request;
+  readonly #spares = new Spares();
 
   constructor(ctx: Context, next: Next) {
     this.#ctx = ctx;
@@ -105,12 +107,12 @@ export class Admission {
   receive(connection: Connection, bytes: Uint8Array, start: number, end: number): void {
     if (!connection.isOpen) return;
     if (connection.stashLength > 0) {
-      connection.keep(bytes, start, end);
+      connection.keep(bytes, start, end, this.#spares);
       this.resume(connection);
     } else {
       const consumed = this.#frames(connection, bytes, start, end);
       if (consumed === end || !connection.isOpen) return;
-      connection.keep(bytes, consumed, end);
+      connection.keep(bytes, consumed, end, this.#spares);
     }
     if (connection.isOpen) this.#ctx.memory.kept(connection);
   }
@@ -121,7 +123,7 @@ export class Admission {
     if (head !== undefined && !blocks(head)) this.release(connection);
     const { stash, stashLength } = connection;
     if (stash === undefined || connection.stalled === 'turn') return;
-    connection.consume(this.#frames(connection, stash, 0, stashLength));
+    connection.consume(this.#frames(connection, stash, 0, stashLength), this.#spares);
     if (connection.isOpen) this.#ctx.memory.kept(connection);
   }
 

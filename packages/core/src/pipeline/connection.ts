@@ -4,8 +4,11 @@
 import type { Session } from '../sessions/session-table.ts';
 import type { Identity } from '../acl/schemes.ts';
 import type { ClientOrigin, Link } from '../effects.ts';
+import { JuteReader } from '@corral/protocol';
 import type { DigestHalves, SaslAcceptor } from '@corral/protocol';
 import type { Txn, TxnHeader } from '../log/txn.ts';
+import { spareBytesMax } from './spares.ts';
+import type { Spares } from './spares.ts';
 
 /** A write between its proposal and its application: the transaction and whoever waits for the answer. */
 export interface Write {
@@ -157,20 +160,28 @@ export class Connection {
   }
 
   /** Keeps bytes[start, end) behind what is kept already. */
-  keep(bytes: Uint8Array, start: number, end: number): void {
+  keep(bytes: Uint8Array, start: number, end: number, spares: Spares): void {
     const needed = this.stashLength + end - start;
     if (this.stash === undefined || this.stash.length < needed) {
-      const grown = new Uint8Array(Math.max(needed, Math.min(2 * needed, 1 << 20)));
+      const grown = needed <= spareBytesMax ? spares.take(needed) : new Uint8Array(this.#roomFor(needed));
       if (this.stash !== undefined) grown.set(this.stash.subarray(0, this.stashLength));
+      spares.give(this.stash);
       this.stash = grown;
     }
     this.stash.set(bytes.subarray(start, end), this.stashLength);
     this.stashLength = needed;
   }
 
+  /** Twice as much, so that a long frame is not copied at every read. Beyond a megabyte, no more than that frame takes. */
+  #roomFor(needed: number): number {
+    const frameBytes = this.stashLength < 4 ? 0 : 4 + new JuteReader(this.stash).int();
+    return Math.max(needed, Math.min(2 * needed, Math.max(frameBytes, 1 << 20)));
+  }
+
   /** Drops the first `count` bytes that are kept. */
-  consume(count: number): void {
+  consume(count: number, spares: Spares): void {
     if (count >= this.stashLength) {
+      spares.give(this.stash);
       this.stash = undefined;
       this.stashLength = 0;
     } else if (count > 0) {

@@ -1,4 +1,4 @@
-import { errorCodes, opcodes } from '@corral/protocol';
+import { encodeText, errorCodes, opcodes } from '@corral/protocol';
 import { describe, expect, test } from 'vitest';
 import { MemoryReplica } from '../testing/memory-replica.ts';
 import { encodeRequest, frameOf, open } from '../testing/test-client.ts';
@@ -34,6 +34,28 @@ describe('requests that do not arrive completely', () => {
     expect(modest.replies()).toMatchObject([{ xid: 1, err: 0 }]);
     for (const client of greedy) client.drop();
     expect(ctx.memory.inputBytes).toBe(0);
+  });
+
+  test('of several clients do not mix, although they take turns with the same memory', () => {
+    const world = new MemoryReplica();
+    const value = (client: number, round: number): string => `${client}.${round};`.repeat(1000 + 700 * round);
+    const clients = [world.connect(), world.connect(), world.connect()];
+    for (const round of [3, 0, 2, 1]) {
+      const frames = clients.map((_, i) => {
+        const request = { path: `/${i}-${round}`, data: encodeText(value(i, round)), acl: open, flags: 0 };
+        return frameOf(1, opcodes.create, encodeRequest('create', request));
+      });
+      // No write is decided meanwhile, so its data has to outlast the memory that it came in.
+      for (let at = 0; at < 20_000; at += 1500)
+        for (const [i, { id }] of clients.entries()) {
+          const bytes = frames[i].slice(Math.max(0, at - 3000 * i), Math.max(0, at + 1500 - 3000 * i));
+          if (bytes.length > 0) world.step({ kind: 'received', connection: id, bytes, start: 0, end: bytes.length });
+        }
+    }
+    world.settle();
+    for (const i of clients.keys())
+      for (const round of [0, 1, 2, 3])
+        expect(world.tree.data(world.tree.find(`/${i}-${round}`))).toEqual(encodeText(value(i, round)));
   });
 
   test('count before a client has said who it is, too', () => {
