@@ -161,9 +161,9 @@ function ChangeDialog({ setting, change, onClose }: ChangeProps) {
       <p class="muted" lang="en">
         {setting.expects}
       </p>
-      {started !== null && isChanged(setting) && (
+      {isChanged(setting) && (
         <div>
-          <button type="button" onClick={() => setText(started)}>
+          <button type="button" onClick={() => setText(started ?? '')}>
             {t.restore}
           </button>
         </div>

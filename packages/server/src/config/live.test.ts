@@ -1,5 +1,6 @@
 import { expect, it, vi } from 'vitest';
 import { loadSettings } from '../embedded.ts';
+import { tuningOf } from '../replica-options.ts';
 import { LiveSettings } from './live.ts';
 
 const live = (more = {}): LiveSettings =>
@@ -20,6 +21,14 @@ it('says what changed and how to keep it, and corrects values as a start would',
     started: null,
     hot: true,
   });
+});
+
+it('unsets snapCount for an empty value, so that the size of the tree decides again', () => {
+  const settings = live({ snapCount: 500 });
+  expect(settings.change({ snapCount: '' }).changes).toEqual([
+    { key: 'snapCount', before: '500', value: null, keep: 'take snapCount out of the configuration' },
+  ]);
+  expect(tuningOf(settings.config)).toHaveProperty('snapCount', undefined);
 });
 
 it('says when a value has no effect because another setting switches it off', () => {

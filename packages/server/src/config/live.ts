@@ -66,7 +66,8 @@ export class LiveSettings {
     const changes = [...texts.keys()].map((name) => {
       const row: Setting<unknown> = settings[name];
       const value = textOf(row, config[name]);
-      return { key: row.key, before: textOf(row, this.config[name]), value, keep: keepText(row, value ?? '') };
+      const keep = value === null ? `take ${row.key} out of the configuration` : keepText(row, value);
+      return { key: row.key, before: textOf(row, this.config[name]), value, keep };
     });
     this.config = config;
     for (const { names, apply } of this.#followers)

@@ -16,7 +16,7 @@ import { bareKey, isSecretKey, meaningOf } from './names.ts';
 import type { EnsemblePlace } from './members.ts';
 import { membersOf, onlyMember, placeOf, readMyId, takeServer } from './membership.ts';
 import type { Setting } from './setting.ts';
-import { derived } from './settings.ts';
+import { derived, settings } from './settings.ts';
 import type { SettingName, SettingValues } from './settings.ts';
 import { collect, rows } from './sources.ts';
 import type { RawEntry } from './raw-entry.ts';
@@ -97,8 +97,8 @@ export function loadConfig(
 }
 
 /**
- * The configuration with other values for some rows, which pass the same parsers and checks as those of a file. `where`
- * names the change in messages. Throws ConfigError.
+ * The configuration with other values for some rows, which pass the same parsers and checks as those of a file. An empty
+ * text unsets a row that is unset by default. `where` names the change in messages. Throws ConfigError.
  */
 export function changeConfig(
   before: Config,
@@ -106,7 +106,10 @@ export function changeConfig(
   where: string,
 ): Pick<LoadedConfig, 'config' | 'notices'> {
   const draft = draftOf({ ...before });
-  for (const [name, value] of texts) take(draft, { key: name, value, where, naming: 'row' });
+  for (const [name, value] of texts) {
+    if (value === '' && settings[name].fallback === undefined) Object.assign(draft.values, { [name]: undefined });
+    else take(draft, { key: name, value, where, naming: 'row' });
+  }
   deriveTimeouts(draft.values);
   checkTimeouts(draft);
   if (draft.problems.length > 0) throw new ConfigError(draft.problems);
