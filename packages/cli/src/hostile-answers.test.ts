@@ -84,7 +84,7 @@ const askingAdmin = (): string[][] =>
     'config set a=b',
     'session why 0x1',
   ].map((line) => [...line.split(' '), '--admin', admin, '--timeout', '1s']);
-const askingWords = ['srvr', 'sessions', 'watchers', 'top --count 1', 'cluster status', 'doctor'];
+const askingWords = ['srvr', 'sessions', 'watchers', 'top --count 1', 'cluster status', 'doctor', 'migrate plan'];
 
 /** Words of the runtime, which tell an operator nothing. */
 const ours = /is not a function|is not iterable|Cannot |undefined|NaN|BigInt|Invalid|\[object|Unexpected token/;

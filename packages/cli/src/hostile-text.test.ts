@@ -104,7 +104,7 @@ function linesOf(files: readonly string[]): string[][] {
   const node = `/h/${evilName}`;
   const asked = [
     'srvr', 'mntr', 'cons', 'conf', 'envi', 'ruok', 'wchs', 'watchers', 'sessions', 'top --count 1', 'ping --count 1',
-    'doctor', 'cluster status',
+    'doctor', 'cluster status', 'migrate plan', 'migrate status', 'migrate check',
   ].flatMap((line) => [`${line} -s ${word}`, `${line} --admin ${admin}`, line]); // prettier-ignore
   const split = [
     ...asked,

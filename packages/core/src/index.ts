@@ -83,6 +83,7 @@ export type {
   SnapshotSource,
 } from './effects.ts';
 export type { ReplicaOptions, Tuning } from './options.ts';
+export { isKeyedId } from './sessions/session-id.ts';
 export { AccessError, accessPath, accessSeal, parseAccess } from './access/document.ts';
 export type { AccessDocument, AccessRole } from './access/document.ts';
 export { AccessRules } from './access/rules.ts';

@@ -1,18 +1,22 @@
 // corral init --ensemble 3: writes what several machines, or Kubernetes, need to run an ensemble. Touches nothing but its
-// own folder, and no file that is there already.
+// own folder, and no file that is there already. With --from, it writes what takes over the ZooKeeper of this machine.
 
 import { readdirSync } from 'node:fs';
-import { mkdir, stat, writeFile } from 'node:fs/promises';
+import { mkdir, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { Option } from 'commander';
 import type { Command } from 'commander';
 import type { Context } from '../context.ts';
 import { UsageError } from '../exit-codes.ts';
-import { printJson } from '../output.ts';
+import { printJson, report } from '../output.ts';
 import { examples } from '../verb.ts';
 import { globalsOf } from '../with-client.ts';
 import type { InitOptions } from '../init/plan.ts';
 
-interface InitFlags extends InitOptions {
+interface InitFlags extends Omit<InitOptions, 'ensemble'> {
+  readonly ensemble?: string;
+  readonly from?: string;
+  readonly jvmFlags?: string;
   readonly dir: string;
   readonly force?: boolean;
 }
@@ -21,7 +25,7 @@ export function registerInit(program: Command, context: Context): void {
   const command = program
     .command('init')
     .description('write the configuration of an ensemble for separate machines, systemd, Docker and Kubernetes')
-    .requiredOption('--ensemble <n>', 'servers that vote: 3 survive the loss of one, 5 of two')
+    .option('--ensemble <n>', 'servers that vote: 3 survive the loss of one, 5 of two')
     .option('--observers <n>', 'servers that follow without a vote', '0')
     .option('--hosts <a,b,c>', 'the machines, observers last')
     .option('--dir <folder>', 'where to write', 'corral-ensemble')
@@ -37,19 +41,54 @@ export function registerInit(program: Command, context: Context): void {
     .option('--tls', 'clients need TLS and a certificate too, as members do')
     .option('--no-member-tls', 'members neither encrypt nor authenticate')
     .option('--force', 'overwrite files that are there; certificate authorities stay')
-    .action((flags: InitFlags, own: Command) => init(flags, own, context));
+    .action((flags: InitFlags, own: Command) =>
+      flags.from === undefined ? init(flags, own, context) : takeOver(flags.from, flags, own, context),
+    );
+  const ofEnsembles = command.options
+    .map((option) => option.attributeName())
+    .filter((name) => !['dir', 'force'].includes(name));
+  command
+    .addOption(
+      new Option('--from <zoo.cfg>', 'instead, take over the ZooKeeper of this machine').conflicts(ofEnsembles),
+    )
+    .addOption(
+      new Option('--jvm-flags <text>', "with --from: Java's -D arguments, if they cannot be found").conflicts(
+        ofEnsembles,
+      ),
+    );
   examples(
     command,
     'init --ensemble 3 --hosts zk1,zk2,zk3',
     'init --ensemble 3 --hosts zk1,zk2,zk3 --tls',
     'init --ensemble 5 --observers 2 --dir ./ensemble --reconfig',
     'init --ensemble 3 --hosts zk1,zk2,zk3 --data-log-dir /var/log/corral',
+    'init --from /etc/zookeeper/conf/zoo.cfg --dir takeover',
   );
 }
 
-async function init(flags: InitFlags, command: Command, context: Context): Promise<void> {
+async function takeOver(file: string, flags: InitFlags, command: Command, context: Context): Promise<void> {
+  const { examineHost } = await import('../takeover/host.ts');
+  const { hostFiles, secretFile, summary } = await import('../takeover/files.ts');
+  const host = examineHost(file, flags.jvmFlags);
+  const files = hostFiles(host);
+  if (flags.force !== true) await refuseToOverwrite(flags.dir, [...files.keys()]);
+  await mkdir(flags.dir, { recursive: true });
+  for (const [name, content] of files) {
+    // A file that is there would keep its mode, and a link would lead elsewhere.
+    await rm(join(flags.dir, name), { force: true });
+    await writeFile(join(flags.dir, name), content, { flag: 'wx', mode: name === secretFile ? 0o600 : 0o666 });
+  }
+  const { user, group, source, kept, changes } = host;
+  const value = { files: [...files.keys()].map((name) => join(flags.dir, name)), user, group, source, kept, changes };
+  await report(context, globalsOf(command).output, { value, text: () => summary(host) });
+  context.stderr.write(`Next steps: ${join(flags.dir, 'README.txt')}\n`);
+}
+
+async function init({ ensemble, ...flags }: InitFlags, command: Command, context: Context): Promise<void> {
+  if (ensemble === undefined)
+    throw new UsageError('give --ensemble 3 for new servers, or --from zoo.cfg to take over a ZooKeeper');
   const { makePlan } = await import('../init/plan.ts');
-  const plan = makePlan(flags);
+  const plan = makePlan({ ...flags, ensemble });
   const { ensembleFiles } = await import('../init/files.ts');
   const { certificateFiles } = await import('../init/certificates.ts');
   const texts = ensembleFiles(plan);

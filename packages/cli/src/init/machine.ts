@@ -66,7 +66,9 @@ export function machineFiles(plan: Plan, member: PlannedMember): Files {
 /** Where files for dataLogDir lie below the folder of a machine. */
 export const logFolder = ({ dataDir, dataLogDir }: Plan): string => (dataLogDir === dataDir ? 'data' : 'data-log');
 
-export function systemdUnit({ dataDir, dataLogDir, confDir, installDir, user, reconfig }: Plan): string {
+type UnitPlan = Pick<Plan, 'dataDir' | 'dataLogDir' | 'confDir' | 'installDir' | 'user' | 'reconfig'>;
+
+export function systemdUnit({ dataDir, dataLogDir, confDir, installDir, user, reconfig }: UnitPlan): string {
   const writable = [...new Set([dataDir, dataLogDir, ...(reconfig ? [confDir] : [])])];
   return `[Unit]
 Description=Corral, a member of an ensemble

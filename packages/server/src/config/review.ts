@@ -3,6 +3,9 @@
 import { Security } from '../security/security.ts';
 import { ConfigError, loadConfig } from './load.ts';
 import type { LoadedConfig } from './load.ts';
+import { secretPlaceholder } from './kinds.ts';
+import { bareKey, isSecretKey, meaningOf } from './names.ts';
+import { PropertySyntaxError, parseProperties } from './properties.ts';
 import { valueText } from './shown.ts';
 import { rows } from './sources.ts';
 
@@ -39,4 +42,48 @@ function reviewed({ config, sources, ignored, notices, ensemble }: LoadedConfig)
       text,
     })),
   ];
+}
+
+/** One setting of a ZooKeeper, judged by itself. */
+export interface ReviewedSetting {
+  /** As in zoo.cfg. */
+  readonly key: string;
+  /** In one spelling, so that two can be compared. A secret is masked. */
+  readonly value: string;
+  /** The default in the same spelling; null where there is none to go by. */
+  readonly fallback: string | null;
+  readonly level: Reviewed['level'];
+  /** Why it is a note or a problem. */
+  readonly reason: string | null;
+}
+
+/** Judges a key of zoo.cfg or a system property. It opens no file, so it also works for the settings of another machine. */
+export function reviewSetting(naming: 'cfg' | 'property', written: string, text: string): ReviewedSetting {
+  const meaning = meaningOf({ naming, key: written, value: text, where: '' });
+  const key = bareKey(written);
+  const given = { key, value: isSecretKey(key) ? secretPlaceholder : text, fallback: null };
+  if (meaning.kind === 'server') return { ...given, level: 'ok', reason: null };
+  if (meaning.kind !== 'row')
+    return { ...given, level: meaning.kind === 'refused' ? 'problem' : 'note', reason: meaning.reason };
+  const { row } = meaning;
+  const parsed = row.kind.parse(text);
+  if (parsed === undefined) {
+    const value = row.kind.redact?.(text) ?? given.value;
+    return { ...given, value, level: 'problem', reason: `expected ${row.kind.expects}` };
+  }
+  const fallback = row.fallback === undefined || row.kind.secret ? 'none' : valueText(row, row.fallback);
+  const found = { key, value: valueText(row, parsed.value), fallback };
+  const isLacking = (row.status === 'refused' || row.status === 'later') && found.value !== fallback;
+  if (!isLacking) return { ...found, level: 'ok', reason: null };
+  return { ...found, level: row.status === 'refused' ? 'problem' : 'note', reason: 'not supported by this version' };
+}
+
+/** The same for every line of a zoo.cfg. Null if the text is none. */
+export function reviewLines(text: string): ReviewedSetting[] | null {
+  try {
+    return parseProperties(text).map(({ key, value }) => reviewSetting('cfg', key, value));
+  } catch (error) {
+    if (error instanceof PropertySyntaxError) return null;
+    throw error;
+  }
 }

@@ -1,0 +1,11 @@
+// Moving in: `corral init --from` on Debian's package, and `corral migrate` on live ensembles of Apache's, there and back.
+
+import type { Checks } from '../../lib/checks.ts';
+import { debianHost } from './debian.ts';
+import { closedEnsemble, openEnsemble } from './ensembles.ts';
+
+export async function migrate(checks: Checks): Promise<void> {
+  await debianHost(checks.under("Debian's package"));
+  await openEnsemble(checks.under('3.9 that tells everything'));
+  await closedEnsemble(checks.under('3.8.0 that answers only srvr'));
+}

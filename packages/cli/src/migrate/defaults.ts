@@ -1,0 +1,16 @@
+// Where an operator who has set nothing notices that Corral is not ZooKeeper.
+
+const otherDefaults: readonly (readonly [key: string, text: string])[] = [
+  ['autopurge.purgeInterval', 'Corral deletes old snapshots and logs at its start and every hour; 0 keeps them'],
+  ['4lw.commands.whitelist', 'Corral answers the words that only read and show no client; ZooKeeper only srvr'],
+  ['admin.serverAddress', 'the AdminServer of Corral listens on 127.0.0.1; that of ZooKeeper on all addresses'],
+  [
+    'session.passwords',
+    'sessions that begin once every server runs Corral expire at a ZooKeeper; the value apache prevents that, ' +
+      'but keeps the passwords guessable',
+  ],
+];
+
+/** A sentence for each of these keys that is not among those that are set. */
+export const changedDefaults = (set: ReadonlySet<string>): string[] =>
+  otherDefaults.filter(([key]) => !set.has(key)).map(([key, text]) => `without ${key}, ${text}`);

@@ -1,0 +1,64 @@
+// Reads the variables that a shell script assigns, without running it: `corral init --from` runs as root, and the scripts
+// may belong to somebody else. It understands assignments, quotes and variables, and admits to everything else.
+
+/** Stands in a value for a part that only a shell could work out. */
+export const unknown = '\0';
+
+const substitution = String.raw`\$\([^()]{0,1000}\)|\x60[^\x60]{0,1000}\x60|\$\{[^}]{0,1000}\}`;
+const piece = String.raw`'[^']*'|"(?:[^"\\]|\\[^])*"|\\[^]|${substitution}|\$\w+|[^\s;'"\\\x60&|<>()]`;
+/** Blanks, a comment, a word, or one other character. */
+const token = new RegExp(String.raw`[ \t\r]+|\\\n|#.*|((?:${piece})+)|([^])`, 'g');
+const pieces = new RegExp(piece, 'g');
+const inQuotes = new RegExp(String.raw`\\[\n"\\$\x60]|${substitution}|\$\w+|\$[({]|\x60`, 'g');
+
+/** Commands that assign nothing. */
+const harmless = ['ulimit', 'umask', 'echo', 'mkdir', ':'];
+/** `A=$A$A` doubles a value with each line. */
+const valueLengthMax = 1 << 16;
+
+/** Adds the script's variables to these. Returns the numbers of the lines that do something else, and so might change any. */
+export function readAssignments(script: string, variables: Map<string, string>): number[] {
+  const unread = new Set<number>();
+  let words: string[] = [];
+  let line = 1;
+  for (const [text, word, other] of `${script}\n`.matchAll(token) as Iterable<(string | undefined)[]>) {
+    if (word !== undefined) words.push(word);
+    else if (other === '\n' || other === ';') {
+      if (!assign(words, variables)) unread.add(line);
+      words = [];
+    } else if (other !== undefined) unread.add(line);
+    line += text!.split('\n').length - 1;
+  }
+  return [...unread];
+}
+
+function assign(words: readonly string[], variables: Map<string, string>): boolean {
+  if (harmless.includes(words[0])) return true;
+  const rest = words[0] === 'export' ? words.slice(1).filter((word) => !/^\w+$/.test(word)) : words;
+  const found = rest.map((word) => /^([A-Za-z_]\w*)=([^]*)$/.exec(word));
+  if (!found.every((one) => one !== null)) return false;
+  // The arguments of export are worked out before any of them is assigned.
+  const known = words[0] === 'export' ? new Map(variables) : variables;
+  for (const [, name, value] of found) variables.set(name, expanded(value, known));
+  return true;
+}
+
+function expanded(word: string, variables: ReadonlyMap<string, string>): string {
+  let length = 0;
+  const special = (text: string): string => {
+    if (text.startsWith('\\')) return text === '\\\n' ? '' : text.slice(1);
+    if (text === '$(' || text === '${' || text === '`') return ` ${unknown} `;
+    const [, bare, braced, fallback] = (/^\$(?:(\w+)|\{(\w+)(?::-([^$`'"\\]*))?\})$/.exec(text) ?? []) as (
+      string | undefined
+    )[];
+    const known = variables.get(bare ?? braced ?? '');
+    const value = known === '' ? (fallback ?? '') : (known ?? fallback ?? unknown);
+    length += value.length;
+    return length > valueLengthMax ? ` ${unknown} ` : value;
+  };
+  return word.replace(pieces, (text) => {
+    if (text.startsWith("'")) return text.slice(1, -1);
+    if (text.startsWith('"')) return text.slice(1, -1).replace(inQuotes, special);
+    return text.length === 1 ? text : special(text);
+  });
+}
