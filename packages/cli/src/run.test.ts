@@ -24,7 +24,9 @@ describe('corral', () => {
 
   it('knows where a command is that has another name or stands in a group', async () => {
     const errorOf = async (name: string): Promise<string> => (await corral([name])).err;
-    expect(await errorOf('status')).toBe("corral: unknown command 'status'\nthere is corral cluster status\n");
+    expect(await errorOf('status')).toBe(
+      "corral: unknown command 'status'\nthere is corral cluster status, corral migrate status\n",
+    );
     expect(await errorOf('delete')).toMatch(/^corral: unknown command 'delete'\ncorral rm is the command for it here/);
     expect(await errorOf('backup')).toBe(
       "corral: unknown command 'backup'\ncorral snapshot save is the command for it\n",
