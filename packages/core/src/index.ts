@@ -61,6 +61,7 @@ export { RepeatedNotes } from './zab/repeated-notes.ts';
 export type { Decision } from './zab/decision-trace.ts';
 export { QuorumVerifier } from './zab/quorum.ts';
 export { nextConfig, votersOf } from './zab/leading/reconfiguration.ts';
+export { snapshotOf } from './state/snapshots.ts';
 export { RestoredState } from './state/restored-state.ts';
 export type {
   CachedAnswers,

@@ -25,6 +25,7 @@ import { MetricSet } from './admin/metrics.ts';
 import type { Metrics } from './admin/metrics.ts';
 import type { LiveSettings } from './config/live.ts';
 import type { Config, LoadedConfig } from './config/load.ts';
+import { readDecidedLog } from './decided-log.ts';
 import type { EngineHost } from './host.ts';
 import { endpointOf } from './net/client.ts';
 import type { ClientListener } from './net/client-listener.ts';
@@ -64,6 +65,7 @@ export class HostFacts implements ServerFacts {
   readonly log: LogFacts;
   readonly security: Security;
   readonly guesses = new Guesses();
+  readonly decidedLog: ServerFacts['decidedLog'] = (after) => readDecidedLog(this.#host, this, after);
   readonly #audit: AuditLog | undefined;
   readonly #host: EngineHost;
   readonly #listener: ClientListener;

@@ -1,9 +1,10 @@
 // Drives one engine: feeds it what sockets, disk and clock have to say, one input at a time, and carries out its
 // effects. Holds no rules of its own about requests or transactions.
 
+import { createHash } from 'node:crypto';
 // The global of the same name is a getter, which would run in every step.
 import { performance } from 'node:perf_hooks';
-import { Disk, Member, Replica, Shell, stamped } from '@corral/core';
+import { Disk, Member, Replica, Shell, readHistoryIdFile, stamped } from '@corral/core';
 import type {
   CachedAnswers,
   ClientOrigin,
@@ -29,6 +30,7 @@ import { MemberPorts } from './member-ports.ts';
 import type { MemberParts } from './member-ports.ts';
 import { reporterOf } from './note-log.ts';
 import { keepLastRestore, readLastRestore } from './storage/last-restore.ts';
+import { NodeFiles } from './storage/node-files.ts';
 import { promised } from './storage/task.ts';
 import { timerMs } from './timers.ts';
 
@@ -236,6 +238,13 @@ export class EngineHost {
     } finally {
       this.#isReplacing = false;
     }
+  }
+
+  /** A name for this history. A standalone server has no number for it, but its key lives as long as its data. */
+  historyName(): string {
+    const number = Math.abs(readHistoryIdFile(new NodeFiles(), this.#snapDir));
+    const facts = this.ports === undefined ? `alone ${this.#key} ${this.restoredAt}` : `member ${number}`;
+    return createHash('sha256').update(facts).digest('hex').slice(0, 16);
   }
 
   /** Writes the state as of now. */

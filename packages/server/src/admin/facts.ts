@@ -112,6 +112,22 @@ export interface TakenSnapshot {
   read(): AsyncIterable<Uint8Array>;
 }
 
+/** A piece of the decided history. */
+export interface DecidedLog {
+  /** The same on all members, and another one after a restore or a new beginning. */
+  readonly history: string;
+  readonly lastZxid: number;
+  /** Clock time at which `lastZxid` was the last one. */
+  readonly time: number;
+  /**
+   * How the logs relate to the zxid that was asked for. `behind`: the server has not come so far. `lost`: what follows it was
+   * purged or is damaged. `foreign`: this history went past it without having it.
+   */
+  readonly reach: 'follows' | 'behind' | 'lost' | 'foreign';
+  /** A log file: the record of that zxid if the server has it, and later ones without a hole. */
+  readonly bytes: Uint8Array;
+}
+
 export interface Credential {
   readonly scheme: string;
   /** Empty for schemes such as ip that look at the connection. */
@@ -184,6 +200,8 @@ export interface ServerFacts {
   readonly guesses: Guesses;
   hasAccessRules(): boolean;
   takeSnapshot(): Promise<TakenSnapshot>;
+  /** Undefined when the server is not in step with a quorum, or its files have changed under the reader. */
+  decidedLog(after: number | undefined): Promise<DecidedLog | undefined>;
   /** Replaces the tree by a snapshot; resolves with the zxid it stands for. */
   restore(snapshot: AsyncIterable<Uint8Array>): Promise<{ readonly lastZxid: number }>;
 }

@@ -329,6 +329,8 @@ function sendOutcome(reply: FastifyReply, name: string, outcome: Outcome): Fasti
       return sendFields(reply.code(outcome.status).header('connection', 'close'), name, {}, outcome.error);
     case 'fields':
       return sendFields(reply.headers(outcome.headers ?? {}), name, outcome.fields);
+    case 'bytes':
+      return reply.headers(outcome.headers).type('application/octet-stream').send(outcome.bytes);
     case 'stream':
       return reply
         .headers(outcome.headers)

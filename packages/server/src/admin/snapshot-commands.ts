@@ -1,8 +1,8 @@
-// The commands of the AdminServer that need an identity: snapshot sends the whole tree, restore replaces it, hand_over lets
-// another server lead. Each is checked in the same order as in Apache: identity, method, switched on, rate. Anything
-// unexpected is a refusal.
+// The commands of the AdminServer that need an identity: snapshot sends the whole tree, txn_log what has changed it,
+// restore replaces it, hand_over lets another server lead. Each is checked in the same order as in Apache: identity, method,
+// switched on, rate. Anything unexpected is a refusal.
 
-import { ProtocolError, formatZxid } from '@corral/protocol';
+import { ProtocolError, formatZxid, isSafeZxid } from '@corral/protocol';
 
 import type { Authorization, Credential, ServerFacts, TakenSnapshot } from './facts.ts';
 import { tooManyGuesses } from './guesses.ts';
@@ -20,6 +20,12 @@ export const privileged = [
     name: 'snapshot',
     meaning: 'Takes a snapshot and sends it; with `streaming=false` it stays in the data directory.',
     aliases: ['snap'],
+    method: 'GET',
+  },
+  {
+    name: 'txn_log',
+    meaning: 'Sends decided transactions from the zxid `after` on, as a log file, for `corral backup`. Not in Apache.',
+    aliases: [],
     method: 'GET',
   },
 ] as const;
@@ -44,6 +50,7 @@ export interface PrivilegedCall extends Caller {
 export type Outcome =
   | { readonly kind: 'fields'; readonly fields: Fields; readonly headers?: Readonly<Record<string, string>> }
   | { readonly kind: 'refused'; readonly status: number; readonly error: string }
+  | { readonly kind: 'bytes'; readonly bytes: Uint8Array; readonly headers: Readonly<Record<string, string>> }
   | { readonly kind: 'stream'; readonly snapshot: TakenSnapshot; readonly headers: Readonly<Record<string, string>> };
 
 /** Two changes of leader on purpose are no closer than this. */
@@ -82,6 +89,7 @@ export async function runPrivileged(
   const row = privileged.find((candidate) => candidate.name === call.name);
   if (row?.method !== call.method) return refused(500, `${call.name} needs the method ${row?.method ?? 'of its kind'}`);
   if (call.name === 'hand_over') return handOver(facts, limiter);
+  if (call.name === 'txn_log') return txnLog(facts, call.query['after']);
   const { config, metrics } = facts;
   const enabled = call.name === 'snapshot' ? config.adminSnapshotEnabled : config.adminRestoreEnabled;
   if (!enabled) return refused(503, `${call.name} command is disabled`);
@@ -142,6 +150,25 @@ async function handOver(facts: ServerFacts, limiter: RateLimiter): Promise<Outco
   }
   await facts.handOver();
   return { kind: 'fields', fields: { handed_over_by: facts.config.serverId } };
+}
+
+/** The logs show what the ACLs of today no longer protect, so being able to read the tree is not enough for them. */
+async function txnLog(facts: ServerFacts, after: string | undefined): Promise<Outcome> {
+  const { adminSnapshotEnabled, extendedTypesEnabled, emulate353TtlNodes } = facts.config;
+  if (!adminSnapshotEnabled) return refused(503, 'admin.snapshot.enabled is false');
+  if (after !== undefined && !(/^0x[0-9a-f]{1,16}$/.test(after) && isSafeZxid(Number(after))))
+    return refused(400, 'after must be a zxid, such as 0x1f');
+  const log = await facts.decidedLog(after === undefined ? undefined : Number(after));
+  if (log === undefined) return refused(503, 'this server cannot tell now what is decided');
+  const headers = {
+    history: log.history,
+    reach: log.reach,
+    mode: facts.mode(),
+    last_zxid: formatZxid(log.lastZxid),
+    server_time: String(log.time),
+    ttl_nodes: !extendedTypesEnabled ? 'off' : emulate353TtlNodes ? '3.5.3' : 'on',
+  };
+  return { kind: 'bytes', bytes: log.bytes, headers };
 }
 
 async function snapshot(facts: ServerFacts, call: PrivilegedCall, isReader: boolean): Promise<Outcome> {

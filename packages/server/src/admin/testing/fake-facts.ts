@@ -93,6 +93,7 @@ export function fakeFacts(argv: readonly string[] = [], changes: Partial<ServerF
     },
     guesses: new Guesses(),
     takeSnapshot: () => Promise.resolve({ zxid: 0x2b, bytes: 6, read: twoChunks }),
+    decidedLog: () => Promise.resolve(undefined),
     restore: async (snapshot) => {
       let bytes = 0;
       for await (const chunk of snapshot) bytes += chunk.length;

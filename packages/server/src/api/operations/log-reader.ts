@@ -135,6 +135,14 @@ export class LogReader {
   }
 }
 
+const readers = new WeakMap<object, LogReader>();
+
+/** A server cuts its log short only together with replacing its tree, so a reader lives as long as a tree. */
+export function readerOf(tree: object, dir: string): LogReader {
+  if (!readers.has(tree)) readers.set(tree, new LogReader(dir));
+  return readers.get(tree)!;
+}
+
 async function read(handle: FileHandle, file: string, { ...extent }: Extent): Promise<Slice> {
   const length = extent.end - extent.offset;
   const bytes = Buffer.allocUnsafe(logHeaderBytes + length);

@@ -10,8 +10,8 @@ import type { Call } from '../call.ts';
 import type { Feed } from '../events/feed.ts';
 import type { Pace, Steps } from '../scans.ts';
 import { contentJson } from '../values.ts';
-import { DamagedLog, LogReader, recordsOf } from './log-reader.ts';
-import type { Slice, Span } from './log-reader.ts';
+import { DamagedLog, readerOf, recordsOf } from './log-reader.ts';
+import type { LogReader, Slice, Span } from './log-reader.ts';
 import { Sight, isWithin, shownPath } from './sight.ts';
 import { outcomeOf, outlineOf, partOf, pathOf } from './txn-outline.ts';
 import type { Outline, Part } from './txn-outline.ts';
@@ -34,14 +34,8 @@ export const txnLimits = {
   charactersMax: 128 << 10,
 } as const;
 
-/** A server cuts its log short only together with replacing its tree, so a reader lives as long as a tree. */
-const readers = new WeakMap<object, LogReader>();
-
-function logsOf({ host, facts }: Pick<Call, 'host' | 'facts'>): LogReader {
-  const { tree } = host.engine.inspect();
-  if (!readers.has(tree)) readers.set(tree, new LogReader(dataDirs(facts.config).logDir));
-  return readers.get(tree)!;
-}
+const logsOf = ({ host, facts }: Pick<Call, 'host' | 'facts'>): LogReader =>
+  readerOf(host.engine.inspect().tree, dataDirs(facts.config).logDir);
 
 export async function txnsPage({ from, ...query }: Query, call: Call): Promise<RouteOutput<'GET /txns'>> {
   // A member that has just started has replayed its whole log, including proposals that may never be decided.
