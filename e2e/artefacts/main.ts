@@ -5,10 +5,12 @@
 import { Checks } from '../lib/checks.ts';
 import { messageOf } from '../lib/errors.ts';
 import { readOptions } from '../lib/options.ts';
+import { backup } from './backup.ts';
 import { migrate } from './migrate/main.ts';
 
 /** Each area installs the tools that it needs, so any of them can run alone. */
 const areas: Readonly<Record<string, (checks: Checks) => Promise<void>>> = {
+  backup,
   migrate,
 };
 

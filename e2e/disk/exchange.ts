@@ -118,7 +118,7 @@ async function closeSession(checks: Checks, name: string, server: Server, kind: 
   });
 }
 
-async function fill(port: number): Promise<Session> {
+export async function fill(port: number): Promise<Session> {
   const wire = await Wire.open(port, { timeout: 40_000 });
   const make = (path: string, data: Buffer | null, flags = 0, acls?: Acl[]) =>
     wire.call(op.create, body.create(path, data, flags, acls), path);
@@ -188,7 +188,7 @@ async function gone(port: number) {
   await wire.close();
 }
 
-async function addMore(port: number, kind: string) {
+export async function addMore(port: number, kind: string) {
   const wire = await Wire.open(port);
   const jobs: Promise<unknown>[] = [];
   const parent = (await wire.call(op.create, body.create(`/many/${kind}-`, Buffer.from(kind), 2))).text()!;
@@ -201,7 +201,7 @@ async function addMore(port: number, kind: string) {
 }
 
 /** The whole tree as [path, data, acl, stat], sorted; /zookeeper/config is rewritten at every boot and left out. */
-async function dump(port: number): Promise<Node[]> {
+export async function dump(port: number): Promise<Node[]> {
   const wire = await Wire.open(port);
   await wire.call(op.auth, body.auth('digest', 'ann:secret'));
   const nodes: Node[] = [];
@@ -224,7 +224,7 @@ async function dump(port: number): Promise<Node[]> {
   return nodes.sort(([a], [b]) => (a < b ? -1 : 1));
 }
 
-function compare(expected: readonly Node[], actual: readonly Node[]): void {
+export function compare(expected: readonly Node[], actual: readonly Node[]): void {
   const found = new Map(actual.map((node) => [node[0], show(node)]));
   const wrong: string[] = [];
   for (const node of expected) {

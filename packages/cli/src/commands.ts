@@ -48,6 +48,7 @@ export const commands: readonly CommandRow[] = [
   row('Server', 'purge', () => import('./commands/purge.ts')),
   row('Server', 'log', () => import('./commands/log.ts')),
   row('Server', 'snapshot', () => import('./commands/snapshot.ts')),
+  row('Server', 'backup', () => import('./commands/backup.ts')),
   row('Data', 'cli', () => import('./commands/cli-help.ts')),
   row('Data', 'ls', () => import('./commands/ls.ts')),
   row('Data', 'get', () => import('./commands/get.ts')),

@@ -28,8 +28,8 @@ describe('corral', () => {
       "corral: unknown command 'status'\nthere is corral cluster status, corral migrate status\n",
     );
     expect(await errorOf('delete')).toMatch(/^corral: unknown command 'delete'\ncorral rm is the command for it here/);
-    expect(await errorOf('backup')).toBe(
-      "corral: unknown command 'backup'\ncorral snapshot save is the command for it\n",
+    expect(await errorOf('restore')).toBe(
+      "corral: unknown command 'restore'\nthere is corral snapshot restore, corral backup restore\n",
     );
     expect(await errorOf('health')).toBe("corral: unknown command 'health'\ncorral doctor is the command for it\n");
     expect(await errorOf('craete')).toContain('(Did you mean create?)');

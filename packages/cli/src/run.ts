@@ -78,8 +78,6 @@ function elsewhere(argv: readonly string[], program: Command): string {
 /** Names that people try for a command before they know the right one. */
 const namesElsewhere = new Map(
   Object.entries({
-    backup: 'snapshot save',
-    restore: 'snapshot restore',
     health: 'doctor',
     metrics: 'mntr',
     start: 'server',

@@ -13,11 +13,12 @@ export function timeLimit(ms: number): AbortSignal {
 /** Resolves after `ms` milliseconds, or when the signal aborts. */
 export function pause(ms: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
-    const cancel = systemClock.after(signal.aborted ? 0 : ms, resolve);
-    const onAbort = (): void => {
+    const end = (): void => {
       cancel();
+      signal.removeEventListener('abort', end);
       resolve();
     };
-    signal.addEventListener('abort', onAbort, { once: true });
+    const cancel = systemClock.after(signal.aborted ? 0 : ms, end);
+    signal.addEventListener('abort', end);
   });
 }

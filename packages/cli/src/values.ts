@@ -3,14 +3,14 @@
 import type { Context } from './context.ts';
 import { UsageError } from './exit-codes.ts';
 
-const unitMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
+const unitMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
 /** 30 years and more are a mistake in the unit. */
 const durationMsMax = 1e12;
 
-/** `500ms`, `5s`, `2m`, `1h`; a bare number is milliseconds, as in every setting of ZooKeeper. */
+/** `500ms`, `5s`, `2m`, `1h`, `7d`; a bare number is milliseconds, as in every setting of ZooKeeper. */
 export function parseDuration(text: string): number {
-  const match = /^(\d+(?:\.\d+)?)(ms|s|m|h)?$/.exec(text);
+  const match = /^(\d+(?:\.\d+)?)(ms|s|m|h|d)?$/.exec(text);
   const ms = match === null ? 0 : Math.ceil(Number(match[1]) * unitMs[match[2] ?? 'ms']);
   if (ms > 0 && ms <= durationMsMax) return ms;
   throw new UsageError(`"${text}" is not a time such as 500ms, 5s or 2m`);

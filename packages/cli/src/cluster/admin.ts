@@ -120,7 +120,8 @@ export const objectsIn = <Field extends string = string>(value: unknown): Partia
 
 type PartialAnswer<Field extends string> = Readonly<Partial<Record<Field, unknown>>>;
 
-function reasonOf(error: unknown, timeoutMs: number): string {
+/** Why a request got no answer. */
+export function reasonOf(error: unknown, timeoutMs: number): string {
   if (!(error instanceof Error)) return String(error);
   if (error.name === 'TimeoutError') return `no answer within ${timeoutMs / 1000} s`;
   const { cause } = error;

@@ -58,7 +58,12 @@ export function corralBesideServer(settings: Parameters<typeof startServer>[0] =
   }) as Corral;
 }
 
-async function runLine(args: readonly string[], around: Surroundings, env: Record<string, string>): Promise<Ran> {
+/** A command line without a server of its own. */
+export async function runLine(
+  args: readonly string[],
+  around: Surroundings,
+  env: Record<string, string>,
+): Promise<Ran> {
   const out: Buffer[] = [];
   let err = '';
   async function* stdin() {

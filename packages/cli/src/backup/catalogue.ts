@@ -1,0 +1,97 @@
+// The content of a place, as far as names and manifests tell. There is no index that could disagree with the objects.
+
+import { formatZxid } from '@corral/protocol';
+import { getManifest, isManifest, isPart, parseChainId, parseSegment, positionText } from './objects.ts';
+import type { Manifest, Position, Segment } from './objects.ts';
+import { Damaged, partialPrefix } from './store.ts';
+import type { Store } from './store.ts';
+
+/** The objects of one chain, which may be unfinished or damaged. */
+export interface Folder {
+  readonly id: string;
+  /** Chains of one history continue each other. A restored or replaced ensemble has another one. */
+  readonly history: string;
+  readonly time: number;
+  /** Only those that a backup has written. */
+  readonly keys: readonly string[];
+  /** Why it cannot be restored to its end. */
+  readonly problem?: string | undefined;
+}
+
+export interface Chain extends Folder, Manifest {
+  readonly manifestKey: string;
+  /** Each begins where the one before ends. */
+  readonly segments: Segment[];
+  /** The others: two shippers cut the same transactions in different ways. */
+  readonly spare: readonly Segment[];
+}
+
+export interface Catalogue {
+  /** Oldest first. */
+  readonly chains: readonly Chain[];
+  /** Folders that are no chains. Without a problem, they are uploads that go on or were interrupted. */
+  readonly others: readonly Folder[];
+}
+
+export const endOf = (chain: Chain): Position => chain.segments.at(-1)?.to ?? chain.from;
+/** The time up to which a chain is known to be complete. */
+export const endTimeOf = (chain: Chain): number => Math.max(chain.time, chain.segments.at(-1)?.time ?? 0);
+
+export async function readCatalogue(store: Store): Promise<Catalogue> {
+  const folders = new Map<string, string[]>();
+  for (const key of await store.list()) {
+    const [id, name = '', ...deeper] = key.split('/');
+    const isOurs = isPart(name) || isManifest(name) || name.startsWith(partialPrefix) || parseSegment(key);
+    if (!isOurs || deeper.length > 0) continue;
+    if (!folders.has(id)) folders.set(id, []);
+    folders.get(id)!.push(key);
+  }
+  const [chains, others]: [Chain[], Folder[]] = [[], []];
+  for (const [id, keys] of folders) {
+    const named = parseChainId(id);
+    if (named === undefined) continue;
+    const found = await readFolder(store, { id, ...named, keys: keys.sort() });
+    if ('segments' in found) chains.push(found);
+    else others.push(found);
+  }
+  return { chains: chains.sort((a, b) => a.time - b.time || (a.id < b.id ? -1 : 1)), others };
+}
+
+async function readFolder(store: Store, folder: Folder): Promise<Chain | Folder> {
+  const all = folder.keys.flatMap((key) => parseSegment(key) ?? []);
+  const manifestKey = folder.keys.find((key) => isManifest(key.split('/')[1]));
+  if (manifestKey === undefined)
+    return all.length === 0 ? folder : { ...folder, problem: `${folder.id} has lost its manifest` };
+  try {
+    const manifest = await getManifest(store, manifestKey);
+    const segments = longestPath(manifest.from, all);
+    const used = new Set(segments);
+    const chain = { ...folder, ...manifest, manifestKey, segments, spare: all.filter((one) => !used.has(one)) };
+    return { ...chain, problem: whatIsMissing(chain) };
+  } catch (error) {
+    if (!(error instanceof Damaged)) throw error;
+    return { ...folder, problem: error.message };
+  }
+}
+
+function whatIsMissing(chain: Chain): string | undefined {
+  const part = chain.parts.find((name) => !chain.keys.includes(`${chain.id}/${name}`));
+  if (part !== undefined) return `${chain.id}/${part} is missing`;
+  const { zxid } = endOf(chain);
+  const isCut = chain.spare.some(({ to }) => to.zxid > zxid);
+  return isCut ? `${chain.id} lacks the segment after ${formatZxid(zxid)}` : undefined;
+}
+
+/** `all` is in the order of names, so a segment comes after every one that can lead to it. */
+function longestPath(start: Position, all: readonly Segment[]): Segment[] {
+  const arrivals = new Map<string, Segment | undefined>([[positionText(start), undefined]]);
+  let last: Segment | undefined;
+  for (const segment of all) {
+    if (!arrivals.has(positionText(segment.from))) continue;
+    arrivals.set(positionText(segment.to), segment);
+    if (segment.to.zxid > (last?.to.zxid ?? -1)) last = segment;
+  }
+  const path: Segment[] = [];
+  for (let at = last; at !== undefined; at = arrivals.get(positionText(at.from))) path.push(at);
+  return path.reverse();
+}

@@ -1,0 +1,61 @@
+// The choice of a chain for a restore. It never settles for another moment, and never guesses a history.
+
+import { formatZxid } from '@corral/protocol';
+import { UsageError } from '../exit-codes.ts';
+import { endOf, endTimeOf } from './catalogue.ts';
+import type { Catalogue, Chain } from './catalogue.ts';
+
+/** Without a zxid and a time: the newest state. */
+export interface Point {
+  readonly zxid?: number | undefined;
+  /** In ms since 1970. */
+  readonly time?: number | undefined;
+  readonly history?: string | undefined;
+}
+
+const listed = 'corral backup list shows what can be restored';
+
+export function chainFor({ chains, others }: Catalogue, point: Point): Chain {
+  const damaged = others.filter(({ problem }) => problem !== undefined);
+  const all = [...new Set([...chains, ...damaged].map(({ history }) => history))];
+  if (all.length === 0) throw new Error('there is no backup in this place');
+  if (point.history !== undefined && !all.includes(point.history))
+    throw new UsageError(`there is no history ${point.history} here, only ${all.join(', ')}`);
+  const histories = point.history === undefined ? all : [point.history];
+  const found = histories.flatMap((history) => within(chainsOf(chains, history), point) ?? []);
+  const isNewest = point.zxid === undefined && point.time === undefined;
+  if (isNewest ? histories.length > 1 : found.length > 1)
+    throw new UsageError(`this place holds the histories ${all.join(', ')}: choose one with --history; ${listed}`);
+  const chain = found.at(0);
+  if (isNewest) {
+    // The name of a folder has whole seconds.
+    const since = (chain?.time ?? 0) - 1000;
+    const hidden = [...chains, ...damaged].find(
+      (one) => one.history === histories[0] && one.time > since && hidesEnd(one),
+    );
+    if (hidden) throw new Error(`${hidden.problem}, so the newest state is not known: name a --zxid; ${listed}`);
+  }
+  if (chain !== undefined) return chain;
+  const asked = point.time === undefined ? formatZxid(point.zxid ?? 0) : new Date(point.time).toISOString();
+  throw new Error(`the backup does not cover ${asked}; ${listed}, and without --zxid and --time you get the newest`);
+}
+
+/** A damaged snapshot hides nothing, and an older one may stand in for it. */
+const hidesEnd = (one: Chain | Catalogue['others'][number]): boolean =>
+  !('spare' in one) || one.spare.some(({ to }) => to.zxid > endOf(one).zxid);
+
+export const chainsOf = (chains: readonly Chain[], history: string): Chain[] =>
+  chains.filter((chain) => chain.history === history);
+
+/** Whether a chain has every transaction up to the snapshot of a later one. */
+export const leadsTo = (chain: Chain, next: Chain): boolean =>
+  chain.from.zxid <= next.from.zxid && endOf(chain).zxid >= next.from.zxid;
+
+function within(chains: readonly Chain[], { zxid, time }: Point): Chain | undefined {
+  if (zxid !== undefined) return chains.findLast((chain) => chain.from.zxid <= zxid && zxid <= endOf(chain).zxid);
+  if (time === undefined) return chains.toSorted((a, b) => endOf(a).zxid - endOf(b).zxid).at(-1);
+  // Only a later transaction or snapshot proves that nothing else had happened by then.
+  const isKnown = (chain: Chain): boolean =>
+    time <= endTimeOf(chain) || chains.some((next) => next.time >= time && leadsTo(chain, next));
+  return chains.findLast((chain) => chain.time <= time && isKnown(chain));
+}

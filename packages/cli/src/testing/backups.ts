@@ -1,0 +1,108 @@
+// A server and a place for its backups, for one test.
+
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { connect } from '@corral/client';
+import type { Client } from '@corral/client';
+import { startServer } from '@corral/server';
+import type { FlatSettings, RunningServer } from '@corral/server';
+import { expect, onTestFinished } from 'vitest';
+import { runLine } from './corral.ts';
+import type { Ran, Surroundings } from './corral.ts';
+
+interface Row {
+  readonly chain: string;
+  readonly history: string;
+  readonly to: string;
+}
+
+export class Scene {
+  readonly dir = mkdtempSync(join(tmpdir(), 'corral-backup-'));
+  readonly place = join(this.dir, 'place');
+  readonly dataDir = join(this.dir, 'data');
+  server: RunningServer | undefined;
+  client!: Client;
+  #restores = 0;
+
+  static async begin(settings: FlatSettings = {}): Promise<Scene> {
+    const scene = new Scene();
+    onTestFinished(async () => {
+      await scene.stop();
+      rmSync(scene.dir, { recursive: true, force: true });
+    });
+    await scene.start(settings);
+    await scene.client.create('/value', 'first');
+    return scene;
+  }
+
+  async start(settings: FlatSettings = {}): Promise<void> {
+    const admin = { 'admin.enableServer': true, 'admin.serverPort': 0, 'admin.rateLimiterIntervalInMS': 0 };
+    const { dataDir } = this;
+    this.server = await startServer({ clientPort: 0, dataDir, preAllocSize: 64, ...admin, ...settings });
+    this.client = await connect(`127.0.0.1:${this.server.port}`);
+  }
+
+  async stop(): Promise<void> {
+    if (this.server === undefined) return;
+    await this.client.close();
+    await this.server.stop();
+    this.server = undefined;
+  }
+
+  get admin(): string {
+    return new URL(this.server!.adminUrls[0]).host;
+  }
+
+  corral(args: readonly string[], around: Surroundings = {}): Promise<Ran> {
+    return runLine(args, around, { CORRAL_CONFIG: join(this.dir, 'contexts.json') });
+  }
+
+  backup(verb: string, ...args: readonly string[]): Promise<Ran> {
+    return this.corral(['backup', verb, this.place, ...args]);
+  }
+
+  /** A run that has to succeed. */
+  async ship(...args: readonly string[]): Promise<Ran> {
+    const ran = await this.backup('run', '--admin', this.admin, ...args);
+    expect(ran.code, ran.err).toBe(0);
+    return ran;
+  }
+
+  newChain(...args: readonly string[]): Promise<Ran> {
+    return this.ship('--snapshot-every', '1ms', ...args);
+  }
+
+  /** Returns the zxid of the write. */
+  async set(value: string | Uint8Array): Promise<string> {
+    return `0x${(await this.client.set('/value', value)).mzxid.toString(16)}`;
+  }
+
+  async rows(): Promise<Row[]> {
+    return JSON.parse((await this.backup('list', '-o', 'json')).out) as Row[];
+  }
+
+  /** Paths of the objects whose names begin so, oldest first. */
+  async objects(kind: 'log' | 'snapshot' | 'manifest'): Promise<string[]> {
+    return (await this.rows()).flatMap(({ chain }) => {
+      const names = readdirSync(join(this.place, chain)).filter((name) => name.startsWith(kind));
+      return names.sort().map((name) => join(this.place, chain, name));
+    });
+  }
+
+  async restore(...args: readonly string[]): Promise<Ran & { readonly dataDir: string }> {
+    const dataDir = join(this.dir, `restored-${++this.#restores}`);
+    return { ...(await this.backup('restore', '--data-dir', dataDir, ...args)), dataDir };
+  }
+
+  /** The data of /value after a restore that has to succeed. */
+  async restoredValue(...args: readonly string[]): Promise<string> {
+    const { code, out, err } = await this.restore(...args);
+    expect(code, err).toBe(0);
+    const exported = await this.corral(['export', `file:${out.trim()}#/value`]);
+    return /"data": "(.*)"/.exec(exported.out)![1];
+  }
+}
+
+/** A result with this exit code, whose complaint has this text. */
+export const failing = (code: number, text: string) => ({ code, err: expect.stringContaining(text) as string });
