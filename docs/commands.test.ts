@@ -16,7 +16,9 @@ it('has a row for every test and measurement of package.json', () => {
 });
 
 it('says which of them .ci/run has', () => {
-  const parts = [...read('.ci/run').matchAll(/^(?:part|waiting|computing) .*\bnpm (?:run )?([\w:]+)/gm)].map(([, name]) => name);
+  const parts = [...read('.ci/run').matchAll(/^(?:part|waiting|computing) .*\bnpm (?:run )?([\w:]+)/gm)].map(
+    ([, name]) => name,
+  );
   const inCi = rows.filter(([, , isRun]) => isRun === 'yes').map(([, name]) => name);
   expect(inCi.sort()).toEqual([...new Set(parts)].filter((name) => name !== 'build').sort());
 });

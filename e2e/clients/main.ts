@@ -114,13 +114,17 @@ function nodeArgs({ server }: ClientContext): string[] {
 }
 
 async function main() {
-  const values = readOptions(import.meta.url, {
-    server: { type: 'string', default: 'corral' },
-    only: { type: 'string' },
-    half: { type: 'string' },
-  }, ({ half }) => {
-    if (half !== undefined && half !== '1' && half !== '2') throw new Error(`--half ${half}: expected 1 or 2`);
-  });
+  const values = readOptions(
+    import.meta.url,
+    {
+      server: { type: 'string', default: 'corral' },
+      only: { type: 'string' },
+      half: { type: 'string' },
+    },
+    ({ half }) => {
+      if (half !== undefined && half !== '1' && half !== '2') throw new Error(`--half ${half}: expected 1 or 2`);
+    },
+  );
   const checks = new Checks();
   const all = { ...groups, ...(OneOf.parse(values.server) ? {} : scenarios) };
   const named = values.only?.split(',') ?? Object.keys(all);

@@ -5,10 +5,8 @@ import type { Socket } from 'node:net';
 import { JuteWriter } from '@corral/protocol';
 import type { Link } from '@corral/core';
 import { descriptorOf, writeNow } from './direct-write.ts';
+import { firstCapacity, reuse } from './grown-buffers.ts';
 
-const firstCapacity = 1024;
-/** A larger buffer is not kept for an idle connection. */
-const keptCapacity = 65536;
 /** Unread bytes after which a client that does not read is cut off. */
 const backlogBytesMax = 64 << 20;
 /** How long a client may take to read the last bytes after the server has hung up. */
@@ -46,8 +44,7 @@ export class ClientConnection implements Link {
       // The socket still needs these bytes. With TLS that is so after every write.
       out.split(firstCapacity);
       if (socket.writableLength > backlogBytesMax) socket.destroy();
-    } else if (out.bytes.length > keptCapacity) out.detach(firstCapacity);
-    else out.clear();
+    } else reuse(out);
   }
 
   close(): void {

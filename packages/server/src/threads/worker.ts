@@ -2,7 +2,7 @@
 
 import { randomInt } from 'node:crypto';
 import { closeSync } from 'node:fs';
-import { Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import { performance } from 'node:perf_hooks';
 import { createSecureContext } from 'node:tls';
 import { parentPort, workerData } from 'node:worker_threads';
@@ -10,7 +10,7 @@ import { ClientThread, Versions } from '@corral/core/threads';
 import { tlsRefusals } from '@corral/protocol';
 import { ClientConnection } from '../net/client-connection.ts';
 import { Pacer } from '../net/pacer.ts';
-import { readBufferBytes, readEvents, readInto } from '../net/shared-reads.ts';
+import { fastSocket, readBufferBytes, readEvents, readInto } from '../net/shared-reads.ts';
 import type { Received } from '../net/shared-reads.ts';
 import { NothingSent, acceptTls } from '../net/tls.ts';
 import type { Opening, Tls } from '../net/tls.ts';
@@ -74,12 +74,11 @@ async function handshake(serial: number, raw: Socket, opening: Opening): Promise
 }
 
 function take(serial: number, fd: number, opening: Opening | 'plain'): void {
-  const options = { fd, readable: true, writable: true };
   let deliver: Received | undefined;
   const onread = readInto(readBuffer, (bytes, count) => deliver!(bytes, count));
   let socket: Socket;
   try {
-    socket = new Socket({ ...options, ...(opening === 'plain' && { onread }) });
+    socket = fastSocket({ fd, readable: true, writable: true, ...(opening === 'plain' && { onread }) });
   } catch {
     // Some systems no longer know a connection for a socket once its client has reset it.
     closeSync(fd);
