@@ -79,9 +79,18 @@ class Benchmark {
   }
 }
 
+function planOrExit(args: string[]): Plan | undefined {
+  try {
+    return planOf(args);
+  } catch (error) {
+    tell(`${(error as Error).message}\nnpm run bench -- --help lists the options.`);
+    process.exit(2);
+  }
+}
+
 async function main(): Promise<void> {
   const args = process.argv.slice(2);
-  const plan = planOf(args);
+  const plan = planOrExit(args);
   if (plan === undefined) return void process.stdout.write(`${usage}\n`);
   checkOpenFiles(Math.max(0, ...plan.cases.map(({ load }) => load.connections)));
   const warnings = await machineWarnings();

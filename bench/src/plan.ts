@@ -105,11 +105,9 @@ const conflicts = [
 
 type Values = ReturnType<typeof parseArgs<{ options: typeof optionTable }>>['values'];
 
-const refusal = (reason: string): Error => new Error(`${reason}\n\n${usage}`);
-
 function positive(text: string | undefined, fallback: number): number {
   const value = text === undefined ? fallback : Number(text);
-  if (!Number.isFinite(value) || value <= 0) throw refusal(`${text} is not a number above zero`);
+  if (!Number.isFinite(value) || value <= 0) throw new Error(`${text} is not a number above zero`);
   return value;
 }
 
@@ -118,7 +116,7 @@ const whole = (text: string | undefined, fallback: number): number => Math.ceil(
 function sizeOf(text: string | undefined): number {
   if (text === undefined) return 1;
   const size = ensembleSizes.find((one) => String(one) === text);
-  if (size === undefined) throw refusal(`an ensemble to measure has ${ensembleSizes.join(', ')} servers, not ${text}`);
+  if (size === undefined) throw new Error(`an ensemble to measure has ${ensembleSizes.join(', ')} servers, not ${text}`);
   return size;
 }
 
@@ -128,13 +126,13 @@ function kindsOf(values: Values): ServerKind[] {
   const serverKinds = allKindsOf(values);
   const names = values.servers?.split(',') ?? serverKinds;
   const unknown = names.find((name) => !serverKinds.some((kind) => kind === name));
-  if (unknown !== undefined) throw refusal(`${unknown} is none of the servers of this run: ${serverKinds.join(', ')}`);
+  if (unknown !== undefined) throw new Error(`${unknown} is none of the servers of this run: ${serverKinds.join(', ')}`);
   return serverKinds.filter((kind) => names.includes(kind));
 }
 
 function settingsOf({ set = [] }: Values): string[] {
   const odd = set.find((setting) => !/^[\w.-]+=.*$/.test(setting));
-  if (odd !== undefined) throw refusal(`--set takes KEY=VALUE, not ${odd}`);
+  if (odd !== undefined) throw new Error(`--set takes KEY=VALUE, not ${odd}`);
   return set;
 }
 
@@ -165,17 +163,17 @@ function pageOf(values: Values, kinds: readonly ServerKind[]): string | undefine
 
 function checkoutOf(directory: string): string {
   if (existsSync(join(directory, 'packages', 'cli', 'dist', 'main.js'))) return resolve(directory);
-  throw refusal(`${directory} is not a built checkout of Corral: run npm ci and npm run build there`);
+  throw new Error(`${directory} is not a built checkout of Corral: run npm ci and npm run build there`);
 }
 
 /** Those of the cases that can run in an open loop, at the rate given. */
 function allAtRate(cases: readonly BenchCase[], text: string): BenchCase[] {
   const rate = whole(text, 0);
-  if (rate > rateMax) throw refusal(`the highest rate is ${rateMax}, not ${text}`);
+  if (rate > rateMax) throw new Error(`the highest rate is ${rateMax}, not ${text}`);
   const able = cases.filter(
     ({ load }) => load.perSecond === undefined && Object.hasOwn(pipelinedWorkloads, load.workload),
   );
-  if (able.length === 0) throw refusal('--rate needs a case of get, set, create, mix90, multi10 or children');
+  if (able.length === 0) throw new Error('--rate needs a case of get, set, create, mix90, multi10 or children');
   return able.map((one) => atRate(one, rate));
 }
 
@@ -184,7 +182,7 @@ export function planOf(args: readonly string[]): Plan | undefined {
   const { values } = parseArgs({ args: [...args], options: optionTable });
   if (values.help) return undefined;
   const conflict = conflicts.find((options) => options.every((option) => values[option] !== undefined));
-  if (conflict !== undefined) throw refusal(`--${conflict[0]} does not go with --${conflict[1]}`);
+  if (conflict !== undefined) throw new Error(`--${conflict[0]} does not go with --${conflict[1]}`);
   const { tls = false, large = false, etcd = false, quick = false, rate } = values;
   const suite = (tls ? tlsSuiteOf : large ? largeSuiteOf : etcd ? etcdSuiteOf : suiteOf)(sizeOf(values.ensemble));
   const before = values.before === undefined ? undefined : checkoutOf(values.before);
@@ -196,11 +194,11 @@ export function planOf(args: readonly string[]): Plan | undefined {
   const wanted = (word: string): boolean => suite.lifeRows.length > 0 && (only?.includes(word) ?? isPlain);
   const life = wanted('life');
   const failOver = suite.servers > 1 && wanted('failover');
-  if (chosen.length === 0 && !life && !failOver) throw refusal(`nothing is called ${values.only}`);
+  if (chosen.length === 0 && !life && !failOver) throw new Error(`nothing is called ${values.only}`);
   const kinds: ServerKind[] = before === undefined ? kindsOf(values) : ['corral', 'before'];
   const savesBaseline = values['save-baseline'] ?? false;
   if (savesBaseline && !(kinds.includes('corral') && kinds.includes('apache')))
-    throw refusal('a baseline needs both servers, corral and apache');
+    throw new Error('a baseline needs both servers, corral and apache');
   return {
     suite,
     tls,

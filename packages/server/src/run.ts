@@ -95,6 +95,7 @@ function announce(server: CorralServer, { config, configFile }: LoadedConfig, lo
   const where = {
     ...(config.clientPort !== undefined && { clients: `${config.clientPortAddress ?? '0.0.0.0'}:${port}` }),
     ...(securePort !== undefined && { tlsClients: `${config.secureClientPortAddress ?? '0.0.0.0'}:${securePort}` }),
+    ...(config.threads > 0 && { threads: config.threads }),
   };
   const isServing = server.host.engine.isServing;
   const message = isServing ? 'serving clients' : 'listening; clients are served when there is a leader';

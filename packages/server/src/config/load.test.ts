@@ -205,7 +205,7 @@ describe('where settings come from', () => {
     );
     expect(ignored.map(({ key, reason }) => `${key}: ${reason}`)).toEqual([
       'ticktime: unknown key; did you mean tickTime?',
-      'nio.numWorkerThreads: it sizes a Java thread pool or its shutdown; Corral has one thread for requests',
+      'nio.numWorkerThreads: it sizes a Java thread pool or its shutdown; Corral has the setting `threads` instead',
       'foo: unknown key',
       'connection_throttle_fill_time: the throttle is off; set connection_throttle_tokens',
     ]);

@@ -29,10 +29,10 @@ export const ignoredKeys: readonly IgnoredKey[] = [
     'it sizes threads of the Java metrics provider; Corral answers scrapes without threads',
     'metricsProvider.numWorkerThreads metricsProvider.maxQueueSize metricsProvider.workerShutdownTimeoutMs',
   ),
-  ...group('cfg', 'it sizes a Java thread pool; Corral has one thread for requests', 'quorum.cnxn.threads.size'),
+  ...group('cfg', 'it sizes a Java thread pool; Corral has the setting `threads` instead', 'quorum.cnxn.threads.size'),
   ...group(
     'property',
-    'it sizes a Java thread pool or its shutdown; Corral has one thread for requests',
+    'it sizes a Java thread pool or its shutdown; Corral has the setting `threads` instead',
     `nio.numSelectorThreads nio.numWorkerThreads nio.directBufferBytes nio.shutdownTimeout
      commitProcessor.numWorkerThreads commitProcessor.maxReadBatchSize commitProcessor.maxCommitBatchSize
      commitProcessor.shutdownTimeout request_throttler.shutdownTimeout watcherCleanThreadsNum`,
