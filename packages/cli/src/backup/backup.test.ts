@@ -7,8 +7,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it, vi } from 'vitest';
 import { Scene, failing } from '../testing/backups.ts';
 import { readCatalogue } from './catalogue.ts';
+import { openStore } from './place.ts';
 import { prune } from './prune.ts';
-import { openStore } from './store.ts';
 
 /** A moment that is later than all before it, and earlier than all after it. */
 async function moment(): Promise<string> {

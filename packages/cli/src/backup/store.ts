@@ -3,8 +3,6 @@
 import { randomUUID } from 'node:crypto';
 import { mkdir, open, readFile, readdir, rename, rm, rmdir, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { Context } from '../context.ts';
-import { UsageError } from '../exit-codes.ts';
 import { hasCode } from '../tree.ts';
 
 /** Keys are `chain-…/name`. */
@@ -30,20 +28,7 @@ export const partialPrefix = '.partial-';
 /** Packed or unpacked. Objects have a few megabytes, unless a single transaction has more. */
 export const objectBytesMax = 128 << 20;
 
-/** With `create`, a missing folder is made. Its parent is not: that is more likely a volume that is not mounted. */
-export async function openStore(
-  place: string,
-  env: Context['env'],
-  { create = false, signal }: { readonly create?: boolean; readonly signal?: AbortSignal } = {},
-): Promise<Store> {
-  if (place.startsWith('s3://')) return (await import('./s3.ts')).s3Store(place, env, signal);
-  if (place.includes('://')) throw new UsageError('a backup lies in a folder, or at s3://bucket/prefix');
-  if (create) await makeFolder(place);
-  if (!(await stat(place)).isDirectory()) throw new UsageError(`${place} is not a folder`);
-  return folderStore(place);
-}
-
-const folderStore = (root: string): Store => ({
+export const folderStore = (root: string): Store => ({
   async list() {
     const keys: string[] = [];
     for (const folder of await readdir(root, { withFileTypes: true })) {

@@ -14,13 +14,13 @@ import { confirmed, line, lines } from '../verb.ts';
 import type { GlobalOptions } from '../with-client.ts';
 import { endOf, endTimeOf, readCatalogue } from './catalogue.ts';
 import type { Catalogue, Chain } from './catalogue.ts';
+import { openStore } from './place.ts';
 import { prune as pruneChains, removeFolder } from './prune.ts';
 import { verify as verifyChain } from './replay.ts';
 import type { Reading } from './replay.ts';
 import { restore as restoreTo } from './restore.ts';
 import type { RestoreOptions } from './restore.ts';
 import { ship } from './ship.ts';
-import { openStore } from './store.ts';
 import type { Store } from './store.ts';
 
 export interface Call {
