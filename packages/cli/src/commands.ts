@@ -13,13 +13,13 @@ interface CommandRow {
 
 type Loaded = Readonly<Record<string, Register>>;
 
-/** A command, and the module whose one export registers it. */
+/** A command, and the module whose export `register…` adds it. In a bundle, the module may have more exports. */
 const row = (group: string, name: string, load: () => Promise<Loaded>): CommandRow => ({
   group: `${group}:`,
   name,
   load: async () => {
-    const [register] = Object.values(await load());
-    return register;
+    const exported = Object.entries(await load());
+    return exported.find(([key]) => key.startsWith('register'))![1];
   },
 });
 
