@@ -12,6 +12,7 @@ export default defineConfig({
       'docs/*.test.ts',
       'examples/**/*.test.ts',
       'e2e/**/*.test.ts',
+      'tools/**/*.test.mjs',
     ],
     server: { deps: { inline: [/@corral\//] } },
     // A hang must end some time; how busy the machine is must not decide. No test sets a limit of its own.

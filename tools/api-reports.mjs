@@ -1,17 +1,18 @@
-// The public API of client, recipes and testing as api-extractor sees it: one report for each entry, kept in
-// docs/reference/reports, so that a review shows every change of a signature. `npm run docs` writes them. With --check it
-// writes nothing, and fails when a report is out of date, when an export has no docstring, and when a signature uses a type
-// that is not exported.
+// The API of the published packages as api-extractor sees it: one report for each entry, kept in docs/reference/reports, so
+// that a review shows every change of a signature. `npm run docs` writes them. With --check it writes nothing, and fails when
+// a report is out of date. In client, recipes and testing it also fails when an export has no docstring, and when a signature
+// uses a type that is not exported.
 
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { argv } from 'node:process';
-import { fileURLToPath } from 'node:url';
 import { CompilerState, Extractor, ExtractorConfig } from '@microsoft/api-extractor';
+import { published, root, workspaceManifest } from './release/packages.mjs';
 
-const root = fileURLToPath(new URL('..', import.meta.url));
 const reportFolder = join(root, 'docs', 'reference', 'reports');
+/** The packages that have a page in the reference. */
+const documented = ['client', 'recipes', 'testing'];
 const isCheck = argv.includes('--check');
 
 /**
@@ -51,7 +52,6 @@ const documentsItself = ({ sourceFilePath = '', sourceFileLine = 1 }) =>
 const problems = new Set();
 /** @param {Message} message @param {Set<string>} exported */
 function note(message, exported) {
-  message.handled = true;
   const { messageId, sourceFilePath, sourceFileLine, text } = message;
   if (messageId !== 'ae-undocumented' && messageId !== 'ae-forgotten-export') return;
   if (messageId === 'ae-undocumented' && documentsItself(message)) return;
@@ -72,11 +72,12 @@ const exportsOf = (report) =>
   );
 
 const temporary = mkdtempSync(join(tmpdir(), 'corral-api-'));
-for (const name of ['client', 'recipes', 'testing']) {
-  const { exports } = JSON.parse(readFileSync(join(root, 'packages', name, 'package.json'), 'utf8'));
+for (const { name, entries } of published) {
+  const { exports } = workspaceManifest(name);
   // The main entry of the client has everything that `core` has.
-  const entries = Object.entries(exports).filter(([entry]) => entry !== './core');
-  const configs = entries.map(([entry, { types }]) => configOf(name, entry === '.' ? '' : entry, types, temporary));
+  const configs = entries
+    .filter((entry) => entry !== './core')
+    .map((entry) => configOf(name, entry === '.' ? '' : entry, exports[entry].types, temporary));
   const compilerState = CompilerState.create(configs[0], {
     additionalEntryPoints: configs.map((config) => config.mainEntryPointFilePath),
   });
@@ -86,7 +87,10 @@ for (const name of ['client', 'recipes', 'testing']) {
     const { apiReportChanged } = Extractor.invoke(config, {
       compilerState,
       localBuild: !isCheck,
-      messageCallback: (message) => note(message, exported),
+      messageCallback: (message) => {
+        message.handled = true;
+        if (documented.includes(name)) note(message, exported);
+      },
     });
     const report = relative(root, config.reportFilePath);
     if (apiReportChanged && isCheck)

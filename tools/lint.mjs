@@ -11,7 +11,6 @@ const checks = {
   format: 'lint:format',
   imports: 'lint:imports',
   unused: 'lint:unused',
-  packages: 'lint:packages',
   dependencies: 'lint:dependencies',
   types: 'typecheck',
   reference: 'docs:check',

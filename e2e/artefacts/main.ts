@@ -7,11 +7,13 @@ import { messageOf } from '../lib/errors.ts';
 import { readOptions } from '../lib/options.ts';
 import { backup } from './backup.ts';
 import { migrate } from './migrate/main.ts';
+import { npm } from './npm/area.ts';
 
 /** Each area installs the tools that it needs, so any of them can run alone. */
 const areas: Readonly<Record<string, (checks: Checks) => Promise<void>>> = {
   backup,
   migrate,
+  npm,
 };
 
 const { only } = readOptions(import.meta.url, { only: { type: 'string' } });

@@ -7,7 +7,7 @@ export type { TestMember } from './test-member.ts';
 
 // The common part of server and ensemble.
 export type { Seed, TestService } from './service.ts';
-export type { FlatSettings } from '@corral/server';
+export type { FlatSettings } from '@corral/server/embedded';
 
 // Time.
 export { VirtualClock } from './time.ts';

@@ -1,6 +1,6 @@
 // The little that servers in memory need from the platform. start.ts has Node's answer; a web page brings its own.
 
-import type { FlatSettings } from '@corral/server';
+import type { FlatSettings } from '@corral/server/embedded';
 import type { Credentials } from '@corral/server/authority';
 import type { Door } from './door.ts';
 import type { CoreOptions } from './machine.ts';

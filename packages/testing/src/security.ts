@@ -2,7 +2,7 @@
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { FlatSettings } from '@corral/server';
+import type { FlatSettings } from '@corral/server/embedded';
 import { folderOf } from './storage.ts';
 import type { World } from './world.ts';
 

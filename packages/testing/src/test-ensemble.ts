@@ -2,7 +2,7 @@
 
 import type { Engine } from '@corral/core';
 import type { Client, ClientOptions, ConnectOptions } from '@corral/client';
-import type { FlatSettings } from '@corral/server';
+import type { FlatSettings } from '@corral/server/embedded';
 import type { CoreOptions } from './machine.ts';
 import { MemoryServer } from './memory-server.ts';
 import { PeerNetwork, hostOf } from './peer-network.ts';

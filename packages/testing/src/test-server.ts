@@ -1,7 +1,7 @@
 // A standalone server in this process.
 
 import type { Engine } from '@corral/core';
-import type { FlatSettings } from '@corral/server';
+import type { FlatSettings } from '@corral/server/embedded';
 import type { LeakPolicy } from './leaks.ts';
 import type { Client } from '@corral/client';
 import { MemoryServer } from './memory-server.ts';

@@ -7,7 +7,7 @@ import { consolePath } from '../../admin/http.ts';
 import type { Config } from '../../config/load.ts';
 import { channelOf } from './channel.ts';
 
-/** The package lies beside this one, in the repository and in node_modules alike. */
+/** The workspace beside this one. A published package has a copy, and its bundler changes this address. */
 const builtFiles = new URL('../../../../console/dist/ui/', import.meta.url);
 
 const mediaTypes = new Map([

@@ -1,0 +1,102 @@
+// The files of the project that uses the installed libraries. They are texts, because here they would find the workspaces.
+
+/** The expected errors prove that the types are there: `any` would accept these lines. */
+const useOfAll = `
+import { exitCodes } from '@corral/cli';
+import { connect } from '@corral/client';
+import type { Client } from '@corral/client/core';
+import { lock } from '@corral/recipes';
+import { startServer } from '@corral/server';
+import { localCredentials } from '@corral/server/authority';
+import { startEnsemble } from '@corral/testing';
+import { serverFor } from '@corral/testing/node';
+
+export async function use(): Promise<bigint> {
+  const { port } = await startServer({ clientPort: exitCodes.ok });
+  const zk: Client = await connect('127.0.0.1:' + port, { tls: { ca: (await localCredentials()).ca } });
+  const [made, stat] = await zk.multi().create('/a').set('/a', 'b').commit();
+  // @ts-expect-error
+  await zk.create(made.path, stat.version + '', { mode: 'eternal' });
+  // @ts-expect-error
+  (await serverFor({ after() {} })).faults.inject({ op: 'create', do: { error: 'Unheard' } });
+  const ensemble = await startEnsemble();
+  return lock(await ensemble.connect(), '/lock').run(async (held) => held.token);
+}
+`;
+
+export const programs: Readonly<Record<string, string>> = {
+  'all.mts': useOfAll,
+  'all.cts': useOfAll,
+  'dynamic.cts': `export const open = async () => (await import('@corral/client')).createClient('h').session?.id;`,
+
+  'browser.ts': `
+import { createClient } from '@corral/client';
+import type { Transport } from '@corral/client';
+import { lock } from '@corral/recipes';
+
+export const open = (transport: Transport) => lock(createClient('h', { transport }), '/lock');
+`,
+
+  'lock.test.ts': `
+import { NoNodeError, ZkError } from '@corral/client';
+import { ZkError as CoreError } from '@corral/client/core';
+import { lock } from '@corral/recipes';
+import { startServer } from '@corral/testing';
+import { test } from '@corral/testing/vitest';
+import { expect } from 'vitest';
+
+test('a lock keeps others out after the leader is lost', async ({ ensemble }) => {
+  await ensemble.leader.kill();
+  await ensemble.waitForLeader();
+  const [first, second] = [await ensemble.connect(), await ensemble.connect()];
+  await lock(first, '/lock').run(async () => expect(await lock(second, '/lock').tryAcquire()).toBeFalsy());
+});
+
+test('errors have one class in all packages', async ({ server, zk }) => {
+  await expect(zk.get('/missing')).rejects.toBeInstanceOf(NoNodeError);
+  server.faults.inject({ op: 'create', do: { error: 'NoAuth' } });
+  await expect(lock(zk, '/lock').acquire()).rejects.toBeInstanceOf(ZkError);
+  expect(CoreError).toBe(ZkError);
+});
+
+test('a server with files and TLS keeps its data', async () => {
+  const server = await startServer({ storage: 'tmp', tls: 'self-signed' });
+  await server.seed({ '/kept': 'yes' });
+  await server.restart();
+  expect(await (await server.connect()).getText('/kept')).toBe('yes');
+  await server.closeClients();
+  await server.close();
+});
+`,
+
+  'node-test.cjs': `
+const { equal } = require('node:assert');
+const test = require('node:test');
+const { serverFor } = require('@corral/testing/node');
+
+test('a node is made', async (t) => {
+  const zk = await (await serverFor(t)).connect();
+  equal((await zk.create('/a')).path, '/a');
+});
+`,
+
+  'ensemble.mjs': `
+const began = performance.now();
+const { startEnsemble } = await import('@corral/testing');
+const ensemble = await startEnsemble();
+console.log(Math.round(performance.now() - began));
+await ensemble.close();
+`,
+
+  'list-modules.mjs': `
+import { writeSync } from 'node:fs';
+import { register } from 'node:module';
+import { isMainThread } from 'node:worker_threads';
+
+if (isMainThread) register(import.meta.url);
+export function load(url, context, next) {
+  writeSync(1, url + '\\n');
+  return next(url, context);
+}
+`,
+};

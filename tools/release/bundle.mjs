@@ -1,0 +1,85 @@
+// Joins the compiled modules of a package into a few files, because Node needs longer to find and load a module than to run it.
+// Libraries stay outside, so that users get their fixes. The code is not minified, so stack traces need no source maps.
+
+import { cpSync } from 'node:fs';
+import { basename, dirname, join, relative, resolve, sep } from 'node:path';
+import { rolldown } from 'rolldown';
+import { fileOf, inWorkspace, isInside, root, workspaceManifest } from './packages.mjs';
+
+const consoleFiles = inWorkspace('console', 'dist', 'ui');
+const worker = inWorkspace('server', 'dist', 'threads', 'worker.js');
+
+/** Files that the code finds by their address, and where they lie in a package, seen from its folder dist. */
+const addresses = new Map([
+  [consoleFiles, '../console/'],
+  [worker, './worker.js'],
+  [inWorkspace('cli', 'bin', 'corral.js'), '../bin/corral.js'],
+]);
+
+/**
+ * Points each `new URL('…', import.meta.url)` of a module at the file's place in the package. Throws for an unknown file.
+ * @param {string} code
+ * @param {string} path Where the module lies.
+ * @param {(file: string) => void} found
+ */
+export function readdressed(code, path, found) {
+  return code.replaceAll(/new URL\(([^()]*), import\.meta\.url\)/g, (whole, argument) => {
+    const file = resolve(dirname(path), argument.slice(1, -1));
+    if (!addresses.has(file))
+      throw new Error(
+        `${relative(root, path)} has ${whole}: add that file to \`addresses\` in tools/release/bundle.mjs`,
+      );
+    found(file);
+    return `new URL('${addresses.get(file)}', import.meta.url)`;
+  });
+}
+
+/**
+ * Writes the folder dist of a package, and the console if the code serves it.
+ * @param {import('./packages.mjs').Published} row
+ * @param {string} version
+ * @param {string} folder
+ * @returns {Promise<{ workspaces: Set<string>, imports: Set<string> }>} Whose code is inside, and what it imports from outside.
+ */
+export async function bundle(row, version, folder) {
+  const own = workspaceManifest(row.name);
+  const input = Object.fromEntries(
+    row.entries.map((entry) => [fileOf(entry), inWorkspace(row.name, own.exports[entry].default)]),
+  );
+  if (own.bin !== undefined) input['main'] = inWorkspace(row.name, 'dist', 'main.js');
+  const facts = { workspaces: new Set(), imports: new Set() };
+  const files = new Set();
+
+  /** @param {Record<string, string>} input */
+  async function write(input) {
+    const build = await rolldown({
+      input,
+      platform: 'neutral',
+      tsconfig: false,
+      external: (specifier) => !isInside(row, specifier),
+      checks: { bundlerTimings: false },
+      plugins: [{ name: 'corral', transform }],
+    });
+    const { output } = await build.write({ dir: join(folder, 'dist'), comments: { jsdoc: false } });
+    await build.close();
+    for (const chunk of output.filter((file) => file.type === 'chunk'))
+      for (const name of [...chunk.imports, ...chunk.dynamicImports])
+        if (!output.some(({ fileName }) => fileName === name)) facts.imports.add(name);
+  }
+
+  /** @param {string} code @param {string} path */
+  function transform(code, path) {
+    if (!path.startsWith(inWorkspace(''))) return undefined;
+    facts.workspaces.add(relative(inWorkspace(''), path).split(sep)[0]);
+    // A dry run packs the next version, which the sources do not have yet.
+    if (basename(path) === 'version.js') return code.replace(`'${own.version}'`, `'${version}'`);
+    return readdressed(code, path, (file) => files.add(file));
+  }
+
+  await write(input);
+  // A thread shares no objects with the main one. With a bundle of its own it loads only what it uses.
+  if (files.has(worker)) await write({ worker });
+  if (files.has(consoleFiles))
+    cpSync(consoleFiles, join(folder, 'console'), { recursive: true, filter: (path) => basename(path) !== '.vite' });
+  return facts;
+}

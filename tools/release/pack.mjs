@@ -1,0 +1,70 @@
+// Lays out each published package in a folder of its own, and makes the tarballs. Build first.
+
+import { execFileSync } from 'node:child_process';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { isBuiltin } from 'node:module';
+import { tmpdir } from 'node:os';
+import { join, posix } from 'node:path';
+import { bundle } from './bundle.mjs';
+import { inWorkspace, manifestOf, packageOf, published, root } from './packages.mjs';
+import { copyTypes } from './types.mjs';
+
+/** @typedef {import('./packages.mjs').Published} Published */
+/** @typedef {import('./packages.mjs').Release} Release */
+
+/**
+ * The README for a registry. It gets the line that installs the package, and its links lead to the sources of this version.
+ * @param {Published} row
+ * @param {Release} release
+ */
+export function readmeOf({ name, install }, { version, repository }) {
+  return readFileSync(inWorkspace(name, 'README.md'), 'utf8')
+    .replace('\n```', `\n\`\`\`sh\nnpm install ${install}@corral/${name}\n\`\`\`\n\n\`\`\``)
+    .replaceAll(/\[([^\]]+)\]\((\.[^)]+)\)/g, (_, text, link) => {
+      const path = posix.join('packages', name, link);
+      return repository === undefined ? `${text} (\`${path}\`)` : `[${text}](${repository}/blob/v${version}/${path})`;
+    });
+}
+
+/** @param {Published} row @param {Release} release @param {string} folder */
+async function stage(row, release, folder) {
+  const { workspaces, imports } = await bundle(row, release.version, folder);
+  const manifest = manifestOf(row, release, workspaces);
+  const declared = { ...manifest.dependencies, ...manifest.peerDependencies };
+  for (const specifier of [...imports, ...copyTypes(row, folder)])
+    if (!isBuiltin(specifier) && !Object.hasOwn(declared, packageOf(specifier)))
+      throw new Error(
+        `${manifest.name} imports ${specifier}: add it to the dependencies of the workspace that uses it`,
+      );
+  if (manifest.bin !== undefined) cpSync(inWorkspace(row.name, 'bin'), join(folder, 'bin'), { recursive: true });
+  cpSync(join(root, 'LICENSE'), join(folder, 'LICENSE'));
+  writeFileSync(join(folder, 'README.md'), readmeOf(row, release));
+  writeFileSync(join(folder, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
+}
+
+/**
+ * Makes all tarballs in `target`, in place of earlier ones, and returns their paths in the order of publication.
+ * @param {Release} release
+ * @param {string} target
+ */
+export async function pack(release, target) {
+  const work = mkdtempSync(join(tmpdir(), 'corral-pack-'));
+  try {
+    for (const row of published) await stage(row, release, join(work, row.name));
+    mkdirSync(target, { recursive: true });
+    // The documents name the tarballs by a pattern, which must not find two versions.
+    const earlier = new RegExp(`^corral-(${published.map(({ name }) => name).join('|')})-[\\d.]+\\.tgz$`);
+    for (const name of readdirSync(target)) if (earlier.test(name)) rmSync(join(target, name));
+    const args = ['pack', '--json', '--pack-destination', target, ...published.map(({ name }) => `./${name}`)];
+    /** @type {{ filename: string, size: number, unpackedSize: number, entryCount: number }[]} */
+    const tarballs = JSON.parse(execFileSync('npm', args, { cwd: work, encoding: 'utf8' }));
+    for (const { filename, size, unpackedSize, entryCount } of tarballs)
+      console.log(`${join(target, filename)}: ${kB(size)}, unpacked ${kB(unpackedSize)} in ${entryCount} files`);
+    return tarballs.map(({ filename }) => join(target, filename));
+  } finally {
+    rmSync(work, { recursive: true });
+  }
+}
+
+/** @param {number} bytes */
+const kB = (bytes) => `${Math.round(bytes / 1000)} kB`;

@@ -1,0 +1,112 @@
+// The packages that are published, and their manifests. Each one contains the workspaces that it uses (decision 28).
+
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+export const root = fileURLToPath(new URL('../..', import.meta.url));
+
+/**
+ * @typedef {object} Published
+ * @property {string} name Its folder in packages/.
+ * @property {string[]} entries The keys of its `exports` that users get.
+ * @property {string} [browser] The entry that stands in for the main one in a browser.
+ * @property {boolean} [sharesClient] It uses the application's client instead of a copy, so that `ZkError` is one class.
+ * @property {string} install Options of `npm install` for its README.
+ *
+ * @typedef {object} Release
+ * @property {string} version
+ * @property {string | undefined} repository The https address of the sources.
+ */
+
+/** In the order of publication: the client comes before the packages that need it. @type {readonly Published[]} */
+export const published = [
+  { name: 'client', entries: ['.', './core', './opentelemetry'], browser: './core', install: '' },
+  { name: 'recipes', entries: ['.'], sharesClient: true, install: '@corral/client ' },
+  { name: 'testing', entries: ['.', './portable', './vitest', './node'], sharesClient: true, install: '--save-dev ' },
+  { name: 'server', entries: ['.', './authority'], install: '' },
+  { name: 'cli', entries: ['.'], install: '--global ' },
+];
+
+/** A file of a workspace. @param {string} name @param {string[]} parts */
+export const inWorkspace = (name, ...parts) => join(root, 'packages', name, ...parts);
+
+/** @param {string} name */
+export const workspaceManifest = (name) => JSON.parse(readFileSync(inWorkspace(name, 'package.json'), 'utf8'));
+
+/** The name of an entry's file in the bundle, without its ending. @param {string} entry */
+export const fileOf = (entry) => (entry === '.' ? 'index' : entry.slice(2));
+
+/** `@scope/name` of `@scope/name/entry`. @param {string} specifier */
+export const packageOf = (specifier) => specifier.split('/', specifier.startsWith('@') ? 2 : 1).join('/');
+
+/** Whether the code behind an import goes into the package. @param {Published} row @param {string} specifier */
+export const isInside = ({ sharesClient }, specifier) =>
+  /^[./]/.test(specifier) ||
+  (specifier.startsWith('@corral/') && !(sharesClient && packageOf(specifier) === '@corral/client'));
+
+/**
+ * The libraries that these workspaces need, with their ranges.
+ * @param {Iterable<string>} workspaces
+ */
+function librariesOf(workspaces) {
+  /** @type {Map<string, string>} */
+  const libraries = new Map();
+  for (const workspace of workspaces)
+    for (const [name, range] of Object.entries(workspaceManifest(workspace).dependencies ?? {})) {
+      if (name.startsWith('@corral/')) continue;
+      if ((libraries.get(name) ?? range) !== range)
+        throw new Error(`the workspaces ask for ${name} as ${libraries.get(name)} and as ${range}: choose one range`);
+      libraries.set(name, range);
+    }
+  return libraries.size === 0 ? undefined : Object.fromEntries([...libraries].sort());
+}
+
+/** @param {Published} row */
+function exportsOf({ name, entries, browser }) {
+  const { exports } = workspaceManifest(name);
+  /** @param {string} entry */
+  const filesOf = (entry) => ({
+    types: exports[entry].types.replace('./dist/', `./types/${name}/`),
+    default: `./dist/${fileOf(entry)}.js`,
+  });
+  return {
+    ...Object.fromEntries(entries.map((entry) => [entry, filesOf(entry)])),
+    // Tools that run browser code on Node set both conditions, and can use sockets.
+    ...(browser && { '.': { node: filesOf('.'), browser: filesOf(browser), default: filesOf('.') } }),
+    './package.json': './package.json',
+  };
+}
+
+/**
+ * The package.json that is published. It names its fields one by one, so scripts and development tools stay behind.
+ * @param {Published} row
+ * @param {Release} release
+ * @param {Iterable<string>} workspaces The workspaces whose code is in the bundle.
+ */
+export function manifestOf(row, { version, repository }, workspaces) {
+  const own = workspaceManifest(row.name);
+  const peers = { ...(row.sharesClient && { '@corral/client': `^${version}` }), ...own.peerDependencies };
+  return {
+    name: own.name,
+    version,
+    description: own.description,
+    keywords: ['zookeeper', 'coordination', 'distributed-lock', 'leader-election'],
+    license: own.license,
+    ...(repository && {
+      repository: { type: 'git', url: `git+${repository}.git`, directory: `packages/${row.name}` },
+      homepage: `${repository}#readme`,
+      bugs: `${repository}/issues`,
+    }),
+    type: 'module',
+    engines: own.engines,
+    exports: exportsOf(row),
+    bin: own.bin,
+    // A command is nothing but a side effect.
+    sideEffects: own.bin !== undefined,
+    dependencies: librariesOf(workspaces),
+    peerDependencies: Object.keys(peers).length === 0 ? undefined : peers,
+    peerDependenciesMeta: own.peerDependenciesMeta,
+    publishConfig: { access: 'public' },
+  };
+}
