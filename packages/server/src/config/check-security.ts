@@ -2,6 +2,7 @@
 
 import { quote } from './draft.ts';
 import type { Draft } from './draft.ts';
+import type { ImageLogins } from './image-logins.ts';
 import { settings } from './settings.ts';
 import type { SettingName, SettingValues } from './settings.ts';
 import { rows } from './sources.ts';
@@ -44,12 +45,13 @@ const needs: readonly (readonly [SettingName, SettingName])[] = [
   ['quorumSaslRequired', 'quorumSaslDials'],
 ];
 
-export function checkSecurity(draft: Draft): void {
+export function checkSecurity(draft: Draft, imageLogins: ImageLogins | undefined): void {
   const { values, sources, problems } = draft;
   const isOn = (name: SettingName): boolean => values[name] !== undefined && values[name] !== false;
   const problem = (name: SettingName, text: string): void =>
     void problems.push(`${sources[name]}: ${settings[name].key}=${quote(String(values[name]))}: ${text}`);
   for (const [name, partner] of needs) {
+    if (name === 'quorumSasl' && imageLogins?.members !== undefined) continue;
     const { key, kind, from } = settings[partner];
     if (isOn(name) && !isOn(partner))
       problem(name, `needs ${from === 'plain' ? '-D' : ''}${key}${kind.name === 'boolean' ? '=true' : ''}`);

@@ -1,3 +1,4 @@
+import { inspect } from 'node:util';
 import { describe, expect, it } from 'vitest';
 import { Security } from '../security/security.ts';
 import { loadConfig } from './load.ts';
@@ -68,7 +69,7 @@ describe('variables of the official image', () => {
   });
 });
 
-describe('variables of the second dialect', () => {
+describe('variables of Bitnami’s image', () => {
   it('are settings of the same meaning', () => {
     const { config } = load({
       ZOO_PORT_NUMBER: '2281',
@@ -90,6 +91,7 @@ describe('variables of the second dialect', () => {
     expect(sids('a:2888:3888,b:2888:3888,c:2888:3888')).toEqual([1, 2, 3]);
     expect(sids('a:2888:3888::5 b:2888:3888:observer::7 c:2888:3888::9', '5')).toEqual([5, 7, 9]);
     expect(sids('a:2888:3888')).toEqual([]);
+    expect(sids('[fd00::1]:2888:3888,[fd00::2]:2888:3888')).toEqual([1, 2]);
   });
 
   it('that ask for security stop the start without its files', () => {
@@ -99,8 +101,80 @@ describe('variables of the second dialect', () => {
       'ZOO_ENABLE_AUTH',
       'ZOO_ENABLE_QUORUM_AUTH',
     ]) {
-      expect(() => new Security(load({ [name]: 'yes' })), name).toThrow(/: needs |there are no users/);
+      expect(() => new Security(load({ [name]: 'yes' })), name).toThrow(/ needs |there are no users/);
       expect(load({ [name]: 'no' }).ignored, name).toEqual([]);
     }
+  });
+
+  it('open a port for TLS beside the plain one', () => {
+    const { config, ignored } = load({
+      ZOO_TLS_CLIENT_ENABLE: 'yes',
+      ZOO_TLS_CLIENT_KEYSTORE_FILE: '/own.jks',
+      ZOO_TLS_CLIENT_KEYSTORE_PASSWORD: 'a=b',
+    });
+    expect(config).toMatchObject({ clientPort: 2181, secureClientPort: 3181, 'ssl.clientAuth': 'none' });
+    expect([config['ssl.keyStore'], config['ssl.keyStorePassword']?.reveal(), ignored]).toEqual(['/own.jks', 'a=b', []]);
+  });
+
+  it('name the users of clients and members, whose passwords are never shown', () => {
+    const loaded = load(
+      {
+        ZOO_SERVERS: three,
+        ZOO_ENABLE_AUTH: 'yes',
+        ZOO_SERVER_USERS: 'alice, bob',
+        ZOO_SERVER_PASSWORDS_FILE: '/passwords',
+        ZOO_ENABLE_QUORUM_AUTH: 'yes',
+        ZOO_QUORUM_SERVER_USERS: 'zk',
+        ZOO_QUORUM_SERVER_PASSWORDS: 'hush3',
+        ZOO_QUORUM_LEARNER_USER: 'zk',
+        ZOO_QUORUM_LEARNER_PASSWORD: 'hush3',
+      },
+      { '/passwords': 'hush1;hush2\n' },
+    );
+    const security = new Security(loaded);
+    expect([...security.userNames()]).toEqual(['alice', 'bob']);
+    expect(security.memberLogins?.()).toMatchObject({ own: { username: 'zk', password: 'hush3' }, isRequired: true });
+    expect(inspect(loaded, { depth: null })).not.toContain('hush');
+  });
+
+  it('follow a volume in Bitnami’s place, unless the other place has data too', () => {
+    const env = { ZOO_DATA_DIR: '/data', ZOO_DATA_LOG_DIR: '/datalog' };
+    const mounted = (path: string) => ({ '/proc/self/mountinfo': `1 0 0:1 / / ro\n2 1 8:1 /volume ${path} rw\n` });
+    const dir = '/bitnami/zookeeper/data';
+    for (const path of ['/bitnami', '/bitnami/zookeeper', dir])
+      expect(load(env, mounted(path)).config).toMatchObject({ dataDir: dir, dataLogDir: dir });
+    expect(load(env, mounted('/bitnami/kafka')).config.dataDir).toBe('/data');
+    expect(load({ ZOO_DATA_DIR: '/mine' }, mounted(dir)).config.dataDir).toBe('/mine');
+    const files: Record<string, string> = mounted(dir);
+    const both = { argv: [], env, cwd: '/', readFile: (path: string) => files[path], listDir: () => ['version-2'] };
+    expect(() => loadConfig(both)).toThrow('/data holds data, and a volume is mounted');
+  });
+});
+
+describe('variables that cannot be meant', () => {
+  it.each([
+    [{ ZOO_MY_ID: '1', ZOO_SERVER_ID: '2' }, 'ZOO_MY_ID=1 contradicts ZOO_SERVER_ID=2'],
+    [{ ZOO_ADMINSERVER_ENABLED: 'true', ZOO_ENABLE_ADMIN_SERVER: 'no' }, 'contradicts ZOO_ENABLE_ADMIN_SERVER=no'],
+    [{ ZOO_AUTOPURGE_PURGEINTERVAL: '1', ZOO_AUTOPURGE_INTERVAL: '0' }, 'contradicts ZOO_AUTOPURGE_INTERVAL=0'],
+    [{ ZOO_ENABLE_AUTH: 'yes', ALLOW_EMPTY_PASSWORD: 'yes' }, 'ALLOW_EMPTY_PASSWORD=yes contradicts'],
+    [{ ZOO_SERVER_ID: '1', ALLOW_ANONYMOUS_LOGIN: 'no' }, 'ALLOW_ANONYMOUS_LOGIN=no needs ZOO_ENABLE_AUTH=yes'],
+    [{ ZOO_ENABLE_AUTH: 'ys' }, 'ZOO_ENABLE_AUTH=ys: expected yes or no'],
+    [{ ZOO_SERVERS: 'server.1=a:2888:3888;2181 b:2888:3888' }, 'have different forms'],
+    [{ ZOO_SERVERS: 'a:2888:3888::2,b:2888:3888' }, 'have different forms'],
+    [{ ZOO_SERVER_USERS: 'a,b', ZOO_SERVER_PASSWORDS: 'c' }, 'each user needs one password'],
+    [{ ZOO_SERVER_PASSWORDS_FILE: '/none' }, 'ZOO_SERVER_PASSWORDS_FILE=/none: there is no such file'],
+  ])('%j stop the start', (env, problem) => expect(() => load(env)).toThrow(problem));
+
+  it('do not include two names that agree', () => {
+    const env = { ZOO_ADMINSERVER_ENABLED: 'false', ZOO_ENABLE_ADMIN_SERVER: 'no', ALLOW_ANONYMOUS_LOGIN: 'yes' };
+    expect(load(env).config.adminEnabled).toBe(false);
+  });
+
+  it('do not matter beside a file, but for the number of the server', () => {
+    const files = { '/conf/zoo.cfg': 'dataDir=/data\nclientPort=2181\n' };
+    expect(load({ ZOO_CONF_DIR: '/conf', ZOO_ENABLE_ADMIN_SERVER: 'maybe' }, files).ignored).toHaveLength(1);
+    expect(() => load({ ZOO_CONF_DIR: '/conf', ZOO_MY_ID_FILE: '/none' }, files)).toThrow('no such file');
+    const two = { ...files, '/opt/bitnami/zookeeper/conf/zoo.cfg': '' };
+    expect(() => load({ ZOO_CONF_DIR: '/conf' }, two)).toThrow('are both there');
   });
 });

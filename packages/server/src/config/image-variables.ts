@@ -1,18 +1,31 @@
 // The variables of container images, as their entry scripts turn them into a zoo.cfg: those of the official image, whose
-// names stand in the table of settings, and a second dialect that some charts and compose files use. Empty is not set.
+// names stand in the table of settings, and those of Bitnami's. Empty is not set.
 
+import { quote } from './draft.ts';
+import { imageLogins, loginVariables } from './image-logins.ts';
+import type { ImageLogins } from './image-logins.ts';
 import { settings } from './settings.ts';
 import type { SettingName } from './settings.ts';
 import type { RawEntry } from './raw-entry.ts';
 
-type Env = Readonly<Record<string, string | undefined>>;
+/** The surroundings of the process, as sources.ts has them. */
+interface Container {
+  readonly env: Readonly<Record<string, string | undefined>>;
+  readonly readFile: (path: string) => string | undefined;
+  readonly listDir: (path: string) => readonly string[];
+}
+
+type Variables = ReadonlyMap<string, string>;
 
 export interface ImageVariables {
   readonly entries: readonly RawEntry[];
-  /** Of these two kinds are the variables that are set: in `entries`, and without any meaning here. */
+  /** Of these two kinds are the variables that are set: in `entries` or `logins`, and without any meaning here. */
   readonly used: readonly string[];
   readonly unknown: readonly string[];
+  /** Wrong values and contradictions. They count only where the variables do. */
+  readonly problems: readonly string[];
   readonly serverId: ImageServerId | undefined;
+  readonly logins: ImageLogins;
 }
 
 /** Content that the entry script writes to a missing myid. */
@@ -22,40 +35,72 @@ export interface ImageServerId {
   readonly variable: string | undefined;
 }
 
-const isYes = (value: string): boolean => /^(1|yes|true)$/i.test(value);
-const yes = (value: string): string => String(isYes(value));
-/** Only what was asked for is an entry: `no` leaves things as they are. */
-const when =
-  (entry: string) =>
-  (value: string): string | undefined =>
-    isYes(value) ? entry : undefined;
-const same = (value: string): string => value;
+const storeKeys = (variable: string, prefix: string): Record<string, string> => ({
+  [`${variable}_KEYSTORE_FILE`]: `${prefix}.keyStore.location`,
+  [`${variable}_KEYSTORE_PASSWORD`]: `${prefix}.keyStore.password`,
+  [`${variable}_TRUSTSTORE_FILE`]: `${prefix}.trustStore.location`,
+  [`${variable}_TRUSTSTORE_PASSWORD`]: `${prefix}.trustStore.password`,
+});
 
-/** The second dialect: the key of zoo.cfg, and what becomes of the value. */
-const dialect: Readonly<Record<string, readonly [key: string, valueOf: (value: string) => string | undefined]>> = {
-  ZOO_PORT_NUMBER: ['clientPort', same],
-  ZOO_ENABLE_ADMIN_SERVER: ['admin.enableServer', yes],
-  ZOO_ADMIN_SERVER_ADDRESS: ['admin.serverAddress', same],
-  ZOO_ADMIN_SERVER_PORT_NUMBER: ['admin.serverPort', same],
-  ZOO_PEER_TYPE: ['peerType', same],
-  ZOO_MAX_CNXNS: ['maxCnxns', same],
-  ZOO_AUTOPURGE_INTERVAL: ['autopurge.purgeInterval', same],
-  ZOO_AUTOPURGE_RETAIN_COUNT: ['autopurge.snapRetainCount', same],
-  ZOO_RECONFIG_ENABLED: ['reconfigEnabled', yes],
-  ZOO_LISTEN_ALLIPS_ENABLED: ['quorumListenOnAllIPs', yes],
-  ZOO_ENABLE_PROMETHEUS_METRICS: [
-    'metricsProvider.className',
-    when('org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider'),
-  ],
-  ZOO_PROMETHEUS_METRICS_PORT_NUMBER: ['metricsProvider.httpPort', same],
-  ZOO_PRE_ALLOC_SIZE: ['preAllocSize', same],
-  ZOO_SNAPCOUNT: ['snapCount', same],
-  // These stop the start unless other settings name the stores and users that they need.
-  ZOO_TLS_CLIENT_ENABLE: ['secureClientPort', when('3181')],
-  ZOO_TLS_QUORUM_ENABLE: ['sslQuorum', when('true')],
-  ZOO_ENABLE_AUTH: ['sessionRequireClientSASLAuth', when('true')],
-  ZOO_ENABLE_QUORUM_AUTH: ['quorum.auth.serverRequireSasl', when('true')],
+/** Bitnami's names for keys of zoo.cfg. */
+const keys: Readonly<Record<string, string>> = {
+  ZOO_PORT_NUMBER: 'clientPort',
+  ZOO_ADMIN_SERVER_ADDRESS: 'admin.serverAddress',
+  ZOO_ADMIN_SERVER_PORT_NUMBER: 'admin.serverPort',
+  ZOO_PEER_TYPE: 'peerType',
+  ZOO_MAX_CNXNS: 'maxCnxns',
+  ZOO_AUTOPURGE_INTERVAL: 'autopurge.purgeInterval',
+  ZOO_AUTOPURGE_RETAIN_COUNT: 'autopurge.snapRetainCount',
+  ZOO_PROMETHEUS_METRICS_PORT_NUMBER: 'metricsProvider.httpPort',
+  ZOO_PRE_ALLOC_SIZE: 'preAllocSize',
+  ZOO_SNAPCOUNT: 'snapCount',
+  ZOO_TLS_QUORUM_CLIENT_AUTH: 'ssl.quorum.clientAuth',
+  ...storeKeys('ZOO_TLS_CLIENT', 'ssl'),
+  ...storeKeys('ZOO_TLS_QUORUM', 'ssl.quorum'),
 };
+
+type Switch = (isOn: boolean, set: Variables) => readonly string[];
+
+const flag =
+  (key: string): Switch =>
+  (isOn) => [`${key}=${isOn}`];
+/** Only what was asked for is a line: `no` leaves things as they are. */
+const when =
+  (...lines: readonly string[]): Switch =>
+  (isOn) =>
+    isOn ? lines : [];
+
+/** Bitnami's variables that take yes or no, and their lines of zoo.cfg. */
+const switches: Readonly<Record<string, Switch>> = {
+  ZOO_ENABLE_ADMIN_SERVER: flag('admin.enableServer'),
+  ZOO_RECONFIG_ENABLED: flag('reconfigEnabled'),
+  ZOO_LISTEN_ALLIPS_ENABLED: flag('quorumListenOnAllIPs'),
+  ZOO_ENABLE_PROMETHEUS_METRICS: when(
+    'metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider',
+  ),
+  // These stop the start unless other variables name the stores and users that they need.
+  ZOO_TLS_CLIENT_ENABLE: (isOn, set) =>
+    when(
+      `clientPort=${set.get('ZOO_PORT_NUMBER') ?? 2181}`,
+      `secureClientPort=${set.get('ZOO_TLS_PORT_NUMBER') ?? 3181}`,
+      `ssl.clientAuth=${set.get('ZOO_TLS_CLIENT_AUTH') ?? 'none'}`,
+    )(isOn, set),
+  ZOO_TLS_QUORUM_ENABLE: when('sslQuorum=true'),
+  ZOO_ENABLE_AUTH: when('sessionRequireClientSASLAuth=true'),
+  ZOO_ENABLE_QUORUM_AUTH: when(
+    'quorum.auth.enableSasl=true',
+    'quorum.auth.learnerRequireSasl=true',
+    'quorum.auth.serverRequireSasl=true',
+  ),
+};
+
+/** Each pair is one setting: its name in the official image, and in Bitnami's. */
+const synonyms = [
+  ['ZOO_MY_ID', 'ZOO_SERVER_ID'],
+  ['ZOO_ADMINSERVER_ENABLED', 'ZOO_ENABLE_ADMIN_SERVER'],
+  ['ZOO_AUTOPURGE_PURGEINTERVAL', 'ZOO_AUTOPURGE_INTERVAL'],
+  ['ZOO_AUTOPURGE_SNAPRETAINCOUNT', 'ZOO_AUTOPURGE_RETAIN_COUNT'],
+] as const;
 
 /** Read elsewhere, or about what only the other images have. */
 const elsewhere =
@@ -64,60 +109,103 @@ const elsewhere =
 const rowOf: ReadonlyMap<string, SettingName> = new Map(
   Object.entries(settings).flatMap(([name, { image }]) => (image === undefined ? [] : [[image, name as SettingName]])),
 );
-const lists = ['ZOO_SERVERS', 'ZOO_CFG_EXTRA'];
+
+const meaningful = new Set([
+  ...[...rowOf.keys(), ...Object.keys(keys), ...Object.keys(switches), ...loginVariables],
+  ...['ZOO_SERVERS', 'ZOO_TLS_PORT_NUMBER', 'ZOO_TLS_CLIENT_AUTH'],
+]);
+const isUsed = (variable: string): boolean => meaningful.has(variable) || variable.startsWith('ZOO_CFG_');
+
+/** Undefined for a text that is neither yes nor no. */
+function truthOf(text = ''): boolean | undefined {
+  if (/^(1|yes|true)$/i.test(text)) return true;
+  return /^(0|no|false)$/i.test(text) ? false : undefined;
+}
+
+/** Reads the variables. It throws only what `readFile` throws. */
+export function imageVariables(container: Container): ImageVariables {
+  const problems: string[] = [];
+  const set = setIn(container, problems);
+  const names = [...set.keys()];
+  followBitnamiVolume(set, container, problems);
+  problems.push(...contradictions(set, container.env));
+  return {
+    entries: [...namedEntries(set, problems), ...memberEntries(set, problems), ...freeEntries(set)],
+    used: names.filter(isUsed),
+    unknown: names.filter((name) => !isUsed(name) && !elsewhere.test(name)),
+    serverId: serverIdOf(set),
+    logins: imageLogins(set, truthOf(set.get('ZOO_ENABLE_QUORUM_AUTH')) === true, problems),
+    problems,
+  };
+}
 
 /** The variables, with the text of a file for `ZOO_X_FILE` instead of `ZOO_X`. */
-function setIn(env: Env, readFile: (path: string) => string | undefined): Map<string, string> {
+function setIn({ env, readFile }: Container, problems: string[]): Map<string, string> {
   const set = new Map<string, string>();
-  for (const [name, value] of Object.entries(env)) {
-    if (!name.startsWith('ZOO_') || value === undefined || value.trim() === '') continue;
+  for (const [name, value = ''] of Object.entries(env))
+    if (name.startsWith('ZOO_') && value.trim() !== '') set.set(name, value.trim());
+  for (const [name, file] of [...set]) {
     const bare = name.replace(/_FILE$/, '');
-    const isFile =
-      bare !== name &&
-      (rowOf.has(bare) || Object.hasOwn(dialect, bare) || lists.includes(bare) || elsewhere.test(bare));
-    const text = isFile ? readFile(value.trim())?.trim() : undefined;
-    set.set(text === undefined ? name : bare, text ?? value.trim());
+    if (bare === name || !(meaningful.has(bare) || elsewhere.test(bare) || bare === 'ZOO_CFG_EXTRA')) continue;
+    const text = readFile(file)?.trim();
+    set.delete(name);
+    if (text === undefined) problems.push(`${name}=${quote(file)}: there is no such file; mount it, or set ${bare}`);
+    else if (text !== '') set.set(bare, text);
   }
   return set;
 }
 
-export function imageVariables(env: Env, readFile: (path: string) => string | undefined): ImageVariables {
-  const entries: RawEntry[] = [];
-  const used: string[] = [];
-  const unknown: string[] = [];
-  const set = setIn(env, readFile);
-  for (const [variable, value] of set) {
-    const add = (naming: RawEntry['naming'], key: string, text: string): void =>
-      void entries.push({ naming, key, value: text, where: `${variable} (environment)` });
-    const row = rowOf.get(variable);
-    const other = Object.hasOwn(dialect, variable) ? dialect[variable] : undefined;
-    if (row !== undefined) add('row', row, value);
-    else if (other !== undefined) {
-      const text = other[1](value);
-      if (text !== undefined) add('cfg', other[0], text);
-    } else if (lists.includes(variable))
-      continue; // after all others
-    else if (variable.startsWith('ZOO_CFG_')) add('cfg', variable.slice('ZOO_CFG_'.length).replaceAll('_', '.'), value);
-    else {
-      if (!elsewhere.test(variable)) unknown.push(variable);
-      continue;
-    }
-    used.push(variable);
-  }
-  // The entry script always writes one server; it says something only where that is not to stand alone.
-  if (!set.has('ZOO_SERVERS') && set.get('ZOO_STANDALONE_ENABLED')?.toLowerCase() === 'false')
-    entries.push(lineOf('server.1=localhost:2888:3888', 'ZOO_STANDALONE_ENABLED'));
-  for (const variable of lists) {
-    const value = set.get(variable);
-    if (value === undefined) continue;
-    used.push(variable);
-    for (const part of variable === 'ZOO_SERVERS' ? serverLines(value, set.get('ZOO_PORT_NUMBER')) : value.split(/\s+/))
-      entries.push(lineOf(part, variable));
-  }
-  return { entries, used, unknown, serverId: serverIdOf(set) };
+/** A container that was Bitnami's has its volume in another place. Without this it would start empty beside its data. */
+function followBitnamiVolume(set: Map<string, string>, { readFile, listDir }: Container, problems: string[]): void {
+  if (set.get('ZOO_DATA_DIR') !== '/data') return;
+  const [, volume] = /^(?:\S+ ){4}(\/bitnami(?:\/zookeeper(?:\/data)?)?) /m.exec(readFile('/proc/self/mountinfo') ?? '') ?? [];
+  if (volume === undefined) return;
+  if (listDir('/data').includes('version-2'))
+    problems.push(`/data holds data, and a volume is mounted at ${volume} too; remove the one that does not count`);
+  set.set('ZOO_DATA_DIR', '/bitnami/zookeeper/data');
+  if (set.get('ZOO_DATA_LOG_DIR') === '/datalog' && !listDir('/datalog').includes('version-2'))
+    set.delete('ZOO_DATA_LOG_DIR');
 }
 
-function serverIdOf(set: ReadonlyMap<string, string>): ImageServerId | undefined {
+function contradictions(set: Variables, env: Container['env']): string[] {
+  const shown = (name: string): string => `${name}=${quote(set.get(name) ?? env[name] ?? '')}`;
+  const meaning = (name: string): unknown => truthOf(set.get(name)) ?? set.get(name);
+  const found = synonyms
+    .filter(([one, other]) => set.has(one) && set.has(other) && meaning(one) !== meaning(other))
+    .map(([one, other]) => `${shown(one)} contradicts ${shown(other)}, which is the same setting; remove one`);
+  const needsLogin = truthOf(set.get('ZOO_ENABLE_AUTH')) === true;
+  const anonymous = ['ALLOW_ANONYMOUS_LOGIN', 'ALLOW_EMPTY_PASSWORD'].filter((name) => truthOf(env[name]) !== undefined);
+  const isAllowed = anonymous.some((name) => truthOf(env[name]));
+  if (anonymous.length === 0 || isAllowed !== needsLogin || set.size === 0) return found;
+  const name = anonymous.find((one) => truthOf(env[one]) === isAllowed)!;
+  const problem = needsLogin
+    ? `contradicts ${shown('ZOO_ENABLE_AUTH')}, which makes every client log in; remove one`
+    : 'needs ZOO_ENABLE_AUTH=yes, with ZOO_SERVER_USERS and ZOO_SERVER_PASSWORDS';
+  return [...found, `${shown(name)} ${problem}`];
+}
+
+function namedEntries(set: Variables, problems: string[]): RawEntry[] {
+  return [...set].flatMap(([variable, value]): RawEntry[] => {
+    const row = rowOf.get(variable);
+    if (row !== undefined) return [{ naming: 'row', key: row, value, where: `${variable} (environment)` }];
+    if (Object.hasOwn(keys, variable)) return [lineOf(`${keys[variable]}=${value}`, variable)];
+    if (!Object.hasOwn(switches, variable)) return [];
+    const isOn = truthOf(value);
+    if (isOn === undefined) problems.push(`${variable}=${quote(value)}: expected yes or no`);
+    return switches[variable](isOn ?? false, set).map((line) => lineOf(line, variable));
+  });
+}
+
+/** Lines of any key. They come last, so they count more than the variables with a name of their own. */
+function freeEntries(set: Variables): RawEntry[] {
+  const single = [...set]
+    .filter(([variable]) => variable.startsWith('ZOO_CFG_') && variable !== 'ZOO_CFG_EXTRA')
+    .map(([variable, value]) => lineOf(`${variable.slice('ZOO_CFG_'.length).replaceAll('_', '.')}=${value}`, variable));
+  const extra = set.get('ZOO_CFG_EXTRA')?.split(/\s+/) ?? [];
+  return [...single, ...extra.map((line) => lineOf(line, 'ZOO_CFG_EXTRA'))];
+}
+
+function serverIdOf(set: Variables): ImageServerId | undefined {
   const variable = ['ZOO_MY_ID', 'ZOO_SERVER_ID'].find((name) => set.has(name));
   if (variable !== undefined) return { text: set.get(variable)!, variable };
   return set.has('ZOO_SERVERS') || set.has('ZOO_CONF_DIR') ? { text: '1', variable } : undefined;
@@ -130,13 +218,32 @@ function lineOf(part: string, variable: string): RawEntry {
   return { naming: 'cfg', key: part.slice(0, equals), value: part.slice(equals + 1), where };
 }
 
-/** `server.1=host:2888:3888;2181 ...`, or in the second dialect `host:2888:3888[:role][::id],...`; one of these is none. */
-function serverLines(value: string, clientPort = '2181'): string[] {
-  if (value.includes('=')) return value.split(/[\s,]+/);
-  const servers = value.split(/[;,\s]+/).filter((server) => server !== '');
+function memberEntries(set: Variables, problems: string[]): RawEntry[] {
+  const value = set.get('ZOO_SERVERS');
+  if (value !== undefined)
+    return serverLines(value, set.get('ZOO_PORT_NUMBER') ?? '2181', problems).map((line) => lineOf(line, 'ZOO_SERVERS'));
+  // The entry script always writes one server; it says something only where that is not to stand alone.
+  const standsAlone = set.get('ZOO_STANDALONE_ENABLED')?.toLowerCase() !== 'false';
+  return standsAlone ? [] : [lineOf('server.1=localhost:2888:3888', 'ZOO_STANDALONE_ENABLED')];
+}
+
+/** `server.1=host:2888:3888;2181 ...`, or Bitnami's `host:2888:3888[:role][::id],...`; one of these is none. */
+function serverLines(value: string, clientPort: string, problems: string[]): string[] {
+  const isOfficial = value.includes('=');
+  const servers = value.split(isOfficial ? /[,\s]+/ : /[;,\s]+/).filter((server) => server !== '');
+  const formOf = (server: string): string => (isOfficial ? String(server.includes('=')) : String(/::\d+$/.test(server)));
+  const odd = servers.find((server) => formOf(server) !== formOf(servers[0]));
+  if (odd !== undefined) {
+    problems.push(
+      `ZOO_SERVERS: ${quote(servers[0])} and ${quote(odd)} have different forms; write all servers as ` +
+        'server.N=host:2888:3888;2181, or all as host:2888:3888, or all as host:2888:3888::N',
+    );
+    return [];
+  }
+  if (isOfficial) return servers;
   if (servers.length < 2) return [];
   return servers.map((server, index) => {
-    const [address, id = String(index + 1)] = server.split('::');
+    const [, address = server, id = String(index + 1)] = /^(.*)::(\d+)$/.exec(server) ?? [];
     return `server.${id}=${address};${clientPort}`;
   });
 }

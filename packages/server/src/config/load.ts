@@ -11,6 +11,7 @@ import { checkSecurity } from './check-security.ts';
 import { quote } from './draft.ts';
 import type { Draft, IgnoredSetting, Values } from './draft.ts';
 import { explainFileError } from '../file-errors.ts';
+import type { ImageLogins } from './image-logins.ts';
 import { secretPlaceholder } from './kinds.ts';
 import { bareKey, isSecretKey, meaningOf } from './names.ts';
 import type { EnsemblePlace } from './members.ts';
@@ -27,6 +28,8 @@ export type Config = SettingValues & {
   readonly myId: number | undefined;
   /** The server's number in session ids and in `conf`: 0 when standalone, as in Apache. */
   readonly serverId: number;
+  /** Users that the variables of an image name. */
+  readonly imageLogins?: ImageLogins | undefined;
 };
 
 export interface LoadedConfig {
@@ -81,9 +84,10 @@ export function loadConfig(
     ? undefined
     : placeOf(draft, members, myId, { ...files, configFile: collected.configFile });
   takeClientPort(draft, collected, members?.config.members.get(myId ?? -1) ?? onlyMember(members));
-  checkTogether(draft);
+  const { imageLogins } = collected;
+  checkTogether(draft, imageLogins);
   if (draft.problems.length > 0) throw new ConfigError([...draft.problems, ...misspelt(draft)]);
-  const config: Config = { ...draft.values, myId, serverId: ensemble?.sid ?? 0 };
+  const config: Config = { ...draft.values, myId, serverId: ensemble?.sid ?? 0, imageLogins };
   return {
     config: deepFreeze(config),
     ensemble,
@@ -278,10 +282,10 @@ function checkTimeouts({ values, sources, problems }: Draft): void {
 }
 
 /** Conditions on more than one value. */
-function checkTogether(draft: Draft): void {
+function checkTogether(draft: Draft, imageLogins: ImageLogins | undefined): void {
   const { values, sources, problems } = draft;
   checkTimeouts(draft);
-  checkSecurity(draft);
+  checkSecurity(draft, imageLogins);
   if (!/^(\/[A-Za-z0-9._~-]+)+$/.test(values.adminCommandUrl)) {
     problems.push(
       `${sources.adminCommandUrl}: admin.commandURL=${quote(values.adminCommandUrl)}: expected a path like /commands`,

@@ -81,7 +81,7 @@ export function settingsReference(): string {
     'A line `server.N=host:quorumPort:electionPort[:role][;[address:]clientPort]` names a member of an ensemble. Two or',
     'more of them, or one with `standaloneEnabled=false`, make this server the member whose number is in the file `myid`.',
     '',
-    'A second dialect of image variables is read too (`ZOO_SERVER_ID`, `ZOO_PORT_NUMBER`, `ZOO_ENABLE_ADMIN_SERVER`,',
+    '[The variables of Bitnami’s image](../guide/image.md) are read too (`ZOO_SERVER_ID`, `ZOO_PORT_NUMBER`, `ZOO_ENABLE_ADMIN_SERVER`,',
     '`ZOO_CFG_<key>` and so on). An empty variable counts as not set; one that nobody knows is reported in the log.',
     '',
     ...sections,

@@ -5,6 +5,7 @@ import { join, resolve } from 'node:path';
 
 import { PropertySyntaxError, parseProperties } from './properties.ts';
 import type { PropertyEntry } from './properties.ts';
+import type { ImageLogins } from './image-logins.ts';
 import { imageVariables } from './image-variables.ts';
 import type { ImageServerId } from './image-variables.ts';
 import type { RawEntry } from './raw-entry.ts';
@@ -34,6 +35,8 @@ export interface Collected {
   readonly fileEntries: readonly PropertyEntry[];
   /** Undefined where a file is named, as no entry script would do. */
   readonly imageServerId: ImageServerId | undefined;
+  /** Undefined where there is a file. */
+  readonly imageLogins: ImageLogins | undefined;
 }
 
 export const rows = Object.entries(settings) as [SettingName, Setting<unknown>][];
@@ -44,12 +47,13 @@ export function collect(input: LoadInput): Collected {
   const ignored: Collected['ignored'] = [];
   const args = parseArguments(input.argv, problems);
   const jvm = jvmVariables(input.env, ignored);
-  const confDir = input.env['ZOO_CONF_DIR'] ?? '';
-  const inConfDir = confDir === '' ? undefined : join(confDir, 'zoo.cfg');
   const named = args.configFile === undefined ? undefined : resolve(input.cwd, args.configFile);
-  const configFile = named ?? (inConfDir !== undefined && exists(input, inConfDir) ? inConfDir : undefined);
+  const configFile = named ?? mountedFile(input, problems);
   const file = configFile === undefined ? undefined : readEntries(input, configFile, problems);
-  const image = imageVariables(input.env, input.readFile);
+  const image = imageVariables(input);
+  // A file in the container replaces every variable but the number of the server.
+  const counts = (problem: string): boolean => configFile === undefined || /^ZOO_(MY|SERVER)_ID/.test(problem);
+  if (named === undefined) problems.push(...image.problems.filter(counts));
   if (configFile !== undefined) {
     const reason = `the configuration file ${configFile} is used; image variables count only without one`;
     for (const name of image.used) ignored.push({ key: name, reason });
@@ -74,10 +78,19 @@ export function collect(input: LoadInput): Collected {
     isFileRead: configFile === undefined || file !== undefined,
     fileEntries: file ?? [],
     imageServerId: named === undefined ? image.serverId : undefined,
+    imageLogins: configFile === undefined ? image.logins : undefined,
   };
 }
 
-const exists = (input: LoadInput, path: string): boolean => input.readFile(path) !== undefined;
+/** The zoo.cfg of a container: in the place of the official image, or in that of Bitnami's. */
+function mountedFile({ env, readFile }: LoadInput, problems: string[]): string | undefined {
+  const confDir = env['ZOO_CONF_DIR'] ?? '';
+  if (confDir === '') return undefined;
+  const places = new Set([join(confDir, 'zoo.cfg'), '/opt/bitnami/zookeeper/conf/zoo.cfg']);
+  const found = [...places].filter((path) => readFile(path) !== undefined);
+  if (found.length > 1) problems.push(`${found.join(' and ')} are both there; remove one`);
+  return found[0];
+}
 
 const toRaw =
   (file: string) =>

@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { digestAcceptor, digestSecret, saslServices } from '@corral/protocol';
 import type { DigestLogin, SaslAcceptor, SaslService } from '@corral/protocol';
 import { requiredSchemes } from '../config/check-security.ts';
+import type { ImageLogin } from '../config/image-logins.ts';
 import type { Config } from '../config/load.ts';
 import { parseJaas } from './jaas.ts';
 import { readSecurityFile, unusable } from './watched.ts';
@@ -33,13 +34,16 @@ export function clientAcceptor(config: Config, users: () => Users | undefined): 
   if (!requiredSchemes(config).includes('sasl')) return undefined;
   throw unusable(
     'SASL is required of clients, but there are no users',
-    'set sasl.usersFile, or -Djava.security.auth.login.config to a file with a section Server',
+    'set sasl.usersFile, or -Djava.security.auth.login.config to a file with a section Server; ' +
+      'in a container, set ZOO_SERVER_USERS and ZOO_SERVER_PASSWORDS',
   );
 }
 
 /** Undefined when nothing configures SASL for clients. Throws ConfigError. */
-export function loadClientUsers({ jaasFile, saslSection, usersFile, saslSuperPassword }: Config): Users | undefined {
+export function loadClientUsers(config: Config): Users | undefined {
+  const { jaasFile, saslSection, usersFile, saslSuperPassword, imageLogins } = config;
   const sources: Users[] = [];
+  if (imageLogins?.clients.length) sources.push(usersOf(imageLogins.clients, saslServices.clients));
   if (jaasFile !== undefined) {
     const options = saslSection === undefined ? sectionOf(jaasFile, 'Server') : neededSection(jaasFile, saslSection);
     if (options !== undefined) sources.push(usersIn(options, saslServices.clients));
@@ -55,6 +59,11 @@ export function loadClientUsers({ jaasFile, saslSection, usersFile, saslSuperPas
 
 /** Throws ConfigError. */
 export function loadMemberLogins(config: Config): MemberLogins {
+  const members = config.imageLogins?.members;
+  if (members !== undefined) {
+    const own = config.quorumSaslDials ? revealed(members.own) : undefined;
+    return { users: usersOf(members.users, saslServices.quorum), own, isRequired: config.quorumSaslRequired };
+  }
   const file = config.jaasFile!;
   const users = usersIn(neededSection(file, config.quorumServerSection), saslServices.quorum);
   if (users.size === 0)
@@ -66,6 +75,11 @@ export function loadMemberLogins(config: Config): MemberLogins {
     throw unusable(file, `the section ${config.quorumLearnerSection} needs username and password`);
   return { users, own: { username, password }, isRequired: config.quorumSaslRequired };
 }
+
+const revealed = ({ username, password }: ImageLogin): DigestLogin => ({ username, password: password.reveal() });
+
+const usersOf = (logins: readonly ImageLogin[], service: SaslService): Users =>
+  new Map(logins.map((login) => [login.username, digestSecret(revealed(login), service.realm)]));
 
 function sectionOf(file: string, section: string): Options | undefined {
   const modules = parseJaas(file, readSecurityFile(file).toString()).get(section);
