@@ -82,6 +82,7 @@ export const commands: readonly CommandRow[] = [
       register: (await import('./commands/word.ts')).wordCommand(word, description),
     })),
   ),
+  row('Observe', 'health', () => import('./commands/health.ts')),
   row('Observe', 'doctor', () => import('./commands/doctor.ts')),
   row('Move', 'export', () => import('./commands/export.ts')),
   row('Move', 'import', () => import('./commands/import.ts')),
@@ -100,4 +101,5 @@ export const commands: readonly CommandRow[] = [
   row('Help', 'complete', () => import('./commands/complete.ts')),
   row('Help', 'cheat', () => import('./commands/cheat.ts')),
   row('Help', 'explain', () => import('./commands/explain.ts')),
+  row('Help', 'sbom', () => import('./commands/sbom.ts')),
 ];

@@ -31,7 +31,7 @@ describe('corral', () => {
     expect(await errorOf('restore')).toBe(
       "corral: unknown command 'restore'\nthere is corral snapshot restore, corral backup restore\n",
     );
-    expect(await errorOf('health')).toBe("corral: unknown command 'health'\ncorral doctor is the command for it\n");
+    expect(await errorOf('metrics')).toBe("corral: unknown command 'metrics'\ncorral mntr is the command for it\n");
     expect(await errorOf('craete')).toContain('(Did you mean create?)');
   });
 

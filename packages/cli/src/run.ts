@@ -78,7 +78,6 @@ function elsewhere(argv: readonly string[], program: Command): string {
 /** Names that people try for a command before they know the right one. */
 const namesElsewhere = new Map(
   Object.entries({
-    health: 'doctor',
     metrics: 'mntr',
     start: 'server',
   }),
@@ -145,7 +144,7 @@ export async function makeProgram(argv: readonly string[], context: Context): Pr
 }
 
 const neverConnects = (command: Command): boolean =>
-  ['context', 'completion', 'cheat', 'explain', 'certs', 'users', 'init'].includes(command.name()) ||
+  ['context', 'completion', 'cheat', 'explain', 'certs', 'users', 'init', 'health', 'sbom'].includes(command.name()) ||
   (command.parent !== null && neverConnects(command.parent));
 
 function globalOptions(program: Command): void {

@@ -3,6 +3,7 @@
 import { spawn } from 'node:child_process';
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
+import { isSea } from 'node:sea';
 
 export interface Launched {
   /** Null while it runs. */
@@ -63,7 +64,8 @@ export function isServer(pid: number, writtenAfter?: string): boolean {
   if (!existsSync('/proc/self/cmdline')) return isAlive(pid);
   try {
     const words = readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');
-    const script = words.findIndex((word) => /^(corral|zkServer)(\.(js|sh))?$/.test(basename(word)));
+    const isThisFile = (word: string): boolean => isSea() && basename(word) === basename(process.execPath);
+    const script = words.findIndex((word) => /^(corral|zkServer)(\.(js|sh))?$/.test(basename(word)) || isThisFile(word));
     const isOne = script >= 0 && (basename(words[script]).startsWith('zkServer') || words[script + 1] === 'server');
     return isOne && (writtenAfter === undefined || startedAt(pid) <= statSync(writtenAfter).mtimeMs + startMs);
   } catch (error) {

@@ -4,13 +4,13 @@
 import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ConfigError, dataDirHolder, loadConfig, ownCredentials } from '@corral/server';
+import { ConfigError, dataDirHolder, loadConfig } from '@corral/server';
 import type { Config, LoadedConfig } from '@corral/server';
-import { fourLetterWord } from '@corral/server/cluster';
 import type { Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { version } from '../version.ts';
 import { isAlive, isServer, launch, readPid, removePid } from './background.ts';
+import { askSrvr, portOf } from './local-server.ts';
 
 export const verbs = ['start', 'start-foreground', 'stop', 'restart', 'status', 'print-cmd', 'version'] as const;
 export type Verb = (typeof verbs)[number];
@@ -18,7 +18,7 @@ export type Verb = (typeof verbs)[number];
 export interface Service {
   /** Arguments of `corral server`: a configuration file and settings. */
   readonly argv: readonly string[];
-  /** Runs corral: the interpreter and its script. */
+  /** Runs corral: the interpreter and its script, or the single executable. */
   readonly command: readonly string[];
   readonly cwd: string;
   readonly context: Pick<Context, 'env' | 'stdout' | 'stderr'>;
@@ -155,21 +155,7 @@ async function stop(config: Config, service: Service): Promise<number> {
   return say(context, 'STOPPED');
 }
 
-/** The plain port, or else the one with TLS. */
-const portOf = (config: Config): { host: string; port: number; isSecure: boolean } =>
-  config.clientPort === undefined
-    ? { host: hostOf(config.secureClientPortAddress), port: config.secureClientPort!, isSecure: true }
-    : { host: hostOf(config.clientPortAddress), port: config.clientPort, isSecure: false };
-
-async function answers(config: Config): Promise<string | undefined> {
-  const { isSecure, ...endpoint } = portOf(config);
-  // The certificate need not name localhost, and nothing secret is asked.
-  const tls = isSecure ? { ...ownCredentials(config), rejectUnauthorized: false } : undefined;
-  return fourLetterWord('srvr', { ...endpoint, tls }, askMs).catch(() => undefined);
-}
-
-const hostOf = (address: string | undefined): string =>
-  address === undefined || address === '0.0.0.0' || address === '::' ? 'localhost' : address;
+const answers = (config: Config): Promise<string | undefined> => askSrvr(config, askMs).catch(() => undefined);
 
 async function status(config: Config, context: Service['context']): Promise<number> {
   const { host, port, isSecure } = portOf(config);
