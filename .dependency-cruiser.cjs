@@ -55,7 +55,14 @@ module.exports = {
       severity: 'error',
       from: {
         orphan: true,
-        pathNot: ['\\.test\\.ts$', '\\.d\\.ts$', '/(index|main)\\.ts$', '/bin/', '/vite\\.explorer\\.config\\.ts$'],
+        pathNot: [
+          '\\.test\\.ts$',
+          '\\.d\\.ts$',
+          '/(index|main)\\.ts$',
+          '/bin/',
+          '/start\\.cjs$',
+          '/vite\\.explorer\\.config\\.ts$',
+        ],
       },
       to: {},
     },

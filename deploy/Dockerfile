@@ -1,6 +1,8 @@
 # Corral as an image. Build it in a clone of the repository:
 #   docker build -t corral -f deploy/Dockerfile .
-FROM node:22-slim AS build
+# The executable carries the Node of this image.
+ARG NODE_IMAGE=docker.io/library/node:24-bookworm-slim
+FROM $NODE_IMAGE AS build
 WORKDIR /build
 # What is installed changes more rarely than the sources: these layers are built anew only then.
 COPY package.json package-lock.json ./
@@ -19,16 +21,16 @@ COPY packages/site/package.json packages/site/
 COPY packages/testing/package.json packages/testing/
 RUN npm ci --no-audit --no-fund --ignore-scripts
 COPY . .
-RUN npm run build && npm prune --omit=dev --omit=peer --no-audit --no-fund
+RUN node tools/build-console.mjs && node tools/executable.mjs && sh deploy/image-root.sh dist/corral /image
 
-FROM node:22-slim
-COPY --from=build /build/package.json /opt/corral/package.json
-COPY --from=build /build/node_modules /opt/corral/node_modules
-COPY --from=build /build/packages /opt/corral/packages
+# The single executable and the libraries that it needs: no shell, no package manager.
+FROM scratch
+COPY --from=build /image/ /
 # Folders and variables of the official ZooKeeper image: a container of that image can be replaced as it is. Without
 # /conf/zoo.cfg the variables count (ZOO_MY_ID, ZOO_SERVERS and so on). Old snapshots and logs are removed, which that
 # image does not do unless told; ZOO_AUTOPURGE_PURGEINTERVAL=0 turns it off here too.
-ENV NODE_ENV=production \
+ENV PATH=/usr/local/bin \
+    NODE_ENV=production \
     ZOO_CONF_DIR=/conf \
     ZOO_DATA_DIR=/data \
     ZOO_DATA_LOG_DIR=/datalog \
@@ -37,16 +39,12 @@ ENV NODE_ENV=production \
     ZOO_INIT_LIMIT=5 \
     ZOO_SYNC_LIMIT=2 \
     ZOO_MAX_CLIENT_CNXNS=60 \
-    ZOO_STANDALONE_ENABLED=true \
-    ZOO_ADMINSERVER_ENABLED=true \
     ZOO_ADMIN_SERVER_ADDRESS=0.0.0.0
-RUN mkdir -p /conf /data /datalog /logs /etc/corral && chown node:node /conf /data /datalog /logs && \
-    ln -s /opt/corral/packages/cli/bin/corral.js /usr/local/bin/corral
-USER node
+USER 1000:1000
 WORKDIR /data
 VOLUME ["/data", "/datalog", "/logs"]
 EXPOSE 2181 2888 3888 8080
 STOPSIGNAL SIGTERM
-HEALTHCHECK --start-period=30s CMD ["corral", "ruok"]
-ENTRYPOINT ["node", "/opt/corral/packages/cli/bin/corral.js"]
+HEALTHCHECK --start-period=60s CMD ["corral", "health"]
+ENTRYPOINT ["corral"]
 CMD ["server"]

@@ -2,13 +2,17 @@
 // prints tables. Everything else goes through run.ts. Only this file reads the environment and sets the exit code.
 
 import { basename } from 'node:path';
+import { isSea } from 'node:sea';
 import { fileURLToPath } from 'node:url';
 import type { Context } from './context.ts';
 import { exitCodes } from './exit-codes.ts';
 
-/** Called as zkCli it is zkCli, called as zkServer it is that. */
-const [, calledAs] = /^(zkCli|zkServer)(?:\.(?:sh|js))?$/.exec(basename(process.argv[1] ?? '')) ?? [];
-const argv = [...(calledAs === 'zkCli' ? ['cli'] : []), ...process.argv.slice(2)];
+const scriptOf = (path = ''): string | undefined => /^(zkCli|zkServer)(?:\.(?:sh|js))?$/.exec(basename(path))?.[1];
+
+// Called as zkCli it is zkCli, called as zkServer it is that. In a container the name comes behind the entry point.
+const nameAt = scriptOf(process.argv[1]) === undefined && scriptOf(process.argv[2]) !== undefined ? 2 : 1;
+const calledAs = scriptOf(process.argv[nameAt]);
+const argv = [...(calledAs === 'zkCli' ? ['cli'] : []), ...process.argv.slice(nameAt + 1)];
 
 function processContext(): Context {
   let interruption: AbortController | null = null;
@@ -43,7 +47,7 @@ function processContext(): Context {
 
 async function serve(): Promise<number> {
   const { server, zkServer } = await import('./commands/server.ts');
-  const command = [process.execPath, fileURLToPath(new URL('../bin/corral.js', import.meta.url))];
+  const command = [process.execPath, ...(isSea() ? [] : [fileURLToPath(new URL('../bin/corral.js', import.meta.url))])];
   const service = { command, cwd: process.cwd(), context: processContext() };
   return calledAs === 'zkServer' ? zkServer({ ...service, argv }) : server({ ...service, argv: argv.slice(1) });
 }
@@ -52,7 +56,7 @@ async function main(): Promise<number> {
   if (argv[0] === 'server' || calledAs === 'zkServer') return serve();
   // A reader that has seen enough (`corral ls -R / | head`) is not an error.
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-    if (error.code === 'EPIPE') process.exit();
+    if (error.code === 'EPIPE') process.exit(exitCodes.ok);
     process.stderr.write(`corral: what it found cannot be written: ${error.message}\n`);
     process.exit(exitCodes.failed);
   });
@@ -61,7 +65,10 @@ async function main(): Promise<number> {
   return (await import('./run.ts')).run(argv, processContext());
 }
 
-const code = await main();
-// A server that was told twice to stop may have work left that nobody waits for.
-if (argv[0] === 'server' || calledAs === 'zkServer') process.exit(code);
-if (code !== 0) process.exitCode = code;
+// The single executable is CommonJS, which has no await at the top level. A command that never settles has failed.
+process.exitCode = exitCodes.failed;
+void main().then((code) => {
+  // A server that was told twice to stop may have work left that nobody waits for.
+  if (argv[0] === 'server' || calledAs === 'zkServer') process.exit(code);
+  process.exitCode = code;
+});

@@ -4,6 +4,7 @@ import { isMainThread } from 'node:worker_threads';
 import { ConfigError, loadConfig } from './config/load.ts';
 import type { LoadedConfig } from './config/load.ts';
 import { Logger } from './log.ts';
+import { notifyReady } from './notify.ts';
 import { CorralServer } from './server.ts';
 import { explainAdminError, explainStartError } from './start-errors.ts';
 
@@ -31,7 +32,10 @@ export async function runServer(argv: readonly string[], env: NodeJS.ProcessEnv)
   const logger = makeLogger(loaded);
   await logger.open();
   const server = await start(loaded, logger);
-  return typeof server === 'number' ? server : serve(server, loaded, logger);
+  if (typeof server === 'number') return server;
+  // A member does not wait for a majority here: the first one to start would never be ready.
+  void notifyReady(env, logger);
+  return serve(server, loaded, logger);
 }
 
 /** Relative paths are meant from here. */

@@ -71,12 +71,15 @@ type UnitPlan = Pick<Plan, 'dataDir' | 'dataLogDir' | 'confDir' | 'installDir' |
 export function systemdUnit({ dataDir, dataLogDir, confDir, installDir, user, reconfig }: UnitPlan): string {
   const writable = [...new Set([dataDir, dataLogDir, ...(reconfig ? [confDir] : [])])];
   return `[Unit]
-Description=Corral, a member of an ensemble
+Description=Corral, a coordination service
 After=network-online.target
 Wants=network-online.target
 
 [Service]
-Type=exec
+# Started means that the data is loaded and the ports are open. The server says so through systemd-notify.
+Type=notify
+NotifyAccess=all
+TimeoutStartSec=15min
 User=${user}
 Group=${user}
 ExecStart=/usr/bin/node ${installDir}/packages/cli/bin/corral.js server ${confDir}/zoo.cfg

@@ -1,6 +1,7 @@
 // The client threads of a server: starts and stops them, and gives each accepted socket to the one that has the fewest.
 
 import type { Socket } from 'node:net';
+import { getAsset, isSea } from 'node:sea';
 import type { SecureContext } from 'node:tls';
 import { Worker } from 'node:worker_threads';
 import { ThreadHub, Versions } from '@corral/core';
@@ -23,7 +24,13 @@ export interface ThreadOptions {
 }
 
 // The compiled file, also where this one runs as a source: a worker has no loader for TypeScript.
-const program = new URL('../../dist/threads/worker.js', import.meta.url);
+const file = new URL('../../dist/threads/worker.js', import.meta.url);
+
+function startWorker(workerData: ThreadData): Worker {
+  const options = { workerData, execArgv: [], trackUnmanagedFds: false };
+  // The single executable has no files. It carries the program as text.
+  return isSea() ? new Worker(getAsset('worker.js', 'utf8'), { ...options, eval: true }) : new Worker(file, options);
+}
 
 const ignore = (): void => undefined;
 
@@ -41,8 +48,7 @@ class Thread {
 
   constructor(hub: ThreadHub, shared: Omit<ThreadData, 'transit'>, failed: ThreadOptions['failed']) {
     const transit = new Transit();
-    const workerData: ThreadData = { ...shared, transit: transit.memory };
-    const worker = (this.#worker = new Worker(program, { workerData, execArgv: [], trackUnmanagedFds: false }));
+    const worker = (this.#worker = startWorker({ ...shared, transit: transit.memory }));
     this.channel = hub.connect({
       send(batch) {
         transit.enter(batch.length);

@@ -2,6 +2,7 @@
 
 import { readFile } from 'node:fs/promises';
 import { extname } from 'node:path';
+import { getAsset, isSea } from 'node:sea';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { consolePath } from '../../admin/http.ts';
 import type { Config } from '../../config/load.ts';
@@ -64,11 +65,15 @@ interface LoadedFile {
   readonly encoding: string | undefined;
 }
 
+/** The single executable carries the files inside. */
+const read = async (folder: URL, name: string): Promise<Buffer> =>
+  isSea() ? Buffer.from(getAsset(`ui/${name}`)) : readFile(new URL(name, folder));
+
 async function load(folder: URL, name: string, { headers }: FastifyRequest): Promise<LoadedFile | undefined> {
   const accepted = (headers['accept-encoding'] ?? '').split(',').filter((entry) => !/;\s*q=0(\.0*)?\s*$/.test(entry));
   const usable = encodings.filter(([encoding]) => accepted.some((entry) => entry.split(';')[0].trim() === encoding));
   for (const [encoding, suffix] of [...usable, [undefined, ''] as const]) {
-    const bytes = await readFile(new URL(name + suffix, folder)).catch(() => undefined);
+    const bytes = await read(folder, name + suffix).catch(() => undefined);
     if (bytes !== undefined) return { name, bytes, encoding };
   }
   return undefined;

@@ -1,0 +1,56 @@
+// Bundles the command from its sources, with every library, as chunks of CommonJS.
+
+import { isBuiltin } from 'node:module';
+import { rolldown } from 'rolldown';
+
+/** The bundler follows `require` only where it is not a variable of the module. @type {import('rolldown').Plugin} */
+const followRequire = {
+  name: 'follow-require',
+  transform: {
+    filter: { id: /packages[\\/][^\\/]+[\\/]src[\\/]/, code: 'createRequire(' },
+    handler: (code) => code.replace('const require = createRequire(import.meta.url);', ''),
+  },
+};
+
+/**
+ * @param {string} root
+ * @param {Record<string, string>} input
+ * @param {{ codeSplitting: boolean }} output
+ */
+async function chunksOf(root, input, output) {
+  const build = await rolldown({
+    cwd: root,
+    input,
+    platform: 'node',
+    resolve: { conditionNames: ['corral-source', 'node', 'default'] },
+    transform: { target: 'node20.19' },
+    plugins: [followRequire],
+    checks: { bundlerTimings: false },
+    onwarn(warning) {
+      // Anything that the bundler cannot follow would be missing only when a user needs it.
+      throw new Error(`the bundle would be incomplete: ${warning.message}`);
+    },
+  });
+  const made = await build.generate({
+    ...output,
+    format: 'cjs',
+    strict: true,
+    dynamicImportInCjs: false,
+    comments: false,
+  });
+  await build.close();
+  return made.output.filter((part) => part.type === 'chunk');
+}
+
+/** The code by the names of its chunks, and the files that went into it. Throws if a library is left outside. @param {string} root */
+export async function bundle(root) {
+  const chunks = [
+    ...(await chunksOf(root, { main: 'packages/cli/src/main.ts' }, { codeSplitting: true })),
+    ...(await chunksOf(root, { worker: 'packages/server/src/threads/worker.ts' }, { codeSplitting: false })),
+  ];
+  const code = new Map(chunks.map((chunk) => [chunk.fileName, chunk.code]));
+  const imports = chunks.flatMap((chunk) => [...chunk.imports, ...chunk.dynamicImports]);
+  const outside = imports.filter((id) => !code.has(id) && !isBuiltin(id));
+  if (outside.length > 0) throw new Error(`the bundle lacks ${[...new Set(outside)].join(', ')}`);
+  return { code, files: chunks.flatMap((chunk) => chunk.moduleIds) };
+}
