@@ -1,6 +1,6 @@
 // npm run test:artefacts: builds everything that is released, and tries it as a user would.
 //
-//   npm run test:artefacts -- [--only AREA,...]
+//   npm run test:artefacts -- [--only AREA,...] [--long]
 
 import { Checks } from '../lib/checks.ts';
 import { messageOf } from '../lib/errors.ts';
@@ -8,15 +8,21 @@ import { readOptions } from '../lib/options.ts';
 import { backup } from './backup.ts';
 import { migrate } from './migrate/main.ts';
 import { npm } from './npm/area.ts';
+import { testDebian } from './one-file/debian.ts';
+import { testExecutable } from './one-file/executable.ts';
+import { testImage } from './one-file/image.ts';
 
 /** Each area installs the tools that it needs, so any of them can run alone. */
-const areas: Readonly<Record<string, (checks: Checks) => Promise<void>>> = {
+const areas: Readonly<Record<string, (checks: Checks, isLong: boolean) => Promise<void>>> = {
   backup,
   migrate,
   npm,
+  executable: testExecutable,
+  debian: testDebian,
+  image: testImage,
 };
 
-const { only } = readOptions(import.meta.url, { only: { type: 'string' } });
+const { only, long = false } = readOptions(import.meta.url, { only: { type: 'string' }, long: { type: 'boolean' } });
 const checks = new Checks();
 for (const name of only?.split(',') ?? Object.keys(areas)) {
   if (!(name in areas)) {
@@ -25,7 +31,7 @@ for (const name of only?.split(',') ?? Object.keys(areas)) {
   }
   const started = Date.now();
   try {
-    await areas[name](checks.under(name));
+    await areas[name](checks.under(name), long);
   } catch (error) {
     checks.record(`${name}: runs to its end`, false, messageOf(error));
   }
