@@ -44,8 +44,14 @@ describe('corral health', () => {
   });
 
   it('refuses a missing configuration, and an address that it would not use', async () => {
-    expect(await corral(['health', 'none.cfg'])).toMatchObject({ code: 2, err: expect.stringContaining('no such file') });
-    expect(await corral(['health', '-s', 'zk1'])).toMatchObject({ code: 2, err: expect.stringContaining('corral ping') });
+    expect(await corral(['health', 'none.cfg'])).toMatchObject({
+      code: 2,
+      err: expect.stringContaining('no such file'),
+    });
+    expect(await corral(['health', '-s', 'zk1'])).toMatchObject({
+      code: 2,
+      err: expect.stringContaining('corral ping'),
+    });
   });
 });
 

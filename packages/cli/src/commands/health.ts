@@ -59,7 +59,9 @@ async function ask(config: Config, anyAnswerWillDo: boolean, timeoutMs: number):
     if (mode !== undefined) return { mode };
     if (!answer.includes('not currently serving')) return { problem: `${host}:${port}: another program answers there` };
     if (anyAnswerWillDo) return { mode: 'not serving' };
-    return { problem: `${host}:${port}: the server runs, but serves no clients; corral cluster status shows the members` };
+    return {
+      problem: `${host}:${port}: the server runs, but serves no clients; corral cluster status shows the members`,
+    };
   } catch (error) {
     return { problem: `${host}:${port}: ${reasonOf(error, timeoutMs)}` };
   }

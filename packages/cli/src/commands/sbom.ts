@@ -11,7 +11,8 @@ export function registerSbom(program: Command, context: Context): void {
     .option('--licences', 'print the licences of all parts instead')
     .description('print the bill of materials of the single executable, as CycloneDX')
     .action(({ licences }: { licences?: boolean }) => {
-      if (!isSea()) throw new Error('this is not the single executable; npm sbom lists the packages of an installation');
+      if (!isSea())
+        throw new Error('this is not the single executable; npm sbom lists the packages of an installation');
       context.stdout.write(getAsset(licences === true ? 'licences.txt' : 'sbom.json', 'utf8'));
     });
   examples(command, 'sbom > corral.cdx.json', 'sbom --licences');

@@ -65,7 +65,9 @@ export function isServer(pid: number, writtenAfter?: string): boolean {
   try {
     const words = readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');
     const isThisFile = (word: string): boolean => isSea() && basename(word) === basename(process.execPath);
-    const script = words.findIndex((word) => /^(corral|zkServer)(\.(js|sh))?$/.test(basename(word)) || isThisFile(word));
+    const script = words.findIndex(
+      (word) => /^(corral|zkServer)(\.(js|sh))?$/.test(basename(word)) || isThisFile(word),
+    );
     const isOne = script >= 0 && (basename(words[script]).startsWith('zkServer') || words[script + 1] === 'server');
     return isOne && (writtenAfter === undefined || startedAt(pid) <= statSync(writtenAfter).mtimeMs + startMs);
   } catch (error) {

@@ -29,7 +29,9 @@ export function imageLogins(set: ReadonlyMap<string, string>, membersLogIn: bool
     const [names, passwords] = pair.map((variable) => set.get(variable)?.match(/[^,;\s]+/g) ?? []);
     if (names.length === passwords.length)
       return names.map((username, at) => ({ username, password: new Secret(passwords[at]) }));
-    problems.push(`${pair[0]} has ${names.length} entries and ${pair[1]} has ${passwords.length}; each user needs one password`);
+    problems.push(
+      `${pair[0]} has ${names.length} entries and ${pair[1]} has ${passwords.length}; each user needs one password`,
+    );
     return [];
   };
   if (!membersLogIn) return { clients: listed(clients), members: undefined };

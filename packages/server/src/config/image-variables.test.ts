@@ -113,7 +113,11 @@ describe('variables of Bitnami’s image', () => {
       ZOO_TLS_CLIENT_KEYSTORE_PASSWORD: 'a=b',
     });
     expect(config).toMatchObject({ clientPort: 2181, secureClientPort: 3181, 'ssl.clientAuth': 'none' });
-    expect([config['ssl.keyStore'], config['ssl.keyStorePassword']?.reveal(), ignored]).toEqual(['/own.jks', 'a=b', []]);
+    expect([config['ssl.keyStore'], config['ssl.keyStorePassword']?.reveal(), ignored]).toEqual([
+      '/own.jks',
+      'a=b',
+      [],
+    ]);
   });
 
   it('name the users of clients and members, whose passwords are never shown', () => {

@@ -158,7 +158,8 @@ function setIn({ env, readFile }: Container, problems: string[]): Map<string, st
 /** A container that was Bitnami's has its volume in another place. Without this it would start empty beside its data. */
 function followBitnamiVolume(set: Map<string, string>, { readFile, listDir }: Container, problems: string[]): void {
   if (set.get('ZOO_DATA_DIR') !== '/data') return;
-  const [, volume] = /^(?:\S+ ){4}(\/bitnami(?:\/zookeeper(?:\/data)?)?) /m.exec(readFile('/proc/self/mountinfo') ?? '') ?? [];
+  const [, volume] =
+    /^(?:\S+ ){4}(\/bitnami(?:\/zookeeper(?:\/data)?)?) /m.exec(readFile('/proc/self/mountinfo') ?? '') ?? [];
   if (volume === undefined) return;
   if (listDir('/data').includes('version-2'))
     problems.push(`/data holds data, and a volume is mounted at ${volume} too; remove the one that does not count`);
@@ -174,7 +175,9 @@ function contradictions(set: Variables, env: Container['env']): string[] {
     .filter(([one, other]) => set.has(one) && set.has(other) && meaning(one) !== meaning(other))
     .map(([one, other]) => `${shown(one)} contradicts ${shown(other)}, which is the same setting; remove one`);
   const needsLogin = truthOf(set.get('ZOO_ENABLE_AUTH')) === true;
-  const anonymous = ['ALLOW_ANONYMOUS_LOGIN', 'ALLOW_EMPTY_PASSWORD'].filter((name) => truthOf(env[name]) !== undefined);
+  const anonymous = ['ALLOW_ANONYMOUS_LOGIN', 'ALLOW_EMPTY_PASSWORD'].filter(
+    (name) => truthOf(env[name]) !== undefined,
+  );
   const isAllowed = anonymous.some((name) => truthOf(env[name]));
   if (anonymous.length === 0 || isAllowed !== needsLogin || set.size === 0) return found;
   const name = anonymous.find((one) => truthOf(env[one]) === isAllowed)!;
@@ -221,7 +224,9 @@ function lineOf(part: string, variable: string): RawEntry {
 function memberEntries(set: Variables, problems: string[]): RawEntry[] {
   const value = set.get('ZOO_SERVERS');
   if (value !== undefined)
-    return serverLines(value, set.get('ZOO_PORT_NUMBER') ?? '2181', problems).map((line) => lineOf(line, 'ZOO_SERVERS'));
+    return serverLines(value, set.get('ZOO_PORT_NUMBER') ?? '2181', problems).map((line) =>
+      lineOf(line, 'ZOO_SERVERS'),
+    );
   // The entry script always writes one server; it says something only where that is not to stand alone.
   const standsAlone = set.get('ZOO_STANDALONE_ENABLED')?.toLowerCase() !== 'false';
   return standsAlone ? [] : [lineOf('server.1=localhost:2888:3888', 'ZOO_STANDALONE_ENABLED')];
@@ -231,7 +236,8 @@ function memberEntries(set: Variables, problems: string[]): RawEntry[] {
 function serverLines(value: string, clientPort: string, problems: string[]): string[] {
   const isOfficial = value.includes('=');
   const servers = value.split(isOfficial ? /[,\s]+/ : /[;,\s]+/).filter((server) => server !== '');
-  const formOf = (server: string): string => (isOfficial ? String(server.includes('=')) : String(/::\d+$/.test(server)));
+  const formOf = (server: string): string =>
+    isOfficial ? String(server.includes('=')) : String(/::\d+$/.test(server));
   const odd = servers.find((server) => formOf(server) !== formOf(servers[0]));
   if (odd !== undefined) {
     problems.push(
