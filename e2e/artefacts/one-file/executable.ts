@@ -122,6 +122,20 @@ const commands: Table = {
       match(await run(zkServer, ['stop', config], { env: alone.env }), /STOPPED/);
     }
   },
+  'asks a bucket for backups': async (alone) => {
+    let signature = '';
+    const bucket = createServer((request, reply) => {
+      signature = request.headers.authorization ?? '';
+      reply.writeHead(403).end();
+    });
+    const port = await freePort();
+    await once(bucket.listen(port, '127.0.0.1').unref(), 'listening');
+    const keys = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'key', AWS_SESSION_TOKEN: '' };
+    const env = { ...alone.env, ...keys, AWS_ENDPOINT_URL: `http://127.0.0.1:${port}` };
+    const said = await run(alone.file, ['backup', 'list', 's3://backups/corral'], { env, allowFailure: true });
+    bucket.close();
+    match(signature, /^AWS4-HMAC-SHA256 Credential=id\//, said);
+  },
   'runs a playground of three with TLS': async (alone) => {
     const child = start(alone.file, ['dev', '--nodes', '3', '--tls'], { cwd: alone.dir, env: alone.env });
     let said = '';
