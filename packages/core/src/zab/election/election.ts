@@ -38,7 +38,7 @@ export class Election {
     const scrutiny = new Scrutiny(quorums, (message) => options.note('warn', message));
     this.#memory = {
       candidacy: new Candidacy(options),
-      emptyVoters: new EmptyVoters(),
+      emptyVoters: new EmptyVoters(quorums().committed.voters),
       failed: new FailedCandidates(),
       scrutiny,
       split: new SplitVote(sid, quorums),

@@ -1,5 +1,6 @@
-import { zxidNone, zxidOf } from '@corral/protocol';
+import { formatEnsembleConfig, zxidNone, zxidOf } from '@corral/protocol';
 import { expect, test } from 'vitest';
+import { configOf } from '../testing/election-world.ts';
 import { looks, open, says } from '../testing/one-election.ts';
 
 test('a new ensemble begins when all voters are empty, however each of them says so', () => {
@@ -62,4 +63,26 @@ test('what may be a repeated old message is no proof that a voter is empty', () 
   election.receive(2, looks(3, 0, 1, 0), 2);
   election.receive(3, says('leading', 3, 500, 1, 4), 2);
   expect(state.newEnsembles).toBe(0);
+});
+
+test('empty voters begin no ensemble while their lists differ, because each list may have a quorum of its own', () => {
+  const { election, state } = open({ sid: 3, zxid: undefined, config: configOf(5) });
+  const hear = (sids: readonly number[], config: string): void => {
+    for (const sid of sids) election.receive(sid, { ...looks(sid, zxidNone, 1, 0), config }, 1);
+  };
+  election.look(0);
+  hear([4, 5], formatEnsembleConfig(configOf(5)));
+  hear([1, 2], formatEnsembleConfig(configOf(3)));
+  hear([1, 2], 'no configuration');
+  expect(state.newEnsembles).toBe(0);
+  hear([1, 2], formatEnsembleConfig(configOf(5)));
+  expect(state.newEnsembles).toBe(1);
+});
+
+test('an empty server that hears that it was the only voter does not begin anew beside those that have the data', () => {
+  const { election, state } = open({ sid: 1, zxid: undefined });
+  state.proofs.set(2, 'dialled');
+  election.look(0);
+  election.receive(2, { ...looks(2, zxidOf(1, 9), 1, 1), config: formatEnsembleConfig(configOf(1, 0, 5)) }, 1);
+  expect([state.quorums.voters, state.newEnsembles]).toEqual([[1], 0]);
 });

@@ -7,14 +7,24 @@
 // holds nothing this server could have acknowledged before; whatever it accepts later, it accepts without this server,
 // which is then no more than a voter that has fallen behind. The only possible loss is the promise of an epoch that nobody got to
 // lead yet, by a disk that is replaced during the very first election.
+//
+// All of them must also agree on who votes. Otherwise two of a list of three and three of a list of five could each begin
+// an ensemble. And a shorter list that is only heard of excuses nobody: the voters that it leaves out may have the data.
 
-import { epochOf, zxidNone } from '@corral/protocol';
+import { EnsembleConfigError, epochOf, parseEnsembleConfig, zxidNone } from '@corral/protocol';
 import type { Notification } from '@corral/protocol';
+import { QuorumVerifier } from '../quorum.ts';
 
 export class EmptyVoters {
   readonly #empty = new Set<number>();
   /** Their next message may be one that was kept from an earlier life of the connection. */
   readonly #mayRepeat = new Set<number>();
+  readonly #founders: readonly number[];
+
+  /** `founders`: the voters of the configuration with which this server has started. */
+  constructor(founders: readonly number[]) {
+    this.#founders = founders;
+  }
 
   /** A connection came up. ZooKeeper then repeats its last message, however old; no more than one. */
   connected(sid: number): void {
@@ -23,13 +33,25 @@ export class EmptyVoters {
 
   heard(from: number, notification: Notification): void {
     if (this.#mayRepeat.delete(from)) return;
-    if (isEmpty(notification)) this.#empty.add(from);
+    if (isEmpty(notification) && this.#hasSameVoters(notification)) this.#empty.add(from);
     else this.#empty.delete(from);
   }
 
   /** Those that have not said, `self` aside, that they are empty. */
   missing(voters: readonly number[], self: number): number[] {
-    return voters.filter((sid) => sid !== self && !this.#empty.has(sid));
+    return [...new Set([...voters, ...this.#founders])].filter((sid) => sid !== self && !this.#empty.has(sid));
+  }
+
+  /** Old releases of ZooKeeper send no configuration. */
+  #hasSameVoters({ config }: Notification): boolean {
+    if (config === undefined) return true;
+    try {
+      const { voters } = new QuorumVerifier(parseEnsembleConfig(config));
+      return voters.length === this.#founders.length && voters.every((sid) => this.#founders.includes(sid));
+    } catch (error) {
+      if (error instanceof EnsembleConfigError) return false;
+      throw error;
+    }
   }
 }
 
@@ -47,7 +69,10 @@ export function whyItWaits(hasLostData: boolean, missing: readonly number[]): st
     const lost = 'this server has lost its history, or a part of it, and has no vote until it has that of a leader';
     return `${lost}: it waits for one`;
   }
-  const others = missing.length === 0 ? '' : `, or for voter ${missing.join(', ')} to say that it is empty too`;
+  const others =
+    missing.length === 0
+      ? ''
+      : `, or for voter ${missing.join(', ')} to say that it is empty too and lists the same voters`;
   return (
     `this server has no data, and no vote until it has some: it waits for a leader${others}. To begin a new ensemble ` +
     'without waiting, stop it, put an empty file `initialize` into its data directory, and start it again'
