@@ -6,6 +6,7 @@ import { Checks } from '../lib/checks.ts';
 import { messageOf } from '../lib/errors.ts';
 import { readOptions } from '../lib/options.ts';
 import { backup } from './backup.ts';
+import { checkChart } from './chart/area.ts';
 import { migrate } from './migrate/main.ts';
 import { npm } from './npm/area.ts';
 import { testDebian } from './one-file/debian.ts';
@@ -20,6 +21,7 @@ const areas: Readonly<Record<string, (checks: Checks, isLong: boolean) => Promis
   executable: testExecutable,
   debian: testDebian,
   image: testImage,
+  chart: checkChart,
 };
 
 const { only, long = false } = readOptions(import.meta.url, { only: { type: 'string' }, long: { type: 'boolean' } });

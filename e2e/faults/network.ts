@@ -20,13 +20,17 @@ const clientsId = 254;
 /** True in the process that has its own namespaces. */
 export const isInside = () => process.env[inside] === '1';
 
-/** Runs this program again in namespaces of its own and returns its exit code. Needs root or user namespaces. */
-export async function runInside(): Promise<number> {
+/** The arguments of `unshare` for a network and mounts of one's own. Installs the tools; needs root or user namespaces. */
+export async function unshare(): Promise<string[]> {
   const packages = { ip: 'iproute2', unshare: 'util-linux' };
   const missing = Object.entries(packages).filter(([command]) => !isInstalled(command));
   if (missing.length > 0) await aptInstall(missing.map(([, name]) => name));
-  const user = process.getuid?.() === 0 ? [] : ['--user', '--map-root-user'];
-  const args = [...user, '--net', '--mount', process.execPath, ...process.argv.slice(1)];
+  return [...(process.getuid?.() === 0 ? [] : ['--user', '--map-root-user']), '--net', '--mount'];
+}
+
+/** Runs this program again in namespaces of its own and returns its exit code. */
+export async function runInside(): Promise<number> {
+  const args = [...(await unshare()), process.execPath, ...process.argv.slice(1)];
   const child = spawn('unshare', args, { stdio: 'inherit', env: { ...process.env, [inside]: '1' } });
   // A signal ends this process first, and the processes inside must not survive it.
   process.once('exit', () => child.kill());

@@ -42,6 +42,7 @@ export const commands: readonly CommandRow[] = [
   row('Server', 'config', () => import('./commands/config.ts')),
   row('Server', 'init', () => import('./commands/init.ts')),
   row('Server', 'migrate', () => import('./commands/migrate.ts')),
+  row('Server', 'kubernetes', () => import('./commands/kubernetes.ts')),
   row('Server', 'certs', () => import('./commands/certs.ts')),
   row('Server', 'users', () => import('./commands/users.ts')),
   row('Server', 'import-zk', () => import('./commands/import-zk.ts')),

@@ -1,4 +1,4 @@
-// corral init --ensemble 3: writes what several machines, or Kubernetes, need to run an ensemble. Touches nothing but its
+// corral init --ensemble 3: writes what several machines need to run an ensemble. Touches nothing but its
 // own folder, and no file that is there already. With --from, it writes what takes over the ZooKeeper of this machine.
 
 import { readdirSync } from 'node:fs';
@@ -24,7 +24,7 @@ interface InitFlags extends Omit<InitOptions, 'ensemble'> {
 export function registerInit(program: Command, context: Context): void {
   const command = program
     .command('init')
-    .description('write the configuration of an ensemble for separate machines, systemd, Docker and Kubernetes')
+    .description('write the configuration of an ensemble for separate machines, systemd and Docker')
     .option('--ensemble <n>', 'servers that vote: 3 survive the loss of one, 5 of two')
     .option('--observers <n>', 'servers that follow without a vote', '0')
     .option('--hosts <a,b,c>', 'the machines, observers last')

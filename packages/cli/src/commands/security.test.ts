@@ -6,7 +6,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { startServer } from '@corral/server';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
-import { parse } from 'yaml';
 import { startPlayground } from '../dev/playground.ts';
 import { corralBesideServer } from '../testing/corral.ts';
 import type { Ran } from '../testing/corral.ts';
@@ -157,12 +156,9 @@ it('init --tls gives members and clients an authority each, which --force keeps'
   const [members, clients] = [read('server-1/tls/members-ca.pem'), read('server-1/tls/clients-ca.pem')];
   await corral([...init, '--force']);
   expect(members).not.toBe(clients);
-  expect(parse(read('kubernetes/secret.yaml'))).toMatchObject({
-    stringData: { 'members-ca.pem': members, 'clients-ca.pem': clients },
-  });
+  expect([read('server-2/tls/members-ca.pem'), read('server-2/tls/clients-ca.pem')]).toEqual([members, clients]);
   expect(read('server-1/zoo.cfg')).toContain('secureClientPort=2181');
-  for (const name of ['server-1/tls/members.pem', 'kubernetes/secret.yaml'])
-    expect(statSync(join(dir, name)).mode & 0o777).toBe(0o600);
+  expect(statSync(join(dir, 'server-1/tls/members.pem')).mode & 0o777).toBe(0o600);
 });
 
 it('users are added, changed and removed, and no password is stored', async () => {

@@ -71,9 +71,7 @@ describe('corral init', () => {
 
   it('tells the settings with which a console asks the other members, and opens no port for that by itself', async () => {
     await init('--ensemble', '3', '--hosts', 'zk1,10.0.0.2,[fd00::3]');
-    const [forMachines, forPods] = (await text('README.txt'))
-      .replace('=TOKEN', `=${'a'.repeat(48)}`)
-      .split('On Kubernetes');
+    const forMachines = (await text('README.txt')).replace('=TOKEN', `=${'a'.repeat(48)}`);
     const zooCfg = await text('server-1', 'zoo.cfg');
     expect(zooCfg).not.toMatch(/admin\.|console\./);
     const configOf = (part: string) => {
@@ -90,7 +88,6 @@ describe('corral init', () => {
       consoleMembers: ['1=https://zk1:8080', '2=https://10.0.0.2:8080', '3=https://[fd00::3]:8080'],
       consoleToken: expect.anything(),
     });
-    expect(configOf(forPods).consoleMembers[2]).toBe('3=https://corral-2.corral-peers:8080');
   });
 
   it('overwrites nothing unless told to', async () => {
@@ -130,7 +127,6 @@ describe('corral init', () => {
     await init('--ensemble', '3', '--reconfig');
     expect(await text('server-1', 'zoo.cfg')).toContain('reconfigEnabled=true');
     expect(await text('server-1', 'corral.service')).toContain('ReadWritePaths=/var/lib/corral /etc/corral\n');
-    expect(await text('kubernetes', 'corral.yaml')).toContain('cp /etc/corral/zoo.cfg /data/conf/zoo.cfg');
   });
 });
 

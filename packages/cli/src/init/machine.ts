@@ -15,8 +15,7 @@ export function serverLines({ members, ports }: Pick<Plan, 'members' | 'ports'>)
   });
 }
 
-/** Settings for every ensemble, Kubernetes included. */
-export const timing = [
+const timing = [
   '# Milliseconds. Sessions last between 2 and 20 ticks.',
   'tickTime=2000',
   '# Ticks a server may take to get the data of the leader. Make it longer for trees of many gigabytes.',
@@ -25,7 +24,7 @@ export const timing = [
   'syncLimit=5',
 ];
 
-export const reconfigLines = [
+const reconfigLines = [
   '# Members may be changed with "corral cluster add" and "remove". The server then rewrites this file.',
   'reconfigEnabled=true',
 ];

@@ -3,9 +3,10 @@
 import { zxidZero } from '@corral/protocol';
 import { count, quorumFacts, survivesWords } from '@corral/server/cluster';
 import { shown } from '../host-port.ts';
-import { adminPort, podHost } from './kubernetes.ts';
 import { logFolder } from './machine.ts';
 import type { Plan } from './plan.ts';
+
+const adminPort = 8080;
 
 export function readme(plan: Plan): string {
   const { members, ports, dataDir, dataLogDir, confDir, installDir, user } = plan;
@@ -48,19 +49,9 @@ export function readme(plan: Plan): string {
     ...statusCommands(plan).map((command) => `     node ${installDir}/packages/cli/bin/corral.js ${command}`),
     '',
     ...certificateLines(plan),
-    'KUBERNETES',
-    '',
-    '1. Build the image in a clone: docker build -t corral -f docker/Dockerfile <clone>, and push it where your',
-    '   cluster finds it.',
-    '2. Set its name, and size and class of the volumes, in kubernetes/corral.yaml.',
-    '3. kubectl apply -f kubernetes/',
-    '   The hosts and directories of the machines above do not matter there.',
-    ...(plan.tls.includes('clients')
-      ? ['   Clients in other namespaces need corral.NAMESPACE.svc among the --hosts of certs/clients/kubernetes.pem.']
-      : []),
-    '',
     ...autopsyLines(plan),
     'More: docs/guide/ensemble.md, docs/guide/secure.md and docs/guide/rolling-restart.md in the clone.',
+    'For Kubernetes there is a Helm chart instead of these files: docs/guide/kubernetes.md.',
     '',
   ];
   return lines.join('\n');
@@ -101,8 +92,7 @@ function certificateLines({ tls, confDir }: Plan): string[] {
 
 /** These are not in zoo.cfg: they open a port and need a secret, and the operator has to decide on both. */
 function autopsyLines({ members, tls }: Plan): string[] {
-  const urls = (hosts: readonly string[]): string =>
-    hosts.map((host, at) => `${members[at].id}=https://${shown({ host, port: adminPort })}`).join();
+  const urls = members.map(({ id, host }) => `${id}=https://${shown({ host, port: adminPort })}`).join();
   const hosts = members.map(({ host }) => host);
   return [
     'THE STORY OF A SESSION FROM ALL MEMBERS (optional)',
@@ -119,13 +109,8 @@ function autopsyLines({ members, tls }: Plan): string[] {
     '',
     `     admin.serverAddress=${hosts.some((host) => host.includes(':')) ? '::' : '0.0.0.0'}`,
     '     admin.portUnification=true',
-    `     console.members=${urls(hosts)}`,
+    `     console.members=${urls}`,
     '     console.token=TOKEN',
-    '',
-    'On Kubernetes, set the variable SERVER_JVMFLAGS to -Dzookeeper.console.token=TOKEN from a Secret, and add to zoo.cfg:',
-    '',
-    '     admin.portUnification=true',
-    `     console.members=${urls(members.map(({ id }) => podHost(id)))}`,
     '',
   ];
 }

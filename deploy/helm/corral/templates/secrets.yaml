@@ -1,0 +1,59 @@
+{{- /* Generated passwords and certificates are made once: an upgrade reads them back from the cluster. */}}
+{{- $name := include "corral.fullname" . }}
+{{- $auth := .Values.auth }}
+{{- $kept := (lookup "v1" "Secret" .Release.Namespace (printf "%s-auth" $name)).data | default dict }}
+{{- $data := dict }}
+{{- if not $auth.super.existingSecret }}
+{{- $_ := set $data "super-password" (coalesce $auth.super.password (get $kept "super-password" | b64dec) (randAlphaNum 32)) }}
+{{- end }}
+{{- if and $auth.quorum.enabled (not $auth.quorum.existingSecret) }}
+{{- $_ := set $data "quorum-learner-password" (coalesce $auth.quorum.learnerPassword (get $kept "quorum-learner-password" | b64dec) (randAlphaNum 32)) }}
+{{- end }}
+{{- if and $auth.client.enabled (not $auth.client.existingSecret) }}
+{{- /* A password stays with its user, also when the list changes around it. */}}
+{{- $before := dict }}
+{{- $keptPasswords := get $kept "server-password" | b64dec | splitList "," }}
+{{- range $at, $user := get $kept "server-users" | b64dec | splitList "," }}
+{{- $_ := set $before $user (index $keptPasswords $at) }}
+{{- end }}
+{{- $passwords := list }}
+{{- range splitList "," $auth.client.serverUsers }}
+{{- $passwords = append $passwords (get $before . | default (randAlphaNum 32)) }}
+{{- end }}
+{{- $_ := set $data "server-users" $auth.client.serverUsers }}
+{{- $_ = set $data "server-password" ($auth.client.serverPasswords | default (join "," $passwords)) }}
+{{- end }}
+{{- with $data }}
+apiVersion: v1
+kind: Secret
+metadata: {{- include "corral.metadata" (list $ "-auth") | nindent 2 }}
+data:
+  {{- range $key, $value := . }}
+  {{ $key }}: {{ b64enc $value | quote }}
+  {{- end }}
+{{- end }}
+
+{{- range $kind, $tls := .Values.tls }}
+{{- if and $tls.enabled (not $tls.existingSecret) }}
+{{- $suffix := printf "-%s-crt" $kind }}
+{{- $data := (lookup "v1" "Secret" $.Release.Namespace (print $name $suffix)).data }}
+{{- if not $data }}
+{{- /* A member knows a pod that is yet to join by the name of the headless service, which resolves to its address. */}}
+{{- $domain := include "corral.domain" $ }}
+{{- $hosts := list $domain (print "*." $domain) }}
+{{- if eq $kind "client" }}
+{{- $service := printf "%s.%s" $name $.Release.Namespace }}
+{{- $hosts = concat $hosts (list $name $service (print $service ".svc") (print $service ".svc." $.Values.clusterDomain) "localhost") }}
+{{- end }}
+{{- $authority := genCA (printf "%s %s authority" $name $kind) 3650 }}
+{{- $own := genSignedCert $name nil $hosts 3650 $authority }}
+{{- $data = dict "ca.crt" (b64enc $authority.Cert) "tls.crt" (b64enc $own.Cert) "tls.key" (b64enc $own.Key) }}
+{{- end }}
+---
+apiVersion: v1
+kind: Secret
+metadata: {{- include "corral.metadata" (list $ $suffix) | nindent 2 }}
+type: kubernetes.io/tls
+data: {{- toYaml $data | nindent 2 }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,38 @@
+// The area `chart`: the Helm chart as text, and then at work.
+
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { unshare } from '../../faults/network.ts';
+import type { Checks } from '../../lib/checks.ts';
+import { program } from '../../lib/places.ts';
+import { ended, start } from '../../lib/process.ts';
+import { installHelm } from './helm.ts';
+import { checkTemplates } from './templates.ts';
+
+/** `isLong` adds the scenes whose decisions have unit tests too. */
+export async function checkChart(checks: Checks, isLong: boolean): Promise<void> {
+  const helm = await installHelm();
+  await checkTemplates(checks, helm);
+  // The play mounts folders of this machine below this one. They are not visible from here, so only here may it be deleted.
+  const folder = mkdtempSync(join(tmpdir(), 'corral-chart-'));
+  try {
+    const play = [
+      process.execPath,
+      program('artefacts', 'chart', 'main.js'),
+      helm,
+      folder,
+      ...(isLong ? ['long'] : []),
+    ];
+    const child = start('unshare', [...(await unshare()), '--pid', '--fork', '--kill-child', ...play], {
+      stdio: ['ignore', 'pipe', 'inherit'],
+    });
+    const end = ended(child);
+    for await (const line of createInterface({ input: child.stdout! }))
+      checks.record(...(JSON.parse(line) as [name: string, ok: boolean, detail: string]));
+    checks.record('the play runs to its end', (await end)[0] === 0);
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}

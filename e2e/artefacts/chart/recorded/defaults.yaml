@@ -1,0 +1,340 @@
+ConfigMap/corral:
+  apiVersion: v1
+  kind: ConfigMap
+  metadata:
+    name: corral
+    namespace: apps
+    labels:
+      app.kubernetes.io/instance: corral
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: corral
+  data:
+    zoo.cfg: |
+      clientPort=2181
+      tickTime=2000
+      initLimit=10
+      syncLimit=5
+      maxClientCnxns=60
+      maxSessionTimeout=40000
+      4lw.commands.whitelist=srvr, mntr, ruok
+      autopurge.snapRetainCount=10
+      autopurge.purgeInterval=1
+      quorumListenOnAllIPs=true
+      admin.serverAddress=0.0.0.0
+      sslQuorum=true
+      admin.portUnification=true
+    members: |
+      server.1=corral-0.corral-headless.apps.svc.cluster.local:2888:3888;2181
+      server.2=corral-1.corral-headless.apps.svc.cluster.local:2888:3888;2181
+      server.3=corral-2.corral-headless.apps.svc.cluster.local:2888:3888;2181
+    founders: |
+      server.1=corral-0.corral-headless.apps.svc.cluster.local:2888:3888;2181
+      server.2=corral-1.corral-headless.apps.svc.cluster.local:2888:3888;2181
+      server.3=corral-2.corral-headless.apps.svc.cluster.local:2888:3888;2181
+Job/corral-grow:
+  apiVersion: batch/v1
+  kind: Job
+  metadata:
+    name: corral-grow
+    namespace: apps
+    labels:
+      app.kubernetes.io/instance: corral
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: corral
+    annotations:
+      helm.sh/hook: post-install,post-upgrade,post-rollback
+      helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+  spec:
+    backoffLimit: 0
+    activeDeadlineSeconds: 290
+    template:
+      metadata:
+        labels:
+          app.kubernetes.io/component: scale
+          app.kubernetes.io/instance: corral
+          app.kubernetes.io/name: corral
+      spec:
+        automountServiceAccountToken: false
+        enableServiceLinks: false
+        securityContext: { fsGroup: 1000, fsGroupChangePolicy: OnRootMismatch, runAsGroup: 1000, runAsUser: 1000 }
+        restartPolicy: Never
+        containers:
+          - name: scale
+            image: corral:(version)
+            imagePullPolicy: IfNotPresent
+            command: [ corral ]
+            terminationMessagePolicy: FallbackToLogsOnError
+            securityContext:
+              allowPrivilegeEscalation: false
+              capabilities: { drop: [ ALL ] }
+              readOnlyRootFilesystem: true
+              runAsNonRoot: true
+              seccompProfile: { type: RuntimeDefault }
+            args:
+              - kubernetes
+              - scale
+              - --wait=240s
+              - server.1=corral-0.corral-headless.apps.svc.cluster.local:2888:3888;2181
+              - server.2=corral-1.corral-headless.apps.svc.cluster.local:2888:3888;2181
+              - server.3=corral-2.corral-headless.apps.svc.cluster.local:2888:3888;2181
+            resources: { limits: { memory: 512Mi }, requests: { cpu: 50m, memory: 128Mi } }
+            volumeMounts: [ { name: config, mountPath: /etc/corral, readOnly: true } ]
+        volumes:
+          - name: config
+            projected:
+              sources:
+                - { configMap: { name: corral, optional: true } }
+                - { secret: { name: corral-auth, optional: true, items: [ { key: super-password, path: super-password } ] } }
+Job/corral-shrink:
+  apiVersion: batch/v1
+  kind: Job
+  metadata:
+    name: corral-shrink
+    namespace: apps
+    labels:
+      app.kubernetes.io/instance: corral
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: corral
+    annotations:
+      helm.sh/hook: pre-upgrade,pre-rollback
+      helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+  spec:
+    backoffLimit: 0
+    activeDeadlineSeconds: 290
+    template:
+      metadata:
+        labels:
+          app.kubernetes.io/component: scale
+          app.kubernetes.io/instance: corral
+          app.kubernetes.io/name: corral
+      spec:
+        automountServiceAccountToken: false
+        enableServiceLinks: false
+        securityContext: { fsGroup: 1000, fsGroupChangePolicy: OnRootMismatch, runAsGroup: 1000, runAsUser: 1000 }
+        restartPolicy: Never
+        containers:
+          - name: scale
+            image: corral:(version)
+            imagePullPolicy: IfNotPresent
+            command: [ corral ]
+            terminationMessagePolicy: FallbackToLogsOnError
+            securityContext:
+              allowPrivilegeEscalation: false
+              capabilities: { drop: [ ALL ] }
+              readOnlyRootFilesystem: true
+              runAsNonRoot: true
+              seccompProfile: { type: RuntimeDefault }
+            args:
+              - kubernetes
+              - scale
+              - --wait=240s
+              - --down-only
+              - server.1=corral-0.corral-headless.apps.svc.cluster.local:2888:3888;2181
+              - server.2=corral-1.corral-headless.apps.svc.cluster.local:2888:3888;2181
+              - server.3=corral-2.corral-headless.apps.svc.cluster.local:2888:3888;2181
+            resources: { limits: { memory: 512Mi }, requests: { cpu: 50m, memory: 128Mi } }
+            volumeMounts: [ { name: config, mountPath: /etc/corral, readOnly: true } ]
+        volumes:
+          - name: config
+            projected:
+              sources:
+                - { configMap: { name: corral, optional: true } }
+                - { secret: { name: corral-auth, optional: true, items: [ { key: super-password, path: super-password } ] } }
+NetworkPolicy/corral:
+  apiVersion: networking.k8s.io/v1
+  kind: NetworkPolicy
+  metadata:
+    name: corral
+    namespace: apps
+    labels:
+      app.kubernetes.io/instance: corral
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: corral
+  spec:
+    podSelector:
+      matchLabels:
+        app.kubernetes.io/name: corral
+        app.kubernetes.io/instance: corral
+        app.kubernetes.io/component: server
+    policyTypes: [ Ingress ]
+    ingress:
+      - { ports: [ { port: 2181 } ] }
+      - ports: [ { port: 2888 }, { port: 3888 } ]
+        from:
+          - podSelector:
+              matchLabels:
+                app.kubernetes.io/name: corral
+                app.kubernetes.io/instance: corral
+                app.kubernetes.io/component: server
+      - ports: [ { port: 2181 }, { port: 3181 }, { port: 8080 } ]
+        from: [ { podSelector: { matchLabels: { app.kubernetes.io/name: corral, app.kubernetes.io/instance: corral } } } ]
+PodDisruptionBudget/corral:
+  apiVersion: policy/v1
+  kind: PodDisruptionBudget
+  metadata:
+    name: corral
+    namespace: apps
+    labels:
+      app.kubernetes.io/instance: corral
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: corral
+  spec:
+    maxUnavailable: 1
+    selector:
+      matchLabels:
+        app.kubernetes.io/name: corral
+        app.kubernetes.io/instance: corral
+        app.kubernetes.io/component: server
+Secret/corral-auth:
+  apiVersion: v1
+  kind: Secret
+  metadata:
+    name: corral-auth
+    namespace: apps
+    labels:
+      app.kubernetes.io/instance: corral
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: corral
+  data: { super-password: (random) }
+Secret/corral-quorum-crt:
+  apiVersion: v1
+  kind: Secret
+  metadata:
+    name: corral-quorum-crt
+    namespace: apps
+    labels:
+      app.kubernetes.io/instance: corral
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: corral
+  type: kubernetes.io/tls
+  data: { ca.crt: (CERTIFICATE), tls.crt: (CERTIFICATE), tls.key: (RSA PRIVATE KEY) }
+Service/corral:
+  apiVersion: v1
+  kind: Service
+  metadata:
+    name: corral
+    namespace: apps
+    labels:
+      app.kubernetes.io/instance: corral
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: corral
+  spec:
+    type: ClusterIP
+    selector:
+      app.kubernetes.io/name: corral
+      app.kubernetes.io/instance: corral
+      app.kubernetes.io/component: server
+    ports: [ { name: tcp-client, port: 2181, targetPort: client } ]
+Service/corral-headless:
+  apiVersion: v1
+  kind: Service
+  metadata:
+    name: corral-headless
+    namespace: apps
+    labels:
+      app.kubernetes.io/component: headless
+      app.kubernetes.io/instance: corral
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: corral
+  spec:
+    clusterIP: None
+    publishNotReadyAddresses: true
+    selector:
+      app.kubernetes.io/name: corral
+      app.kubernetes.io/instance: corral
+      app.kubernetes.io/component: server
+    ports:
+      - { name: tcp-client, port: 2181 }
+      - { name: tcp-follower, port: 2888 }
+      - { name: tcp-election, port: 3888 }
+      - { name: tcp-admin, port: 8080 }
+StatefulSet/corral:
+  apiVersion: apps/v1
+  kind: StatefulSet
+  metadata:
+    name: corral
+    namespace: apps
+    labels:
+      app.kubernetes.io/instance: corral
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: corral
+  spec:
+    serviceName: corral-headless
+    replicas: 3
+    podManagementPolicy: Parallel
+    updateStrategy: { type: RollingUpdate }
+    minReadySeconds: 10
+    selector:
+      matchLabels:
+        app.kubernetes.io/name: corral
+        app.kubernetes.io/instance: corral
+        app.kubernetes.io/component: server
+    template:
+      metadata:
+        labels:
+          app.kubernetes.io/component: server
+          app.kubernetes.io/instance: corral
+          app.kubernetes.io/name: corral
+        annotations: { checksum/configuration: (sha256) }
+      spec:
+        automountServiceAccountToken: false
+        enableServiceLinks: false
+        securityContext: { fsGroup: 1000, fsGroupChangePolicy: OnRootMismatch, runAsGroup: 1000, runAsUser: 1000 }
+        terminationGracePeriodSeconds: 60
+        affinity:
+          podAntiAffinity:
+            preferredDuringSchedulingIgnoredDuringExecution:
+              - podAffinityTerm:
+                  labelSelector:
+                    matchLabels:
+                      app.kubernetes.io/component: server
+                      app.kubernetes.io/instance: corral
+                      app.kubernetes.io/name: corral
+                  topologyKey: kubernetes.io/hostname
+                weight: 100
+        containers:
+          - name: corral
+            image: corral:(version)
+            imagePullPolicy: IfNotPresent
+            command: [ corral ]
+            terminationMessagePolicy: FallbackToLogsOnError
+            securityContext:
+              allowPrivilegeEscalation: false
+              capabilities: { drop: [ ALL ] }
+              readOnlyRootFilesystem: true
+              runAsNonRoot: true
+              seccompProfile: { type: RuntimeDefault }
+            args: [ kubernetes, start, $(POD_NAME) ]
+            env:
+              - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+              - { name: LOG_LEVEL, value: info }
+            ports:
+              - { name: client, containerPort: 2181 }
+              - { name: follower, containerPort: 2888 }
+              - { name: election, containerPort: 3888 }
+              - { name: admin, containerPort: 8080 }
+            livenessProbe: { failureThreshold: 6, httpGet: { path: /livez, port: admin }, periodSeconds: 10, timeoutSeconds: 5 }
+            readinessProbe: { failureThreshold: 2, httpGet: { path: /readyz, port: admin }, periodSeconds: 5, timeoutSeconds: 3 }
+            startupProbe: { failureThreshold: 300, httpGet: { path: /livez, port: admin }, periodSeconds: 2, timeoutSeconds: 2 }
+            resources: { limits: { memory: 2Gi }, requests: { cpu: 250m, memory: 512Mi } }
+            volumeMounts:
+              - { name: data, mountPath: /data }
+              - { name: config, mountPath: /etc/corral, readOnly: true }
+              - { name: keys, mountPath: /run/corral }
+        volumes:
+          - name: config
+            projected:
+              sources:
+                - { configMap: { name: corral, optional: false } }
+                - { secret: { name: corral-auth, optional: false, items: [ { key: super-password, path: super-password } ] } }
+                - secret:
+                    name: corral-quorum-crt
+                    optional: false
+                    items:
+                      - { key: tls.crt, path: members-tls/tls.crt }
+                      - { key: tls.key, path: members-tls/tls.key }
+                      - { key: ca.crt, path: members-tls/ca.crt }
+          - { name: keys, emptyDir: { medium: Memory, sizeLimit: 4Mi } }
+    volumeClaimTemplates:
+      - metadata: { name: data }
+        spec: { accessModes: [ ReadWriteOnce ], resources: { requests: { storage: 8Gi } } }

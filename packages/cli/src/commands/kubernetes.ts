@@ -1,0 +1,49 @@
+// corral kubernetes start | scale: what the pods of the Helm chart run. Their image has no shell.
+
+import type { Command } from 'commander';
+import { ChildEnded } from '../child.ts';
+import type { Context } from '../context.ts';
+import type { StartFlags } from '../kubernetes/start.ts';
+import { parseDuration } from '../values.ts';
+import { examples } from '../verb.ts';
+import { globalsOf } from '../with-client.ts';
+
+interface ScaleFlags {
+  readonly config: string;
+  readonly downOnly?: boolean;
+  readonly wait: string;
+}
+
+const configOption = ['--config <dir>', 'the mounted ConfigMap and Secrets of the chart', '/etc/corral'] as const;
+
+export function registerKubernetes(program: Command, context: Context): void {
+  const kubernetes = program.command('kubernetes').description('what the pods of the Helm chart run');
+  kubernetes
+    .command('start')
+    .argument('<pod>', 'the name of this pod, which decides its server id')
+    .description('prepare the volume of a pod and run its server')
+    .option(...configOption)
+    .option('--data-dir <dir>', 'a folder on the volume of the pod', '/data/data')
+    .option('--keys <dir>', 'a folder in memory, for key stores and passwords', '/run/corral')
+    .action(async (pod: string, flags: StartFlags) => {
+      const { start } = await import('../kubernetes/start.ts');
+      const code = await start(pod, flags, context);
+      if (code !== 0) throw new ChildEnded(code);
+    });
+  kubernetes
+    .command('scale')
+    .argument('<server...>', 'the server.N lines of the pods that are to vote')
+    .description('add and remove members one at a time, until exactly these pods vote')
+    .option(...configOption)
+    .option('--down-only', 'before an upgrade: only remove, and only if the mounted list of members is longer')
+    .option('--wait <time>', 'how long to wait for the pods and for a leader', '4m')
+    .action(async (lines: string[], { config, downOnly = false, wait }: ScaleFlags, command: Command) => {
+      const { scale } = await import('../kubernetes/scale.ts');
+      await scale(lines, { config, downOnly, waitMs: parseDuration(wait) }, globalsOf(command), context);
+    });
+  examples(
+    kubernetes,
+    'kubernetes start corral-0',
+    "kubernetes scale --down-only 'server.1=corral-0.corral-headless:2888:3888;2181'",
+  );
+}
