@@ -24,8 +24,17 @@ export interface SavedContexts {
   readonly contexts: Readonly<Record<string, SavedContext>>;
 }
 
+/** The user of a container may have no home at all. */
+function home(): string {
+  try {
+    return homedir();
+  } catch {
+    return '/';
+  }
+}
+
 export const contextsFile = ({ env }: Context): string =>
-  env['CORRAL_CONFIG'] ?? join(env['XDG_CONFIG_HOME'] ?? join(homedir(), '.config'), 'corral', 'contexts.json');
+  env['CORRAL_CONFIG'] ?? join(env['XDG_CONFIG_HOME'] ?? join(home(), '.config'), 'corral', 'contexts.json');
 
 export async function readContexts(context: Context): Promise<SavedContexts> {
   const file = contextsFile(context);
