@@ -17,7 +17,7 @@ interface ScaleFlags {
 const configOption = ['--config <dir>', 'the mounted ConfigMap and Secrets of the chart', '/etc/corral'] as const;
 
 export function registerKubernetes(program: Command, context: Context): void {
-  const kubernetes = program.command('kubernetes').description('what the pods of the Helm chart run');
+  const kubernetes = program.command('kubernetes').description('start and scale the pods of the Helm chart');
   kubernetes
     .command('start')
     .argument('<pod>', 'the name of this pod, which decides its server id')
