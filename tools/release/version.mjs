@@ -4,11 +4,13 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 /** Files that are no manifests. Each has the version behind this text. */
-const mentions = {
-  'packages/cli/src/version.ts': "version = '",
-  'packages/server/src/version.ts': "corralVersion = '",
-  'docs/reference/openapi.json': '"version": "',
-};
+const mentions = [
+  ['packages/cli/src/version.ts', "version = '"],
+  ['packages/server/src/version.ts', "corralVersion = '"],
+  ['docs/reference/openapi.json', '"version": "'],
+  ['deploy/helm/corral/Chart.yaml', 'version: '],
+  ['deploy/helm/corral/Chart.yaml', 'appVersion: '],
+];
 
 /** @param {Record<string, Record<string, string> | string>} manifest @param {string} version */
 function setVersion(manifest, version) {
@@ -29,10 +31,10 @@ export function filesAt(root, version) {
   const read = (path) => readFileSync(join(root, path), 'utf8');
   const files = new Map();
   const current = JSON.parse(read('package.json')).version;
-  for (const [path, before] of Object.entries(mentions)) {
+  for (const [path, before] of mentions) {
     if (!read(path).includes(before + current))
       throw new Error(`${path} must have the version of package.json, ${current}`);
-    files.set(path, read(path).replace(before + current, before + version));
+    files.set(path, (files.get(path) ?? read(path)).replace(before + current, before + version));
   }
   const lock = { ...JSON.parse(read('package-lock.json')), version };
   for (const folder of Object.keys(lock.packages).filter((place) => !place.includes('node_modules'))) {

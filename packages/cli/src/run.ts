@@ -144,7 +144,9 @@ export async function makeProgram(argv: readonly string[], context: Context): Pr
 }
 
 const neverConnects = (command: Command): boolean =>
-  ['context', 'completion', 'cheat', 'explain', 'certs', 'users', 'init', 'health', 'sbom', 'kubernetes'].includes(command.name()) ||
+  ['context', 'completion', 'cheat', 'explain', 'certs', 'users', 'init', 'health', 'sbom', 'kubernetes'].includes(
+    command.name(),
+  ) ||
   (command.parent !== null && neverConnects(command.parent));
 
 function globalOptions(program: Command): void {
