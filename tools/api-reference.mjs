@@ -44,8 +44,8 @@ function parse(file) {
 function resolve(from, specifier) {
   const name = specifier === undefined ? '' : textOfLiteral(specifier);
   const isSource = from.includes('/src/');
-  const other = /^@corral\/(\w+)$/.exec(name)?.[1];
-  if (other !== undefined) return isSource ? at(other, 'src', 'index.ts') : at(other, 'dist', 'index.d.ts');
+  const [, other, entry = 'index'] = /^@corral\/(\w+)(?:\/(\w+))?$/.exec(name) ?? [];
+  if (other !== undefined) return isSource ? at(other, 'src', `${entry}.ts`) : at(other, 'dist', `${entry}.d.ts`);
   if (!name.startsWith('.')) return undefined;
   return join(dirname(from), name.replace(/\.[jt]s$/, isSource ? '.ts' : '.d.ts'));
 }

@@ -102,6 +102,7 @@ function linesOf(files: readonly string[]): string[][] {
   const logs = files.filter((name) => name.includes('log.'));
   const snapshot = files.find((name) => name.includes('snapshot.'))!;
   const node = `/h/${evilName}`;
+  const place = join(folder, `backups${evil}`);
   const asked = [
     'srvr', 'mntr', 'cons', 'conf', 'envi', 'ruok', 'wchs', 'watchers', 'sessions', 'top --count 1', 'ping --count 1',
     'doctor', 'cluster status', 'migrate plan', 'migrate status', 'migrate check',
@@ -177,6 +178,15 @@ function linesOf(files: readonly string[]): string[][] {
       '--file',
       join(folder, `users${evil}`),
     ]),
+    ['backup', 'run', place, '--admin', admin],
+    ['backup', 'list', place],
+    ['backup', 'verify', place],
+    ['backup', 'restore', place, '--data-dir', join(folder, `restored${evil}`)],
+    ['backup', 'prune', place, '--history', evil],
+    ['kubernetes', 'start', evil, '--config', place, '--data-dir', place, '--keys', place],
+    ['kubernetes', 'scale', evil, '--config', place],
+    ['health', place],
+    ['sbom', evil],
     ['context', 'add', evil, evil],
     ['context', 'use', evil],
     ['context', 'rm', evil],
