@@ -116,7 +116,8 @@ const whole = (text: string | undefined, fallback: number): number => Math.ceil(
 function sizeOf(text: string | undefined): number {
   if (text === undefined) return 1;
   const size = ensembleSizes.find((one) => String(one) === text);
-  if (size === undefined) throw new Error(`an ensemble to measure has ${ensembleSizes.join(', ')} servers, not ${text}`);
+  if (size === undefined)
+    throw new Error(`an ensemble to measure has ${ensembleSizes.join(', ')} servers, not ${text}`);
   return size;
 }
 
@@ -126,7 +127,8 @@ function kindsOf(values: Values): ServerKind[] {
   const serverKinds = allKindsOf(values);
   const names = values.servers?.split(',') ?? serverKinds;
   const unknown = names.find((name) => !serverKinds.some((kind) => kind === name));
-  if (unknown !== undefined) throw new Error(`${unknown} is none of the servers of this run: ${serverKinds.join(', ')}`);
+  if (unknown !== undefined)
+    throw new Error(`${unknown} is none of the servers of this run: ${serverKinds.join(', ')}`);
   return serverKinds.filter((kind) => names.includes(kind));
 }
 

@@ -87,7 +87,9 @@ async function syncFolder(path: string): Promise<void> {
 }
 
 /** All of a body; undefined as soon as it is larger than an object may be. */
-export async function bounded(body: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<Buffer<ArrayBuffer> | undefined> {
+export async function bounded(
+  body: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+): Promise<Buffer<ArrayBuffer> | undefined> {
   const chunks: Uint8Array[] = [];
   let bytes = 0;
   for await (const chunk of body) {
