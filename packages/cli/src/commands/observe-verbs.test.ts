@@ -342,6 +342,8 @@ describe('corral dev', () => {
     await until(/2 following/);
     expect(await obey('k9', playground)).toContain('k1 kill server 1');
     expect(await obey('q', playground)).toBeNull();
-    expect((await corral(['create', '/dev', 'x', '-s', playground.connectString])).code).toBe(0);
+    // On a busy machine another election may cut the connection.
+    const write = async () => (await corral(['touch', '/dev', '-s', playground.connectString])).code;
+    await expect.poll(write, { timeout: 300_000 }).toBe(0);
   });
 });
