@@ -45,7 +45,7 @@ export const t = strings({
   ],
   noBarriers: [
     'Simple barriers are not shown: they are found by their watches, which you may not see.',
-    '简单屏障要通过监听来识别，而您无权查看监听，所以这里没有显示。',
+    '简单屏障要通过监听来识别，而你无权查看监听，所以这里没有显示。',
   ],
   open: ['open', '已放行'],
   closed: ['closed', '未放行'],

@@ -21,7 +21,7 @@ const table = {
   explorerShort: ['Explorer', '探索器'],
   explorerPitch: [
     'Try it yourself: this lesson runs the code of the server in your browser, one packet at a time.',
-    '动手试一试：这一课在您的浏览器里运行服务器的代码，可以逐个查看数据包。',
+    '动手试一试：这一课在你的浏览器里运行服务器的代码，可以逐个查看数据包。',
   ],
   startLesson: ['Start the lesson', '开始这一课'],
   ownPage: ['Open on a page of its own', '在单独的页面打开'],
@@ -38,7 +38,7 @@ const table = {
   edit: ['Edit', '编辑'],
   reset: ['Reset', '还原'],
   editor: ['Code of the example; Ctrl+Enter runs it', '示例代码；按 Ctrl+Enter 运行'],
-  runsHere: ['Runs in your browser, on real servers in memory', '在您的浏览器里运行，服务器是真实的代码'],
+  runsHere: ['Runs in your browser, on real servers in memory', '在你的浏览器里运行，服务器是真实的代码'],
   running: ['Running…', '运行中…'],
   finished: ['Finished', '运行结束'],
   failed: ['Failed', '运行失败'],
