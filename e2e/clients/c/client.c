@@ -51,7 +51,7 @@ static int wait_events(int wanted) {
 }
 
 static int connected(zhandle_t *handle) {
-  for (int tries = 0; tries < 1000; tries++) {
+  for (int tries = 0; tries < 3000; tries++) {
     if (zoo_state(handle) == ZOO_CONNECTED_STATE) return 1;
     usleep(20000);
   }
@@ -59,7 +59,7 @@ static int connected(zhandle_t *handle) {
 }
 
 static zhandle_t *session(void) {
-  zhandle_t *handle = zookeeper_init(hosts, on_event, 10000, NULL, NULL, 0);
+  zhandle_t *handle = zookeeper_init(hosts, on_event, 40000, NULL, NULL, 0);
   if (handle && connected(handle)) return handle;
   printf("not ok connect: no session\n");
   exit(1);

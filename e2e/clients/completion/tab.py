@@ -36,14 +36,17 @@ env = {
 }
 
 
-def corral(*words):
-    subprocess.run(["node", CORRAL, *words], env={**env, "PATH": os.environ["PATH"]}, check=True, stdout=subprocess.DEVNULL)
+CREATE = """
+import { connect } from '@corral/client';
+const zk = await connect(process.env.CORRAL_SERVER);
+for (const path of process.argv.slice(1)) await zk.create(path);
+await zk.close();
+"""
 
 
 def prepare():
-    corral("create", "/tab", "")
-    for name in NAMES:
-        corral("create", f"/tab/{name}", "")
+    paths = ["/tab", *(f"/tab/{name}" for name in NAMES)]
+    subprocess.run(["node", "--input-type=module", "-e", CREATE, *paths], cwd=os.path.dirname(CORRAL), env=env, check=True)
     with open(os.path.join(folder, "corral"), "w") as file:
         file.write(
             f"""#!/bin/sh

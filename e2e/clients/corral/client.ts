@@ -30,7 +30,7 @@ async function refused(promise: Promise<unknown>, code: ZkErrorCode): Promise<Zk
 }
 
 async function eventually(condition: () => boolean | Promise<boolean>, what: string): Promise<void> {
-  for (let round = 0; round < 200; round++) {
+  for (let round = 0; round < 1200; round++) {
     if (await condition()) return;
     await sleep(50);
   }

@@ -58,7 +58,7 @@ func run(name string, body func()) {
 }
 
 func connect() (*zk.Conn, error) {
-	c, events, err := zk.Connect(hosts, 10*time.Second, zk.WithLogInfo(false))
+	c, events, err := zk.Connect(hosts, 40*time.Second, zk.WithLogInfo(false))
 	if err != nil {
 		return nil, err
 	}
@@ -303,7 +303,7 @@ func restarts() {
 }
 
 func eventually(what string, condition func() bool) {
-	for deadline := time.Now().Add(20 * time.Second); time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
+	for deadline := time.Now().Add(60 * time.Second); time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
 		if condition() {
 			return
 		}

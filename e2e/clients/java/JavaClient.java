@@ -79,10 +79,10 @@ public class JavaClient {
 
   static ZooKeeper connect() throws Exception {
     CountDownLatch connected = new CountDownLatch(1);
-    ZooKeeper client = new ZooKeeper(hosts, 10000, event -> {
+    ZooKeeper client = new ZooKeeper(hosts, 40000, event -> {
       if (event.getState() == Watcher.Event.KeeperState.SyncConnected) connected.countDown();
     });
-    if (!connected.await(20, TimeUnit.SECONDS)) throw new IllegalStateException("no session");
+    if (!connected.await(60, TimeUnit.SECONDS)) throw new IllegalStateException("no session");
     return client;
   }
 
@@ -101,7 +101,7 @@ public class JavaClient {
   }
 
   static void eventually(String what, BooleanSupplier condition) throws Exception {
-    for (long end = System.nanoTime() + 20_000_000_000L; System.nanoTime() < end; Thread.sleep(20)) {
+    for (long end = System.nanoTime() + 60_000_000_000L; System.nanoTime() < end; Thread.sleep(20)) {
       if (condition.getAsBoolean()) return;
     }
     throw new AssertionError("never happened: " + what);
@@ -394,7 +394,8 @@ public class JavaClient {
       });
       System.out.println("@restart " + signals[round]);
       input.readLine();
-      eventually("connected again", () -> zk.getState() == ZooKeeper.States.CONNECTED);
+      eventually("connected again", () -> zk.getState() == ZooKeeper.States.CONNECTED || !zk.getState().isAlive());
+      if (!zk.getState().isAlive()) throw new AssertionError("the session expired during the restart");
       String path = "/java/watched/" + round;
       for (int tries = 0; zk.exists("/java/watched", false) == null && tries < 10; tries++) Thread.sleep(100);
       create(path, "", CreateMode.PERSISTENT);

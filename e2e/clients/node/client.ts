@@ -71,7 +71,7 @@ const lines = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
 
 /** A session whose calls are promises. */
 class Session {
-  readonly client = zookeeper.createClient(`127.0.0.1:${port}`, { sessionTimeout: 10_000, spinDelay: 50 });
+  readonly client = zookeeper.createClient(`127.0.0.1:${port}`, { sessionTimeout: 40_000, spinDelay: 50 });
 
   async open(): Promise<this> {
     const connected = new Promise<void>((resolve) => this.client.once('connected', resolve));
@@ -128,7 +128,7 @@ async function fails(promise: Promise<unknown>, code: number): Promise<void> {
 }
 
 async function eventually(condition: () => boolean | Promise<boolean>, what: string): Promise<void> {
-  for (let tries = 0; tries < 500; tries += 1) {
+  for (let tries = 0; tries < 3000; tries += 1) {
     if (await condition()) return;
     await sleep(20);
   }

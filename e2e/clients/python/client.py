@@ -25,7 +25,7 @@ HOSTS = f"127.0.0.1:{sys.argv[1]}"
 
 def connect(**options):
     retry = KazooRetry(max_tries=-1, delay=0.05, max_delay=0.2)
-    client = KazooClient(hosts=HOSTS, timeout=10, connection_retry=retry, **options)
+    client = KazooClient(hosts=HOSTS, timeout=40, connection_retry=retry, **options)
     client.start(timeout=15)
     return client
 

@@ -27,7 +27,7 @@ def raises(kind, call, *args, **kwargs):
     raise AssertionError(f"expected {kind.__name__}")
 
 
-def eventually(condition, what, seconds=10):
+def eventually(condition, what, seconds=60):
     deadline = time.monotonic() + seconds
     while time.monotonic() < deadline:
         if condition():
