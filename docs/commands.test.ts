@@ -16,9 +16,17 @@ it('has a row for every test and measurement of package.json', () => {
 });
 
 it('says which of them .ci/run has', () => {
-  const parts = [...read('.ci/run').matchAll(/^(?:part|waiting|computing) .*\bnpm (?:run )?([\w:]+)/gm)].map(
+  const parts = [...read('.ci/run').matchAll(/^(?:part|meanwhile|waiting|computing) .*\bnpm (?:run )?([\w:]+)/gm)].map(
     ([, name]) => name,
   );
   const inCi = rows.filter(([, , isRun]) => isRun === 'yes').map(([, name]) => name);
   expect(inCi.sort()).toEqual([...new Set(parts)].filter((name) => name !== 'build').sort());
+});
+
+it('has the same parts in .ci/run and in the workflow', () => {
+  const names = (text: string) => [...text.matchAll(/'([^']+)'|\w+/g)].map(([word, quoted]) => quoted ?? word);
+  const parts = [...read('.ci/run').matchAll(/^(?:part|meanwhile|waiting|computing) ('[^']+'|\w+)/gm)];
+  const asked = [...read('.github/workflows/ci.yml').matchAll(/(?:parts:|run: \.ci\/run) ([^$\n]+)$/gm)];
+  const inWorkflow = ['install', 'build', ...asked.flatMap(([, text]) => names(text))];
+  expect(inWorkflow.sort()).toEqual(parts.flatMap(([, text]) => names(text)).sort());
 });

@@ -18,6 +18,8 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 const guide = (await readdir(join(root, 'docs', 'guide'))).map((name) => `docs/guide/${name}`);
 const pages = ['README.md', 'README.zh-CN.md', ...guide].filter((name) => name.endsWith('.md'));
 
+const comments = /(?:^| +)(?:#|\/\/) .*$/gm;
+
 interface Example {
   readonly line: number;
   readonly language: 'sh' | 'js';
@@ -98,10 +100,18 @@ async function run({ language, code }: Pick<Example, 'language' | 'code'>): Prom
   return output;
 }
 
+/** A translation that differs from its twin only in the comments shares a run with it. */
+const runs = new Map<string, { names: string[]; examples: Example[] }>();
+for (const page of pages) {
+  const examples = examplesOf(await readFile(join(root, page), 'utf8'));
+  if (examples.length === 0) continue;
+  const key = JSON.stringify(examples.map(({ code, prints }) => [code.replaceAll(comments, ''), prints]));
+  runs.set(key, { names: [...(runs.get(key)?.names ?? []), page], examples });
+}
+
 describe('the examples of', () => {
-  for (const page of pages) {
-    it(`${page} do what they say`, async () => {
-      const examples = examplesOf(await readFile(join(root, page), 'utf8'));
+  for (const { names, examples } of runs.values()) {
+    it(`${names.join(' and ')} do what they say`, async () => {
       for (const example of examples) {
         const output = await run(example);
         if (example.prints !== undefined) expect(output.trim(), `line ${example.line}`).toBe(example.prints.trim());

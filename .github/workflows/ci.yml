@@ -28,7 +28,7 @@ jobs:
         with:
           node-version: ${{ matrix.node }}
           cache: npm
-      - run: .ci/run lint 'npm test' 'packed client'
+      - run: .ci/run lint 'npm test'
 
   system:
     name: ${{ matrix.name }}
@@ -39,13 +39,19 @@ jobs:
       matrix:
         include:
           - name: simulation
-            parts: simulation 'power loss' mutants
-          - name: hostile clients and members
-            parts: fuzz 'greedy clients' 'greedy clients of an ensemble' 'fuzz between members'
+            parts: simulation 'simulation with threads' 'power loss' mutants
+          - name: hostile clients
+            parts: fuzz 'fuzz with threads' 'fuzz behind TLS' 'fuzz of the HTTP API' 'greedy clients' 'greedy clients of an ensemble'
+          - name: hostile members
+            parts: "'fuzz between members' 'fuzz between members behind TLS'"
           - name: faults
             parts: "'kill test' 'fault test'"
           - name: Apache ZooKeeper and other clients
-            parts: differential interop
+            parts: differential 'interop 1' 'interop 2'
+          - name: console and site
+            parts: browser
+          - name: artefacts
+            parts: artefacts
     # Root, as the tests install packages and make network namespaces.
     container:
       image: node:22-bookworm
@@ -53,5 +59,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - run: apt-get update && apt-get install -y default-jdk-headless maven golang python3-venv iproute2
+      - uses: mamba-org/setup-micromamba@v2
+        if: matrix.name == 'artefacts'
       - run: .ci/run ${{ matrix.parts }}
         shell: bash

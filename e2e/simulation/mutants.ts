@@ -2,7 +2,7 @@
 // runs random seeds until one finds it. The table of docs/simulation-mutants.md says how many that took; exit status 1 when
 // a mutant takes five times as many, and over 20,000.
 //
-//   npm run sim:mutants -- [--mutant A14]... [--seeds 20000] [--jobs 2] [--write]
+//   npm run sim:mutants -- [--mutant A14]... [--every 3] [--seeds 20000] [--jobs 2] [--write]
 
 import { runSeed } from '@corral/sim';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -18,18 +18,26 @@ import { readOptions } from '../lib/options.ts';
 
 const page = join(root, 'docs', 'simulation-mutants.md');
 const known = documented(readFileSync(page, 'utf8'));
-const values = readOptions(import.meta.url, {
-  mutant: { type: 'string', multiple: true, default: mutantNames().filter((name) => known.get(name) !== null) },
-  seeds: { type: 'string' },
-  jobs: { type: 'string', default: `${availableParallelism()}` },
-  write: { type: 'boolean', default: false },
-});
+const values = readOptions(
+  import.meta.url,
+  {
+    mutant: { type: 'string', multiple: true, default: mutantNames().filter((name) => known.get(name) !== null) },
+    every: { type: 'string', default: '1' },
+    seeds: { type: 'string' },
+    jobs: { type: 'string', default: `${availableParallelism()}` },
+    write: { type: 'boolean', default: false },
+  },
+  ({ every }) => {
+    if (!/^[1-9]\d*$/.test(every)) throw new Error(`--every ${every}: expected a whole number from 1`);
+  },
+);
+const chosen = values.mutant.filter((_, at) => at % Number(values.every) === 0);
 const started = performance.now();
 const rows = new Map<string, Hunt>();
 let failed = 0;
 
 const lab = new MutantLab();
-await share(values.mutant, Number(values.jobs), async (name) => {
+await share(chosen, Number(values.jobs), async (name) => {
   try {
     const row = await hunt(name);
     rows.set(name, row);
@@ -41,8 +49,8 @@ await share(values.mutant, Number(values.jobs), async (name) => {
 });
 lab.close();
 if (values.write) writeFileSync(page, withTable(readFileSync(page, 'utf8'), tableOf(new Map([...known, ...rows]))));
-console.log(`${values.mutant.length} mutants in ${((performance.now() - started) / 1000).toFixed(0)} s`);
-console.log(`${values.mutant.length - failed} passed, ${failed} failed`);
+console.log(`${chosen.length} mutants in ${((performance.now() - started) / 1000).toFixed(0)} s`);
+console.log(`${chosen.length - failed} passed, ${failed} failed`);
 process.exitCode = failed === 0 ? 0 : 1;
 
 /** A seed that breaks a rule with the mutant and none without it. */
