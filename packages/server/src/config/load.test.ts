@@ -52,6 +52,14 @@ describe('a wrong value', () => {
     ]);
   });
 
+  it('of an unknown argument is not taken for the configuration file', () => {
+    expect(problemsOf(() => load(['--datadir', './data', '--wrong', '--client-port', 'x']))).toEqual([
+      '--datadir: unknown argument; corral server --help lists them',
+      '--wrong: unknown argument; corral server --help lists them',
+      '--client-port: clientPort=x: expected a port number from 0 to 65535',
+    ]);
+  });
+
   it('is a problem where something required is missing', () => {
     expect(problemsOf(() => load(['zoo.cfg'], { '/srv/zoo.cfg': 'tickTime=2000' }))).toEqual([
       '/srv/zoo.cfg: dataDir: required',

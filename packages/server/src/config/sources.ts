@@ -170,6 +170,8 @@ function parseArguments(argv: readonly string[], problems: string[]): Arguments 
     const row = rows.find(([, setting]) => setting.flag === flag);
     if (row === undefined && flag !== '--config') {
       problems.push(`${flag}: unknown argument; corral server --help lists them`);
+      // Its value is not the configuration file, and a complaint about that file would hide the real mistake.
+      if (equals < 0 && /^[^-]/.test(argv[at + 1] ?? '')) at++;
       continue;
     }
     const value = equals < 0 ? argv[++at] : argument.slice(equals + 1);
