@@ -40,6 +40,15 @@ describe('corral import-zk', () => {
     await server.stop();
   });
 
+  it('does not suggest a standalone start on the data of a member, which would be refused', async () => {
+    const member = path.join(folder, 'member');
+    fs.cpSync(healthy, member, { recursive: true });
+    for (const name of ['currentEpoch', 'acceptedEpoch']) fs.writeFileSync(path.join(member, 'version-2', name), '0');
+    const { code, err } = await corral(['import-zk', member, data]);
+    expect({ code, err }).toMatchObject({ code: 0, err: expect.stringContaining('delete currentEpoch') });
+    expect(err).not.toContain('corral server --data-dir');
+  });
+
   it('asks for the logs when they are in a directory of their own', async () => {
     const [snapshots, logs] = [path.join(folder, 'data-only'), path.join(folder, 'logs')];
     fs.cpSync(healthy, snapshots, { recursive: true });

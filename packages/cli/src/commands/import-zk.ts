@@ -79,6 +79,10 @@ async function importZk(
     text: () => lines(plan.copies.map(({ to: file }) => file)),
   });
   context.stderr.write(`${counted(value.files, 'file')}, as of ${value.zxid}${dryRun ? '; nothing was copied' : ''}\n`);
-  if (!dryRun)
-    context.stderr.write(`next: corral server --data-dir ${to.dataDir}, or dataDir=${to.dataDir} in zoo.cfg\n`);
+  if (dryRun) return;
+  // No server serves the data of a member alone.
+  const next = plan.copies.some(({ to: file }) => file.endsWith('currentEpoch'))
+    ? `dataDir=${to.dataDir} in the zoo.cfg of this member; for a standalone server, delete currentEpoch and acceptedEpoch in the copy`
+    : `corral server --data-dir ${to.dataDir}, or dataDir=${to.dataDir} in zoo.cfg`;
+  context.stderr.write(`next: ${next}\n`);
 }
