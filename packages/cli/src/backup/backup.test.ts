@@ -5,18 +5,10 @@ import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync, rmSync, statS
 import { basename, dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it, vi } from 'vitest';
-import { Scene, failing } from '../testing/backups.ts';
+import { Scene, failing, moment } from '../testing/backups.ts';
 import { readCatalogue } from './catalogue.ts';
 import { openStore } from './place.ts';
 import { prune } from './prune.ts';
-
-/** A moment that is later than all before it, and earlier than all after it. */
-async function moment(): Promise<string> {
-  await sleep(3);
-  const now = new Date().toISOString();
-  await sleep(3);
-  return now;
-}
 
 const eventually = (holds: () => Promise<void> | void) => vi.waitFor(holds, { timeout: 300_000, interval: 20 });
 
@@ -216,6 +208,40 @@ describe('another history in the same place', () => {
     expect(await scene.backup('prune', '--history', history)).toMatchObject(failing(2, 'confirm with -y'));
     await scene.backup('prune', '--history', history, '-y');
     expect(await scene.restoredValue()).toBe('filler');
+  });
+});
+
+describe("a leader's clock that goes back", () => {
+  async function anHourAhead(work: () => Promise<unknown>): Promise<void> {
+    const { now } = Date;
+    const clock = vi.spyOn(Date, 'now').mockImplementation(() => now() + 3_600_000);
+    await work().finally(() => clock.mockRestore());
+  }
+
+  it('makes a moment ambiguous, which is refused', async () => {
+    const scene = await Scene.begin();
+    await scene.ship();
+    const zxid = await scene.set('long ago');
+    await anHourAhead(() => scene.set('at a wrong time'));
+    await scene.set('good');
+    await scene.ship();
+    const time = await moment();
+    await scene.set('bad');
+    await scene.ship();
+    expect(await scene.restore('--time', time)).toMatchObject(failing(1, `came twice, first after ${zxid}`));
+  });
+
+  it('together with its data begins one new history, and goes on with that', async () => {
+    const scene = await Scene.begin();
+    const copy = join(scene.dir, 'copy');
+    cpSync(join(scene.dataDir, 'version-2'), join(copy, 'version-2'), { recursive: true });
+    rmSync(join(copy, 'version-2', 'newestLog'));
+    await anHourAhead(() => scene.set('undone').then(() => scene.ship()));
+    await scene.stop();
+    await scene.start({ dataDir: copy });
+    expect((await scene.ship()).err).toContain('were set back');
+    await scene.set('new');
+    expect((await scene.ship()).err).toBe('');
   });
 });
 

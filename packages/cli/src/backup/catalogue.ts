@@ -37,6 +37,10 @@ export const endOf = (chain: Chain): Position => chain.segments.at(-1)?.to ?? ch
 /** The time up to which a chain is known to be complete. */
 export const endTimeOf = (chain: Chain): number => Math.max(chain.time, chain.segments.at(-1)?.time ?? 0);
 
+/** The chains of one history in the order of their snapshots, which no clock can disturb. */
+export const chainsOf = (chains: readonly Chain[], history: string): Chain[] =>
+  chains.filter((chain) => chain.history === history).sort((a, b) => a.from.zxid - b.from.zxid);
+
 export async function readCatalogue(store: Store): Promise<Catalogue> {
   const folders = new Map<string, string[]>();
   for (const key of await store.list()) {

@@ -2,8 +2,8 @@
 
 import { formatZxid } from '@corral/protocol';
 import { UsageError } from '../exit-codes.ts';
-import { endOf, endTimeOf } from './catalogue.ts';
-import type { Catalogue, Chain } from './catalogue.ts';
+import { chainsOf, endOf, endTimeOf } from './catalogue.ts';
+import type { Catalogue, Chain, Folder } from './catalogue.ts';
 
 /** Without a zxid and a time: the newest state. */
 export interface Point {
@@ -28,11 +28,7 @@ export function chainFor({ chains, others }: Catalogue, point: Point): Chain {
     throw new UsageError(`this place holds the histories ${all.join(', ')}: choose one with --history; ${listed}`);
   const chain = found.at(0);
   if (isNewest) {
-    // The name of a folder has whole seconds.
-    const since = (chain?.time ?? 0) - 1000;
-    const hidden = [...chains, ...damaged].find(
-      (one) => one.history === histories[0] && one.time > since && hidesEnd(one),
-    );
+    const hidden = [...chains, ...damaged].find((one) => one.history === histories[0] && mayGoBeyond(one, chain));
     if (hidden) throw new Error(`${hidden.problem}, so the newest state is not known: name a --zxid; ${listed}`);
   }
   if (chain !== undefined) return chain;
@@ -40,16 +36,25 @@ export function chainFor({ chains, others }: Catalogue, point: Point): Chain {
   throw new Error(`the backup does not cover ${asked}; ${listed}, and without --zxid and --time you get the newest`);
 }
 
-/** A damaged snapshot hides nothing, and an older one may stand in for it. */
-const hidesEnd = (one: Chain | Catalogue['others'][number]): boolean =>
-  !('spare' in one) || one.spare.some(({ to }) => to.zxid > endOf(one).zxid);
-
-export const chainsOf = (chains: readonly Chain[], history: string): Chain[] =>
-  chains.filter((chain) => chain.history === history);
+/** Without a manifest there is only the name of the folder, which has whole seconds. */
+function mayGoBeyond(one: Chain | Folder, chosen: Chain | undefined): boolean {
+  if (chosen === undefined) return true;
+  return 'spare' in one ? one.spare.some(({ to }) => to.zxid > endOf(chosen).zxid) : one.time > chosen.time - 1000;
+}
 
 /** Whether a chain has every transaction up to the snapshot of a later one. */
 export const leadsTo = (chain: Chain, next: Chain): boolean =>
   chain.from.zxid <= next.from.zxid && endOf(chain).zxid >= next.from.zxid;
+
+/** A chain, and the later ones that continue it without a gap. */
+export function onwardsFrom(chains: readonly Chain[], first: Chain): Chain[] {
+  const route = [first];
+  for (const next of chains) {
+    const last = route.at(-1)!;
+    if (leadsTo(last, next) && endOf(next).zxid > endOf(last).zxid) route.push(next);
+  }
+  return route;
+}
 
 function within(chains: readonly Chain[], { zxid, time }: Point): Chain | undefined {
   if (zxid !== undefined) return chains.findLast((chain) => chain.from.zxid <= zxid && zxid <= endOf(chain).zxid);

@@ -9,7 +9,7 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { appendRecord, logFileHeader } from '@corral/core';
 import { JuteWriter } from '@corral/protocol';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { Scene, failing } from '../testing/backups.ts';
+import { Scene, failing, moment } from '../testing/backups.ts';
 import { hashOf, recordsIn } from './objects.ts';
 import { txnOf } from './source.ts';
 import { objectBytesMax } from './store.ts';
@@ -165,6 +165,38 @@ describe('a server', () => {
     expect(await scene.restoredValue()).toBe('b');
   });
 
+  async function snapshotDated(scene: Scene, time: number): Promise<void> {
+    const admin = await liar(scene, 'txn_log', (one) => (one.headers['server_time'] = String(time)));
+    const ran = await scene.backup('run', '--admin', admin, '--snapshot-every', '1ms');
+    expect(ran).toMatchObject(failing(0, 'snapshot at'));
+  }
+
+  it('whose clock is behind does not bring a later transaction into a restore', async () => {
+    const scene = await Scene.begin();
+    await scene.ship();
+    const behind = Date.parse(await moment());
+    await scene.set('good');
+    const time = await moment();
+    await scene.set('bad');
+    await snapshotDated(scene, behind);
+    await scene.set('later');
+    await scene.ship();
+    expect(await scene.restoredValue('--time', time)).toBe('good');
+  });
+
+  it('whose clock is ahead keeps no transaction out of a restore, and puts off no snapshot', async () => {
+    const scene = await Scene.begin();
+    await scene.ship();
+    await snapshotDated(scene, Date.now() + 365 * 86_400_000);
+    await scene.set('good');
+    const time = await moment();
+    await scene.set('bad');
+    expect((await scene.ship()).err).toContain('snapshot at');
+    await scene.set('last');
+    expect((await scene.ship()).err).toBe('');
+    expect([await scene.restoredValue('--time', time), await scene.restoredValue()]).toEqual(['good', 'last']);
+  });
+
   it('of another ensemble among the members is refused', async () => {
     const [scene, other] = [await Scene.begin(), await Scene.begin()];
     const ran = await scene.backup('run', '--admin', `${scene.admin},${other.admin}`);
@@ -196,7 +228,9 @@ describe('a bucket', () => {
     const at = await listen((request, response) => {
       requests++;
       const isGet = request.method === 'GET' && request.url?.includes('?') === false;
-      request.resume().on('end', () => response.writeHead(isGet ? 404 : status).end('<ListBucketResult/>'));
+      request
+        .resume()
+        .on('end', () => response.writeHead(isGet ? 404 : status).end('<ListBucketResult></ListBucketResult>'));
     });
     const env = { ...keys, AWS_ENDPOINT_URL: `http://${at}` };
     const run = () => scene.corral(['backup', 'run', 's3://bucket', '--admin', scene.admin], { env });
@@ -204,6 +238,18 @@ describe('a bucket', () => {
     expect(requests).toBe(3);
     status = 200;
     expect(await run()).toMatchObject(failing(1, 'does not keep'));
+  });
+
+  it.each([
+    ['a web page', '<html>Please log in</html>', 'not a list of objects'],
+    ['a part of a list', '<ListBucketResult><Contents><Key>chain-</Key></Contents>', 'not a list of objects'],
+    ['an empty list', '<ListBucketResult></ListBucketResult>\n', 'does not keep'],
+  ])('that answers everything with %s does not pass for a backup', async (_, page, problem) => {
+    const scene = await Scene.begin();
+    const at = await listen((request, response) => request.resume().on('end', () => response.end(page)));
+    const env = { ...keys, AWS_ENDPOINT_URL: `http://${at}` };
+    const ran = await scene.corral(['backup', 'run', 's3://bucket', '--admin', scene.admin], { env });
+    expect([ran.code > 0, ran.out, ran.err]).toEqual([true, '', expect.stringContaining(problem)]);
   });
 
   it('and the rest of the command line are checked, without repeating a secret', async () => {

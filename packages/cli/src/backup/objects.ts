@@ -39,7 +39,7 @@ export interface Manifest {
   readonly source: string;
   /** Of the snapshot. */
   readonly from: Position;
-  /** The server's clock just after the snapshot, in ms since 1970. */
+  /** The server's clock just after the snapshot, or the time of its last transaction if that is later; in ms since 1970. */
   readonly time: number;
   /** How the server read the owners of nodes. */
   readonly ttlNodes: (typeof ttlModes)[number];

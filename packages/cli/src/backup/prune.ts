@@ -1,8 +1,7 @@
 // Retention. A chain needs no other one, so only whole chains are removed, and never the last one of a history.
 
-import { endOf, endTimeOf } from './catalogue.ts';
+import { chainsOf, endOf, endTimeOf } from './catalogue.ts';
 import type { Catalogue, Chain, Folder } from './catalogue.ts';
-import { chainsOf } from './choose.ts';
 import { contentsOf, partKeysOf } from './replay.ts';
 import { Damaged } from './store.ts';
 import type { Store } from './store.ts';

@@ -9,9 +9,9 @@ import type { RestoredState } from '@corral/core';
 import { epochMax, epochOf, formatZxid, systemPaths, zxidOf, zxidZero } from '@corral/protocol';
 import type { SessionId, Zxid } from '@corral/protocol';
 import { UsageError } from '../exit-codes.ts';
-import { endOf, readCatalogue } from './catalogue.ts';
+import { chainsOf, endOf, readCatalogue } from './catalogue.ts';
 import type { Chain } from './catalogue.ts';
-import { chainFor, chainsOf, leadsTo } from './choose.ts';
+import { chainFor, leadsTo, onwardsFrom } from './choose.ts';
 import type { Point } from './choose.ts';
 import { hashOf } from './objects.ts';
 import { digestProblem, loadSnapshot, replay } from './replay.ts';
@@ -77,7 +77,9 @@ function epochFor(chains: readonly Chain[], history: string, given: number | und
 /** The time is that of the last transaction, or of the snapshot. */
 async function stateAt(restoring: Restoring, chains: readonly Chain[], chain: Chain, point: Point) {
   const { zxid = Infinity, time: until = Infinity } = point;
-  const { state, route } = await soundSnapshot(restoring, chains, [chain]);
+  // The time of a snapshot is that of any member's clock, so the moment may lie in a later chain.
+  const ahead = until === Infinity ? [chain] : onwardsFrom(chains, chain);
+  const { state, route } = await soundSnapshot(restoring, chains, ahead);
   let { time } = chain;
   const segments = route.flatMap((one) => one.segments).filter(({ from }) => from.zxid < zxid);
   await replay(restoring, state, segments, (header) => {
@@ -92,6 +94,8 @@ async function stateAt(restoring: Restoring, chains: readonly Chain[], chain: Ch
   const reached = formatZxid(state.tree.lastZxid);
   if (zxid !== Infinity && state.tree.lastZxid !== zxid)
     throw new Error(`this history has no transaction ${formatZxid(zxid)}; the last one before it is ${reached}`);
+  if (until !== Infinity && segments.some((later) => later.to.zxid > state.tree.lastZxid && later.time <= until))
+    throw new Error(`the leader's clock went back, so that moment came twice, first after ${reached}: name a --zxid`);
   return { state, time };
 }
 

@@ -71,6 +71,9 @@ async function patiently(url: Parameters<typeof fetch>[0], init: RequestInit, ke
       const { status, headers, body } = await fetch(url, { ...init, redirect: 'manual' });
       const bytes = await bounded((body ?? []) as AsyncIterable<Uint8Array>);
       if (bytes === undefined) throw new Damaged(`the answer for ${key || 'the list of objects'} is too large`);
+      // The library takes any other page for an empty bucket, and a part of a list for the whole.
+      if (key === '' && status === 200 && !bytes.includes('</ListBucketResult>'))
+        throw new Error('the answer is not a list of objects');
       if (isLast || (status < 500 && status !== 429))
         return new Response(bytes.length === 0 ? null : bytes, { status, headers });
     } catch (error) {

@@ -2,16 +2,27 @@
 // or cannot be continued. Every step leaves a valid backup, so the program may be killed at any time.
 
 import { SnapshotReader, logFileHeader } from '@corral/core';
-import type { SnapshotSummary } from '@corral/core';
+import type { LogRecord, SnapshotSummary } from '@corral/core';
 import { byteText, counted, formatZxid } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
 import { pause } from '../time.ts';
-import { endOf, readCatalogue } from './catalogue.ts';
+import { chainsOf, endOf, readCatalogue } from './catalogue.ts';
 import type { Chain } from './catalogue.ts';
-import { hashOf, isTime, newChainId, positionOf, positionText, putManifest, putPacked, unmarked } from './objects.ts';
+import {
+  getChecked,
+  hashOf,
+  isTime,
+  newChainId,
+  positionOf,
+  positionText,
+  putManifest,
+  putPacked,
+  unmarked,
+} from './objects.ts';
 import type { Position } from './objects.ts';
 import { SourceFailed, failure, openSnapshot, orFailure, readPage, txnOf } from './source.ts';
 import type { Page, Source } from './source.ts';
+import { Damaged } from './store.ts';
 import type { Store } from './store.ts';
 
 export interface Shipping {
@@ -38,26 +49,32 @@ export async function ship(shipping: Shipping, known?: Chain): Promise<Chain> {
       : await newestChain(shipping, source);
   const catchUp = (behind: Chain): Promise<Outcome> => bestOutcome(servers, (one) => extend(shipping, one, behind));
   const outcome = chain && (await catchUp(chain));
-  if (chain && outcome === 'current' && time - chain.time < shipping.snapshotEveryMs) return chain;
-  // Names are derived, so that two shippers agree on them.
+  // A snapshot that a wrong clock has dated in the future must not put off the next one.
+  if (chain && outcome === 'current' && Math.abs(time - chain.time) < shipping.snapshotEveryMs) return chain;
   let history = chain?.history ?? source.slice(0, 8);
   if (chain && outcome === 'foreign') {
-    history = hashOf(chain.id, 8);
+    history = historyAfter(chain);
     say(`the servers were set back, or are a copy: they do not continue history ${chain.history}; ${history} begins`);
   } else if (chain && outcome === 'lost') {
     say(`no server has the log after ${formatZxid(endOf(chain).zxid)} any more: the backup has a gap from there on`);
   }
-  const begun = await firstSuccess(servers, (one) => begin(shipping, one, { source, history }));
-  // Now the chains overlap, so no moment lies between them.
-  if (chain && outcome === 'current') await catchUp(chain);
+  // The old chain reaches the snapshot before the new one exists, so no moment ever lies between them.
+  const overlap = async () => chain && outcome === 'current' && catchUp(chain);
+  const begun = await firstSuccess(servers, (one) => begin(shipping, one, { source, history }, overlap));
   if ((await catchUp(begun)) !== 'current')
     throw new Error('the servers do not continue their own snapshot; try again');
   return begun;
 }
 
+/** It is derived, so that two shippers agree on it, and so that the order of histories needs no clock. */
+const historyAfter = ({ id }: Chain): string => hashOf(id, 8);
+
 async function newestChain({ store, say }: Shipping, source: string): Promise<Chain | undefined> {
   const { chains } = await readCatalogue(store);
-  const own = chains.findLast((chain) => chain.source === source);
+  const histories = new Set(chains.map(({ history }) => history));
+  const ended = new Set(chains.filter((chain) => histories.has(historyAfter(chain))).map(({ history }) => history));
+  const latest = chains.findLast((chain) => chain.source === source && !ended.has(chain.history));
+  const own = latest && chainsOf(chains, latest.history).at(-1);
   if (own === undefined && chains.length > 0)
     say(`these servers are new to this backup, restored or replaced: history ${source.slice(0, 8)} begins`);
   // Missing segments are shipped again, but a part of a snapshot cannot be.
@@ -133,6 +150,11 @@ function outcomeOf({ reach, anchor }: Page, { mark }: Position): Outcome {
   return positionOf(anchor).mark === mark ? 'current' : 'foreign';
 }
 
+function timeOf(server: Source, record: LogRecord): number {
+  const { time } = orFailure(server, () => txnOf(record)).header;
+  return isTime(time) ? time : 0;
+}
+
 /** Ships what the server had decided when it was first asked, so that it ends under any load. */
 async function extend({ store }: Shipping, server: Source, chain: Chain): Promise<Outcome> {
   for (let goal: Zxid | undefined; goal === undefined || endOf(chain).zxid < goal;) {
@@ -141,9 +163,7 @@ async function extend({ store }: Shipping, server: Source, chain: Chain): Promis
     const [outcome, last] = [outcomeOf(page, from), page.records.at(-1)];
     if (outcome !== 'current' || last === undefined) return outcome;
     goal ??= page.lastZxid;
-    const to = positionOf(last);
-    const told = orFailure(server, () => txnOf(last)).header.time;
-    const time = isTime(told) ? told : 0;
+    const [to, time] = [positionOf(last), timeOf(server, last)];
     const log = Buffer.concat([logFileHeader(), page.bytes.subarray(page.records[0].offset)]);
     const key = await putPacked(store, `${chain.id}/log.${positionText(from)}.${positionText(to)}.${time}`, log);
     if ((await store.get(chain.manifestKey)) === undefined) {
@@ -155,17 +175,22 @@ async function extend({ store }: Shipping, server: Source, chain: Chain): Promis
   return 'current';
 }
 
-async function begin(shipping: Shipping, given: Source, names: Pick<Chain, 'source' | 'history'>): Promise<Chain> {
-  const { store, say } = shipping;
-  const { source, history } = names;
+async function begin(
+  { store, say }: Shipping,
+  given: Source,
+  { source, history }: Pick<Chain, 'source' | 'history'>,
+  beforeManifest: () => Promise<unknown>,
+): Promise<Chain> {
   const ended = new AbortController();
   const server = { ...given, signal: AbortSignal.any([given.signal, ended.signal]) };
   const keys: string[] = [];
   try {
     const { zxid, body } = await openSnapshot(server);
     // A member without a quorum gives snapshots too, and they may hold transactions that will be undone.
-    const { reach, anchor, time, ttlNodes } = await pageAfter(server, zxid, source);
+    const { reach, anchor, time: now, ttlNodes } = await pageAfter(server, zxid, source);
     if (reach !== 'follows') throw failure(server, `its log does not continue its snapshot at ${formatZxid(zxid)}`);
+    // This member's clock may be behind the leader's, but a snapshot is never older than its content.
+    const time = Math.max(now, anchor ? timeOf(server, anchor) : 0);
     const id = newChainId(history, time);
     const summary = await inParts(server, body, async (part) => {
       keys.push(await putPacked(store, `${id}/snapshot.${String(keys.length).padStart(6, '0')}`, part));
@@ -177,10 +202,13 @@ async function begin(shipping: Shipping, given: Source, names: Pick<Chain, 'sour
       throw failure(server, `its snapshot is not the tree that its log records at ${formatZxid(zxid)}`);
     const from = anchor === undefined ? { zxid, mark: unmarked } : positionOf(anchor);
     const manifest = { source, from, time, ttlNodes, parts: keys.map((key) => key.slice(id.length + 1)) };
+    await beforeManifest();
     // From here on the parts stay: a manifest whose upload fails may have arrived all the same.
     const written = keys.splice(0);
     const manifestKey = await putManifest(store, id, manifest);
-    if ((await store.get(manifestKey)) === undefined) throw new Error('the place does not keep what it is given');
+    await getChecked(store, manifestKey).catch((error: unknown) => {
+      throw error instanceof Damaged ? new Error('the place does not keep what it is given') : error;
+    });
     say(`snapshot at ${formatZxid(zxid)}: ${counted(summary.nodes, 'node')}, ${byteText(summary.bytes)}`);
     return { id, history, ...manifest, manifestKey, keys: [...written, manifestKey], segments: [], spare: [] };
   } finally {

@@ -3,6 +3,7 @@
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from '@corral/client';
 import type { Client } from '@corral/client';
 import { startServer } from '@corral/server';
@@ -102,6 +103,14 @@ export class Scene {
     const exported = await this.corral(['export', `file:${out.trim()}#/value`]);
     return /"data": "(.*)"/.exec(exported.out)![1];
   }
+}
+
+/** A moment that is later than all before it, and earlier than all after it. */
+export async function moment(): Promise<string> {
+  await sleep(3);
+  const now = new Date().toISOString();
+  await sleep(3);
+  return now;
 }
 
 /** A result with this exit code, whose complaint has this text. */
