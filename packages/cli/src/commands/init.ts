@@ -1,8 +1,8 @@
 // corral init --ensemble 3: writes what several machines need to run an ensemble. Touches nothing but its
 // own folder, and no file that is there already. With --from, it writes what takes over the ZooKeeper of this machine.
 
-import { readdirSync } from 'node:fs';
-import { mkdir, rm, stat, writeFile } from 'node:fs/promises';
+import { existsSync, readdirSync } from 'node:fs';
+import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { Option } from 'commander';
 import type { Command } from 'commander';
@@ -11,6 +11,7 @@ import { UsageError } from '../exit-codes.ts';
 import { printJson, report } from '../output.ts';
 import { examples } from '../verb.ts';
 import { globalsOf } from '../with-client.ts';
+import type { Files } from '../init/machine.ts';
 import type { InitOptions } from '../init/plan.ts';
 
 interface InitFlags extends Omit<InitOptions, 'ensemble'> {
@@ -35,7 +36,7 @@ export function registerInit(program: Command, context: Context): void {
     .option('--data-dir <path>', 'dataDir on the machines', '/var/lib/corral')
     .option('--data-log-dir <path>', 'dataLogDir on the machines, when the log has a disk of its own')
     .option('--conf-dir <path>', 'where zoo.cfg goes on the machines', '/etc/corral')
-    .option('--install-dir <path>', 'the clone of Corral on the machines', '/opt/corral')
+    .option('--install-dir <path>', 'a clone that the machines run instead of the installed command')
     .option('--user <name>', 'the user it runs as', 'corral')
     .option('--reconfig', 'members can be changed while the ensemble runs (reconfigEnabled=true)')
     .option('--tls', 'clients need TLS and a certificate too, as members do')
@@ -71,13 +72,8 @@ async function takeOver(file: string, flags: InitFlags, command: Command, contex
   const { hostFiles, secretFile, summary } = await import('../takeover/files.ts');
   const host = examineHost(file, flags.jvmFlags);
   const files = hostFiles(host);
-  if (flags.force !== true) await refuseToOverwrite(flags.dir, [...files.keys()]);
-  await mkdir(flags.dir, { recursive: true });
-  for (const [name, content] of files) {
-    // A file that is there would keep its mode, and a link would lead elsewhere.
-    await rm(join(flags.dir, name), { force: true });
-    await writeFile(join(flags.dir, name), content, { flag: 'wx', mode: name === secretFile ? 0o600 : 0o666 });
-  }
+  if (flags.force !== true) refuseToOverwrite(flags.dir, [...files.keys()]);
+  await writeFiles(flags.dir, files, (name) => name === secretFile);
   const { user, group, source, kept, changes } = host;
   const value = { files: [...files.keys()].map((name) => join(flags.dir, name)), user, group, source, kept, changes };
   await report(context, globalsOf(command).output, { value, text: () => summary(host) });
@@ -92,14 +88,10 @@ async function init({ ensemble, ...flags }: InitFlags, command: Command, context
   const { ensembleFiles } = await import('../init/files.ts');
   const { certificateFiles } = await import('../init/certificates.ts');
   const texts = ensembleFiles(plan);
-  if (flags.force !== true) await refuseToOverwrite(flags.dir, [...texts.keys(), 'certs']);
+  if (flags.force !== true) refuseToOverwrite(flags.dir, [...texts.keys(), 'certs']);
   const secrets = await certificateFiles(plan, flags.dir);
   const files = new Map([...texts, ...secrets]);
-  for (const [name, content] of files) {
-    const path = join(flags.dir, name);
-    await mkdir(dirname(path), { recursive: true });
-    await writeFile(path, content, { mode: secrets.has(name) ? 0o600 : 0o666 });
-  }
+  await writeFiles(flags.dir, files, (name) => secrets.has(name));
   const { output } = globalsOf(command);
   const authorities = plan.tls.flatMap((purpose) =>
     readdirSync(join(flags.dir, 'certs', purpose)).map((name) => join('certs', purpose, name)),
@@ -119,22 +111,21 @@ async function init({ ensemble, ...flags }: InitFlags, command: Command, context
   context.stderr.write(`Next steps: ${join(flags.dir, 'README.txt')}\n`);
 }
 
-async function refuseToOverwrite(dir: string, names: readonly string[]): Promise<void> {
-  const there: string[] = [];
-  for (const name of names) if (await exists(join(dir, name))) there.push(join(dir, name));
+async function writeFiles(dir: string, files: Files, isSecret: (name: string) => boolean): Promise<void> {
+  for (const [name, content] of files) {
+    const path = join(dir, name);
+    await mkdir(dirname(path), { recursive: true });
+    // A file that is there would keep its mode, and a link would lead elsewhere.
+    await rm(path, { force: true });
+    await writeFile(path, content, { flag: 'wx', mode: isSecret(name) ? 0o600 : 0o666 });
+  }
+}
+
+function refuseToOverwrite(dir: string, names: readonly string[]): void {
+  const there = names.map((name) => join(dir, name)).filter(existsSync);
   if (there.length === 0) return;
   const rest = there.length === 1 ? '' : ` and ${there.length - 1} more`;
   throw new UsageError(
     `${there[0]}${rest} exist already, and nothing was written; overwrite with --force, or use another --dir`,
   );
-}
-
-async function exists(path: string): Promise<boolean> {
-  try {
-    await stat(path);
-    return true;
-  } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return false;
-    throw error;
-  }
 }

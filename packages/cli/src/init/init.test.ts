@@ -1,7 +1,7 @@
 // The output of `corral init`, and that the folder deploy has the same files. After a change of a template: npx vitest
 // run packages/cli/src/init -u
 
-import { mkdtemp, readFile, readdir, rm, writeFile } from 'node:fs/promises';
+import { chmod, mkdtemp, readFile, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
@@ -95,8 +95,20 @@ describe('corral init', () => {
     await writeFile(join(dir, 'server-1', 'zoo.cfg'), 'mine');
     expect(await init('--ensemble', '3')).toMatchObject({ code: 2, err: expect.stringContaining('--force') });
     expect(await text('server-1', 'zoo.cfg')).toBe('mine');
+    const key = join(dir, 'server-1', 'tls', 'members.pem');
+    await chmod(key, 0o644);
     expect((await init('--ensemble', '3', '--force')).code).toBe(0);
     expect(await text('server-1', 'zoo.cfg')).not.toBe('mine');
+    expect((await stat(key)).mode & 0o777).toBe(0o600);
+  });
+
+  it('starts the installed command, and a clone only when one is named', async () => {
+    const flags = ['--ensemble', '3', '--no-member-tls', '--force'];
+    await init(...flags);
+    expect(await text('server-1', 'corral.service')).toContain('ExecStart=corral server /etc/corral/zoo.cfg\n');
+    expect(await text('README.txt')).not.toContain('clone');
+    await init(...flags, '--install-dir', '/srv/clone');
+    expect(await text('server-1', 'corral.service')).toContain('node /srv/clone/packages/cli/bin/corral.js server');
   });
 
   it.each([
@@ -105,7 +117,7 @@ describe('corral init', () => {
     ['--ensemble 3 --hosts a,b', 'names 2, but there are 3'],
     ['--ensemble 3 --hosts a,b,a', 'a is there twice'],
     ['--ensemble 3 --hosts a,b,c:2181', 'without ports'],
-    ['--ensemble 3 --hosts a,b,localhost', 'npm run ensemble'],
+    ['--ensemble 3 --hosts a,b,localhost', 'corral dev'],
     ['--ensemble 3 --hosts a,b,300.1.1.1', 'not an IPv4 address'],
     ['--ensemble 3 --hosts a,b,c_$', 'neither a host name'],
     ['--ensemble 3 --client-port 70000', 'from 1 to 65535'],

@@ -65,6 +65,10 @@ export function machineFiles(plan: Plan, member: PlannedMember): Files {
 /** Where files for dataLogDir lie below the folder of a machine. */
 export const logFolder = ({ dataDir, dataLogDir }: Plan): string => (dataLogDir === dataDir ? 'data' : 'data-log');
 
+/** The command on the machines. For a bare name, systemd looks in /usr/local/bin and /usr/bin. */
+export const commandIn = (installDir: string | undefined): string =>
+  installDir === undefined ? 'corral' : `/usr/bin/node ${installDir}/packages/cli/bin/corral.js`;
+
 type UnitPlan = Pick<Plan, 'dataDir' | 'dataLogDir' | 'confDir' | 'installDir' | 'user' | 'reconfig'>;
 
 export function systemdUnit({ dataDir, dataLogDir, confDir, installDir, user, reconfig }: UnitPlan): string {
@@ -81,7 +85,7 @@ NotifyAccess=all
 TimeoutStartSec=15min
 User=${user}
 Group=${user}
-ExecStart=/usr/bin/node ${installDir}/packages/cli/bin/corral.js server ${confDir}/zoo.cfg
+ExecStart=${commandIn(installDir)} server ${confDir}/zoo.cfg
 # Writes in flight are finished and leadership is handed over before it stops.
 TimeoutStopSec=60
 Restart=on-failure

@@ -12,7 +12,7 @@ export interface InitOptions {
   readonly dataDir: string;
   readonly dataLogDir?: string;
   readonly confDir: string;
-  readonly installDir: string;
+  readonly installDir?: string;
   readonly user: string;
   readonly reconfig?: boolean;
   readonly tls?: boolean;
@@ -41,7 +41,8 @@ export interface Plan {
   /** The same as dataDir unless the logs go elsewhere. */
   readonly dataLogDir: string;
   readonly confDir: string;
-  readonly installDir: string;
+  /** A clone that the machines run instead of the installed command. */
+  readonly installDir: string | undefined;
   readonly user: string;
   /** Members may be changed while the ensemble runs; the server rewrites its configuration then. */
   readonly reconfig: boolean;
@@ -72,7 +73,7 @@ export function makePlan(options: InitOptions): Plan {
     dataDir,
     dataLogDir: options.dataLogDir === undefined ? dataDir : absolute(options.dataLogDir, '--data-log-dir'),
     confDir: absolute(options.confDir, '--conf-dir'),
-    installDir: absolute(options.installDir, '--install-dir'),
+    installDir: options.installDir === undefined ? undefined : absolute(options.installDir, '--install-dir'),
     user: userName(options.user),
     reconfig: options.reconfig === true,
     tls: [
@@ -115,7 +116,7 @@ function checkHost(host: string): void {
   if (!namePattern.test(host)) throw new UsageError(`--hosts: "${host}" is neither a host name nor an address`);
   if (/^(localhost|127\..*)$/i.test(host)) {
     throw new UsageError(
-      `--hosts: the other machines cannot reach ${host}; for one machine there is: npm run ensemble`,
+      `--hosts: the other machines cannot reach ${host}; for one machine there is: corral dev --nodes 3`,
     );
   }
   if (/^[\d.]+$/.test(host) && !isIpv4(host)) throw new UsageError(`--hosts: "${host}" is not an IPv4 address`);

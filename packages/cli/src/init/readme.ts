@@ -3,7 +3,7 @@
 import { zxidZero } from '@corral/protocol';
 import { count, quorumFacts, survivesWords } from '@corral/server/cluster';
 import { shown } from '../host-port.ts';
-import { logFolder } from './machine.ts';
+import { commandIn, logFolder } from './machine.ts';
 import type { Plan } from './plan.ts';
 
 const adminPort = 8080;
@@ -22,13 +22,12 @@ export function readme(plan: Plan): string {
     '',
     'MACHINES WITH SYSTEMD',
     '',
-    `1. Node 20.19 or newer as /usr/bin/node, and a compiled clone of Corral in ${installDir}`,
-    '   (npm ci && npm run build).',
+    ...installLines(plan),
     `2. Open the ports: ${ports.client} for clients; ${ports.quorum} and ${ports.election} for the other servers`,
     `   and for nobody else${plan.tls.includes('members') ? '' : ', as nothing on them asks for a password'}.`,
     '3. Copy the folder of that machine to it, and there, as root, inside of the folder:',
     '',
-    `     useradd --system --home-dir ${dataDir} --shell /usr/sbin/nologin ${user}`,
+    `     id ${user} || useradd --system --home-dir ${dataDir} --shell /usr/sbin/nologin ${user}`,
     `     install -d -o ${user} -g ${user} -m 0750 ${dirs}`,
     ...(plan.reconfig
       ? [
@@ -46,16 +45,27 @@ export function readme(plan: Plan): string {
     '   again: a server that has lost its data must not vote as if it had had none. Observers have no such file.',
     '4. When more than half of the voters run:',
     '',
-    ...statusCommands(plan).map((command) => `     node ${installDir}/packages/cli/bin/corral.js ${command}`),
+    ...statusCommands(plan).map((command) => `     ${commandIn(installDir)} ${command}`),
     '',
     ...certificateLines(plan),
     ...autopsyLines(plan),
-    'More: docs/guide/ensemble.md, docs/guide/secure.md and docs/guide/rolling-restart.md in the clone.',
+    'More: docs/guide/ensemble.md, docs/guide/secure.md and docs/guide/rolling-restart.md in the repository.',
     'For Kubernetes there is a Helm chart instead of these files: docs/guide/kubernetes.md.',
     '',
   ];
   return lines.join('\n');
 }
+
+const installLines = ({ installDir }: Plan): string[] =>
+  installDir === undefined
+    ? [
+        '1. Install the command corral in /usr/local/bin or /usr/bin: the one file, the Debian package, or the npm package',
+        '   with Node in one of these folders too. The service sees nothing in /home and /root.',
+      ]
+    : [
+        `1. Node 20.19 or newer as /usr/bin/node, and a compiled clone of Corral in ${installDir}`,
+        '   (npm ci && npm run build).',
+      ];
 
 function statusCommands({ members, ports, tls }: Plan): string[] {
   const servers = members.map(({ host }) => shown({ host, port: ports.client }));

@@ -72,9 +72,8 @@ export function scriptsOf(configFile: string): Java {
   const dir = dirname(configFile);
   const isThere = (file: string): boolean => statSync(file, { throwIfNoEntry: false }) !== undefined;
   const debian = [join(dir, 'environment'), join(dir, '..', '..', 'default', 'zookeeper')];
-  const files = [...(isThere(debian[0]) ? debian : []), join(dir, 'zookeeper-env.sh'), join(dir, 'java.env')].filter(
-    isThere,
-  );
+  const isDebian = isThere(debian[0]);
+  const files = [...(isDebian ? debian : []), join(dir, 'zookeeper-env.sh'), join(dir, 'java.env')].filter(isThere);
   const variables = new Map([['ZOOCFGDIR', dir], ...flagVariables.map((name): [string, string] => [name, ''])]);
   const doubts = files.flatMap((file) => {
     const stat = statSync(file);
@@ -82,7 +81,7 @@ export function scriptsOf(configFile: string): Java {
     const unread = readAssignments(readFileSync(file, 'utf8'), variables);
     return unread.slice(0, 3).map((line) => `${file}:${line} is more than an assignment`);
   });
-  const flags = flagVariables.flatMap((name) => {
+  const flags = flagVariables.slice(isDebian ? 0 : 1).flatMap((name) => {
     const words = wordsOf(variables.get(name)!);
     if (words.some(mayHideSetting)) doubts.push(`${name} depends on a command, or on a variable that is set elsewhere`);
     return words.map((word) => word.replaceAll(unknown, '?'));

@@ -102,6 +102,12 @@ describe('corral init --from', () => {
     );
   });
 
+  it('does not bring a variable to life that zkServer.sh has ignored', async () => {
+    put('java.env', 'JAVA_OPTS=-Dzookeeper.skipACL=yes\nJVMFLAGS=-Dzookeeper.snapCount=111\n');
+    await init();
+    expect(written('corral.env')).toContain('SERVER_JVMFLAGS="-Dzookeeper.snapCount=111"');
+  });
+
   it('executes nothing, and refuses to guess until it is given the flags', async () => {
     put('java.env', `touch ${at('ran')}\nJVMFLAGS="$(touch ${at('ran')})"\n`);
     const { code, err } = await init();
