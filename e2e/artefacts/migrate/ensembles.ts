@@ -1,6 +1,7 @@
 // Moves live ensembles to Corral and back. Nothing but `corral migrate check` says when the next member may be stopped, and
 // Corral starts from what `corral init --from` has found in the running ZooKeeper.
 
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ZkError, connect } from '@corral/client';
@@ -9,6 +10,7 @@ import type { Member } from '../../ensemble/member.ts';
 import { sameTree } from '../../ensemble/tree.ts';
 import { equal, truthy } from '../../lib/checks.ts';
 import type { Checks } from '../../lib/checks.ts';
+import { freePort } from '../../lib/server.ts';
 import type { Settings } from '../../lib/server.ts';
 import { commandOfUnit, expectCorral, takeOver } from './commands.ts';
 
@@ -17,18 +19,21 @@ const wait = ['--wait', '3m'];
 class Move {
   readonly ensemble: Ensemble;
   readonly servers: string;
+  /** The options with which the commands reach the ensemble. */
+  reach: readonly string[];
   readonly #peer: string;
 
   constructor(ensemble: Ensemble) {
     this.ensemble = ensemble;
     this.servers = ensemble.members.map(({ connectString }) => connectString).join();
+    this.reach = ['-s', this.servers];
     this.#peer = ensemble.member(1).kind;
   }
 
   migrate(words: readonly string[], code: number, ...parts: readonly string[]): Promise<string> {
     const admins = this.ensemble.members.map(({ adminPort }) => `127.0.0.1:${adminPort}`).join();
     const ask = () =>
-      expectCorral(['migrate', ...words, '-s', this.servers, '--admin', admins, '--timeout', '1m'], code, ...parts);
+      expectCorral(['migrate', ...words, ...this.reach, '--admin', admins, '--timeout', '1m'], code, ...parts);
     // On a busy machine a member may miss its three seconds, and count as down for a moment.
     return words.includes('--wait') ? ask() : ask().catch(ask).catch(ask);
   }
@@ -107,13 +112,20 @@ async function writer(servers: string, path: string): Promise<() => Promise<void
   };
 }
 
-async function withEnsemble(checks: Checks, peer: string, more: Settings, work: (move: Move) => Promise<void>) {
+async function withEnsemble(
+  checks: Checks,
+  peer: string,
+  more: Settings,
+  work: (move: Move) => Promise<void>,
+  prepare?: (move: Move) => Promise<void>,
+) {
   const settings = { 'jute.maxbuffer': 2_000_000, 'znode.container.checkIntervalMs': 60_000, syncLimit: 20, ...more };
   const ensemble = await Ensemble.prepare([peer, peer, peer], { portInLine: peer === 'apache', settings });
   try {
     if (peer === 'apache') Object.assign(ensemble.member(2).settings, { snapCount: 5000, flushDelay: 1 });
-    await ensemble.start();
     const move = new Move(ensemble);
+    await prepare?.(move);
+    await ensemble.start();
     const verify = await writer(move.servers, '/first');
     try {
       await work(move);
@@ -200,3 +212,45 @@ export const closedEnsemble = (checks: Checks): Promise<void> =>
       await checks.check('the members move back', () => move.finish('apache38', '--back', '--expire-sessions'));
     },
   );
+
+/** Members use TLS and SASL. Clients have a port for TLS beside the plain one, and the operator has a context for it. */
+async function secure(move: Move): Promise<void> {
+  const { dir, members } = move.ensemble;
+  const [own, ca, jaas] = ['member.pem', 'ca.pem', 'jaas.conf'].map((name) => join(dir, name));
+  await expectCorral(['certs', 'init', '--dir', dir], 0);
+  await expectCorral(['certs', 'issue', 'member', '--hosts', '127.0.0.1', '--dir', dir], 0);
+  const module = 'org.apache.zookeeper.server.auth.DigestLoginModule required';
+  const sections = ['Server', 'QuorumServer'].map((name) => `${name} { ${module} user_zk="pw"; };\n`);
+  writeFileSync(jaas, `${sections.join('')}QuorumLearner { ${module} username="zk" password="pw"; };\n`);
+  const settings = {
+    ...{ 'ssl.keyStore.location': own, 'ssl.quorum.keyStore.location': own, sslQuorum: true },
+    ...{ 'ssl.trustStore.location': ca, 'ssl.quorum.trustStore.location': ca },
+    ...{ 'java.security.auth.login.config': jaas, 'fips-mode': false, 'quorum.auth.enableSasl': true },
+    ...{ 'quorum.auth.learnerRequireSasl': true, 'quorum.auth.serverRequireSasl': true },
+    serverCnxnFactory: 'org.apache.zookeeper.server.NettyServerCnxnFactory',
+    'authProvider.1': 'org.apache.zookeeper.server.auth.SASLAuthenticationProvider',
+    secureClientPortAddress: '127.0.0.1',
+  };
+  for (const member of members) Object.assign(member.settings, settings, { secureClientPort: await freePort() });
+  const addresses = members.map((member) => `127.0.0.1:${member.settings['secureClientPort']}`);
+  Object.assign(process.env, { CORRAL_CONFIG: join(dir, 'contexts.json'), PASSWORD_OF_ZK: 'pw' });
+  const login = ['--user', 'zk', '--sasl', '--password-env', 'PASSWORD_OF_ZK'];
+  await expectCorral(['context', 'add', 'all', addresses.join(), '--ca', ca, '--cert', own, ...login], 0);
+  move.reach = [];
+}
+
+export function securedEnsemble(checks: Checks): Promise<void> {
+  const work = async (move: Move): Promise<void> => {
+    await checks.check('the checks of the plan reach the ensemble as the plan did', async () => {
+      const plan = await move.migrate(['plan'], 0, '3. On the machine of', 'asks for Kerberos');
+      const [, printed] = /^ *At the end: .* --wait 5m (.*) --admin/m.exec(plan)!;
+      move.reach = printed.replaceAll("'", '').split(' ');
+      await move.migrate(['check'], 0, 'may be stopped');
+    });
+    await checks.check('the members move to Corral', () => move.finish('corral'));
+    // Now the others are known only by the plain ports of the configuration.
+    move.reach = ['--context', 'all', '-s', `127.0.0.1:${move.ensemble.member(1).settings['secureClientPort']}`];
+    await checks.check('the members move back', () => move.finish('apache', '--back', '--expire-sessions'));
+  };
+  return withEnsemble(checks, 'apache', {}, work, secure).finally(() => delete process.env['CORRAL_CONFIG']);
+}

@@ -2,10 +2,11 @@
 
 import type { Checks } from '../../lib/checks.ts';
 import { debianHost } from './debian.ts';
-import { closedEnsemble, openEnsemble } from './ensembles.ts';
+import { closedEnsemble, openEnsemble, securedEnsemble } from './ensembles.ts';
 
-export async function migrate(checks: Checks): Promise<void> {
+export async function migrate(checks: Checks, isLong: boolean): Promise<void> {
   await debianHost(checks.under("Debian's package"));
   await openEnsemble(checks.under('3.9 that tells everything'));
   await closedEnsemble(checks.under('3.8.0 that answers only srvr'));
+  if (isLong) await securedEnsemble(checks.under('3.9 with TLS and SASL'));
 }

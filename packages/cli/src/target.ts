@@ -13,6 +13,8 @@ export interface Target {
   readonly auth: NonNullable<ClientOptions['auth']>;
   readonly sasl?: DigestMd5Options | undefined;
   readonly tls: ClientOptions['tls'];
+  /** The name of the context that has given the identity and the certificates. */
+  readonly context?: string | undefined;
 }
 
 interface Asked {
@@ -41,6 +43,7 @@ export async function resolveTarget(asked: Asked, context: Context, fallback = d
     auth: auth.filter(({ scheme }) => scheme !== 'sasl'),
     sasl: loginOf(auth.find(({ scheme }) => scheme === 'sasl')?.id),
     tls: saved === undefined ? undefined : await savedTls(saved, context),
+    context: saved?.name,
   };
 }
 
@@ -52,13 +55,16 @@ function loginOf(id: string | undefined): DigestMd5Options | undefined {
 }
 
 /** A context that was asked for by name counts before the environment, the one in use after it. */
-async function chosen({ server, context: name }: Asked, context: Context): Promise<SavedContext | undefined> {
+async function chosen(
+  { server, context: name }: Asked,
+  context: Context,
+): Promise<(SavedContext & { readonly name: string }) | undefined> {
   const wanted = name ?? given(context, 'CORRAL_CONTEXT');
   if (wanted === undefined && (server !== undefined || given(context, 'CORRAL_SERVER') !== undefined)) return undefined;
   const { current, contexts } = await readContexts(context);
   const found = wanted ?? current;
   if (found === undefined) return undefined;
-  if (Object.hasOwn(contexts, found)) return contexts[found];
+  if (Object.hasOwn(contexts, found)) return { ...contexts[found], name: found };
   throw new UsageError(`there is no context "${found}"; corral context ls shows those there are`);
 }
 

@@ -3,10 +3,10 @@
 
 import { lookup } from 'node:dns/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Address, Endpoint } from '@corral/client';
+import type { Endpoint } from '@corral/client';
 import type { EnsembleConfig, Member } from '@corral/protocol';
 import { clientEndpoint } from '@corral/server/cluster';
-import type { Ask, Seen, ServerFacts } from '@corral/server/cluster';
+import type { Ask, Port, Seen, ServerFacts } from '@corral/server/cluster';
 import { shown } from '../host-port.ts';
 
 export interface Collected {
@@ -15,7 +15,7 @@ export interface Collected {
 }
 
 interface Asked {
-  readonly endpoint: Endpoint;
+  readonly endpoint: Port;
   readonly facts: ServerFacts;
 }
 
@@ -36,7 +36,7 @@ export interface Asking {
 }
 
 export async function collect(
-  { endpoints }: Address,
+  { endpoints }: { readonly endpoints: readonly Port[] },
   { ask, readConfig, identify, resolve = addressesOf }: Asking,
 ): Promise<Collected> {
   const asked = await Promise.all(endpoints.map(async (endpoint) => ({ endpoint, facts: await ask(endpoint) })));
@@ -61,7 +61,10 @@ async function askMembers(
   const ports = asked.map(({ endpoint }) => endpoint.port);
   const endpoints = new Map(members.map((member) => [member, clientEndpoint(member, members, ports)]));
   const isUnclear = [...endpoints.values()].includes(null);
-  const known = isUnclear ? await idsOf(asked, members, identify) : new Map<number, Asked>();
+  // The configuration lists the plain port of a member that has one for TLS too.
+  const isUnlisted = ({ endpoint: { tls, port } }: Asked): boolean =>
+    tls !== undefined && members.every(({ client }) => client?.port !== port);
+  const known = isUnclear || asked.some(isUnlisted) ? await idsOf(asked, members, identify) : new Map<number, Asked>();
   for (const one of known.values()) open.delete(one);
   const take = async (member: Member): Promise<Seen> => {
     const { sid: id, role: type } = member;

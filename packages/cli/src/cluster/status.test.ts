@@ -63,6 +63,19 @@ describe('cluster status', () => {
     expect(statusText(found)).toMatch(/^3 +zk3:2181 +yes +- +unreachable( +-)+$/m);
   });
 
+  it('knows the members by their ports for TLS, where the configuration lists the plain ones', async () => {
+    const endpoints = Object.keys(all).map((host) => ({ host, port: 2281, tls: {} }));
+    const { seen } = await collect(
+      { endpoints },
+      {
+        ask: ({ host }) => Promise.resolve(all[host as keyof typeof all]),
+        readConfig: () => Promise.resolve(config),
+        identify: ({ host }) => Promise.resolve({ value: Number(host.slice(2)), isWhole: true }),
+      },
+    );
+    expect(seen.map(({ id, address }) => [id, address])).toEqual([1, 2, 3, 4].map((id) => [id, `zk${id}:2281`]));
+  });
+
   it('says that the quorum is gone', async () => {
     const found = await status({ zk1: { ...all.zk1, mode: 'read-only' } as ServerFacts });
     expect(found.quorum?.summary).toMatch(/^3 voters, 0 up, no quorum, which takes 2/);

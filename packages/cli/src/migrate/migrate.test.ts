@@ -26,6 +26,7 @@ const ensemble = (...members: Partial<Member>[]): Facts => ({
     ...own,
   })),
   quorum: { voters: 3, up: 3, size: 2, survives: 1, summary: '' },
+  connectString: 'zk1:2181',
   problems: [],
   hasAccessRules: false,
   hasKeyedSessions: false,

@@ -1,7 +1,6 @@
 // The three verbs of `corral migrate`. They look and judge; the operator stops and starts the servers.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { serversOf } from '../cluster/connection.ts';
 import { ProblemsFound } from '../commands/data-files.ts';
 import type { Context } from '../context.ts';
 import { CodedError, UsageError } from '../exit-codes.ts';
@@ -21,7 +20,6 @@ export interface Options extends GlobalOptions {
   readonly expireSessions?: boolean;
   readonly admin?: string;
   readonly wait?: string;
-  readonly context?: string;
 }
 
 function goalOf({ back = false, expireSessions = false }: Options): Goal {
@@ -49,13 +47,12 @@ export async function plan(options: Options, context: Context): Promise<void> {
   failIfUnreachable(facts);
   if (facts.quorum === null)
     throw new ProblemsFound(`there is no plan without the members: ${facts.problems.join('; ')}`);
-  const scheme = serversOf(options.target).endpoints[0].tls === undefined ? '' : 'zks://';
-  // All addresses, because each member is away at some time. Credentials are left out.
-  const servers = `${scheme}${facts.members.map(({ address }) => address).join()}`;
   const check = [
     ...(goal.to === 'ZooKeeper' ? ['--back'] : []),
     ...(goal.mayExpireSessions ? ['--expire-sessions'] : []),
-    ...(options.context === undefined ? ['-s', servers] : ['--context', options.context]),
+    // All addresses, because each member is away at some time.
+    ...['-s', facts.connectString],
+    ...(options.target.context === undefined ? [] : ['--context', options.target.context]),
     ...(options.admin === undefined ? [] : ['--admin', options.admin]),
   ];
   await report(context, options.output, planReport(facts, goal, check));
