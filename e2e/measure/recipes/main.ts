@@ -16,6 +16,7 @@ import { compile, curatorClasspath, installCurator } from '../../recipes/install
 import { readOptions } from '../../lib/options.ts';
 
 const contenders = [1, 8];
+const warmUpSeconds = '10';
 const values = readOptions(import.meta.url, {
   rounds: { type: 'string', default: '3' },
   seconds: { type: 'string', default: '1.5' },
@@ -79,6 +80,9 @@ interface LockRun {
 }
 
 async function measureLocks(servers: readonly BenchServer[], figures: Figures): Promise<void> {
+  // Cold servers would slow down the client that goes first.
+  const [warmer, words] = locks.corral;
+  for (const server of servers) await run(warmer, [...words, server.connectString, warmUpSeconds, '8']);
   for (let round = 0; round < rounds; round++) {
     for (const server of round % 2 === 0 ? servers : servers.toReversed()) {
       for (const [name, [command, args]] of Object.entries(locks)) {
