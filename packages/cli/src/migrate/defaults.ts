@@ -13,4 +13,4 @@ const otherDefaults: readonly (readonly [key: string, text: string])[] = [
 
 /** A sentence for each of these keys that is not among those that are set. */
 export const changedDefaults = (set: ReadonlySet<string>): string[] =>
-  otherDefaults.filter(([key]) => !set.has(key)).map(([key, text]) => `without ${key}, ${text}`);
+  otherDefaults.filter(([key]) => !set.has(key)).map(([key, text]) => `unless ${key} is set, ${text}`);

@@ -67,6 +67,12 @@ describe('the steps', () => {
     expect(obstacles(facts, goal)).toEqual([expect.stringContaining(text)]);
   });
 
+  it('are not planned while a member does not answer', () => {
+    const text = planReport(ensemble({}, { state: 'unreachable' }, leader), there, []).text();
+    expect(text).toContain('Name them all with --server');
+    expect(text).not.toContain('systemctl');
+  });
+
   it('quote an address that a shell would obey', () => {
     expect(planReport(well, there, ['-s', "zk1;rm -r '/'"]).text()).toContain(String.raw`-s 'zk1;rm -r '\''/'\''' &&`);
   });

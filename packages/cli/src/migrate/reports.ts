@@ -40,7 +40,9 @@ export function planReport(facts: Facts, goal: Goal, check: readonly string[]): 
   const { members } = facts;
   const command = (...words: string[]): string =>
     ['corral migrate check', ...words, '--wait 5m', ...check.map(shellWord)].join(' ');
-  const steps = remaining(facts, goal).map((member) => ({
+  // The address of a silent member may be a guess, and every command would carry it.
+  const isComplete = members.every(({ state }) => state !== 'unreachable');
+  const steps = (isComplete ? remaining(facts, goal) : []).map((member) => ({
     id: member.id,
     address: member.address,
     commands: [`${command(String(member.id))} &&`, ...swaps[goal.to]],
@@ -68,7 +70,8 @@ export function planReport(facts: Facts, goal: Goal, check: readonly string[]): 
     section('Settings that differ in Corral:', value.changes) +
     section('Clients:', clientLines(value.clients, value.features, members)) +
     section('Not known:', value.unknown) +
-    section('Steps:', steps.length === 0 ? [] : todo);
+    section('Steps:', steps.length === 0 ? [] : todo) +
+    section('No steps yet:', isComplete ? [] : ['Every member has to answer first. Name them all with --server.']);
   return { value, rows: steps, text };
 }
 

@@ -87,10 +87,10 @@ describe('corral init --from', () => {
       'jvm.pause.monitor has no effect',
       'log.dir is left out',
       '-Xmx',
-      'without admin.serverAddress',
+      'unless admin.serverAddress is set',
     ])
       expect(out).toContain(part);
-    expect(out).not.toContain('without autopurge.purgeInterval');
+    expect(out).not.toContain('unless autopurge.purgeInterval is set');
     expect(written('corral.service').split('\n')).toEqual(
       expect.arrayContaining([
         expect.stringMatching(`^ExecStart=.* server ${cfg()}$`),
