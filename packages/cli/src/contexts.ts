@@ -25,7 +25,7 @@ export interface SavedContexts {
 }
 
 /** The user of a container may have no home at all. */
-function home(): string {
+export function home(): string {
   try {
     return homedir();
   } catch {

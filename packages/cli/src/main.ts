@@ -65,6 +65,13 @@ async function main(): Promise<number> {
   return (await import('./run.ts')).run(argv, processContext());
 }
 
+// Process 1 of a container gets no signal that it has no handler for. It could not be stopped while it loads or waits.
+if (process.pid === 1)
+  for (const [signal, code] of Object.entries({ SIGINT: 130, SIGTERM: 143 }))
+    process.on(signal, () => {
+      if (process.listenerCount(signal) === 1) process.exit(code);
+    });
+
 // The single executable is CommonJS, which has no await at the top level. A command that never settles has failed.
 process.exitCode = exitCodes.failed;
 void main().then((code) => {

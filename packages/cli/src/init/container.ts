@@ -47,7 +47,8 @@ WORKDIR /data
 VOLUME ["/data", "/datalog", "/logs"]
 EXPOSE 2181 2888 3888 8080
 STOPSIGNAL SIGTERM
-HEALTHCHECK --start-period=60s CMD ["corral", "health"]
+# The check asks for no majority: Swarm gives a container its name only once it is healthy, and ends one that is not.
+HEALTHCHECK --start-period=10m CMD ["corral", "health", "--live"]
 ENTRYPOINT ["corral"]
 CMD ["server"]
 `;

@@ -1,13 +1,13 @@
 // The shell at a terminal: line editing, a history that outlives it, completion of commands and paths.
 
 import { readFile, writeFile } from 'node:fs/promises';
-import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Interface } from 'node:readline';
 import { complete } from '@corral/shell';
 import type { Shell } from '@corral/shell';
 import type { Context, Terminal } from '../context.ts';
+import { home } from '../contexts.ts';
 import { isPlain } from '../terminal.ts';
 
 const historyMax = 500;
@@ -15,7 +15,7 @@ const historyMax = 500;
 const isSecret = (line: string): boolean => /^\s*addauth\b/.test(line);
 
 export async function repl(shell: Shell, terminal: Terminal, context: Context): Promise<void> {
-  const file = context.env['CORRAL_HISTORY'] ?? join(homedir(), '.corral_history');
+  const file = context.env['CORRAL_HISTORY'] ?? join(home(), '.corral_history');
   const rl = createInterface({
     ...terminal,
     terminal: true,

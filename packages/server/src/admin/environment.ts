@@ -28,8 +28,8 @@ export function environment(facts: Pick<ServerFacts, 'version'>): [string, strin
     ['os.name', type()],
     ['os.arch', process.arch],
     ['os.version', release()],
-    ['user.name', userName()],
-    ['user.home', homedir()],
+    ['user.name', ofUser(() => userInfo().username, String(process.getuid?.() ?? '?'))],
+    ['user.home', ofUser(homedir, '?')],
     ['user.dir', process.cwd()],
     ['os.memory.free', megabytes(heap.total_heap_size - heap.used_heap_size)],
     ['os.memory.max', megabytes(heap.heap_size_limit)],
@@ -37,12 +37,12 @@ export function environment(facts: Pick<ServerFacts, 'version'>): [string, strin
   ];
 }
 
-/** A container may run under a user id that has no name; then the id is the name. */
-function userName(): string {
+/** A container may run under a user id that has neither a name nor a home. */
+function ofUser(fact: () => string, otherwise: string): string {
   try {
-    return userInfo().username;
+    return fact();
   } catch (error) {
-    if (error instanceof Error && 'code' in error) return String(process.getuid?.() ?? '?');
+    if (error instanceof Error && 'code' in error) return otherwise;
     throw error;
   }
 }

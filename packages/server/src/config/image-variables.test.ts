@@ -51,6 +51,13 @@ describe('variables of the official image', () => {
     expect([config.dataDir, ensemble?.sid, ignored.map(({ key }) => key)]).toEqual(['/kept', 2, ['ZOO_DATA_DIR']]);
   });
 
+  it('open the admin server to the network unless that file names an address', () => {
+    const env = { ZOO_CONF_DIR: '/conf', ZOO_ADMIN_SERVER_ADDRESS: '0.0.0.0' };
+    const loaded = (more: string) => load(env, { '/conf/zoo.cfg': `dataDir=/data\nclientPort=2181\n${more}` });
+    expect(loaded('')).toMatchObject({ config: { adminAddress: '0.0.0.0' }, ignored: [] });
+    expect(loaded('admin.serverAddress=127.0.0.1').config.adminAddress).toBe('127.0.0.1');
+  });
+
   it('make an ensemble of one where the server is not to stand alone', () => {
     const { ensemble, config } = load({ ZOO_STANDALONE_ENABLED: 'false', ZOO_CONF_DIR: '/conf' });
     expect([ensemble?.sid, ensemble?.config.members.size, config.clientPort]).toEqual([1, 1, 2181]);

@@ -41,6 +41,9 @@ export interface Collected {
 
 export const rows = Object.entries(settings) as [SettingName, Setting<unknown>][];
 
+/** A file that was written for Apache names no address, and probes and published ports would not reach 127.0.0.1. */
+const adminAddressVariable = 'ZOO_ADMIN_SERVER_ADDRESS';
+
 /** Reads every source. Problems are collected, so that one start shows all of them. */
 export function collect(input: LoadInput): Collected {
   const problems: string[] = [];
@@ -51,16 +54,18 @@ export function collect(input: LoadInput): Collected {
   const configFile = named ?? mountedFile(input, problems);
   const file = configFile === undefined ? undefined : readEntries(input, configFile, problems);
   const image = imageVariables(input);
-  // A file in the container replaces every variable but the number of the server.
+  // A file in the container replaces every variable but the number of the server and the default of one address.
   const counts = (problem: string): boolean => configFile === undefined || /^ZOO_(MY|SERVER)_ID/.test(problem);
   if (named === undefined) problems.push(...image.problems.filter(counts));
   if (configFile !== undefined) {
     const reason = `the configuration file ${configFile} is used; image variables count only without one`;
-    for (const name of image.used) ignored.push({ key: name, reason });
+    for (const name of image.used) if (name !== adminAddressVariable) ignored.push({ key: name, reason });
   }
   for (const key of image.unknown)
     ignored.push({ key, reason: 'no image has a variable of this name that means anything here' });
-  const fromImage = configFile === undefined ? image.entries : [];
+  const fromImage = image.entries.filter(
+    ({ where }) => configFile === undefined || where.startsWith(`${adminAddressVariable} `),
+  );
   const dynamic = dynamicEntries(input, file ?? fromImage, problems);
   const alwaysEnv = rows.flatMap(([name, row]) => entryOfVariable(name, row.env, input.env));
   return {
