@@ -34,7 +34,7 @@ export function readme(plan: Plan): string {
           `     install -d -o ${user} -g ${user} -m 0750 ${confDir}`,
           `     install -o ${user} -g ${user} -m 0640 zoo.cfg ${confDir}/`,
         ]
-      : [`     install -d -m 0755 ${confDir}`, `     install -m 0644 zoo.cfg ${confDir}/`]),
+      : [`     test -d ${confDir} || install -d -m 0755 ${confDir}`, `     install -m 0644 zoo.cfg ${confDir}/`]),
     ...(plan.tls.length > 0 ? [`     install -D -o ${user} -g ${user} -m 0600 -t ${confDir}/tls tls/*`] : []),
     `     install -o ${user} -g ${user} -m 0640 data/myid ${dataDir}/`,
     `     install -o ${user} -g ${user} -m 0640 ${logFolder(plan)}/initialize ${dataLogDir}/`,
