@@ -22,6 +22,11 @@ spec:
       containers:
         - name: restore
           image: registry.example.com/corral:1
+          securityContext:
+            runAsNonRoot: true
+            allowPrivilegeEscalation: false
+            capabilities: { drop: [ALL] }
+            seccompProfile: { type: RuntimeDefault }
           command: [corral]
           # Add --time or --zxid for an earlier moment. For S3, name s3://BUCKET/PREFIX, and add its Secret with envFrom.
           args: [backup, restore, /backup/corral, --data-dir, /data/data]

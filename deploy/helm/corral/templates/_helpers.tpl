@@ -54,7 +54,6 @@ maxSessionTimeout={{ int64 .maxSessionTimeout }}
 autopurge.snapRetainCount={{ int64 .autopurge.snapRetainCount }}
 autopurge.purgeInterval={{ int64 .autopurge.purgeInterval }}
 quorumListenOnAllIPs=true
-admin.serverAddress=0.0.0.0
 {{- if .tls.quorum.enabled }}
 sslQuorum=true
 admin.portUnification=true

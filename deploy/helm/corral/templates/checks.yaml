@@ -33,7 +33,12 @@
 {{- if has "super" (splitList "," .serverUsers) }}
 {{- fail "auth.client.serverUsers: the name super is taken; auth.super has its password" }}
 {{- end }}
-{{- if and .serverPasswords (ne (len (splitList "," .serverPasswords)) (len (splitList "," .serverUsers))) }}
+{{- $users := splitList "," .serverUsers }}
+{{- if ne (len (uniq $users)) (len $users) }}
+{{- fail "auth.client.serverUsers names a user twice" }}
+{{- end }}
+{{- $passwords := splitList "," .serverPasswords }}
+{{- if and .serverPasswords (or (has "" $passwords) (ne (len $passwords) (len $users))) }}
 {{- fail "auth.client.serverPasswords needs one password for each of serverUsers, separated by commas" }}
 {{- end }}
 {{- end }}
@@ -54,5 +59,14 @@
 {{- end }}
 {{- if ne (empty .backup.s3.url) (empty .backup.s3.existingSecret) }}
 {{- fail "backup.s3.url and backup.s3.existingSecret need each other" }}
+{{- end }}
+{{- end }}
+{{- /* The first pod with other settings could not join, and each of the rest would fail at its next restart. */}}
+{{- with (lookup "v1" "ConfigMap" .Release.Namespace (include "corral.fullname" .)).data }}
+{{- $installed := get . "zoo.cfg" }}
+{{- range $value, $line := dict "tls.quorum.enabled" "\nsslQuorum=true" "auth.quorum.enabled" "\nquorum.auth.serverRequireSasl=true" }}
+{{- if ne (contains $line $installed) (contains $line (include "corral.settings" $)) }}
+{{- fail (printf "%s cannot change while the members run: uninstall the release, which keeps volumes and Secrets, and install it again" $value) }}
+{{- end }}
 {{- end }}
 {{- end }}

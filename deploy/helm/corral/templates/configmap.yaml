@@ -1,10 +1,14 @@
 {{- /*
 An empty pod begins a new ensemble only when all founders say that they are empty. A volume beyond the last pod shows
-that there was an ensemble before, so its pod counts as a founder too, and never answers.
+that there was an ensemble before, so one more pod counts as a founder, and never answers.
 */}}
 {{- $count := int .Values.replicaCount }}
-{{- $next := printf "data-%s-%d" (include "corral.fullname" .) $count }}
-{{- $founders := ternary $count (add1 $count) (empty (lookup "v1" "PersistentVolumeClaim" .Release.Namespace $next)) }}
+{{- $founders := $count }}
+{{- range untilStep $count 9 1 }}
+{{- if lookup "v1" "PersistentVolumeClaim" $.Release.Namespace (printf "data-%s-%d" (include "corral.fullname" $) .) }}
+{{- $founders = add1 $count }}
+{{- end }}
+{{- end }}
 apiVersion: v1
 kind: ConfigMap
 metadata: {{- include "corral.metadata" (list . "") | nindent 2 }}

@@ -1,4 +1,7 @@
-{{- /* Generated passwords and certificates are made once: an upgrade reads them back from the cluster. */}}
+{{- /*
+Generated passwords and certificates are made once: an upgrade reads them back from the cluster. Like the volumes, they
+outlive the release, so that clients can still log in after a restore or a new installation.
+*/}}
 {{- $name := include "corral.fullname" . }}
 {{- $auth := .Values.auth }}
 {{- $kept := (lookup "v1" "Secret" .Release.Namespace (printf "%s-auth" $name)).data | default dict }}
@@ -27,6 +30,7 @@
 apiVersion: v1
 kind: Secret
 metadata: {{- include "corral.metadata" (list $ "-auth") | nindent 2 }}
+  annotations: { helm.sh/resource-policy: keep }
 data:
   {{- range $key, $value := . }}
   {{ $key }}: {{ b64enc $value | quote }}
@@ -36,10 +40,11 @@ data:
 {{- range $kind, $tls := .Values.tls }}
 {{- if and $tls.enabled (not $tls.existingSecret) }}
 {{- $suffix := printf "-%s-crt" $kind }}
-{{- $data := (lookup "v1" "Secret" $.Release.Namespace (print $name $suffix)).data }}
-{{- if not $data }}
-{{- /* A member knows a pod that is yet to join by the name of the headless service, which resolves to its address. */}}
 {{- $domain := include "corral.domain" $ }}
+{{- $found := lookup "v1" "Secret" $.Release.Namespace (print $name $suffix) }}
+{{- $data := $found.data }}
+{{- if or (not $data) (ne $domain (dig "metadata" "annotations" "corral/domain" $domain $found)) }}
+{{- /* A member knows a pod that is yet to join by the name of the headless service, which resolves to its address. */}}
 {{- $hosts := list $domain (print "*." $domain) }}
 {{- if eq $kind "client" }}
 {{- $service := printf "%s.%s" $name $.Release.Namespace }}
@@ -53,6 +58,7 @@ data:
 apiVersion: v1
 kind: Secret
 metadata: {{- include "corral.metadata" (list $ $suffix) | nindent 2 }}
+  annotations: { helm.sh/resource-policy: keep, corral/domain: {{ quote $domain }} }
 type: kubernetes.io/tls
 data: {{- toYaml $data | nindent 2 }}
 {{- end }}

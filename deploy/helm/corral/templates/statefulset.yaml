@@ -37,10 +37,12 @@ spec:
       containers:
         - name: corral
           {{- include "corral.container" . | nindent 10 }}
-          args: [kubernetes, start, $(POD_NAME)]
+          args: [kubernetes, start, $(POD_NAME), --ip=$(POD_IP)]
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - name: POD_IP
+              valueFrom: { fieldRef: { fieldPath: status.podIP } }
             - { name: LOG_LEVEL, value: {{ lower .Values.logLevel }} }
             {{- with .Values.jvmFlags }}
             - { name: JVMFLAGS, value: {{ quote . }} }

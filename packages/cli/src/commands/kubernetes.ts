@@ -23,6 +23,7 @@ export function registerKubernetes(program: Command, context: Context): void {
     .argument('<pod>', 'the name of this pod, which decides its server id')
     .description('prepare the volume of a pod and run its server')
     .option(...configOption)
+    .option('--ip <address>', 'of this pod; with one of IPv6, the HTTP ports listen for IPv6 too')
     .option('--data-dir <dir>', 'a folder on the volume of the pod', '/data/data')
     .option('--keys <dir>', 'a folder in memory, for key stores and passwords', '/run/corral')
     .action(async (pod: string, flags: StartFlags) => {

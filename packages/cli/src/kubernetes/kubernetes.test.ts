@@ -33,8 +33,9 @@ beforeEach(() => {
 afterEach(() => rmSync(root, { recursive: true, force: true }));
 
 describe('the start of a pod', () => {
-  const prepared = (pod = 'zk-1') => prepare(pod, { config: at('etc'), dataDir: at('data'), keys: at('keys') });
-  const loaded = () => loadConfig({ argv: prepared().argv, env: {}, cwd: '/' });
+  const prepared = (ip = '10.0.0.1') =>
+    prepare('zk-1', { ip, config: at('etc'), dataDir: at('data'), keys: at('keys') });
+  const loaded = (ip?: string) => loadConfig({ argv: prepared(ip).argv, env: {}, cwd: '/' });
   const voters = () => [...loaded().ensemble!.config.members.keys()];
   const ownList = () => ({
     'data/zoo.cfg': `tickTime=1\ndynamicConfigFile=${at('data/zoo.cfg.dynamic.100000000')}\n`,
@@ -51,6 +52,12 @@ describe('the start of a pod', () => {
   it('takes the settings from the chart, and the members from the volume once it has them', () => {
     put({ ...ownList(), 'etc/zoo.cfg': 'tickTime=777' });
     expect([loaded().config.tickTimeMs, voters()]).toEqual([777, [1, 2]]);
+  });
+
+  it('opens the HTTP ports for the kind of address that the pod has', () => {
+    expect(loaded().config).toMatchObject({ adminAddress: '0.0.0.0', metricsAddress: '0.0.0.0' });
+    expect(loaded('fd00::1').config).toMatchObject({ adminAddress: '::', metricsAddress: '::' });
+    expect(() => prepared('$(POD_IP)')).toThrow('expected an IP address');
   });
 
   it('is repeated for other founders only until the ensemble has begun', () => {

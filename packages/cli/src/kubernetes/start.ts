@@ -3,6 +3,7 @@
 // written: an empty server gets its vote from a leader, or when all founders say that they are empty (decision 30).
 
 import { existsSync, readFileSync } from 'node:fs';
+import { isIP } from 'node:net';
 import { join, resolve } from 'node:path';
 import { encodeText } from '@corral/protocol';
 import { NodeFiles, runServer } from '@corral/server';
@@ -14,6 +15,7 @@ import { Mounted, podOf, superUser } from './mounted.ts';
 
 export interface StartFlags {
   readonly config: string;
+  readonly ip?: string;
   readonly dataDir: string;
   readonly keys: string;
 }
@@ -69,6 +71,7 @@ export function prepare(pod: string, flags: StartFlags): Prepared {
   const jaasFile = keys.writeLogins();
   const ownList = (): string | undefined => textOf(configFile)?.match(/^dynamicConfigFile=.*$/m)?.[0];
   const lines = [
+    ...httpAddresses(flags.ip),
     settings.trimEnd(),
     ...keys.writeStores(),
     `superUser=${superUser}`,
@@ -93,6 +96,13 @@ export function prepare(pod: string, flags: StartFlags): Prepared {
       return mounted.text('founders') === founders || ownList() !== undefined;
     },
   };
+}
+
+/** Probes and Prometheus call the pod's address. `::` would fail on a machine without IPv6. */
+function httpAddresses(ip = '0.0.0.0'): string[] {
+  if (isIP(ip) === 0) throw new UsageError(`--ip ${ip}: expected an IP address`);
+  const any = isIP(ip) === 6 ? '::' : '0.0.0.0';
+  return [`admin.serverAddress=${any}`, `metricsProvider.httpHost=${any}`];
 }
 
 function idOf(pod: string, mounted: Mounted, idFile: string): number {
