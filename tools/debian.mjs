@@ -27,7 +27,8 @@ const help = `npm run build:deb -- [--executable FILE] [--out FOLDER] [--revisio
   --out FOLDER        where the package goes; default dist
   --revision N        counts the packages of one version of Corral; default 1
 
-SOURCE_DATE_EPOCH sets the time of the files in the package; the default is the time of the last commit.`;
+SOURCE_DATE_EPOCH sets the time of the files in the package; the default is the time of the last commit.
+DPKG_DEB_COMPRESSOR_LEVEL sets the level of zstd; the default is 6.`;
 
 const defaults = { executable: join(root, 'dist', 'corral'), out: join(root, 'dist'), revision: '1' };
 
@@ -108,8 +109,8 @@ function pack(files, file) {
     }
     for (const name of ['', ...readdirSync(tree, { recursive: true, encoding: 'utf8' })])
       lutimesSync(join(tree, name), Number(seconds), Number(seconds));
-    const env = { ...process.env, SOURCE_DATE_EPOCH: seconds };
-    execFileSync('dpkg-deb', ['--root-owner-group', '-Zzstd', '-z6', '--build', tree, file], { env, stdio: 'pipe' });
+    const env = { DPKG_DEB_COMPRESSOR_LEVEL: '6', ...process.env, SOURCE_DATE_EPOCH: seconds };
+    execFileSync('dpkg-deb', ['--root-owner-group', '-Zzstd', '--build', tree, file], { env, stdio: 'pipe' });
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }

@@ -1,5 +1,6 @@
 // corral backup against a real S3 server on loopback, with a shipper that is killed in mid-upload. Apache's server and ours then
-// start on what is restored, and must serve the tree of the original.
+// start on what is restored, and must serve the tree of the original. The command is the single executable, with its bundled
+// library for S3.
 
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -12,10 +13,11 @@ import { addMore, compare, dump, fill } from '../disk/exchange.ts';
 import { ensureApache } from '../lib/apache.ts';
 import { equal, truthy } from '../lib/checks.ts';
 import type { Checks } from '../lib/checks.ts';
-import { corral, store } from '../lib/places.ts';
+import { store } from '../lib/places.ts';
 import { ended, run, start, stop } from '../lib/process.ts';
 import { Server, freePort } from '../lib/server.ts';
 import { Wire, WireError, body, op } from '../lib/wire/wire.ts';
+import { executable } from './one-file/build.ts';
 
 const minio = join(store, 'minio', 'bin', 'minio');
 const keys = { AWS_ACCESS_KEY_ID: 'corral', AWS_SECRET_ACCESS_KEY: 'a secret of the test' };
@@ -29,8 +31,8 @@ interface Scene {
 }
 
 const envFor = (port: number) => ({ ...keys, AWS_ENDPOINT_URL: `http://127.0.0.1:${port}` });
-const backupAt = (port: number, ...args: readonly string[]): Promise<string> =>
-  run(process.execPath, [corral, 'backup', ...args], { env: envFor(port) });
+const backupAt = async (port: number, ...args: readonly string[]): Promise<string> =>
+  run(await executable(), ['backup', ...args], { env: envFor(port) });
 const shipArgs = ({ adminPort }: Server): string[] => ['run', place, '--admin', `127.0.0.1:${adminPort}`];
 
 export async function backup(checks: Checks): Promise<void> {
@@ -70,7 +72,7 @@ async function until(what: string, child: ChildProcess, holds: () => Promise<boo
 async function refusals({ checks, s3Port }: Scene): Promise<void> {
   await checks.check('a wrong key and a missing bucket are explained', async () => {
     const env = { ...envFor(s3Port), AWS_SECRET_ACCESS_KEY: 'hunter2' };
-    const said = await run(process.execPath, [corral, 'backup', 'list', place], { env, allowFailure: true });
+    const said = await run(await executable(), ['backup', 'list', place], { env, allowFailure: true });
     truthy(said.includes('check the keys') && !said.includes('hunter2'), said);
     const missing = await backupAt(s3Port, 'list', 's3://missing').catch(String);
     truthy(missing.includes('there is no bucket missing'), missing);
@@ -91,8 +93,8 @@ async function killInMidUpload({ server, s3Port }: Scene, ...args: readonly stri
     );
   });
   await once(proxy.listen(port, '127.0.0.1'), 'listening');
-  const command = [corral, 'backup', ...shipArgs(server), ...args];
-  const shipper: ChildProcess = start(process.execPath, command, { env: envFor(port), stdio: 'ignore' });
+  const command = ['backup', ...shipArgs(server), ...args];
+  const shipper: ChildProcess = start(await executable(), command, { env: envFor(port), stdio: 'ignore' });
   const [, signal] = await ended(shipper);
   proxy.close();
   equal(signal, 'SIGKILL', 'the end of the shipper');
@@ -123,8 +125,8 @@ async function shipping(scene: Scene): Promise<void> {
 }
 
 async function restoring({ checks, server, s3Port }: Scene): Promise<void> {
-  const command = [corral, 'backup', ...shipArgs(server), '--follow', '--interval', '50ms'];
-  const shipper = start(process.execPath, command, { env: envFor(s3Port), stdio: 'ignore' });
+  const command = ['backup', ...shipArgs(server), '--follow', '--interval', '50ms'];
+  const shipper = start(await executable(), command, { env: envFor(s3Port), stdio: 'ignore' });
   await (await Wire.open(server.port, await fill(server.port))).close();
   const original = await dump(server.port);
   const moment = new Date().toISOString();

@@ -13,15 +13,15 @@ import { testDebian } from './one-file/debian.ts';
 import { testExecutable } from './one-file/executable.ts';
 import { testImage } from './one-file/image.ts';
 
-/** Each area installs the tools that it needs, so any of them can run alone. */
+/** Each area installs the tools that it needs, so any of them can run alone. The image comes first: the others use its executable. */
 const areas: Readonly<Record<string, (checks: Checks, isLong: boolean) => Promise<void>>> = {
+  image: testImage,
+  executable: testExecutable,
+  debian: testDebian,
+  chart: checkChart,
   backup,
   migrate,
   npm,
-  executable: testExecutable,
-  debian: testDebian,
-  image: testImage,
-  chart: checkChart,
 };
 
 const { only, long = false } = readOptions(import.meta.url, { only: { type: 'string' }, long: { type: 'boolean' } });

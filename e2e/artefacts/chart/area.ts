@@ -8,20 +8,21 @@ import { unshare } from '../../faults/network.ts';
 import type { Checks } from '../../lib/checks.ts';
 import { program } from '../../lib/places.ts';
 import { ended, start } from '../../lib/process.ts';
+import { executable } from '../one-file/build.ts';
 import { installHelm } from './helm.ts';
 import { checkTemplates } from './templates.ts';
 
 /** `isLong` adds the scenes whose decisions have unit tests too. */
 export async function checkChart(checks: Checks, isLong: boolean): Promise<void> {
   const helm = await installHelm();
-  await checkTemplates(checks, helm);
-  // The play mounts folders of this machine below this one. They are not visible from here, so only here may it be deleted.
+  await checkTemplates(checks, helm, isLong);
   const folder = mkdtempSync(join(tmpdir(), 'corral-chart-'));
   try {
     const play = [
       process.execPath,
       program('artefacts', 'chart', 'main.js'),
       helm,
+      await executable(),
       folder,
       ...(isLong ? ['long'] : []),
     ];

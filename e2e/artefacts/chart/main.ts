@@ -1,5 +1,5 @@
-// The play of the chart, in namespaces that area.ts has made: main.js HELM FOLDER [long]. It prints each result as a line of JSON.
-// A scene goes on where the one before has ended, so an act stops at its first failure.
+// The play of the chart, in namespaces that area.ts has made: main.js HELM EXECUTABLE FOLDER [long].
+// It prints each result as a line of JSON. A scene goes on where the one before has ended, so an act stops at its first failure.
 
 import { renameSync, rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -15,7 +15,7 @@ import { Witness } from './witness.ts';
 
 type Act = Readonly<Record<string, () => Promise<void>>>;
 
-const [helm, folder, length] = process.argv.slice(2);
+const [helm, executable, folder, length] = process.argv.slice(2);
 const machine = new Machine(folder);
 const release = new Release(machine, helm);
 const { pods } = release;
@@ -44,7 +44,7 @@ function mislay(ordinal: number): () => void {
   const [volume, aside] = [release.volumeOf(ordinal), `${folder}/aside-${ordinal}`];
   renameSync(volume, aside);
   return () => {
-    rmSync(volume, { recursive: true });
+    rmSync(volume, { recursive: true, force: true });
     renameSync(aside, volume);
   };
 }
@@ -57,21 +57,26 @@ const scaleTo = (replicaCount: number) => async () => {
 };
 
 const life: Act = {
-  async 'one pod begins an ensemble'() {
-    await release.upgrade({ replicaCount: 1, ...timing });
+  async 'one pod begins an ensemble, as a user whom the image does not know'() {
+    await release.upgrade({ replicaCount: 1, ...timing, podSecurityContext: { runAsUser: 1_000_660_000 } });
     await witness.verify(1);
+  },
+  async 'an upgrade is refused if the first new pod could not talk to the old ones'() {
+    await fails(release.upgrade({ tls: { quorum: { enabled: false } } }), 'tls.quorum.enabled cannot change');
+    await fails(release.upgrade({ auth: { quorum: { enabled: true } } }), 'auth.quorum.enabled cannot change');
   },
   'it grows to 3 while a client writes': scaleTo(3),
   'it grows to 5': scaleTo(5),
   'it shrinks to 3': scaleTo(3),
   'it shrinks to 1': scaleTo(1),
-  async 'the only pod does not begin anew on an empty volume while those of earlier pods are left'() {
+  async 'the only pod does not begin anew on an empty volume while that of any earlier pod is left'() {
     await release.delete([0]);
-    const putBack = mislay(0);
+    const mislaid = [mislay(0), mislay(1)];
+    await release.apply({});
     await release.create([0]);
     await nobodyServes(0);
     await release.delete([0]);
-    putBack();
+    for (const putBack of mislaid) putBack();
     await release.create([0]);
     await witness.verify(1);
   },
@@ -109,6 +114,9 @@ const life: Act = {
     });
     await witness.verify(3);
   },
+};
+
+const obstacles: Act = {
   async 'two empty pods form no majority, with or without the third, until a volume is back'() {
     await release.delete([0, 1, 2], 'SIGKILL');
     const [, putBack] = [mislay(0), mislay(1)];
@@ -121,9 +129,6 @@ const life: Act = {
     await release.create([1]);
     await witness.verify(3);
   },
-};
-
-const obstacles: Act = {
   async 'an upgrade stops before it changes the ids, or shrinks to a pod that is down'() {
     await fails(release.upgrade({ minServerId: 2 }), 'minServerId and clusterDomain cannot change');
     await release.delete([1]);
@@ -178,12 +183,16 @@ const users = (serverUsers: string) => ({
 });
 
 const secured: Act = {
-  async 'three pods begin with TLS and logins for members and clients, and refuse a client without'() {
+  async 'three pods begin on IPv6 with TLS and logins for members and clients, and refuse a client without'() {
+    machine.usesIpv6 = true;
     const backup = { enabled: true, existingClaim: 'backups' };
     await release.upgrade({ ...timing, ...users('bob'), tls, backup, metrics: { enabled: true } });
     await witnessFor('bob').verify(3);
     await refusesStrangers();
     truthy((await pods.get(0)!.get('metrics', '/metrics'))?.includes('znode_count'), 'there are no metrics');
+    const { 'server-users': _, ...passwords } = secret('corral-auth');
+    const unwanted = ['setting ignored', ...Object.values(passwords)];
+    for (const { name, log } of pods.values()) truthy(!unwanted.some((text) => log.includes(text)), `${name}: ${log}`);
   },
   async 'a user keeps the generated password when another is added, while the ensemble shrinks'() {
     const bob = witnessFor('bob');
@@ -200,7 +209,8 @@ const secured: Act = {
     await witnessFor('bob').verify(1);
     equal(pod.restarts, 0, 'restarts');
   },
-  async 'the CronJob makes a backup from which a new release begins'() {
+  async 'the CronJob makes a backup from which a new release begins, with the Secrets of the old one'() {
+    const [old, password] = [certificate(), secret('corral-auth')['super-password']];
     const { jobTemplate } = release.objects.get('CronJob/corral-backup')!.spec as { jobTemplate: { spec: JobSpec } };
     await release.runJob('backup', jobTemplate.spec.template.spec);
     await release.uninstall();
@@ -209,8 +219,15 @@ const secured: Act = {
       (restoreObjects().find(({ kind }) => kind === 'Job')!.spec as JobSpec).template.spec,
     );
     for (const replicaCount of [1, 2]) await release.upgrade({ ...timing, tls, replicaCount });
-    await new Witness(release, securedWrites, 3181, { tls: certificate() }).verify(2);
+    await new Witness(release, securedWrites, 3181, { tls: old }).verify(2);
     await refusesStrangers();
+    equal(secret('corral-auth')['super-password'], password, 'the password of super');
+  },
+  async 'a certificate that is left for another domain is not used again'() {
+    const old = certificate();
+    await release.uninstall();
+    await release.apply({ tls, clusterDomain: 'other.example' });
+    truthy(certificate().cert !== old.cert, 'the certificate has stayed');
   },
 };
 
@@ -225,7 +242,7 @@ async function play(act: Act): Promise<void> {
   await release.uninstall();
 }
 
-await machine.up();
+await machine.up(executable);
 await release.open();
 for (const act of length === 'long' ? [{ ...life, ...obstacles }, firstStart, secured] : [life, secured])
   await play(act);

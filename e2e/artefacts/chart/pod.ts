@@ -1,13 +1,12 @@
 // The part of a kubelet that the chart relies on. Command, variables, files and probes all come from the rendered objects.
 
 import type { ChildProcess } from 'node:child_process';
-import { chownSync, existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { chmodSync, chownSync, existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { equal, truthy } from '../../lib/checks.ts';
+import { truthy } from '../../lib/checks.ts';
 import { ended, stop } from '../../lib/process.ts';
 import type { Manifest } from './helm.ts';
-import { hasUsers } from './machine.ts';
 import type { Machine } from './machine.ts';
 
 interface Source {
@@ -39,7 +38,7 @@ interface ContainerSpec extends Readonly<Record<Probe, { readonly httpGet: { pat
   readonly args: readonly string[];
   readonly env?: readonly Variable[];
   readonly ports: readonly { readonly name: string; readonly containerPort: number }[];
-  readonly volumeMounts?: readonly { readonly name: string; readonly mountPath: string; readonly readOnly?: boolean }[];
+  readonly volumeMounts?: readonly { readonly name: string; readonly mountPath: string }[];
 }
 export interface PodSpec {
   readonly securityContext: { readonly runAsUser: number };
@@ -81,7 +80,9 @@ export class Pod {
     this.#objects = objects;
     for (const volume of spec.volumes ?? []) {
       mkdirSync(this.#folderOf(volume), { recursive: true });
-      if (hasUsers) chownSync(this.#folderOf(volume), spec.securityContext.runAsUser, 0);
+      // As with fsGroup, root owns a volume. The group may write, unless the files come from the cluster.
+      chownSync(this.#folderOf(volume), 0, spec.securityContext.runAsUser);
+      chmodSync(this.#folderOf(volume), (volume.projected ?? volume.secret) ? 0o755 : 0o2775);
     }
     this.project();
   }
@@ -105,18 +106,18 @@ export class Pod {
   async run(): Promise<number | null> {
     const { containers, volumes = [], securityContext } = this.spec;
     const [{ command, args, env: variables = [], volumeMounts = [] }] = containers;
-    equal(command, ['corral'], 'the only program of the image');
     const env: Record<string, string> = {};
+    const fields: Record<string, string> = { 'metadata.name': this.name, 'status.podIP': this.address };
     const expand = (text: string): string => text.replace(/\$\((\w+)\)/g, (all, name: string) => env[name] ?? all);
     for (const { name, value, valueFrom: { secretKeyRef: secret, fieldRef } = {} } of variables) {
       if (secret !== undefined) env[name] = dataOf(this.#objects, 'Secret', secret.name)![secret.key];
-      else env[name] = fieldRef?.fieldPath === 'metadata.name' ? this.name : expand(value!);
+      else env[name] = fieldRef === undefined ? expand(value!) : fields[fieldRef.fieldPath];
     }
-    const mounts = volumeMounts.map(({ name, mountPath, readOnly = false }) => {
-      return { from: this.#folderOf(volumes.find((volume) => volume.name === name)!), to: mountPath, readOnly };
+    const mounts = volumeMounts.map(({ name, mountPath }) => {
+      return { from: this.#folderOf(volumes.find((volume) => volume.name === name)!), to: mountPath };
     });
-    const { address } = this;
-    const child = this.#machine.run({ address, args: args.map(expand), env, mounts, user: securityContext.runAsUser });
+    const [{ address }, user] = [this, securityContext.runAsUser];
+    const child = this.#machine.run({ address, command: [...command, ...args].map(expand), env, mounts, user });
     for (const stream of [child.stdout, child.stderr])
       stream.on('data', (chunk: Buffer) => (this.log += chunk.toString()));
     this.#process = child;
@@ -139,8 +140,9 @@ export class Pod {
   /** The body of a successful answer on the port of this name. */
   async get(port: string, path: string): Promise<string | undefined> {
     const { containerPort } = this.spec.containers[0].ports.find(({ name }) => name === port)!;
+    const host = this.address.includes(':') ? `[${this.address}]` : this.address;
     try {
-      const answer = await fetch(`http://${this.address}:${containerPort}${path}`, {
+      const answer = await fetch(`http://${host}:${containerPort}${path}`, {
         signal: AbortSignal.timeout(5000),
       });
       const text = await answer.text();
@@ -159,7 +161,9 @@ export class Pod {
   }
 
   #folderOf({ name, persistentVolumeClaim: claim }: Volume): string {
-    return claim ? claimFolder(this.#machine, claim.claimName) : join(this.#machine.folder, this.address, name);
+    return claim
+      ? claimFolder(this.#machine, claim.claimName)
+      : join(this.#machine.folder, this.address.replaceAll(':', '.'), name);
   }
 }
 

@@ -54,6 +54,10 @@ export class Release {
     ]);
   }
 
+  get #isInstalled(): boolean {
+    return this.objects.has(`StatefulSet/${name}`);
+  }
+
   get #set(): SetSpec {
     return this.objects.get(`StatefulSet/${name}`)!.spec as SetSpec;
   }
@@ -72,7 +76,7 @@ export class Release {
 
   /** `helm upgrade --install --reuse-values`. The last hook runs while the pods come and go, as it does without `--wait`. */
   async upgrade(values: Values): Promise<void> {
-    const kind = this.objects.size === 0 ? 'install' : 'upgrade';
+    const kind = this.#isInstalled ? 'upgrade' : 'install';
     const before = kind === 'install' ? undefined : this.#set.template;
     await this.apply(values);
     for (const pod of this.pods.values()) pod.project();
@@ -85,7 +89,7 @@ export class Release {
   /** The first half of an upgrade: the hooks before it, and the objects. Rejects, and changes nothing, when a hook fails. */
   async apply(values: Values): Promise<void> {
     const all = { ...this.#values, ...values };
-    const isUpgrade = this.objects.size > 0;
+    const isUpgrade = this.#isInstalled;
     const cluster = ['--dry-run=server', '--disable-openapi-validation', '--kubeconfig', this.#kubeconfig];
     this.#rendered = await render(this.#helm, all, [...cluster, ...(isUpgrade ? ['--is-upgrade'] : [])]);
     await this.#runHooks(isUpgrade ? 'pre-upgrade' : 'pre-install');
@@ -152,10 +156,11 @@ export class Release {
       await until(`pod ${ordinal} is ready`, () => this.pods.get(ordinal)!.passes('readinessProbe'));
   }
 
-  /** Deletes the release and the volumes of its servers. */
+  /** Deletes the release as Helm does, and the volumes of its servers. */
   async uninstall(): Promise<void> {
     await this.delete([...this.pods.keys()], 'SIGKILL');
-    this.objects.clear();
+    for (const [key, { metadata }] of this.objects)
+      if (metadata.annotations?.['helm.sh/resource-policy'] !== 'keep') this.objects.delete(key);
     this.#values = {};
     for (let ordinal = 0; existsSync(this.volumeOf(ordinal)); ordinal++)
       rmSync(this.volumeOf(ordinal), { recursive: true });

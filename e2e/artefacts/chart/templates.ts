@@ -38,6 +38,11 @@ const refused = {
     'auth.client.enabled=true,auth.client.serverUsers=a\\,b,auth.client.serverPasswords=x',
     'one password for each',
   ],
+  'an empty password': [
+    'auth.client.enabled=true,auth.client.serverUsers=a\\,b,auth.client.serverPasswords=x\\,',
+    'one password for each',
+  ],
+  'a user who is named twice': ['auth.client.enabled=true,auth.client.serverUsers=a\\,a', 'a user twice'],
   'a password beside a Secret': ['auth.super.password=x,auth.super.existingSecret=y', 'not both'],
   'a password that nobody asks for': ['auth.quorum.learnerPassword=x', 'not enabled'],
   'a monitor without metrics': ['metrics.serviceMonitor.enabled=true', 'needs metrics.enabled'],
@@ -45,23 +50,22 @@ const refused = {
   'S3 without a key': ['backup.enabled=true,backup.s3.url=s3://b', 'need each other'],
 } as const;
 
-export async function checkTemplates(checks: Checks, helm: string): Promise<void> {
+/** Lint renders a set once more, so it gets only the defaults unless `isLong`. */
+export async function checkTemplates(checks: Checks, helm: string, isLong: boolean): Promise<void> {
   const problemsOf = await loadSchemas();
   const sets = parse(read(asset('artefacts', 'chart', 'value-sets.yaml'))) as Record<string, Values>;
   const { appVersion, version } = parse(read(chart, 'Chart.yaml')) as Record<string, string>;
   const defaults = await render(helm, {});
   for (const [name, values] of Object.entries(sets))
-    await checks.check(
-      `the values "${name}" pass lint and the schema of Kubernetes, and render as recorded`,
-      async () => {
+    await checks.check(`the values "${name}" pass the schema of Kubernetes, and render as recorded`, async () => {
+      if (isLong || name === 'defaults')
         await run(helm, ['lint', '--strict', chart, '--values', '-'], { input: JSON.stringify(values) });
-        const objects = name === 'defaults' ? defaults : await render(helm, values);
-        const problems = objects.flatMap((object) => problemsOf(object).map((text) => `${nameOf(object)}: ${text}`));
-        equal(problems, [], 'problems');
-        const now = steady(objects, appVersion);
-        compare(`${name}.yaml`, written(name === 'defaults' ? now : changes(steady(defaults, appVersion), now)));
-      },
-    );
+      const objects = name === 'defaults' ? defaults : await render(helm, values);
+      const problems = objects.flatMap((object) => problemsOf(object).map((text) => `${nameOf(object)}: ${text}`));
+      equal(problems, [], 'problems');
+      const now = steady(objects, appVersion);
+      compare(`${name}.yaml`, written(name === 'defaults' ? now : changes(steady(defaults, appVersion), now)));
+    });
   await checks.check('restore.yaml passes that schema', () => equal(restoreObjects().flatMap(problemsOf), []));
   await checks.check('the schema of Kubernetes finds an unknown field, a wrong type and a missing field', () => {
     const text = JSON.stringify(defaults.find(({ kind }) => kind === 'StatefulSet'));

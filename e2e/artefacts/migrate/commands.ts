@@ -1,12 +1,12 @@
-// The command `corral` with its exit code, and the unit that it writes as a command line.
+// The single executable with its exit code, and the unit that it writes as a command line.
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { truthy } from '../../lib/checks.ts';
-import { corral } from '../../lib/places.ts';
 import { ended, start } from '../../lib/process.ts';
 import type { Command } from '../../lib/server.ts';
+import { executable } from '../one-file/build.ts';
 
 /** Fails unless it ends with this code and prints all of these. Returns the standard output. */
 export async function expectCorral(
@@ -14,7 +14,7 @@ export async function expectCorral(
   code: number,
   ...parts: readonly string[]
 ): Promise<string> {
-  const child = start(process.execPath, [corral, ...args]);
+  const child = start(await executable(), args);
   const [out, err, [status]] = await Promise.all([text(child.stdout), text(child.stderr), ended(child)]);
   const missing = parts.filter((part) => !(out + err).includes(part));
   truthy(

@@ -190,7 +190,7 @@ async function wayBack(checks: Checks, move: Move): Promise<void> {
 }
 
 /** ZooKeeper's default for the four-letter words, no AdminServer, and no client ports in the lines of the members. */
-export const closedEnsemble = (checks: Checks): Promise<void> =>
+export const closedEnsemble = (checks: Checks, goesBack: boolean): Promise<void> =>
   withEnsemble(
     checks,
     'apache38',
@@ -209,7 +209,8 @@ export const closedEnsemble = (checks: Checks): Promise<void> =>
           '--expire-sessions',
         ),
       );
-      await checks.check('the members move back', () => move.finish('apache38', '--back', '--expire-sessions'));
+      if (goesBack)
+        await checks.check('the members move back', () => move.finish('apache38', '--back', '--expire-sessions'));
     },
   );
 

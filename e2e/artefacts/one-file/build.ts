@@ -69,10 +69,15 @@ export async function buildExecutable(
 
 let built: Promise<string> | undefined;
 
-/** The path of the executable. A run builds it once. */
+/** The path of the executable. A run builds it once, unless the image has brought one. */
 export function executable(): Promise<string> {
   const out = join(store, 'one-file', 'corral');
   return (built ??= buildExecutable(['--out', out]).then(() => out));
+}
+
+/** Spares the other areas a build of their own. */
+export function shareExecutable(path: string): void {
+  built ??= Promise.resolve(path);
 }
 
 /** Installs the packages whose programs are missing. `wanted` has the package of each path. */

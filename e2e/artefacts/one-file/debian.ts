@@ -18,7 +18,7 @@ const shellOf =
   (line) =>
     run(program, [...args, 'env', '-i', 'PATH=/usr/sbin:/usr/bin', 'sh', '-ec', line], { timeoutMs: longMs });
 
-export async function testDebian(checks: Checks): Promise<void> {
+export async function testDebian(checks: Checks, isLong: boolean): Promise<void> {
   await needPrograms({
     '/usr/sbin/debootstrap': 'debootstrap',
     '/usr/bin/systemd-nspawn': 'systemd-container',
@@ -26,15 +26,16 @@ export async function testDebian(checks: Checks): Promise<void> {
   const [built, system] = [await executable(), await debianRoot()];
   const pack = (...args: string[]) =>
     run(process.execPath, [join(root, 'tools', 'debian.mjs'), '--executable', built, ...args], {
-      env: { SOURCE_DATE_EPOCH: '1700000000' },
+      env: { SOURCE_DATE_EPOCH: '1700000000', ...(!isLong && { DPKG_DEB_COMPRESSOR_LEVEL: '1' }) },
     });
   const packages = join(system, 'srv');
   console.log(`       (${(await pack('--out', packages)).replace(`${packages}/`, '').trim()})`);
-  await checks.check('a second build has the same bytes', async () => {
-    const [again, [name]] = [scratch(), readdirSync(packages)];
-    await pack('--out', again);
-    equal(sha256(join(again, name)), sha256(join(packages, name)), 'SHA-256');
-  });
+  if (isLong)
+    await checks.check('a second build has the same bytes', async () => {
+      const [again, [name]] = [scratch(), readdirSync(packages)];
+      await pack('--out', again);
+      equal(sha256(join(again, name)), sha256(join(packages, name)), 'SHA-256');
+    });
   await checks.check('the build refuses another program', async () => {
     match(await pack('--executable', '/bin/sh').catch(String), /is not Corral's executable/);
   });
@@ -69,6 +70,10 @@ const running: Readonly<Record<string, (shell: Shell, system: string) => Promise
     const verdict = await shell('systemd-analyze security --offline=true --threshold=20 corral.service');
     console.log(`       (${/Overall exposure.*: [\d.]+/.exec(verdict)?.[0] ?? verdict})`);
   },
+  'the unit that corral init writes can run here too': async (shell) => {
+    await shell('corral init --ensemble 3 --no-member-tls --dir /opt/ensemble');
+    equal(await shell('systemd-analyze verify /opt/ensemble/server-1/corral.service'), '');
+  },
   'does not start before it is told to': async (shell) => equal(await mainPid(shell), '0\n'),
   'serves as soon as systemctl returns': async (shell) => {
     // The shell opens the port at once. The command line would try again.
@@ -100,7 +105,8 @@ const running: Readonly<Record<string, (shell: Shell, system: string) => Promise
   'an upgrade restarts the server, and keeps its data and the changed configuration': async (shell, system) => {
     appendFileSync(join(system, config), 'threads=1\nmaxClientCnxns=77\n');
     const before = await mainPid(shell);
-    await shell('dpkg --install /srv/corral_*-2_*.deb');
+    const owner = await shell('chown corral /etc/corral; dpkg --install /srv/corral_*-2_*.deb; stat -c %U /etc/corral');
+    match(owner, /\ncorral\n$/);
     notEqual(await mainPid(shell), before);
     match(await shell('corral get /kept; corral conf'), /^value[^]*maxClientCnxns=77/);
   },
@@ -119,6 +125,10 @@ const running: Readonly<Record<string, (shell: Shell, system: string) => Promise
     match(await shell('dpkg --purge corral'), /were kept/);
     equal(await shell('find /etc -name "corral*"'), '');
     ok(readdirSync(join(system, 'var/lib/corral/version-2')).some((name) => name.startsWith('log.')));
+  },
+  'a first installation leaves the configuration to a member that already rewrites it': async (shell) => {
+    await shell('install -d -o corral /etc/corral; dpkg --install /srv/corral_*-2_*.deb');
+    equal(await shell('stat -c %U /etc/corral'), 'corral\n');
   },
 };
 

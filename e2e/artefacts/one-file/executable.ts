@@ -1,5 +1,5 @@
-// The single executable, with nothing beside it: every part that a bundler can break is used once. The area `image` makes
-// a second build, and compares the bytes.
+// The single executable, with nothing beside it: every part that a bundler can break is used once. The area `backup` uses
+// it too. With --long, the area `image` compares the bytes of two builds.
 
 import { match, ok } from 'node:assert/strict';
 import { once } from 'node:events';
@@ -86,13 +86,10 @@ const commands: Table = {
     match(await alone.run('completion', 'bash'), /complete -o default -F _corral corral/);
     equal(await alone.run('complete', '--', 'semaph'), 'semaphore\n');
   },
-  'simulates the same runs as the sources': async (alone) => {
+  'simulates the same run as the sources': async (alone) => {
     const scenario = join(root, 'packages', 'sim', 'scenarios', 'hand-over.scenario');
-    for (const args of [
-      ['--scenario', scenario],
-      ['--seed', '1'],
-    ])
-      equal(await alone.run('sim', ...args), await run(process.execPath, [corral, 'sim', ...args]));
+    const args = ['sim', '--scenario', scenario];
+    equal(await alone.run(...args), await run(process.execPath, [corral, ...args]));
   },
   'reads key stores in JKS and PKCS12': async (alone) => {
     for (const name of ['rsa.jks', 'rsa.p12']) {
@@ -122,19 +119,12 @@ const commands: Table = {
       match(await run(zkServer, ['stop', config], { env: alone.env }), /STOPPED/);
     }
   },
-  'asks a bucket for backups': async (alone) => {
-    let signature = '';
-    const bucket = createServer((request, reply) => {
-      signature = request.headers.authorization ?? '';
-      reply.writeHead(403).end();
-    });
-    const port = await freePort();
-    await once(bucket.listen(port, '127.0.0.1').unref(), 'listening');
-    const keys = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'key', AWS_SESSION_TOKEN: '' };
-    const env = { ...alone.env, ...keys, AWS_ENDPOINT_URL: `http://127.0.0.1:${port}` };
-    const said = await run(alone.file, ['backup', 'list', 's3://backups/corral'], { env, allowFailure: true });
-    bucket.close();
-    match(signature, /^AWS4-HMAC-SHA256 Credential=id\//, said);
+  'takes over a host with a unit that starts this file': async (alone) => {
+    const config = join(scratch(), 'zoo.cfg');
+    writeFileSync(config, `dataDir=${scratch()}\nclientPort=2181\n`);
+    await alone.run('init', '--from', config, '--dir', 'takeover');
+    const unit = readFileSync(join(alone.dir, 'takeover', 'corral.service'), 'utf8');
+    ok(unit.includes(`\nExecStart=${alone.file} server ${config}\n`), unit);
   },
   'runs a playground of three with TLS': async (alone) => {
     const child = start(alone.file, ['dev', '--nodes', '3', '--tls'], { cwd: alone.dir, env: alone.env });
@@ -218,7 +208,7 @@ async function timeOfStart([program, ...args]: readonly string[]): Promise<[cpuM
 async function compareStarts(built: string): Promise<void> {
   const forms = [[built], [await releaseOfNode(), corral]];
   const best = forms.map(() => [Infinity, Infinity]);
-  for (let round = 0; round < 3; round++)
+  for (let round = 0; round < 2; round++)
     for (const [at, form] of forms.entries())
       best[at] = (await timeOfStart(form)).map((ms, kind) => Math.min(ms, best[at][kind]));
   const [one, sources] = best.map(

@@ -9,13 +9,23 @@ import { equal } from '../../lib/checks.ts';
 import type { Checks } from '../../lib/checks.ts';
 import { root } from '../../lib/places.ts';
 import { run } from '../../lib/process.ts';
-import { debianRoot, executable, longMs, needPrograms, releaseOfNode, scratch, sha256 } from './build.ts';
+import {
+  debianRoot,
+  eventually,
+  executable,
+  longMs,
+  needPrograms,
+  releaseOfNode,
+  scratch,
+  sha256,
+  shareExecutable,
+} from './build.ts';
 import { Engine } from './container.ts';
 import type { Container, ImageConfig } from './container.ts';
 
 type Buildah = (...args: readonly string[]) => Promise<string>;
 
-export async function testImage(checks: Checks): Promise<void> {
+export async function testImage(checks: Checks, isLong: boolean): Promise<void> {
   await needPrograms({
     '/usr/sbin/debootstrap': 'debootstrap',
     '/usr/bin/buildah': 'buildah',
@@ -39,9 +49,12 @@ export async function testImage(checks: Checks): Promise<void> {
     equal(programs, './usr/local/bin/corral\n');
     equal(engine.config.User, '1000:1000');
   });
-  await checks.check('its executable has the bytes of one that is built elsewhere', async () => {
-    equal(sha256(join(engine.root, 'usr/local/bin/corral')), sha256(await executable()), 'SHA-256');
-  });
+  const inside = join(engine.root, 'usr/local/bin/corral');
+  if (isLong)
+    await checks.check('its executable has the bytes of one that is built elsewhere', async () => {
+      equal(sha256(inside), sha256(await executable()), 'SHA-256');
+    });
+  shareExecutable(inside);
   try {
     await engine.up();
     for (const [name, scenario] of Object.entries(scenarios)) {
@@ -121,6 +134,7 @@ const scenarios: Readonly<Record<string, (engine: Engine) => Promise<void>>> = {
     const [one, two, three] = ids.map((host) => engine.create({ host, env: { ...env, ZOO_MY_ID: String(host) } }));
     equal(await one.start().corral('health', '--live', '--wait', '2m'), 'not serving\n');
     equal((await one.exec(['corral', 'health'])).code, 1, 'health without a majority');
+    equal((await one.exec(engine.config.Healthcheck.Test.slice(1))).code, 0, 'the check that Swarm waits for');
     for (const member of [two.start(), three.start(), one]) match(await healthy(member), /^(leader|follower)\n$/);
     await one.corral('create', '/a');
     const conf = await three.corral('conf');
@@ -131,7 +145,7 @@ const scenarios: Readonly<Record<string, (engine: Engine) => Promise<void>>> = {
 
   'a mounted zoo.cfg counts more than the variables, also under zkServer.sh': async (engine) => {
     for (const path of ['/conf/zoo.cfg', '/opt/bitnami/zookeeper/conf/zoo.cfg']) {
-      const files = { [path]: 'dataDir=/data\nclientPort=2222\nadmin.enableServer=false\n' };
+      const files = { [path]: 'dataDir=/data\nclientPort=2222\n' };
       const server = engine.create({
         files,
         args: ['zkServer.sh', 'start-foreground'],
@@ -139,6 +153,7 @@ const scenarios: Readonly<Record<string, (engine: Engine) => Promise<void>>> = {
       });
       await healthy(server.start());
       match((await server.exec(['zkServer.sh', 'status'])).output, /found: 2222[^]*Mode: standalone/);
+      equal(await engine.fetch('http://10.78.0.1:8080/readyz'), 'ok\n\n');
       await engine.removeContainers();
     }
   },
@@ -153,9 +168,16 @@ const scenarios: Readonly<Record<string, (engine: Engine) => Promise<void>>> = {
     equal((await as('-s', 'zoo3:2182', '--auth', 'sasl:alice:first', 'ls', '/')).code, 0, 'the plain port');
     equal((await as('-s', 'zoo2:2182', '--auth', 'sasl:bob:first', 'ls', '/')).code, 4, 'a wrong password');
     equal((await as('-s', 'zoo2:2182', 'ls', '/')).code, 4, 'no login');
+    match((await as('-s', '127.0.0.1:2182', 'envi')).output, /^user\.name=1001$/m);
     match(await engine.fetch('http://10.78.0.1:7001/metrics'), /^znode_count /m);
     ok(hasLog(join(members[1].outside('/bitnami/zookeeper'), 'data')), 'the data is on the volume');
     doesNotMatch(one.log, /setting ignored|first|second|between-members/);
+  },
+
+  'a signal ends a command that has no handler of its own, although it is process 1': async (engine) => {
+    const waiting = engine.create({ args: ['zkCli.sh', '-server', 'zoo2', 'ls', '/'] }).start();
+    await eventually(() => match(waiting.log, /Connecting/), 20);
+    equal(await waiting.stop(), 143, 'exit code');
   },
 
   'contradictions stop the start': async (engine) => {

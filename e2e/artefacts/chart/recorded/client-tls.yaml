@@ -44,5 +44,6 @@ Secret/corral-client-crt:
       app.kubernetes.io/instance: corral
       app.kubernetes.io/managed-by: Helm
       app.kubernetes.io/name: corral
+    annotations: { helm.sh/resource-policy: keep, corral/domain: corral-headless.apps.svc.cluster.local }
   type: kubernetes.io/tls
   data: { ca.crt: (CERTIFICATE), tls.crt: (CERTIFICATE), tls.key: (RSA PRIVATE KEY) }

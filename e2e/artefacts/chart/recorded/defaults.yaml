@@ -20,7 +20,6 @@ ConfigMap/corral:
       autopurge.snapRetainCount=10
       autopurge.purgeInterval=1
       quorumListenOnAllIPs=true
-      admin.serverAddress=0.0.0.0
       sslQuorum=true
       admin.portUnification=true
     members: |
@@ -195,6 +194,7 @@ Secret/corral-auth:
       app.kubernetes.io/instance: corral
       app.kubernetes.io/managed-by: Helm
       app.kubernetes.io/name: corral
+    annotations: { helm.sh/resource-policy: keep }
   data: { super-password: (random) }
 Secret/corral-quorum-crt:
   apiVersion: v1
@@ -206,6 +206,7 @@ Secret/corral-quorum-crt:
       app.kubernetes.io/instance: corral
       app.kubernetes.io/managed-by: Helm
       app.kubernetes.io/name: corral
+    annotations: { helm.sh/resource-policy: keep, corral/domain: corral-headless.apps.svc.cluster.local }
   type: kubernetes.io/tls
   data: { ca.crt: (CERTIFICATE), tls.crt: (CERTIFICATE), tls.key: (RSA PRIVATE KEY) }
 Service/corral:
@@ -304,9 +305,10 @@ StatefulSet/corral:
               readOnlyRootFilesystem: true
               runAsNonRoot: true
               seccompProfile: { type: RuntimeDefault }
-            args: [ kubernetes, start, $(POD_NAME) ]
+            args: [ kubernetes, start, $(POD_NAME), --ip=$(POD_IP) ]
             env:
               - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+              - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
               - { name: LOG_LEVEL, value: info }
             ports:
               - { name: client, containerPort: 2181 }
