@@ -190,8 +190,8 @@ const secured: Act = {
     await witnessFor('bob').verify(3);
     await refusesStrangers();
     truthy((await pods.get(0)!.get('metrics', '/metrics'))?.includes('znode_count'), 'there are no metrics');
-    const { 'server-users': _, ...passwords } = secret('corral-auth');
-    const unwanted = ['setting ignored', ...Object.values(passwords)];
+    const passwords = Object.entries(secret('corral-auth')).filter(([key]) => key.endsWith('-password'));
+    const unwanted = ['setting ignored', ...passwords.map(([, password]) => password)];
     for (const { name, log } of pods.values()) truthy(!unwanted.some((text) => log.includes(text)), `${name}: ${log}`);
   },
   async 'a user keeps the generated password when another is added, while the ensemble shrinks'() {
