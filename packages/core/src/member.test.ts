@@ -68,6 +68,29 @@ describe('a transaction that a learner cannot read', () => {
     expect(dataAt(follower.connect(), '/unknown')).toBe('2');
   });
 
+  test('is not held against that leader once the learner has served under another one', () => {
+    const { cluster, leader, others } = started();
+    const [follower, other] = others;
+    const client = leader.connect();
+    cluster.pass(tickMs);
+    const applied = leader.member.applied;
+    follower.isHeld = true;
+    client.create('/unknown', { data: '2' });
+    changeType(cluster, follower, (applied + 1) as Zxid, 77);
+    follower.isHeld = false;
+    cluster.settle();
+    expect(follower.zab.state).toBe('leaving');
+    leader.stop();
+    cluster.pass(60 * tickMs);
+    leader.start();
+    cluster.pass(20 * tickMs);
+    expect([other, follower, leader].map(({ zab }) => zab.state)).toEqual(['leading', 'following', 'following']);
+    other.stop();
+    cluster.pass(3 * tickMs);
+    expect(dataAt(follower.connect(), '/unknown')).toBe('2');
+    expect(leader.zab.state).toBe('leading');
+  });
+
   test('is waited for longer each time, up to half a minute', () => {
     const replacement = new Replacement();
     let now = 0;

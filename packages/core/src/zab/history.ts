@@ -47,6 +47,11 @@ export class Replacement {
     return this.from === 'anybody' || this.from === leader;
   }
 
+  /** This server serves again. A request that outlived its cause would deny that leader a quorum in any later epoch. */
+  established(): void {
+    if (this.from !== 'anybody') this.from = undefined;
+  }
+
   /** Asks for it; returns the milliseconds to wait before, so that this server neither spins nor floods its leader. */
   ask(now: number, leader: number): number {
     if (now - this.#since > restForgottenMs) this.#restMs = 0;

@@ -3,6 +3,7 @@
 
 import type { RosterRecord, Zxid } from '@corral/protocol';
 import type { EnsembleNote, Host } from '../effects.ts';
+import { invariant } from '../invariant.ts';
 import type { Configuration } from './configuration.ts';
 import { DecisionTrace } from './decision-trace.ts';
 import type { Step } from './decision-trace.ts';
@@ -67,6 +68,14 @@ export class Known {
 
   get quorums(): Quorums {
     return this.#configuration.quorums;
+  }
+
+  /** This server has begun to serve clients in this epoch. */
+  established(state: 'leading' | 'following' | 'observing', epoch: number): void {
+    const { current } = this.epochs;
+    invariant(epoch === current, 'clients are served in the epoch that is on disk', { epoch, current });
+    this.replacement.established();
+    this.stats.established(state, this.now);
   }
 
   /** Notes that transactions in (after, to] took a step. */

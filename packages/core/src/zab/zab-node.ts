@@ -187,11 +187,9 @@ export class ZabNode implements Term {
   }
 
   established(state: Role['kind'], epoch: Epoch): void {
-    const { current } = this.known.epochs;
-    invariant(epoch === current, 'clients are served in the epoch that is on disk', { epoch, current });
+    this.known.established(state, epoch);
     this.election.established(epoch);
     this.#refusals.clear();
-    this.known.stats.established(state, this.known.now);
     this.known.note('info', `${state}: established, clients are served`, { epoch, leader: this.leaderSid ?? -1 });
   }
 
