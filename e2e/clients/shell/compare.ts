@@ -12,6 +12,7 @@ import type { Command } from '../../lib/server.ts';
 import { normal } from './normal.ts';
 import type { Normal, Printed } from './normal.ts';
 
+/** zkCli prints events on another thread. `sync` waits for that thread, so it comes before `printwatches` is switched. */
 const script = readFileSync(asset('clients', 'shell', 'script.txt'), 'utf8');
 
 const shells: Readonly<Record<string, Command>> = {
