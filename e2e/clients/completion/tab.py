@@ -67,6 +67,8 @@ printf '%s\\0' "$@" > {asked}.part; mv {asked}.part {asked}
             f"fpath=({folder} $fpath)\nautoload -Uz compinit && compinit -u -D\nPS1='READY '\n"
             "unsetopt BEEP PROMPT_SP\nsetopt GLOB_SUBST\n"
         )
+    # Without this folder, fish reads every manual page in the background, which takes minutes.
+    os.makedirs(os.path.join(folder, ".local/share/fish/generated_completions"))
     with open(os.path.join(folder, "rc.fish"), "w") as out:
         out.write(f"source {folder}/corral.fish\nfunction fish_prompt; echo -n 'READY '; end\nset fish_greeting\n")
 
