@@ -39,9 +39,9 @@ function passPackets(node: ClusterNode, passes: (packet: QuorumPacket) => boolea
 }
 
 describe('a transaction that a learner cannot read', () => {
-  test('is not logged: the learner says which it is, stays away, then takes the whole state of its leader', () => {
+  function misled() {
     const { cluster, leader, others } = started();
-    const [follower] = others;
+    const [follower, other] = others;
     const client = leader.connect();
     client.create('/before', { data: '1' });
     cluster.pass(tickMs);
@@ -51,6 +51,11 @@ describe('a transaction that a learner cannot read', () => {
     changeType(cluster, follower, (applied + 1) as Zxid, 77);
     follower.isHeld = false;
     cluster.settle();
+    return { cluster, leader, follower, other, applied };
+  }
+
+  test('is not logged: the learner says which it is, stays away, then takes the whole state of its leader', () => {
+    const { cluster, follower, applied } = misled();
     expect(follower.halts).toEqual([]);
     expect(follower.zab.known.history.last).toBe(applied);
     expect(follower.notes.filter(({ level }) => level === 'error').map(({ message }) => message)).toEqual([
@@ -69,16 +74,7 @@ describe('a transaction that a learner cannot read', () => {
   });
 
   test('is not held against that leader once the learner has served under another one', () => {
-    const { cluster, leader, others } = started();
-    const [follower, other] = others;
-    const client = leader.connect();
-    cluster.pass(tickMs);
-    const applied = leader.member.applied;
-    follower.isHeld = true;
-    client.create('/unknown', { data: '2' });
-    changeType(cluster, follower, (applied + 1) as Zxid, 77);
-    follower.isHeld = false;
-    cluster.settle();
+    const { cluster, leader, follower, other } = misled();
     expect(follower.zab.state).toBe('leaving');
     leader.stop();
     cluster.pass(60 * tickMs);
