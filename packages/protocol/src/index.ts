@@ -122,3 +122,5 @@ export { tlsRefusalIn, tlsRefusals } from './tls-refusals.ts';
 export { emptyRoster, formatRoster, parseRoster, rosterBytesMax } from './quorum/roster.ts';
 export type { RosterRecord } from './quorum/roster.ts';
 export { byteText, counted } from './wording.ts';
+export { NameResolver } from './names/resolver.ts';
+export type { NameAnswer, NameCallback } from './names/resolver.ts';

@@ -1,0 +1,88 @@
+// The policy for host names, shared by server, client and CLI. Every request asks the name service, so a changed address
+// is picked up. The last answer is the fallback, so an outage of the name service disconnects nobody.
+
+/** `addresses` is empty only together with an `error`. With both, the addresses are the last known ones. */
+export interface NameAnswer<T = string> {
+  readonly addresses: readonly T[];
+  readonly error?: (Error & { readonly code?: string | undefined }) | undefined;
+}
+
+export type NameCallback<T = string> = (answer: NameAnswer<T>) => void;
+
+export interface NameResolverOptions<T = string> {
+  /** Asks the name service. Calls `done` exactly once, however late, and does not throw. */
+  readonly lookup: (name: string, done: NameCallback<T>) => void;
+  /** Starts a timer, and returns the function that cancels it. */
+  readonly after: (ms: number, task: () => void) => () => void;
+}
+
+interface Lookup<T> {
+  readonly waiting: NameCallback<T>[];
+  /** Callers that take the last known addresses once the lookup is slow. */
+  readonly impatient: NameCallback<T>[];
+  fallback: NameAnswer<T> | undefined;
+}
+
+const fallbackAfterMs = 200;
+/** Certificates of clients can name any number of hosts. */
+const namesMax = 4096;
+
+/** Runs at most one lookup per name. Callbacks may run before the call returns. */
+export class NameResolver<T = string> {
+  readonly #options: NameResolverOptions<T>;
+  /** The least recently used name comes first. */
+  readonly #known = new Map<string, readonly T[]>();
+  readonly #lookups = new Map<string, Lookup<T>>();
+
+  constructor(options: NameResolverOptions<T>) {
+    this.#options = options;
+  }
+
+  /** Empty if the name has never resolved. */
+  lastKnown(name: string): readonly T[] {
+    return this.#known.get(name.toLowerCase()) ?? [];
+  }
+
+  /** Answers with the current addresses, or with the last known ones if the lookup fails or is slow. */
+  resolve(name: string, done: NameCallback<T>): void {
+    const fallback = this.#lookups.get(name.toLowerCase())?.fallback;
+    if (fallback === undefined) this.#join(name.toLowerCase(), 'impatient', done);
+    else done(fallback);
+  }
+
+  /** Like `resolve`, but waits for a slow lookup. */
+  refresh(name: string, done: NameCallback<T>): void {
+    this.#join(name.toLowerCase(), 'waiting', done);
+  }
+
+  #join(name: string, queue: 'waiting' | 'impatient', done: NameCallback<T>): void {
+    const running = this.#lookups.get(name);
+    if (running !== undefined) return void running[queue].push(done);
+    const lookup: Lookup<T> = { waiting: [], impatient: [], fallback: undefined };
+    lookup[queue].push(done);
+    this.#lookups.set(name, lookup);
+    const known = this.lastKnown(name);
+    const fallBack = (): void => {
+      const error = new Error(`the lookup of ${name} takes more than ${fallbackAfterMs} ms`);
+      const fallback = (lookup.fallback = { addresses: known, error });
+      for (const caller of lookup.impatient.splice(0)) caller(fallback);
+    };
+    const cancel = known.length > 0 ? this.#options.after(fallbackAfterMs, fallBack) : undefined;
+    this.#options.lookup(name, ({ addresses, error }) => {
+      cancel?.();
+      this.#lookups.delete(name);
+      const answer =
+        addresses.length > 0
+          ? { addresses }
+          : { addresses: known, error: error ?? new Error(`${name} has no address`) };
+      if (answer.addresses.length > 0) this.#remember(name, answer.addresses);
+      for (const caller of [...lookup.impatient, ...lookup.waiting]) caller(answer);
+    });
+  }
+
+  #remember(name: string, addresses: readonly T[]): void {
+    this.#known.delete(name);
+    this.#known.set(name, addresses);
+    if (this.#known.size > namesMax) this.#known.delete(this.#known.keys().next().value!);
+  }
+}
