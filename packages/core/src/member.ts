@@ -47,6 +47,8 @@ export interface Recovered {
   readonly roster?: RosterRecord;
   /** The server may have lost what it promised: it has no vote until it is synchronised. */
   readonly isUnknown: boolean;
+  /** The restored state may be wrong: it is not served, and a leader's snapshot replaces it. Implies `isUnknown`. */
+  readonly isSuspect?: boolean;
   /** There is no snapshot on disk. */
   readonly isEmpty: boolean;
 }

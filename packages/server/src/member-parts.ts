@@ -36,6 +36,7 @@ export function restoreAsMember(
     {
       ...recoveryOptions(config, logger),
       initializeFile: initializeFile(config.dataLogDir),
+      digestEnabled: options.digestEnabled,
       maySetAside: config.setAsideDamage && othersAreEnough(place),
       asideName,
       settingAside: (facts) => reportSettingAside(logger, asideName, facts),

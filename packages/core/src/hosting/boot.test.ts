@@ -43,7 +43,13 @@ const filesWith = (content: Record<string, string>): MemoryFiles => {
 test('a member of a new ensemble has a vote, and writes the snapshot that its log is added to', () => {
   const files = filesWith({ initialize: '' });
   expect(startMember(files)).toMatchObject({ isNew: true, isUnknown: false, isEmpty: false });
-  expect(files.list(dir).sort()).toEqual(['acceptedEpoch', 'currentEpoch', 'snapshot.0']);
+  expect(files.list(dir).sort()).toEqual([
+    'acceptedEpoch',
+    'acceptedEpoch.copy',
+    'currentEpoch',
+    'currentEpoch.copy',
+    'snapshot.0',
+  ]);
   expect(startMember(files)).toMatchObject({ isNew: false, isUnknown: false, isEmpty: false });
 });
 
@@ -56,7 +62,7 @@ test('an empty member of any other ensemble has no vote, and waits for the snaps
 test('one that has promised an epoch before it is said to be new keeps the promise, and still needs a snapshot', () => {
   const files = filesWith({ initialize: '', acceptedEpoch: '3' });
   expect(startMember(files)).toMatchObject({ isNew: true, isUnknown: true, isEmpty: false, epochs: { accepted: 3 } });
-  expect(files.list(dir).sort()).toEqual(['acceptedEpoch', 'snapshot.0']);
+  expect(files.list(dir).sort()).toEqual(['acceptedEpoch', 'acceptedEpoch.copy', 'snapshot.0']);
   expect(startMember(files)).toMatchObject({ isNew: false, isUnknown: true, epochs: { accepted: 3 } });
 });
 

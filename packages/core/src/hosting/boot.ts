@@ -2,8 +2,9 @@
 // options), and before anything is served a new server writes the snapshot that its log is to be added to.
 
 import type { SnapshotSource } from '../effects.ts';
-import { readHistoryIdFile, writeEpochFile } from '../log/epoch-files.ts';
+import { historyIdFile, readHistoryIdFile, removeEpochCopies, writeEpochFile } from '../log/epoch-files.ts';
 import type { Files } from '../log/files.ts';
+import { newestLogFile, recordHistory } from '../log/newest-log.ts';
 import { recover } from '../log/recovery.ts';
 import type { RecoveryOptions, RecoveryResult } from '../log/recovery.ts';
 import { RecoveryRefused } from '../log/recovery-refused.ts';
@@ -15,7 +16,7 @@ import type { RestoredState } from '../state/restored-state.ts';
 import type { Steps } from './steps.ts';
 import type { Storage } from './storage.ts';
 import { writeSnapshot } from './whole-file.ts';
-import { restoreRoster } from '../log/roster-file.ts';
+import { restoreRoster, rosterFile } from '../log/roster-file.ts';
 
 /** The parts of a core. */
 export interface Restored extends Recovered {
@@ -30,6 +31,8 @@ export interface Restored extends Recovered {
 export interface MemberBoot extends Omit<MemberRecovery, 'mayBegin'> {
   /** This file means that the ensemble is new, and that an empty directory is not a loss. */
   readonly initializeFile: string;
+  /** @default true */
+  readonly digestEnabled?: boolean;
 }
 
 export interface StandaloneBoot extends RecoveryOptions {
@@ -53,7 +56,29 @@ function isThere(files: Files, path: string): boolean {
 export function bootMember(files: Files, options: MemberBoot, makeState: () => RestoredState): Restored {
   const mayBegin = isThere(files, options.initializeFile);
   const { result, epochs, isEmpty } = restoreMember(files, { ...options, mayBegin }, makeState);
-  return restored(result, restoreRoster(files, options.snapDir), { epochs, isUnknown: epochs.isUnknown, isEmpty });
+  const { snapDir, digestEnabled = true } = options;
+  const { roster, notes } = restoreRoster(files, snapDir);
+  notes.push(...epochs.notes);
+  if (result.replayed > 0 && epochs.current > 0) notes.push(...absentFiles(files, snapDir));
+  const noVote = 'this server has no vote until a leader has sent it a snapshot. To accept its data as it is,';
+  const { missingFile } = result;
+  const hasDiverged = digestEnabled && result.target.hasDiverged;
+  if (missingFile === undefined) recordHistory(files, options);
+  else notes.push(`${missingFile} is missing or empty: ${noVote} delete ${snapDir}/${newestLogFile} and restart it`);
+  if (hasDiverged)
+    notes.push(`the tree does not match the last digest in the log: ${noVote} restart it with digest.enabled=false`);
+  const isSuspect = hasDiverged || missingFile !== undefined;
+  return restored(result, { roster, notes }, { epochs, isUnknown: epochs.isUnknown || isSuspect, isSuspect, isEmpty });
+}
+
+/** A note on the files that a member can do without. It is normal to lack several of them after running with Apache. */
+function absentFiles(files: Files, dir: string): string[] {
+  const present = files.list(dir);
+  const names = [historyIdFile, rosterFile, newestLogFile];
+  const absent = names.filter((name) => !present.includes(name) || files.size(`${dir}/${name}`) === 0);
+  return absent.length === 1
+    ? [`${dir}/${absent[0]} is missing or empty: it will be written again, and no data is lost`]
+    : [];
 }
 
 /** Restores a server on its own, with the same errors. */
@@ -64,13 +89,19 @@ export function bootStandalone(files: Files, options: StandaloneBoot, makeState:
   // A member's data that is continued alone is a different history from here on, even if its zxids look the same.
   if (readHistoryIdFile(files, snapDir) !== 0) writeEpochFile(files, snapDir, 'historyId', options.leftEnsemble());
   const roster = restoreRoster(files, snapDir, options.newKey);
+  removeEpochCopies(files, snapDir);
+  if (result.missingFile === undefined) recordHistory(files, options);
+  else
+    roster.notes.push(
+      `${result.missingFile} is missing or empty: its transactions may be lost. Put it back, or restore a backup`,
+    );
   return restored(result, roster, { epochs: { accepted: 0, current: 0 }, isUnknown: false, isEmpty: false });
 }
 
 function restored(
   result: RecoveryResult<RestoredState>,
   { roster, notes }: ReturnType<typeof restoreRoster>,
-  standing: Pick<Recovered, 'epochs' | 'isUnknown' | 'isEmpty'>,
+  standing: Pick<Recovered, 'epochs' | 'isUnknown' | 'isSuspect' | 'isEmpty'>,
 ): Restored {
   const { target: state, replayed } = result;
   state.finish();

@@ -81,7 +81,7 @@ test('what is asked for is done in that order, and the oldest operation that is 
   }
   expect(log).toEqual(['append', 'epoch', 'append', 'truncate']);
   expect([...seen]).toEqual(['0:1', '1:2', '2:3', '3:4', '4:Infinity']);
-  expect(rest.bench.names).toEqual(['acceptedEpoch', 'log.1']);
+  expect(rest.bench.names).toEqual(['acceptedEpoch', 'acceptedEpoch.copy', 'log.1']);
 });
 
 function benchOf() {
@@ -205,7 +205,7 @@ test('a log that somebody has cut is written anew as far as it goes, with what l
   disk.restoreDeleted((_error, paths) => (found = paths));
   disk.append(3, 4 as Zxid, records(4, 4), as('append'));
   bench.advance();
-  expect(found).toEqual([`${dir}/currentEpoch`, `${dir}/newestLog`, `${dir}/log.1`]);
+  expect(found).toEqual([`${dir}/currentEpoch`, `${dir}/currentEpoch.copy`, `${dir}/newestLog`, `${dir}/log.1`]);
   expect(bench.files.content.get(`${dir}/currentEpoch`)).toEqual(new Uint8Array([0x37]));
   expect(bench.zxids('log.4')).toEqual([4]);
 });

@@ -6,10 +6,10 @@ import { encodeText } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
 import type { DiskOp, EpochFile, RecoveryTarget, SnapshotSource } from '../effects.ts';
 import { invariant } from '../invariant.ts';
-import { epochFiles } from '../log/epoch-files.ts';
+import { copyOf, epochFiles, historyIdFile } from '../log/epoch-files.ts';
 import { snapshotsIn } from '../log/file-names.ts';
 import type { HistoryDirs } from '../log/files.ts';
-import { newestLogContent, newestLogFile } from '../log/newest-log.ts';
+import { newestLogFile, recordHistory, withNewLog } from '../log/newest-log.ts';
 import { recover } from '../log/recovery.ts';
 import { retireHistory } from '../log/retire-history.ts';
 import { truncateHistory } from '../log/truncate.ts';
@@ -134,7 +134,8 @@ export class Disk {
 
   *#append(firstZxid: Zxid, records: Uint8Array): Steps {
     const created = yield* this.#log.append(firstZxid, records);
-    if (created !== undefined) yield* this.#writeSmall(newestLogFile, newestLogContent(created));
+    if (created !== undefined)
+      yield* this.#writeSmall(newestLogFile, withNewLog(this.storage.files, this.dirs, created));
   }
 
   /** A small file beside the snapshots. */
@@ -151,7 +152,13 @@ export class Disk {
 
   writeEpoch(op: DiskOp, file: EpochFile, value: number, done: Done<StoredFile>): void {
     invariant(Number.isSafeInteger(value), 'an epoch file holds an integer', { file, value });
-    this.#do(op, this.#writeSmall(file, encodeText(String(value))), done);
+    this.#do(op, this.#writeEpoch(file, encodeText(String(value))), done);
+  }
+
+  *#writeEpoch(file: EpochFile, content: Uint8Array): Steps<StoredFile> {
+    const stored = yield* this.#writeSmall(file, content);
+    if (file !== historyIdFile) yield* this.#writeSmall(copyOf(file), content);
+    return stored;
   }
 
   writeRoster(op: DiskOp, text: string, done: Done<StoredFile>): void {
@@ -197,6 +204,9 @@ export class Disk {
     yield* this.#log.close();
     this.#small.delete(newestLogFile);
     yield* this.#still(work);
+    // A snapshot beside the traffic may have a name that is not durable yet.
+    this.storage.files.syncDir(this.dirs.snapDir);
+    recordHistory(this.storage.files, this.dirs);
   }
 
   /** Everything stands still meanwhile. */
@@ -256,7 +266,7 @@ export class Disk {
     const names = files.list(snapDir);
     this.#hasSnapshot = snapshotsIn(names).length > 0;
     for (const name of [...epochFiles, newestLogFile, rosterFile].filter((file) => names.includes(file)))
-      this.#small.set(name, files.read(`${snapDir}/${name}`, 0, 4096));
+      this.#small.set(name, files.read(`${snapDir}/${name}`, 0, files.size(`${snapDir}/${name}`)));
   }
 
   /**

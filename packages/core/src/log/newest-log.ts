@@ -1,10 +1,10 @@
-// The path of the latest log file, in a small file beside the snapshots. Without it, a start could not notice that a
-// log was deleted or is in another place, and the server would continue from an older state. Apache ignores this file
-// and continues with its own log files, so it counts only while there is nothing newer.
+// The files that the history consists of, one path per line with the newest log last. Without this list, a start could
+// not notice that a file was deleted or is in another place, and the server would continue from an older state. Apache
+// ignores the list and continues with its own files, so an entry counts only while no newer snapshot covers it.
 
 import { decodeText, encodeText } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
-import { logFilesIn } from './file-names.ts';
+import { logFilesIn, logsAfter, snapshotsIn } from './file-names.ts';
 import type { NamedFile } from './file-names.ts';
 import { logHeaderBytes } from './log-codec.ts';
 import type { Files, HistoryDirs } from './files.ts';
@@ -12,22 +12,67 @@ import { RecoveryRefused } from './recovery-refused.ts';
 
 export const newestLogFile = 'newestLog';
 
-export const newestLogContent = (path: string): Uint8Array => encodeText(`${path}\n`);
+const nameOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
+export const newestLogContent = (...paths: readonly string[]): Uint8Array => encodeText(`${paths.join('\n')}\n`);
+
+/** The list with one more log, and without the logs that are older than every snapshot needs. */
+export function withNewLog(files: Files, { snapDir }: HistoryDirs, created: string): Uint8Array {
+  const paths = [...readPaths(files, snapDir).filter((path) => path !== created), created];
+  const logs = logFilesIn(paths.map(nameOf));
+  const [oldest] = snapshotsIn(files.list(snapDir));
+  const purged = new Set(logs.slice(0, oldest ? -logsAfter(logs, oldest.zxid).length : 0).map(({ name }) => name));
+  return newestLogContent(...paths.filter((path) => !purged.has(nameOf(path))));
+}
+
+/** Lists the newest snapshot and the logs, all of which must be durable. */
+export function recordHistory(files: Files, { snapDir, logDir }: HistoryDirs): void {
+  const snapshot = snapshotsIn(files.list(snapDir)).at(-1);
+  if (snapshot === undefined) return;
+  const logs = logFilesIn(files.list(logDir));
+  if (snapshot.zxid === 0 && logs.length === 0) return;
+  const paths = [`${snapDir}/${snapshot.name}`, ...logs.map(({ name }) => `${logDir}/${name}`)];
+  if (paths.join() !== readPaths(files, snapDir).join())
+    files.writeDurably(`${snapDir}/${newestLogFile}`, newestLogContent(...paths));
+}
+
+/** The listed snapshot, if it is newer than the one that was loaded. */
+export const newerSnapshot = (files: Files, snapDir: string, loaded: Zxid): NamedFile | undefined =>
+  snapshotsIn(readPaths(files, snapDir).map(nameOf)).find(({ zxid }) => zxid > loaded);
+
+/** A listed log that is not among `replayed`, and may have held transactions after the snapshot `loaded`. */
+export function missingLog(
+  files: Files,
+  snapDir: string,
+  loaded: Zxid,
+  replayed: readonly NamedFile[],
+): NamedFile | undefined {
+  const names = new Set(replayed.map(({ name }) => name));
+  const all = logFilesIn([...new Set([...readPaths(files, snapDir).map(nameOf), ...names])]);
+  return logsAfter(all, (loaded + 1) as Zxid).find(({ name }) => !names.has(name));
+}
 
 /** Call this before log files are removed on purpose. If that is interrupted, the next start must not miss them. */
 export function forgetNewestLog(files: Files, { snapDir }: HistoryDirs): void {
   if (files.list(snapDir).includes(newestLogFile)) files.remove(`${snapDir}/${newestLogFile}`);
 }
 
+export const isListed = (files: Files, snapDir: string, path: string): boolean =>
+  readPaths(files, snapDir).map(nameOf).includes(nameOf(path));
+
 /** Whether this is the latest log whose first batch was durable, in whichever directory it is now. */
 export const isNewestLog = (files: Files, snapDir: string, path: string): boolean =>
   readNewestLog(files, snapDir).endsWith(path.slice(path.lastIndexOf('/')));
 
 /** Empty when none is recorded. */
-function readNewestLog(files: Files, snapDir: string): string {
-  if (!files.list(snapDir).includes(newestLogFile)) return '';
-  const text = files.read(`${snapDir}/${newestLogFile}`, 0, 4096);
-  return decodeText(text, 0, text.length).trim();
+const readNewestLog = (files: Files, snapDir: string): string => readPaths(files, snapDir).at(-1) ?? '';
+
+function readPaths(files: Files, snapDir: string): string[] {
+  if (!files.list(snapDir).includes(newestLogFile)) return [];
+  const file = `${snapDir}/${newestLogFile}`;
+  const text = files.read(file, 0, files.size(file));
+  return decodeText(text, 0, text.length)
+    .split(/\s*\n/)
+    .filter((line) => line !== '');
 }
 
 /** Throws RecoveryRefused when transactions were logged behind `last`, and neither their log nor a later state is there. */

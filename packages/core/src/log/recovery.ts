@@ -12,7 +12,7 @@ import * as faults from './log-faults.ts';
 import { logHeaderBytes } from './log-codec.ts';
 import { LogScanner } from './log-scanner.ts';
 import type { LogEnd, LogRecord } from './log-scanner.ts';
-import { checkNewestLog, isNewestLog } from './newest-log.ts';
+import { checkNewestLog, isNewestLog, missingLog, newerSnapshot } from './newest-log.ts';
 import { RecoveryRefused } from './recovery-refused.ts';
 import type { RefusalFacts } from './recovery-refused.ts';
 import { Repairs } from './repairs.ts';
@@ -56,6 +56,8 @@ export interface RecoveryResult<T> {
   readonly snapshotFile: string | undefined;
   readonly snapshotZxid: Zxid | undefined;
   readonly replayed: number;
+  /** A file of the history that is missing or empty although the zxids show no gap. Transactions may be lost. */
+  readonly missingFile: string | undefined;
   /** Messages for the operator: skipped snapshots, cut tails, removed empty files. */
   readonly notes: readonly string[];
 }
@@ -88,6 +90,8 @@ class Recovery<T extends RecoveryTarget> {
   #diskFailed = false;
   #last: Zxid = zxidZero;
   #replayed = 0;
+  /** Logs in which records were found. */
+  readonly #read: NamedFile[] = [];
   /** Last record that was read, replayed or not. */
   #lastInLog: Zxid = zxidZero;
 
@@ -106,15 +110,20 @@ class Recovery<T extends RecoveryTarget> {
     this.#last = loaded.snapshot?.zxid ?? zxidZero;
     checkNewestLog(this.#files, this.#options, this.#last);
     const unproven = new Set(loaded.skipped.map((snapshot) => snapshot.zxid));
+    const newer = newerSnapshot(this.#files, snapDir, this.#last);
+    if (newer !== undefined) unproven.add(newer.zxid);
     const needed = logsAfter(logs, this.#last);
     needed.forEach((log, index) => {
       const following = needed.slice(index + 1).find((later) => this.#hasRecords(later));
       this.#replayFile(log, following, loaded.target, unproven);
     });
     this.#checkSkipped(loaded, unproven);
+    const log = missingLog(this.#files, snapDir, loaded.snapshot?.zxid ?? zxidZero, this.#read);
+    const missingFile = newer && unproven.has(newer.zxid) ? `${snapDir}/${newer.name}` : log && `${logDir}/${log.name}`;
     this.#retireCoveredLogs(logs, loaded);
-    if (this.#options.readOnly !== true) this.#repairs.settle();
+    if (this.#options.readOnly !== true) this.#repairs.settle(missingFile === undefined);
     return {
+      missingFile,
       target: loaded.target,
       lastZxid: this.#last,
       snapshotFile: loaded.snapshot?.name,
@@ -231,6 +240,7 @@ class Recovery<T extends RecoveryTarget> {
     }
     this.#options.progress?.({ file: path, replayed: this.#replayed });
     if (previous < 0 && scanner.ending.kind !== 'damaged') this.#checkWasEmpty(path, log);
+    else this.#read.push(log);
     this.#settleEnding(path, log, following, scanner.ending);
   }
 

@@ -2,7 +2,7 @@
 
 import { markBytes, readMark } from './durable-mark.ts';
 import { sectorBytes } from './log-scanner.ts';
-import { forgetNewestLog, isNewestLog } from './newest-log.ts';
+import { forgetNewestLog, isListed } from './newest-log.ts';
 import type { Files, HistoryDirs } from './files.ts';
 
 export class Repairs {
@@ -43,10 +43,7 @@ export class Repairs {
     this.notes.push(`${path} ${why}; removed`);
     if (this.#removed.has(path)) return;
     this.#removed.add(path);
-    this.#changes.push(() => {
-      if (isNewestLog(this.#files, this.#dirs.snapDir, path)) forgetNewestLog(this.#files, this.#dirs);
-      this.#files.remove(path);
-    });
+    this.#changes.push(() => this.#files.remove(path));
   }
 
   /** Nothing behind `offset` was ever promised to anybody. */
@@ -56,14 +53,16 @@ export class Repairs {
 
   /**
    * A crash may have left bytes only in the cache: everything that was read is made durable before it is reported to
-   * anyone, and before anything that it replaces is removed.
+   * anyone, and before anything that it replaces is removed. The list of an incomplete history stays, as the evidence.
    */
-  settle(): void {
+  settle(isComplete: boolean): void {
     const { snapDir, logDir } = this.#dirs;
     for (const rewrite of this.#rewrites) rewrite();
     for (const path of this.#used) this.#files.sync(path);
     this.#files.syncDir(snapDir);
     if (logDir !== snapDir) this.#files.syncDir(logDir);
+    if (isComplete && [...this.#removed].some((path) => isListed(this.#files, snapDir, path)))
+      forgetNewestLog(this.#files, this.#dirs);
     for (const change of this.#changes) change();
   }
 }

@@ -103,7 +103,12 @@ describe('a damaged history', () => {
       isEmpty: true,
       last: 0,
     });
-    expect(files.list(snapDir).sort()).toEqual(['acceptedEpoch', 'currentEpoch']);
+    expect(files.list(snapDir).sort()).toEqual([
+      'acceptedEpoch',
+      'acceptedEpoch.copy',
+      'currentEpoch',
+      'currentEpoch.copy',
+    ]);
     expect(files.list(logDir)).toEqual([]);
     expect(files.list(`${snapDir}/damaged-1`).sort()).toEqual([
       'acceptedEpoch',
@@ -178,7 +183,8 @@ describe('a damaged history', () => {
       expect(before.filter((content) => !after.has(content))).toEqual([]);
     }
     // Two copies, two epoch files, four files moved, and the mark that says so.
-    expect(crashes).toBe(9);
+    // Each write of an epoch file is followed by one of its copy.
+    expect(crashes).toBe(9 + 3);
   });
 
   test('does not overwrite what was set aside before under the same name', () => {

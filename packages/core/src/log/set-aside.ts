@@ -8,7 +8,7 @@
 
 import { epochOf } from '@corral/protocol';
 import type { Epoch } from '@corral/protocol';
-import { epochMarks, readEpochFile, writeEpochFile } from './epoch-files.ts';
+import { epochMarks, readEpochCopy, readEpochFile, writeEpochFile } from './epoch-files.ts';
 import { logFilesIn, snapshotsIn } from './file-names.ts';
 import type { Files, HistoryDirs } from './files.ts';
 import { forgetNewestLog } from './newest-log.ts';
@@ -66,7 +66,11 @@ export function directoriesAside(files: Files, { snapDir, logDir }: HistoryDirs,
 /** The lowest epoch that this server may have promised, according to its disk. */
 function highestPromise(files: Files, { snapDir, logDir }: HistoryDirs): Epoch {
   const names = [...snapshotsIn(files.list(snapDir)), ...logFilesIn(files.list(logDir))];
-  const known = [readable(files, snapDir, 'acceptedEpoch'), readable(files, snapDir, 'currentEpoch')];
+  const known = [
+    readEpochCopy(files, snapDir, 'acceptedEpoch'),
+    readable(files, snapDir, 'acceptedEpoch'),
+    readable(files, snapDir, 'currentEpoch'),
+  ];
   return Math.max(0, ...known.map((epoch) => epoch ?? 0), ...names.map(({ zxid }) => epochOf(zxid))) as Epoch;
 }
 

@@ -21,6 +21,8 @@ function saysTtl(owner: bigint): boolean {
 export class RestoredState extends State implements RecoveryTarget {
   /** Recorded tree digests that did not match what was replayed: a defect somewhere, here or in the writer. */
   digestMismatches = 0;
+  /** The last recorded digest did not match. An earlier mismatch alone was a wrong digest, not a wrong tree. */
+  hasDiverged = false;
   /** Nodes with a time to live on a server that has no such nodes; they stay until somebody decides. */
   keptTtlNodes = 0;
   /** Zxid of the snapshot that was loaded. */
@@ -75,7 +77,8 @@ export class RestoredState extends State implements RecoveryTarget {
     if (this.#entriesKept > 0 && payload !== undefined) this.#remember({ zxid: header.zxid, payload: payload.slice() });
     else this.base = header.zxid;
     if (digest?.version !== digestVersion || header.zxid < this.comparableFrom) return;
-    if (digest.value !== this.tree.digest.value) this.digestMismatches++;
+    this.hasDiverged = digest.value !== this.tree.digest.value;
+    if (this.hasDiverged) this.digestMismatches++;
   }
 
   /** Keeps between one and two times as many as are asked for, so that forgetting costs nothing. */

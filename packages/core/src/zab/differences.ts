@@ -54,7 +54,7 @@ export class Differences {
       return false;
     }
     this.#foundAt = now;
-    this.#giveUp(leader);
+    this.giveUp(leader);
     const what =
       "THE DATA OF THIS SERVER DIFFERS from its leader's (the digests of the trees differ): it stops serving and takes the leader's data";
     this.#known.note('error', `${what}; ${lookThere}. Compare the two before you delete it`, facts);
@@ -65,7 +65,7 @@ export class Differences {
   reported(voter: number): boolean {
     const voters = this.#against.add(voter);
     if (!this.#known.quorums.isQuorum((sid) => voters.has(sid))) return false;
-    this.#giveUp(undefined);
+    this.giveUp();
     const what = 'A MAJORITY OF THE VOTERS HAS OTHER DATA than this leader, which gives up its own and its vote';
     this.#known.note('error', `${what}; ${lookThere}`, { voters: [...voters].join() });
     return true;
@@ -113,7 +113,8 @@ export class Differences {
     return true;
   }
 
-  #giveUp(leader: number | undefined): void {
+  /** This server neither votes nor serves until a snapshot has replaced its state. */
+  giveUp(leader?: number): void {
     this.#leader = leader;
     this.#known.isUnknown = this.mustKeep = true;
     this.#known.replacement.from = 'anybody';

@@ -22,6 +22,7 @@ export interface ZabStart {
   readonly roster?: RosterRecord;
   readonly newKey?: string | undefined;
   readonly isUnknown: boolean;
+  readonly isSuspect?: boolean;
   /** There is no snapshot on disk yet. */
   readonly isEmpty: boolean;
 }

@@ -75,6 +75,7 @@ export class ZabNode implements Term {
     });
     const known = (this.known = new Known(options, this.configuration, start, host));
     const differences = new Differences(known, this);
+    if (start.isSuspect === true) differences.giveUp();
     this.disk = new ZabDisk({
       host,
       known,
@@ -317,10 +318,16 @@ export class ZabNode implements Term {
     this.#elector.tick();
     this.#role?.tick();
     this.#ports.tick(this.known.now);
-    if (!this.known.options.readOnlyEnabled || this.#state !== 'looking' || this.#isReadOnly) return;
-    if (this.known.now - this.#lookingSince < readOnlyAfterMs(this.known.options.tickMs)) return;
+    if (this.known.now < this.#readOnlyAt) return;
     this.#isReadOnly = true;
     this.#app.serveReadOnly();
+  }
+
+  /** When read-only mode begins. A state that may be wrong is never served. */
+  get #readOnlyAt(): number {
+    const { options, replacement } = this.known;
+    const mayRead = options.readOnlyEnabled && this.#state === 'looking' && !this.#isReadOnly;
+    return mayRead && replacement.from !== 'anybody' ? this.#lookingSince + readOnlyAfterMs(options.tickMs) : Infinity;
   }
 
   flush(): void {
@@ -329,10 +336,8 @@ export class ZabNode implements Term {
 
   /** When the next tick is wanted. */
   get deadline(): number {
-    const mayRead = this.known.options.readOnlyEnabled && this.#state === 'looking' && !this.#isReadOnly;
-    const readOnly = mayRead ? this.#lookingSince + readOnlyAfterMs(this.known.options.tickMs) : Infinity;
     const rest = this.#state === 'leaving' && this.#refusals.until > this.known.now ? this.#refusals.until : Infinity;
-    return Math.min(this.#elector.deadline, this.#role?.deadline ?? Infinity, readOnly, rest);
+    return Math.min(this.#elector.deadline, this.#role?.deadline ?? Infinity, this.#readOnlyAt, rest);
   }
 
   dial(addresses: readonly PeerAddress[]): number {

@@ -43,20 +43,27 @@ export function readMembers({ lines, dynamicFile }: MemberLines): EnsembleConfig
   return { ...config, version: dynamicFile === undefined ? zxidZero : versionOf(dynamicFile) };
 }
 
-/** The last proposed configuration, if it is newer. An unreadable file is ignored, because it was never in force. */
+/** The last proposed configuration, if it is newer. A file that is ignored costs nothing: the data has the proposal too. */
 export function readNextMembers(
   current: EnsembleConfig,
   { dynamicFile, configFile, readFile }: MemberLines,
+  notices: string[],
 ): EnsembleConfig | undefined {
-  if (dynamicFile === undefined || configFile === undefined) return undefined;
-  const text = readFile(nextFileOf(configFile));
+  if (configFile === undefined) return undefined;
+  const file = nextFileOf(configFile);
+  const text = readFile(file);
   if (text === undefined) return undefined;
+  const ignore = (reason: string): undefined =>
+    void notices.push(`${file} is ignored (${reason}): a pending reconfiguration is taken from the data instead`);
+  // An operator may have listed the members by hand since.
+  if (dynamicFile === undefined) return ignore(`${configFile} lists the members itself`);
+  if (text.trim() === '') return ignore('it is empty');
   try {
     const next = parseEnsembleConfig(text);
     return next.version > current.version ? next : undefined;
   } catch (error) {
     if (!(error instanceof EnsembleConfigError)) throw error;
-    return undefined;
+    return ignore(error.message);
   }
 }
 

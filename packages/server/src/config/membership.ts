@@ -65,7 +65,7 @@ export function membersOf(
   };
   try {
     const config = readMembers(lines);
-    return config && { config, next: readNextMembers(config, lines) };
+    return config && { config, next: readNextMembers(config, lines, draft.notices) };
   } catch (error) {
     if (!(error instanceof EnsembleConfigError)) throw error;
     draft.problems.push(error.message);

@@ -191,10 +191,12 @@ describe('the members in the files and those in the data', () => {
   });
 
   it('count both when the data has a later list, as if that were proposed', () => {
-    expect(check(at(0, 1), at(5, 1, 2, 3), inFile)).toBe('fine and 1,2,3');
-    expect(check(at(2, 1), at(5, 1, 2, 3))).toBe('fine and 1,2,3');
+    expect(check(at(0, 1), at(5, 1, 2, 3), inFile)).toMatch(/^fine and 1,2,3, but .* taken from the data$/);
+    expect(check(at(2, 1), at(5, 1, 2, 3))).toMatch(/^fine and 1,2,3, but .* taken from the data$/);
     expect(check(at(2, 1), at(5, 1, 2, 3), { next: at(7, 1, 2) })).toBe('fine and 1,2');
-    expect(check(at(2, 1), at(5, 1, 2, 3), { next: at(4, 1, 2) })).toBe('fine and 1,2,3');
+    expect(check(at(2, 1), at(5, 1, 2, 3), { next: at(4, 1, 2) })).toMatch(
+      /^fine and 1,2,3, but .* taken from the data$/,
+    );
   });
 
   it('without versions contradict each other only where both could decide on their own', () => {
@@ -250,4 +252,11 @@ it('a newer list of the same voters in the data is overruled, unless it is the p
   const listed = { sid: 1, config, reconfigEnabled: true, dynamicFile: 'zoo.cfg.dynamic.1', mayBegin: false };
   expect(checkMembers({ ...listed, next: listOf('here', 3) }, logged)).toMatchObject({ overruledVersion: 2 });
   expect(checkMembers({ ...listed, next: logged }, logged)).toEqual({ kind: 'fine', next: logged });
+});
+
+it('new weights in the data are pending, even without the file of the proposal', () => {
+  const listOf = (weight: number) =>
+    parseEnsembleConfig(`server.1=a:1:2\nserver.2=b:1:2\ngroup.1=1:2\nweight.1=${weight}\nversion=${weight}`);
+  const listed = { sid: 1, config: listOf(1), reconfigEnabled: true, dynamicFile: '/d', mayBegin: false };
+  expect(checkMembers({ ...listed, next: undefined }, listOf(2))).toMatchObject({ next: listOf(2) });
 });

@@ -156,14 +156,21 @@ export function checkMembers(listed: ListedMembers, logged: EnsembleConfig | und
   const { sid: self, config, next, reconfigEnabled, dynamicFile, mayBegin } = listed;
   if (logged === undefined || logged.members.size === 0) return { kind: 'fine', next };
   // The same numbers may stand for other machines: the data may be a backup of another ensemble.
-  if (haveSameVoters(config, logged)) {
+  const isPending = reconfigEnabled && logged.version > config.version;
+  if (haveSameVoters(config, logged) && !(isPending && dynamicFile !== undefined && !haveSameWeights(config, logged))) {
     const isOverruled = logged.version > config.version && logged.version !== next?.version;
     return { kind: 'fine', next, ...(isOverruled && { overruledVersion: logged.version }) };
   }
   // The configuration that this server logged last binds it even without the file, because decisions need a majority of
   // both.
-  if (reconfigEnabled && logged.version > config.version)
-    return { kind: 'fine', next: next !== undefined && next.version > logged.version ? next : logged };
+  if (isPending && next !== undefined && next.version >= logged.version)
+    return { kind: 'fine', next: next.version > logged.version ? next : logged };
+  if (isPending)
+    return {
+      kind: 'fine',
+      next: logged,
+      notice: `the pending reconfiguration to ${namesOf(logged)} is in no .dynamic.next: it is taken from the data`,
+    };
   const isCut = votersOf(logged).some((sid) => !config.members.has(sid));
   // A learner may hear of a decided list before its data has it. The only voter of that list cannot: it has logged it.
   const isBehind = config.version > logged.version && !votersOf(config).includes(self);
@@ -207,6 +214,12 @@ const namesOf = (config: EnsembleConfig): string => {
 function haveSameVoters(a: EnsembleConfig, b: EnsembleConfig): boolean {
   const others = new Set(votersOf(b));
   return votersOf(a).length === others.size && votersOf(a).every((sid) => others.has(sid));
+}
+
+function haveSameWeights(a: EnsembleConfig, b: EnsembleConfig): boolean {
+  const groupOf = ({ groups = new Map() }: EnsembleConfig, sid: number): number | undefined =>
+    [...groups].find(([, sids]) => sids.includes(sid))?.[0];
+  return votersOf(a).every((sid) => groupOf(a, sid) === groupOf(b, sid) && a.weights?.get(sid) === b.weights?.get(sid));
 }
 
 /** Whether a majority of `a` and one of `b` may have nobody in common. Groups and weights are taken for the worst. */

@@ -109,7 +109,9 @@ class RepairPlan {
 
   #refusal(): RefusalFacts | undefined {
     try {
-      recover(this.#files, { snapDir: this.#snapDir, logDir: this.#logDir, readOnly: true }, emptyTarget);
+      const dirs = { snapDir: this.#snapDir, logDir: this.#logDir };
+      const { missingFile } = recover(this.#files, { ...dirs, readOnly: true }, emptyTarget);
+      if (missingFile !== undefined) this.#acceptGap(missingFile);
       return undefined;
     } catch (error) {
       if (error instanceof RecoveryRefused) return error.facts;
@@ -144,6 +146,11 @@ class RepairPlan {
     this.#moveAside(path.join(this.#snapDir, newestLogFile));
     this.#lose(facts, 'all that was logged since');
     return true;
+  }
+
+  #acceptGap(file: string): void {
+    this.#moveAside(path.join(this.#snapDir, newestLogFile));
+    this.#losses.push(`the transactions that only ${file} held, if any`);
   }
 
   /** The intact beginning stays under the old name; the rest of the history moves aside whole. */

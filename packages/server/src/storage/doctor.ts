@@ -77,7 +77,7 @@ interface Start {
 
 function tryStart(files: Files, snapDir: string, logDir: string): Start {
   try {
-    const { lastZxid, notes, snapshotFile, replayed } = recover(
+    const { lastZxid, notes, snapshotFile, replayed, missingFile } = recover(
       files,
       { snapDir, logDir, readOnly: true },
       emptyTarget,
@@ -85,6 +85,9 @@ function tryStart(files: Files, snapDir: string, logDir: string): Start {
     const from = snapshotFile === undefined ? 'without a snapshot' : `from ${snapshotFile}`;
     const text = `a server would start ${from}, replay ${replayed} transactions and be at ${formatZxid(lastZxid)}`;
     const found = notes.map((note): Finding => ({ level: 'note', file: logDir, text: note }));
+    const lost =
+      'is missing or empty, so transactions may be lost and a member has no vote: put it back, or use --repair';
+    if (missingFile !== undefined) found.push({ level: 'problem', file: missingFile, text: lost });
     return { findings: [...found, { level: 'ok', file: snapDir, text }], lastZxid, refused: undefined };
   } catch (error) {
     if (!(error instanceof RecoveryRefused)) throw error;
