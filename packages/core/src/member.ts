@@ -252,6 +252,7 @@ export class Member extends Engine implements Application {
         return ordering.end(header.zxid, out.bytes.subarray(start, out.length - 1));
       },
       confirm: (done) => ordering.confirm(done),
+      moved: (session, from) => ordering.moved(session, from),
       plan: (request, zxid) => ordering.plan(request, request.version, zxid),
       reconfigure: (zxid, config) => ordering.reconfigure(zxid, config),
     };

@@ -279,5 +279,6 @@ it('the recordings hold every type of packet but for those that only Corral send
     packetTypes.shared,
     packetTypes.roster,
     packetTypes.inForce,
+    packetTypes.moved,
   ]);
 });

@@ -66,6 +66,8 @@ export interface Forwarded {
   readonly admittedAt: number;
   /** Makes a local session known everywhere; the client does not wait for it. */
   readonly isUpgrade: boolean;
+  /** A copy of the request, where the leader may be an Apache server (forwarded.ts). */
+  readonly body: Uint8Array | undefined;
   /** Size of the request. */
   readonly bytes: number;
 }
@@ -98,6 +100,10 @@ export class Connection {
   sendsContext = false;
   /** The leader is asked whether its session is alive: nothing is taken until it answers. */
   isRevalidating = false;
+  /** The sync before the first write of a resumed session (forwarded.ts). While it is `sent`, no transaction is this connection's. */
+  barrier: 'none' | 'needed' | 'sent' = 'none';
+  /** The leader has given the session to another server: no write is answered here any more. */
+  hasMoved = false;
   /** Replaced, never changed, so that a request keeps those it arrived with. */
   identities: readonly Identity[];
   /** Identities that credentials have proven, the memory that they take, and how many were one too many. */

@@ -244,6 +244,7 @@ export class Connections {
     memory.kept(connection);
     memory.sent(connection);
     if (session === undefined) return;
+    connection.barrier = 'needed'; // the session may move before the next leader can report that here
     const isAlive = sessions.get(session.id) === session && !session.closing;
     if (!isAlive || !this.#parts.holders.keep(session.id, connection)) this.hangUp(connection);
   }

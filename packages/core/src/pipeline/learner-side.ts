@@ -1,17 +1,18 @@
 // A learner's clients: their writes go to the leader and are answered when they come back as transactions. Whether a
 // session may move here is the leader's decision as well, and a sync is answered when the leader has been asked.
 
-import { JuteWriter, errorCodes, opcodes } from '@corral/protocol';
+import { JuteWriter, copyBytes, errorCodes, opcodes } from '@corral/protocol';
 import type { JuteReader, SessionId } from '@corral/protocol';
 import { invariant } from '../invariant.ts';
-import { txnKinds } from '../log/txn-kinds.ts';
 import type { Txn, TxnHeader } from '../log/txn.ts';
 import { newSessionId } from '../sessions/session-id.ts';
+import type { RosterView } from '../sessions/passwords.ts';
 import type { Session } from '../sessions/session-table.ts';
 import type { Admission } from './admit.ts';
 import { applyAndReply, applyLearned, operatorCxid, reportSessionTxn } from './apply.ts';
 import type { Connection, DeferredFrame, Forwarded, WaitingSync } from './connection.ts';
 import type { Context } from './context.ts';
+import { mayBeForeign, suits } from './forwarded.ts';
 import type { SessionOwners } from './session-owners.ts';
 import type { LeaderAccess, Ordering } from './ordering.ts';
 import { isClientsDeleteContainer } from './prepare.ts';
@@ -19,29 +20,22 @@ import { multiOpcodes } from './prepare-multi.ts';
 import { greet } from './reply.ts';
 
 interface Revalidation {
-  readonly connection: Connection;
+  /** Undefined when this server claims the session in order to end it. */
+  readonly connection: Connection | undefined;
   readonly timeoutMs: number;
 }
 
 const noBytes = new Uint8Array(0);
 
-const canBecome = (opcode: number, { kind }: Txn): boolean => kind === 'error' || kind === txnKinds.get(opcode);
-
-/**
- * Whether a transaction can be what has become of this request. Session and cxid do not tell: the servers' own transactions
- * have a cxid, too, and a client may use one session at two servers at once.
- */
-function suits({ opcode, partOpcodes }: Forwarded, txn: Txn): boolean {
-  if (!canBecome(opcode, txn)) return false;
-  if (txn.kind !== 'multi') return true;
-  return txn.parts.length === partOpcodes?.length && txn.parts.every((part, i) => canBecome(partOpcodes[i], part));
-}
+/** The body of a sync for the path `/`. */
+const rootPath = Uint8Array.of(0, 0, 0, 1, 0x2f);
 
 export class LearnerSide {
   readonly #ctx: Context;
   readonly #admission: Admission;
   readonly #holders: SessionOwners;
   readonly #leader: LeaderAccess | undefined;
+  readonly #roster: RosterView | undefined;
   readonly #unstall: () => void;
   /**
    * Requests at the leader, oldest first, those of connections that are gone included: a client that comes back may use
@@ -49,7 +43,8 @@ export class LearnerSide {
    */
   readonly #forwarded = new Map<SessionId, Forwarded[]>();
   readonly #revalidations = new Map<SessionId, Revalidation[]>();
-  readonly #syncs: { readonly connection: Connection; readonly sync: WaitingSync }[] = [];
+  /** In the order in which the leader answers them. One without `sync` is a barrier. */
+  readonly #syncs: { readonly connection: Connection; readonly sync?: WaitingSync }[] = [];
   readonly #touched = new Set<Session>();
   readonly #body = new JuteWriter(4);
   /** Requests that the leader has not answered. */
@@ -63,6 +58,7 @@ export class LearnerSide {
     this.#admission = admission;
     this.#holders = holders;
     this.#leader = ordering.kind === 'learning' ? ordering.leader : undefined;
+    this.#roster = ordering.roster;
     this.#unstall = unstall;
   }
 
@@ -100,6 +96,11 @@ export class LearnerSide {
   revalidate(connection: Connection, id: SessionId, timeoutMs: number): void {
     invariant(!connection.isRevalidating, 'a connection has one handshake');
     connection.isRevalidating = true;
+    connection.barrier = 'needed';
+    this.#claim(connection, id, timeoutMs);
+  }
+
+  #claim(connection: Connection | undefined, id: SessionId, timeoutMs: number): void {
     const asked = this.#revalidations.get(id);
     if (asked === undefined) this.#revalidations.set(id, [{ connection, timeoutMs }]);
     else asked.push({ connection, timeoutMs });
@@ -111,7 +112,7 @@ export class LearnerSide {
     const asked = this.#revalidations.get(id);
     const oldest = asked?.shift();
     if (asked?.length === 0) this.#revalidations.delete(id);
-    if (oldest === undefined || oldest.connection.state === 'gone') return;
+    if (oldest?.connection === undefined || oldest.connection.state === 'gone') return;
     const { connection, timeoutMs } = oldest;
     connection.isRevalidating = false;
     if (!isValid) return greet(this.#ctx, connection, false);
@@ -124,9 +125,15 @@ export class LearnerSide {
     this.#unstall();
   }
 
+  /** The leader has given the session to another server. */
+  moved(id: SessionId): void {
+    const holder = this.#holders.get(id);
+    if (holder !== undefined) holder.hasMoved = true;
+  }
+
   /** Has the leader end a session. It takes that only from the session's owner, so this server claims the session first. */
   end({ id, timeoutMs }: Session): void {
-    this.#leader?.revalidate(id, timeoutMs);
+    this.#claim(undefined, id, timeoutMs);
     this.#leader?.forward({ session: id, cxid: operatorCxid, opcode: opcodes.closeSession, body: noBytes }, []);
   }
 
@@ -140,9 +147,17 @@ export class LearnerSide {
     const partOpcodes = opcode === opcodes.multi ? multiOpcodes(body) : undefined;
     if (opcode === opcodes.closeSession) connection.state = 'ending';
     const { id } = connection.session!;
-    connection.waiting.push(this.#ask(connection, id, xid, opcode, { partOpcodes, bytes: body.end - at }));
+    if (connection.barrier === 'needed') this.#sendBarrier(connection, id);
+    const copy = this.#roster?.isAllCorral === false ? copyBytes(body.bytes, at, body.end) : undefined;
+    connection.waiting.push(this.#ask(connection, id, xid, opcode, { partOpcodes, bytes: body.end - at, body: copy }));
     const request = { session: id, cxid: xid, opcode, body: body.bytes.subarray(at, body.end) };
     this.#leader?.forward(request, connection.identities);
+  }
+
+  #sendBarrier(connection: Connection, session: SessionId): void {
+    connection.barrier = 'sent';
+    this.#syncs.push({ connection });
+    this.#leader?.forward({ session, cxid: 0, opcode: opcodes.sync, body: rootPath }, connection.identities);
   }
 
   #ask(
@@ -150,9 +165,9 @@ export class LearnerSide {
     session: SessionId,
     xid: number,
     opcode: number,
-    more: Partial<Pick<Forwarded, 'isUpgrade' | 'partOpcodes' | 'bytes'>>,
+    more: Partial<Pick<Forwarded, 'isUpgrade' | 'partOpcodes' | 'bytes' | 'body'>>,
   ): Forwarded {
-    const { isUpgrade = false, partOpcodes, bytes = 0 } = more;
+    const { isUpgrade = false, partOpcodes, bytes = 0, body } = more;
     const receivedAt = this.#ctx.now;
     const admittedAt = this.#ctx.host.probe?.stamp?.('admitted') ?? 0;
     const asked: Forwarded = {
@@ -164,6 +179,7 @@ export class LearnerSide {
       receivedAt,
       admittedAt,
       isUpgrade,
+      body,
       bytes,
     };
     const queue = this.#forwarded.get(session);
@@ -186,6 +202,7 @@ export class LearnerSide {
   synced(): void {
     const oldest = this.#syncs.shift();
     if (oldest === undefined) return;
+    if (oldest.sync === undefined) return void (oldest.connection.barrier = 'none');
     this.#admission.arrived(oldest.connection, oldest.sync);
     this.#unstall();
   }
@@ -231,12 +248,12 @@ export class LearnerSide {
   #answer(asked: Forwarded, header: TxnHeader, txn: Txn): void {
     const ctx = this.#ctx;
     const { connection, xid, opcode, partOpcodes, receivedAt, admittedAt } = asked;
-    const isMoved = txn.kind === 'error' && txn.code === errorCodes.SessionMoved;
-    if (isMoved) ctx.hangUp(connection); // its client is on another server by now
+    if (mayBeForeign(asked, txn)) ctx.hangUp(connection);
     this.#admission.completeSyncsBefore(connection, asked);
     applyAndReply(ctx, { connection, xid, opcode, header, txn, partOpcodes, receivedAt, admittedAt });
     if (opcode === opcodes.closeSession) ctx.hangUp(connection);
     if (connection.state === 'gone') return;
+    invariant(connection.waiting[0] === asked, 'a connection is answered in the order of its requests');
     connection.waiting.shift();
     if (connection.waiting.length > 0) this.#admission.release(connection);
   }

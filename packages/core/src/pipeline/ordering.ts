@@ -20,6 +20,8 @@ export interface Leading {
    * there is nobody to ask.
    */
   confirm?(done: () => void): void;
+  /** Tells the learner `from` that the session has moved away, ahead of all later proposals. */
+  moved?(session: SessionId, from: number): void;
   /** Result of a reconfiguration, with the version `zxid`, or the error code that refuses it. */
   plan?(request: ReconfigurationRequest, zxid: Zxid): EnsembleConfig | number;
   /** The proposal `zxid` was a reconfiguration to this. */

@@ -66,7 +66,9 @@ export class Pipeline implements Next {
     const ctx = (this.ctx = this.#context(options, host, state, ordering, before?.pipeline.ctx, byId));
     this.ordering = ordering;
     const admission = (this.#admission = new Admission(ctx, this));
-    const holders = (this.#holders = new SessionOwners(options.serverId, ctx.hangUp, before?.owners));
+    const moved = (id: SessionId, from: number): void =>
+      ordering.kind === 'leading' ? ordering.moved?.(id, from) : undefined;
+    const holders = (this.#holders = new SessionOwners(options.serverId, ctx.hangUp, moved, before?.owners));
     this.connections = new Connections(byId, { ctx, ordering, admission, holders, load: this });
     this.cachedReads = new CachedReads(ctx, this.connections);
     const proposals = ordering.kind === 'leading' ? new Proposals({ ctx, admission, holders }, ordering) : undefined;

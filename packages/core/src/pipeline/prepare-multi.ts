@@ -101,7 +101,7 @@ export function multiCreatesEphemeral(body: JuteReader): boolean {
   });
 }
 
-function findParts(body: JuteReader): Parts {
+export function findParts(body: JuteReader): Parts {
   const parts: Parts = { opcodes: [], starts: [] };
   for (;;) {
     const opcode = body.int();

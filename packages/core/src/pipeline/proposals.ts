@@ -192,6 +192,12 @@ export class Proposals {
     return true;
   }
 
+  /** A learner syncs for a session. It is told first if it does not own that session. */
+  syncFor(learner: number, id: SessionId): void {
+    if (this.#ctx.sessions.get(id) !== undefined && !this.#parts.holders.claim(id, learner))
+      this.#leading.moved?.(id, learner);
+  }
+
   /** Deletes a container or TTL node that is due. */
   reap(path: string): void {
     this.#begin();

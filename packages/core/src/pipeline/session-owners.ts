@@ -11,11 +11,19 @@ export class SessionOwners {
   readonly #owners: Map<SessionId, number>;
 
   readonly #hangUp: (connection: Connection) => void;
+  /** Tells a learner that it no longer owns a session. */
+  readonly #moved: (session: SessionId, from: number) => void;
 
   /** `owners`: what the leader before knew; without, whoever comes first has a session. */
-  constructor(self: number, hangUp: (connection: Connection) => void, owners?: ReadonlyMap<SessionId, number>) {
+  constructor(
+    self: number,
+    hangUp: (connection: Connection) => void,
+    moved: (session: SessionId, from: number) => void,
+    owners?: ReadonlyMap<SessionId, number>,
+  ) {
     this.#self = self;
     this.#hangUp = hangUp;
+    this.#moved = moved;
     this.#owners = new Map(owners);
   }
 
@@ -32,7 +40,7 @@ export class SessionOwners {
   attach(session: SessionId, connection: Connection): void {
     invariant(!this.#connections.has(session), 'a session has one connection at a time');
     this.#connections.set(session, connection);
-    this.#owners.set(session, this.#self);
+    this.move(session, this.#self);
   }
 
   /** Goes on with a connection of the role before; false when its client has been somewhere else since. */
@@ -56,7 +64,9 @@ export class SessionOwners {
 
   /** The client has moved to another server. */
   move(session: SessionId, server: number): void {
+    const before = this.#owners.get(session);
     this.#owners.set(session, server);
+    if (before !== undefined && before !== server && before !== this.#self) this.#moved(session, before);
   }
 
   /** The session is over, and with it the connection of its client. */

@@ -224,7 +224,10 @@ export class MemoryPipelines {
     for (const { clients } of this.nodes) for (const client of clients) if (client.deliver()) return true;
     for (const { up } of this.learners) if (up.advance()) return true;
     if (!this.isHeld && this.#undecided.length > 0) {
-      this.decide(this.#undecided.length);
+      if (this.#confirm()) return true;
+      // Like a leader, it answers a sync before it commits later proposals.
+      const ahead = (this.#confirmations.at(0)?.after ?? 0) - (this.log.length - this.#undecided.length);
+      this.decide(ahead > 0 ? ahead : this.#undecided.length);
       return true;
     }
     return this.#confirm() || this.learners.some(({ down }) => down.advance());

@@ -36,7 +36,9 @@ export class Roster {
 
   /** False while a member runs Apache ZooKeeper, or has not joined a Corral leader yet. */
   get isAllCorral(): boolean {
-    return [...this.#known.quorums.committed.config.members.keys()].every((sid) => this.#record.corral.includes(sid));
+    for (const sid of this.#known.quorums.committed.config.members.keys())
+      if (!this.#record.corral.includes(sid)) return false;
+    return true;
   }
 
   /** Leading: notes what the learners run that have promised the epoch. Returns whether the roster has changed. */

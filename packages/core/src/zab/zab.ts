@@ -87,6 +87,8 @@ export interface Ordering {
   reconfigure(zxid: Zxid, config: EnsembleConfig): void;
   /** Calls back when a majority has confirmed this leader and all proposed so far is decided. */
   confirm(done: () => void): void;
+  /** Tells the learner `from` that the session has moved away. */
+  moved(session: SessionId, from: number): void;
 }
 
 /** Clients as they are served in the present role, for what leader and learners tell each other about them. */
@@ -96,6 +98,7 @@ export interface Clients {
     | {
         /** The client of a session has moved to a learner. Returns whether the session is alive. */
         revalidateFor(learner: number, session: SessionId, timeoutMs: number): boolean;
+        syncFor(learner: number, session: SessionId): void;
       }
     | undefined;
   readonly sessions: {
@@ -104,6 +107,7 @@ export interface Clients {
   };
   readonly learner: {
     revalidated(session: SessionId, isValid: boolean): void;
+    moved(session: SessionId): void;
     /** The leader has answered the oldest sync. */
     synced(): void;
     takeTouched(): readonly (readonly [session: SessionId, timeoutMs: number])[];

@@ -92,7 +92,7 @@ describe('packets as Apache servers write them', () => {
     expect(toHex(encode([packet!]))).toBe(hex.replaceAll(/\s/g, ''));
   });
 
-  test('have the nineteen types, each with its own number; six more are extensions', () => {
+  test('have the nineteen types, each with its own number; seven more are extensions', () => {
     const theirs = Array.from({ length: 19 }, (_, i) => i + 1);
     expect([...packetNames.keys()].sort((a, b) => a - b)).toEqual([
       ...theirs,
@@ -102,6 +102,7 @@ describe('packets as Apache servers write them', () => {
       packetTypes.shared,
       packetTypes.roster,
       packetTypes.inForce,
+      packetTypes.moved,
     ]);
   });
 });

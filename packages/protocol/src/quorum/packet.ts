@@ -69,6 +69,8 @@ export const packetTypes = {
   roster: 68,
   /** Another. Leader to learner, before a snapshot that holds a proposed configuration: the configuration in force. */
   inForce: 69,
+  /** Another. Leader to learner: a session has moved from you to another server. The body is that of revalidate. */
+  moved: 70,
 } as const;
 export type PacketName = keyof typeof packetTypes;
 

@@ -80,6 +80,10 @@ export class ApacheBroadcast implements Ordering {
     // `plan` refuses every configuration.
   }
 
+  moved(): void {
+    // Apache does not tell the previous owner.
+  }
+
   confirm(done: () => void): void {
     // Apache asks nobody, so a deposed leader answers from an old state. This one is spared that by what the checkers know.
     const { ghost, term } = this.#parts;

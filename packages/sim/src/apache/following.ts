@@ -58,7 +58,9 @@ export class Following implements LeaderAccess {
     this.#due.push(zxid);
     const header = new JuteReader(oldest.payload);
     const [session, cxid] = [header.long(), header.int()];
-    const at = this.#forwarded.findIndex((asked) => asked.session === session && asked.cxid === cxid);
+    const at = this.#forwarded.findIndex(
+      (asked) => asked.session === session && asked.cxid === cxid && asked.opcode !== opcodes.sync,
+    );
     // Only the oldest request is compared with what comes back: one that overtakes it is never answered.
     if (this.#forwarded.splice(0, at + 1).some(({ opcode }) => opcode === opcodes.sync))
       this.#object(`the COMMIT of ${hex(zxid)} before the answer to an earlier sync`);

@@ -164,6 +164,7 @@ const quorumPackets: Readonly<Record<PacketName, readonly [Phase, (packet: Quoru
   shared: ['housekeeping', atZxid],
   roster: ['housekeeping', bare],
   inForce: ['housekeeping', bare],
+  moved: ['housekeeping', bare],
 };
 
 /** A packet between a leader and a learner. */

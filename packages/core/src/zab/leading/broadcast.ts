@@ -2,8 +2,16 @@
 // and logged here. Accept: a server acknowledges it once it is durable there; this one counts like any other. Decide: when
 // a quorum has accepted it and everything before it, it is committed, everywhere in the same order.
 
-import { nextZxid, packetTypes, writePacket } from '@corral/protocol';
-import type { EnsembleConfig, JuteWriter, Zxid } from '@corral/protocol';
+import {
+  beginPacket,
+  endPacket,
+  nextZxid,
+  packetTypes,
+  writePacket,
+  writeRevalidateReply,
+  zxidNone,
+} from '@corral/protocol';
+import type { EnsembleConfig, JuteWriter, SessionId, Zxid } from '@corral/protocol';
 import { invariant } from '../../invariant.ts';
 import { epochStart } from '../history.ts';
 import { Confirmations } from './confirmations.ts';
@@ -262,6 +270,17 @@ export class Broadcast implements Ordering {
 
   answerSync(learner: LearnerProgress): void {
     this.sendTo(learner, (out) => writePacket(out, packetTypes.sync, 0 as Zxid));
+  }
+
+  moved(session: SessionId, from: number): void {
+    for (const learner of this.#learners.values()) {
+      if (learner.sid !== from || learner.make !== 'corral' || learner.state !== 'serving') continue;
+      this.sendTo(learner, (out) => {
+        const frame = beginPacket(out, packetTypes.moved, zxidNone);
+        writeRevalidateReply(out, { session, valid: false });
+        endPacket(out, frame);
+      });
+    }
   }
 
   /** Pings the learners that serve. Answers are matched by counting, and Apache's learners give none before UPTODATE. */

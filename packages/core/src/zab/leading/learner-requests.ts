@@ -45,8 +45,10 @@ export class LearnerRequests {
   request(learner: LearnerProgress, { data, authinfo }: QuorumPacket, broadcast: Broadcast | undefined): void {
     if (learner.state !== 'serving' || broadcast === undefined) throw new ProtocolError('a request too early');
     const request = readRequest(data);
-    if (request.opcode === opcodes.sync) return broadcast.confirm(() => broadcast.answerSync(learner));
-    this.#parts.app.request(learner.sid, request, authinfo);
+    const { app } = this.#parts;
+    if (request.opcode !== opcodes.sync) return app.request(learner.sid, request, authinfo);
+    app.pipeline.proposals?.syncFor(learner.sid, request.session);
+    broadcast.confirm(() => broadcast.answerSync(learner));
   }
 
   /** The client of a session has moved to this learner. */

@@ -43,6 +43,8 @@ export class LearnerState {
     for (let i = history.indexAfter(app.applied); i < history.length; i++) {
       const entry = history.at(i)!;
       if (entry.zxid > to) break;
+      // A sync keeps its place among the commits, because the pipeline tells requests apart by it.
+      this.answerSyncs(app.applied);
       if (this.#isWrong(entry.zxid, app.deliver(entry))) return entry.zxid;
     }
     invariant(app.applied >= to, 'no transaction is left out', { applied: app.applied, to });
@@ -95,8 +97,8 @@ export class LearnerState {
     this.#syncs.push(decided);
   }
 
-  answerSyncs(): void {
-    while (this.#syncs.length > 0 && this.#syncs[0] <= this.#known.history.committed) {
+  answerSyncs(applied = this.#known.history.committed): void {
+    while (this.#syncs.length > 0 && this.#syncs[0] <= applied) {
       this.#syncs.shift();
       this.#app.pipeline.learner.synced();
     }

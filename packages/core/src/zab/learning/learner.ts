@@ -148,6 +148,10 @@ export class Learner implements Role {
     [packetTypes.upToDate, (learner) => learner.#upToDate()],
     [packetTypes.ping, (learner, packet) => learner.#ping(packet.zxid)],
     [packetTypes.revalidate, (learner, packet) => learner.#revalidated(packet)],
+    [
+      packetTypes.moved,
+      (learner, { data }) => learner.#parts.app.pipeline.learner.moved(readRevalidateReply(data).session),
+    ],
     [packetTypes.sync, (learner) => learner.#synced()],
     [packetTypes.historyId, (learner, packet) => learner.sync.historyTold(packet, learner.isServing)],
     [packetTypes.roster, (learner, packet) => learner.sync.rosterTold(packet)],
