@@ -73,6 +73,21 @@ describe('a transaction that a learner cannot read', () => {
     expect(dataAt(follower.connect(), '/unknown')).toBe('2');
   });
 
+  test('does not keep a bare majority from serving', () => {
+    const { cluster, leader, others } = started();
+    const [follower, other] = others;
+    const client = leader.connect();
+    other.stop();
+    follower.isHeld = true;
+    client.submit('setData', { path: '/', data: Uint8Array.of(0x32), version: -1 });
+    cluster.settle();
+    changeType(cluster, follower, (leader.member.applied + 1) as Zxid, 77);
+    follower.isHeld = false;
+    cluster.pass(30 * tickMs);
+    expect(follower.zab.role).toMatchObject({ phase: 'serving', sync: { kind: 'SNAP' } });
+    expect(dataAt(follower.connect(), '/')).toBe('2');
+  });
+
   test('is not held against that leader once the learner has served under another one', () => {
     const { cluster, leader, follower, other } = misled();
     expect(follower.zab.state).toBe('leaving');

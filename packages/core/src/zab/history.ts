@@ -30,8 +30,7 @@ const restForgottenMs = 10 * 60_000;
 
 /**
  * Whether a leader is asked for its whole state: because this history could not be continued as that leader wanted, or
- * because it is wrong, whoever leads. A server that asks is not counted in a discovery, so what one leader did concerns no other: two
- * servers that fell out with it can still elect one of them.
+ * because it is wrong, whoever leads.
  */
 export class Replacement {
   from: number | 'anybody' | undefined;
@@ -47,7 +46,7 @@ export class Replacement {
     return this.from === 'anybody' || this.from === leader;
   }
 
-  /** This server serves again. A request that outlived its cause would deny that leader a quorum in any later epoch. */
+  /** This server serves again, so it has passed the transaction that it could not take. */
   established(): void {
     if (this.from !== 'anybody') this.from = undefined;
   }

@@ -17,6 +17,8 @@ export class Discovery {
   readonly #intake: Intake;
   /** The leader's, once it has announced it. */
   epoch = 0 as Epoch;
+  /** This server needs a snapshot, but has reported its last zxid so that its promise counts. */
+  hasDeferredSnapshot = false;
 
   constructor(parts: RoleParts, leader: number, link: LeaderChannel, intake: Intake) {
     this.#parts = parts;
@@ -58,8 +60,10 @@ export class Discovery {
     const { known, identity } = this.#parts;
     invariant(known.epochs.accepted === this.epoch, 'a promise is on disk before it is given', known.epochs);
     const { isUnknown, replacement, history } = known;
-    const wantsState = isUnknown || replacement.isDueFrom(this.#leader) || replacement.uncut?.epoch === this.epoch;
-    const last = wantsState ? zxidNone : history.last;
+    const wantsState = replacement.isDueFrom(this.#leader) || replacement.uncut?.epoch === this.epoch;
+    // No leader counts a promise that asks for a snapshot, and this one may need it for a quorum.
+    this.hasDeferredSnapshot = wantsState && !isUnknown && current !== undefined;
+    const last = isUnknown || (wantsState && !this.hasDeferredSnapshot) ? zxidNone : history.last;
     this.#link.promise(current, last, identity.told, this.#parts.roster.text);
     promised();
   }

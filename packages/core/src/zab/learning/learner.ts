@@ -32,6 +32,9 @@ import type { Role } from '../zab.ts';
 type Phase = 'connecting' | 'discovery' | 'synchronisation' | 'established' | 'serving' | 'over';
 type Handler = (learner: Learner, packet: QuorumPacket) => void;
 
+/** Packets with which a leader builds on the learner's own history. */
+const continuations: ReadonlySet<number> = new Set([packetTypes.shared, packetTypes.diff, packetTypes.trunc]);
+
 export class Learner implements Role {
   readonly kind: 'following' | 'observing';
   readonly leader: number;
@@ -131,6 +134,11 @@ export class Learner implements Role {
   #handle(packet: QuorumPacket): void {
     const { syncLimitMs, initLimitMs } = this.#known.options;
     if (!this.isEnding) this.#deadline = this.#known.now + (this.isServing ? syncLimitMs : initLimitMs);
+    if (this.#discovery.hasDeferredSnapshot && continuations.has(packet.type))
+      return this.#parts.term.leave(
+        `it reconnects to the leader (server ${this.leader}) to request a snapshot`,
+        this.leader,
+      );
     Learner.#handlers.get(packet.type)?.(this, packet);
   }
 
