@@ -92,7 +92,7 @@ export class Scene {
   }
 
   async restore(...args: readonly string[]): Promise<Ran & { readonly dataDir: string }> {
-    const dataDir = join(this.dir, `restored-${++this.#restores}`);
+    const dataDir = join(this.dir, `restored-${++this.#restores}`, 'data');
     return { ...(await this.backup('restore', '--data-dir', dataDir, ...args)), dataDir };
   }
 

@@ -2,8 +2,8 @@
 // The same backup and moment give the same state on every machine. Decision 31 has the reasons.
 
 import { existsSync } from 'node:fs';
-import { readdir } from 'node:fs/promises';
-import { join } from 'node:path';
+import { mkdir, readdir } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { snapshotFileName, snapshotOf } from '@corral/core';
 import type { RestoredState } from '@corral/core';
 import { epochMax, epochOf, formatZxid, systemPaths, zxidOf, zxidZero } from '@corral/protocol';
@@ -33,6 +33,7 @@ const epochMargin = 1000;
 
 /** Nothing is written unless the whole state was read and found sound. */
 export async function restore(restoring: Restoring, options: RestoreOptions) {
+  if (options.dataDir === '') throw new UsageError('--data-dir is empty: name the dataDir of the server');
   const folder = join(options.dataDir, 'version-2');
   await refuseUsed(folder);
   const catalogue = await readCatalogue(restoring.store);
@@ -47,6 +48,8 @@ export async function restore(restoring: Restoring, options: RestoreOptions) {
   const zxid = zxidOf(epoch, 1 + Number.parseInt(hashOf(`${chain.history} ${reached}`, 6), 16));
   const sessionsEnded = beginAnew(state, zxid, time);
   const file = join(folder, snapshotFileName(zxid));
+  // The parents are not private: the server may run as another user.
+  await mkdir(dirname(options.dataDir), { recursive: true });
   for (const path of [options.dataDir, folder]) await makeFolder(path);
   await writePrivately(file, chunksOf(state, zxid));
   const moment = { history: chain.history, zxid: reached, time: new Date(time).toISOString() };

@@ -265,6 +265,7 @@ describe('a bucket', () => {
       [`run ${scene.place}/not/mounted --admin ${scene.admin}`, {}, 'no such file or folder'],
       ['run x --interval 1s', {}, 'needs --follow'],
       ['prune x --keep 7', {}, 'needs a unit'],
+      [`restore ${scene.dir} --data-dir=`, {}, '--data-dir is empty'],
       ['prune x', {}, 'either --keep or --history'],
       ['restore x --data-dir y --time 2026-01-31T12:00', {}, 'with its zone'],
       ['restore x --data-dir y --time 2026-02-30T12:00Z', {}, 'not a moment'],
