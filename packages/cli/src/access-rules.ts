@@ -6,6 +6,7 @@ import { AccessError, accessPath, accessSeal, parseAccess } from '@corral/core';
 import type { AccessDocument, AccessRole, Identity } from '@corral/core';
 import { encodeText } from '@corral/protocol';
 import { CodedError, UsageError } from './exit-codes.ts';
+import { decodeFile, parseJson } from './user-input.ts';
 import type { Task } from './with-client.ts';
 
 export type Change = (before: AccessDocument) => AccessDocument;
@@ -81,6 +82,19 @@ export function encodeRules(document: AccessDocument): Uint8Array {
     throw error instanceof AccessError ? new UsageError(error.message) : error;
   }
   return data;
+}
+
+/** Hand-written rules as UTF-8. A server would drop a duplicate key, garble another encoding, and name no cause. */
+export function checkedRules(input: Uint8Array | string): Uint8Array {
+  try {
+    const text = typeof input === 'string' ? input : decodeFile('the file', input);
+    parseJson(text);
+    const data = encodeText(text);
+    parseAccess(data);
+    return data;
+  } catch (cause) {
+    throw new CodedError('BadArguments', `invalid access rules: ${(cause as Error).message}`, { cause });
+  }
 }
 
 /** A role exists for as long as it has a member or a rule. */

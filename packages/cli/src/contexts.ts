@@ -48,7 +48,7 @@ export async function readContexts(context: Context): Promise<SavedContexts> {
     if (error instanceof SyntaxError) throw new UsageError(`${file} is not JSON: ${error.message}`);
     throw error;
   }
-  located(file, () => checkKeys(saved, { current: 'string', contexts: 'object' }));
+  located(file, () => checkKeys(saved, { current: 'string', contexts: 'object' }, isFileAnnotation));
   return { contexts: {}, ...(saved as Partial<SavedContexts>) };
 }
 
@@ -66,19 +66,37 @@ const entryTypes: Readonly<Record<keyof SavedContext, JsonType>> = {
 /** With a misspelled key, a command would reach another server, or connect without TLS. */
 export function checkedContext(name: string, entry: SavedContext, context: Context): SavedContext {
   return located(`${contextsFile(context)}, context "${name}"`, () => {
-    checkKeys(entry, entryTypes);
+    checkKeys(entry, entryTypes, isEntryAnnotation);
     checkKeys(entry.tls ?? {}, { ca: 'string', cert: 'string', key: 'string' });
     if ((entry.server ?? '').trim() === '') throw new UsageError('"server" is missing or empty');
     return entry;
   });
 }
 
+/** Whether an unknown key is a note of the user, and cannot be a misspelled setting. */
+type AnnotationTest = (key: string, owner: Record<string, unknown>) => boolean;
+
+const isFileAnnotation: AnnotationTest = (key, { contexts, [key]: value }) =>
+  isRecord(contexts) && !/current|context/i.test(key) && !(typeof value === 'string' && Object.hasOwn(contexts, value));
+
+const connectionWords = /^ca(file)?$|^port|server|host|root|path|user|pass|^auth$|sasl|tls|ssl|secure|cert|key/i;
+
+const isEntryAnnotation: AnnotationTest = (key, { user, passwordEnv, passwordCommand, [key]: value }) => {
+  const lacksUser = user === undefined && (passwordEnv ?? passwordCommand) !== undefined;
+  // A boolean may be meant for sasl, and an object for tls.
+  return !lacksUser && !connectionWords.test(key) && typeof value !== 'boolean' && !isRecord(value);
+};
+
 /** Not the client's checkOptions: commands that never load the client read this file too. */
-function checkKeys(value: unknown, types: Readonly<Record<string, JsonType>>): void {
+function checkKeys(value: unknown, types: Readonly<Record<string, JsonType>>, isAnnotation?: AnnotationTest): void {
   if (!isRecord(value)) throw new UsageError('expected a JSON object');
   for (const [key, field] of Object.entries(value)) {
-    if (!Object.hasOwn(types, key))
-      throw new UsageError(`unknown key "${key}"; the keys are ${Object.keys(types).join(', ')}`);
+    if (!Object.hasOwn(types, key)) {
+      if (key.startsWith('x-') || isAnnotation?.(key, value) === true) continue;
+      throw new UsageError(
+        `unknown key "${key}"; the keys are ${Object.keys(types).join(', ')}; prefix your own with x-`,
+      );
+    }
     const isValid = types[key] === 'object' ? isRecord(field) : typeof field === types[key];
     if (!isValid) throw new UsageError(`"${key}" must be a JSON ${types[key]}`);
   }

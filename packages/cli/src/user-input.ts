@@ -1,6 +1,10 @@
 // Strict readers for files that users write. Ambiguous input is refused.
 
+import type { Context } from './context.ts';
 import { UsageError } from './exit-codes.ts';
+import { line } from './verb.ts';
+
+export const warn = ({ stderr }: Context, problem: string): void => void stderr.write(line(`warning: ${problem}`));
 
 /** Names the place of any error that `read` throws. */
 export function located<T>(where: string, read: () => T): T {
@@ -29,14 +33,14 @@ export function decodeFile(name: string, bytes: Uint8Array): string {
   }
 }
 
-/** Like JSON.parse, which would drop all but the last value of a duplicate key. */
+/** Like JSON.parse, which would drop all but the last value of a duplicate key. The comment key "//" may repeat. */
 export function parseJson(text: string): unknown {
   const value: unknown = JSON.parse(text);
   const open: Set<string>[] = [];
   for (const { 0: token, 1: quoted, 2: colon, index } of text.matchAll(/[{}]|("[^"\\]*(?:\\.[^"\\]*)*")(\s*:)?/g)) {
     if (token === '{') open.push(new Set());
     else if (token === '}') open.pop();
-    else if (colon !== undefined) {
+    else if (colon !== undefined && quoted !== '"//"') {
       const [keys, key] = [open.at(-1)!, JSON.parse(quoted) as string];
       if (keys.has(key)) throw new SyntaxError(`the key ${quoted} appears twice, at position ${index}`);
       keys.add(key);

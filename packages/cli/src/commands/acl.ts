@@ -1,13 +1,16 @@
 // corral acl get | set | add | remove | hash: who may do what with a node.
 
 import type { Command } from 'commander';
-import type { Acl } from '@corral/client';
+import type { Acl, AclName } from '@corral/client';
+import { perms } from '@corral/protocol';
 import { aclEntryText, aclJson, aclNames, digestId, parseAclText, parseEntry } from '../acl-text.ts';
 import type { Context } from '../context.ts';
+import { isOwn } from '../copy.ts';
 import { UsageError } from '../exit-codes.ts';
 import { countingChanges } from '../move/progress.ts';
 import { report } from '../output.ts';
-import { walk } from '../tree.ts';
+import { inWindows, walk } from '../tree.ts';
+import { warn } from '../user-input.ts';
 import { confirmed, examples, lines } from '../verb.ts';
 import { globalsOf, withClient } from '../with-client.ts';
 import type { Task } from '../with-client.ts';
@@ -32,28 +35,17 @@ export function registerAcl(program: Command, context: Context): void {
     .argument('<rules>', `scheme:id:perms,... or ${aclNames.join(', ')}`)
     .option('-R, --recursive', 'for everything below it, too')
     .description('replace the access list')
-    .action(async (path: string, rules: string, flags: { recursive?: boolean }, command: Command) => {
-      const globals = globalsOf(command);
-      const wanted = parseAclText(rules);
-      await withClient(globals, 'one command', async ({ client, call }) => {
-        const paths = flags.recursive === true ? await pathsOf({ client, call }, path) : [path];
-        const question = `Replace the access lists of ${paths.length} nodes`;
-        if (paths.length > 1 && !(await confirmed(context, globals, question))) return;
-        await countingChanges(context, paths.length, async (onDone) => {
-          for (const target of paths) {
-            await client.setAcl(target, wanted, call);
-            onDone();
-          }
-        });
-      });
-    });
+    .action((path: string, rules: string, _flags: unknown, command: Command) => setAcl(path, rules, command, context));
   changing(acl, 'add', 'add a rule, or replace the one for the same identity', (before, rule) => [
     ...before.filter((other) => !isSameIdentity(other, rule)),
     rule,
   ]);
-  changing(acl, 'remove', 'remove the rule for an identity', (before, rule) =>
-    before.filter((other) => !isSameIdentity(other, rule)),
-  );
+  changing(acl, 'remove', 'remove the rule for an identity', (before, rule) => {
+    const after = before.filter((other) => !isSameIdentity(other, rule));
+    if (after.length === before.length)
+      warn(context, `the ACL has no rule for ${rule.scheme}:${rule.id}; nothing was removed`);
+    return after;
+  });
   acl
     .command('hash')
     .argument('<user:password>')
@@ -88,13 +80,60 @@ function changing(acl: Command, name: string, description: string, change: (befo
         const after = change([...before], rule);
         if (after.length === 0)
           throw new UsageError('nobody could reach the node any more: a list needs one rule at least');
+        checkAdminHashes(after);
         await client.setAcl(path, after, { version: stat.aversion, ...call });
       });
     });
 }
 
-async function pathsOf({ client, call }: Task, top: string): Promise<string[]> {
+async function setAcl(path: string, rules: string, command: Command, context: Context): Promise<void> {
+  const globals = globalsOf(command);
+  const wanted = parseAclText(rules);
+  if (typeof wanted !== 'string') checkAdminHashes(wanted);
+  const { recursive = false } = command.opts<{ recursive?: boolean }>();
+  await withClient(globals, 'one command', async (task) => {
+    const paths = recursive ? await checkedPaths(task, path, wanted, context) : [path];
+    const question = `Replace the access lists of ${paths.length} nodes`;
+    if (paths.length > 1 && !(await confirmed(context, globals, question))) return;
+    await countingChanges(context, paths.length, async (onDone) => {
+      for (const target of paths) {
+        await task.client.setAcl(target, wanted, task.call);
+        onDone();
+      }
+    });
+  });
+}
+
+/** Servers accept a password in place of its hash. It matches no login, so only a superuser could undo the change. */
+function checkAdminHashes(acl: readonly Acl[]): void {
+  const admins = acl.filter((rule) => (rule.perms & perms.admin) !== 0);
+  if (
+    admins.length > 0 &&
+    admins.every(({ scheme, id }) => scheme === 'digest' && !/:[A-Za-z\d+/]{22,}={0,2}$/.test(id))
+  )
+    throw new UsageError(
+      'no rule with the admin permission has a valid digest hash, so nobody could change the ACL again: ' +
+        'use the output of corral acl hash user:password',
+    );
+}
+
+/** The nodes of a subtree. Throws if the server would refuse the ACL for one of them. */
+async function checkedPaths(task: Task, top: string, acl: AclName | Acl[], context: Context): Promise<string[]> {
+  const [{ errorOfSetAcl }, { refusal }] = await Promise.all([
+    import('../move/rehearse.ts'),
+    import('../move/write.ts'),
+  ]);
   const paths: string[] = [];
-  for await (const { path } of walk(client, top, call)) paths.push(path);
-  return paths;
+  for await (const { path } of walk(task.client, top, task.call)) paths.push(path);
+  const codes = await inWindows(paths, (path) => errorOfSetAcl(task, path, acl));
+  return paths.filter((path, index) => {
+    const code = codes[index];
+    if (code === undefined) return true;
+    // /zookeeper/config is read-only, and must not block a change of the whole tree.
+    const isProtected =
+      task.client.fullPath(top) === '/' && isOwn(path) && (code === 'NoAuth' || code === 'BadArguments');
+    if (code !== 'NoNode' && !isProtected) throw refusal({ op: 'setACL', path }, code);
+    warn(context, `skipped ${path}: ${code}`);
+    return false;
+  });
 }

@@ -48,19 +48,20 @@ export function registerContext(program: Command, context: Context): void {
     .argument('<name>')
     .description('connect there when nothing else is said')
     .action(async (name: string) => {
-      const { contexts } = await readContexts(context);
+      const { contexts, ...others } = await readContexts(context);
       if (!Object.hasOwn(contexts, name)) throw unknown(name);
-      await writeContexts(context, { current: name, contexts });
+      await writeContexts(context, { ...others, current: name, contexts });
     });
   saved
     .command('rm')
     .argument('<name>')
     .description('forget a connection')
     .action(async (name: string) => {
-      const { current, contexts } = await readContexts(context);
+      const { current, contexts, ...others } = await readContexts(context);
       if (!Object.hasOwn(contexts, name)) throw unknown(name);
       const rest = Object.fromEntries(Object.entries(contexts).filter(([other]) => other !== name));
       await writeContexts(context, {
+        ...others,
         ...(current === name || current === undefined ? {} : { current }),
         contexts: rest,
       });
@@ -96,6 +97,12 @@ const unknown = (name: string): UsageError =>
 
 function entryOf(server: string, flags: AddFlags): SavedContext {
   const { user, sasl, passwordEnv, passwordCommand, ca, cert, key } = flags;
+  // An unset shell variable must not replace a working context.
+  if (server.trim() === '') throw new UsageError('the list of hosts is empty');
+  if ((ca ?? cert) !== undefined && `${ca ?? ''}${cert ?? ''}` === '')
+    throw new UsageError(
+      `${ca === '' ? '--ca' : '--cert'} is empty: name a PEM file, or omit the option to connect without TLS`,
+    );
   // A password in the address would be saved in the clear.
   if (server.includes('@'))
     throw new UsageError('give the user with --user and its password with --password-env or --password-command');
@@ -122,7 +129,7 @@ function entryOf(server: string, flags: AddFlags): SavedContext {
 
 async function add(name: string, entry: SavedContext, context: Context): Promise<void> {
   await savedTls(entry, context);
-  const { contexts } = await readContexts(context);
-  await writeContexts(context, { current: name, contexts: { ...contexts, [name]: entry } });
+  const { contexts, ...others } = await readContexts(context);
+  await writeContexts(context, { ...others, current: name, contexts: { ...contexts, [name]: entry } });
   context.stderr.write(`saved in ${contextsFile(context)} and in use\n`);
 }

@@ -57,7 +57,7 @@ export function registerExport(program: Command, context: Context): void {
 /** A missing node is an error here, not an empty export. */
 async function read(place: Place, globals: GlobalOptions, context: Context): Promise<Copied> {
   if (place.kind === 'file') {
-    const found = await readPlace(place, globals, context);
+    const found = await readPlace(place, globals, context, { complete: true });
     if (place.top === '/' || found.nodes.length + found.skipped.length > 0) return found;
     throw new CodedError('NoNode', `${place.file} has no node ${place.top}`);
   }

@@ -8,11 +8,9 @@ import { UsageError } from '../exit-codes.ts';
 import { noAclHelp, writable } from '../masked-acl.ts';
 import { compare, keepingParents, listed, refuseEphemerals, writesOf } from '../move/compare.ts';
 import type { Difference } from '../move/compare.ts';
-import { parseDocument } from '../move/document.ts';
-import { readTree } from '../move/place.ts';
-import { apply, plan } from '../move/plan.ts';
+import { readExport, readTree } from '../move/place.ts';
+import { apply, dryRun, plan } from '../move/plan.ts';
 import { report } from '../output.ts';
-import { readText } from '../values.ts';
 import { confirmed, examples, lines } from '../verb.ts';
 import { globalsOf, withClient } from '../with-client.ts';
 
@@ -38,34 +36,46 @@ export function registerImport(program: Command, context: Context): void {
         .default('fail'),
     )
     .description('create the nodes of an export')
-    .action(async (file: string, path: string, flags: ImportFlags, command: Command) => {
-      const globals = globalsOf(command);
-      const found = await parseDocument(await readText(file, context));
-      if (found.length === 0 && flags.prune === true)
-        throw new UsageError(`the export is empty, so --prune would delete all of ${path}: use corral rm -r for that`);
-      const source = flags.acl ? found : writable(found, path, flags);
-      await withClient(globals, 'one command', async (task) => {
-        const { nodes, skipped } = await readTree(task, path, context);
-        const chosen = choose(keepingParents(compare(source, nodes, { acls: false }), source), path, flags);
-        writable(listed(chosen), path, { acl: true });
-        refuseEphemerals(chosen, path, skipped);
-        const planned = await plan(task, writesOf(chosen, path), context);
-        const rows = chosen.map(({ path: below, kind }) => ({ action: actions[kind], path: placed(path, below) }));
-        const text = () => lines(rows.map((row) => `${row.action} ${row.path}`));
-        if (flags.dryRun === true) return report(context, globals.output, { value: rows, rows, text });
-        const extra = chosen.filter(({ kind }) => kind === 'extra').length;
-        if (extra > 1 && !(await confirmed(context, globals, `Delete ${extra} nodes that the file does not have`)))
-          return;
-        await apply(task, planned, context);
-        context.stderr.write(`${chosen.length} changes, ${source.length} nodes in the file\n`);
-      });
-    });
+    .action((file: string, path: string, _flags: unknown, command: Command) =>
+      importFile(file, path, command, context),
+    );
   examples(
     command,
     'import config.json /config',
     'import backup.yaml / --dry-run',
     'import - /config --on-conflict overwrite',
   );
+}
+
+async function importFile(file: string, path: string, command: Command, context: Context): Promise<void> {
+  const [globals, flags] = [globalsOf(command), command.opts<ImportFlags>()];
+  const { root, nodes: found } = await readExport(file, context, flags.prune === true);
+  const source = flags.acl ? found : writable(found, path, flags);
+  await withClient(globals, 'one command', async (task) => {
+    const { nodes, skipped } = await readTree(task, path, context);
+    const chosen = choose(keepingParents(compare(source, nodes, { acls: false }), source), path, flags);
+    const extra = chosen.filter(({ kind }) => kind === 'extra').length;
+    // A forgotten path, or an empty shell variable, would replace the whole tree with one subtree.
+    if (extra > 0 && command.args.length < 2 && root !== '/' && task.client.fullPath('/') === '/')
+      throw new UsageError(
+        `this is an export of ${JSON.stringify(root)}, but without a path --prune deletes from the whole tree: name the target, even if it is /`,
+      );
+    writable(listed(chosen), path, { acl: true });
+    refuseEphemerals(chosen, path, skipped);
+    const writes = writesOf(chosen, path);
+    if (flags.dryRun === true) await dryRun(task, writes, context);
+    else {
+      const planned = await plan(task, writes, context);
+      if (extra > 1 && !(await confirmed(context, globals, `Delete ${extra} nodes that the file does not have`)))
+        return;
+      await apply(task, planned, context);
+      context.stderr.write(`${chosen.length} changes, ${source.length} nodes in the file\n`);
+      if (globals.output === 'text') return;
+    }
+    const rows = chosen.map(({ path: below, kind }) => ({ action: actions[kind], path: placed(path, below) }));
+    const text = () => lines(rows.map((row) => `${row.action} ${row.path}`));
+    await report(context, globals.output, { value: rows, rows, text });
+  });
 }
 
 const actions: Readonly<Record<Difference['kind'], string>> = {

@@ -1,6 +1,7 @@
 // corral purge <dataDir>: old snapshots and logs, by hand. Servers do it themselves unless told not to
 // (autopurge.purgeInterval=0).
 
+import { existsSync, readdirSync, statSync } from 'node:fs';
 import * as path from 'node:path';
 import { Purger } from '@corral/server';
 import type { Command } from 'commander';
@@ -34,6 +35,7 @@ export function registerPurge(program: Command, context: Context): void {
       if (keep < keepMin) throw new UsageError(`--keep begins with ${keepMin}: a snapshot may turn out to be damaged`);
       const { dataLogDir } = existing({ dataDir, dataLogDir: flags.dataLogDir });
       const dirs = { snapDir: path.join(dataDir, 'version-2'), logDir: path.join(dataLogDir ?? dataDir, 'version-2') };
+      checkSameServer(dirs.snapDir, dirs.logDir);
       const purger = new Purger({ ...dirs, keep });
       const files = await purger.plan();
       const wanted = flags.dryRun !== true && files.length > 0;
@@ -47,4 +49,20 @@ export function registerPurge(program: Command, context: Context): void {
       context.stderr.write(`${counted(files.length, 'file')} ${wanted ? 'deleted' : 'would be deleted'}\n`);
     });
   examples(command, 'purge /var/lib/zookeeper --dry-run', 'purge /var/lib/zookeeper --keep 5 -y');
+}
+
+/** The snapshots of one server must not decide which logs of another are obsolete. */
+function checkSameServer(snapDir: string, logDir: string): void {
+  if (!existsSync(snapDir) || !existsSync(logDir)) return;
+  const [a, b] = [snapDir, logDir].map((dir) => statSync(dir, { bigint: true }));
+  if (a.dev === b.dev && a.ino === b.ino) return;
+  for (const [dir, kind] of [
+    [snapDir, 'log'],
+    [logDir, 'snapshot'],
+  ]) {
+    if (readdirSync(dir).some((name) => name.startsWith(`${kind}.`)))
+      throw new UsageError(
+        `${dir} has ${kind}s, so these are not the dataDir and dataLogDir of one server; nothing was deleted`,
+      );
+  }
 }

@@ -9,6 +9,7 @@ import { descendants } from '../tree.ts';
 import { parseVersion } from '../values.ts';
 import { confirmed, examples } from '../verb.ts';
 import { globalsOf, withClient } from '../with-client.ts';
+import type { Task } from '../with-client.ts';
 
 interface RmFlags {
   readonly version: string;
@@ -35,7 +36,9 @@ export function registerRm(program: Command, context: Context): void {
         if (below.length > 0 && !(await confirmed(context, globals, question))) return 0;
         // A wrong version must fail before the children are deleted.
         if (below.length > 0 && version !== 'any') await client.multi().check(path, version).commit(call);
-        await deleteAll(client, below.reverse(), call);
+        below.reverse();
+        if (below.length > 0) await checkDeletes({ client, call }, [...below, path]);
+        await deleteAll(client, below, call);
         await client.delete(path, { version, ...call });
         return below.length + 1;
       });
@@ -49,6 +52,14 @@ async function listBelow(client: Client, path: string, call: CallOptions): Promi
   const below: string[] = [];
   for await (const found of descendants(client, path, call)) below.push(found);
   return below;
+}
+
+async function checkDeletes(task: Task, paths: readonly string[]): Promise<void> {
+  const [{ rehearse }, { emptyNode }] = await Promise.all([import('../move/rehearse.ts'), import('../move/write.ts')]);
+  await rehearse(
+    task,
+    paths.map((path) => ({ op: 'delete', path, node: emptyNode })),
+  );
 }
 
 /** Children come before their parents in the list; somebody else may have been faster. */

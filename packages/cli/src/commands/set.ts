@@ -18,10 +18,12 @@ export function registerSet(program: Command, context: Context): void {
       const globals = globalsOf(command);
       const version = parseVersion(options.version);
       const data = await readData(argument, context);
-      const work = withClient(globals, 'one command', ({ client, call }) =>
-        client.set(path, data, { version, ...call }),
-      );
-      const stat = await work;
+      const stat = await withClient(globals, 'one command', async ({ client, call }) => {
+        // A literal, so that an ordinary set does not load the core.
+        const isRules = client.fullPath(path) === '/zookeeper/access';
+        const checked = isRules ? (await import('../access-rules.ts')).checkedRules(data) : data;
+        return client.set(path, checked, { version, ...call });
+      });
       if (globals.output === 'text') context.stderr.write(`${path} has version ${stat.version} now\n`);
       else await printJson(context, globals.output, { path, stat: statJson(stat) });
     });

@@ -9,7 +9,7 @@ import { compare, keepingParents, listed, refuseEphemerals, writesOf } from '../
 import { refuseNested } from '../move/nested.ts';
 import { atTree, parsePlace, placeHelp, readPlace, readTree } from '../move/place.ts';
 import type { Place } from '../move/place.ts';
-import { apply, plan } from '../move/plan.ts';
+import { apply, dryRun, plan } from '../move/plan.ts';
 import { printJson } from '../output.ts';
 import { pause } from '../time.ts';
 import { confirmed, counted, examples, line } from '../verb.ts';
@@ -56,7 +56,7 @@ export function registerSync(program: Command, context: Context): void {
 
 async function once(source: Place, target: Tree, flags: SyncFlags, globals: GlobalOptions, context: Context) {
   if (source.kind === 'tree') await refuseNested(source, target, globals);
-  const { nodes: found } = await readPlace(source, globals, context);
+  const { nodes: found } = await readPlace(source, globals, context, { complete: flags.keep !== true });
   const top = source.kind === 'file' ? source.top : source.path;
   const wanted = flags.acl === false ? writable(found, top, { acl: false }) : found;
   if (wanted.length === 0) throw new UsageError('there is nothing to sync: the source is empty or does not exist');
@@ -68,8 +68,12 @@ async function once(source: Place, target: Tree, flags: SyncFlags, globals: Glob
     );
     writable(listed(differences), top, { acl: true });
     refuseEphemerals(differences, target.path, skipped);
-    const planned = await plan(task, writesOf(differences, target.path), context);
-    if (flags.dryRun === true) return tell(differences.length, globals, context);
+    const writes = writesOf(differences, target.path);
+    if (flags.dryRun === true) {
+      await dryRun(task, writes, context);
+      return tell(differences.length, globals, context);
+    }
+    const planned = await plan(task, writes, context);
     const extra = differences.filter(({ kind }) => kind === 'extra').length;
     if (extra > 1 && !(await confirmed(context, globals, `Delete ${extra} nodes of ${target.path}`))) return;
     await apply(task, planned, context);

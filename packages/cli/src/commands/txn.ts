@@ -6,6 +6,7 @@ import { tokens } from '@corral/shell';
 import type { Context } from '../context.ts';
 import { UsageError } from '../exit-codes.ts';
 import { report } from '../output.ts';
+import { warn } from '../user-input.ts';
 import { parseVersion, readText } from '../values.ts';
 import { examples, lines } from '../verb.ts';
 import { globalsOf, withClient } from '../with-client.ts';
@@ -23,6 +24,10 @@ export function registerTxn(program: Command, context: Context): void {
     .action(async (file: string, _options: unknown, command: Command) => {
       const globals = globalsOf(command);
       const operations = parse(await readText(file, context));
+      for (const { text } of operations) {
+        const words = tokens(text);
+        if (words[0] === 'set' && words.length === 2) warn(context, `"${text}" has no data, so it empties the node`);
+      }
       const done = await withClient(globals, 'one command', async ({ client, call }) => {
         const multi = client.multi();
         for (const operation of operations) operation.add(multi);
@@ -66,14 +71,13 @@ function operation(line: string): (multi: Multi) => void {
   if (path === undefined || !Object.hasOwn(known, verb)) {
     throw new UsageError(`"${line}" is not an operation: check, create, set or delete, then a path`);
   }
-  const problem = wordsProblem(line, verb, rest);
+  const problem = wordsProblem(line, verb);
   if (problem !== undefined) throw new UsageError(`"${line}" is not an operation: ${problem}`);
   return known[verb]();
 }
 
 /** The tokenizer of zkCli drops stray quotes, and an ignored word may be a part of the data. */
-function wordsProblem(line: string, verb: string, rest: readonly string[]): string | undefined {
-  if (verb === 'set' && rest.length === 0) return 'set needs data; write "" for none';
+function wordsProblem(line: string, verb: string): string | undefined {
   const wordsMax = verb === 'set' || verb === 'create' ? 4 : 3;
   const unread = line.replace(new RegExp(String.raw`^(?:(?:[^"'\s]\S*|"[^"]*"|'[^']*')(?:\s+|$)){0,${wordsMax}}`), '');
   if (unread === '' || unread.startsWith('#')) return undefined;

@@ -8,6 +8,7 @@ import type { CopiedNode } from '../copy.ts';
 import { UsageError } from '../exit-codes.ts';
 import { dataJson } from '../output.ts';
 import { isRecord, located, parseJson } from '../user-input.ts';
+import { checkEndMarker, lengthMarkers, whyIncomplete, withEndMarker } from './completeness.ts';
 
 const formatVersion = 1;
 export const documentFormats = ['json', 'ndjson', 'yaml'] as const;
@@ -45,13 +46,42 @@ export async function documentText(
 ): Promise<string> {
   const head: Head = { corral: formatVersion, root };
   const rows = nodes.map(nodeJson);
-  if (format === 'ndjson') return [head, ...rows].map((row) => `${JSON.stringify(row)}\n`).join('');
-  const document = { ...head, nodes: rows };
-  return format === 'yaml' ? (await import('yaml')).stringify(document) : `${JSON.stringify(document, null, 2)}\n`;
+  if (format === 'ndjson')
+    return [{ ...head, ...lengthMarkers(rows) }, ...rows].map((row) => `${JSON.stringify(row)}\n`).join('');
+  if (format === 'json') return `${JSON.stringify({ ...head, nodes: rows }, null, 2)}\n`;
+  const { stringify } = await import('yaml');
+  return withEndMarker(stringify(head), stringify({ nodes: rows }));
 }
 
-export async function parseDocument(text: string): Promise<readonly CopiedNode[]> {
-  const nodes = rowsOf(await read(text)).map((row, index) => {
+interface Export {
+  /** The path that was exported. */
+  readonly root: string;
+  readonly nodes: readonly CopiedNode[];
+}
+
+/** An export that may lack nodes is an error, unless the caller deletes nothing and passes `onIncomplete`. */
+export async function parseExport(text: string, onIncomplete: (problem: string) => void = refuse): Promise<Export> {
+  // Earlier releases wrote this for an empty ndjson export. A truncated one looks the same.
+  if (/^\{"corral":1,"root":"[^"]*"\}\r?\n$/.test(text)) {
+    onIncomplete('the export has a header but no "nodes", so it may be truncated');
+    return { root: '/', nodes: [] };
+  }
+  const document = checkedFormat(await read(text));
+  const rows = rowsOf(document);
+  const nodes = parseNodes(rows);
+  const problem = whyIncomplete(document, rows);
+  if (problem !== undefined) onIncomplete(problem);
+  return { root: typeof document['root'] === 'string' ? document['root'] : '/', nodes };
+}
+
+export const parseDocument = async (text: string): Promise<readonly CopiedNode[]> => (await parseExport(text)).nodes;
+
+function refuse(problem: string): never {
+  throw new UsageError(problem);
+}
+
+function parseNodes(rows: readonly unknown[]): CopiedNode[] {
+  const nodes = rows.map((row, index) => {
     const name = isRecord(row) && typeof row['path'] === 'string' ? JSON.stringify(row['path']) : index + 1;
     return located(`node ${name} of the export`, () => parseNode(row as NodeJson));
   });
@@ -64,20 +94,32 @@ export async function parseDocument(text: string): Promise<readonly CopiedNode[]
   return nodes.toSorted((a, b) => (a.path < b.path ? -1 : 1));
 }
 
-function rowsOf(document: unknown): unknown[] {
+function checkedFormat(document: unknown): Record<string, unknown> {
   if (!isRecord(document) || document['corral'] === undefined)
     throw new UsageError(
       'this is not an export of corral: the field "corral" with the number of the format is missing',
     );
-  const { corral, nodes } = document;
+  const { corral } = document;
   if (corral !== formatVersion)
     throw new UsageError(
       `the export has format ${JSON.stringify(corral)}, and this release reads only format ${formatVersion}`,
     );
-  // Keys with x- are for comments and YAML anchors.
-  const fields = Object.fromEntries(Object.entries(document).filter(([key]) => !key.startsWith('x-')));
-  checkOptions('the export', fields, { corral: kinds.anything, root: kinds.text, nodes: kinds.anything });
-  if (!Array.isArray(nodes)) throw new UsageError('the export has no list "nodes"');
+  return document;
+}
+
+/** Other top-level keys are the user's own, such as comments and YAML anchors. */
+function rowsOf(document: Record<string, unknown>): unknown[] {
+  const { nodes } = document;
+  const keys = Object.keys(document);
+  if (!Array.isArray(nodes))
+    throw new UsageError(`the export has the keys ${JSON.stringify(keys)}, but no list "nodes"`);
+  const last: unknown = nodes.at(-1);
+  const following = keys.slice(keys.indexOf('nodes') + 1);
+  for (const [key, { accepts }] of Object.entries(nodeChecks)) {
+    const isMissing = key === 'path' || (isRecord(last) && !Object.hasOwn(last, key));
+    if (following.includes(key) && isMissing && (key === 'data' || accepts(document[key])))
+      throw new UsageError(`the key "${key}" of the export is outside any node: indent it, or prefix it with x-`);
+  }
   return nodes;
 }
 
@@ -123,6 +165,7 @@ async function read(text: string): Promise<unknown> {
   const where = 'the export cannot be read';
   // A comment in front of JSON gets the error of JSON.
   if (/^\s*[{/]/.test(text)) return located(where, () => readJson(text));
+  checkEndMarker(text);
   const yaml = await import('yaml');
   return located(where, (): unknown => {
     const document = yaml.parseDocument(text);
@@ -136,8 +179,9 @@ async function read(text: string): Promise<unknown> {
 /** One document, or a header and a node on each further line. */
 function readJson(text: string): unknown {
   const lines = [...text.split('\n').entries()].filter(([, line]) => line.trim() !== '');
-  if (lines.length === 1 || !isObject(lines[0][1])) return parseJson(text);
+  if (!isObject(lines[0][1])) return parseJson(text);
   const [head, ...nodes] = lines.map(([index, line]) => located(`line ${index + 1}`, () => parseJson(line)));
+  if (nodes.length === 0) return isRecord(head) && 'x-node-count' in head ? { nodes, ...head } : head;
   if (Object.hasOwn(head as object, 'nodes')) throw new UsageError(`line ${lines[1][0] + 1} follows a complete export`);
   return { ...(head as object), nodes };
 }

@@ -5,10 +5,11 @@ import { accessPath } from '@corral/core';
 import type { Context } from '../context.ts';
 import { below, isWithin, readNodes } from '../copy.ts';
 import type { Copied } from '../copy.ts';
+import { warn } from '../user-input.ts';
 import { readText } from '../values.ts';
 import { withClient } from '../with-client.ts';
 import type { GlobalOptions, Task } from '../with-client.ts';
-import { parseDocument } from './document.ts';
+import { parseExport } from './document.ts';
 import { progress } from './progress.ts';
 
 export type Place =
@@ -26,8 +27,9 @@ export function parsePlace(text: string): Place {
   if (text.startsWith('/')) return { kind: 'tree', server: null, path: text };
   const match = /^((?:zks?:\/\/)?[^/\s]*:\d+|zks?:\/\/[^/]+)(\/.*)?$/.exec(text);
   if (match === null || text.startsWith('file:')) return filePlace(text);
-  const path = (match[2] ?? '/').replace(/(.)\/+$/, '$1');
-  return { kind: 'tree', server: match[1], path };
+  // The TLS option of a URL belongs to the address, not to the name of the node.
+  const [place, query = ''] = match[1].includes('://') ? (match[2] ?? '/').split(/(\?tls=.*)/i) : [match[2] ?? '/'];
+  return { kind: 'tree', server: match[1] + query, path: place.replace(/(.)\/+$/, '$1') };
 }
 
 export function filePlace(text: string): Place & { readonly kind: 'file' } {
@@ -46,9 +48,14 @@ export function atTree<T>(
   return withClient({ ...globals, target }, lifetime, work);
 }
 
-/** Everything at a place. A tree that is not there is an empty one. */
-export async function readPlace(place: Place, globals: GlobalOptions, context: Context): Promise<Copied> {
-  if (place.kind === 'file') return part(await readFileOf(place.file, context), place.top);
+/** Everything at a place. A tree that is not there is an empty one. With `complete`, a file that may lack nodes is an error. */
+export async function readPlace(
+  place: Place,
+  globals: GlobalOptions,
+  context: Context,
+  { complete = false } = {},
+): Promise<Copied> {
+  if (place.kind === 'file') return part(await readFileOf(place.file, context, complete), place.top);
   return atTree(place, globals, 'one command', (task) => readTree(task, place.path, context));
 }
 
@@ -61,10 +68,14 @@ const part = ({ nodes, skipped }: Copied, top: string): Copied => ({
   skipped: skipped.filter((path) => isWithin(path, top)),
 });
 
+export async function readExport(file: string, context: Context, complete: boolean): ReturnType<typeof parseExport> {
+  return parseExport(await readText(file, context), complete ? undefined : (problem) => warn(context, problem));
+}
+
 /** A snapshot by its name, or an exported document. */
-async function readFileOf(file: string, context: Context): Promise<Copied> {
+async function readFileOf(file: string, context: Context, complete: boolean): Promise<Copied> {
   const { isSnapshotFile, readSnapshotNodes } = await import('./snapshot-nodes.ts');
-  if (!isSnapshotFile(file)) return { nodes: await parseDocument(await readText(file, context)), skipped: [] };
+  if (!isSnapshotFile(file)) return { nodes: (await readExport(file, context, complete)).nodes, skipped: [] };
   const copied = readSnapshotNodes(file);
   if (copied.hasRules === true) context.stderr.write(rulesWarning);
   return copied;

@@ -3,12 +3,14 @@
 import { parentPath } from '@corral/protocol';
 import type { Context } from '../context.ts';
 import { createOptionsOf } from '../copy.ts';
-import { openAcl } from '../masked-acl.ts';
 import { hasCode, ifThere } from '../tree.ts';
+import { warn } from '../user-input.ts';
 import type { Task } from '../with-client.ts';
 import { countingChanges } from './progress.ts';
-import { checkQuotas } from './quotas.ts';
-import { rehearse } from './rehearse.ts';
+import { enforcesQuotas } from './quota-probe.ts';
+import { sumQuotas } from './quotas.ts';
+import { isReadOnly, rehearse } from './rehearse.ts';
+import { emptyNode, refusal } from './write.ts';
 import type { Write } from './write.ts';
 
 export interface Plan {
@@ -23,15 +25,30 @@ export async function plan(
   { parents = true } = {},
 ): Promise<Plan> {
   const writes = parents ? await withParents(task, wanted) : wanted;
-  const unlocking = await rehearse(task, writes);
-  await checkQuotas(task, writes, context);
+  const sums = await sumQuotas(task, writes);
+  const withinQuota = sums.filter(({ excess }) => excess === undefined).map(({ top }) => top);
+  const unlocking = await rehearse(task, writes, withinQuota);
+  for (const { top, excess } of sums) {
+    if (excess === undefined) continue;
+    if (await enforcesQuotas(task, top)) throw refusal(excess.write, 'QuotaExceeded', excess.problem);
+    warn(context, `${excess.problem}; with enforceQuota, they stop at ${JSON.stringify(excess.write.path)}`);
+  }
   // A new ACL may forbid the other writes, so it comes last unless they need it.
   const isLast = (write: Write): boolean => write.op === 'setACL' && !unlocking.has(write);
   return { writes: [...writes.filter((write) => !isLast(write)), ...writes.filter(isLast)] };
 }
 
+/** Fails as the real run would, except for a client that may only read: it gets its preview, with a warning. */
+export async function dryRun(task: Task, wanted: readonly Write[], context: Context): Promise<void> {
+  try {
+    await plan(task, wanted, context);
+  } catch (error) {
+    if (!hasCode(error, 'NoAuth') || !(await isReadOnly(task, await withParents(task, wanted)))) throw error;
+    warn(context, 'this identity may make none of these changes (NoAuth), so the server has not checked them');
+  }
+}
+
 async function withParents(task: Task, wanted: readonly Write[]): Promise<Write[]> {
-  const node = { type: 'persistent', data: new Uint8Array(0), acl: openAcl } as const;
   const known = new Set<string>();
   const writes: Write[] = [];
   for (const write of wanted) {
@@ -40,7 +57,7 @@ async function withParents(task: Task, wanted: readonly Write[]): Promise<Write[
     for (let path = parentPath(write.path); write.op === 'create' && !known.has(path); path = parentPath(path)) {
       known.add(path);
       if ((await lookUp(task, path)) !== null) break;
-      missing.unshift({ op: 'create', path, node, isImplied: true });
+      missing.unshift({ op: 'create', path, node: emptyNode, isImplied: true });
     }
     writes.push(...missing, write);
   }

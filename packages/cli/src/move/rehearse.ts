@@ -3,10 +3,10 @@
 // ends in an impossible check is a dry run, on Apache too.
 
 import { ZkError } from '@corral/client';
-import type { ZkErrorCode } from '@corral/client';
+import type { Acl, AclName, ZkErrorCode } from '@corral/client';
 import { accessPath } from '@corral/core';
 import { limits, parentPath, perms } from '@corral/protocol';
-import { createOptionsOf } from '../copy.ts';
+import { createOptionsOf, isWithin } from '../copy.ts';
 import { inWindows } from '../tree.ts';
 import type { Task } from '../with-client.ts';
 import { refusal, requestBytes } from './write.ts';
@@ -21,8 +21,15 @@ const multiBytesMax = limits.frameBytesMax - 4096;
 /** Versions count up from 0, and -1 matches any. */
 const wrongVersion = -2;
 
-/** Throws the first refusal. Returns the ACL changes without which other writes would be refused. */
-export async function rehearse(task: Task, writes: readonly Write[]): Promise<ReadonlySet<Write>> {
+/**
+ * Throws the first refusal. Returns the ACL changes without which other writes would be refused.
+ * @param withinQuota subtrees whose writes are known to fit their quota: one write may free the bytes that the next needs
+ */
+export async function rehearse(
+  task: Task,
+  writes: readonly Write[],
+  withinQuota: readonly string[] = [],
+): Promise<ReadonlySet<Write>> {
   for (const write of writes) {
     const bytes = requestBytes(task.client, write);
     if (bytes > limits.frameBytesMax)
@@ -30,7 +37,10 @@ export async function rehearse(task: Task, writes: readonly Write[]): Promise<Re
   }
   const byPath = (op: Write['op']) => new Map(writes.filter((one) => one.op === op).map((one) => [one.path, one]));
   const [creates, acls] = [byPath('create'), byPath('setACL')];
-  await inWindows([...acls.values()], (write) => tryAcl(task, write));
+  await inWindows([...acls.values()], async (write) => {
+    const code = await errorOf(task, write);
+    if (code !== undefined) throw refusal(write, code);
+  });
   // A multi can change neither an ACL nor the access rules.
   const queue = writes.filter(({ op, path }) => op !== 'setACL' && task.client.fullPath(path) !== accessPath);
   const unlocking = new Set<Write>();
@@ -40,11 +50,31 @@ export async function rehearse(task: Task, writes: readonly Write[]): Promise<Re
     next = failed === null ? end : failed.index + 1;
     if (failed === null) continue;
     const { write, code } = failed;
+    if (code === 'QuotaExceeded' && withinQuota.some((top) => isWithin(write.path, top))) continue;
     const acl = acls.get(parentPath(write.path));
     if (code === 'NoAuth' && acl !== undefined && mayUnlock(acl, write)) unlocking.add(acl);
     else if (!isHarmless(write, code)) throw refusal(write, code);
   }
   return unlocking;
+}
+
+/** Whether the client may make none of the writes. */
+export async function isReadOnly(task: Task, writes: readonly Write[]): Promise<boolean> {
+  const created = new Set(writes.filter(({ op }) => op === 'create').map(({ path }) => path));
+  // One write for each permission and existing ACL.
+  const samples = new Map<string, Write>();
+  for (const write of writes) {
+    const owner = write.op === 'create' || write.op === 'delete' ? parentPath(write.path) : write.path;
+    if (write.path === '/' || !created.has(owner)) samples.set(`${write.op} ${owner}`, shortened(write, Infinity));
+  }
+  const codes = await inWindows([...samples.values()], (write) => errorOf(task, write));
+  return codes.every((code) => code === 'NoAuth');
+}
+
+/** The error that one write would get by itself. */
+export async function errorOf(task: Task, write: Write): Promise<ZkErrorCode | undefined> {
+  if (write.op === 'setACL') return errorOfSetAcl(task, write.path, write.node.acl);
+  return (await tryBatch(task, [{ write, index: 0 }]))?.code;
 }
 
 const mayUnlock = ({ node }: Write, { op }: Write): boolean =>
@@ -117,11 +147,16 @@ async function tryBatch(
 }
 
 /** Servers check the version last, after the list and the permission. */
-async function tryAcl({ client, call }: Task, write: Write): Promise<void> {
+export async function errorOfSetAcl(
+  { client, call }: Task,
+  path: string,
+  acl: AclName | readonly Acl[],
+): Promise<ZkErrorCode | undefined> {
   try {
-    await client.setAcl(write.path, write.node.acl, { version: wrongVersion, ...call });
+    await client.setAcl(path, acl, { version: wrongVersion, ...call });
   } catch (error) {
     if (!ZkError.is(error)) throw error;
-    if (error.code !== 'BadVersion') throw refusal(write, error.code);
+    if (error.code !== 'BadVersion') return error.code;
   }
+  return undefined;
 }

@@ -3,6 +3,7 @@
 import { ZkError } from '@corral/client';
 import type { Client, Version, ZkErrorCode } from '@corral/client';
 import type { CopiedNode } from '../copy.ts';
+import { openAcl } from '../masked-acl.ts';
 
 export interface Write {
   readonly op: 'create' | 'setData' | 'setACL' | 'delete';
@@ -15,6 +16,8 @@ export interface Write {
   readonly isImplied?: boolean;
 }
 
+export const emptyNode: Write['node'] = { type: 'persistent', data: new Uint8Array(0), acl: openAcl };
+
 /** The size of the request, as jute.maxbuffer counts it. */
 export function requestBytes(client: Client, { op, path, node }: Write): number {
   const field = (value: string | Uint8Array | null): number => 4 + Buffer.byteLength(value ?? '');
@@ -25,7 +28,7 @@ export function requestBytes(client: Client, { op, path, node }: Write): number 
   return 8 + 4 + field(client.fullPath(path)) + body[op];
 }
 
-export function refusal({ op, path }: Write, code: ZkErrorCode, message?: string): ZkError {
+export function refusal({ op, path }: Pick<Write, 'op' | 'path'>, code: ZkErrorCode, message?: string): ZkError {
   const error = new ZkError(code, { op, path, ...(message !== undefined && { message }) });
   error.message += '; nothing was changed';
   return error;

@@ -1,10 +1,11 @@
 // A command that refuses its input has changed nothing, and its dry run refuses the same input.
 
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { connect } from '@corral/client';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { parsePlace } from '../../../../packages/cli/src/move/place.ts';
 import { corralBesideServer } from '../corral.ts';
 
 const corral = corralBesideServer({ enforceQuota: true, extendedTypesEnabled: false });
@@ -48,7 +49,7 @@ describe('import and sync', () => {
     ['a misspelled list', '{"corral":1,"Nodes":[{"path":""}]}', /"Nodes".*"nodes"/],
     ['only a header', '{"corral":1,"root":"/"}\n', /"nodes"/],
     ['a null list', '{"corral":1,"nodes":null}', /nodes/],
-    ['an empty list', '{"corral":1,"nodes":[]}', /empty/],
+    ['a second list', '{"corral":1,"nodes":[],"Nodes":[{"path":"/keep"}]}', /"Nodes"/],
     ['a duplicate key', '{"corral":1,"nodes":[{"path":"/keep","path":"/b"}]}', /"path".*twice/],
     ['a later format', '{"corral":2,"nodes":[]}', /format 2/],
     ['a broken line', '{"corral":1}\n\n{"path":""}\n{"path"\n', /line 4/],
@@ -71,12 +72,58 @@ describe('import and sync', () => {
   it.each([
     ['--nodes 9', exported(...many(''))],
     ['--bytes 15', exported({ path: '/z', data: '12345' })],
-  ])('warn of a hard quota of %s in a dry run, and succeed if it is not enforced', async (limit, file) => {
+  ])('refuse to exceed a hard quota of %s only if it is enforced', async (limit, file) => {
     const quota = `quota set @ ${limit} --hard`;
     const top = await target(quota);
-    expect((await corral(['import', 'file', top, '-n'], { files: { file } })).err).toContain('has a hard quota');
+    const quotas = await succeeds('ls -R /zookeeper/quota');
+    await refuses(top, lines, file, /QuotaExceeded.*has a hard quota/);
+    expect(await succeeds('ls -R /zookeeper/quota')).toBe(quotas);
     for (const line of ['create -p @/keep precious', quota, 'import file @'])
       expect(await small(line.replace('@', top).split(' '), { files: { file } })).toMatchObject({ code: 0 });
+  });
+
+  it('respect the quota of a deleted node', async () => {
+    const top = await target('quota set @/keep --nodes 2 --hard', 'rm @/keep');
+    await refuses(top, lines, exported(...many('/keep')), /QuotaExceeded/);
+  });
+
+  it('use the bytes of a quota that an earlier write frees', async () => {
+    const top = await target('quota set @ --bytes 13 --hard');
+    await succeeds(`sync file ${top}`, exported({ path: '/keep' }, { path: '/z', data: 'precious' }));
+  });
+
+  it('delete nothing given truncated ndjson, and otherwise warn', async () => {
+    const top = await target();
+    const file = (await succeeds(`export ${top} --as ndjson`)).replace(/.*\n$/, '');
+    await refuses(top, [...lines, 'export file'], file, /truncated: it has 1 of 2 nodes/);
+    for (const verb of [['import'], ['sync', '--keep']]) {
+      const { code, err } = await corral([...verb, 'file', top], { files: { file } });
+      expect([code, err]).toEqual([0, expect.stringContaining('warning: the export is truncated')]);
+    }
+  });
+
+  it('prune with an empty list, and report the changes', async () => {
+    const path = `${await target()}/keep`;
+    const out = await succeeds(`import file ${path} --prune -o json`, '{"corral":1,"nodes":[]}');
+    expect(JSON.parse(out)).toEqual([{ action: 'delete', path }]);
+    expect((await corral(['stat', path])).code).toBe(5);
+  });
+
+  it('do not prune the whole tree when the path is forgotten', async () => {
+    const top = await target();
+    await refuses(top, ['import file --prune'], await succeeds(`export ${top}`), /name the target/);
+  });
+
+  it.each([lines[0], lines[2]])('let a reader preview: %s', async (line) => {
+    const top = await target('acl set -R -y @ readOnly');
+    const file = exported(...many('/m'));
+    const { code, err } = await corral(line.replace('@', top).split(' '), { files: { file } });
+    expect([code, err]).toEqual([0, expect.stringMatching(/^warning: .*NoAuth/)]);
+    await refuses(top, [line.replace(/ -n$/, '')], file, /NoAuth/);
+  });
+
+  it('keep the TLS option of a URL out of the path', () => {
+    expect(parsePlace('zk://h:1/app/?tls=true')).toEqual({ kind: 'tree', server: 'zk://h:1?tls=true', path: '/app' });
   });
 
   it.each(['utf8', 'utf16le'] as const)('read %s with a byte order mark', async (encoding) => {
@@ -134,17 +181,44 @@ it('rm -r checks the version first', async () => {
   await refuses(await target(), ['rm -r @ --version 7'], '', /BadVersion/);
 });
 
+it('rm -r and acl set -R check every node first', async () => {
+  const top = await target('create @/keep/c x', 'create @/z x', 'acl set @/keep readOnly');
+  await refuses(top, ['rm -r @', 'acl set -R @ world:anyone:ra'], '', /NoAuth/);
+});
+
+it('rm -r /zookeeper keeps the quotas', async () => {
+  await target('quota set @ --nodes 5');
+  await refuses('/zookeeper', ['rm -r @'], '', /BadArguments/);
+});
+
+it('acl set -R / skips the protected nodes of the server', async () => {
+  const { code, err } = await small(['acl', 'set', '-R', '-y', '/', 'open']);
+  expect([code, err]).toEqual([0, 'warning: skipped /zookeeper/config: NoAuth\n']);
+});
+
+it('acl refuses a password in place of the hash of the only admin', async () => {
+  const top = await target('acl add @ digest:bob:secret:cdrwa');
+  await refuses(top, ['acl set @ digest:bob:secret:cdrwa', 'acl remove @ world:anyone'], '', /corral acl hash/);
+});
+
+it('acl remove warns of a misspelled identity', async () => {
+  expect((await corral(['acl', 'remove', await target(), 'world:anyon'])).err).toContain('nothing was removed');
+});
+
+it('txn empties a node given no data, with a warning', async () => {
+  const path = `${await target()}/keep`;
+  expect((await corral(['txn'], { stdin: `set ${path}` })).err).toContain('empties the node');
+  expect(await succeeds(`get ${path}`)).toBe('');
+});
+
 it('export refuses a part that the file lacks', async () => {
   await refuses(await target(), ['export file#/typo'], exported(), /\/typo/);
 });
 
-it.each(['set @', 'set @ "open', 'set @ "a"0', 'set @ retry 0 times', 'delete @ any more'])(
-  'txn refuses %s',
-  async (line) => {
-    const top = await target();
-    await refuses(top, ['txn file'], line.replace('@', `${top}/keep`), /is not an operation/);
-  },
-);
+it.each(['set @ "open', 'set @ "a"0', 'set @ retry 0 times', 'delete @ any more'])('txn refuses %s', async (line) => {
+  const top = await target();
+  await refuses(top, ['txn file'], line.replace('@', `${top}/keep`), /is not an operation/);
+});
 
 async function saved(content: File): Promise<string> {
   const dir = await mkdtemp(join(tmpdir(), 'corral-input-'));
@@ -163,6 +237,10 @@ it.each([
   '{"contexts":{"prod":{"server":"@","sasl":"true"}}}',
   '{"contexts":{"prod":{"server":"@"},"prod":{"server":"@"}}}',
   '{"Current":"prod","contexts":{"prod":{"server":"@"}}}',
+  '{"default":"prod","contexts":{"prod":{"server":"@"}}}',
+  '{"contexts":{"prod":{"server":"@","chroot":"/app"}}}',
+  '{"contexts":{"prod":{"server":"@","tsl":{}}}}',
+  '{"contexts":{"prod":{"server":"@","usr":"bob","passwordEnv":"P"}}}',
   '[]',
 ])('the contexts %s reach no server', async (text) => {
   const top = await target();
@@ -170,6 +248,43 @@ it.each([
   const { code, err } = await corral(['rm', `${top}/keep`, '--context', 'prod'], { env: { CORRAL_CONFIG } });
   expect([code, err]).toEqual([2, expect.stringContaining(CORRAL_CONFIG)]);
   await succeeds(`get ${top}/keep`);
+});
+
+it('contexts keep their annotations, and are not replaced given empty arguments', async () => {
+  const server = `127.0.0.1:${corral.port}`;
+  const file = { $schema: 's', current: 'prod', contexts: { prod: { server, comment: 'c' } } };
+  const env = { CORRAL_CONFIG: await saved(JSON.stringify(file)) };
+  for (const line of ['context use prod', 'ls / --context prod'])
+    expect(await corral(line.split(' '), { env })).toMatchObject({ code: 0 });
+  for (const args of [[''], [server, '--ca', '']])
+    expect((await corral(['context', 'add', 'prod', ...args], { env })).err).toContain('is empty');
+  expect(JSON.parse(await readFile(env.CORRAL_CONFIG, 'utf8'))).toEqual(file);
+});
+
+it.each(['a/version-2/log.1', 'b/version-2/snapshot.1'])('purge tells two servers apart by %s', async (file) => {
+  const dir = dirname(await saved(''));
+  for (const name of ['a', 'b']) await mkdir(join(dir, name, 'version-2'), { recursive: true });
+  const purge = (logs: string) => corral(['purge', join(dir, 'a'), '--data-log-dir', join(dir, logs), '-y']);
+  expect((await purge('b')).code).toBe(0);
+  await writeFile(join(dir, file), '');
+  expect((await purge('b')).err).toContain('of one server');
+  expect((await purge('a')).code).toBe(0);
+});
+
+it('set checks hand-written access rules', async () => {
+  await succeeds('access grant a r /a');
+  const role = '"a":{"members":["x509:CN=Zoë"],"rules":{}}';
+  const rules = (roles: string) => `{"enabled":false,"roles":{${roles}}}`;
+  const line = 'set /zookeeper/access @file';
+  await succeeds(line, `\ufeff${rules(role)}`);
+  for (const [file, cause] of [
+    [Buffer.from(rules(role), 'latin1'), 'UTF-8'],
+    [rules(`${role},"a":{"members":[],"rules":{}}`), 'twice'],
+    [rules(`${role},`), 'JSON'],
+    [rules(role.replace('members', 'memebrs')), 'memebrs'],
+  ] as const)
+    expect((await corral(line.split(' '), { files: { file } })).err).toContain(cause);
+  expect(await succeeds('access list')).toContain('Zoë');
 });
 
 it('users add does not rewrite a file in another encoding', async () => {

@@ -134,15 +134,12 @@ describe('a file of nodes', () => {
 });
 
 it('what stops halfway says how far it came', async () => {
-  await corral(['create', '-p', '/half/a/b', '']);
-  await corral(['create', '-p', '/there/a/b', '']);
-  await corral(['rm', '-r', '-y', '/there/a']);
-  await corral(['create', '/there/b', '']);
-  await corral(['create', '/half/b', '']);
-  await corral(['create', '/half/shut', '', '--acl', 'readOnly']);
-  expect(await corral(['acl', 'set', '-R', '-y', '/half', 'readOnly'])).toMatchObject({
+  await corral(['create', '/half', '', '--acl', 'world:anyone:ra']);
+  // No rehearsal can tell whom the new ACL permits to create.
+  const acl = [{ scheme: 'ip', id: '192.0.2.1', perms: 'cdrwa' }];
+  expect(await corral(['sync', '--acl', 'file', '/half'], inFile({ path: '', acl }, { path: '/a' }))).toMatchObject({
     code: 4,
-    err: expect.stringContaining('stopped after 4 of 5 changes') as string,
+    err: expect.stringContaining('stopped after 1 of 2 changes') as string,
   });
 });
 
