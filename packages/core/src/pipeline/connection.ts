@@ -100,7 +100,7 @@ export class Connection {
   sendsContext = false;
   /** The leader is asked whether its session is alive: nothing is taken until it answers. */
   isRevalidating = false;
-  /** The sync before the first write of a resumed session (forwarded.ts). While it is `sent`, no transaction is this connection's. */
+  /** The sync before the first write of a resumed session (forwarded.ts). While it is `sent`, no write is answered. */
   barrier: 'none' | 'needed' | 'sent' = 'none';
   /** The leader has given the session to another server: no write is answered here any more. */
   hasMoved = false;

@@ -16,15 +16,16 @@ const canBecome = (opcode: number, { kind }: Txn): boolean => kind === 'error' |
 const partsOf = (txn: Txn): readonly Txn[] => (txn.kind === 'multi' ? txn.parts : [txn]);
 
 /** Whether the transaction has the shape of this request's result. The servers' own transactions have a cxid too. */
-export function suits({ connection, opcode, partOpcodes }: Forwarded, txn: Txn): boolean {
-  if (connection.barrier === 'sent' || !canBecome(opcode, txn)) return false;
+export function suits({ connection, opcode, partOpcodes, body }: Forwarded, txn: Txn): boolean {
+  // An early release of Corral, which counts as a mixed ensemble, may commit a write before it answers the barrier.
+  if ((connection.barrier === 'sent' && body === undefined) || !canBecome(opcode, txn)) return false;
   if (txn.kind !== 'multi') return true;
   return txn.parts.length === partOpcodes?.length && txn.parts.every((part, i) => canBecome(partOpcodes[i], part));
 }
 
 /** Whether a suitable transaction may come from another connection of the session. Then the client must get no reply. */
 export function mayBeForeign({ connection, body }: Forwarded, txn: Txn): boolean {
-  if (connection.hasMoved) return true;
+  if (connection.hasMoved || connection.barrier === 'sent') return true;
   if (txn.kind === 'error') return txn.code === errorCodes.SessionMoved;
   if (body === undefined) return false;
   const errors = partsOf(txn).filter((part) => part.kind === 'error');
