@@ -20,6 +20,11 @@ export abstract class ClientSession {
   session = 0n;
   isExpired = false;
   isStopped = false;
+  acceptsReadOnly = false;
+  /** The last handshake was answered in read-only mode. */
+  isReadOnly = false;
+  /** Called after each handshake, before any request is sent. */
+  connected: (() => void) | undefined;
   /** Servers it may use. */
   servers: readonly number[];
   protected readonly world: World;
@@ -134,7 +139,7 @@ export abstract class ClientSession {
       sessionId: this.session,
       passwd: this.#password,
     });
-    w.bool(false);
+    w.bool(this.acceptsReadOnly);
     w.endFrame(frame);
     this.#send(w.toBytes());
     this.expectAnswer();
@@ -204,6 +209,11 @@ export abstract class ClientSession {
     this.session = sessionId;
     this.#password = passwd?.slice() ?? noPassword;
     this.#isConnected = true;
+    this.isReadOnly = frame.bool();
+    if (this.isReadOnly && !this.acceptsReadOnly)
+      ghost.fail(62, 'read-only mode', `${server} serves client ${this.id}, which needs a quorum`);
+    this.connected?.();
+    if (this.isStopped) return;
     this.welcomed();
     this.#pingLater();
   }

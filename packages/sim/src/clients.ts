@@ -3,7 +3,7 @@
 
 import { JuteWriter, encodeText, errorCodes, openAcl, opcodes, ops } from '@corral/protocol';
 import type { JuteReader } from '@corral/protocol';
-import { checkAnswer } from './checkers/answers.ts';
+import { checkAnswer, checkOwnReply } from './checkers/answers.ts';
 import { ClientSession, planMax } from './client-session.ts';
 
 export type ClientOp =
@@ -97,6 +97,8 @@ export class SimClient extends ClientSession {
   }
 
   protected override lost(): void {
+    // Apache's learners would confuse the replies.
+    if (this.world.knobs.xidsRestart > 0 && this.world.knobs.apache === 0) this.#nextXid = 1;
     const waiting = this.#waiting;
     this.#waiting = undefined;
     if (waiting !== undefined) this.#remember(waiting, 'unknown', connectionLossError, 0);
@@ -151,6 +153,7 @@ export class SimClient extends ClientSession {
     const done = { client, session, op, calledAt, answeredAt, outcome, error, zxid, ...facts };
     this.history.push(done);
     const { ghost } = this.world.auditor;
+    if (outcome === 'ok' && ('value' in op || op.kind === 'delete')) checkOwnReply(ghost, done);
     ghost.markIfKnown(`${op.kind} ${outcome}`);
     if (op.kind === 'reconfig') ghost.markIfKnown(`a configuration is refused: ${refusals.get(error)}`);
     this.answered?.(done);

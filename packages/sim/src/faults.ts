@@ -3,6 +3,10 @@
 import type { PacketName } from '@corral/protocol';
 import type { Cluster } from './cluster.ts';
 import type { Primitive } from './disk.ts';
+import { Garbling } from './hazards/garbling.ts';
+import { loseFile } from './hazards/lost-file.ts';
+import { moveSession } from './hazards/moving-session.ts';
+import { serveReadOnly, snapshotOnDemand } from './hazards/read-only.ts';
 import type { SimNode } from './node.ts';
 import { bringOldData, knowsItsHistory } from './old-data.ts';
 import { nameOf } from './addresses.ts';
@@ -156,8 +160,12 @@ const faults: Readonly<Record<Exclude<FaultKind, 'start'>, Fault>> = {
     bringOldData(cluster, node, random.between(1, 9));
     return `${node.name} gets the data of another ensemble`;
   },
+  snapshot: ({ cluster, random, node }) => snapshotOnDemand(cluster, node, random.pick([30, 1000])),
+  readOnly: ({ cluster, random, node }) => serveReadOnly(cluster, cluster.leaders.at(0) ?? node, random),
+  moveSession: ({ cluster, random }) => moveSession(cluster, random),
 
   // Disks.
+  loseFile: ({ cluster, random, node }) => (canDoWithout(cluster, node) ? loseFile(cluster, node, random) : undefined),
   rot: ({ cluster, random, node }) => (canDoWithout(cluster, node) ? rotRecord(cluster, node, random) : undefined),
   syncFails: ({ random, node }) => {
     const mode = random.pick(syncFailures);
@@ -187,6 +195,15 @@ const faults: Readonly<Record<Exclude<FaultKind, 'start'>, Fault>> = {
   },
 
   // Links.
+  garble: ({ cluster, random, other }) => {
+    if (cluster.auditor.ghost.apache.has(other)) return undefined;
+    cluster.network.garbling = new Garbling(other, random.chance(50));
+    return `${nameOf(other)} cannot read its next proposal`;
+  },
+  namesFail: ({ random, node }) => {
+    const ms = (node.process!.names.failsAfterMs = random.pick([1, 30_000]));
+    return `the name lookups of ${node.name} fail after ${ms} ms`;
+  },
   cut: (blow) => {
     blow.cluster.network.cut(blow.node.sid, blow.other);
     blow.cluster.network.cut(blow.other, blow.node.sid);

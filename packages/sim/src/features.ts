@@ -20,6 +20,10 @@ export interface Features {
   readonly accessRules: number;
   /** The tree begins with `wornPath`, whose sequence counter is this far from its end; 0: without that node. */
   readonly sequencesLeft: number;
+  /** 1: a server without a quorum serves reads. */
+  readonly readOnly: number;
+  /** 1: clients count their xids from 1 on each connection, as kazoo does. */
+  readonly xidsRestart: number;
   /** Longest request and longest transaction. Visitors probe these limits when they are small. */
   readonly frameBytesMax: number;
   readonly txnBytesMax: number;
@@ -35,6 +39,8 @@ export const noFeatures: Features = {
   aclChanges: 0,
   accessRules: 0,
   sequencesLeft: 0,
+  readOnly: 0,
+  xidsRestart: 0,
   frameBytesMax: 1_048_575,
   txnBytesMax: 2_097_150,
 };
@@ -60,6 +66,8 @@ export function drawFeatures(random: Random): Features {
     ...(random.chance(12) && { sequencesLeft: random.between(1, 2) }),
     ...(random.chance(15) && { frameBytesMax: smallLimitBytes, txnBytesMax: smallLimitBytes + random.pick([0, 1024]) }),
     ...(random.chance(15) && { accessRules: 1 }),
+    ...(random.chance(12) && { readOnly: 1 }),
+    ...(random.chance(30) && { xidsRestart: 1 }),
   };
 }
 

@@ -90,7 +90,9 @@ export const formatKnobs = (knobs: Knobs): string =>
 const positive = new Set(['voters', 'tickMs', 'initLimitMs', 'syncLimitMs', 'windowBytes', 'counterMax']);
 /** Switches, modes and percentages. */
 const most = new Map([
-  ...['aclChanges', 'accessRules', 'calm', 'writer', 'newsAsked', 'core', 'idle'].map((name) => [name, 1] as const),
+  ...['aclChanges', 'accessRules', 'calm', 'writer', 'newsAsked', 'core', 'idle', 'readOnly', 'xidsRestart'].map(
+    (name) => [name, 1] as const,
+  ),
   ['localSessions', 2],
   ['threads', 8],
   ...['splitDelivery', 'lateTurn', 'lateTimer', 'newLogFile', 'anyOrder', 'echoes'].map((name) => [name, 100] as const),

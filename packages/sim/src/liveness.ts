@@ -1,17 +1,17 @@
-// Invariant 44: a majority that works and can talk must be enough, whatever the rest does. Some servers are left outside,
-// cut off from all or from all but one of the others; what clients of those inside ask for has to be done, under a leader
-// inside or at the other end of a bridge.
+// Invariant 44: once faults stop, a majority of intact servers serves within a bound. The minority stays down, or cut off from
+// all or all but one of the others. Clients of the majority must get a write or a sync through.
 
 import { isQuorumOf, votersIn } from './checkers/ghost.ts';
 import type { ServerView } from './checkers/ghost.ts';
-import type { SimClient } from './clients.ts';
+import type { ClientOp, SimClient } from './clients.ts';
 import type { Cluster } from './cluster.ts';
+import type { Crowd } from './crowd.ts';
 import type { Random } from './random.ts';
 
-/** Simulated time a healthy majority gets until a write is done. */
+/** Simulated time a healthy majority gets to serve. */
 const patienceMs = 60_000;
 
-export function keepCore(cluster: Cluster, random: Random, clients: readonly SimClient[]): void {
+export function keepCore(cluster: Cluster, random: Random, crowd: Crowd): void {
   const { network } = cluster;
   const { ghost } = cluster.auditor;
   const everyone = [...cluster.nodes.keys()];
@@ -23,7 +23,13 @@ export function keepCore(cluster: Cluster, random: Random, clients: readonly Sim
   if (core.length === 0) return;
   cluster.note(`only ${core.join(', ')} are whole from here on`);
   cluster.heal();
+  const staysDown = random.chance(80);
   for (const sid of everyone.filter((each) => !core.includes(each))) {
+    if (staysDown) {
+      ghost.mark('a majority alone is enough while the minority is down');
+      cluster.node(sid).kill();
+      continue;
+    }
     const bridge = random.chance(60) ? random.pick(core) : undefined;
     ghost.mark(bridge === undefined ? 'a majority alone is enough' : 'a majority alone is enough beside a bridge');
     for (const other of core) {
@@ -32,12 +38,16 @@ export function keepCore(cluster: Cluster, random: Random, clients: readonly Sim
       network.cut(other, sid);
     }
   }
+  const isLeaving = ({ isStopped, plan }: SimClient): boolean => isStopped || plan.some(({ kind }) => kind === 'close');
+  if (crowd.everyClient.every(isLeaving)) crowd.addClient(crowd.clients.length + 1, core);
+  const clients = crowd.everyClient;
   for (const client of clients) {
     client.servers = core;
-    client.reconnect();
-    if (!client.isStopped) client.submit({ kind: 'set', path: '/a', value: 'core' });
+    if (!client.isConnected || !core.includes(client.server)) client.reconnect();
   }
-  waitForWrite(cluster, core, clients, isCore);
+  // After a write in a new epoch the minority would get no TRUNC, so some runs only sync.
+  const op: ClientOp = random.chance(50) ? { kind: 'set', path: '/a', value: 'core' } : { kind: 'sync', path: '/a' };
+  waitForService(cluster, core, clients, isCore, op);
   for (const client of clients) client.servers = everyone;
 }
 
@@ -52,8 +62,11 @@ function drawCore(cluster: Cluster, random: Random): number[] {
   const quorums = [ghost.config ?? cluster.config, ...ghost.configsToCome(Infinity), ...known];
   const voters = [...ghost.servers.keys()].filter((sid) => quorums.some((each) => votersIn(each).has(sid)));
   const core: number[] = [];
+  // Most often the minority is the servers that faults have stopped.
+  const prefersRunning = random.chance(75);
+  const rank = (sid: number): number => Number(prefersRunning && !ghost.server(sid).isUp);
   const isEnough = (): boolean => quorums.every((each) => isQuorumOf(each, new Set(core)));
-  for (const sid of random.shuffle(voters)) {
+  for (const sid of random.shuffle(voters).sort((a, b) => rank(a) - rank(b))) {
     if (isEnough()) break;
     if (hasVote(cluster, sid) && knowsItself(cluster, sid)) core.push(sid);
   }
@@ -87,19 +100,23 @@ function hasVote(cluster: Cluster, sid: number): boolean {
   return !isAmnesic && !isDamaged;
 }
 
-function waitForWrite(
+function waitForService(
   cluster: Cluster,
   core: readonly number[],
   clients: readonly SimClient[],
   isCore: () => boolean,
+  op: ClientOp,
 ): void {
   const deadline = cluster.queue.now + patienceMs;
-  const isDone = (): boolean => clients.every(({ isIdle, isStopped }) => isIdle || isStopped);
+  // A lost connection ends a request too, and proves nothing.
+  const isServed = ({ history }: SimClient): boolean =>
+    history.some((done) => done.op === op && done.outcome !== 'unknown');
+  const isDone = (): boolean => clients.every((client) => client.isIdle && (client.isStopped || isServed(client)));
   while (cluster.violation === undefined && isCore() && !isDone()) {
     if (cluster.queue.now >= deadline) {
       // A leader outside may have given a joining voter the longest history across a bridge, after the core was drawn.
       if (!knowTheirLeader(cluster, core)) return;
-      const facts = `${core.join(', ')} are whole and connected, and after ${patienceMs} ms no write is done`;
+      const facts = `${core.join(', ')} are whole and connected, and after ${patienceMs} ms no ${op.kind} is answered`;
       return cluster.auditor.ghost.fail(44, 'no unjustified unavailability', facts);
     }
     if (deadline - cluster.queue.now < patienceMs / 2) cluster.scheduler.endStalls?.();
@@ -107,6 +124,7 @@ function waitForWrite(
       cluster.node(sid).process?.releaseDisk();
       cluster.node(sid).start();
     }
+    for (const client of clients) if (client.isIdle && !client.isStopped && !isServed(client)) client.submit(op);
     cluster.run(200);
   }
 }

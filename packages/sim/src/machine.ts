@@ -28,6 +28,8 @@ export interface Machine {
   readonly epoch: number;
   /** Whether clients are served. */
   readonly isServing: boolean;
+  readonly isReadOnly?: boolean;
+  readonly hasVote?: boolean;
   /** While it looks for a leader: the versions of the configurations whose quorums it needs. */
   readonly electsBy: { readonly committed: number; readonly newest: number } | undefined;
   /** Last transaction in memory. */

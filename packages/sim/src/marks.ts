@@ -101,6 +101,12 @@ export const marks = [
   // Faults, as they were planned.
   ...['fault kill', 'fault power', 'fault crashPoint', 'fault killPoint', 'fault allDown', 'fault wipe', 'fault pause'],
   'fault oldData',
+  ...['fault garble', 'fault namesFail', 'fault snapshot', 'fault readOnly'],
+  'a lost file is harmless',
+  'a lost file costs the vote',
+  'a session uses one xid on two connections',
+  'a client is served read-only',
+  'a synchronisation cancels a snapshot',
   ...['fault cut', 'fault oneWay', 'fault isolate', 'fault reset', 'fault stall', 'fault hold', 'fault narrow'],
   ...['fault syncFails', 'fault ioError', 'fault full', 'fault stuckDisk', 'fault slowDisk', 'fault wallClock'],
   ...['fault handOver', 'fault retire', 'fault start', 'fault healNetwork'],
@@ -158,6 +164,7 @@ export const marks = [
   ...['told at once: created', 'told at once: deleted', 'told at once: changed', 'told at once: children'],
   // The end of a run.
   'a majority alone is enough',
+  'a majority alone is enough while the minority is down',
   'a majority alone is enough beside a bridge',
   'idle sessions end',
 ] as const;

@@ -55,6 +55,12 @@ class MemberMachine implements Machine {
   get isServing(): boolean {
     return this.#member.zab.isServing;
   }
+  get isReadOnly(): boolean {
+    return this.#member.zab.isReadOnly;
+  }
+  get hasVote(): boolean {
+    return !this.#member.zab.known.isUnknown;
+  }
   get electsBy(): Machine['electsBy'] {
     const { state, known } = this.#member.zab;
     if (state !== 'looking') return undefined;
@@ -120,7 +126,7 @@ function ensembleOptions(
     counterMax: knobs.counterMax,
     forceSnapshotSync: false,
     leaderServes: true,
-    readOnlyEnabled: false,
+    readOnlyEnabled: knobs.readOnly > 0,
     reconfigEnabled: false,
     standaloneEnabled: true,
   };

@@ -3,6 +3,7 @@
 // Nothing is ever lost from the middle, repeated, or delivered behind a reset.
 
 import type { EventQueue } from './events.ts';
+import type { Garbling } from './hazards/garbling.ts';
 import { Pipe } from './pipe.ts';
 import type { Connection, End, Hold, NetPort } from './pipe.ts';
 import type { Random } from './random.ts';
@@ -44,6 +45,7 @@ export class Network {
   readonly holds: Hold[] = [];
   watcher: NetworkWatcher | undefined;
   wiretap: Wiretap | undefined;
+  garbling: Garbling | undefined;
   /** How many of a hundred deliveries bring only a part of what has arrived. */
   splitPercent = 0;
   readonly #queue: EventQueue;
@@ -192,7 +194,7 @@ export class Network {
     if (pipe.isEnding || bytes.length === 0) return;
     pipe.tap?.push(bytes);
     this.wiretap?.sent(pipe, bytes);
-    pipe.add(bytes);
+    pipe.add(this.garbling?.apply(pipe, bytes) ?? bytes);
     this.#pump(pipe);
   }
 

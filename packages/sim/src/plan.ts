@@ -23,6 +23,7 @@ export type FaultKind =
     )
   | ('cut' | 'oneWay' | 'isolate' | 'reset' | 'stall' | 'hold' | 'narrow')
   | ('syncFails' | 'ioError' | 'full' | 'stuckDisk' | 'slowDisk' | 'rot')
+  | ('loseFile' | 'garble' | 'namesFail' | 'snapshot' | 'readOnly' | 'moveSession')
   | ('start' | 'healNetwork');
 
 /** Requests of clients. */
@@ -73,6 +74,13 @@ const faultGroups: readonly Group[] = [
   { name: 'rot', kinds: ['rot'], runs: 15, most: 2, least: 1, isLate: true },
   { name: 'handOver', kinds: ['handOver'], runs: 15, most: 4 },
   { name: 'retire', kinds: ['retire'], runs: 15, most: 3 },
+  { name: 'lose', kinds: ['loseFile'], runs: 8, most: 3, least: 2, isLate: true },
+  { name: 'promise', kinds: ['loseFile'], runs: 8, most: 4, least: 2, at: ['ackEpoch'] },
+  { name: 'garble', kinds: ['garble'], runs: 6, most: 1, least: 1, isLate: true },
+  { name: 'names', kinds: ['namesFail'], runs: 10, most: 4, least: 1 },
+  { name: 'snapshot', kinds: ['snapshot'], runs: 10, most: 2, least: 1 },
+  { name: 'readOnly', kinds: ['readOnly'], runs: 50, most: 1, least: 1, at: ['proposal'] },
+  { name: 'move', kinds: ['moveSession'], runs: 8, most: 2, least: 1 },
   { name: 'mend', kinds: ['start', 'healNetwork'], runs: 100, most: 8 },
 ];
 

@@ -7,17 +7,19 @@ import {
   PlainFiles,
   PlainStorage,
   Shell,
+  SnapshotCancelled,
   bootMember,
   run,
   secureStart,
   stamped,
 } from '@corral/core';
-import type { InputBody, MemberBoot, Moment, Note, PeerAddress, PeerPort, Time } from '@corral/core';
+import type { InputBody, MemberBoot, Moment, Note, PeerAddress, PeerPort, SnapshotSource, Time } from '@corral/core';
 import type { Zxid } from '@corral/protocol';
 import type { NodeClock } from './clock.ts';
 import type { SimDisk } from './disk.ts';
 import { ClientEnd, Numbers, PeerEnd } from './ends.ts';
 import type { EndOwner } from './ends.ts';
+import { SimNames } from './hazards/names.ts';
 import type { DiskOp, Machine } from './machine.ts';
 import type { Connection, End, NetPort } from './pipe.ts';
 import { dataDir, historyDirs, hostOf, initializeFile, sidOfHost } from './addresses.ts';
@@ -47,6 +49,7 @@ export class SimProcess implements EndOwner, Time {
   machine: Machine | undefined;
   readonly peers = new Numbers();
   readonly clients = new Numbers();
+  readonly names: SimNames;
   readonly #world: World;
   readonly #owner: ProcessOwner;
   readonly #storage: PlainStorage;
@@ -62,6 +65,7 @@ export class SimProcess implements EndOwner, Time {
     this.#world = world;
     this.#owner = owner;
     this.sid = owner.sid;
+    this.names = new SimNames(world.queue);
     const { knobs, auditor } = world;
     if (knobs.threads > 0)
       this.#threads = new SimThreads(world, this, world.random.stream(`threads ${owner.sid} ${world.queue.now}`));
@@ -191,6 +195,12 @@ export class SimProcess implements EndOwner, Time {
     return crash !== undefined;
   }
 
+  snapshot(source: SnapshotSource): void {
+    this.#shell.disk.snapshot(source, (error) =>
+      this.#world.auditor.ghost.mark('a synchronisation cancels a snapshot', error instanceof SnapshotCancelled),
+    );
+  }
+
   get isDiskIdle(): boolean {
     return this.#shell.disk.isIdle;
   }
@@ -244,10 +254,12 @@ export class SimProcess implements EndOwner, Time {
 
   dial(dial: number, port: PeerPort, addresses: readonly PeerAddress[]): void {
     const { network } = this.#world;
-    const to = sidOfHost(addresses[0].host);
     const end = new PeerEnd(this, network, port, dial, addresses[0].host);
     const failed = (reason: string): void => this.input({ kind: 'dialFailed', dial, reason });
-    network.dial(this.sid, to, port, end, failed);
+    this.names.resolver.resolve(addresses[0].host, ({ addresses: found }) => {
+      if (found.length === 0) this.soon(() => failed('the name does not resolve'));
+      else network.dial(this.sid, sidOfHost(found[0]), port, end, failed);
+    });
   }
 
   accept(connection: Connection, port: NetPort): End {

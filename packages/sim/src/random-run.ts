@@ -117,7 +117,7 @@ class RandomRun {
     this.#diskOperations = [...cluster.nodes.values()].map(({ disk }) => disk.primitives);
     const isBroken = (): boolean => cluster.violation !== undefined;
     cluster.queue.after(writingMs, () => this.#crowd.rest());
-    if (!isBroken() && core > 0) keepCore(cluster, this.#random.stream('core'), this.#crowd.everyClient);
+    if (!isBroken() && core > 0) keepCore(cluster, this.#random.stream('core'), this.#crowd);
     if (!isBroken()) comeTogether(cluster, this.#crowd);
     if (!isBroken()) finalChecks(cluster, this.#crowd, this.#knobs.idle > 0);
     return this.#report();
@@ -128,12 +128,13 @@ class RandomRun {
     const { queue, auditor } = this.#cluster;
     const { calm, events, endAt } = this.#knobs;
     if (calm > 0) this.#cluster.runUntil(() => this.#crowd.isConnected, calmMs);
-    const begin = queue.count;
+    let begin = queue.count;
     auditor.wire.sent = (name, near) => agenda.sent(name, queue.count - begin, near);
-    const end = begin + (endAt > 0 ? endAt : events);
-    while (queue.count < end) {
+    while (queue.count - begin < (endAt > 0 ? endAt : events)) {
       const now = queue.count - begin;
       for (let due = agenda.next(now); due !== undefined; due = agenda.next(now)) this.#act(due);
+      // Events that a step has waited for itself do not shorten the plan.
+      begin = queue.count - now;
       this.#crowd.hearNews();
       if (!this.#cluster.step()) return;
     }

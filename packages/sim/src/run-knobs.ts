@@ -83,7 +83,7 @@ export function drawRunKnobs(random: Random, tier: Tier): RunKnobs {
     newsAsked: sometimes(25),
     // With a short timeout, a leader on its way out has begun to end some sessions.
     sessionTicks: random.pick([40, 12, 12, 6]),
-    core: sometimes(20),
+    core: 1,
     idle: sometimes(25),
     crashServer: 0,
     crashAt: 0,

@@ -51,6 +51,7 @@ export class Auditor {
       heldAtCut: 0,
       hasForgotten: false,
       isDamaged: false,
+      readOnlySnapshots: new Set(),
       round: 0,
       servesOn: undefined,
       leads: undefined,

@@ -68,6 +68,8 @@ export interface ServerView {
   isDamaged: boolean;
   /** Its data comes from another ensemble. */
   isForeign?: boolean;
+  /** Zxids of the snapshots that were requested in read-only mode, where the state may be uncommitted. */
+  readonly readOnlySnapshots: Set<number>;
   /** Highest round of an election it spoke of in this life. */
   round: number;
   /** Connection on which it was told to serve, while that lasts. */

@@ -84,6 +84,8 @@ export function checkDurability(ghost: Ghost): void {
 /** A snapshot became durable. */
 export function snapshotTaken(ghost: Ghost, view: ServerView, zxid: number, digest: bigint | undefined): void {
   ghost.mark('a snapshot is taken', view.history.find(zxid) !== undefined);
+  if (view.readOnlySnapshots.has(zxid) && !isSynchronised(ghost, view, zxid))
+    return checkUncommitted(ghost, view, zxid);
   // A server that is a majority by itself tells nobody what it has decided. With weights, it may also be a follower.
   if (ghost.hasQuorum((each) => each === view) && !isSynchronised(ghost, view, zxid))
     for (const proposal of ghost.undecidedTo(zxid)) decide(ghost, proposal.zxid, view.sid);
@@ -102,6 +104,23 @@ export function snapshotTaken(ghost: Ghost, view: ServerView, zxid: number, dige
       `the snapshot of ${view.sid} at ${hex(zxid)} has another digest than ${known.sid} had`,
     );
   }
+}
+
+/** A start may load an uncommitted snapshot only while the log still has its transactions. */
+function checkUncommitted(ghost: Ghost, { sid, history, isDamaged }: ServerView, zxid: number): void {
+  if (
+    isDamaged ||
+    zxid % 4294967296 === 0 ||
+    ghost.decidedHash.has(zxid) ||
+    history.base > zxid ||
+    history.find(zxid) !== undefined
+  )
+    return;
+  ghost.fail(
+    19,
+    'TRUNC safety',
+    `${sid} has discarded ${hex(zxid)}, and its snapshot of that state appears afterwards`,
+  );
 }
 
 /** A snapshot has its name for good, and its content is not there. */

@@ -1,0 +1,51 @@
+// Invariant 61: after the loss of any one file, a server either has all that it promised and acknowledged, or has no vote.
+
+import { encodeText } from '@corral/protocol';
+import { dataDir } from '../addresses.ts';
+import { hex } from '../checkers/ghost.ts';
+import type { ServerView } from '../checkers/ghost.ts';
+import type { Cluster } from '../cluster.ts';
+import type { SimNode } from '../node.ts';
+import type { Random } from '../random.ts';
+
+type Loss = 'missing' | 'empty' | 'stale';
+
+const factsOf = ({ history: { acceptedEpoch, currentEpoch, last } }: ServerView): string =>
+  `epochs ${acceptedEpoch}/${currentEpoch} and zxid ${hex(last)}`;
+
+/** Stops a server, takes one of its files, and starts it again. */
+export function loseFile({ auditor }: Cluster, node: SimNode, random: Random): string | undefined {
+  const { ghost } = auditor;
+  const { sid, disk } = node;
+  const view = ghost.server(sid);
+  // With an idle disk, the server has acted on everything that the files hold.
+  if (node.process?.isDiskIdle !== true || disk.faultsStruck > 0 || ghost.apache.has(sid)) return undefined;
+  disk.heal();
+  node.power();
+  const before = factsOf(view);
+  const pattern = random.pick([/Epoch$/, /\/(log|snapshot)\.\w+$/, /(Epoch\.copy|newestLog|roster|historyId)$/]);
+  const paths = [...disk.names.keys()].filter((path) => pattern.test(path));
+  if (paths.length === 0) return `${node.name} loses its power`;
+  const path = random.pick(paths);
+  const loss = random.pick<Loss>(['missing', 'empty', path.includes('Epoch') ? 'stale' : 'missing']);
+  const olderEpoch = Math.max(0, view.history.currentEpoch - random.below(2));
+
+  node.isExcused = true;
+  auditor.damaged(sid);
+  disk.remove(path);
+  if (loss !== 'missing') {
+    disk.create(path);
+    if (loss === 'stale') disk.write(path, 0, encodeText(`${olderEpoch}`));
+    disk.sync(path);
+  }
+  disk.syncDir(dataDir);
+
+  // An operator empties the directory of a server that refuses to start.
+  if (!node.start()) node.wipe();
+  const votes = node.process?.machine?.hasVote === true;
+  ghost.mark(votes ? 'a lost file is harmless' : 'a lost file costs the vote');
+  if (votes && factsOf(view) !== before)
+    ghost.fail(61, 'lost file', `${sid} had ${before}; ${path} is ${loss}, and it votes with ${factsOf(view)}`);
+  if (votes) view.isDamaged = false;
+  return `${node.name} restarts, and ${path} is ${loss}`;
+}
