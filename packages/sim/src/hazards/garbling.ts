@@ -21,7 +21,7 @@ export class Garbling {
 
   /** The bytes as they will arrive. The pipe's tap has seen them, and they are not in the pipe yet. */
   apply(pipe: Pipe, bytes: Uint8Array): Uint8Array {
-    if (pipe.to !== this.#learner || (this.#zxid !== undefined && !this.#repeats)) return bytes;
+    if (pipe.to !== this.#learner || pipe.isOver || (this.#zxid !== undefined && !this.#repeats)) return bytes;
     for (const { name, start } of pipe.tap?.seen ?? []) {
       const at = start - pipe.delivered - pipe.waiting;
       if (name !== 'proposal' || at < 0) continue;
