@@ -3,6 +3,7 @@
 
 import { formatZxid } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
+import { invariant } from '../invariant.ts';
 import type { SnapshotSource } from '../effects.ts';
 
 /** The history changed under a snapshot. A new attempt can succeed. */
@@ -58,6 +59,7 @@ export class SnapshotFence {
   }
 
   endRewrite(): void {
+    invariant(this.#rewrites > 0, 'a rewrite ends once');
     this.#rewrites--;
   }
 }

@@ -114,6 +114,7 @@ export class LearnerSide {
     if (asked?.length === 0) this.#revalidations.delete(id);
     if (oldest?.connection === undefined || oldest.connection.state === 'gone') return;
     const { connection, timeoutMs } = oldest;
+    invariant(connection.isRevalidating && connection.session === undefined, 'a handshake is answered once');
     connection.isRevalidating = false;
     if (!isValid) return greet(this.#ctx, connection, false);
     const before = this.#holders.get(id);
@@ -242,6 +243,7 @@ export class LearnerSide {
     this.count--;
     this.bytes -= oldest.bytes;
     invariant(this.count >= 0 && this.bytes >= 0, 'a forwarded request is answered once');
+    invariant(this.count > 0 || this.#forwarded.size === 0, 'every forwarded request is counted');
     return oldest;
   }
 

@@ -2,6 +2,7 @@
 // connection holds a few megabytes at most; many of them, from one machine or from all, would use up the memory. Beyond a
 // limit for all together the greediest is cut off: its session lives on, and everybody else is served.
 
+import { invariant } from '../invariant.ts';
 import type { ReplicaOptions } from '../options.ts';
 import type { Connection } from './connection.ts';
 
@@ -20,6 +21,7 @@ class Holdings {
     this.total += bytes - before;
     if (bytes === 0) this.byConnection.delete(connection);
     else this.byConnection.set(connection, bytes);
+    invariant(this.byConnection.size > 0 || this.total === 0, 'the total is the sum over the connections');
   }
 }
 

@@ -339,6 +339,7 @@ export class Proposals {
         if (ctx.options.localSessionsEnabled === true) this.#ended.add(write.header.clientId);
       }
       if (connection === undefined || connection.state === 'gone') continue;
+      invariant(connection.waiting[0] === write, 'a connection is answered in the order of its requests');
       connection.waiting.shift();
       if (connection.waiting.length > 0) admission.release(connection);
     }

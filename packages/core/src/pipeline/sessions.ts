@@ -2,6 +2,7 @@
 
 import { errorCodes, opcodes, records, traceContext } from '@corral/protocol';
 import type { JuteReader, SessionId } from '@corral/protocol';
+import { invariant } from '../invariant.ts';
 import type { Limit } from '../effects.ts';
 import { newSessionId } from '../sessions/session-id.ts';
 import type { Session } from '../sessions/session-table.ts';
@@ -148,6 +149,7 @@ export class Sessions {
     const { sessions, locals } = this.#ctx;
     const { proposals, learner } = this.#parts;
     const { id, timeoutMs } = session;
+    invariant(session.scope === 'local', 'a session is upgraded once');
     session.scope = 'upgrading';
     if (proposals === undefined) return learner.open(connection, session, 'upgrade');
     locals.remove(id);

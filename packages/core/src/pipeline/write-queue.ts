@@ -35,6 +35,7 @@ export class WriteQueue {
     this.bytes -= this.head!.bytes;
     // Otherwise the queue would keep the data of a thousand writes that are done, which may be a gigabyte.
     this.#writes[this.#first++] = undefined;
+    invariant(this.length > 0 || this.bytes === 0, 'an empty queue has no bytes');
     if (this.#first < compactAt || this.#first * 2 < this.#writes.length) return;
     this.#writes = this.#writes.slice(this.#first);
     this.#first = 0;

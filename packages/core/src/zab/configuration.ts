@@ -9,6 +9,7 @@
 
 import { epochOf } from '@corral/protocol';
 import type { EnsembleConfig, Epoch, Zxid } from '@corral/protocol';
+import { invariant } from '../invariant.ts';
 import { isEpochStart } from './history.ts';
 import type { History } from './history.ts';
 import { Quorums } from './quorum.ts';
@@ -81,6 +82,7 @@ export class Configuration {
 
   #setActive(config: EnsembleConfig): void {
     if (this.#hearsay !== undefined && this.#hearsay.version <= config.version) this.#hearsay = undefined;
+    invariant(config.version > this.#active.version, 'the version of the active configuration only grows');
     this.#active = config;
     this.quorums = new Quorums(this.#hearsay ?? config, this.#next);
     this.#keep('active', config);

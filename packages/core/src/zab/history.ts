@@ -149,6 +149,7 @@ export class History {
     for (let i = kept; i < this.length; i++) this.#bytes -= this.at(i)!.payload.length;
     this.#entries.length = this.#first + kept;
     this.last = this.at(kept - 1)?.zxid ?? this.base;
+    invariant(this.length > 0 || this.#bytes === 0, 'an empty history has no bytes');
   }
 
   /** Starts anew behind a snapshot. */

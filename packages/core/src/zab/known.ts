@@ -55,6 +55,7 @@ export class Known {
     this.trace = new DecisionTrace(host.probe);
     this.stats = new ZabStats(host.probe);
     this.epochs = { ...start.epochs };
+    invariant(start.isUnknown || start.isSuspect !== true, 'a server with a suspect state has no vote');
     this.isUnknown = start.isUnknown;
     this.claims = new EpochClaims(options.initLimitMs);
     this.history = new History({ entries: options.commitLogCount, bytes: options.commitLogBytes });
@@ -75,6 +76,7 @@ export class Known {
   established(state: 'leading' | 'following' | 'observing', epoch: number): void {
     const { current } = this.epochs;
     invariant(epoch === current, 'clients are served in the epoch that is on disk', { epoch, current });
+    invariant(current === this.epochs.accepted, 'a server that has accepted a later epoch does not serve this one');
     this.replacement.established();
     this.stats.established(state, this.now);
   }

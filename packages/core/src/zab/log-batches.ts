@@ -68,6 +68,7 @@ export class LogBatches {
   appended(op: DiskOp): void {
     if (!this.#isAppending || op !== this.#op) return;
     this.#isAppending = false;
+    invariant(op > this.durable, 'appends complete in order');
     this.durable = op;
     const accepted = this.#appendingLast;
     // Enough has gathered: the disk goes on at once. Otherwise the answers about to leave will bring more requests, and

@@ -188,6 +188,7 @@ export class ZabNode implements Term {
   }
 
   established(state: Role['kind'], epoch: Epoch): void {
+    invariant(this.#role?.kind === state && !this.#isReadOnly, 'only the current role is established');
     this.known.established(state, epoch);
     this.election.established(epoch);
     this.#refusals.clear();

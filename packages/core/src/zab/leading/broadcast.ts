@@ -217,6 +217,7 @@ export class Broadcast implements Ordering {
   #commit(to: Zxid): void {
     const { history, options } = this.#known;
     const from = history.committed;
+    invariant(to > from && to <= this.#sent, 'a leader commits only what it has sent, and only once');
     const { hasObservers } = this.#streams;
     const pending = this.#pending.proposed?.zxid;
     for (let i = history.indexAfter(from); i < history.length; i++) {
@@ -229,6 +230,7 @@ export class Broadcast implements Ordering {
     this.#hasDecided = true;
     this.#known.traced('decided', options.sid, from, to);
     this.#app.decided(to);
+    invariant(this.#app.applied === to, 'a leader has applied exactly what it has committed');
     history.trim(this.#needed());
   }
 

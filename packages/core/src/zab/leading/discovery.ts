@@ -44,6 +44,7 @@ export class Discovery {
     this.#followers.add(sid);
     if (!this.#isQuorum((candidate) => this.#followers.has(candidate))) return false;
     this.epoch = (this.#highest + 1) as Epoch;
+    invariant(this.epoch > this.#start, 'a new epoch is above every accepted one');
     return true;
   }
 

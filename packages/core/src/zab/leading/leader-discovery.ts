@@ -17,6 +17,7 @@ import {
   zxidNone,
 } from '@corral/protocol';
 import type { Epoch, QuorumPacket, Zxid } from '@corral/protocol';
+import { invariant } from '../../invariant.ts';
 import { Discovery, isAhead } from './discovery.ts';
 import { historySays } from '../history-identity.ts';
 import { epochStart } from '../history.ts';
@@ -175,6 +176,7 @@ export class LeaderDiscovery {
         this.#informWaiting();
         this.#next.promised(epoch);
       });
+    invariant(!this.#isChosen && epoch === this.#known.epochs.accepted, 'discovery ends once, in the accepted epoch');
     this.#isChosen = true;
     this.#parts.roster.call(promised.filter(({ make }) => make === 'corral'));
     this.#parts.disk.secureBase(() => identity.choose(promised, enter));

@@ -55,6 +55,7 @@ export class PendingConfig {
   propose(zxid: Zxid, config: EnsembleConfig): void {
     invariant(this.#proposed === undefined, 'one configuration is decided before the next is proposed', { zxid });
     this.#proposed = { zxid, config };
+    invariant(config.version === zxid, 'the version of a configuration is the zxid of its proposal');
   }
 
   decided(): void {

@@ -243,6 +243,7 @@ export class Synchroniser {
     const { app } = this.#parts;
     const { history, options } = this.#known;
     const broadcast = this.#broadcast!;
+    invariant(history.last === this.#initialLast, 'a leader proposes nothing before it is established');
     this.isEstablished = true;
     this.#known.isUnknown = false;
     history.decide(this.#initialLast);
@@ -274,6 +275,7 @@ export class Synchroniser {
   #goLive(learner: LearnerProgress): void {
     if (learner.state === 'serving') return;
     this.#broadcast!.sendTo(learner, (out) => writePacket(out, packetTypes.upToDate, zxidNone));
+    invariant(this.isEstablished && learner.hasHistory, 'UPTODATE follows a quorum and the ACK of NEWLEADER');
     learner.state = 'serving';
     this.#countHistory();
     if (this.#parts.identity.counts)

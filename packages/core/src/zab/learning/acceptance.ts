@@ -104,6 +104,7 @@ export class Acceptance {
       this.#link.acknowledge(zxid);
       this.#acked = zxid;
     }
+    invariant(this.#acked <= history.last, 'a follower acknowledges only what it has logged');
     this.#known.traced('accepted', options.sid, before, this.#acked);
   }
 }

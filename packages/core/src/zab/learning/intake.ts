@@ -3,6 +3,7 @@
 
 import { JuteWriter, PacketReader, limits } from '@corral/protocol';
 import type { QuorumPacket } from '@corral/protocol';
+import { invariant } from '../../invariant.ts';
 import type { IncomingSnapshot } from '../zab.ts';
 import type { LeaderChannel } from './leader-channel.ts';
 
@@ -58,6 +59,7 @@ export class Intake {
 
   /** Nothing more is read until the disk has answered, which it may do at once. */
   waitFor(work: (done: () => void) => void): void {
+    invariant(!this.isBusy, 'a learner waits for one disk operation at a time');
     let isAtOnce = true;
     this.isBusy = true;
     work(() => {
