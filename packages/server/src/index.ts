@@ -5,7 +5,7 @@ export { runServer } from './run.ts';
 /** Interprets the command line of a server. */
 export { ConfigError, loadConfig } from './config/load.ts';
 export type { Config, LoadedConfig } from './config/load.ts';
-export { reviewConfig, reviewLines, reviewSetting } from './config/review.ts';
+export { reviewConfig, reviewLines, reviewProperties, reviewSetting } from './config/review.ts';
 export type { ReviewedSetting } from './config/review.ts';
 export { dataDirHolder } from './data-lock.ts';
 export type { DataDirHolder } from './data-lock.ts';

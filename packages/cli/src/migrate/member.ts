@@ -1,7 +1,7 @@
 // Asks one member for its settings and its clients. A ZooKeeper may allow the four-letter words, its AdminServer, both or
 // neither, so each fact may be missing.
 
-import { reviewSetting } from '@corral/server';
+import { reviewProperties, reviewSetting } from '@corral/server';
 import type { ReviewedSetting } from '@corral/server';
 import { fourLetterWord } from '@corral/server/cluster';
 import type { Port } from '@corral/server/cluster';
@@ -99,14 +99,5 @@ async function askAdmin({ id, endpoint, admins, adminMs }: Asked): Promise<Admin
   return { configuration: all[at]!, properties, connections, monitor };
 }
 
-/** ZooKeeper turns the lines of zoo.cfg that it does not read itself into system properties, so most of them are here too. */
-function propertiesOf(properties: Fields): ReviewedSetting[] {
-  return Object.entries(properties).flatMap(([key, value]) => {
-    const text = textOf(value) ?? '';
-    const one = reviewSetting('property', key, text);
-    if (one.level !== 'note') return [one];
-    // The others describe Java itself, or the members.
-    if (!/^zookeeper\.(?!server\.|group\.|weight\.)/.test(key)) return [];
-    return [{ ...reviewSetting('cfg', one.key, text), fallback: null }];
-  });
-}
+const propertiesOf = (properties: Fields): ReviewedSetting[] =>
+  reviewProperties(Object.fromEntries(Object.entries(properties).map(([key, value]) => [key, textOf(value) ?? ''])));

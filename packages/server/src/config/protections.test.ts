@@ -1,8 +1,18 @@
 import { describe, expect, it } from 'vitest';
+import { reviewProperties } from './review.ts';
 import { load, loadFile, minimal, problemsOf } from './testing/loading.ts';
 
 const withEnv = (env: Record<string, string>, lines = '') => load(['/zoo.cfg'], { '/zoo.cfg': minimal + lines }, env);
 const tls = 'secureClientPort=2281\nssl.keyStore.location=k\nssl.trustStore.location=t\n';
+const levelsOf = (properties: Record<string, string>) => reviewProperties(properties).map(({ level }) => level);
+
+it('a misplaced key of a running ZooKeeper is only a note if no protection is lost', () => {
+  expect(levelsOf({ 'zookeeper.zookeeper.audit.enable': 'false' })).toEqual(['note']);
+  expect(levelsOf({ 'zookeeper.zookeeper.audit.enable': 'true', 'zookeeper.audit.enable': 'true' })).toEqual([
+    'note',
+    'ok',
+  ]);
+});
 
 describe('a protection that would be lost stops the start', () => {
   it.each([
@@ -22,6 +32,9 @@ describe('a protection that would be lost stops the start', () => {
     expect(() => loadFile(tls + line.replace(/.=/, '='))).toThrow('less safe');
     expect(() => withEnv({ JVMFLAGS: `-D${line}` }, tls)).toThrow('less safe');
     expect(() => withEnv({ ZOO_CFG_EXTRA: line }, tls)).toThrow('less safe');
+    const [key, value] = line.split('=');
+    for (const reported of [`zookeeper.zookeeper.${key}`, `zookeeper.${key.slice(0, -1)}`, key])
+      expect(levelsOf({ 'zookeeper.ssl.keyStore.location': 'k', [reported]: value })).toEqual(['ok', 'problem']);
   });
 
   it.each([

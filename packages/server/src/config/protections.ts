@@ -6,6 +6,7 @@ import { meaningOf } from './names.ts';
 import type { RawEntry } from './raw-entry.ts';
 import { settings } from './settings.ts';
 import type { SettingName } from './settings.ts';
+import { rows } from './sources.ts';
 
 export const lessSafe = 'and starting without it would be less safe than what was asked for';
 
@@ -42,7 +43,32 @@ export function checkLostProtections(
   }
 }
 
-function isLost({ values, sources }: Draft, name: SettingName, text: string): boolean {
+/** The same for the settings that a running ZooKeeper reports: the entries on which a start would be refused. */
+export function lostProtectionsIn(entries: readonly RawEntry[]): RawEntry[] {
+  const values = Object.fromEntries(rows.map(([name, row]) => [name, row.fallback])) as Values;
+  const sources = Object.fromEntries(rows.map(([name]) => [name, 'default'])) as Draft['sources'];
+  for (const entry of entries) {
+    const meaning = meaningOf(entry);
+    if (meaning.kind !== 'row') continue;
+    sources[meaning.name] = entry.where;
+    Object.assign(values, { [meaning.name]: meaning.row.kind.parse(entry.value)?.value ?? meaning.row.fallback });
+  }
+  // It does not report whether TLS is on, so a key store stands for that.
+  const hasStore = (scope: string): boolean =>
+    entries.some(({ key }) => key === `zookeeper.${scope}.keyStore.location`);
+  values.clientPortUnification ||= hasStore('ssl');
+  values.quorumPortUnification ||= hasStore('ssl.quorum');
+  return entries.filter((entry) => {
+    const meaning = meaningOf(entry);
+    return (
+      meaning.kind === 'ignored' &&
+      meaning.meant !== undefined &&
+      isLost({ values, sources }, meaning.meant, entry.value)
+    );
+  });
+}
+
+function isLost({ values, sources }: Pick<Draft, 'values' | 'sources'>, name: SettingName, text: string): boolean {
   if (!protections.has(name) || sources[name] !== 'default' || text === '' || !matters(values, name)) return false;
   const parsed = settings[name].kind.parse(text);
   return parsed === undefined || ![String(values[name]), permissive[name]].includes(String(parsed.value));

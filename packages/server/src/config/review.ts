@@ -6,6 +6,7 @@ import type { LoadedConfig } from './load.ts';
 import { secretPlaceholder } from './kinds.ts';
 import { bareKey, isSecretKey, meaningOf } from './names.ts';
 import { PropertySyntaxError, parseProperties } from './properties.ts';
+import { lessSafe, lostProtectionsIn } from './protections.ts';
 import { valueText } from './shown.ts';
 import { rows } from './sources.ts';
 
@@ -86,4 +87,24 @@ export function reviewLines(text: string): ReviewedSetting[] | null {
     if (error instanceof PropertySyntaxError) return null;
     throw error;
   }
+}
+
+/** The system properties of a running ZooKeeper. It adds the lines of zoo.cfg that it does not read itself, with a prefix. */
+export function reviewProperties(properties: Readonly<Record<string, string>>): ReviewedSetting[] {
+  const entries = Object.entries(properties).map(([key, value]) =>
+    key.startsWith('zookeeper.zookeeper.')
+      ? ({ naming: 'cfg', key: bareKey(key), value, where: 'zoo.cfg' } as const)
+      : ({ naming: 'property', key, value, where: 'system property' } as const),
+  );
+  const lost = lostProtectionsIn(entries);
+  return entries.flatMap((entry): ReviewedSetting[] => {
+    const { naming, key, value } = entry;
+    const one = reviewSetting(naming, key, value);
+    if (lost.includes(entry))
+      return [{ ...one, key, level: 'problem', reason: `it has no effect (${one.reason}), ${lessSafe}` }];
+    if (one.level !== 'note' || naming === 'cfg') return [one];
+    // The others describe Java itself, or the members.
+    if (!/^zookeeper\.(?!server\.|group\.|weight\.)/.test(key)) return [];
+    return [{ ...reviewSetting('cfg', one.key, value), fallback: null }];
+  });
 }
