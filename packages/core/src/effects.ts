@@ -208,6 +208,10 @@ export type Input =
   | EnsembleInput;
 
 export type EnsembleInput =
+  /** An operator declares the ensemble new, and has found these observers empty. `Guards` may refuse it. */
+  | (Moment & { readonly kind: 'initialize'; readonly emptyObservers: readonly number[] })
+  /** An operator confirms a configuration that another server has announced. */
+  | (Moment & { readonly kind: 'acceptConfig'; readonly version: number })
   /** `dial` is there when this side asked for the connection. Numbers as with client connections, but of their own. */
   | (Moment & {
       readonly kind: 'peerOpened';
@@ -228,6 +232,16 @@ export type EnsembleInput =
   | (Moment & { readonly kind: 'peerDrained'; readonly connection: number })
   | (Moment & { readonly kind: 'peerClosed'; readonly connection: number })
   | (Moment & { readonly kind: 'diskDone'; readonly op: DiskOp });
+
+export const isEnsembleInput = (input: Input): input is EnsembleInput =>
+  input.kind === 'peerReceived' ||
+  input.kind === 'peerOpened' ||
+  input.kind === 'peerDrained' ||
+  input.kind === 'peerClosed' ||
+  input.kind === 'dialFailed' ||
+  input.kind === 'diskDone' ||
+  input.kind === 'initialize' ||
+  input.kind === 'acceptConfig';
 
 /** Adds the time to an input, in place: copying objects of so many shapes costs more than most steps do. */
 export function stamped(body: InputBody, { now, wall }: Moment): Input {

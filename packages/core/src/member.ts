@@ -12,6 +12,7 @@ import type {
   Zxid,
 } from '@corral/protocol';
 import { Engine } from './engine.ts';
+import { isEnsembleInput } from './effects.ts';
 import type { EnsembleHost, Entry, Input, Moment, RecoveryTarget, SnapshotSource } from './effects.ts';
 import { appendRawRecord, appendRecord } from './log/log-codec.ts';
 import { SnapshotReader } from './log/snapshot-reader.ts';
@@ -145,15 +146,8 @@ export class Member extends Engine implements Application {
         return this.pipeline.turn();
       case 'appended':
         return this.zab.appended(input.op);
-      case 'peerOpened':
-      case 'peerReceived':
-      case 'peerDrained':
-      case 'peerClosed':
-      case 'dialFailed':
-      case 'diskDone':
-        return this.zab.step(input);
       default:
-        return super.handle(input);
+        return isEnsembleInput(input) ? this.zab.step(input) : super.handle(input);
     }
   }
 

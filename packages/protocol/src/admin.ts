@@ -106,6 +106,8 @@ type Nothing = Readonly<Record<string, never>>;
 
 /** By the name of the command. Each answer has `command` and `error`, too, and nothing else when `error` is a text. */
 export type AdminAnswers = {
+  /** Not in Apache. */
+  readonly accept_config: { readonly server_id: number };
   readonly configuration: {
     readonly client_port: number;
     readonly data_dir: string;
@@ -142,6 +144,8 @@ export type AdminAnswers = {
     readonly digests: readonly { readonly zxid: number; readonly digest: Long; readonly digest_version: number }[];
   };
   readonly initial_configuration: { readonly initial_configuration: string };
+  /** Not in Apache. */
+  readonly initialize: { readonly server_id: number };
   readonly is_read_only: { readonly read_only: boolean };
   /** Time in seconds since 1970; -1 before the first snapshot. */
   readonly last_snapshot: { readonly zxid: string; readonly timestamp: number };
@@ -193,6 +197,19 @@ export type AdminAnswers = {
   readonly stats: ServerStats & Connections;
   readonly system_properties: Readonly<Record<string, string>>;
   /** By the id of the server. */
+  /** Not in Apache. `admin_port` and `leader_id` are -1 when there is none. */
+  readonly vote: {
+    readonly server_id: number;
+    readonly client_ports: readonly number[];
+    readonly admin_port: number;
+    readonly admin_https: boolean;
+    readonly is_voter: boolean;
+    readonly has_vote: boolean;
+    readonly has_data: boolean;
+    readonly history_id: string | null;
+    readonly leader_id: number;
+    readonly obstacles: readonly { readonly kind: string; readonly reason: string; readonly repair: string }[];
+  };
   readonly voting_view: {
     readonly current_config: Readonly<
       Record<

@@ -154,7 +154,7 @@ export class HostFacts implements ServerFacts {
   }
 
   ensemble(): EnsembleFacts | undefined {
-    return this.#zab && memberFacts(this.#zab);
+    return this.#zab && memberFacts(this.#zab, (input) => this.#host.step(input));
   }
 
   async handOver(): Promise<void> {

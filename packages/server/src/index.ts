@@ -24,6 +24,8 @@ export { describeDiagnosis, diagnose } from './storage/doctor.ts';
 export type { DataDirectories, Diagnosis, Finding } from './storage/doctor.ts';
 export { repair, tidyUp } from './storage/doctor-repair.ts';
 export type { Repair } from './storage/doctor-repair.ts';
+export { voteFindings, voteNotes } from './storage/doctor-vote.ts';
+export { restoreVote } from './storage/restore-vote.ts';
 export { isUnused, planImport, runImport } from './storage/import.ts';
 export { Purger } from './storage/purge.ts';
 export { describeLogEnd, inspectLog, inspectSnapshot, isSoundEnd, logScanner } from './storage/inspect.ts';

@@ -1,11 +1,11 @@
 // Facts about the role of a member: the part of HostFacts that a standalone server does not have.
 
-import type { Probe, ZabNode } from '@corral/core';
-import type { EnsembleFacts, LearnerFacts } from './admin/facts.ts';
+import type { InputBody, Probe, ZabNode } from '@corral/core';
+import type { EnsembleFacts, GuardFacts, LearnerFacts } from './admin/facts.ts';
 import type { RoleGaugeName } from './admin/metrics-table.ts';
 import type { Metrics } from './admin/metrics.ts';
 
-export function memberFacts(zab: ZabNode): EnsembleFacts {
+export function memberFacts(zab: ZabNode, step: (input: InputBody) => void): EnsembleFacts {
   const { known, leaderSid } = zab;
   const { options, quorums, epochs } = known;
   return {
@@ -18,7 +18,30 @@ export function memberFacts(zab: ZabNode): EnsembleFacts {
     acceptedEpoch: epochs.accepted,
     currentEpoch: epochs.current,
     learners: learnersOf(zab),
+    guards: guardFacts(zab, step),
     decision: (zxid) => zab.known.trace.find(zxid as Parameters<typeof zab.known.trace.find>[0]),
+  };
+}
+
+function guardFacts({ known, guards }: ZabNode, step: (input: InputBody) => void): GuardFacts {
+  return {
+    status: () => ({
+      hasVote: !known.isUnknown && known.quorums.isVoter(known.options.sid),
+      hasData: guards.hasData,
+      historyId: known.epochs.historyId ?? 0,
+      obstacles: guards.obstacles,
+    }),
+    initialize(emptyObservers, dryRun) {
+      const refusal = guards.whyNotInitialize(emptyObservers);
+      if (refusal === undefined && !dryRun) step({ kind: 'initialize', emptyObservers });
+      return refusal;
+    },
+    acceptConfig(version) {
+      const offered = guards.offered(version);
+      if (typeof offered === 'string') return offered;
+      step({ kind: 'acceptConfig', version });
+      return undefined;
+    },
   };
 }
 

@@ -29,7 +29,7 @@ export interface Heard<Name extends AdminCommandName = 'ruok'> {
   readonly reason: string | null;
 }
 
-const defaultPort = 8080;
+export const defaultPort = 8080;
 
 /** `[https://]host[:port]`, with commas between; without any, the usual port on the hosts of --server. */
 export function adminAddresses(text: string | undefined, { endpoints }: Servers): Port[] {

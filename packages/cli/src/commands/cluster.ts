@@ -7,8 +7,9 @@ import type { Context } from '../context.ts';
 import { UsageError } from '../exit-codes.ts';
 import { printJson } from '../output.ts';
 import { decodeFile } from '../user-input.ts';
-import { examples } from '../verb.ts';
+import { examples, lines } from '../verb.ts';
 import { globalsOf } from '../with-client.ts';
+import type { Lifted } from '../cluster/lift-guard.ts';
 import type { ReconfigureFlags } from '../cluster/reconfigure.ts';
 import { ProblemsFound } from './data-files.ts';
 
@@ -20,6 +21,7 @@ export function registerCluster(program: Command, context: Context): void {
     .option('--admin-port <port>', 'ask the AdminServer on this port of each host instead of srvr on the client port')
     .action((options: StatusOptions, command: Command) => status(options, command, context));
   registerAdmin(cluster, context);
+  registerRepairs(cluster, context);
   changing(cluster.command('add').argument('<server...>', 'server.4=host:2888:3888:participant;2181'))
     .description('let servers join, or change the role of members')
     .action((joining: string[], flags: ReconfigureFlags, command: Command) =>
@@ -45,6 +47,7 @@ export function registerCluster(program: Command, context: Context): void {
     'cluster transfer-leader --admin zk1:8080,zk2:8080,zk3:8080 --auth digest:super:password',
     "cluster add 'server.4=zk4:2888:3888:participant;2181' --dry-run",
     'cluster remove 4',
+    'cluster initialize -s zk1,zk2 --auth digest:super:password',
     "cluster reconfig --leaving 3 --joining 'server.4=zk4:2888:3888;2181'",
   );
 }
@@ -64,6 +67,43 @@ function registerAdmin(cluster: Command, context: Context): void {
     .description('let the leader hand over to another server, and wait until one leads')
     .option(...adminOption)
     .action(({ admin }: AdminFlag, command: Command) => transfer(admin, command, context));
+}
+
+/** For servers that run but form no quorum. `corral doctor` says which one applies. */
+function registerRepairs(cluster: Command, context: Context): void {
+  const instead = [adminOption[0], 'AdminServers to ask instead of those of --server'] as const;
+  cluster
+    .command('initialize')
+    .description('start a new ensemble with a majority of empty servers; refused if a reachable member has data')
+    .option(...instead)
+    .option('-n, --dry-run', 'check that every server would accept it, change nothing')
+    .action(async ({ admin, dryRun = false }: AdminFlag & { readonly dryRun?: boolean }, command: Command) => {
+      const { initialize } = await import('../cluster/lift-guard.ts');
+      const done = await initialize(admin, dryRun, globalsOf(command));
+      if (dryRun) return tellLifted(done, 'would vote in a new ensemble', 'nothing was changed', command, context);
+      const next = 'no leader yet: run this command on the other waiting voters, until a majority votes';
+      return tellLifted(done, 'votes in a new ensemble', next, command, context);
+    });
+  cluster
+    .command('accept-config')
+    .argument('<version>', 'as corral doctor and the log show it, such as 0x200000000')
+    .description('let a member accept a newer configuration from a server that it does not know')
+    .option(...instead)
+    .action(async (version: string, { admin }: AdminFlag, command: Command) => {
+      if (!/^0x[0-9a-f]{1,16}$/i.test(version))
+        throw new UsageError(`"${version}" is not a version such as 0x200000000`);
+      const { acceptConfig } = await import('../cluster/lift-guard.ts');
+      const done = await acceptConfig(version, admin, globalsOf(command));
+      await tellLifted(done, `has accepted ${version}`, 'no leader yet: run corral doctor', command, context);
+    });
+}
+
+async function tellLifted(done: Lifted, what: string, next: string, command: Command, context: Context): Promise<void> {
+  const { output } = globalsOf(command);
+  if (output !== 'text') return printJson(context, output, done);
+  context.stderr.write(lines(done.skipped.map((one) => `skipped ${one}`)));
+  const outcome = done.leader === null ? next : `server ${done.leader} leads`;
+  context.stdout.write(lines([...done.servers.map((id) => `server ${id} ${what}`), outcome]));
 }
 
 interface AdminFlag {

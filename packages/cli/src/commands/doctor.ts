@@ -1,7 +1,17 @@
 // `corral doctor`: how a running ensemble is; or, with --data-dir, whether a stopped server can start on a data directory,
 // why not, and what to do.
 
-import { describeDiagnosis, diagnose, repair, reviewConfig, tidyUp } from '@corral/server';
+import {
+  describeDiagnosis,
+  diagnose,
+  loadConfig,
+  repair,
+  restoreVote,
+  reviewConfig,
+  tidyUp,
+  voteFindings,
+  voteNotes,
+} from '@corral/server';
 import type { DataDirectories } from '@corral/server';
 import type { Command } from 'commander';
 import type { Context } from '../context.ts';
@@ -20,6 +30,8 @@ interface DoctorOptions {
   readonly fix?: boolean;
   readonly dryRun?: boolean;
   readonly repair?: boolean;
+  readonly restoreVote?: boolean;
+  readonly admin?: string;
   readonly json?: boolean;
 }
 
@@ -31,18 +43,25 @@ export function registerDoctor(program: Command, context: Context): void {
     .option('--data-dir <dir>', 'the dataDir of a stopped server')
     .option('--data-log-dir <dir>', 'the dataLogDir, when it is another directory')
     .option('--fix', 'put right what costs nothing: delete leftovers of interrupted writes')
-    .option('-n, --dry-run', 'with --fix or --repair: say what would be done')
+    .option('-n, --dry-run', 'with --fix, --repair or --restore-vote: say what would be done')
     .option('--repair', 'move damaged files into a quarantine folder; says which transactions are lost')
+    .option(
+      '--restore-vote',
+      'let a member vote on the data it has left, when the intact ones are no quorum; may lose writes',
+    )
+    .option('--admin <host:port,...>', 'ask these AdminServers why servers wait, instead of the client ports')
     .option('--json', 'the findings as JSON')
     .action((options: DoctorOptions, command: Command) => {
       const { dataDir, config } = options;
       if (config !== undefined && dataDir !== undefined)
         throw new UsageError('--config and --data-dir are two examinations: run one after the other');
+      if (options.restoreVote === true && dataDir === undefined)
+        throw new UsageError('--restore-vote needs --data-dir, and the server stopped');
       if (config !== undefined) return reviewAndTell(config, outputOf(options, command), context);
       if (dataDir !== undefined) return doctor({ ...options, dataDir }, outputOf(options, command), context);
       const needy = options.repair === true ? '--repair' : options.fix === true ? '--fix' : undefined;
       if (needy !== undefined) throw new UsageError(`${needy} needs --data-dir, and the server stopped`);
-      return live(globalsOf(command), context);
+      return live(globalsOf(command), options.admin, context);
     });
   examples(
     command,
@@ -53,16 +72,19 @@ export function registerDoctor(program: Command, context: Context): void {
     'doctor --data-dir /var/lib/zookeeper --fix --dry-run',
     'doctor --data-dir /var/lib/zookeeper --repair --dry-run',
     'doctor --data-dir /var/lib/zookeeper --repair',
+    'doctor --data-dir /var/lib/zookeeper --restore-vote --dry-run',
   );
 }
 
 const marks = { ok: '✔', warning: '▲', problem: '✖' } as const;
 
-async function live(globals: GlobalOptions, context: Context): Promise<void> {
+async function live(globals: GlobalOptions, admin: string | undefined, context: Context): Promise<void> {
   const { examineLive } = await import('../doctor/examine.ts');
   const { findings } = await import('@corral/server/cluster');
   const facts = await examineLive(globals, context);
-  const found = findings(facts);
+  const { obstacleFindings } = await import('../doctor/obstacles.ts');
+  const obstacles = await obstacleFindings(facts.status, admin, globals);
+  const found = [...findings(facts), ...obstacles];
   const colors = colorsFor(context.stdout, context, globals.color);
   const paint = { ok: colors.green, warning: colors.yellow, problem: colors.red };
   const text = () =>
@@ -73,16 +95,20 @@ async function live(globals: GlobalOptions, context: Context): Promise<void> {
       ]),
     );
   await report(context, globals.output, { value: found, rows: found, text });
-  if (facts.tree === null) throw new CodedError('ConnectFailed', nobodyServes);
+  if (facts.tree === null) throw new CodedError('ConnectFailed', obstacles.length > 0 ? noQuorum : nobodyServes);
   failOn(found);
 }
 
+const noQuorum = 'no server serves clients: those that run form no quorum; follow the advice above';
 const nobodyServes = 'no server serves clients: start those that are down; a majority has to be up';
 
 const words = { ok: 'ok     ', note: 'note   ', problem: 'PROBLEM' } as const;
 
 async function reviewAndTell(file: string, output: OutputFormat, context: Context): Promise<void> {
-  const found = reviewConfig({ argv: [file], env: context.env, cwd: process.cwd() });
+  const input = { argv: [file], env: context.env, cwd: process.cwd() };
+  const found = reviewConfig(input);
+  if (found.every(({ level }) => level !== 'problem'))
+    found.push(...voteNotes(loadConfig(input)).map((note) => ({ level: 'note' as const, text: note })));
   const text = (): string => lines(found.map((one) => `${words[one.level]}  ${one.text}`));
   await report(context, output, { value: found, rows: found, text });
   failOn(found);
@@ -102,7 +128,8 @@ const outputOf = ({ json }: DoctorOptions, command: Command): OutputFormat =>
 function doctor(options: OnDirectory, output: OutputFormat, context: Context): Promise<void> {
   const directories = existing({ dataDir: options.dataDir, dataLogDir: options.dataLogDir });
   const dryRun = options.dryRun === true;
-  if (options.repair === true) return repairAndTell(directories, dryRun, output, context);
+  if (options.restoreVote === true) return repairAndTell(restoreVote, directories, dryRun, output, context);
+  if (options.repair === true) return repairAndTell(repair, directories, dryRun, output, context);
   if (options.fix === true) return fixAndTell(directories, dryRun, output, context);
   if (dryRun) throw new UsageError('--dry-run needs --fix or --repair; without them nothing is changed');
   return examine(directories, output, context);
@@ -124,7 +151,8 @@ async function fixAndTell(
 }
 
 async function examine(directories: DataDirectories, output: OutputFormat, context: Context): Promise<void> {
-  const diagnosis = diagnose(directories);
+  const ofFiles = diagnose(directories);
+  const diagnosis = { ...ofFiles, findings: [...ofFiles.findings, ...voteFindings(directories)] };
   await report(context, output, { value: diagnosis, text: () => `${describeDiagnosis(diagnosis)}\n` });
   if (missesLogs(directories, diagnosis))
     context.stderr.write('there are no transaction logs here: is there a dataLogDir? name it with --data-log-dir\n');
@@ -132,13 +160,14 @@ async function examine(directories: DataDirectories, output: OutputFormat, conte
 }
 
 async function repairAndTell(
+  how: typeof repair,
   directories: DataDirectories,
   dryRun: boolean,
   output: OutputFormat,
   context: Context,
 ): Promise<void> {
   const stamp = new Date().toISOString().replaceAll(/[:.]/g, '-');
-  const result = await repair(directories, stamp, { dryRun });
+  const result = await how(directories, stamp, { dryRun });
   const done =
     result.actions.length > 0 ? result.actions : [dryRun ? 'There is nothing to do.' : 'Nothing was changed.'];
   const lost = result.losses.map((loss) => `${dryRun ? 'WOULD BE LOST' : 'LOST    '} ${loss}`);

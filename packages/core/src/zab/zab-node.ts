@@ -10,12 +10,13 @@ import { Configuration, newestConfigIn } from './configuration.ts';
 import { Differences } from './differences.ts';
 import type { Election } from './election/election.ts';
 import { Elector } from './election/elector.ts';
+import type { Guards, Progress } from './election/guards.ts';
 import type { Vote } from './election/vote.ts';
 import { HistoryIdentity } from './history-identity.ts';
 import { Known } from './known.ts';
 import type { ZabStart } from './known.ts';
 import type { HandOver } from './leading/hand-over.ts';
-import { Leader } from './leading/leader.ts';
+import { Leader, uncountedBy } from './leading/leader.ts';
 import { Learner } from './learning/learner.ts';
 import { Ports } from './ports.ts';
 import { Refusals } from './refusals.ts';
@@ -46,6 +47,7 @@ export class ZabNode implements Term {
   readonly known: Known;
   readonly disk: ZabDisk;
   readonly election: Election;
+  readonly guards: Guards;
   readonly roster: Roster;
   readonly configuration: Configuration;
   readonly #host: EnsembleHost;
@@ -99,9 +101,10 @@ export class ZabNode implements Term {
       durable: () => this.disk.durable,
       heard: (from, notification) => this.#heard(from, notification),
       decided: (vote) => this.#elected(vote),
+      progress: () => progressOf(this.#role),
       newerConfig: (config) => this.#heardOf(config),
     });
-    this.election = this.#elector.election;
+    ({ election: this.election, guards: this.guards } = this.#elector);
     this.#ports = new Ports({
       mesh: this.#elector.mesh,
       role: () => this.#role,
@@ -109,8 +112,6 @@ export class ZabNode implements Term {
       waitMs: options.initLimitMs,
     });
   }
-
-  // Facts.
 
   get state(): ZabState {
     return this.#state;
@@ -282,19 +283,14 @@ export class ZabNode implements Term {
   // Inputs.
 
   step(input: EnsembleInput): void {
-    switch (input.kind) {
-      case 'peerOpened':
-      case 'peerReceived':
-      case 'peerDrained':
-      case 'peerClosed':
-        return this.#ports.step(input);
-      case 'dialFailed':
-        this.#elector.mesh.dialFailed(input.dial, input.reason, this.known.now);
-        return this.#role?.dialFailed(input.dial, input.reason);
-      case 'diskDone':
-        this.disk.finished(input.op);
-        return this.#goOnWhenIdle();
-    }
+    if (input.kind === 'initialize' || input.kind === 'acceptConfig') this.guards.lift(input);
+    else if (input.kind === 'dialFailed') {
+      this.#elector.mesh.dialFailed(input.dial, input.reason, this.known.now);
+      this.#role?.dialFailed(input.dial, input.reason);
+    } else if (input.kind === 'diskDone') {
+      this.disk.finished(input.op);
+      this.#goOnWhenIdle();
+    } else this.#ports.step(input);
   }
 
   appended(op: DiskOp): void {
@@ -349,3 +345,8 @@ export class ZabNode implements Term {
 
 /** How long this server looks for a leader before clients may read without one. */
 const readOnlyAfterMs = (tickMs: number): number => Math.max(2000, tickMs);
+
+const progressOf = (role: Role | undefined): Progress => ({
+  hasQuorum: role?.isServing === true || (role instanceof Learner && role.sync.kind !== 'none'),
+  uncounted: role instanceof Leader && !role.isServing ? uncountedBy(role) : [],
+});

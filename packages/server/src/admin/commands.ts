@@ -14,6 +14,7 @@ import { monitorEntries } from './metrics-text.ts';
 import * as session from './session-commands.ts';
 import * as settings from './settings-commands.ts';
 import type { PrivilegedName } from './snapshot-commands.ts';
+import { voteCommands } from './vote-commands.ts';
 
 /** Those that need an identity always are in snapshot-commands.ts. */
 type CommandName = Exclude<AdminCommandName, PrivilegedName>;
@@ -197,6 +198,7 @@ export const commands: readonly { [Name in CommandName]: Command<Name> }[Command
     always: true,
     run: (facts) => Object.fromEntries(systemProperties(facts)),
   },
+  ...voteCommands,
   { name: 'voting_view', meaning: 'The members that vote.', aliases: [], run: ensemble.votingView },
   {
     name: 'watch_summary',

@@ -38,6 +38,11 @@ function member(changes: Partial<EnsembleFacts>, mode: 'leader' | 'follower' | '
     acceptedEpoch: 1,
     currentEpoch: 1,
     learners: [observer, { ...observer, sid: 1, isObserver: false, sync: 'DIFF' }],
+    guards: {
+      status: () => ({ hasVote: true, hasData: true, historyId: 1, obstacles: [] }),
+      initialize: () => 'refused',
+      acceptConfig: () => 'refused',
+    },
     decision: (zxid) =>
       zxid === 0x100000002
         ? {

@@ -2,7 +2,7 @@
 // The host implements it; the renderers (four-letter.ts, http.ts, metrics-text.ts) only read. Plain data and a few
 // functions: what costs something is a function, called when somebody asks.
 
-import type { Decision } from '@corral/core';
+import type { Decision, Obstacle } from '@corral/core';
 import type { EnsembleConfig } from '@corral/protocol';
 import type { Security } from '../security/security.ts';
 import type { LiveSettings } from '../config/live.ts';
@@ -65,6 +65,18 @@ export interface LearnerFacts {
   readonly queuedBytes: number;
 }
 
+/** The guards that keep a member out of a quorum. The two actions return why they are refused, or undefined. */
+export interface GuardFacts {
+  status(): {
+    readonly hasVote: boolean;
+    readonly hasData: boolean;
+    readonly historyId: number;
+    readonly obstacles: readonly Obstacle[];
+  };
+  initialize(emptyObservers: readonly number[], dryRun: boolean): string | undefined;
+  acceptConfig(version: number): string | undefined;
+}
+
 /** A member of an ensemble: its place, its role, what it knows of the others. */
 export interface EnsembleFacts {
   readonly sid: number;
@@ -79,6 +91,7 @@ export interface EnsembleFacts {
   readonly currentEpoch: number;
   /** Empty unless this server leads. */
   readonly learners: readonly LearnerFacts[];
+  readonly guards: GuardFacts;
   /** The record of one transaction at this server. */
   decision(zxid: number): Decision | undefined;
 }

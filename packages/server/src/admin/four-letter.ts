@@ -9,6 +9,7 @@
 import type { ServerFacts } from './facts.ts';
 import * as text from './four-letter-text.ts';
 import { isLocalCaller } from './loopback.ts';
+import { vote } from './vote-commands.ts';
 
 export interface Call {
   /** As in ConnectionFacts, with the port. */
@@ -51,6 +52,8 @@ const words = {
   srvr: everyone(text.srvr),
   stat: everyone((facts, call, mayShowClients) => text.stat(facts, mayShowClients ? undefined : call.callerAddress)),
   stmk: always(local(setTraceMask)),
+  /** Not in Apache. */
+  vote: always(everyone((facts) => [`${JSON.stringify(vote(facts))}\n`])),
   wchc: local(text.wchc),
   wchp: local(text.wchp),
   wchs: everyone(text.wchs),

@@ -6,7 +6,7 @@ export type { Ask, Port, ServerFacts } from './ask.ts';
 export { isAnyAddress, listed, preview, previewJson, reconfigAdvice, withSilentJoiners } from './change.ts';
 export type { Change, Preview } from './change.ts';
 export { findings, findingsByCheck, treeLimits } from './checks.ts';
-export type { LiveFacts, TreeFacts } from './checks.ts';
+export type { Finding, LiveFacts, TreeFacts } from './checks.ts';
 export { clientEndpoint, clusterStatus } from './members.ts';
 export type { ClusterStatus, MemberStatus, Seen } from './members.ts';
 export { count, observersOf, quorumFacts, survivesWords } from './quorum.ts';

@@ -87,7 +87,7 @@ export function settingsReference(): string {
     ...sections,
     '## Four-letter words',
     '',
-    'Without `4lw.commands.whitelist` everyone is answered conf, dirs, envi, hash, isro, mntr, ruok, srvr, stat and wchs;',
+    'Without `4lw.commands.whitelist` everyone is answered conf, dirs, envi, hash, isro, mntr, ruok, srvr, stat, vote and wchs;',
     'stat shows other machines only their own connection. cons, crst, dump, gtmk, srst, stmk, wchc and wchp are answered',
     'to callers on the same machine. With it, exactly the words it names are answered, and srvr.',
     '',

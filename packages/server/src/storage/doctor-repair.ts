@@ -49,7 +49,7 @@ export async function repair(
     ? undefined
     : await lockDataDirs([directories.dataDir, directories.dataLogDir ?? directories.dataDir]);
   try {
-    const plan = new RepairPlan(directories, files, stamp, dryRun ? intended : done).make();
+    const plan = planRepair(directories, files, stamp, dryRun);
     if (!plan.diagnosis.starts) return { actions: [], losses: [], diagnosis: diagnose(directories) };
     if (dryRun) return plan;
     files.carryOut();
@@ -58,6 +58,10 @@ export async function repair(
     unlock?.();
   }
 }
+
+/** Adds the repair to the changes that `files` has planned. */
+export const planRepair = (directories: DataDirectories, files: PlannedFiles, stamp: string, dryRun: boolean): Repair =>
+  new RepairPlan(directories, files, stamp, dryRun ? intended : done).make();
 
 type Verb = 'move' | 'copy' | 'cut';
 const done = (verb: Verb): string => ({ move: 'moved', copy: 'copied', cut: 'cut' })[verb];

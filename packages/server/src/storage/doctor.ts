@@ -156,7 +156,7 @@ function epochFindings(files: Files, snapDir: string, lastZxid: Zxid | undefined
   if (findings.length > 0 || current === undefined) return findings;
   if (current < 0) {
     const text =
-      'the damaged history of this server was set aside (damaged-*): it has no vote until a leader gives it another';
+      'the damaged history of this server was set aside (damaged-*): it has no vote until a leader gives it another, or --restore-vote moves it back';
     return [{ level: 'note', file, text }];
   }
   if (accepted !== undefined && accepted < current) {
@@ -169,7 +169,8 @@ function epochFindings(files: Files, snapDir: string, lastZxid: Zxid | undefined
   return findings;
 }
 
-function readEpoch(files: Files, file: string): number {
+/** NaN if the file holds no number. */
+export function readEpoch(files: Files, file: string): number {
   const text = Buffer.from(files.read(file, 0, 32))
     .toString('latin1')
     .trim();

@@ -5,6 +5,8 @@ import type { EnsembleConfig, Notification } from '@corral/protocol';
 import type { DiskOp, EnsembleHost } from '../../effects.ts';
 import type { Known } from '../known.ts';
 import { Election } from './election.ts';
+import { Guards } from './guards.ts';
+import type { Progress } from './guards.ts';
 import { ElectionMesh } from './mesh.ts';
 import type { HistoryEnd } from './options.ts';
 import type { Vote } from './vote.ts';
@@ -21,6 +23,7 @@ export interface ElectorOptions {
   /** A notification has come; the election is told by `election.receive`. */
   readonly heard: (from: number, notification: Notification) => void;
   readonly decided: (vote: Vote) => void;
+  readonly progress: () => Progress;
   /** A newer configuration was heard of; returns whether it is in force now. */
   readonly newerConfig: (config: EnsembleConfig) => boolean;
 }
@@ -28,9 +31,10 @@ export interface ElectorOptions {
 export class Elector {
   readonly election: Election;
   readonly mesh: ElectionMesh;
+  readonly guards: Guards;
   readonly #known: Known;
 
-  constructor({ known, host, random, nextDial, durable, heard, decided, newerConfig }: ElectorOptions) {
+  constructor({ known, host, random, nextDial, durable, heard, decided, progress, newerConfig }: ElectorOptions) {
     const { sid, peerType, electionMinMs, electionMaxMs, electionFinalizeMs } = known.options;
     const quorums = () => known.quorums;
     const note = known.note.bind(known);
@@ -44,7 +48,10 @@ export class Elector {
       isLooking: () => this.election.isLooking,
       connected: (other, now) => this.election.connected(other, now),
       durable,
-      message: heard,
+      message: (from, notification) => {
+        this.guards.heard(from, notification);
+        heard(from, notification);
+      },
       random,
     });
     this.election = new Election({
@@ -63,6 +70,14 @@ export class Elector {
       proof: (other) => this.mesh.proofOf(other),
       newerConfig,
     });
+    this.guards = new Guards({
+      known,
+      progress,
+      newerConfig,
+      isLooking: () => this.election.isLooking,
+      isConnected: (other) => this.mesh.isConnected(other),
+      look: () => this.look(),
+    });
   }
 
   look(): void {
@@ -73,6 +88,7 @@ export class Elector {
   tick(): void {
     this.election.tick(this.#known.now);
     this.mesh.tick(this.#known.now);
+    this.guards.tick();
   }
 
   /** When the next tick is wanted. */

@@ -33,7 +33,7 @@ export class EmptyVoters {
 
   heard(from: number, notification: Notification): void {
     if (this.#mayRepeat.delete(from)) return;
-    if (isEmpty(notification) && this.#hasSameVoters(notification)) this.#empty.add(from);
+    if (isEmpty(notification) && listsVoters(notification, this.#founders)) this.#empty.add(from);
     else this.#empty.delete(from);
   }
 
@@ -41,40 +41,24 @@ export class EmptyVoters {
   missing(voters: readonly number[], self: number): number[] {
     return [...new Set([...voters, ...this.#founders])].filter((sid) => sid !== self && !this.#empty.has(sid));
   }
+}
 
-  /** Old releases of ZooKeeper send no configuration. */
-  #hasSameVoters({ config }: Notification): boolean {
-    if (config === undefined) return true;
-    try {
-      const { voters } = new QuorumVerifier(parseEnsembleConfig(config));
-      return voters.length === this.#founders.length && voters.every((sid) => this.#founders.includes(sid));
-    } catch (error) {
-      if (error instanceof EnsembleConfigError) return false;
-      throw error;
-    }
+/** Whether the sender has exactly these voters. Old releases of ZooKeeper send no configuration. */
+export function listsVoters({ config }: Notification, expected: readonly number[]): boolean {
+  if (config === undefined) return true;
+  try {
+    const { voters } = new QuorumVerifier(parseEnsembleConfig(config));
+    return voters.length === expected.length && voters.every((sid) => expected.includes(sid));
+  } catch (error) {
+    if (error instanceof EnsembleConfigError) return false;
+    throw error;
   }
 }
 
 /** A vote is never below what the voter has itself: one for epoch 0, in which nobody leads, comes from where no leader was. */
-const isEmpty = ({ state, zxid, peerEpoch }: Notification): boolean =>
+export const isEmpty = ({ state, zxid, peerEpoch }: Notification): boolean =>
   state === 'looking' &&
   peerEpoch !== undefined &&
   peerEpoch <= 0 &&
   zxid !== undefined &&
   (zxid === zxidNone || epochOf(zxid) === 0);
-
-/** Tells the operator why a server without a vote waits. */
-export function whyItWaits(hasLostData: boolean, missing: readonly number[]): string {
-  if (hasLostData) {
-    const lost = 'this server has lost its history, or a part of it, and has no vote until it has that of a leader';
-    return `${lost}: it waits for one`;
-  }
-  const others =
-    missing.length === 0
-      ? ''
-      : `, or for voter ${missing.join(', ')} to say that it is empty too and lists the same voters`;
-  return (
-    `this server has no data, and no vote until it has some: it waits for a leader${others}. To begin a new ensemble ` +
-    'without waiting, stop it, put an empty file `initialize` into its data directory, and start it again'
-  );
-}

@@ -5,7 +5,6 @@ import { zxidNone } from '@corral/protocol';
 import type { Ballot, Notification } from '@corral/protocol';
 import type { Candidacy } from './candidacy.ts';
 import type { FailedCandidates } from './failed-candidates.ts';
-import { whyItWaits } from './new-ensemble.ts';
 import type { EmptyVoters } from './new-ensemble.ts';
 import type { ElectionOptions } from './options.ts';
 import { roundMax, sendersMax } from './scrutiny.ts';
@@ -16,8 +15,6 @@ import { VoteTally } from './vote-tally.ts';
 import { isBetter, isEqualVote } from './vote.ts';
 import type { HeardVote, Vote } from './vote.ts';
 
-/** Repeats of a vote, each after twice the time, before silence is worth a line. */
-const patienceSteps = 8;
 /** A server without a vote is answered no more often than this. */
 const answerPauseMs = 20;
 
@@ -89,13 +86,6 @@ export class Poll {
     this.#waitMs = Math.min(this.#waitMs * 2, this.#o.maxMs);
     this.#silenceAt = now + this.#waitMs;
     this.#broadcast();
-    if (this.#memory.candidacy.isUnknown && this.#waitMs >= patienceSteps * this.#o.minMs) this.#noteWaiting();
-  }
-
-  /** Without this an operator who starts a new ensemble with one server missing would see nothing happen. */
-  #noteWaiting(): void {
-    const { candidacy, scrutiny } = this.#memory;
-    scrutiny.noteOnce(this.#o.sid, whyItWaits(candidacy.hasPast, this.#missingVoters));
   }
 
   // Messages of the others.

@@ -6,6 +6,7 @@ import { ProtocolError, counterOf, packetNames, packetTypes, zxidNone } from '@c
 import type { QuorumPacket, Zxid } from '@corral/protocol';
 import type { PeerLink } from '../../effects.ts';
 import { invariant } from '../../invariant.ts';
+import { serverList } from '../election/obstacles.ts';
 import { Admission } from './admission.ts';
 import type { Broadcast } from './broadcast.ts';
 import { HandOver } from './hand-over.ts';
@@ -258,7 +259,9 @@ export class Leader implements Role, Leading {
     const { now, options } = this.known;
     if (now >= this.#phaseDeadline) {
       this.known.claims.adopt(this.known.epochs.accepted);
-      return this.#parts.term.leave(`no quorum of followers within ${options.initLimitMs} ms (${this.phase})`);
+      const uncounted = uncountedBy(this);
+      const why = uncounted.length === 0 ? '' : `; connected without a vote: ${serverList(uncounted)}`;
+      return this.#parts.term.leave(`no quorum of followers within ${options.initLimitMs} ms (${this.phase})${why}`);
     }
     this.#dropLate();
     this.#admission.tick();
@@ -314,3 +317,11 @@ export class Leader implements Role, Leading {
     this.#learners.clear();
   }
 }
+
+/** Voters that have acknowledged the epoch without a last zxid, which discovery does not count. */
+export const uncountedBy = ({ learners, known }: Leader): number[] =>
+  [...learners.values()]
+    .filter(
+      ({ sid, state, lastZxid }) => state === 'acknowledged' && lastZxid === zxidNone && known.quorums.isVoter(sid),
+    )
+    .map(({ sid }) => sid);

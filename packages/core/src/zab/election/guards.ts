@@ -1,0 +1,191 @@
+// Explains why a server without a leader waits, and decides whether an operator may lift the guard that holds it back.
+// Until then it only listens.
+
+import { EnsembleConfigError, formatZxid, parseEnsembleConfig, zxidNone, zxidZero } from '@corral/protocol';
+import type { EnsembleConfig, Notification } from '@corral/protocol';
+import type { EnsembleInput } from '../../effects.ts';
+import type { Known } from '../known.ts';
+import { isEmpty, listsVoters } from './new-ensemble.ts';
+import { newEnsemble, newerConfig, noVote, othersHaveNoVote, serverList } from './obstacles.ts';
+import type { NoVoteCause, Obstacle } from './obstacles.ts';
+import { sendersMax } from './scrutiny.ts';
+
+/** An ordinary election is over by then. */
+const firstLogMs = 3000;
+const logIntervalMs = 60_000;
+
+export interface Progress {
+  /** This server serves clients, or is being synchronized. */
+  readonly hasQuorum: boolean;
+  /** While it tries to lead: the connected voters that do not count. */
+  readonly uncounted: readonly number[];
+}
+
+export interface GuardsOptions {
+  readonly known: Known;
+  readonly progress: () => Progress;
+  readonly isLooking: () => boolean;
+  readonly isConnected: (sid: number) => boolean;
+  /** Returns whether the configuration is in force now. */
+  readonly newerConfig: (config: EnsembleConfig) => boolean;
+  /** Restarts the election. */
+  readonly look: () => void;
+}
+
+export class Guards {
+  readonly #o: GuardsOptions;
+  readonly #known: Known;
+  /** The last notification of each sender since this server had a quorum. */
+  readonly #heard = new Map<number, Notification>();
+  readonly #loggedAt = new Map<Obstacle['kind'], number>();
+  /** The current epoch at startup, if the server started without a vote. Synchronization raises it. */
+  readonly #unverifiedEpoch: number | undefined;
+  #checkAt: number | undefined;
+  /** Kept from one attempt to lead until the next. */
+  #uncounted: { readonly sids: readonly number[]; until: number } = { sids: [], until: -Infinity };
+
+  constructor(options: GuardsOptions) {
+    this.#o = options;
+    this.#known = options.known;
+    this.#unverifiedEpoch = options.known.isUnknown ? options.known.epochs.current : undefined;
+  }
+
+  heard(from: number, notification: Notification): void {
+    if (this.#heard.size < sendersMax || this.#heard.has(from) || this.#known.quorums.knows(from))
+      this.#heard.set(from, notification);
+  }
+
+  tick(): void {
+    const { now } = this.#known;
+    const { hasQuorum, uncounted: sids } = this.#o.progress();
+    if (hasQuorum) {
+      this.#checkAt = undefined;
+      this.#uncounted.until = -Infinity;
+      return this.#heard.clear();
+    }
+    if (sids.length > 0) this.#uncounted = { sids, until: now + 2 * this.#known.options.initLimitMs };
+    if (now < (this.#checkAt ??= now + firstLogMs)) return;
+    this.#checkAt = now + firstLogMs;
+    for (const { kind, reason, repair } of this.obstacles) {
+      if (now - (this.#loggedAt.get(kind) ?? -Infinity) < logIntervalMs) continue;
+      this.#loggedAt.set(kind, now);
+      this.#known.note('warn', `${reason}. ${repair}`);
+    }
+  }
+
+  /** Does nothing if `whyNotInitialize` or `offered` refuses. */
+  lift(input: Extract<EnsembleInput, { kind: 'initialize' | 'acceptConfig' }>): void {
+    if (input.kind === 'initialize') {
+      if (!this.#known.isUnknown || this.whyNotInitialize(input.emptyObservers) !== undefined) return;
+      this.#known.isUnknown = false;
+      this.#known.note('warn', 'an operator has declared the ensemble new: this server votes without data');
+    } else {
+      const config = this.offered(input.version);
+      if (typeof config === 'string' || !this.#o.newerConfig(config)) return;
+      this.#known.note('warn', `an operator has accepted the configuration ${formatZxid(config.version)}`);
+    }
+    this.#o.look();
+  }
+
+  /** Data that was set aside counts too. */
+  get hasData(): boolean {
+    return this.#known.history.last !== zxidZero || this.#known.epochs.current !== 0;
+  }
+
+  get obstacles(): Obstacle[] {
+    if (this.#o.progress().hasQuorum) return [];
+    const offers = this.#offers.slice(0, 1).map(([from, config]) => newerConfig(from, config));
+    const { isUnknown, quorums, options } = this.#known;
+    const isNew = !this.hasData && this.#votersWithData.length === 0;
+    if (isUnknown) {
+      const isObserver = quorums.knows(options.sid) && !quorums.isVoter(options.sid);
+      if (isNew) return isObserver ? offers : [...offers, newEnsemble(this.#missingVoters)];
+      return [...offers, noVote(this.#cause)];
+    }
+    const recent = this.#known.now < this.#uncounted.until ? this.#uncounted.sids : [];
+    const uncounted = quorums.voters.filter(
+      (sid) => recent.includes(sid) || (this.#o.isConnected(sid) && this.#heard.get(sid)?.zxid === zxidNone),
+    );
+    return uncounted.length === 0
+      ? offers
+      : [...offers, othersHaveNoVote(uncounted, !isNew, quorums.lastSeen !== undefined)];
+  }
+
+  get #cause(): NoVoteCause {
+    const { current } = this.#known.epochs;
+    if (current < 0) return 'setAside';
+    if (!this.hasData) return 'empty';
+    const isSuspect = this.#known.replacement.from === 'anybody';
+    if (current === this.#unverifiedEpoch) return isSuspect ? 'unverified' : 'lostEpoch';
+    return isSuspect ? 'differs' : 'foreignHistory';
+  }
+
+  // A new ensemble.
+
+  /** Also those that have gone down since: their data still exists. */
+  get #votersWithData(): number[] {
+    return this.#known.quorums.voters.filter((sid) => {
+      const heard = this.#heard.get(sid);
+      return heard !== undefined && (!isEmpty(heard) || heard.zxid! > zxidZero);
+    });
+  }
+
+  get #missingVoters(): number[] {
+    const { quorums, options } = this.#known;
+    return quorums.voters.filter((sid) => {
+      const heard = this.#heard.get(sid);
+      return sid !== options.sid && (heard === undefined || !listsVoters(heard, quorums.voters));
+    });
+  }
+
+  /** Why this server must not start a new ensemble. An observer's notifications have no zxid, so the caller has to ask it. */
+  whyNotInitialize(emptyObservers: readonly number[]): string | undefined {
+    const { quorums, options } = this.#known;
+    const withData = this.hasData ? [options.sid] : this.#votersWithData;
+    if (withData.length > 0) return `the ensemble is not new: there is data on ${serverList(withData)}`;
+    if (this.#offers.length > 0)
+      return `the ensemble is not new: server ${this.#offers[0][0]} has a newer configuration`;
+    if (!quorums.isVoter(options.sid)) return `server ${options.sid} is not a voter`;
+    if (!this.#o.isLooking()) return `server ${options.sid} has found a leader`;
+    const missing = this.#missingVoters;
+    const isUp = (sid: number): boolean => this.#heard.has(sid) || this.#o.isConnected(sid);
+    if (missing.some(isUp)) return `no matching list of voters has come from ${serverList(missing.filter(isUp))}`;
+    if (!quorums.isQuorum((sid) => !missing.includes(sid)))
+      return `the waiting voters are no quorum (missing: ${serverList(missing)})`;
+    const unasked = quorums.committed.observers.filter((sid) => isUp(sid) && !emptyObservers.includes(sid));
+    if (unasked.length === 0) return undefined;
+    return `an observer may have data: name ${serverList(unasked)} with --server or --admin too`;
+  }
+
+  // A configuration that the election has not believed.
+
+  /** With their senders, newest first. */
+  get #offers(): [from: number, config: EnsembleConfig][] {
+    const { quorums, options } = this.#known;
+    if (!options.reconfigEnabled || !this.#o.isLooking()) return [];
+    const offers: [number, EnsembleConfig][] = [];
+    for (const [from, { config: text }] of this.#heard) {
+      const config = text === undefined || text === quorums.committed.text ? undefined : parsed(text);
+      if (config !== undefined && config.version > quorums.committed.version) offers.push([from, config]);
+    }
+    return offers.sort(([, a], [, b]) => b.version - a.version);
+  }
+
+  /** The announced configuration of this version, or why there is none to accept. */
+  offered(version: number): EnsembleConfig | string {
+    const offers = this.#offers.filter(([, config]) => config.version === version);
+    if (offers.length === 0) return `this server is not waiting to accept a configuration ${formatZxid(version)}`;
+    const senders = offers.map(([from]) => from);
+    if (new Set(senders.map((from) => this.#heard.get(from)?.config)).size === 1) return offers[0][1];
+    return `${serverList(senders)} announce different configurations as ${formatZxid(version)}`;
+  }
+}
+
+function parsed(text: string): EnsembleConfig | undefined {
+  try {
+    return parseEnsembleConfig(text);
+  } catch (error) {
+    if (error instanceof EnsembleConfigError) return undefined;
+    throw error;
+  }
+}
