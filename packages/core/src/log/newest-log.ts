@@ -39,14 +39,14 @@ export function recordHistory(files: Files, { snapDir, logDir }: HistoryDirs): v
 export const newerSnapshot = (files: Files, snapDir: string, loaded: Zxid): NamedFile | undefined =>
   snapshotsIn(readPaths(files, snapDir).map(nameOf)).find(({ zxid }) => zxid > loaded);
 
-/** A listed log that is not among `replayed`, and may have held transactions after the snapshot `loaded`. */
+/** A listed log that is not among `present`, and may have held transactions after the snapshot `loaded`. */
 export function missingLog(
   files: Files,
   snapDir: string,
   loaded: Zxid,
-  replayed: readonly NamedFile[],
+  present: readonly NamedFile[],
 ): NamedFile | undefined {
-  const names = new Set(replayed.map(({ name }) => name));
+  const names = new Set(present.map(({ name }) => name));
   const all = logFilesIn([...new Set([...readPaths(files, snapDir).map(nameOf), ...names])]);
   return logsAfter(all, (loaded + 1) as Zxid).find(({ name }) => !names.has(name));
 }

@@ -90,8 +90,8 @@ class Recovery<T extends RecoveryTarget> {
   #diskFailed = false;
   #last: Zxid = zxidZero;
   #replayed = 0;
-  /** Logs in which records were found. */
-  readonly #read: NamedFile[] = [];
+  /** Logs that were read and hold no record. */
+  readonly #empty = new Set<NamedFile>();
   /** Last record that was read, replayed or not. */
   #lastInLog: Zxid = zxidZero;
 
@@ -118,7 +118,8 @@ class Recovery<T extends RecoveryTarget> {
       this.#replayFile(log, following, loaded.target, unproven);
     });
     this.#checkSkipped(loaded, unproven);
-    const log = missingLog(this.#files, snapDir, loaded.snapshot?.zxid ?? zxidZero, this.#read);
+    const present = logs.filter((log) => !this.#empty.has(log));
+    const log = missingLog(this.#files, snapDir, loaded.snapshot?.zxid ?? zxidZero, present);
     const missingFile = newer && unproven.has(newer.zxid) ? `${snapDir}/${newer.name}` : log && `${logDir}/${log.name}`;
     this.#retireCoveredLogs(logs, loaded);
     if (this.#options.readOnly !== true) this.#repairs.settle(missingFile === undefined);
@@ -240,12 +241,12 @@ class Recovery<T extends RecoveryTarget> {
     }
     this.#options.progress?.({ file: path, replayed: this.#replayed });
     if (previous < 0 && scanner.ending.kind !== 'damaged') this.#checkWasEmpty(path, log);
-    else this.#read.push(log);
     this.#settleEnding(path, log, following, scanner.ending);
   }
 
   /** No crash takes the records from a log that was recorded as the newest. A later snapshot excuses it like a missing one. */
   #checkWasEmpty(path: string, log: NamedFile): void {
+    this.#empty.add(log);
     if (log.zxid > this.#last && isNewestLog(this.#files, this.#options.snapDir, path))
       throw this.#damage(faults.emptied(path, log.zxid));
   }
