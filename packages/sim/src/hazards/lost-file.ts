@@ -10,23 +10,33 @@ import type { Random } from '../random.ts';
 
 type Loss = 'missing' | 'empty' | 'stale';
 
+const kindsOfFiles = [/Epoch$/, /\/log\.\w+$/, /\/snapshot\.\w+$/, /(Epoch\.copy|newestLog|roster|historyId)$/];
+
 const factsOf = ({ history: { acceptedEpoch, currentEpoch, last } }: ServerView): string =>
   `epochs ${acceptedEpoch}/${currentEpoch} and zxid ${hex(last)}`;
 
 /** Stops a server, takes one of its files, and starts it again. */
-export function loseFile({ auditor }: Cluster, node: SimNode, random: Random): string | undefined {
+export function loseFile(cluster: Cluster, node: SimNode, random: Random): string | undefined {
+  const { auditor, network, nodes, knobs } = cluster;
   const { ghost } = auditor;
   const { sid, disk } = node;
   const view = ghost.server(sid);
+  // An accepted epoch is at stake only until it is the current one, so some runs provoke a discovery.
+  const isInDiscovery = random.chance(30);
+  if (isInDiscovery)
+    for (const leader of cluster.leaders) for (const other of nodes.keys()) network.reset(leader.sid, other);
+  const isDue = (): boolean => !isInDiscovery || view.history.acceptedEpoch > view.history.currentEpoch;
+  cluster.runUntil(() => node.process?.isDiskIdle !== false && isDue(), knobs.initLimitMs);
   // With an idle disk, the server has acted on everything that the files hold.
-  if (node.process?.isDiskIdle !== true || disk.faultsStruck > 0 || ghost.apache.has(sid)) return undefined;
+  if (node.process?.isDiskIdle !== true || disk.faultsStruck > 0 || ghost.apache.has(sid))
+    return `${node.name} keeps its files`;
   disk.heal();
   node.power();
   const before = factsOf(view);
-  const pattern = random.pick([/Epoch$/, /\/(log|snapshot)\.\w+$/, /(Epoch\.copy|newestLog|roster|historyId)$/]);
+  const pattern = isInDiscovery ? /acceptedEpoch$/ : random.pick(kindsOfFiles);
   const paths = [...disk.names.keys()].filter((path) => pattern.test(path));
   if (paths.length === 0) return `${node.name} loses its power`;
-  const path = random.pick(paths);
+  const path = random.pick(random.chance(50) ? paths : paths.slice(-1));
   const loss = random.pick<Loss>(['missing', 'empty', path.includes('Epoch') ? 'stale' : 'missing']);
   const olderEpoch = Math.max(0, view.history.currentEpoch - random.below(2));
 
