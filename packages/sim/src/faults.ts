@@ -165,7 +165,8 @@ const faults: Readonly<Record<Exclude<FaultKind, 'start'>, Fault>> = {
   moveSession: ({ cluster, random }) => moveSession(cluster, random),
 
   // Disks.
-  loseFile: ({ cluster, random, node }) => (canDoWithout(cluster, node) ? loseFile(cluster, node, random) : undefined),
+  loseFile: ({ cluster, random, node, packet }) =>
+    canDoWithout(cluster, node) ? loseFile(cluster, node, random, packet === 'snap') : undefined,
   rot: ({ cluster, random, node }) => (canDoWithout(cluster, node) ? rotRecord(cluster, node, random) : undefined),
   syncFails: ({ random, node }) => {
     const mode = random.pick(syncFailures);

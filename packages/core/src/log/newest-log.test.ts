@@ -154,3 +154,9 @@ test('the newest log is still missed after a start has removed the remains of a 
   files.remove('logs/log.4');
   expect(refusal().facts).toMatchObject({ file: 'logs/log.4' });
 });
+
+test('a listed log is not missed when the snapshot is ahead of an empty later one', () => {
+  files.writeDurably('data/snapshot.8', snapshotOf(8, []));
+  files.writeDurably('logs/log.7', new Uint8Array(0));
+  expect(recover(files, dirs, () => target)).toMatchObject({ lastZxid: 8, missingFile: undefined });
+});

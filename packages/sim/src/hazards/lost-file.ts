@@ -10,21 +10,24 @@ import type { Random } from '../random.ts';
 
 type Loss = 'missing' | 'empty' | 'stale';
 
-const kindsOfFiles = [/Epoch$/, /\/log\.\w+$/, /\/snapshot\.\w+$/, /(Epoch\.copy|newestLog|roster|historyId)$/];
+const snapshots = /\/snapshot\.\w+$/;
+const kindsOfFiles = [/Epoch$/, /\/log\.\w+$/, snapshots, /(Epoch\.copy|newestLog|roster|historyId)$/];
 
 const factsOf = ({ history: { acceptedEpoch, currentEpoch, last } }: ServerView): string =>
   `epochs ${acceptedEpoch}/${currentEpoch} and zxid ${hex(last)}`;
 
-/** Stops a server, takes one of its files, and starts it again. */
-export function loseFile(cluster: Cluster, node: SimNode, random: Random): string | undefined {
+/** Stops a server, takes one of its files, and starts it again. `isAfterSnap`: the file is the snapshot that it is receiving. */
+export function loseFile(cluster: Cluster, node: SimNode, random: Random, isAfterSnap: boolean): string | undefined {
   const { auditor, network, nodes, knobs } = cluster;
   const { ghost } = auditor;
   const { sid, disk } = node;
   const view = ghost.server(sid);
   // An accepted epoch is at stake only until it is the current one, so some runs provoke a discovery.
-  const isInDiscovery = random.chance(30);
+  const isInDiscovery = !isAfterSnap && random.chance(30);
   if (isInDiscovery)
     for (const leader of cluster.leaders) for (const other of nodes.keys()) network.reset(leader.sid, other);
+  const { base } = view.history;
+  if (isAfterSnap) cluster.runUntil(() => view.history.base !== base, knobs.initLimitMs);
   const isDue = (): boolean => !isInDiscovery || view.history.acceptedEpoch > view.history.currentEpoch;
   cluster.runUntil(() => node.process?.isDiskIdle !== false && isDue(), knobs.initLimitMs);
   // With an idle disk, the server has acted on everything that the files hold.
@@ -33,10 +36,10 @@ export function loseFile(cluster: Cluster, node: SimNode, random: Random): strin
   disk.heal();
   node.power();
   const before = factsOf(view);
-  const pattern = isInDiscovery ? /acceptedEpoch$/ : random.pick(kindsOfFiles);
+  const pattern = isInDiscovery ? /acceptedEpoch$/ : isAfterSnap ? snapshots : random.pick(kindsOfFiles);
   const paths = [...disk.names.keys()].filter((path) => pattern.test(path));
   if (paths.length === 0) return `${node.name} loses its power`;
-  const path = random.pick(random.chance(50) ? paths : paths.slice(-1));
+  const path = random.pick(!isAfterSnap && random.chance(50) ? paths : paths.slice(-1));
   const loss = random.pick<Loss>(['missing', 'empty', path.includes('Epoch') ? 'stale' : 'missing']);
   const olderEpoch = Math.max(0, view.history.currentEpoch - random.below(2));
 
