@@ -48,6 +48,7 @@ export function registerCluster(program: Command, context: Context): void {
     "cluster add 'server.4=zk4:2888:3888:participant;2181' --dry-run",
     'cluster remove 4',
     'cluster initialize -s zk1,zk2 --auth digest:super:password',
+    'cluster accept-config 0x200000000 -s localhost:2181',
     "cluster reconfig --leaving 3 --joining 'server.4=zk4:2888:3888;2181'",
   );
 }
