@@ -6,7 +6,8 @@ import type { SeedOptions } from './seed.ts';
 import type { RunReport } from './random-run.ts';
 
 /** Small enough to be run hundreds of times, and without anything that replaces disks or members. */
-const small = 'voters=3,observers=0,joiners=0,reconfigs=0,events=150,endAt=0,idle=0,core=0,writer=0,sessionTicks=12';
+const small =
+  'voters=3,observers=0,joiners=0,reconfigs=0,events=150,endAt=0,drill=0,idle=0,core=0,writer=0,sessionTicks=12';
 
 export interface CrashPoint {
   readonly options: SeedOptions;

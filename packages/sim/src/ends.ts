@@ -103,6 +103,7 @@ export class PeerEnd implements End {
 
 export class ClientEnd implements End {
   readonly out = new JuteWriter(256);
+  bytesSent = 0;
   readonly #process: EndOwner;
   readonly #network: Network;
   readonly #connection: Connection;
@@ -160,6 +161,7 @@ export class ClientEnd implements End {
   #send(): void {
     const bytes = this.out.toBytes();
     this.out.clear();
+    this.bytesSent += bytes.length;
     this.#network.send(this.#connection.toDialler, bytes);
   }
 }

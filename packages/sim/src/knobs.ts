@@ -36,7 +36,7 @@ export interface Knobs extends Features {
   readonly apache: number;
   /** Their release: 35, 38 or 39. */
   readonly apacheRelease: number;
-  /** Client threads of each server. No seed draws any: with them, visitors also read the same node again and again. */
+  /** Client threads of each server. With them, visitors also read the same node again and again. */
   readonly threads: number;
   /** Of 100 deliveries, how many bring only a part of what has arrived. */
   readonly splitDelivery: number;
@@ -95,6 +95,7 @@ const most = new Map([
   ),
   ['localSessions', 2],
   ['threads', 8],
+  ['drill', 4],
   ...['splitDelivery', 'lateTurn', 'lateTimer', 'newLogFile', 'anyOrder', 'echoes'].map((name) => [name, 100] as const),
 ]);
 

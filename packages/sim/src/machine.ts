@@ -18,6 +18,12 @@ import type { Knobs } from './knobs.ts';
 export type { DiskOp };
 export type Role = 'looking' | 'leading' | 'following' | 'observing';
 
+/** A live view of a client connection. */
+export interface ClientConnection {
+  readonly state: string;
+  readonly session: object | undefined;
+}
+
 export interface Machine {
   start(moment: Moment): void;
   step(input: Input): void;
@@ -44,6 +50,7 @@ export interface Machine {
   readonly ephemerals: number;
   /** Sessions in memory that every server knows. */
   readonly sessions: readonly bigint[];
+  readonly connections?: readonly ClientConnection[];
   /** For client threads. */
   readonly cacheSource?: CacheSource | undefined;
   /** The state as a snapshot file. */

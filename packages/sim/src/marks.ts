@@ -61,6 +61,11 @@ export const marks = [
   'a leader begins with several groups',
   'a voter of weight 0 follows',
   'decided by a minority with enough weight',
+  // Handovers, history ids, client threads and races.
+  ...['an undisturbed handover', 'a successor fails', 'a connection continues under the successor'],
+  'a leader chooses between two history ids',
+  'a thread replies while the main thread stalls',
+  ...['a write on a connection that its session has left', 'a session is resumed while it closes'],
   // Rot.
   'the last record of a log rots',
   'a record rots in the middle of a log',

@@ -8,7 +8,7 @@ import { dialectOf } from './apache/dialects.ts';
 import { apacheRoles } from './apache/roles.ts';
 import { hasQuota, sequenceMax, upgradesSessions, wornPath } from './features.ts';
 import type { Knobs } from './knobs.ts';
-import type { Machine, MachineKind, MachineSetup, Role } from './machine.ts';
+import type { ClientConnection, Machine, MachineKind, MachineSetup, Role } from './machine.ts';
 import { digestOf, wardenId } from './model/access.ts';
 
 /** Settings that a simulation may change; the rest is drawn or fixed. */
@@ -23,13 +23,29 @@ export const memberKindWith = (settings: MemberSettings): MachineKind => ({
 
 export const memberKind: MachineKind = memberKindWith({});
 
+/** For random runs, each process has its own seed. With one for all, every leader would draw the same history id. */
+export const reseededMemberKind: MachineKind = {
+  ...memberKind,
+  create: (setup) =>
+    new MemberMachine(setup, {}, Math.imul(setup.seed, 0x9e3779b1) ^ (setup.sid << 24) ^ setup.startedAt),
+};
+
 class MemberMachine implements Machine {
   readonly #member: Member;
 
-  constructor({ sid, seed, startedAt, knobs, host, recovered, ...setup }: MachineSetup, settings: MemberSettings) {
+  constructor(
+    { sid, seed, startedAt, knobs, host, recovered, ...setup }: MachineSetup,
+    settings: MemberSettings,
+    ownSeed = seed,
+  ) {
     const { reconfigEnabled = knobs.reconfigs > 0 } = settings;
     // The simulation does not cover permissions to reconfigure: everybody may.
-    const options = { ...replicaOptions(sid, seed, startedAt, knobs), reconfigEnabled, skipAcl: reconfigEnabled };
+    const options = {
+      ...replicaOptions(sid, seed, startedAt, knobs),
+      seed: ownSeed,
+      reconfigEnabled,
+      skipAcl: reconfigEnabled,
+    };
     const ensemble = { ...ensembleOptions({ sid, knobs, ...setup }), ...settings, reconfigEnabled };
     if (knobs.sequencesLeft > 0) addWornNode(recovered.state, knobs.sequencesLeft);
     const dialect = dialectOf(knobs, sid);
@@ -85,6 +101,9 @@ class MemberMachine implements Machine {
   }
   get sessions(): readonly bigint[] {
     return [...this.#member.inspect().sessions.values()].map(({ id }) => id);
+  }
+  get connections(): readonly ClientConnection[] {
+    return [...this.#member.inspect().connections.values()];
   }
   get cacheSource(): Machine['cacheSource'] {
     return this.#member.cacheSource;

@@ -4,10 +4,12 @@
 import { Cluster } from './cluster.ts';
 import { keepCore } from './liveness.ts';
 import { Crowd } from './crowd.ts';
+import { Drills } from './drills/drills.ts';
 import { strike } from './faults.ts';
 import { comeTogether, finalChecks } from './final-checks.ts';
 import type { MachineKind } from './machine.ts';
 import type { Mark } from './marks.ts';
+import { Monitors } from './monitors.ts';
 import type { SimNode } from './node.ts';
 import { Agenda, drawPlan, isFault } from './plan.ts';
 import type { Due, FaultKind } from './plan.ts';
@@ -74,6 +76,7 @@ class RandomRun {
   readonly #random: Random;
   readonly #agenda: Agenda;
   readonly #crowd: Crowd;
+  readonly #monitors: Monitors;
   readonly #steps: Told[] = [];
   #diskOperations: readonly number[] = [];
   readonly #struck = new Map<FaultKind, number>();
@@ -84,17 +87,20 @@ class RandomRun {
     this.#random = random;
     this.#knobs = knobs(drawRunKnobs(random.stream('knobs'), tier));
     const { delayMaxMs, events } = this.#knobs;
+    const drills = new Drills(this.#knobs.drill, random.stream('drill'));
     this.#cluster = new Cluster({
       kind,
       seed,
       knobs: this.#knobs,
-      scheduler: (stream) => drawScheduler(stream, delayMaxMs, events * 2),
+      scheduler: (stream) => drills.pace(drawScheduler(stream, delayMaxMs, events * 2)),
       ...(note && { note }),
     });
     // In a long run, clients pile up more requests while there is no leader.
     if (tier === 'long') this.#cluster.auditor.ghost.counterSlack *= 10;
     const plan = drawPlan(random.stream('plan'), this.#knobs);
     this.#agenda = new Agenda(only === undefined ? plan : plan.filter(({ id }) => only.has(id)));
+    this.#monitors = new Monitors(this.#cluster);
+    drills.run(this.#cluster);
     this.#crowd = new Crowd(this.#cluster, this.#knobs, random.stream('crowd'));
     this.#markEnsemble();
   }
@@ -120,6 +126,7 @@ class RandomRun {
     if (!isBroken() && core > 0) keepCore(cluster, this.#random.stream('core'), this.#crowd);
     if (!isBroken()) comeTogether(cluster, this.#crowd);
     if (!isBroken()) finalChecks(cluster, this.#crowd, this.#knobs.idle > 0);
+    if (!isBroken()) this.#monitors.finish();
     return this.#report();
   }
 

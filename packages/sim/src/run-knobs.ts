@@ -2,6 +2,7 @@
 // there at all. A feature that is always on hides the faults that show without it.
 
 import { drawMixed } from './apache/dialects.ts';
+import { drawDrill } from './drills/drills.ts';
 import { drawFeatures } from './features.ts';
 import type { Features } from './features.ts';
 import { plainKnobs } from './knobs.ts';
@@ -18,6 +19,8 @@ export interface RunKnobs extends Knobs {
   readonly endAt: number;
   /** 1: nothing is done to the ensemble before all clients have found a server. */
   readonly calm: number;
+  /** The run begins with a drill. 1: first epochs; 2: handovers; 3: caches of client threads; 4: races; 0: none. */
+  readonly drill: number;
   /** Clients with one request at a time. */
   readonly clients: number;
   /** Clients with many requests at once, watches, and nodes of their own. */
@@ -45,6 +48,7 @@ export const plainRunKnobs: RunKnobs = {
   events: 300,
   endAt: 0,
   calm: 1,
+  drill: 0,
   clients: 1,
   visitors: 0,
   writer: 0,
@@ -63,12 +67,12 @@ export function drawRunKnobs(random: Random, tier: Tier): RunKnobs {
   const sometimes = (percent: number): number => (random.chance(percent) ? 1 : 0);
   const voters = random.pick(sizes);
   const reconfigs = random.chance(20) ? random.between(1, 4) : 0;
+  const mixed = drawMixed(random.stream('apache'), voters);
   const spare = 7 - voters;
   return {
     ...drawLimits(random),
     ...drawFeatures(random.stream('features')),
     voters,
-    threads: 0,
     observers: Math.min(spare, random.chance(15) ? random.between(1, 2) : 0),
     reconfigs,
     joiners: reconfigs === 0 ? 0 : Math.min(spare, random.between(0, voters > 3 ? 1 : 2)),
@@ -87,7 +91,8 @@ export function drawRunKnobs(random: Random, tier: Tier): RunKnobs {
     idle: sometimes(25),
     crashServer: 0,
     crashAt: 0,
-    ...drawMixed(random.stream('apache'), voters),
+    ...mixed,
+    ...drawDrill(random.stream('drill'), mixed.apache > 0, tier === 'small'),
   };
 }
 

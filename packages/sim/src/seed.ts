@@ -2,7 +2,7 @@
 
 import { fitMixed } from './apache/dialects.ts';
 import { formatKnobs, parseKnobs } from './knobs.ts';
-import { memberKind } from './member-machine.ts';
+import { reseededMemberKind } from './member-machine.ts';
 import { randomRun } from './random-run.ts';
 import type { RunReport } from './random-run.ts';
 import { Random } from './random.ts';
@@ -23,7 +23,7 @@ export interface SeedOptions {
 
 export function runSeed(seed: number, { tier = 'small', knobs = '', only, note }: SeedOptions = {}): RunReport {
   return randomRun({
-    kind: memberKind,
+    kind: reseededMemberKind,
     seed,
     tier,
     knobs: (drawn) => force(knobs, drawn),

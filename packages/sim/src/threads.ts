@@ -3,12 +3,18 @@
 
 import { ClientThread, ThreadHub, Versions } from '@corral/core';
 import type { InputBody, Moment, Served, ThreadChannel } from '@corral/core';
-import { Numbers } from './ends.ts';
+import { ClientEnd, Numbers } from './ends.ts';
 import type { EndOwner } from './ends.ts';
+import type { Machine } from './machine.ts';
 import type { Random } from './random.ts';
 import type { World } from './world.ts';
 
+const leaseMsMax = 200;
+
 export interface MainThread extends EndOwner {
+  readonly sid: number;
+  readonly isPaused: boolean;
+  readonly machine: Machine | undefined;
   moment(): Moment;
   /** Runs a task now, or when the pause is over. */
   whenRunning(task: () => void): void;
@@ -40,6 +46,8 @@ class SimThread implements EndOwner {
   readonly #channel: ThreadChannel;
   readonly #served = new Map<number, Served>();
   #serial = 0;
+  /** When the main thread last read a batch of this thread, on the server's clock. */
+  #heardAt = 0;
 
   constructor(world: World, main: MainThread, hub: ThreadHub, random: Random) {
     this.#world = world;
@@ -47,7 +55,7 @@ class SimThread implements EndOwner {
     this.#random = random;
     this.#thread = new ClientThread({
       post: {
-        send: this.#lane((batch) => main.whenRunning(() => this.#channel.read(batch))),
+        send: this.#lane((batch) => main.whenRunning(() => this.#toMain(batch))),
         soon: (task) => this.#after(random.below(2), task),
       },
       versions: hub.versions,
@@ -88,9 +96,32 @@ class SimThread implements EndOwner {
     if (!this.isAlive || !('connection' in input)) return;
     if (input.kind === 'opened') return this.#open(input);
     const client = this.#served.get(input.connection)!;
-    if (input.kind === 'received') this.#thread.received(client, input.bytes, input.start, input.end);
+    if (input.kind === 'received') this.#receive(client, input);
     else if (input.kind === 'drained') this.#thread.drained(client);
     else this.#thread.closed(client);
+  }
+
+  #toMain(batch: Uint8Array): void {
+    this.#heardAt = this.#main.moment().now;
+    this.#channel.read(batch);
+  }
+
+  /** Invariant 56: a thread replies by itself only while the main thread is responsive and would reply, too. */
+  #receive(client: Served, { bytes, start, end }: InputBody & { readonly kind: 'received' }): void {
+    const { link } = client;
+    if (!(link instanceof ClientEnd)) throw new TypeError('a simulated thread needs a simulated socket');
+    const before = link.bytesSent;
+    this.#thread.received(client, bytes, start, end);
+    if (link.bytesSent === before) return;
+    const { ghost } = this.#world.auditor;
+    const { sid, machine, isPaused } = this.#main;
+    const fail = (when: string): void => ghost.fail(56, 'thread lease', `a thread of ${sid} replies ${when}`);
+    const silentMs = this.#main.moment().now - this.#heardAt;
+    const leaseMs = Math.min(leaseMsMax, this.#world.knobs.tickMs / 2);
+    ghost.mark('a thread replies while the main thread stalls', isPaused);
+    if (silentMs > leaseMs) fail(`${silentMs} ms after the main thread last heard it; the limit is ${leaseMs}`);
+    if (machine?.cacheSource === undefined || !(machine.isServing || machine.isReadOnly === true))
+      fail('while its server allows no cached read');
   }
 
   #open(opened: InputBody & { readonly kind: 'opened' }): void {

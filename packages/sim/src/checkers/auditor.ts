@@ -24,6 +24,7 @@ const nowhere = { session: ignore, acl: ignore, node: ignore };
 export class Auditor {
   readonly ghost: Ghost;
   readonly wire: WireAuditor;
+  afterStep: ((sid: number, machine: Machine) => void) | undefined;
   readonly #disks = new Map<number, SimDisk>();
   readonly #knownSnapshots = new Map<number, Set<number>>();
   /** Epoch files as they were last seen. */
@@ -141,6 +142,7 @@ export class Auditor {
     if (applied !== view.applied) state.applied(this.ghost, view, applied, machine.digest);
     const { electsBy } = machine;
     if (electsBy !== undefined) configs.checkElectorate(this.ghost, view, electsBy);
+    this.afterStep?.(sid, machine);
   }
 
   appending(sid: number, bytes: Uint8Array): void {

@@ -29,6 +29,7 @@ const logPrefix = `${dataDir}/log.`;
 const snapshotPrefix = `${dataDir}/snapshot.`;
 const acceptedFile = `${dataDir}/acceptedEpoch`;
 const currentFile = `${dataDir}/currentEpoch`;
+const historyIdFile = `${dataDir}/historyId`;
 const rosterFile = `${dataDir}/roster`;
 const headerBytes = 16;
 const prefixBytes = 12;
@@ -97,6 +98,12 @@ export class DurableHistory {
   get sessionKey(): string {
     const file = this.#disk.durableNames.get(rosterFile);
     return file === undefined ? '' : decodeText(file.durable, 0, file.safeSize).split(' ')[0];
+  }
+
+  /** 0: none. Negative: accepted. Positive: final. */
+  get historyId(): number {
+    const file = this.#disk.durableNames.get(historyIdFile);
+    return file === undefined ? 0 : Number(decodeText(file.durable, 0, file.safeSize)) || 0;
   }
 
   // Changes of the disk.

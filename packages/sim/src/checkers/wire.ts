@@ -18,6 +18,17 @@ import { toldToCut } from './state.ts';
 
 const ignore = (): undefined => undefined;
 
+/** A packet between a leader and a learner. Its data is valid only during the call of a listener. */
+export interface SentPacket {
+  readonly name: PacketName;
+  readonly packet: QuorumPacket;
+  readonly isFromLeader: boolean;
+  readonly connection: number;
+  readonly leader: ServerView;
+  readonly learner: ServerView;
+  readonly epoch: number;
+}
+
 export class WireAuditor implements NetworkWatcher {
   readonly ghost: Ghost;
   readonly #disks: ReadonlyMap<number, SimDisk>;
@@ -25,6 +36,7 @@ export class WireAuditor implements NetworkWatcher {
   readonly packets = new Map<PacketName, number>();
   /** Hears of each packet between a learner and its leader. */
   sent: ((name: PacketName, near: readonly [from: number, to: number]) => void) | undefined;
+  readonly listeners = new Set<(sent: SentPacket) => void>();
   /** The last notification that each server has sent. */
   readonly votes = new Map<number, Notification>();
   /** By connection. */
@@ -52,16 +64,22 @@ export class WireAuditor implements NetworkWatcher {
     const leader = this.ghost.server(connection.acceptor);
     const learning = new Learning(this.ghost, learner, this.#disks.get(learner.sid)!);
     this.#learning.set(connection.id, learning);
+    const notify = (packet: QuorumPacket, name: PacketName, isFromLeader: boolean): void => {
+      const sent = { name, packet, isFromLeader, connection: connection.id, leader, learner, epoch: learning.epoch };
+      for (const listener of this.listeners) listener(sent);
+    };
     const fromLearner = (packet: QuorumPacket, name: PacketName): void => {
       this.#count(name, learner.sid, leader.sid);
       learning.fromLearner(packet);
       this.#fromLearner(learner, leader, learning, packet, name);
+      notify(packet, name, false);
     };
     const fromLeader = (packet: QuorumPacket, name: PacketName, end: number): void => {
       this.#count(name, leader.sid, learner.sid);
       if (name === 'trunc' || name === 'snap') toldToCut(this.ghost, learner, learning.epoch);
       this.#fromLeader(leader, learning, packet, name, end);
       learning.fromLeader(name, packet);
+      notify(packet, name, true);
     };
     return {
       toAcceptor: new QuorumTap({ packet: fromLearner, notification: ignore }),

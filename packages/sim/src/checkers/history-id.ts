@@ -1,0 +1,127 @@
+// Invariant 54: an ensemble agrees on one history id. Two final ids need many faults in a row, so each step of the agreement
+// is checked: what a promise reports, what a leader may choose, what is durable before an ACK, and when an id becomes final.
+
+import { readAckEpoch, readHistoryId } from '@corral/protocol';
+import type { PacketName, QuorumPacket } from '@corral/protocol';
+import { counterOfZxid } from './ghost.ts';
+import type { Ghost, ServerView } from './ghost.ts';
+import type { SentPacket } from './wire.ts';
+
+/** A server's id (0: none; negative: accepted; positive: final) and its current epoch. */
+interface Claim {
+  readonly sid: number;
+  readonly id: number;
+  readonly epoch: number;
+}
+
+/** The agreement in one epoch of one leader. */
+interface Round {
+  /** The leader's comes first. */
+  readonly claims: Claim[];
+  readonly acceptors: Set<number>;
+  id: number;
+}
+
+const steps = new Set<PacketName>(['leaderInfo', 'ackEpoch', 'historyId', 'newLeader']);
+/** In a historyId packet: the id is final. */
+const finalFlag = 1;
+
+export class HistoryIdChecker {
+  readonly #ghost: Ghost;
+  /** During a reconfiguration, servers may differ on what a quorum is. */
+  readonly #hasFixedVoters: boolean;
+  readonly #rounds = new Map<string, Round>();
+  readonly #entries = new Map<number, Claim>();
+  #final = 0;
+
+  constructor(ghost: Ghost, hasFixedVoters: boolean) {
+    this.#ghost = ghost;
+    this.#hasFixedVoters = hasFixedVoters;
+  }
+
+  sent({ name, packet, leader, learner, epoch }: SentPacket): void {
+    const isEpochAck = name === 'ack' && counterOfZxid(packet.zxid) === 0;
+    if (!isEpochAck && !steps.has(name)) return;
+    if (leader.isForeign === true || learner.isForeign === true || this.#ghost.apache.has(leader.sid)) return;
+    const round = this.#round(leader, epoch);
+    if (name === 'ackEpoch') this.#promised(round, learner, packet);
+    else if (name === 'newLeader') this.#chosen(round, leader.history.historyId);
+    else if (isEpochAck) this.#acknowledged(round, learner);
+    else if (name === 'historyId' && packet.data?.[0] === finalFlag) this.#finalized(leader.sid, packet.zxid);
+    if (isEpochAck || name === 'newLeader') this.#checkEntry(round, isEpochAck ? learner.sid : leader.sid, epoch);
+    this.checkDisk(leader);
+    this.checkDisk(learner);
+  }
+
+  /** A server's current epoch has become durable. */
+  entered({ sid, history }: ServerView, epoch: number): void {
+    this.#entries.set(sid, { sid, id: history.historyId, epoch });
+  }
+
+  /** The id is durable before the epoch, or a crash between the two would give an old id the rank of the new epoch. */
+  #checkEntry({ id }: Round, sid: number, epoch: number): void {
+    const entry = this.#entries.get(sid);
+    if (id === 0 || entry?.epoch !== epoch || Math.abs(entry.id) === id || this.#ghost.apache.has(sid)) return;
+    this.#fail(`${sid} entered epoch ${epoch} with id ${entry.id} on disk instead of ${id}`);
+  }
+
+  checkDisk({ sid, history }: ServerView): void {
+    this.#finalized(sid, history.historyId);
+  }
+
+  /** An id is final only after a quorum has accepted it in one epoch, and no other id ever is. */
+  #finalized(sid: number, id: number): void {
+    if (id <= 0 || id === this.#final) return;
+    if (this.#final !== 0) return this.#fail(`${sid} has the final id ${id}, but ${this.#final} was final before`);
+    this.#final = id;
+    const isAgreed = [...this.#rounds.values()].some((one) => one.id === id && this.#isQuorum(one.acceptors));
+    if (!isAgreed) this.#fail(`${sid} has the final id ${id}, which no quorum has accepted`);
+  }
+
+  #round({ sid, history }: ServerView, epoch: number): Round {
+    const key = `${epoch} ${sid}`;
+    const own = { sid, id: history.historyId, epoch: history.currentEpoch };
+    if (!this.#rounds.has(key)) this.#rounds.set(key, { claims: [own], acceptors: new Set([sid]), id: 0 });
+    return this.#rounds.get(key)!;
+  }
+
+  #promised(round: Round, { sid, history, isAmnesic, isDamaged }: ServerView, { data, zxid }: QuorumPacket): void {
+    const id = readHistoryId(data) ?? 0;
+    round.claims.push({ sid, id, epoch: readAckEpoch(data) ?? -1 });
+    // A directory without a history has no id, whatever its file says.
+    if (id === history.historyId || isAmnesic || isDamaged || zxid < 0) return;
+    this.#fail(`${sid} sends id ${id} in ACKEPOCH, with ${history.historyId} on disk`);
+  }
+
+  /** Which promises had arrived is not known, so any quorum of those that were sent may justify the choice. */
+  #chosen(round: Round, onDisk: number): void {
+    if (round.id !== 0 || onDisk === 0) return;
+    const id = (round.id = Math.abs(onDisk));
+    const { claims } = round;
+    const rank = (claim: Claim): number => (claim.id > 0 ? Infinity : claim.epoch);
+    const best = Math.max(...claims.filter((claim) => Math.abs(claim.id) === id).map(rank));
+    const yielding = new Set(claims.filter((claim) => claim.id === 0 || rank(claim) <= best).map(({ sid }) => sid));
+    // Only a quorum of Corral servers shows that there is no id yet.
+    if (best === -Infinity) for (const sid of this.#ghost.apache) yielding.delete(sid);
+    const hasRival = claims.some((claim) => claim.id < 0 && claim.id !== -id);
+    this.#ghost.mark('a leader chooses between two history ids', hasRival);
+    if (yielding.has(claims[0].sid) && this.#isQuorum(yielding)) return;
+    const facts = claims.map((claim) => `${claim.sid} has ${claim.id} in epoch ${claim.epoch}`).join(', ');
+    this.#fail(`${claims[0].sid} chooses id ${id}, although ${facts}`);
+  }
+
+  #acknowledged({ id, acceptors }: Round, { sid, history }: ServerView): void {
+    if (id === 0 || this.#ghost.apache.has(sid)) return;
+    acceptors.add(sid);
+    if (Math.abs(history.historyId) !== id)
+      this.#fail(`${sid} acknowledges NEWLEADER with id ${history.historyId} on disk; its leader has ${id}`);
+  }
+
+  #isQuorum(sids: ReadonlySet<number>): boolean {
+    return !this.#hasFixedVoters || this.#ghost.isQuorum(sids);
+  }
+
+  #fail(facts: string): void {
+    this.#ghost.fail(54, 'history id', facts);
+  }
+}

@@ -1,0 +1,143 @@
+// The tools of a drill: probes, their requests, and waiting. Everything that probes receive is compared with the model.
+
+import type { SentPacket } from '../checkers/wire.ts';
+import type { Cluster } from '../cluster.ts';
+import { plainKnobs } from '../knobs.ts';
+import { audit } from '../model/audit.ts';
+import { drawWrite } from '../model/draw.ts';
+import type { Question } from '../model/questions.ts';
+import type { SimNode } from '../node.ts';
+import type { Random } from '../random.ts';
+import { Probe } from './probe.ts';
+
+/** No other client uses these nodes. */
+export const root = '/d';
+export const leaves = ['/d/a', '/d/b'] as const;
+export const paths = [root, ...leaves] as const;
+export const setRoot: Question = { kind: 'set', path: root, value: 'set', version: -1 };
+
+const firstId = 110;
+const sessionMs = 10_000;
+const replyMsMax = 1500;
+const electionMs = 10_000;
+
+export class Drill {
+  readonly cluster: Cluster;
+  readonly random: Random;
+  readonly #probes: Probe[] = [];
+
+  constructor(cluster: Cluster, random: Random) {
+    this.cluster = cluster;
+    this.random = random;
+  }
+
+  /** Whether all members are Corral servers, whose epochs end only when the drill ends them. */
+  get isSteady(): boolean {
+    const { apache, counterMax } = this.cluster.knobs;
+    return apache === 0 && counterMax === plainKnobs.counterMax;
+  }
+
+  /** Servers that are yet to join take no part. */
+  get members(): SimNode[] {
+    return [...this.cluster.config.members.keys()].map((sid) => this.cluster.node(sid));
+  }
+
+  /** The leader, if all members serve in its epoch. */
+  get leader(): SimNode | undefined {
+    const leader = this.cluster.leaders.at(0);
+    const epoch = leader?.process?.machine?.epoch;
+    const follows = ({ process }: SimNode): boolean =>
+      process?.machine?.isServing === true && process.machine.epoch === epoch;
+    return leader !== undefined && this.members.every(follows) ? leader : undefined;
+  }
+
+  /** Ends all faults and waits for a leader. */
+  heal(): void {
+    this.cluster.heal();
+    for (const node of this.members) {
+      node.process?.releaseDisk();
+      node.start();
+    }
+    this.cluster.runUntil(() => this.leader !== undefined, electionMs);
+  }
+
+  /** Opens a new session. */
+  connect(node = this.random.pick(this.members), timeoutMs = sessionMs): Probe {
+    const probe = new Probe(this.cluster, firstId + this.#probes.length, [node.sid], timeoutMs);
+    this.#probes.push(probe);
+    probe.start();
+    return probe;
+  }
+
+  /** Resumes a session at any server, and leaves the old connection open. Both count xids from 1, so only one may write. */
+  resume(old: Probe): Probe {
+    const probe = this.connect();
+    probe.takeSession(old);
+    return probe;
+  }
+
+  drawWrite(path = this.random.pick(leaves)): Question {
+    const { random } = this;
+    // Runs with reconfigurations skip all access checks.
+    if (this.cluster.knobs.reconfigs === 0 && random.chance(10))
+      return { kind: 'setAcl', path, isPrivate: random.chance(50), version: -1 };
+    return random.chance(25) ? setRoot : { ...drawWrite(random, false), path };
+  }
+
+  drawRead(watch: boolean): Question {
+    return { kind: this.random.pick(['get', 'exists', 'children'] as const), path: this.random.pick(paths), watch };
+  }
+
+  /** Runs until such a packet is sent; undefined when none is in time. */
+  awaitPacket(matches: (sent: SentPacket) => boolean, ms: number): SentPacket | undefined {
+    const { listeners } = this.cluster.auditor.wire;
+    let found: SentPacket | undefined;
+    const listener = (sent: SentPacket): void => {
+      if (found === undefined && matches(sent)) found = sent;
+    };
+    listeners.add(listener);
+    this.cluster.runUntil(() => found !== undefined, ms);
+    listeners.delete(listener);
+    return found;
+  }
+
+  /** Breaks the connections between a server and its peers. Packets in transit are lost. */
+  disconnect({ sid }: SimNode): void {
+    for (const other of this.members) this.cluster.network.reset(sid, other.sid);
+  }
+
+  /** Waits for all replies. A healthy ensemble answers each request or closes its connection (57). */
+  settle(): void {
+    const epoch = (): number | undefined => this.leader?.process?.machine?.epoch;
+    const waiting = (): Probe | undefined => this.#probes.find(({ isSettled }) => !isSettled);
+    const before = epoch();
+    if (this.cluster.runUntil(() => waiting() === undefined, replyMsMax)) return;
+    if (!this.isSteady || before === undefined || epoch() !== before) return;
+    const facts = `${waiting()?.user} has an open connection and no reply after ${replyMsMax} ms`;
+    this.cluster.auditor.ghost.fail(57, 'no request is dropped', facts);
+  }
+
+  /** Once a session was resumed, a write on its old connection is refused (58). */
+  expectFenced(old: Probe, resumed: Probe): void {
+    if (resumed.connections.length === 0 || resumed.session !== old.session || !old.isConnected) return;
+    const { ghost } = this.cluster.auditor;
+    const value = `late write of ${old.user}`;
+    ghost.mark('a write on a connection that its session has left');
+    old.ask({ kind: 'set', path: root, value, version: -1 });
+    this.settle();
+    // The server may close the connection instead of replying, so only the tree shows the outcome.
+    if (this.members.some(({ process }) => process?.machine?.read(root) === value))
+      ghost.fail(58, 'one owner', `${old.user} writes at ${old.server} after its session moved to ${resumed.server}`);
+  }
+
+  /** Closes all connections. The sessions expire later. */
+  dismiss(): void {
+    for (const probe of this.#probes) probe.stop();
+  }
+
+  finish(): void {
+    const { auditor, knobs, violation } = this.cluster;
+    this.dismiss();
+    if (violation === undefined) audit(auditor.ghost, this.#probes, sessionMs, knobs);
+  }
+}

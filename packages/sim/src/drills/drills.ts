@@ -1,0 +1,68 @@
+// Some random runs begin with a drill: a random workload for one mechanism, before the plan and its clients start. Networks and
+// disks are fast meanwhile and there are no other faults, so a drill can also demand that something succeeds.
+
+import type { Cluster } from '../cluster.ts';
+import type { Random } from '../random.ts';
+import { uniformScheduler } from '../scheduler.ts';
+import type { Scheduler } from '../scheduler.ts';
+import { exerciseCaches } from './caches.ts';
+import { Drill, root } from './drill.ts';
+import { interruptFirstEpochs } from './first-epochs.ts';
+import { handOverRepeatedly } from './handovers.ts';
+import { provokeRaces } from './races.ts';
+
+/** The knob `drill` counts them from 1. */
+const workloads = [
+  { run: interruptFirstEpochs, percent: 4 },
+  { run: handOverRepeatedly, percent: 4 },
+  { run: exerciseCaches, percent: 3 },
+  { run: provokeRaces, percent: 2 },
+];
+const lots = workloads.flatMap(({ percent }, index) => Array<number>(percent).fill(index + 1));
+const delayMaxMs = 2;
+
+/** Pays for a long drill. */
+const shortPlan = { events: 100, visitors: 0, writer: 0, idle: 0 };
+
+type Drawn = { readonly drill: number; readonly threads: number } & Partial<typeof shortPlan>;
+
+/** `isMixed`: there are Apache members, beside which the history id has rules of its own. */
+export function drawDrill(random: Random, isMixed: boolean, isSmall: boolean): Drawn {
+  const drill = lots.at(random.below(100)) ?? (isMixed && random.chance(25) ? 1 : 0);
+  const hasThreads = drill === 0 ? random.chance(2) : workloads[drill - 1].run === exerciseCaches || random.chance(10);
+  return { drill, threads: hasThreads ? random.between(1, 2) : 0, ...(drill > 1 && isSmall && shortPlan) };
+}
+
+export class Drills {
+  readonly #number: number;
+  readonly #random: Random;
+  #fast: Scheduler | undefined;
+
+  /** `number`: 0 for no drill. */
+  constructor(number: number, random: Random) {
+    this.#number = number;
+    this.#random = random;
+  }
+
+  /** A scheduler that is fast during the drill, and `usual` after it. */
+  pace(usual: Scheduler): Scheduler {
+    if (this.#number === 0) return usual;
+    return { ...usual, delay: (actor, activity) => (this.#fast ?? usual).delay(actor, activity) };
+  }
+
+  run(cluster: Cluster): void {
+    if (this.#number === 0) return;
+    const { run } = workloads[this.#number - 1];
+    const drill = new Drill(cluster, this.#random);
+    this.#fast = uniformScheduler(this.#random.stream('delays'), delayMaxMs);
+    if (run !== interruptFirstEpochs) {
+      drill.heal();
+      drill.connect().ask({ kind: 'create', path: root, value: 'drill', mode: 'persistent' });
+      drill.settle();
+    }
+    run(drill);
+    drill.finish();
+    this.#fast = undefined;
+    cluster.note('the drill is over');
+  }
+}

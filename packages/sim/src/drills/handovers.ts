@@ -1,0 +1,140 @@
+// Handovers while clients write, watch, connect and move: first undisturbed ones, which no client may notice, then some in which
+// the successor or another server fails.
+
+import { readHandOver } from '@corral/protocol';
+import type { SimNode } from '../node.ts';
+import { root } from './drill.ts';
+import type { Drill } from './drill.ts';
+import type { Probe } from './probe.ts';
+
+/** Requests are spread over this time, which covers an undisturbed handover. */
+const busyMs = 40;
+const stepMs = 400;
+/** The packet at which a server fails; undefined for the one that names the successor. */
+const moments = [undefined, undefined, 'followerInfo', 'ackEpoch', 'newLeader', 'upToDate'] as const;
+
+export function handOverRepeatedly(drill: Drill): void {
+  const calm = drill.random.pick([1, 1, 2]);
+  for (let round = 0; round < 4; round++) handOver(drill, round < calm);
+}
+
+function handOver(drill: Drill, isCalm: boolean): void {
+  const { cluster, random } = drill;
+  const staying = random
+    .shuffle(drill.members)
+    .slice(0, 3)
+    .map((node) => drill.connect(node));
+  const old = drill.connect();
+  for (const probe of staying)
+    probe.ask(random.chance(50) ? { kind: 'watch', path: root, isRecursive: true } : drill.drawRead(true));
+  drill.settle();
+  const { leader } = drill;
+  if (leader === undefined || cluster.violation !== undefined) return;
+  const resumed = drill.resume(old);
+  if (random.chance(50)) drill.settle();
+  // A write in flight makes the leader wait, which would hide that it does not wait for a sync.
+  if (random.chance(20)) for (const probe of staying) probe.ask({ kind: 'sync' });
+  else {
+    for (const probe of staying) keepBusy(drill, probe);
+    staying.push(drill.connect());
+    cluster.run(random.below(busyMs / 4));
+  }
+  cluster.note(`* ${leader.name} hands over`);
+  if (isCalm) undisturbed(drill, leader, [...staying, resumed]);
+  else if (random.chance(30)) delayed(drill, leader, staying);
+  else disturbed(drill, leader);
+  drill.heal();
+  drill.settle();
+  if (isCalm) drill.expectFenced(old, resumed);
+  for (const probe of staying) probe.ask(random.chance(50) ? drill.drawWrite() : drill.drawRead(false));
+  drill.settle();
+  drill.dismiss();
+}
+
+function keepBusy(drill: Drill, probe: Probe): void {
+  const { cluster, random } = drill;
+  for (const withinMs of [busyMs / 4, busyMs]) {
+    const question = random.chance(60) ? drill.drawWrite() : drill.drawRead(true);
+    const isSync = random.chance(20);
+    cluster.queue.after(random.below(withinMs), () => probe.ask(isSync ? { kind: 'sync' } : question));
+  }
+}
+
+/** Another server leads the next epoch, and every client stays connected (59). */
+function undisturbed(drill: Drill, leader: SimNode, probes: readonly Probe[]): void {
+  const { cluster, random } = drill;
+  const { voters, groups, localSessions, tickMs } = cluster.knobs;
+  const { ghost } = cluster.auditor;
+  const next = leader.process!.machine!.epoch + 1;
+  const stops = voters > 2 && random.chance(25);
+  leader.process!.handOver(stops ? Infinity : 10 * tickMs);
+  cluster.run(busyMs);
+  cluster.runUntil(() => ghost.established.has(next), 2 * stepMs);
+  if (stops) leader.kill();
+  drill.heal();
+  drill.settle();
+  // With weights there may be no successor, and local sessions end with their server's role.
+  if (!drill.isSteady || voters < 2 || groups > 0 || localSessions > 0) return;
+  const fail = (facts: string): void => ghost.fail(59, 'seamless handover', facts);
+  ghost.mark('an undisturbed handover');
+  if ((ghost.established.get(next) ?? leader.sid) === leader.sid)
+    fail(`no successor of ${leader.sid} leads epoch ${next}`);
+  const lost = probes.find(({ isStopped, servers }) => isStopped && !(stops && servers.includes(leader.sid)));
+  if (lost !== undefined) fail(`${lost.user} loses its connection to ${lost.servers[0]} when ${leader.sid} hands over`);
+}
+
+function disturbed(drill: Drill, leader: SimNode): void {
+  const { cluster, random, members } = drill;
+  const { syncLimitMs, tickMs } = cluster.knobs;
+  leader.process?.handOver(random.chance(50) ? 0 : tickMs);
+  let successor: number | undefined;
+  drill.awaitPacket(({ name, packet }) => {
+    if (name === 'handOver') successor = readHandOver(packet.data)?.successor;
+    return successor !== undefined;
+  }, syncLimitMs + stepMs);
+  if (successor === undefined) return cluster.run(busyMs);
+  if (random.chance(15)) return missEpochs(drill, successor);
+  const moment = random.pick(moments);
+  if (moment !== undefined) drill.awaitPacket(({ name }) => name === moment, stepMs);
+  const victim = random.chance(80) ? cluster.node(successor) : random.pick(members);
+  const fault = random.pick(['disconnect', 'disconnect', 'disconnect', 'restart', 'kill', 'pause', 'isolate'] as const);
+  cluster.note(`* ${fault} ${victim.name}`);
+  cluster.auditor.ghost.mark('a successor fails', victim.sid === successor);
+  if (fault === 'disconnect') drill.disconnect(victim);
+  else if (fault === 'pause') victim.pause();
+  else if (fault === 'isolate') cluster.network.isolate(victim.sid, 'later');
+  else victim.kill();
+  cluster.run(fault === 'disconnect' || fault === 'restart' ? busyMs : random.between(busyMs, 4 * stepMs));
+}
+
+/** One server's disk stalls while the others hand over again. */
+function missEpochs({ cluster, random, members }: Drill, successor: number): void {
+  const slow = random.pick(members.filter(({ sid }) => sid !== successor));
+  cluster.note(`* the disk of ${slow.name} stalls during further handovers`);
+  slow.process?.holdDisk();
+  for (let left = random.pick([1, 2, 2]); left > 0; left--) {
+    cluster.runUntil(() => cluster.leaders.length > 0, stepMs);
+    cluster.leaders.at(0)?.process?.handOver(0);
+    cluster.runUntil(() => cluster.leaders.length === 0, stepMs);
+  }
+}
+
+/** Requests and commits arrive around the time at which the leader stops waiting for them, or after it. */
+function delayed(drill: Drill, leader: SimNode, probes: readonly Probe[]): void {
+  const { cluster, random, members } = drill;
+  const { network, knobs } = cluster;
+  cluster.note('* disks and packets are delayed');
+  for (const { sid, process } of members) {
+    if (random.chance(80)) process?.holdDisk();
+    if (random.chance(50)) network.hold(sid, leader.sid, random.pick(['request', 'request', 'revalidate'] as const));
+    else if (random.chance(30)) network.hold(leader.sid, sid, random.pick(['commit', 'handOver'] as const));
+  }
+  for (const probe of probes) if (random.chance(70)) probe.ask(drill.drawWrite());
+  cluster.run(busyMs / 4);
+  leader.process?.handOver(0);
+  cluster.run(random.between(busyMs, stepMs));
+  network.release();
+  cluster.run(random.chance(60) ? busyMs : knobs.syncLimitMs);
+  drill.heal();
+  cluster.run(busyMs);
+}

@@ -1,0 +1,29 @@
+// A visitor with a single connection. It sends no pings, has no timeout and never reconnects, so it hides nothing that a
+// server does to its connection or its session.
+
+import { Visitor } from '../model/visitor.ts';
+import type { Answer } from '../model/visitor.ts';
+
+export class Probe extends Visitor {
+  get answers(): Answer[] {
+    return this.connections.flat().filter((item) => item.kind === 'answer');
+  }
+
+  /** The connection is closed, or the handshake and all requests are answered. */
+  get isSettled(): boolean {
+    return this.isStopped || (this.isConnected && this.isIdle);
+  }
+
+  protected override get isWaiting(): boolean {
+    return true;
+  }
+
+  protected override expectAnswer(): void {
+    // The drill decides when a reply is overdue.
+  }
+
+  protected override lost(): void {
+    super.lost();
+    this.isStopped = true;
+  }
+}
