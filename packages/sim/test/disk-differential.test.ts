@@ -58,7 +58,7 @@ class Pair {
         hex(files.read(`${logDir}/${name}`, 0, files.size(`${logDir}/${name}`)));
       // One of these files holds a path, which differs in its directory only.
       const directory = hex(encodeText(logDir));
-      return Object.fromEntries(names.map((name) => [name, contentOf(name).replace(directory, '')]));
+      return Object.fromEntries(names.map((name) => [name, contentOf(name).replaceAll(directory, '')]));
     });
   }
 }

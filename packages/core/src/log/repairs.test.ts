@@ -12,7 +12,7 @@ function rewritten(end: number, tail: Uint8Array): number[][] {
   const write = vi.spyOn(files.disk, 'write');
   const repairs = new Repairs(files, { snapDir: '/data', logDir: '/data' });
   repairs.confirmLastBatch(log, end);
-  repairs.settle();
+  repairs.settle(true);
   return write.mock.calls.map(([, offset, bytes]) => [offset, offset + bytes.length]);
 }
 

@@ -2,14 +2,15 @@
 // that cannot start, ones that never come together.
 
 import { expect, it } from 'vitest';
-import { SimClient } from '../clients.ts';
 import { Cluster } from '../cluster.ts';
+import { Crowd } from '../crowd.ts';
 import { keepCore } from '../liveness.ts';
 import { plainKnobs } from '../knobs.ts';
 import type { Machine, MachineKind, MachineSetup } from '../machine.ts';
 import { memberKind } from '../member-machine.ts';
 import { randomRun } from '../random-run.ts';
 import { Random } from '../random.ts';
+import { plainRunKnobs } from '../run-knobs.ts';
 
 /** Servers that look for a leader for ever, or do something else at their start. */
 const idleKind = (starts: (setup: MachineSetup) => void = () => undefined): MachineKind => ({
@@ -62,7 +63,11 @@ it.each([3, 2])('42 is broken when a server of %i finds damage that nobody has d
 });
 
 it('43 is broken when a healed ensemble does not come together', () => {
-  const { verdict, message } = randomRun({ kind: idleKind(), seed: 1, knobs: (drawn) => ({ ...drawn, observers: 0 }) });
+  const { verdict, message } = randomRun({
+    kind: idleKind(),
+    seed: 1,
+    knobs: (drawn) => ({ ...drawn, observers: 0, core: 0, drill: 0 }),
+  });
   expect(verdict).toBe('liveness');
   expect(message).toContain('60000 ms after everything was healed: A looking epoch 0');
 });
@@ -70,20 +75,18 @@ it('43 is broken when a healed ensemble does not come together', () => {
 it('44 is broken when a whole and connected majority carries out no write', () => {
   const cluster = new Cluster({ kind: idleKind() });
   cluster.startAll();
-  const client = new SimClient(cluster, 1, [1, 2, 3], 8000);
-  client.start();
-  keepCore(cluster, new Random(1), [client]);
+  const crowd = new Crowd(cluster, plainRunKnobs, new Random(1));
+  keepCore(cluster, new Random(1), crowd);
   expect(cluster.violation?.invariant).toBe(44);
 });
 
 it('44 is not broken by servers that do', () => {
   const cluster = new Cluster({ kind: memberKind });
   cluster.startAll();
-  const client = new SimClient(cluster, 1, [1, 2, 3], 8000);
-  client.start();
-  keepCore(cluster, new Random(1), [client]);
+  const crowd = new Crowd(cluster, plainRunKnobs, new Random(1));
+  keepCore(cluster, new Random(1), crowd);
   expect(cluster.violation).toBeUndefined();
-  expect(client.history.map(({ op }) => op.kind)).toContain('set');
+  expect(crowd.clients[0].history.at(-1)?.outcome).toMatch(/ok|refused/);
 });
 
 it('35 is broken when a session that nobody uses stays', () => {
@@ -91,6 +94,6 @@ it('35 is broken when a session that nobody uses stays', () => {
     ...memberKind,
     create: (setup) => Object.defineProperty(memberKind.create(setup), 'sessions', { get: () => [7n] }),
   };
-  const verdicts = [1, 2, 3, 4, 5, 6].map((seed) => randomRun({ kind: immortal, seed }).verdict);
-  expect(verdicts).toContain('invariant:35');
+  const { verdict } = randomRun({ kind: immortal, seed: 1, knobs: () => ({ ...plainRunKnobs, idle: 1 }) });
+  expect(verdict).toBe('invariant:35');
 });
