@@ -9,12 +9,13 @@ export class SessionOwners {
   readonly #self: number;
   readonly #connections = new Map<SessionId, Connection>();
   readonly #owners: Map<SessionId, number>;
+  readonly #isSuccessor: boolean;
 
   readonly #hangUp: (connection: Connection) => void;
   /** Tells a learner that it no longer owns a session. */
   readonly #moved: (session: SessionId, from: number) => void;
 
-  /** `owners`: what the leader before knew; without, whoever comes first has a session. */
+  /** `owners`: what the leader before knew, if it has handed over to this server. */
   constructor(
     self: number,
     hangUp: (connection: Connection) => void,
@@ -25,6 +26,7 @@ export class SessionOwners {
     this.#hangUp = hangUp;
     this.#moved = moved;
     this.#owners = new Map(owners);
+    this.#isSuccessor = owners !== undefined;
   }
 
   /** Server number by session. */
@@ -45,7 +47,7 @@ export class SessionOwners {
 
   /** Goes on with a connection of the role before; false when its client has been somewhere else since. */
   keep(session: SessionId, connection: Connection): boolean {
-    if (!this.claim(session, this.#self)) return false;
+    if (this.#isSuccessor && !this.claim(session, this.#self)) return false;
     this.#connections.set(session, connection);
     return true;
   }
@@ -55,11 +57,12 @@ export class SessionOwners {
     if (this.#connections.get(session) === connection) this.#connections.delete(session);
   }
 
-  /** Whether a request that came through `server` comes from the owner; a session without one gets it now. */
+  /**
+   * Whether a request that came through `server` comes from the owner. Only a handshake makes an owner: learners keep their
+   * connections, stale ones included, even if the successor has lost the list of owners.
+   */
   claim(session: SessionId, server: number): boolean {
-    const owner = this.#owners.get(session);
-    if (owner === undefined) this.#owners.set(session, server);
-    return owner === undefined || owner === server;
+    return this.#owners.get(session) === server;
   }
 
   /** The client has moved to another server. */

@@ -45,7 +45,7 @@ function handOver(drill: Drill, isCalm: boolean): void {
   else disturbed(drill, leader);
   drill.heal();
   drill.settle();
-  if (isCalm) drill.expectFenced(old, resumed);
+  drill.expectFenced(old, resumed);
   for (const probe of staying) probe.ask(random.chance(50) ? drill.drawWrite() : drill.drawRead(false));
   drill.settle();
   drill.dismiss();
