@@ -37,7 +37,11 @@ export function loseFile(cluster: Cluster, node: SimNode, random: Random, isAfte
   node.power();
   const before = factsOf(view);
   const pattern = isInDiscovery ? /acceptedEpoch$/ : isAfterSnap ? snapshots : random.pick(kindsOfFiles);
-  const paths = [...disk.names.keys()].filter((path) => pattern.test(path));
+  // A quorum without historyId draws a new one by design: that is how an operator restores a backup.
+  const othersHaveId = [...ghost.servers.values()].every(({ history }) => history.historyId > 0);
+  const paths = [...disk.names.keys()].filter(
+    (path) => pattern.test(path) && (othersHaveId || !path.endsWith('historyId')),
+  );
   if (paths.length === 0) return `${node.name} loses its power`;
   const path = random.pick(!isAfterSnap && random.chance(50) ? paths : paths.slice(-1));
   const loss = random.pick<Loss>(['missing', 'empty', path.includes('Epoch') ? 'stale' : 'missing']);
