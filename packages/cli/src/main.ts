@@ -4,6 +4,7 @@
 import { basename } from 'node:path';
 import type { Context } from './context.ts';
 import { exitCodes } from './exit-codes.ts';
+import { withNameLookups } from './name-lookups.ts';
 import { ownCommand } from './own-command.ts';
 
 const scriptOf = (path = ''): string | undefined => /^(zkCli|zkServer)(?:\.(?:sh|js))?$/.exec(basename(path))?.[1];
@@ -12,6 +13,7 @@ const scriptOf = (path = ''): string | undefined => /^(zkCli|zkServer)(?:\.(?:sh
 const nameAt = scriptOf(process.argv[1]) === undefined && scriptOf(process.argv[2]) !== undefined ? 2 : 1;
 const calledAs = scriptOf(process.argv[nameAt]);
 const argv = [...(calledAs === 'zkCli' ? ['cli'] : []), ...process.argv.slice(nameAt + 1)];
+const isServer = argv[0] === 'server' || calledAs === 'zkServer';
 
 function processContext(): Context {
   let interruption: AbortController | null = null;
@@ -51,7 +53,7 @@ async function serve(): Promise<number> {
 }
 
 async function main(): Promise<number> {
-  if (argv[0] === 'server' || calledAs === 'zkServer') return serve();
+  if (isServer) return serve();
   // A reader that has seen enough (`corral ls -R / | head`) is not an error.
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     if (error.code === 'EPIPE') process.exit(exitCodes.ok);
@@ -72,8 +74,8 @@ if (process.pid === 1)
 
 // The single executable is CommonJS, which has no await at the top level. A command that never settles has failed.
 process.exitCode = exitCodes.failed;
-void main().then((code) => {
+void withNameLookups(isServer ? 'server' : 'command', main).then((code) => {
   // A server that was told twice to stop may have work left that nobody waits for.
-  if (argv[0] === 'server' || calledAs === 'zkServer') process.exit(code);
+  if (isServer) process.exit(code);
   process.exitCode = code;
 });

@@ -124,3 +124,5 @@ export type { RosterRecord } from './quorum/roster.ts';
 export { byteText, counted } from './wording.ts';
 export { NameResolver } from './names/resolver.ts';
 export type { NameAnswer, NameCallback } from './names/resolver.ts';
+export { lookupProgram } from './names/lookup-process.ts';
+export { systemNames } from './names/system-names.ts';
