@@ -22,16 +22,23 @@ export function readAddress(input: AddressInput): Address {
   return { endpoints: [], chroot: '', credentials: null, tls: false };
 }
 
-export function hostSource(input: AddressInput, address: Address, transport: Transport): HostSource {
-  if (typeof input === 'function') return { name: 'the address provider', list: () => ask(input) };
+/** `useTls` is called when a provider returns an address that asks for TLS. */
+export function hostSource(
+  input: AddressInput,
+  address: Address,
+  transport: Transport,
+  useTls: () => void,
+): HostSource {
+  if (typeof input === 'function') return { name: 'the address provider', list: () => ask(input, useTls) };
   const { service, endpoints } = address;
   if (service === undefined) return { name: 'the address', list: () => Promise.resolve(endpoints) };
   return { name: service, list: () => lookUp(service, transport) };
 }
 
-async function ask(provider: AddressProvider): Promise<readonly Endpoint[]> {
-  const { endpoints, chroot, credentials } = parseAddress(await provider());
+async function ask(provider: AddressProvider, useTls: () => void): Promise<readonly Endpoint[]> {
+  const { endpoints, chroot, credentials, tls } = parseAddress(await provider());
   if (chroot !== '' || credentials !== null) throw new TypeError('an address provider returns hosts and ports only');
+  if (tls) useTls();
   return endpoints;
 }
 

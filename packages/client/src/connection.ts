@@ -130,8 +130,8 @@ export class Connection {
     this.#tracer = parts.tracer;
     this.#sasl = parts.sasl;
     this.#attemptTimeoutMs = parts.options.attemptTimeoutMs;
-    this.#hosts = new HostRound(parts.hosts, parts.transport, () => parts.clock.random());
-    this.#probed = new HostRound(parts.hosts, parts.transport, () => parts.clock.random());
+    this.#hosts = new HostRound(parts.hosts, parts.transport, parts.clock, this.#attemptTimeoutMs);
+    this.#probed = new HostRound(parts.hosts, parts.transport, parts.clock, this.#attemptTimeoutMs);
     this.machine = new SessionMachine(parts.options, parts.credentials);
     this.#limits = new CallLimits(parts.clock, (cancellation) => this.#step({ kind: 'cancel', ...cancellation }));
     this.#inbox = new Inbox(parts.clock, (frame) => this.#handle(frame));
@@ -257,11 +257,12 @@ export class Connection {
       case 'challenge':
         return void this.#challenge(effect.link, effect.challenge);
       case 'probe':
-        return void this.#probe();
+        return void this.#probe().catch(() => undefined);
       case 'authSettled':
         return this.#auths.settle(effect.added, effect.error);
       case 'state':
         if (effect.state === 'closed') this.#cause = effect.cause;
+        if (effect.state === 'closed') for (const round of [this.#hosts, this.#probed]) round.cancel();
         if (effect.state === 'connected' || effect.state === 'readonly') this.#accepted();
         return this.#listeners.state(effect.state, effect.cause);
       case 'reconnecting':
@@ -302,8 +303,8 @@ export class Connection {
 
   /** Asks the next server whether it takes writes. */
   async #probe(): Promise<void> {
-    const target = await this.#probed.next().catch(() => null);
-    if (target === null || !(await takesWrites(this.#transport, this.#clock, target, this.#attemptTimeoutMs))) return;
+    const target = await this.#probed.next();
+    if (!(await takesWrites(this.#transport, this.#clock, target, this.#attemptTimeoutMs))) return;
     if (this.machine.state !== 'readonly') return;
     this.#hosts.prefer(target);
     this.#step({ kind: 'writableFound' });

@@ -17,6 +17,7 @@ import { checkOptions, kinds } from './check-options.ts';
 import type { OptionCheck } from './check-options.ts';
 import { Emitter, Lifecycle } from './lifecycle.ts';
 import type { ConnectLimits } from './lifecycle.ts';
+import { requireTls } from './required-tls.ts';
 import { Root } from './root.ts';
 import type { SaslMechanism } from './sasl/mechanism.ts';
 import type { SessionOptions } from './session-events.ts';
@@ -132,11 +133,12 @@ export function createClient(address: AddressInput, options: CommonClientOptions
   const clock = options.clock ?? systemClock;
   const emitter = new Emitter();
   const { transport } = options;
+  let tls = (options as { tls?: object }).tls ?? (parsed.tls ? {} : undefined);
   const connection = new Connection({
-    transport,
+    transport: requireTls(transport, () => tls),
     clock,
     tracer: options.tracer ?? untraced,
-    hosts: hostSource(address, parsed, transport),
+    hosts: hostSource(address, parsed, transport, () => (tls ??= {})),
     sasl: options.sasl ?? null,
     credentials: credentialsOf(parsed, options),
     options: sessionOptions(parsed, options, clock),

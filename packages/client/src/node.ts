@@ -1,7 +1,6 @@
 // Clients on Node: connections by TCP and TLS, tracing through diagnostics channels.
 
 import type { ConnectionOptions } from 'node:tls';
-import { readAddress } from './address-source.ts';
 import type { AddressInput } from './address-source.ts';
 import type { Client } from './client.ts';
 import * as portable from './create-client.ts';
@@ -16,7 +15,7 @@ export interface ClientOptions extends CommonClientOptions {
   /** Options for TLS, as Node's `tls.connect` takes them: `ca`, `cert` and `key` as PEM, or `pfx`. */
   readonly tls?: ConnectionOptions;
   /**
-   * How to connect to a server.
+   * How to connect to a server. With TLS, it receives `tls` in each target and must return `secure` links.
    * @default tcpTransport({ tls })
    */
   readonly transport?: Transport;
@@ -29,8 +28,7 @@ export interface ConnectOptions extends ClientOptions, ConnectLimits {}
  * @throws TypeError for an address or an option that makes no sense
  */
 export function createClient(address: AddressInput, options: ClientOptions = {}): Client {
-  const tls = options.tls ?? (readAddress(address).tls ? {} : undefined);
-  const transport = options.transport ?? tcpTransport(tls === undefined ? {} : { tls });
+  const transport = options.transport ?? tcpTransport();
   return portable.createClient(address, { tracer: diagnosticsTracer, ...options, transport });
 }
 

@@ -3,30 +3,53 @@
 import { connect as connectTcp, isIP } from 'node:net';
 import type { Socket } from 'node:net';
 import type { ConnectionOptions } from 'node:tls';
-import { tlsRefusalIn } from '@corral/protocol';
-import type { Link, LinkEvents, Target, Transport } from './transport.ts';
+import { NameResolver, systemNames, tlsRefusalIn } from '@corral/protocol';
+import type { NameAnswer } from '@corral/protocol';
+import { systemClock } from './clock.ts';
+import { turnMs } from './hosts.ts';
+import { appliedTls } from './required-tls.ts';
+import type { Endpoint, Link, LinkEvents, Target, Transport } from './transport.ts';
 
 /** Options of `tcpTransport`. */
 export interface TcpOptions {
-  /** Options for TLS, as Node's `tls.connect` takes them. Without them, connections are not encrypted. */
+  /** Options for TLS, as Node's `tls.connect` takes them. They take precedence over those of the client. */
   readonly tls?: ConnectionOptions;
 }
 
 const dns = () => process.getBuiltinModule('node:dns/promises');
 
+const services = new NameResolver<Endpoint>({
+  lookup: (service, done) =>
+    void dns()
+      .resolveSrv(service)
+      .then(
+        (found) => done({ addresses: found.map(({ name, port }) => ({ host: name, port })) }),
+        (error: unknown) => done({ addresses: [], error: error as Error }),
+      ),
+  after: (ms, task) => systemClock.after(ms, task, 'released'),
+});
+
 /** Transport for Node: TCP, or TLS if `tls` is given. */
 export function tcpTransport(options: TcpOptions = {}): Transport {
   return {
     async resolve(host) {
-      if (isIP(host) !== 0) return [host];
-      const found = await dns().lookup(host, { all: true, verbatim: true });
-      return found.map(({ address }) => address);
+      const { addresses, error } = await new Promise<NameAnswer>((done, failed) =>
+        systemNames(process).resolve(host, done, failed),
+      );
+      // The last address of a deleted host may drop packets, so hosts that still resolve go first.
+      if (error !== undefined) await new Promise<void>((resolve) => systemClock.after(2 * turnMs, resolve));
+      return addresses;
     },
     async resolveService(service) {
-      const found = await dns().resolveSrv(service);
-      return found.map(({ name, port }) => ({ host: name, port }));
+      const { addresses, error } = await new Promise<NameAnswer<Endpoint>>((done) => services.resolve(service, done));
+      if (error !== undefined && addresses.length === 0) throw error;
+      return addresses;
     },
-    open: (target, events) => openSocket(target, events, options.tls),
+    open(target, events) {
+      if (target.tls === undefined) return openSocket(target, events, options.tls);
+      appliedTls.add(target.tls);
+      return openSocket(target, events, { ...target.tls, ...options.tls });
+    },
   };
 }
 
@@ -54,6 +77,7 @@ function openSocket(target: Target, events: LinkEvents, tls: ConnectionOptions |
     pending = [];
   };
   return {
+    secure: tls !== undefined,
     send(bytes) {
       // Everything sent in one turn of the event loop leaves as one write.
       if (pending.length === 0) process.nextTick(flush);

@@ -17,6 +17,8 @@ export interface Target {
   readonly address: string;
   /** Client port. */
   readonly port: number;
+  /** The client's option `tls`, if it or the address asks for TLS. The link must then be `secure`. */
+  readonly tls?: object;
 }
 
 /** Callbacks of a connection. */
@@ -31,6 +33,8 @@ export interface LinkEvents {
 
 /** A connection to a server. */
 export interface Link {
+  /** True if the connection is encrypted, or never leaves the process. */
+  readonly secure?: boolean;
   /** Sends bytes. */
   send(bytes: Uint8Array): void;
   /** Closes the connection at once. No event follows. */
@@ -41,7 +45,7 @@ export interface Link {
 
 /** Connects a client to servers. */
 export interface Transport {
-  /** Returns all IP addresses of a host. Called before every attempt, because servers may move. */
+  /** Returns all IP addresses of a host. Called for all hosts before every round of attempts, because servers may move. */
   resolve(host: string): Promise<readonly string[]>;
   /** Returns the hosts and ports of a DNS service record. */
   resolveService?(name: string): Promise<readonly Endpoint[]>;

@@ -63,6 +63,17 @@ describe('TLS', () => {
     expect((await other).message).toContain('other.test');
   });
 
+  it('applies the option tls to a custom transport that wraps tcpTransport', async () => {
+    const port = await listen({});
+    const tcp = tcpTransport();
+    const open: typeof tcp.open = (target, events) => {
+      const link = tcp.open(target, events);
+      return { send: (bytes) => link.send(bytes), close: () => link.close() };
+    };
+    await using client = await connect(`127.0.0.1:${port}`, { tls: { ca }, transport: { ...tcp, open } });
+    expect(await client.getText('/x')).toBe('hi');
+  });
+
   it('refuses a server that no known authority vouches for', async () => {
     const port = await listen({});
     const error = await rejection(connect(`zks://127.0.0.1:${port}`, { retry: () => null }));
