@@ -1,10 +1,12 @@
 // Where a member of an ensemble listens, and whom it hears. The ports for the other members and for clients move when a
 // configuration says so.
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { EnsembleOptions, InputBody } from '@corral/core';
 import type { EnsembleConfig, HostPort, Member as MemberSpec } from '@corral/protocol';
 import type { DynamicConfig } from './config/dynamic-files.ts';
 import type { Logger } from './log.ts';
+import type { MoveOptions } from './net/client-listener.ts';
 import type { ListenAddress, PeerEvents } from './net/peer-network.ts';
 import { PeerNetwork } from './net/peer-network.ts';
 import type { PeerNetworkOptions } from './net/peer-network.ts';
@@ -18,8 +20,14 @@ export interface MemberParts {
   /** Where configurations are kept; undefined while reconfiguration is switched off. */
   readonly dynamicConfig: DynamicConfig | undefined;
   /** Moves the client port to where a later configuration has it. */
-  readonly moveClients: (client: HostPort) => Promise<void>;
+  readonly moveClients: (client: HostPort, options: MoveOptions) => Promise<void>;
 }
+
+const retryMs = 250;
+/** Retries between two log lines. The first failure is not logged: ports that are swapped are free a moment later. */
+const retriesPerLog = 120;
+/** Keeps the last known addresses current while no connection is opened. */
+const refreshMs = 30_000;
 
 export class MemberPorts {
   readonly network: PeerNetwork;
@@ -27,18 +35,20 @@ export class MemberPorts {
   readonly #logger: Logger;
   #isClosed = false;
   #isCutOff = false;
-  /** One change of addresses after the other. */
-  #moves: Promise<void> = Promise.resolve();
+  /** Cancels the move to the previous configuration. */
+  #moving = new AbortController();
+  #refreshing: NodeJS.Timeout | undefined;
   #activeConfig: EnsembleConfig;
-  /** Where the configuration in force has the client port. */
-  #client: HostPort | undefined;
+  /** The last configuration whose client address was bound. */
+  #clientConfig: EnsembleConfig;
+  #isClientMoving = false;
 
   constructor(parts: MemberParts, logger: Logger, feed: (input: InputBody) => void) {
-    const { config, nextConfig, sid } = parts.ensemble;
+    const { config, nextConfig } = parts.ensemble;
     this.#parts = parts;
     this.#logger = logger;
     this.#activeConfig = config;
-    this.#client = config.members.get(sid)?.client;
+    this.#clientConfig = config;
     const events = eventsOf(feed, logger);
     this.network = new PeerNetwork(parts.network, {
       ...events,
@@ -59,7 +69,12 @@ export class MemberPorts {
   /** Opens the ports for the other members. A server that no configuration names yet is only called back, so it needs none. */
   async listen(): Promise<void> {
     const { config, nextConfig, sid } = this.#parts.ensemble;
-    await this.network.moveTo(this.#addressesOf(config.members.get(sid) ?? nextConfig?.members.get(sid)));
+    const own = config.members.get(sid) ?? nextConfig?.members.get(sid);
+    for (const { port, host, number } of this.#addressesOf(own)) await this.network.listen(port, host, number);
+    if (this.#isClosed) return;
+    const { known } = this.#parts.network;
+    known.refresh();
+    this.#refreshing = setInterval(() => known.refresh(), refreshMs).unref();
   }
 
   #addressesOf(own: MemberSpec | undefined): ListenAddress[] {
@@ -71,34 +86,56 @@ export class MemberPorts {
   }
 
   /** Listens where a new configuration has this server; one that it does not name any more stays where it is. */
-  #move(own: MemberSpec | undefined): void {
+  #move(config: EnsembleConfig): void {
+    const own = config.members.get(this.#parts.ensemble.sid);
+    this.#moving.abort();
     if (own === undefined || this.#isClosed) return;
-    const move = async (what: string, work: () => Promise<void>): Promise<void> => {
-      try {
-        await work();
-      } catch (error) {
-        const { message } = error as Error;
-        this.#logger.error(
-          { error: message },
-          `${what}: this server stays where it was; free the address and restart it`,
+    const { signal } = (this.#moving = new AbortController());
+    void this.#retry('quorum or election address', signal, () => this.network.moveTo(this.#addressesOf(own), signal));
+    void this.#retry('client address', signal, () => this.#moveClients(config, own, signal));
+  }
+
+  async #moveClients(config: EnsembleConfig, { sid, client }: MemberSpec, signal: AbortSignal): Promise<void> {
+    if (client === undefined) return;
+    const before = this.#clientConfig.members;
+    const bound = before.get(sid)?.client;
+    if (this.#isClientMoving || client.host !== bound?.host || client.port !== bound.port) {
+      const isReassigned = (port: number): boolean =>
+        [...config.members.values()].some(
+          (member) => uses(member, port) && (member.sid === sid || !uses(before.get(member.sid), port)),
         );
+      this.#isClientMoving = true;
+      await this.#parts.moveClients(client, { signal, isReassigned });
+      this.#isClientMoving = false;
+    }
+    this.#clientConfig = config;
+  }
+
+  /** The configuration is committed and the others use it, so the server never gives up. */
+  async #retry(what: string, signal: AbortSignal, bind: () => Promise<void>): Promise<void> {
+    for (let retries = 0; !signal.aborted; retries++) {
+      try {
+        await bind();
+        if (retries > 1) this.#logger.info({ retries }, `the new ${what} is bound`);
+        return;
+      } catch (error) {
+        if (error !== signal.reason && retries % retriesPerLog === 1)
+          this.#logger.error(
+            { error: (error as Error).message },
+            `the new ${what} cannot be bound; retrying every ${retryMs} ms`,
+          );
       }
-    };
-    this.#moves = this.#moves.then(async () => {
-      await move('the new addresses for members cannot be bound', () => this.network.moveTo(this.#addressesOf(own)));
-      const { client } = own;
-      if (client === undefined || (client.host === this.#client?.host && client.port === this.#client.port)) return;
-      this.#client = client;
-      await move('the new address for clients cannot be bound', async () => this.#parts.moveClients(client));
-    });
+      await sleep(retryMs, undefined, { ref: false });
+    }
   }
 
   configured(which: 'next' | 'active', config: EnsembleConfig): void {
     if (which === 'active') {
       this.#activeConfig = config;
-      this.#move(config.members.get(this.#parts.ensemble.sid));
+      this.#move(config);
     }
     this.#knowMembers(this.#activeConfig, config);
+    this.#parts.network.known.refresh();
   }
 
   /** While this is on, every connection to another member breaks. `corral dev` shows a partition in this way. */
@@ -109,9 +146,16 @@ export class MemberPorts {
 
   close(): void {
     this.#isClosed = true;
+    this.#moving.abort();
+    clearInterval(this.#refreshing);
     this.network.close();
   }
 }
+
+const uses = (member: MemberSpec | undefined, port: number): boolean =>
+  member !== undefined &&
+  (member.client?.port === port ||
+    member.addresses.some(({ quorumPort, electionPort }) => port === quorumPort || port === electionPort));
 
 function eventsOf(feed: (input: InputBody) => void, logger: Logger): PeerEvents {
   return {

@@ -18,7 +18,7 @@ import { memberProbe } from './member-facts.ts';
 import { agreedPlace, initializeFile, memberParts, restoreAsMember } from './member-parts.ts';
 import type { Logger } from './log.ts';
 import { endpointOf } from './net/client.ts';
-import type { ClientListener } from './net/client-listener.ts';
+import type { ClientListener, MoveOptions } from './net/client-listener.ts';
 import { checkPortsAreFree } from './net/check-port.ts';
 import type { HeldPorts } from './net/peer-network.ts';
 import { handshakeReporter } from './note-log.ts';
@@ -78,7 +78,7 @@ export class CorralServer {
     const { config } = loaded;
     const { held = noPorts, beforeServing } = options;
     const security = new Security(loaded);
-    await checkPortsAreFree(config); // before anything is written
+    await checkPortsAreFree(loaded); // before anything is written
     ensureDirs(config);
     const unlock = await lockDataDirs([config.dataDir, config.dataLogDir], (dir) =>
       logger.warn({ dir }, 'this file system has no sockets: nothing keeps a second server from this directory'),
@@ -130,7 +130,7 @@ export class CorralServer {
       options,
       member: place && {
         ...memberParts(loaded, place, held, security),
-        moveClients: (client) => this.#moveClients(client),
+        moveClients: (client, move) => this.#moveClients(client, move),
       },
       ...filesOf(settings, logger, (ms) => this.facts.log.fsynced(ms)),
       logger,
@@ -194,15 +194,15 @@ export class CorralServer {
   }
 
   /** A reconfiguration may say where clients are served from now on; those that are connected stay. */
-  async #moveClients(client: HostPort): Promise<void> {
+  async #moveClients(client: HostPort, move: MoveOptions): Promise<void> {
     if (this.#stopping !== undefined || client.port === this.config.secureClientPort) return;
+    const host = client.host === anyAddress ? this.config.clientPortAddress : client.host;
+    this.port = await this.#listener.moveTo(host, client.port, move);
     if (this.config.clientPort === undefined)
       this.#logger.warn(
         { port: client.port },
         'the new configuration opens a port WITHOUT TLS: it does not name secureClientPort',
       );
-    const host = client.host === anyAddress ? this.config.clientPortAddress : client.host;
-    this.port = await this.#listener.moveTo(host, client.port);
     this.#logger.info({ clients: `${host ?? anyAddress}:${this.port}` }, 'clients are served at another address');
   }
 

@@ -4,7 +4,6 @@
 // It answers on loopback unless told otherwise, and takes care of what reaches a loopback port all the same: web pages
 // the operator has open (Host and Origin are checked, no CORS headers), large bodies, slow callers.
 
-import { lookup } from 'node:dns/promises';
 import type { AddressInfo } from 'node:net';
 import { Readable } from 'node:stream';
 
@@ -20,6 +19,7 @@ import type { HttpsOptions } from './https.ts';
 import { KnownHosts } from './known-hosts.ts';
 import { makeRoom } from './make-room.ts';
 import type { ServerFacts } from './facts.ts';
+import { addressesToBind } from '../net/listeners.ts';
 import { isLoopbackAddress } from './loopback.ts';
 import { inSteps } from '../net/write-in-steps.ts';
 import { LongMap, jsonPieces, renderJson } from './json.ts';
@@ -88,7 +88,7 @@ export async function startAdminServer(
     done();
   });
   // For the name localhost, the library would open a second server on the other address, without TLS.
-  return listen(app, (await lookup(adminAddress)).address, adminPort, 'https');
+  return listen(app, (await addressesToBind(adminAddress))[0] ?? adminAddress, adminPort, 'https');
 }
 
 /** Opens the port of the Prometheus provider, if the configuration names that provider. */

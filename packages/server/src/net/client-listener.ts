@@ -2,13 +2,14 @@
 // and hands everything else to whoever drives the replica.
 
 import { createServer } from 'node:net';
-import type { AddressInfo, Server, Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import type { CachedAnswers, Link } from '@corral/core';
 import { tlsRefusals } from '@corral/protocol';
 import { plainAddress } from './client.ts';
 import type { Client, Open, Sockets } from './client.ts';
 import { Handshakes } from './handshakes.ts';
 import type { HandshakeOptions } from './handshakes.ts';
+import { Listeners } from './listeners.ts';
 import { startsTls } from './tls.ts';
 import type { Proof } from './tls.ts';
 
@@ -35,6 +36,12 @@ export interface ListenerOptions {
   readonly sockets: Sockets;
 }
 
+export interface MoveOptions {
+  readonly signal?: AbortSignal;
+  /** Whether another listener may be waiting for this port. It is then released even if the move fails. */
+  readonly isReassigned?: (port: number) => boolean;
+}
+
 /** Events of connections. The bytes are valid only during the call. */
 export interface ListenerEvents {
   opened(client: Client, proof: Proof): void;
@@ -58,8 +65,8 @@ const noBytes = new Uint8Array(0);
 export class ClientListener {
   #options: ListenerOptions;
   readonly #events: ListenerEvents;
-  #server: Server;
-  readonly #secureServer: Server;
+  readonly #plain: Listeners;
+  readonly #secure: Listeners;
   readonly handshakes: Handshakes;
   readonly #connections = new Map<number, Client>();
   readonly #adopted = new Set<Link>();
@@ -68,19 +75,24 @@ export class ClientListener {
   #nextId = 0;
   /** Connections turned away so far. */
   rejected = 0;
+  securePort: number | undefined;
 
   constructor(options: ListenerOptions, events: ListenerEvents) {
     this.#options = options;
     this.#events = events;
-    this.#server = this.#makeServer();
-    this.#secureServer = this.#makeServer('secure');
+    this.#plain = this.#listeners('plain');
+    this.#secure = this.#listeners('secure');
     this.handshakes = new Handshakes(options.handshakes);
   }
 
-  #makeServer(kind: 'plain' | 'secure' = 'plain'): Server {
-    const server = createServer({ pauseOnConnect: true, noDelay: true, keepAlive: this.#options.keepAlive });
-    server.on('connection', (socket) => this.#accept(socket, kind));
-    return server;
+  #listeners(kind: 'plain' | 'secure'): Listeners {
+    const { keepAlive, backlog } = this.#options;
+    return new Listeners({
+      create: () =>
+        createServer({ pauseOnConnect: true, noDelay: true, keepAlive }, (socket) => this.#accept(socket, kind)),
+      failed: ({ message }) => this.#events.refused('', message),
+      backlog,
+    });
   }
 
   get connections(): ReadonlyMap<number, Client> {
@@ -95,54 +107,21 @@ export class ClientListener {
   /** Starts to listen; resolves to the plain port, or to the TLS port if there is no other. */
   async listen(): Promise<number> {
     const { host, port, secure } = this.#options;
-    if (secure?.port !== undefined) await this.#bind(this.#secureServer, secure.host, secure.port);
-    return port === undefined ? this.securePort! : this.#bind(this.#server, host, port);
+    if (secure?.port !== undefined)
+      [this.securePort] = await this.#secure.moveTo([{ host: secure.host, number: secure.port }]);
+    return port === undefined ? this.securePort! : this.moveTo(host, port);
   }
 
-  get securePort(): number | undefined {
-    return (this.#secureServer.address() as AddressInfo | null)?.port;
-  }
-
-  /**
-   * Moves the listener to another address; connections stay. Rejects when the address cannot be bound, and keeps the
-   * old one. If old and new address exclude each other, such as another host with the same port, the old one is closed
-   * first.
-   */
-  async moveTo(host: string | undefined, port: number): Promise<number> {
-    const before = this.#server;
-    const bound = before.address() as AddressInfo | null;
-    const next = this.#makeServer();
-    if (bound?.port === port) before.close();
-    try {
-      const actual = await this.#bind(next, host, port);
-      this.#server = next;
-      if (before.listening) before.close();
-      return actual;
-    } catch (error) {
-      if (!before.listening && bound !== null) {
-        this.#server = this.#makeServer();
-        await this.#bind(this.#server, bound.address, bound.port);
-      }
-      throw error;
-    }
-  }
-
-  #bind(server: Server, host: string | undefined, port: number): Promise<number> {
-    const { backlog } = this.#options;
-    return new Promise((resolve, reject) => {
-      server.once('error', reject);
-      server.listen({ port, ...(host === undefined ? {} : { host }), ...(backlog > 0 ? { backlog } : {}) }, () => {
-        server.off('error', reject);
-        server.on('error', (error) => this.#events.refused('', error.message));
-        resolve((server.address() as AddressInfo).port);
-      });
-    });
+  /** Moves the plain port; connections stay. Rejects when the address cannot be bound, and keeps the old one. */
+  async moveTo(host: string | undefined, port: number, { signal, isReassigned }: MoveOptions = {}): Promise<number> {
+    this.#plain.keep(({ number }) => number === port || isReassigned?.(number) !== true);
+    return (await this.#plain.moveTo([{ host, number: port }], signal))[0];
   }
 
   /** Accepts nobody any more. */
   stopAccepting(): void {
-    this.#server.close();
-    this.#secureServer.close();
+    this.#plain.close();
+    this.#secure.close();
     this.handshakes.abortAll();
   }
 

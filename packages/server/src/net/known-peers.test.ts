@@ -1,5 +1,6 @@
-import { describe, expect, it } from 'vitest';
-import { KnownPeers, isAddressOrSubnet } from './known-peers.ts';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { NameResolver } from '@corral/protocol';
+import { KnownPeers, isAddressOf, isAddressOrSubnet } from './known-peers.ts';
 
 /** A name service that can change and fail, and counts what it is asked. */
 class Names {
@@ -7,14 +8,16 @@ class Names {
   asked = 0;
   now = 0;
 
-  readonly lookup = (host: string): Promise<readonly string[]> => {
-    this.asked++;
-    const found = this.known.get(host);
-    return found === undefined ? Promise.reject(new Error(`ENOTFOUND ${host}`)) : Promise.resolve(found);
-  };
+  readonly resolver = new NameResolver({
+    lookup: (host, done) => {
+      this.asked++;
+      if (host !== 'slow') queueMicrotask(() => done({ addresses: this.known.get(host) ?? [] }));
+    },
+    after: () => () => undefined,
+  });
 
   peers(allowed: 'any' | readonly string[], ...members: string[]): KnownPeers {
-    const peers = new KnownPeers(allowed, this.lookup, () => this.now);
+    const peers = new KnownPeers(allowed, this.resolver, () => this.now);
     peers.setMembers(members);
     return peers;
   }
@@ -67,6 +70,41 @@ describe('addresses from which members may call', () => {
     names.now += 10_000;
     expect(await admitted(peers, '10.0.0.9')).toBe(true);
     expect(peers.admits('10.0.0.1')).toBe(false);
+  });
+
+  it('include the address of a sidecar only if it is configured', async () => {
+    const names = new Names();
+    for (const address of ['127.0.0.6', '::ffff:127.0.0.6']) {
+      expect(await admitted(names.peers([], '127.0.0.1', '10.0.0.2'), address)).toBe(false);
+      expect(await isAddressOf(['127.0.0.1'], address, [])).toBe(false);
+      expect(await admitted(names.peers([], '127.0.0.6'), address)).toBe(true);
+      expect(await admitted(names.peers(['127.0.0.6'], '10.0.0.2'), address)).toBe(true);
+    }
+  });
+
+  it('are found, also after a move, while the lookup of another name hangs', async () => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const names = new Names();
+    const peers = names.peers([], 'slow', 'zk');
+    for (const address of ['10.0.0.1', '10.0.0.2']) {
+      names.known.set('zk', [address]);
+      names.now += 10_000;
+      expect(await admitted(peers, address)).toBe(true);
+      expect(await isAddressOf(['slow', 'zk'], address, [], names.resolver)).toBe(true);
+    }
+    const stranger = admitted(peers, '10.0.0.3');
+    vi.runAllTimers();
+    expect(await stranger).toBe(false);
+  });
+
+  it('match the certificate of a member, but not of a client, after its name is gone', async () => {
+    const { known, resolver } = new Names();
+    known.set('zk', ['10.0.0.1']);
+    expect(await isAddressOf(['zk'], '10.0.0.1', [], resolver)).toBe(true);
+    known.clear();
+    expect(await isAddressOf(['zk'], '10.0.0.1', ['zk'], resolver)).toBe(true);
+    expect(await isAddressOf(['zk'], '10.0.0.1', [], resolver)).toBe(false);
   });
 
   it('follow the configuration', async () => {

@@ -1,17 +1,18 @@
 // From which addresses somebody may speak at the ports between members. This is checked before TLS and SASL, and
 // without them it is the only check: the addresses that the configuration names, and those that the operator adds.
 
-import { lookup } from 'node:dns/promises';
 import { BlockList, isIP } from 'node:net';
+import { systemNames } from '@corral/protocol';
+import type { NameAnswer, NameResolver } from '@corral/protocol';
+import { isLocalCaller } from '../admin/loopback.ts';
 
 /** `any` admits everybody; otherwise the members' addresses and these addresses and subnets besides. */
 export type AllowedPeers = 'any' | readonly string[];
 
-/** All addresses of a host name; rejects when there are none. */
-export type Lookup = (host: string) => Promise<readonly string[]>;
-
 /** A name is looked up again at most this often, however many strangers call. */
 const lookupPauseMs = 2000;
+/** A caller waits this long for slow names. A member calls again, and that repeats the lookups of the other names. */
+const waitMsMax = 2000;
 
 const loopback = blockListOf(['127.0.0.0/8', '::1']);
 
@@ -25,58 +26,71 @@ export function isAddressOrSubnet(text: string): boolean {
 
 export class KnownPeers {
   readonly #added: BlockList | undefined;
-  readonly #lookup: Lookup;
+  readonly #resolver: NameResolver;
   readonly #now: () => number;
   #hosts: ReadonlySet<string> = new Set();
-  /** Last known addresses of each name, so that an outage of DNS does not lock members out. */
-  readonly #addresses = new Map<string, readonly string[]>();
-  #members = new BlockList();
-  #lookedUpAt = -Infinity;
-  #looking: Promise<void> | undefined;
+  readonly #answeredAt = new Map<string, number>();
+  readonly #inFlight = new Set<string>();
+  /** Each checks one waiting caller. */
+  readonly #checks = new Set<() => void>();
 
-  constructor(allowed: AllowedPeers, lookup: Lookup = lookupAll, now = (): number => performance.now()) {
+  constructor(allowed: AllowedPeers, resolver = systemNames(process).resolver, now = (): number => performance.now()) {
     this.#added = allowed === 'any' ? undefined : blockListOf(allowed);
-    this.#lookup = lookup;
+    this.#resolver = resolver;
     this.#now = now;
   }
 
   /** The host names and addresses of all members of the configurations in force and under way. */
   setMembers(hosts: Iterable<string>): void {
     this.#hosts = new Set(hosts);
-    for (const host of this.#addresses.keys()) if (!this.#hosts.has(host)) this.#addresses.delete(host);
-    this.#lookedUpAt = -Infinity;
-    this.#collect();
+    this.#answeredAt.clear();
   }
 
   /** Whether somebody who calls from here may speak; undefined when names have to be looked up first: ask `resolved`. */
   admits(address: string): boolean | undefined {
-    if (this.#added === undefined || contains(this.#added, address) || contains(this.#members, address)) return true;
-    if (this.#looking === undefined && this.#now() - this.#lookedUpAt < lookupPauseMs) return false;
-    return undefined;
+    if (this.#isMember(address)) return true;
+    // Also for a caller that is admitted anyway: it may be a member that has moved.
+    this.refresh();
+    if (this.#added === undefined || contains(this.#added, address)) return true;
+    return this.#inFlight.size > 0 ? undefined : this.#isMember(address);
   }
 
-  /** The same after the members' names were looked up: an address may have moved with its member. */
-  async resolved(address: string): Promise<boolean> {
-    this.#looking ??= this.#lookUp().finally(() => (this.#looking = undefined));
-    await this.#looking;
-    return contains(this.#members, address);
+  /** True as soon as one of the running lookups returns the address. */
+  resolved(address: string): Promise<boolean> {
+    return new Promise((resolve) => {
+      const finish = (): void => {
+        clearTimeout(timer);
+        this.#checks.delete(check);
+        resolve(this.#isMember(address));
+      };
+      const check = (): void => {
+        if (this.#inFlight.size === 0 || this.#isMember(address)) finish();
+      };
+      const timer = setTimeout(finish, waitMsMax).unref();
+      this.#checks.add(check);
+      check();
+    });
   }
 
-  async #lookUp(): Promise<void> {
-    const hosts = [...this.#hosts].filter((host) => isIP(host) === 0);
-    await Promise.all(
-      hosts.map(async (host) => {
-        const found = await this.#lookup(host).catch(() => []);
-        if (found.length > 0 && this.#hosts.has(host)) this.#addresses.set(host, found);
-      }),
+  /** Looks up the members' names, each on its own. */
+  refresh(): void {
+    for (const host of this.#hosts) {
+      const age = this.#now() - (this.#answeredAt.get(host) ?? -Infinity);
+      if (isIP(host) !== 0 || this.#inFlight.has(host) || age < lookupPauseMs) continue;
+      this.#inFlight.add(host);
+      this.#resolver.refresh(host, () => {
+        this.#inFlight.delete(host);
+        this.#answeredAt.set(host, this.#now());
+        for (const check of this.#checks) check();
+      });
+    }
+  }
+
+  #isMember(address: string): boolean {
+    return callsFrom(
+      [...this.#hosts].flatMap((host) => (isIP(host) === 0 ? this.#resolver.lastKnown(host) : [host])),
+      address,
     );
-    this.#lookedUpAt = this.#now();
-    this.#collect();
-  }
-
-  #collect(): void {
-    const known = [...this.#hosts].flatMap((host) => (isIP(host) === 0 ? (this.#addresses.get(host) ?? []) : [host]));
-    this.#members = sourcesOf(known);
   }
 
   get hosts(): ReadonlySet<string> {
@@ -86,20 +100,41 @@ export class KnownPeers {
 
 export const isLoopback = (address: string): boolean => contains(loopback, address);
 
-/** A server that listens on one loopback address may call from another. */
-const sourcesOf = (addresses: readonly string[]): BlockList =>
-  blockListOf(addresses.some(isLoopback) ? [...addresses, '127.0.0.0/8', '::1'] : addresses);
+/** A server that listens on one loopback address may call from another, but a sidecar's address stands for remote callers. */
+const callsFrom = (addresses: readonly string[], address: string): boolean =>
+  contains(blockListOf(addresses), address) ||
+  (addresses.some(isLoopback) && isLocalCaller(address, { trustsLoopback: true }));
 
-/** Whether one of these hosts calls from the address. Names are looked up one by one, and only as far as needed. */
-export async function isAddressOf(hosts: readonly string[], address: string): Promise<boolean> {
-  if (contains(sourcesOf(hosts.filter((host) => isIP(host) !== 0)), address)) return true;
-  for (const name of hosts.filter((host) => isIP(host) === 0))
-    if (contains(sourcesOf(await lookupAll(name).catch(() => [])), address)) return true;
-  return false;
-}
-
-async function lookupAll(host: string): Promise<readonly string[]> {
-  return (await lookup(host, { all: true })).map(({ address }) => address);
+/**
+ * Whether one of these hosts calls from the address; the first match decides. A last known address counts only for
+ * `members`: deleting the name of a client must lock it out.
+ */
+export function isAddressOf(
+  hosts: readonly string[],
+  address: string,
+  members: readonly string[],
+  resolver = systemNames(process).resolver,
+): Promise<boolean> {
+  const pending = new Set(hosts.filter((host) => isIP(host) === 0));
+  const isListed = callsFrom(
+    hosts.filter((host) => !pending.has(host)),
+    address,
+  );
+  if (isListed || pending.size === 0) return Promise.resolve(isListed);
+  return new Promise((resolve) => {
+    for (const name of pending) {
+      const isMember = members.includes(name);
+      const check = ({ addresses, error }: NameAnswer): void => {
+        if ((error === undefined || isMember) && callsFrom(addresses, address)) resolve(true);
+      };
+      if (isMember) resolver.resolve(name, check);
+      resolver.refresh(name, (answer) => {
+        check(answer);
+        pending.delete(name);
+        if (pending.size === 0) resolve(false);
+      });
+    }
+  });
 }
 
 function blockListOf(texts: readonly string[]): BlockList {

@@ -2,14 +2,17 @@
 // say what; this file deals with sockets, names and timeouts. Every dial runs on its own, so an unreachable peer does
 // not delay others.
 
-import { connect, createServer } from 'node:net';
-import type { Server, Socket } from 'node:net';
+import { createServer } from 'node:net';
+import type { Socket } from 'node:net';
 import type { PeerAddress, PeerPort } from '@corral/core';
 import { isAuthPacket } from '@corral/protocol';
 import type { DigestLogin } from '@corral/protocol';
 import type { MemberLogins } from '../security/users.ts';
+import { dialFailure, dialHost } from './dial-host.ts';
 import { Handshakes } from './handshakes.ts';
 import type { KnownPeers } from './known-peers.ts';
+import { Listeners } from './listeners.ts';
+import type { HeldPorts } from './listeners.ts';
 import { PeerConnection } from './peer-connection.ts';
 import { acceptSasl, dialSasl } from './peer-sasl.ts';
 import { timerMs } from '../timers.ts';
@@ -46,11 +49,7 @@ export interface PeerNetworkOptions {
   readonly logins?: (() => MemberLogins) | undefined;
 }
 
-/**
- * Ports that were taken before the configuration was written, each by a server that listens and accepts nothing: whoever
- * listens first gets its socket. So no port that was free a moment ago is lost to somebody else.
- */
-export type HeldPorts = Map<number, Server>;
+export type { HeldPorts };
 
 /** Where a port between members is listened at. An undefined host is every interface. */
 export interface ListenAddress {
@@ -58,8 +57,6 @@ export interface ListenAddress {
   readonly host: string | undefined;
   readonly number: number;
 }
-
-const keyOf = (port: PeerPort, host: string | undefined, number: number): string => `${port} ${host ?? '*'} ${number}`;
 
 /** Connections that others have opened, on each port. */
 const inboundMax = 256;
@@ -123,8 +120,7 @@ class Reads {
 export class PeerNetwork {
   readonly #options: PeerNetworkOptions;
   readonly #events: PeerEvents;
-  /** By port and address. */
-  readonly #servers = new Map<string, Server>();
+  readonly #listeners: Record<PeerPort, Listeners>;
   readonly #connections = new Map<number, PeerConnection>();
   readonly #dialling = new Set<Socket>();
   readonly #inbound: Record<PeerPort, number> = { election: 0, quorum: 0 };
@@ -141,6 +137,15 @@ export class PeerNetwork {
     this.#options = options;
     this.#events = events;
     this.handshakes = new Handshakes({ max: inboundMax, timeoutMs: handshakeMs, failed: events.handshakeFailed });
+    const { held, keepAlive } = options;
+    const listeners = (port: PeerPort): Listeners =>
+      new Listeners({
+        create: () =>
+          createServer({ pauseOnConnect: true, noDelay: true, keepAlive }, (socket) => this.#accept(port, socket)),
+        failed: ({ message }) => events.refused(port, message),
+        held,
+      });
+    this.#listeners = { election: listeners('election'), quorum: listeners('quorum') };
   }
 
   get connections(): ReadonlyMap<number, PeerConnection> {
@@ -148,30 +153,17 @@ export class PeerNetwork {
   }
 
   /**
-   * Listens at exactly these addresses. New ones are bound before old ones are closed, and connections stay. Rejects
-   * when an address cannot be bound; then nothing has changed.
+   * Listens at exactly these addresses; connections stay. Rejects if one cannot be bound, after it has bound the others.
+   * Old port numbers are released first: the configuration may have given them to another port or member.
    */
-  async moveTo(wanted: readonly ListenAddress[]): Promise<void> {
-    const before = new Set(this.#servers.keys());
-    const keys = new Set(wanted.map(({ port, host, number }) => keyOf(port, host, number)));
-    try {
-      for (const { port, host, number } of wanted)
-        if (!before.has(keyOf(port, host, number))) await this.listen(port, host, number);
-    } catch (error) {
-      await this.#closeAllBut(before);
-      throw error;
-    }
-    await this.#closeAllBut(keys);
-  }
-
-  async #closeAllBut(keys: ReadonlySet<string>): Promise<void> {
-    for (const [key, server] of this.#servers) {
-      if (keys.has(key)) continue;
-      this.#servers.delete(key);
-      server.close();
-      // Its socket goes in the next turn; until then the address is not free.
-      await new Promise((resolve) => setImmediate(resolve));
-    }
+  async moveTo(wanted: readonly ListenAddress[], signal?: AbortSignal): Promise<void> {
+    const moves = Object.entries(this.#listeners).map(([kind, listeners]) => {
+      const own = wanted.filter(({ port }) => port === kind);
+      listeners.keep((listener) => own.some(({ number }) => number === listener.number));
+      return listeners.moveTo(own, signal);
+    });
+    await Promise.allSettled(moves);
+    await Promise.all(moves);
   }
 
   /** Listens; rejects when the address cannot be bound, after some tries. An undefined host is every interface. */
@@ -179,7 +171,8 @@ export class PeerNetwork {
     const { bindTries, nameTries } = this.#options;
     for (let tries = 1; ; tries++) {
       try {
-        return await this.#bind(port, host, number);
+        await this.#listeners[port].add({ host, number });
+        return;
       } catch (error) {
         const { code } = error as NodeJS.ErrnoException;
         const isUnknown = code === 'ENOTFOUND' || code === 'EAI_AGAIN';
@@ -190,23 +183,6 @@ export class PeerNetwork {
         await new Promise((resolve) => setTimeout(resolve, bindAgainMs));
       }
     }
-  }
-
-  #bind(port: PeerPort, host: string | undefined, number: number): Promise<void> {
-    const server = createServer({ pauseOnConnect: true, noDelay: true, keepAlive: this.#options.keepAlive });
-    server.on('connection', (socket) => this.#accept(port, socket));
-    return new Promise((resolve, reject) => {
-      server.once('error', reject);
-      const held = this.#options.held.get(number);
-      this.#options.held.delete(number);
-      server.listen(held ?? { port: number, ...(host === undefined ? {} : { host }) }, () => {
-        server.off('error', reject);
-        server.on('error', (error) => this.#events.refused(port, error.message));
-        if (this.#isClosed) server.close();
-        this.#servers.set(keyOf(port, host, number), server);
-        resolve();
-      });
-    });
   }
 
   /** Nothing is read before it is known who may speak. */
@@ -291,7 +267,7 @@ export class PeerNetwork {
     for (const { host, port: number } of addresses) {
       const reads = new Reads(this.#events);
       const sharedReads = isPlain && { onread: readInto(this.#readBuffer, reads.received) };
-      const socket = connect({ host, port: number, noDelay: true, keepAlive, ...sharedReads });
+      const socket = dialHost({ host, port: number, noDelay: true, keepAlive, ...sharedReads });
       sockets.add(socket);
       this.#dialling.add(socket);
       const timer = setTimeout(() => failed(socket, `no answer within ${timeoutMs} ms`), timerMs(timeoutMs));
@@ -315,7 +291,7 @@ export class PeerNetwork {
         clearTimeout(timer);
         this.#dialling.delete(socket);
       });
-      socket.on('error', (error) => failed(socket, error.message));
+      socket.on('error', (error) => failed(socket, dialFailure(error)));
       socket.once('connect', () =>
         isPlain ? ready() : void this.#checkDialled(port, socket, host).then(ready, refused),
       );
@@ -354,7 +330,7 @@ export class PeerNetwork {
   /** Ends everything at once. */
   close(): void {
     this.#isClosed = true;
-    for (const server of this.#servers.values()) server.close();
+    for (const listeners of Object.values(this.#listeners)) listeners.close();
     this.handshakes.abortAll();
     for (const socket of [...this.#dialling, ...this.#waiting]) socket.destroy();
     for (const { socket } of this.#connections.values()) socket.destroy();

@@ -119,8 +119,9 @@ const isFor = (certificate: X509Certificate): string =>
 
 /** Looks up the names of the certificate, never the address: its owner could forge that answer (CVE-2026-24281). */
 async function namesCaller(certificate: X509Certificate, address: string, known: Iterable<string>): Promise<boolean> {
-  const named = [...[...known].filter((host) => namesHost(certificate, host)), ...hostsOf(certificate)];
-  return isAddressOf([...new Set(named)].filter((host) => !host.includes('*')).slice(0, lookupsMax), address);
+  const members = [...known].filter((host) => namesHost(certificate, host));
+  const named = [...new Set([...members, ...hostsOf(certificate)])].filter((host) => !host.includes('*'));
+  return isAddressOf(named.slice(0, lookupsMax), address, members);
 }
 
 /** Leaves the bytes in the socket. */

@@ -2,6 +2,7 @@
 // under way at a time, and every request can be cut off.
 
 import type { ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
+import { systemNames } from '@corral/protocol';
 import type { Counter } from '../admin/metrics.ts';
 import type { Logger } from '../log.ts';
 import type { Span } from './span.ts';
@@ -115,7 +116,7 @@ export class Collector {
     const { url, request: begin } = this.#parts;
     const headers = { ...this.#parts.headers, 'content-type': 'application/x-protobuf' };
     return new Promise((resolve, reject) => {
-      const request = (this.#request = begin(url, { method: 'POST', headers }));
+      const request = (this.#request = begin(url, { method: 'POST', headers, lookup: systemNames(process).lookup }));
       const deadline = setTimeout(() => request.destroy(new Error('it did not answer in time')), this.#limits.request);
       request.on('close', () => {
         clearTimeout(deadline);

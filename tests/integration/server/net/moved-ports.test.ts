@@ -1,15 +1,17 @@
-// Ports that a reconfiguration moves while the server runs: the new one is there before the old one goes, connections stay,
-// and an address that cannot be had leaves everything as it was.
+// Ports that a reconfiguration moves while the server runs.
 
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import type { AddressInfo, Server, Socket } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
+import { parseEnsembleConfig } from '@corral/protocol';
+import { MemberPorts } from '../../../../packages/server/src/member-ports.ts';
 import { ClientListener } from '../../../../packages/server/src/net/client-listener.ts';
 import { MainSockets } from '../../../../packages/server/src/net/main-sockets.ts';
 import { KnownPeers } from '../../../../packages/server/src/net/known-peers.ts';
-import { PeerNetwork } from '../../../../packages/server/src/net/peer-network.ts';
-import { freePort } from '../../../harness/ports.ts';
+import { freePort, freePorts } from '../../../harness/ports.ts';
+import { until } from '../../../harness/wait.ts';
+import { mockLookup } from './mock-lookup.ts';
 
 const host = '127.0.0.1';
 const opened: { close(): unknown }[] = [];
@@ -39,11 +41,11 @@ const isOpen = async (port: number): Promise<boolean> =>
 
 const nothing = (): void => undefined;
 
-function clientListener(): ClientListener {
+function clientListener(port = 0): ClientListener {
   const listener = new ClientListener(
     {
       host,
-      port: 0,
+      port,
       backlog: -1,
       perAddressMax: 0,
       totalMax: 0,
@@ -82,27 +84,107 @@ test('a client port that is taken leaves the old one open', async () => {
   expect(await isOpen(before)).toBe(true);
 });
 
-test('the ports for members move together, or not at all', async () => {
-  const events = { opened: nothing, received: nothing, drained: nothing, closed: nothing, dialFailed: nothing };
-  const network = new PeerNetwork(
+const line = (sid: number, at: string, [quorum, election, client]: readonly number[]): string =>
+  `server.${sid}=${at}:${quorum}:${election};${at}:${client}\n`;
+
+async function member(sid: number, text: string) {
+  const config = parseEnsembleConfig(text);
+  const clients = clientListener(config.members.get(sid)!.client!.port);
+  const errors: string[] = [];
+  const accepted: string[] = [];
+  const limits = { electionTimeoutMs: 60_000, quorumTimeoutMs: 60_000, bindTries: 1, nameTries: 1 };
+  const ports = new MemberPorts(
     {
-      electionTimeoutMs: 1000,
-      quorumTimeoutMs: 1000,
-      keepAlive: false,
-      bindTries: 1,
-      nameTries: 1,
-      held: new Map(),
-      known: new KnownPeers('any'),
+      ensemble: { sid, config } as never,
+      network: { ...limits, keepAlive: false, held: new Map(), known: new KnownPeers('any') },
+      listenOnAll: false,
+      dynamicConfig: undefined,
+      moveClients: async (client, options) => void (await clients.moveTo(client.host, client.port, options)),
     },
-    { ...events, refused: nothing, handshakeFailed: nothing },
+    { info: nothing, warn: nothing, error: ({ error }: { error: string }) => errors.push(error) } as never,
+    (input) => {
+      if (input.kind === 'peerOpened') accepted.push(input.dial === undefined ? input.port : 'dialled');
+    },
   );
-  opened.push(network);
-  const [election, quorum, next] = [await freePort(), await freePort(), await freePort()];
-  const at = (port: 'election' | 'quorum', number: number) => ({ port, host, number });
-  await network.moveTo([at('election', election), at('quorum', quorum)]);
+  opened.push(ports);
+  await Promise.all([ports.listen(), clients.listen()]);
+  const servesAt = async ([quorum, election, client]: readonly number[]): Promise<void> => {
+    for (const [kind, port] of Object.entries({ quorum, election })) {
+      accepted.length = 0;
+      await until(async () => (await isOpen(port)) && accepted.includes(kind));
+    }
+    const { size } = clients.connections;
+    await until(async () => (await isOpen(client)) && clients.connections.size > size);
+  };
+  return {
+    ports,
+    accepted,
+    errors,
+    servesAt,
+    move: (next: string) => ports.configured('active', parseEnsembleConfig(next)),
+  };
+}
+
+/** Only the names in the returned set resolve. */
+function names(...known: string[]): Set<string> {
+  const set = new Set(known);
+  mockLookup((name) => (set.has(name) ? host : undefined));
+  return set;
+}
+
+test.each(['zk.test', 'ZK.Test', '[::ffff:127.0.0.1]', '[0:0:0:0:0:FFFF:7f00:1]'])(
+  'a member whose host is respelled as %s moves, and moves back',
+  async (spelling) => {
+    names('zk.test');
+    const [next, quorum, ...same] = await freePorts(4);
+    const { move, servesAt, errors } = await member(1, line(1, host, [quorum, ...same]));
+    move(line(1, spelling, [next, ...same]));
+    await servesAt([next, ...same]);
+    expect(await isOpen(quorum)).toBe(false);
+    move(line(1, host, [quorum, ...same]));
+    await servesAt([quorum, ...same]);
+    expect(errors).toEqual([]);
+  },
+);
+
+test.each(['102345', '210345', '120345', '345012', '015342'])('two members permute their ports: %s', async (order) => {
+  const before = await freePorts(6);
+  const after = order.split('').map((index) => before[Number(index)]);
+  const text = (ports: number[]): string => line(1, host, ports) + line(2, host, ports.slice(3));
+  const members = [await member(1, text(before)), await member(2, text(before))];
+  for (const { move } of members) move(text(after));
+  await expect(Promise.all([members[0].servesAt(after), members[1].servesAt(after.slice(3))])).resolves.toBeDefined();
+});
+
+test.each([0, 1, 2])('port %i of a member is retried until it is free, and the others move at once', async (index) => {
+  const { move, servesAt, errors } = await member(1, line(1, host, await freePorts(3)));
+  const { server, port } = await taken();
+  const after = (await freePorts(3)).with(index, port);
+  move(line(1, host, after));
+  await until(() => errors.some((error) => error.includes('EADDRINUSE')));
+  expect(await Promise.all(after.map(isOpen))).toEqual([true, true, true]);
+  server.close();
+  await servesAt(after);
+});
+
+test('a member keeps its unchanged ports until its new name resolves', async () => {
+  const known = names();
+  const [next, quorum, ...same] = await freePorts(4);
+  const { move, servesAt, errors } = await member(1, line(1, host, [quorum, ...same]));
+  move(line(1, 'late.test', [next, ...same]));
+  await until(() => errors.includes('ENOTFOUND late.test'));
+  expect(await Promise.all(same.map(isOpen))).toEqual([true, true]);
+  known.add('late.test');
+  await servesAt([next, ...same]);
+});
+
+test('a member that was never dialled is reached during a DNS outage', async () => {
+  const known = names('other.test');
   const { port } = await taken();
-  await expect(network.moveTo([at('election', next), at('quorum', port)])).rejects.toThrow(/EADDRINUSE/);
-  expect([await isOpen(election), await isOpen(quorum)]).toEqual([true, true]);
-  await network.moveTo([at('election', election), at('quorum', next)]);
-  expect([await isOpen(election), await isOpen(quorum), await isOpen(next)]).toEqual([true, false, true]);
+  const { ports, accepted } = await member(1, line(1, host, await freePorts(3)) + line(2, 'other.test', [port, 1, 2]));
+  await new Promise((resolve) => setImmediate(resolve));
+  known.clear();
+  ports.network.dial(1, 'quorum', [{ host: 'other.test', port }]);
+  await until(() => accepted.length > 0);
+  expect(accepted).toEqual(['dialled']);
 });

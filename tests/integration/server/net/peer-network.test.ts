@@ -4,6 +4,8 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { afterEach, expect, it } from 'vitest';
+import { NameResolver } from '@corral/protocol';
+import type { NameCallback } from '@corral/protocol';
 import { KnownPeers } from '../../../../packages/server/src/net/known-peers.ts';
 import { PeerNetwork } from '../../../../packages/server/src/net/peer-network.ts';
 import type { HeldPorts, PeerEvents } from '../../../../packages/server/src/net/peer-network.ts';
@@ -43,11 +45,16 @@ async function door(known: KnownPeers) {
   return { network, told, refusals, call };
 }
 
+const resolver = (lookup: (done: NameCallback) => void): NameResolver =>
+  new NameResolver({ lookup: (_, done) => lookup(done), after: () => () => undefined });
 const isGone = (socket: Socket): Promise<unknown> => until(() => socket.destroyed);
 const isTold = (told: readonly string[], what: string): Promise<unknown> => until(() => told.includes(what));
 
 it('lets members in, also when they are known by name only', async () => {
-  const known = new KnownPeers([], () => Promise.resolve(['127.0.0.1']));
+  const known = new KnownPeers(
+    [],
+    resolver((done) => void setImmediate(done, { addresses: ['127.0.0.1'] })),
+  );
   known.setMembers(['zk1']);
   const { call, told, refusals } = await door(known);
   await call();
@@ -69,16 +76,19 @@ it('hangs up on strangers before a byte of theirs is read, counts them, and says
 });
 
 it('keeps the places of members free while names are looked up, however many strangers wait', async () => {
-  let answer: (addresses: readonly string[]) => void = () => undefined;
-  const known = new KnownPeers([], () => new Promise((resolve) => (answer = resolve)));
+  let answer: NameCallback = () => undefined;
+  const known = new KnownPeers(
+    [],
+    resolver((done) => (answer = done)),
+  );
   known.setMembers(['zk1']);
   const { network, call, told } = await door(known);
   const callers = await Promise.all(Array.from({ length: 400 }, call));
-  await until(() => network.strangersRefused === 400 - 64);
+  await until(() => network.strangersRefused >= 400 - 64);
   known.setMembers(['zk1', '127.0.0.1']);
   await call();
   await isTold(told, 'opened quorum');
-  answer([]);
+  answer({ addresses: [] });
   await isTold(told, 'received 5');
   expect(callers.filter((socket) => socket.destroyed).length).toBeGreaterThanOrEqual(400 - 64);
 });

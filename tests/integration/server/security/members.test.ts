@@ -5,6 +5,7 @@ import { authPacket, authStatus } from '@corral/protocol';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { FlatSettings } from '../../../../packages/server/src/embedded.ts';
 import { until } from '../../../harness/wait.ts';
+import { mockLookup } from '../net/mock-lookup.ts';
 import * as f from './fixtures.ts';
 import { Peer, call, greeting, memberLogin, memberSasl, memberTls } from './peers.ts';
 
@@ -121,7 +122,7 @@ it.each([
 
 it('CVE-2026-24281: the names of a certificate are looked up, and never the address of its holder', async () => {
   const addresses: Record<string, string> = { 'here.test': '127.0.0.1', 'there.test': '192.0.2.1' };
-  vi.spyOn(dns, 'lookup').mockImplementation((host) => Promise.resolve([{ address: addresses[host] }] as never));
+  mockLookup((host) => addresses[host]);
   const reverse = vi.spyOn(dns, 'reverse').mockResolvedValue(['there.test']);
   const service = vi.spyOn(dns, 'lookupService').mockResolvedValue({ hostname: 'there.test', service: '' });
   syncBuiltinESMExports();

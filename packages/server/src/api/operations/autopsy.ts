@@ -4,12 +4,12 @@
 import { once } from 'node:events';
 import { get } from 'node:http';
 import type { IncomingMessage } from 'node:http';
-import { connect } from 'node:net';
 import { apiBase, endOf, onOwnClock, sessionView, verdictOf } from '@corral/api';
 import type { Autopsy, SessionView } from '@corral/api';
 import { hostNameOf } from '../../admin/known-hosts.ts';
 import { reasonOf } from '../../cluster/ask.ts';
 import { memberUrlOf } from '../../config/settings-console.ts';
+import { dialHost } from '../../net/dial-host.ts';
 import { dialTls } from '../../net/tls.ts';
 import { sessionIdOf } from '../../sessions/reports.ts';
 import type { Call } from '../call.ts';
@@ -61,7 +61,7 @@ async function getJson(url: URL, { config, security }: Facts, signal: AbortSigna
     throw new Error('this server needs admin.forceHttps or admin.portUnification to call an https address');
   const token = tls && config.consoleToken?.reveal();
   const host = hostNameOf(url.host);
-  const raw = connect({ host, port: Number(url.port) || (isSecure ? 443 : 80), signal });
+  const raw = dialHost({ host, port: Number(url.port) || (isSecure ? 443 : 80), signal });
   try {
     await once(raw, 'connect');
     const socket = tls === undefined ? raw : await dialTls(raw, tls, host);

@@ -1,0 +1,29 @@
+// Opens a TCP connection to a member through the shared resolver.
+
+import { connect, isIP } from 'node:net';
+import type { Socket, TcpNetConnectOpts } from 'node:net';
+import { systemNames } from '@corral/protocol';
+
+const recheckMs = 1000;
+
+/** The old address of a host may drop packets. So the attempt fails as soon as the host has moved, not at its timeout. */
+export function dialHost(options: TcpNetConnectOpts & { readonly host: string }): Socket {
+  const { host } = options;
+  const { resolver, lookup } = systemNames(process);
+  const socket = connect({ ...options, lookup });
+  if (isIP(host) !== 0) return socket;
+  const dialled = new Set<string>();
+  socket.on('lookup', (_, address) => dialled.add(address));
+  const timer = setInterval(() => {
+    if (dialled.size === 0) return;
+    resolver.refresh(host, ({ addresses, error }) => {
+      if (socket.connecting && error === undefined && !addresses.some((address) => dialled.has(address)))
+        socket.destroy(new Error(`${host} has moved to ${addresses.join(', ')}`));
+    });
+  }, recheckMs);
+  return socket.once('connect', () => clearInterval(timer)).once('close', () => clearInterval(timer));
+}
+
+/** For a host with several addresses, Node reports an AggregateError without a message. */
+export const dialFailure = (error: Error): string =>
+  error instanceof AggregateError ? (error.errors as Error[]).map(dialFailure).join('; ') : error.message;

@@ -1,0 +1,124 @@
+// The listening sockets of one service. They are compared by address, never by the spelling of a host.
+
+import { once } from 'node:events';
+import type { AddressInfo, Server } from 'node:net';
+import { systemNames } from '@corral/protocol';
+
+/** An undefined host is every interface. */
+interface Endpoint {
+  readonly host: string | undefined;
+  readonly number: number;
+}
+
+/**
+ * Ports that were taken before the configuration was written, each by a server that listens and accepts nothing: whoever
+ * listens first gets its socket. So no port that was free a moment ago is lost to somebody else.
+ */
+export type HeldPorts = Map<number, Server>;
+
+interface ListenersOptions {
+  readonly create: () => Server;
+  /** An error of a socket that listens already. */
+  readonly failed: (error: Error) => void;
+  readonly backlog?: number;
+  readonly held?: HeldPorts;
+}
+
+interface Listener {
+  readonly server: Server;
+  readonly address: string | undefined;
+  readonly number: number;
+}
+
+export async function addressesToBind(host: string | undefined): Promise<readonly (string | undefined)[]> {
+  if (host === undefined || host === '') return [undefined];
+  try {
+    return await new Promise((done, failed) =>
+      systemNames(process).resolve(host, ({ addresses }) => done(addresses), failed),
+    );
+  } catch (error) {
+    // Start errors find the setting by its spelling, and the resolver uses lower case.
+    throw Object.assign(error as Error, { hostname: host });
+  }
+}
+
+export class Listeners {
+  readonly #options: ListenersOptions;
+  readonly #open = new Set<Listener>();
+  #binding: Promise<unknown> = Promise.resolve();
+  #isClosed = false;
+
+  constructor(options: ListenersOptions) {
+    this.#options = options;
+  }
+
+  /** Listens there, unless it does already. An own socket that is in the way is replaced. */
+  async add({ host, number }: Endpoint, signal?: AbortSignal): Promise<Listener> {
+    const addresses = await addressesToBind(host);
+    const added = this.#binding.then(() => {
+      signal?.throwIfAborted();
+      return this.#add(addresses, number);
+    });
+    this.#binding = added.catch(() => undefined);
+    return added;
+  }
+
+  async #add(addresses: readonly (string | undefined)[], number: number): Promise<Listener> {
+    const samePort = [...this.#open].filter((listener) => listener.number === number);
+    const same = samePort.find(({ address }) => addresses.includes(address));
+    if (same !== undefined) return same;
+    try {
+      return await this.#bind(addresses[0], number);
+    } catch (error) {
+      if (samePort.length === 0 || (error as NodeJS.ErrnoException).code !== 'EADDRINUSE') throw error;
+    }
+    // Only the kernel knows which addresses overlap: wildcards, mapped addresses, spellings of IPv6.
+    this.keep((listener) => listener.number !== number);
+    try {
+      return await this.#bind(addresses[0], number);
+    } finally {
+      // Those that do not overlap with the new one come back.
+      for (const { address } of samePort) await this.#bind(address, number).catch(() => undefined);
+    }
+  }
+
+  async #bind(address: string | undefined, port: number): Promise<Listener> {
+    const { create, failed, held, backlog = 0 } = this.#options;
+    const server = create();
+    server.listen(held?.get(port) ?? { port, host: address, ...(backlog > 0 && { backlog }) });
+    held?.delete(port);
+    await once(server, 'listening');
+    server.on('error', failed);
+    const listener = { server, address, number: (server.address() as AddressInfo).port };
+    if (this.#isClosed) server.close();
+    else this.#open.add(listener);
+    return listener;
+  }
+
+  /**
+   * Listens at exactly these endpoints, and returns their ports. If one fails, it rejects after it has bound the others,
+   * and the old sockets stay. Connections always stay.
+   */
+  async moveTo(wanted: readonly Endpoint[], signal?: AbortSignal): Promise<number[]> {
+    const adding = wanted.map((endpoint) => this.add(endpoint, signal));
+    for (const result of await Promise.allSettled(adding)) if (result.status === 'rejected') throw result.reason;
+    const added = await Promise.all(adding);
+    signal?.throwIfAborted();
+    this.keep(({ address, number }) => added.some((one) => one.address === address && one.number === number));
+    return added.map(({ number }) => number);
+  }
+
+  /** Closes all other sockets. */
+  keep(isKept: (listener: Listener) => boolean): void {
+    for (const listener of this.#open) {
+      if (isKept(listener)) continue;
+      this.#open.delete(listener);
+      listener.server.close();
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.keep(() => false);
+  }
+}
