@@ -1,17 +1,22 @@
-import { describe, expect, it, vi } from 'vitest';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { FakeEnsemble } from './testing/fake-ensemble.ts';
-import { rejection, start } from './testing/setup.ts';
+import { start } from './testing/setup.ts';
+
+beforeEach(() => {
+  const warn = vi.spyOn(console, 'warn').mockReturnValue();
+  return () => warn.mockRestore();
+});
 
 describe.each([
   ['the option', 'a', { tls: {} }],
   ['the address', 'zks://a', {}],
   ['an address provider', () => 'zk://a?tls=1', {}],
 ])('TLS that %s asks for', (_, address, options) => {
-  it('refuses a transport that ignores it', async () => {
+  it('warns of a transport that may ignore it', async () => {
     const { client, clock } = start(new FakeEnsemble(), address, options);
-    const error = rejection(client.connect({ failFast: true }));
-    await clock.advance(100);
-    expect((await error).message).toContain('TLS is required');
+    await clock.settle();
+    expect(client.state).toBe('connected');
+    expect(console.warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('may send plain text'));
   });
 
   it('accepts a transport that confirms it', async () => {
@@ -23,5 +28,6 @@ describe.each([
     const { client, clock } = start(ensemble, address, options);
     await clock.settle();
     expect(client.state).toBe('connected');
+    expect(console.warn).not.toHaveBeenCalled();
   });
 });

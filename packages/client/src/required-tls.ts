@@ -1,4 +1,5 @@
-// A client that asks for TLS sends nothing over a connection without it, whichever transport it has.
+// Passes a client's TLS options to its transport. A custom transport may encrypt by its own means, so one that does not
+// confirm TLS gets a warning instead of a refusal.
 
 import type { Link, LinkEvents, Target, Transport } from './transport.ts';
 
@@ -7,18 +8,19 @@ export const appliedTls = new WeakSet<object>();
 
 /** `wanted` returns the TLS options, or undefined if plain text is allowed. */
 export function requireTls(transport: Transport, wanted: () => object | undefined): Transport {
+  let hasWarned = false;
   return {
     resolve: (host) => transport.resolve(host),
     open(target: Target, events: LinkEvents): Link {
       if (wanted() === undefined) return transport.open(target, events);
       const tls = { ...wanted() };
       const link = transport.open({ ...target, tls }, events);
-      if (link.secure === true || appliedTls.has(tls)) return link;
-      link.close();
-      const error = new TypeError(
-        'TLS is required, but the custom transport does not confirm it: apply target.tls and return a link with secure: true',
+      if (hasWarned || link.secure === true || appliedTls.has(tls)) return link;
+      hasWarned = true;
+      console.warn(
+        'corral: TLS is configured, but the custom transport may send plain text: apply target.tls and return a link with secure: true',
       );
-      throw Object.assign(error, { code: 'ERR_TLS_REFUSED' });
+      return link;
     },
   };
 }

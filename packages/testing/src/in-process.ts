@@ -76,6 +76,7 @@ export class InProcessNetwork {
 }
 
 class InProcessEnd implements Link, ClientEnd {
+  readonly secure = true;
   readonly address = '127.0.0.1';
   readonly #turns: Turns;
   readonly #events: LinkEvents;
