@@ -1,9 +1,9 @@
 // Asks around: the servers of the command line first, one of them for the configuration of the ensemble, and then the
 // members that this names and that were not asked yet.
 
-import { lookup } from 'node:dns/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Endpoint } from '@corral/client';
+import { systemNames } from '@corral/protocol';
 import type { EnsembleConfig, Member } from '@corral/protocol';
 import { clientEndpoint } from '@corral/server/cluster';
 import type { Ask, Port, Seen, ServerFacts } from '@corral/server/cluster';
@@ -134,9 +134,12 @@ async function sameServer(endpoint: Endpoint, asked: readonly Asked[], resolve: 
 const resolveMsMax = 1000;
 
 async function addressesOf(host: string): Promise<string[]> {
-  const found = lookup(host, { all: true }).then(
-    (entries) => entries.map(({ address }) => address),
-    () => [],
+  const found = new Promise<string[]>((done) =>
+    systemNames(process).resolve(
+      host,
+      ({ addresses }) => done([...addresses]),
+      () => done([]),
+    ),
   );
   return Promise.race([found, sleep(resolveMsMax, [], { ref: false })]);
 }

@@ -4,7 +4,7 @@
 import { connect } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { ConnectionOptions } from 'node:tls';
-import { tlsRefusalIn } from '@corral/protocol';
+import { systemNames, tlsRefusalIn } from '@corral/protocol';
 import type { HostPort } from '@corral/protocol';
 
 /** A port, and how to reach it. */
@@ -71,7 +71,8 @@ class NoAnswer extends Error {
 
 export function fourLetterWord(word: string, { host, port, tls }: Port, timeoutMs: number): Promise<string> {
   return new Promise((resolve, reject) => {
-    const socket = tls === undefined ? connect({ host, port }) : connectTls({ ...tls, host, port });
+    const target = { host, port, lookup: systemNames(process).lookup };
+    const socket = tls === undefined ? connect(target) : connectTls({ ...tls, ...target });
     let answer = '';
     const timer = setTimeout(() => socket.destroy(new TimedOut()), timeoutMs);
     socket.setEncoding('utf8');
