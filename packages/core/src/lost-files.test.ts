@@ -89,6 +89,13 @@ test.each([[['acceptedEpoch', 'acceptedEpoch.copy', 'currentEpoch.copy']], [['ac
   },
 );
 
+test('a history id does not outlive its history', () => {
+  const { files } = history(0).node;
+  for (const name of files.list(dir)) if (name !== 'historyId') files.remove(`${dir}/${name}`);
+  boot(files);
+  expect(files.list(dir)).toEqual([]);
+});
+
 test('a tree that does not match the digests is neither elected nor served until a leader has replaced it', () => {
   const { cluster, node } = history(1);
   for (const [path, bytes] of history(1, 'wrong').node.files.content)
