@@ -105,9 +105,9 @@ describe('a transaction that a learner cannot read', () => {
   test('is waited for longer each time, up to half a minute', () => {
     const replacement = new Replacement();
     let now = 0;
-    const waits = Array.from({ length: 8 }, () => replacement.ask((now += 1000), 1));
+    const waits = Array.from({ length: 8 }, () => replacement.ask((now += 1000)));
     expect(waits).toEqual([1000, 2000, 4000, 8000, 16_000, 30_000, 30_000, 30_000]);
-    expect(replacement.ask(now + 20 * 60_000, 1)).toBe(1000);
+    expect(replacement.ask(now + 20 * 60_000)).toBe(1000);
   });
 });
 

@@ -82,7 +82,7 @@ export class Differences {
     this.mustKeep = true;
     const what = "THE HISTORY OF THIS SERVER IS NOT ITS LEADER'S: it takes the leader's";
     this.#known.note('error', `${what}; ${lookThere}`, { leader, zxid: formatZxid(zxid) });
-    this.#term.leaveFor(replacement.ask(now, leader), 'it has another history than the leader');
+    this.#term.leaveFor(replacement.ask(now), 'it has another history than the leader');
   }
 
   /** Leading: this learner has taken the state from here. */
@@ -105,7 +105,7 @@ export class Differences {
     if (from !== this.#leader || state !== 'looking' || zxid !== zxidNone) return false;
     this.#leader = undefined;
     this.#known.isUnknown = this.mustKeep = false;
-    this.#known.replacement.from = undefined;
+    this.#known.replacement.cause = undefined;
     this.#known.note(
       'warn',
       'the leader from which this server differed has given up its data: this server votes again',
@@ -117,6 +117,6 @@ export class Differences {
   giveUp(leader?: number): void {
     this.#leader = leader;
     this.#known.isUnknown = this.mustKeep = true;
-    this.#known.replacement.from = 'anybody';
+    this.#known.replacement.cause = 'wrong';
   }
 }

@@ -28,12 +28,10 @@ const restMsMax = 30_000;
 /** A server that needed no replacement for so long waits the shortest time again. */
 const restForgottenMs = 10 * 60_000;
 
-/**
- * Whether a leader is asked for its whole state: because this history could not be continued as that leader wanted, or
- * because it is wrong, whoever leads.
- */
+/** Whether the next leader is asked for a snapshot. Any leader is: two may take turns at sending the same transaction. */
 export class Replacement {
-  from: number | 'anybody' | undefined;
+  /** `stuck`: this history could not be continued. `wrong`: the state itself may be wrong, and is not served. */
+  cause: 'stuck' | 'wrong' | undefined;
   /**
    * A cut that cannot be made, and the epoch whose leader wanted it. The request holds for this epoch alone, which is
    * promised already: in the next one the leader may need this server to count.
@@ -42,20 +40,16 @@ export class Replacement {
   #restMs = 0;
   #since = -Infinity;
 
-  isDueFrom(leader: number): boolean {
-    return this.from === 'anybody' || this.from === leader;
-  }
-
   /** This server serves again, so it has passed the transaction that it could not take. */
   established(): void {
-    if (this.from !== 'anybody') this.from = undefined;
+    if (this.cause === 'stuck') this.cause = undefined;
   }
 
   /** Asks for it; returns the milliseconds to wait before, so that this server neither spins nor floods its leader. */
-  ask(now: number, leader: number): number {
+  ask(now: number): number {
     if (now - this.#since > restForgottenMs) this.#restMs = 0;
     this.#since = now;
-    if (this.from !== 'anybody') this.from = leader;
+    this.cause ??= 'stuck';
     return (this.#restMs = Math.min(restMsMax, Math.max(restMsMin, this.#restMs * 2)));
   }
 }

@@ -164,7 +164,7 @@ export class ZabDisk {
       snapshot.adopt();
       history.reset(zxid);
       this.#needsBase = false;
-      replacement.from = replacement.uncut = undefined;
+      replacement.cause = replacement.uncut = undefined;
       differences.replaced();
       this.#parts.replaced();
     };

@@ -324,7 +324,7 @@ export class ZabNode implements Term {
   get #readOnlyAt(): number {
     const { options, replacement } = this.known;
     const mayRead = options.readOnlyEnabled && this.#state === 'looking' && !this.#isReadOnly;
-    return mayRead && replacement.from !== 'anybody' ? this.#lookingSince + readOnlyAfterMs(options.tickMs) : Infinity;
+    return mayRead && replacement.cause !== 'wrong' ? this.#lookingSince + readOnlyAfterMs(options.tickMs) : Infinity;
   }
 
   flush(): void {

@@ -115,7 +115,7 @@ export class Guards {
     const { current } = this.#known.epochs;
     if (current < 0) return 'setAside';
     if (!this.hasData) return 'empty';
-    const isSuspect = this.#known.replacement.from === 'anybody';
+    const isSuspect = this.#known.replacement.cause === 'wrong';
     if (current === this.#unverifiedEpoch) return isSuspect ? 'unverified' : 'lostEpoch';
     return isSuspect ? 'differs' : 'foreignHistory';
   }

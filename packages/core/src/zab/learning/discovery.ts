@@ -12,7 +12,6 @@ import { checkAnnounced } from './learner-safety.ts';
 
 export class Discovery {
   readonly #parts: RoleParts;
-  readonly #leader: number;
   readonly #link: LeaderChannel;
   readonly #intake: Intake;
   /** The leader's, once it has announced it. */
@@ -20,9 +19,8 @@ export class Discovery {
   /** This server needs a snapshot, but has reported its last zxid so that its promise counts. */
   hasDeferredSnapshot = false;
 
-  constructor(parts: RoleParts, leader: number, link: LeaderChannel, intake: Intake) {
+  constructor(parts: RoleParts, link: LeaderChannel, intake: Intake) {
     this.#parts = parts;
-    this.#leader = leader;
     this.#link = link;
     this.#intake = intake;
   }
@@ -60,7 +58,7 @@ export class Discovery {
     const { known, identity } = this.#parts;
     invariant(known.epochs.accepted === this.epoch, 'a promise is on disk before it is given', known.epochs);
     const { isUnknown, replacement, history } = known;
-    const wantsState = replacement.isDueFrom(this.#leader) || replacement.uncut?.epoch === this.epoch;
+    const wantsState = replacement.cause !== undefined || replacement.uncut?.epoch === this.epoch;
     // No leader counts a promise that asks for a snapshot, and this one may need it for a quorum.
     this.hasDeferredSnapshot = wantsState && !isUnknown && current !== undefined;
     const last = isUnknown || (wantsState && !this.hasDeferredSnapshot) ? zxidNone : history.last;

@@ -40,13 +40,15 @@ test('what is known to be decided is kept, and the server lives on', () => {
   expect(told).toEqual([expect.stringContaining('LOST WHAT WAS DECIDED')]);
 });
 
-test('a leader that could not be followed is asked for its whole state, and no other', () => {
-  const replacement = new Replacement();
-  expect(replacement.ask(0, 3)).toBeGreaterThan(0);
-  expect([1, 2, 3].map((sid) => replacement.isDueFrom(sid))).toEqual([false, false, true]);
-  replacement.from = 'anybody';
-  replacement.ask(0, 3);
-  expect(replacement.isDueFrom(1)).toBe(true);
+test.each([
+  [undefined, undefined],
+  ['wrong', 'wrong'],
+] as const)('a request for a snapshot ends with the next service, unless the state is wrong (%s)', (before, after) => {
+  const replacement = Object.assign(new Replacement(), { cause: before });
+  expect(replacement.ask(0)).toBeGreaterThan(0);
+  expect(replacement.cause).toBeDefined();
+  replacement.established();
+  expect(replacement.cause).toBe(after);
 });
 
 test.each([

@@ -71,7 +71,7 @@ export class UnreadableTxn extends Error {
  */
 export function leaveAfter(error: unknown, known: Known, term: Term, leader: number): void {
   if (error instanceof UnreadableTxn) {
-    const restMs = known.replacement.ask(known.now, leader);
+    const restMs = known.replacement.ask(known.now);
     const what = `the leader (server ${leader}) sent what this server cannot take: ${error.message}`;
     known.note('error', what, { waitMs: restMs });
     return term.leaveFor(restMs, 'it cannot follow this history');

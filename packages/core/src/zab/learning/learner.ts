@@ -70,7 +70,7 @@ export class Learner implements Role {
     this.#state = new LearnerState(parts, leader);
     this.#succession = new Succession(parts, leader, kind);
     this.#dial = new LeaderDial(known, parts.term, leader);
-    this.#discovery = new Discovery(parts, leader, this.#link, this.#intake);
+    this.#discovery = new Discovery(parts, this.#link, this.#intake);
     this.#acceptance = new Acceptance(parts, this.#link);
     this.sync = new Synchronisation(parts, leader, this.#intake, (zxid) => this.#acceptance.restart(zxid));
     this.#since = known.now;
