@@ -16,6 +16,10 @@ replicaCount: 3
 minServerId: 1
 scaling:
   timeoutSeconds: 240
+rollout:
+  gracePeriodSeconds: 86400
+  repair: false
+requireExistingData: false
 
 tickTime: 2000
 initLimit: 10

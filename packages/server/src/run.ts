@@ -10,8 +10,11 @@ import { explainAdminError, explainStartError } from './start-errors.ts';
 
 const exitCodes = { ok: 0, failed: 1, usage: 2 } as const;
 
-/** Runs until the server ends; resolves to the exit code. `argv` is what follows the word `server`. */
-export async function runServer(argv: readonly string[], env: NodeJS.ProcessEnv): Promise<number> {
+/**
+ * Runs until the server ends; resolves to the exit code. `argv` is what follows the word `server`. A caller that passes
+ * `stop` handles SIGTERM itself, and aborts `stop` in its place.
+ */
+export async function runServer(argv: readonly string[], env: NodeJS.ProcessEnv, stop?: AbortSignal): Promise<number> {
   if (argv.some((arg) => arg === '--help' || arg === '-h')) {
     const { serverHelp } = await import('./config/help.ts');
     process.stdout.write(serverHelp());
@@ -35,7 +38,7 @@ export async function runServer(argv: readonly string[], env: NodeJS.ProcessEnv)
   if (typeof server === 'number') return server;
   // A member does not wait for a majority here: the first one to start would never be ready.
   void notifyReady(env, logger);
-  return serve(server, loaded, logger);
+  return serve(server, loaded, logger, stop);
 }
 
 /** Relative paths are meant from here. */
@@ -74,7 +77,7 @@ async function start(loaded: LoadedConfig, logger: Logger): Promise<CorralServer
   }
 }
 
-async function serve(server: CorralServer, loaded: LoadedConfig, logger: Logger): Promise<number> {
+async function serve(server: CorralServer, loaded: LoadedConfig, logger: Logger, stop?: AbortSignal): Promise<number> {
   let stopNow: (code: number) => void = () => undefined;
   const stoppedNow = new Promise<number>((resolve) => (stopNow = resolve));
   let signals = 0;
@@ -83,12 +86,16 @@ async function serve(server: CorralServer, loaded: LoadedConfig, logger: Logger)
     logger.info({ signal }, 'stopping: writes in flight are finished first; a second signal stops at once');
     void server.stop();
   };
-  process.on('SIGTERM', onSignal);
+  const onAbort = (): void => onSignal('SIGTERM');
+  if (stop === undefined) process.on('SIGTERM', onSignal);
+  else stop.addEventListener('abort', onAbort);
   process.on('SIGINT', onSignal);
   announce(server, loaded, logger);
+  if (stop?.aborted === true) onAbort();
   const ended = server.ended.then((failure) => (failure === undefined ? exitCodes.ok : exitCodes.failed));
   const code = await Promise.race([ended, stoppedNow]);
   logger.flush(); // what a short life has left
+  stop?.removeEventListener('abort', onAbort);
   process.off('SIGTERM', onSignal);
   process.off('SIGINT', onSignal);
   return code;

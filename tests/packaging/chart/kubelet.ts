@@ -1,4 +1,5 @@
 // A stand-in for the kubelet and cluster DNS. It runs the pods that the real controllers create, and reports their status.
+// An image with the tag `missing` cannot be pulled. As with a real kubelet, a terminating pod's files are not updated.
 
 import { hasCode } from '../../harness/errors.ts';
 import { until } from '../../harness/wait.ts';
@@ -71,10 +72,11 @@ export class Kubelet {
       return;
     }
     if (pod.phase === 'Pending') {
-      const missing = pod.mount(sources);
+      const [{ image }] = manifest.spec.containers;
+      const missing = image.endsWith(':missing') ? image : pod.mount(sources);
       if (missing) pod.log = `waiting for ${missing}\n`;
       else void pod.run(sources);
-    } else if (!this.stale.files) pod.mount(sources);
+    } else if (!this.stale.files && !deletionTimestamp) pod.mount(sources);
     await this.#report(pod, uid);
   }
 
@@ -95,8 +97,8 @@ export class Kubelet {
         .flatMap(({ addresses = [] }) => addresses)
         .flatMap(({ ip, hostname }) => (hostname ? [`${ip} ${hostname}.${domain}`, `${ip} ${domain}`] : []));
     });
-    // As in a cache, the name of a deleted pod lingers: it goes when the next pod comes.
-    if (records.every((record) => this.#records.includes(record))) return;
+    // As in a cache, the name of a deleted pod lingers: it goes when the next pod comes, or with the Service.
+    if (records.length > 0 && records.every((record) => this.#records.includes(record))) return;
     this.#machine.publish(records);
     this.#records = records;
   }

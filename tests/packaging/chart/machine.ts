@@ -44,6 +44,8 @@ export class Machine {
     await run('sh', [asset('deploy/image-root.sh'), await executable(), this.#root]);
     for (const name of ['dev', 'proc']) mkdirSync(join(this.#root, name));
     writeFileSync(join(this.#root, 'etc/host.conf'), 'multi on\n');
+    // An unknown name is then NXDOMAIN, as in a cluster, and not a DNS outage.
+    writeFileSync(join(this.#root, 'etc/nsswitch.conf'), 'hosts: files\n');
     this.publish([]);
     const gateway = [process.execPath, program('tests/packaging/chart/gateway.ts'), this.#hosts];
     this.#gateway = start('unshare', ['--net', '--mount', ...gateway], {

@@ -35,6 +35,7 @@ interface Probe {
 }
 
 interface Container extends Partial<Record<ProbeName, Probe>> {
+  image: string;
   command: string[];
   args: string[];
   env?: {
@@ -47,7 +48,13 @@ interface Container extends Partial<Record<ProbeName, Probe>> {
 }
 
 export interface PodManifest extends Manifest {
-  spec: { restartPolicy: string; securityContext: { runAsUser: number }; containers: [Container]; volumes: Volume[] };
+  spec: {
+    terminationGracePeriodSeconds: number;
+    restartPolicy: string;
+    securityContext: { runAsUser: number };
+    containers: [Container];
+    volumes: Volume[];
+  };
 }
 
 export const nameOf = ({ kind, metadata }: Manifest): string => `${kind}/${metadata.name}`;

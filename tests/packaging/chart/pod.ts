@@ -9,7 +9,7 @@ import { isIPv6 } from 'node:net';
 import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ended, killGroup, stop } from '../../harness/process.ts';
+import { ended, killGroup } from '../../harness/process.ts';
 import type { Machine } from './machine.ts';
 import type { PodManifest, ProbeName, Volume } from './objects.ts';
 
@@ -25,6 +25,7 @@ export class Pod {
   #stopping: Promise<void> | undefined;
   phase: 'Pending' | 'Running' | 'Succeeded' | 'Failed' = 'Pending';
   isReady = false;
+  isTerminating = false;
   isStopped = false;
   restarts = 0;
   log = '';
@@ -64,7 +65,7 @@ export class Pod {
   /** Runs the container as `restartPolicy` says. */
   async run(sources: Sources): Promise<void> {
     this.phase = 'Running';
-    while (!this.#stopping) {
+    while (!this.isTerminating) {
       const child = (this.#process = this.#spawn(sources));
       void this.#supervise(child);
       const [code] = await ended(child);
@@ -78,13 +79,30 @@ export class Pod {
   }
 
   /** SIGKILL is a machine failure: the network goes first, so that no peer sees a connection close. */
-  stop(signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
-    return (this.#stopping ??= (async () => {
-      if (signal === 'SIGKILL') await this.#machine.unplug(this.address);
-      if (this.#process) await stop(this.#process, signal);
-      if (signal === 'SIGTERM') await this.#machine.unplug(this.address);
-      this.isStopped = true;
-    })());
+  async stop(signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
+    if (this.isStopped) return;
+    this.isTerminating = true;
+    if (signal === 'SIGKILL') {
+      await this.#machine.unplug(this.address);
+      if (this.#process) killGroup(this.#process, signal);
+    }
+    await (this.#stopping ??= this.#terminate());
+  }
+
+  async #terminate(): Promise<void> {
+    const child = this.#process;
+    if (child) {
+      const graceMs = this.#manifest.spec.terminationGracePeriodSeconds * 1000;
+      const timer = setTimeout(() => killGroup(child, 'SIGKILL'), graceMs);
+      // Repeated, because the command is process 1 here and would miss a signal while it starts.
+      const repeat = setInterval(() => killGroup(child, 'SIGTERM'), 20_000);
+      killGroup(child, 'SIGTERM');
+      await ended(child);
+      clearTimeout(timer);
+      clearInterval(repeat);
+    }
+    await this.#machine.unplug(this.address);
+    this.isStopped = true;
   }
 
   async passes(probe: ProbeName): Promise<boolean> {
@@ -125,7 +143,7 @@ export class Pod {
   }
 
   async #supervise(child: ChildProcess): Promise<void> {
-    const killUnless = (ok: boolean) => ok || killGroup(child, 'SIGKILL');
+    const killUnless = (ok: boolean) => ok || this.isTerminating || killGroup(child, 'SIGKILL');
     await this.#probe(child, 'startupProbe', killUnless);
     await Promise.all([
       this.#probe(child, 'livenessProbe', killUnless),

@@ -81,6 +81,10 @@ export class Release {
   /** Also waits until every pod is up to date and ready. */
   async upgrade(values: Values): Promise<void> {
     await this.apply(values);
+    await this.rolledOut();
+  }
+
+  async rolledOut(): Promise<void> {
     await this.api.kubectl(['rollout', 'status', 'statefulset/corral', '--timeout=10m']);
   }
 
@@ -144,6 +148,23 @@ export class Release {
     await this.#workload.during(work, await Promise.all(range(5).map((ordinal) => this.endpoint(ordinal))));
   }
 
+  /** Under load, and fails if fewer than `count` servers ever run. Sessions alone would outlast a short outage. */
+  async keeping(count: number, work: () => Promise<unknown>): Promise<void> {
+    let fewest = Infinity;
+    const isUp = ({ log }: Pod): boolean => log.includes('admin server ready') && !log.includes('stopping: writes');
+    const timer = setInterval(() => (fewest = Math.min(fewest, this.servers.filter(isUp).length)), 50);
+    await this.underLoad(work).finally(() => clearInterval(timer));
+    expect(fewest, 'the fewest running servers').toBeGreaterThanOrEqual(count);
+  }
+
+  /** Kubernetes deletes this pod, but it keeps running and writes succeed. Call it under load. */
+  async expectDelayed(pod: Pod): Promise<void> {
+    await until(() => pod.isStopped || pod.log.includes('delays its shutdown'));
+    await sleep(3000);
+    expect(pod.isStopped, `${pod.name} has stopped`).toBe(false);
+    await this.#workload.progress();
+  }
+
   async ready(count: number): Promise<void> {
     const states = () => this.servers.map(({ name, isReady }) => `${name} ${isReady}`).sort();
     await eventually(() => expect(states()).toEqual(range(count).map((at) => `${podName(at)} true`)), slowly);
@@ -153,14 +174,16 @@ export class Release {
   async verify(count: number, login?: Login): Promise<void> {
     await this.ready(count);
     const endpoints = await Promise.all(range(count).map((ordinal) => this.endpoint(ordinal, login)));
-    for (const { host, port, ...security } of endpoints) {
+    const expectVoters = async ({ host, port, ...security }: Endpoint): Promise<void> => {
       const client = await connect(`${host}:${port}`, { timeout: 120_000, sessionTimeout: 120_000, ...security });
       const { config } = await client
         .sync('/')
         .then(() => client.getConfig())
         .finally(() => client.close());
       expect(config.match(/^server\.\d+(?==.*participant)/gm)).toEqual(range(count).map((at) => `server.${at + 1}`));
-    }
+    };
+    // Without hooks, the members change a little after the pods.
+    for (const endpoint of endpoints) await eventually(() => expectVoters(endpoint), slowly);
     await this.#workload.verify(endpoints);
   }
 

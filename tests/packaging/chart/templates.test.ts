@@ -47,6 +47,7 @@ const refused = {
   'a password beside a Secret': ['auth.super.password=x,auth.super.existingSecret=y', 'not both'],
   'a password that nobody asks for': ['auth.quorum.learnerPassword=x', 'not enabled'],
   'a monitor without metrics': ['metrics.serviceMonitor.enabled=true', 'needs metrics.enabled'],
+  'metrics on a port of the server': ['metrics.enabled=true,metrics.containerPort=3889', 'already uses port 3889'],
   'a backup without a place': ['backup.enabled=true', 'needs one place'],
   'S3 without a key': ['backup.enabled=true,backup.s3.url=s3://b', 'need each other'],
 } as const;
@@ -69,6 +70,14 @@ test.each(Object.entries(refused))('the chart refuses %s', async (_, [set, messa
   const output = await render({}, '--set', set).then(() => '', messageOf);
   // The first line repeats the arguments.
   expect(output.split('\nError:')[1] ?? 'no error').toContain(message);
+});
+
+test('the chart refuses a release name that no Service can have', async () => {
+  await expect(helm(['template', '1a', chart])).rejects.toThrow('must begin with a letter');
+});
+
+test('the values of a release without `rollout` render as the defaults, as --reuse-values needs', async () => {
+  expect(steady(await render({ rollout: null, requireExistingData: null }), appVersion)).toEqual(defaults);
 });
 
 test('the longest release name and the most servers give names that Kubernetes allows', async () => {

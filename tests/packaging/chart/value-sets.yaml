@@ -11,6 +11,9 @@ five:
   pdb: { maxUnavailable: 2 }
   podAntiAffinityPreset: hard
   persistence: { storageClass: fast, size: 20Gi, annotations: { team: a } }
+rollout:
+  rollout: { gracePeriodSeconds: 6000000, repair: true }
+  requireExistingData: true
 ids:
   replicaCount: 1
   minServerId: 11

@@ -103,6 +103,11 @@ projected:
     - configMap:
         name: {{ include "corral.fullname" $root }}
         optional: {{ not $isServer }}
+    {{- if and $isServer $root.Values.persistence.enabled }}
+    - configMap:
+        name: {{ include "corral.fullname" $root }}-volumes
+        optional: true
+    {{- end }}
     - secret:
         name: {{ include "corral.secret" (list $root $auth.super "auth") }}
         optional: {{ not $isServer }}
@@ -173,4 +178,10 @@ labels: {{- merge $own $root.Values.commonLabels | toYaml | nindent 2 }}
 {{- with $root.Values.jobs.podAnnotations }}
 annotations: {{- toYaml . | nindent 2 }}
 {{- end }}
+{{- end }}
+
+{{/* A quantity as a number, because the API server rewrites 1.5Gi as 1536Mi. */}}
+{{- define "corral.bytes" -}}
+{{- $units := dict "m" 0.001 "" 1 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "P" 1e15 "Ki" 0x1p10 "Mi" 0x1p20 "Gi" 0x1p30 "Ti" 0x1p40 "Pi" 0x1p50 }}
+{{- mulf (regexFind "^[0-9.]+" .) (get $units (regexFind "[A-Za-z]*$" .)) | printf "%.0f" }}
 {{- end }}

@@ -61,12 +61,9 @@
 {{- fail "backup.s3.url and backup.s3.existingSecret need each other" }}
 {{- end }}
 {{- end }}
-{{- /* The first pod with other settings could not join, and each of the rest would fail at its next restart. */}}
-{{- with (lookup "v1" "ConfigMap" .Release.Namespace (include "corral.fullname" .)).data }}
-{{- $installed := get . "zoo.cfg" }}
-{{- range $value, $line := dict "tls.quorum.enabled" "\nsslQuorum=true" "auth.quorum.enabled" "\nquorum.auth.serverRequireSasl=true" }}
-{{- if ne (contains $line $installed) (contains $line (include "corral.settings" $)) }}
-{{- fail (printf "%s cannot change while the members run: uninstall the release, which keeps volumes and Secrets, and install it again" $value) }}
+{{- if and .Values.metrics.enabled (has (int .Values.metrics.containerPort) (list 2181 2888 3888 3889)) }}
+{{- fail (printf "metrics.containerPort: the server already uses port %d" (int .Values.metrics.containerPort)) }}
 {{- end }}
-{{- end }}
+{{- if and .Release.IsInstall (regexMatch "^[0-9]" (include "corral.fullname" .)) }}
+{{- fail "the name of a Service must begin with a letter: choose another release name, or set fullnameOverride" }}
 {{- end }}

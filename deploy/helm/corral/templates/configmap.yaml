@@ -3,12 +3,13 @@ An empty pod begins a new ensemble only when all founders say that they are empt
 that there was an ensemble before, so one more pod counts as a founder, and never answers.
 */}}
 {{- $count := int .Values.replicaCount }}
-{{- $founders := $count }}
+{{- $volumes := $count }}
 {{- range untilStep $count 9 1 }}
 {{- if lookup "v1" "PersistentVolumeClaim" $.Release.Namespace (printf "data-%s-%d" (include "corral.fullname" $) .) }}
-{{- $founders = add1 $count }}
+{{- $volumes = add1 . }}
 {{- end }}
 {{- end }}
+{{- $founders := ternary (add1 $count) $count (or (gt $volumes $count) (not (empty .Values.requireExistingData))) }}
 apiVersion: v1
 kind: ConfigMap
 metadata: {{- include "corral.metadata" (list . "") | nindent 2 }}
@@ -22,3 +23,15 @@ data:
   {{- if .Values.auth.quorum.enabled }}
   member-user: {{ quote .Values.auth.quorum.learnerUser }}
   {{- end }}
+{{- if .Values.persistence.enabled }}
+{{- /* A rollback restores the founders above without looking for claims. As a hook, this list is not rolled back. */}}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: {{- include "corral.metadata" (list . "-volumes") | nindent 2 }}
+  annotations:
+    helm.sh/hook: pre-install,pre-upgrade
+    helm.sh/hook-weight: "1"
+data:
+  volumes: | {{- include "corral.members" (list . $volumes) | nindent 4 }}
+{{- end }}

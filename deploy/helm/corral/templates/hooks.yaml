@@ -1,4 +1,4 @@
-{{- /* Members leave before their pods go, and join after their pods have come. If the first hook fails, no pod is touched. */}}
+{{- /* The pods change the members without these hooks too. With them it is faster, and Helm reports the result. */}}
 {{- range $job, $events := dict "shrink" "pre-upgrade,pre-rollback" "grow" "post-install,post-upgrade,post-rollback" }}
 {{- with $ }}
 ---
@@ -28,6 +28,8 @@ spec:
             - --down-only
             {{- end }}
             {{- include "corral.members" (list . .Values.replicaCount) | splitList "\n" | toYaml | nindent 12 }}
+          env:
+            - { name: POD_STATE_PORT, value: "3889" }
           {{- with .Values.jobs.resources }}
           resources: {{- toYaml . | nindent 12 }}
           {{- end }}

@@ -23,8 +23,8 @@ spec:
       from:
         - podSelector:
             matchLabels: {{- include "corral.servers" . | nindent 14 }}
-    {{- /* Hooks and backups. Probes come from the node, which no policy stops. */}}
-    - ports: [{ port: 2181 }, { port: 3181 }, { port: 8080 }]
+    {{- /* Servers, hooks and backups. Probes come from the node, which no policy stops. */}}
+    - ports: [{ port: 2181 }, { port: 3181 }, { port: 3889 }, { port: 8080 }]
       from:
         - podSelector:
             matchLabels: {{- include "corral.release" . | nindent 14 }}

@@ -26,17 +26,20 @@ export function registerKubernetes(program: Command, context: Context): void {
     .option('--ip <address>', 'of this pod; with one of IPv6, the HTTP ports listen for IPv6 too')
     .option('--data-dir <dir>', 'a folder on the volume of the pod', '/data/data')
     .option('--keys <dir>', 'a folder in memory, for key stores and passwords', '/run/corral')
-    .action(async (pod: string, flags: StartFlags) => {
+    .action(async (pod: string, flags: StartFlags, command: Command) => {
       const { start } = await import('../kubernetes/start.ts');
-      const code = await start(pod, flags, context);
+      const code = await start(pod, flags, globalsOf(command), context);
       if (code !== 0) throw new ChildEnded(code);
     });
   kubernetes
     .command('scale')
     .argument('<server...>', 'the server.N lines of the pods that are to vote')
-    .description('add and remove members one at a time, until exactly these pods vote')
+    .description('add and remove members until exactly these pods vote')
     .option(...configOption)
-    .option('--down-only', 'before an upgrade: only remove, and only if the mounted list of members is longer')
+    .option(
+      '--down-only',
+      'before an upgrade: check that the ensemble can shrink, and remove only pods that cannot wait',
+    )
     .option('--wait <time>', 'how long to wait for the pods and for a leader', '4m')
     .action(async (lines: string[], { config, downOnly = false, wait }: ScaleFlags, command: Command) => {
       const { scale } = await import('../kubernetes/scale.ts');

@@ -3,6 +3,7 @@
 //   zoo.cfg                        the settings that all pods share
 //   members                        a server.N line for each pod, in the order of their ordinals
 //   founders                       the lines with which an empty pod starts
+//   volumes                        a server.N line for each pod that may have a volume; a rollback leaves it alone
 //   super-password                 of the user `super`, as whom hooks and backups log in
 //   client-users, client-passwords lists with commas, if clients log in
 //   member-user, member-password   if members log in
@@ -45,6 +46,14 @@ export class Mounted {
 
   members(): Member[] {
     return membersIn(this.text('members'), this.path('members'));
+  }
+
+  /** If there are volumes beyond the last pod, one more founder, which never answers, prevents a new ensemble. */
+  founders(): string {
+    const linesOf = (name: string): string[] => this.text(name).trim().split('\n');
+    const [founders, members] = [linesOf('founders'), linesOf('members')];
+    const volumes = this.has('volumes') ? linesOf('volumes').slice(0, members.length + 1) : [];
+    return (volumes.length > founders.length && volumes[0] === founders[0] ? volumes : founders).join('\n');
   }
 }
 

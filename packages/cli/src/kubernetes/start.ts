@@ -5,13 +5,18 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join, resolve } from 'node:path';
-import { encodeText } from '@corral/protocol';
+import { encodeText, parseEnsembleConfig } from '@corral/protocol';
+import type { Member } from '@corral/protocol';
 import { NodeFiles, runServer } from '@corral/server';
 import { digestId } from '../acl-text.ts';
 import type { Context } from '../context.ts';
 import { UsageError } from '../exit-codes.ts';
+import type { GlobalOptions } from '../with-client.ts';
 import { Keys } from './keys.ts';
 import { Mounted, podOf, superUser } from './mounted.ts';
+import { statePortOf } from './peers.ts';
+import { supervise } from './supervisor.ts';
+import type { SupervisedPod } from './supervisor.ts';
 
 export interface StartFlags {
   readonly config: string;
@@ -20,7 +25,7 @@ export interface StartFlags {
   readonly keys: string;
 }
 
-export interface Prepared {
+export interface Prepared extends SupervisedPod {
   /** The arguments of `corral server`. */
   readonly argv: readonly string[];
   /** Takes over renewed certificates. Returns false when the server must start again, with other founders. */
@@ -34,8 +39,12 @@ const ownKeys =
   /^\s*((?:server|group|weight)\.\d+|dataDir|dataLogDir|dynamicConfigFile|peerType|reconfigEnabled|standaloneEnabled)\b/m;
 
 /** Runs until the server ends, and resolves to its exit code. */
-export async function start(pod: string, flags: StartFlags, context: Context): Promise<number> {
-  const { argv, refresh } = prepare(pod, flags);
+export async function start(pod: string, flags: StartFlags, globals: GlobalOptions, context: Context): Promise<number> {
+  const statePort = statePortOf(context.env);
+  const { argv, refresh, ...supervised } = prepare(pod, flags);
+  const stop = new AbortController();
+  if (statePort === undefined) process.once('SIGTERM', () => stop.abort());
+  else await supervise(supervised, statePort, stop, { globals, context });
   let lastProblem = '';
   const timer = setInterval(() => {
     try {
@@ -44,7 +53,7 @@ export async function start(pod: string, flags: StartFlags, context: Context): P
       context.stderr.write(
         'the founders have changed before the ensemble began: this server ends, to start with them\n',
       );
-      process.kill(process.pid, 'SIGTERM');
+      stop.abort();
     } catch (error) {
       const { message } = error as Error;
       if (message !== lastProblem) context.stderr.write(`corral: the mounted files cannot be read again: ${message}\n`);
@@ -53,7 +62,10 @@ export async function start(pod: string, flags: StartFlags, context: Context): P
   }, refreshMs);
   // The defaults of the image do not count beside a file, and each would cause a warning.
   const env = Object.fromEntries(Object.entries(context.env).filter(([name]) => !name.startsWith('ZOO_')));
-  return runServer(argv, env).finally(() => clearInterval(timer));
+  return runServer(argv, env, stop.signal).finally(() => {
+    clearInterval(timer);
+    stop.abort();
+  });
 }
 
 /** Writes myid, zoo.cfg and the keys. Throws UsageError, before it touches the volume, when the pod must not start. */
@@ -61,31 +73,42 @@ export function prepare(pod: string, flags: StartFlags): Prepared {
   const mounted = new Mounted(resolve(flags.config));
   const dataDir = resolve(flags.dataDir);
   const [idFile, configFile] = [join(dataDir, 'myid'), join(dataDir, 'zoo.cfg')];
-  const id = idOf(pod, mounted, idFile);
+  const ownList = (): RegExpMatchArray | undefined =>
+    textOf(configFile)?.match(/^dynamicConfigFile=(.*)$/m) ?? undefined;
+  const members = (): Member[] => {
+    const file = ownList()?.[1];
+    return file === undefined ? [] : [...parseEnsembleConfig(readFileSync(file, 'utf8')).members.values()];
+  };
+  const self = memberOf(pod, mounted.members(), members, idFile);
+  const listenAddress = wildcardFor(flags.ip);
   const settings = mounted.text('zoo.cfg');
   const taken = ownKeys.exec(settings)?.[1];
   if (taken !== undefined)
     throw new UsageError(`${mounted.path('zoo.cfg')}: remove ${taken}, which the pod sets itself`);
-  const founders = mounted.text('founders');
+  const founders = mounted.founders();
   const keys = new Keys(mounted, resolve(flags.keys));
   const jaasFile = keys.writeLogins();
-  const ownList = (): string | undefined => textOf(configFile)?.match(/^dynamicConfigFile=.*$/m)?.[0];
   const lines = [
-    ...httpAddresses(flags.ip),
+    `admin.serverAddress=${listenAddress}`,
+    `metricsProvider.httpHost=${listenAddress}`,
     settings.trimEnd(),
     ...keys.writeStores(),
     `superUser=${superUser}`,
     `dataDir=${dataDir}`,
     'reconfigEnabled=true',
     'standaloneEnabled=false',
-    ownList() ?? founders.trimEnd(),
+    ownList()?.[0] ?? founders,
   ];
   const files = new NodeFiles();
   files.makeDir(dataDir);
-  files.writeDurably(idFile, encodeText(`${id}\n`));
+  files.writeDurably(idFile, encodeText(`${self.sid}\n`));
   files.writeDurably(configFile, encodeText(`${lines.join('\n')}\n`));
   const superDigest = digestId(`${superUser}:${mounted.password('super-password')}`);
   return {
+    self,
+    members,
+    mounted,
+    listenAddress,
     argv: [
       configFile,
       `-Djava.security.auth.login.config=${jaasFile}`,
@@ -93,30 +116,30 @@ export function prepare(pod: string, flags: StartFlags): Prepared {
     ],
     refresh() {
       keys.writeStores();
-      return mounted.text('founders') === founders || ownList() !== undefined;
+      return mounted.founders() === founders || ownList() !== undefined;
     },
   };
 }
 
 /** Probes and Prometheus call the pod's address. `::` would fail on a machine without IPv6. */
-function httpAddresses(ip = '0.0.0.0'): string[] {
+function wildcardFor(ip = '0.0.0.0'): string {
   if (isIP(ip) === 0) throw new UsageError(`--ip ${ip}: expected an IP address`);
-  const any = isIP(ip) === 6 ? '::' : '0.0.0.0';
-  return [`admin.serverAddress=${any}`, `metricsProvider.httpHost=${any}`];
+  return isIP(ip) === 6 ? '::' : '0.0.0.0';
 }
 
-function idOf(pod: string, mounted: Mounted, idFile: string): number {
-  const members = mounted.members();
-  const id = members.find((member) => podOf(member) === pod)?.sid;
-  if (id === undefined)
+function memberOf(pod: string, listed: readonly Member[], committed: () => Member[], idFile: string): Member {
+  const isSelf = (member: Member): boolean => podOf(member) === pod;
+  // After an upgrade that changed the ConfigMap but not the StatefulSet, a pod that is not listed still votes.
+  const self = listed.find(isSelf) ?? committed().find(isSelf);
+  if (self === undefined)
     throw new UsageError(
-      `${pod} is not among the pods of the chart (${members.map(podOf).join(', ')}). Scale with helm upgrade and ` +
+      `${pod} is not among the pods of the chart (${listed.map(podOf).join(', ')}). Scale with helm upgrade and ` +
         'replicaCount: kubectl scale does not change the members',
     );
   const written = textOf(idFile)?.trim();
-  if (written === undefined || written === String(id)) return id;
+  if (written === undefined || written === String(self.sid)) return self;
   throw new UsageError(
-    `${idFile}: the volume belongs to server ${written}, but ${pod} is server ${id}. Put minServerId back, or give ` +
+    `${idFile}: the volume belongs to server ${written}, but ${pod} is server ${self.sid}. Put minServerId back, or give ` +
       'the pod its own volume',
   );
 }

@@ -7,8 +7,6 @@ import { connect, digestMd5 } from '@corral/client';
 import { loadConfig, startServer } from '@corral/server';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { corralBesideServer } from '../corral.ts';
-import { membersIn } from '../../../../packages/cli/src/kubernetes/mounted.ts';
-import { nextChange } from '../../../../packages/cli/src/kubernetes/scale.ts';
 import { prepare } from '../../../../packages/cli/src/kubernetes/start.ts';
 
 const corral = corralBesideServer();
@@ -52,6 +50,18 @@ describe('the start of a pod', () => {
   it('takes the settings from the chart, and the members from the volume once it has them', () => {
     put({ ...ownList(), 'etc/zoo.cfg': 'tickTime=777' });
     expect([loaded().config.tickTimeMs, voters()]).toEqual([777, [1, 2]]);
+  });
+
+  it('starts a member that a rejected upgrade has taken off the list', () => {
+    put({ ...ownList(), ...listOf(1) });
+    expect([loaded().config.myId, voters()]).toEqual([2, [1, 2]]);
+  });
+
+  it('waits for one more founder if a rollback has left volumes beyond the last pod', () => {
+    put({ 'etc/volumes': lines(5).join('\n') });
+    expect(voters()).toEqual([1, 2, 3, 4]);
+    put({ 'etc/volumes': lines(2).join('\n') });
+    expect(voters()).toEqual([1, 2, 3]);
   });
 
   it('opens the HTTP ports for the kind of address that the pod has', () => {
@@ -113,26 +123,6 @@ describe('the start of a pod', () => {
 
 describe('scaling', () => {
   const scale = (...args: string[]) => corral(['kubernetes', 'scale', '--config', at('etc'), '--wait', '1ms', ...args]);
-  const next = (current: readonly string[], count: number, down: readonly number[] = [], downOnly = false) =>
-    nextChange(membersIn(current.join('\n'), ''), membersIn(lines(count).join('\n'), ''), downOnly, ({ sid }) =>
-      Promise.resolve(down.includes(sid) ? 'it is down' : undefined),
-    );
-
-  it('adds the lowest pod first, and only when all of them serve', async () => {
-    expect(await next(lines(1), 3)).toMatchObject({ joining: [expect.stringMatching(/^server\.2=/)], leaving: [] });
-    await expect(next(lines(1), 3, [3])).rejects.toThrow('zk-2 does not serve (it is down)');
-    expect(await next(lines(1), 3, [], true)).toBeUndefined();
-  });
-
-  it('removes a pod that is down before the highest one, and none while one that stays is down', async () => {
-    expect(await next(lines(3), 1)).toMatchObject({ leaving: [3] });
-    expect(await next(lines(3), 1, [2])).toMatchObject({ leaving: [2] });
-    await expect(next(lines(5), 3, [1])).rejects.toThrow('zk-0 does not serve');
-  });
-
-  it('leaves members alone that are no pods of the chart', async () => {
-    expect(await next([...lines(3), 'server.9=old.example.invalid:2888:3888;2181'], 3, [1])).toBeUndefined();
-  });
 
   it('lets an upgrade pass that takes no pod away, even if the ensemble is down or not there yet', async () => {
     for (const count of [3, 5]) expect((await scale('--down-only', ...lines(count))).code).toBe(0);

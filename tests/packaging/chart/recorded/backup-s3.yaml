@@ -6,6 +6,9 @@ ConfigMap/corral > data:
   founders > removed:
     - server.2=corral-1.corral-headless.apps.svc.cluster.local:2888:3888;2181
     - server.3=corral-2.corral-headless.apps.svc.cluster.local:2888:3888;2181
+ConfigMap/corral-volumes > data > volumes > removed:
+  - server.2=corral-1.corral-headless.apps.svc.cluster.local:2888:3888;2181
+  - server.3=corral-2.corral-headless.apps.svc.cluster.local:2888:3888;2181
 Job/corral-grow > spec > template > spec > containers > scale > args > removed:
   - server.2=corral-1.corral-headless.apps.svc.cluster.local:2888:3888;2181
   - server.3=corral-2.corral-headless.apps.svc.cluster.local:2888:3888;2181

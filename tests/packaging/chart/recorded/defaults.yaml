@@ -30,6 +30,22 @@ ConfigMap/corral:
       server.1=corral-0.corral-headless.apps.svc.cluster.local:2888:3888;2181
       server.2=corral-1.corral-headless.apps.svc.cluster.local:2888:3888;2181
       server.3=corral-2.corral-headless.apps.svc.cluster.local:2888:3888;2181
+ConfigMap/corral-volumes:
+  apiVersion: v1
+  kind: ConfigMap
+  metadata:
+    name: corral-volumes
+    namespace: apps
+    labels:
+      app.kubernetes.io/instance: corral
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: corral
+    annotations: { helm.sh/hook: "pre-install,pre-upgrade", helm.sh/hook-weight: "1" }
+  data:
+    volumes: |
+      server.1=corral-0.corral-headless.apps.svc.cluster.local:2888:3888;2181
+      server.2=corral-1.corral-headless.apps.svc.cluster.local:2888:3888;2181
+      server.3=corral-2.corral-headless.apps.svc.cluster.local:2888:3888;2181
 Job/corral-grow:
   apiVersion: batch/v1
   kind: Job
@@ -76,6 +92,7 @@ Job/corral-grow:
               - server.1=corral-0.corral-headless.apps.svc.cluster.local:2888:3888;2181
               - server.2=corral-1.corral-headless.apps.svc.cluster.local:2888:3888;2181
               - server.3=corral-2.corral-headless.apps.svc.cluster.local:2888:3888;2181
+            env: [ { name: POD_STATE_PORT, value: "3889" } ]
             resources: { limits: { memory: 512Mi }, requests: { cpu: 50m, memory: 128Mi } }
             volumeMounts: [ { name: config, mountPath: /etc/corral, readOnly: true } ]
         volumes:
@@ -131,6 +148,7 @@ Job/corral-shrink:
               - server.1=corral-0.corral-headless.apps.svc.cluster.local:2888:3888;2181
               - server.2=corral-1.corral-headless.apps.svc.cluster.local:2888:3888;2181
               - server.3=corral-2.corral-headless.apps.svc.cluster.local:2888:3888;2181
+            env: [ { name: POD_STATE_PORT, value: "3889" } ]
             resources: { limits: { memory: 512Mi }, requests: { cpu: 50m, memory: 128Mi } }
             volumeMounts: [ { name: config, mountPath: /etc/corral, readOnly: true } ]
         volumes:
@@ -165,7 +183,7 @@ NetworkPolicy/corral:
                 app.kubernetes.io/name: corral
                 app.kubernetes.io/instance: corral
                 app.kubernetes.io/component: server
-      - ports: [ { port: 2181 }, { port: 3181 }, { port: 8080 } ]
+      - ports: [ { port: 2181 }, { port: 3181 }, { port: 3889 }, { port: 8080 } ]
         from: [ { podSelector: { matchLabels: { app.kubernetes.io/name: corral, app.kubernetes.io/instance: corral } } } ]
 PodDisruptionBudget/corral:
   apiVersion: policy/v1
@@ -259,6 +277,7 @@ StatefulSet/corral:
       app.kubernetes.io/instance: corral
       app.kubernetes.io/managed-by: Helm
       app.kubernetes.io/name: corral
+    annotations: { checksum/template: (sha256) }
   spec:
     serviceName: corral-headless
     replicas: 3
@@ -281,7 +300,8 @@ StatefulSet/corral:
         automountServiceAccountToken: false
         enableServiceLinks: false
         securityContext: { fsGroup: 1000, fsGroupChangePolicy: OnRootMismatch, runAsGroup: 1000, runAsUser: 1000 }
-        terminationGracePeriodSeconds: 60
+        terminationGracePeriodSeconds: 86400
+        shareProcessNamespace: true
         affinity:
           podAntiAffinity:
             preferredDuringSchedulingIgnoredDuringExecution:
@@ -309,15 +329,27 @@ StatefulSet/corral:
             env:
               - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
               - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
+              - { name: POD_STATE_PORT, value: "3889" }
               - { name: LOG_LEVEL, value: info }
             ports:
               - { name: client, containerPort: 2181 }
               - { name: follower, containerPort: 2888 }
               - { name: election, containerPort: 3888 }
+              - { name: state, containerPort: 3889 }
               - { name: admin, containerPort: 8080 }
-            livenessProbe: { failureThreshold: 6, httpGet: { path: /livez, port: admin }, periodSeconds: 10, timeoutSeconds: 5 }
+            livenessProbe:
+              failureThreshold: 6
+              httpGet: { path: /livez, port: admin }
+              periodSeconds: 10
+              terminationGracePeriodSeconds: 60
+              timeoutSeconds: 5
             readinessProbe: { failureThreshold: 2, httpGet: { path: /readyz, port: admin }, periodSeconds: 5, timeoutSeconds: 3 }
-            startupProbe: { failureThreshold: 300, httpGet: { path: /livez, port: admin }, periodSeconds: 2, timeoutSeconds: 2 }
+            startupProbe:
+              failureThreshold: 300
+              httpGet: { path: /livez, port: admin }
+              periodSeconds: 2
+              terminationGracePeriodSeconds: 60
+              timeoutSeconds: 2
             resources: { limits: { memory: 2Gi }, requests: { cpu: 250m, memory: 512Mi } }
             volumeMounts:
               - { name: data, mountPath: /data }
@@ -328,6 +360,7 @@ StatefulSet/corral:
             projected:
               sources:
                 - { configMap: { name: corral, optional: false } }
+                - { configMap: { name: corral-volumes, optional: true } }
                 - { secret: { name: corral-auth, optional: false, items: [ { key: super-password, path: super-password } ] } }
                 - secret:
                     name: corral-quorum-crt

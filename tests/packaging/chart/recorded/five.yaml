@@ -5,6 +5,9 @@ ConfigMap/corral > data:
   founders > added:
     - server.4=corral-3.corral-headless.apps.svc.cluster.local:2888:3888;2181
     - server.5=corral-4.corral-headless.apps.svc.cluster.local:2888:3888;2181
+ConfigMap/corral-volumes > data > volumes > added:
+  - server.4=corral-3.corral-headless.apps.svc.cluster.local:2888:3888;2181
+  - server.5=corral-4.corral-headless.apps.svc.cluster.local:2888:3888;2181
 Job/corral-grow > spec > template > spec > containers > scale > args > added:
   - server.4=corral-3.corral-headless.apps.svc.cluster.local:2888:3888;2181
   - server.5=corral-4.corral-headless.apps.svc.cluster.local:2888:3888;2181

@@ -1,4 +1,5 @@
 ConfigMap/corral > metadata > labels > team: a
+ConfigMap/corral-volumes > metadata > labels > team: a
 Job/corral-grow:
   metadata > labels > team: a
   spec > template:

@@ -1,0 +1,96 @@
+// When a pod may stop after SIGTERM. The StatefulSet controller deletes a pod without regard to the pods below it or to
+// the disruption budget, so the pod keeps voting until the others have a quorum without it (decision 30).
+
+import type { Member } from '@corral/protocol';
+import { podOf } from './mounted.ts';
+import type { AskPeer, Peer, PodState } from './peers.ts';
+
+/** The ensemble as one pod sees it. */
+export interface PodView {
+  readonly self: Member;
+  /** The committed configuration. Empty until the pod has had a leader. */
+  readonly members: () => readonly Member[];
+  readonly ask: AskPeer;
+  readonly now: () => number;
+  readonly log: (line: string) => void;
+}
+
+type Voter = Member & Peer;
+
+/** An election in progress at SIGTERM has ended by then. */
+const electionMs = 15_000;
+/** A quorum that is lost while the pod waits may return with a restart. */
+const recoveryMs = 120_000;
+/** The kubelet has updated the list of members in the other pods by then. */
+const removalMs = 120_000;
+/** Pods that receive SIGTERM within this time were deleted together. */
+const togetherMs = 30_000;
+/** If all pods were deleted together and none is back by then, the StatefulSet was scaled to 0 or deleted. */
+const shutdownMs = 300_000;
+
+/** Created at SIGTERM. */
+export class Termination {
+  state: PodState = 'terminating';
+  readonly #view: PodView;
+  readonly #startedAt: number;
+  #noQuorumDeadline: number;
+  #mayBeShutdown = true;
+
+  constructor(view: PodView) {
+    this.#view = view;
+    this.#startedAt = view.now();
+    this.#noQuorumDeadline = this.#startedAt + electionMs;
+  }
+
+  /** Resolves to why the pod may stop now, or to undefined. */
+  async poll(): Promise<string | undefined> {
+    if ((await this.#reasonToStop()) === undefined) return undefined;
+    // Announces, then checks again: of two pods that decide at once, at least one sees the other.
+    this.state = 'stopping';
+    const reason = await this.#reasonToStop();
+    if (reason === undefined) this.state = 'terminating';
+    return reason;
+  }
+
+  async #reasonToStop(): Promise<string | undefined> {
+    const { self, members, ask, log } = this.#view;
+    const voters = members().filter(({ role }) => role === 'participant');
+    const peers = voters.filter(({ sid }) => sid !== self.sid);
+    const quorum = Math.floor(voters.length / 2) + 1;
+    if (voters.length === 0) return 'it has not joined an ensemble';
+    if (peers.length < quorum) return this.#reasonWithoutRedundancy(peers);
+    const [own, ...others] = await Promise.all([self, ...peers].map(async (one) => ({ ...one, ...(await ask(one)) })));
+    const serving = others.filter(({ problem }) => problem === undefined);
+    // The lowest pod stops first, because it is the one that returns after scaling down.
+    const staying = serving.filter(({ sid, state }) => state !== 'terminating' || sid > self.sid);
+    if (staying.length >= quorum) return `${staying.length} of ${voters.length} voters serve without it`;
+    const missing = others
+      .filter((other) => !staying.includes(other))
+      .map((other) => `${podOf(other)}: ${other.problem ?? 'it stops first'}`);
+    log(
+      `${podOf(self)} delays its shutdown, at most for its grace period: the quorum is ${quorum} of ${voters.length} ` +
+        `voters, and ${staying.length} would be left (${missing.join('; ')})`,
+    );
+    return this.#reasonToGiveUp(own, serving, quorum);
+  }
+
+  /** One or two voters lose the quorum at every restart. After scaling from two to one, it would never return. */
+  #reasonWithoutRedundancy(peers: readonly Member[]): string | undefined {
+    const { self, now, log } = this.#view;
+    if (peers.every(({ sid }) => sid > self.sid) || now() - this.#startedAt >= removalMs)
+      return `an ensemble of ${peers.length + 1} has no quorum without it in any case`;
+    log(`${podOf(self)} delays its shutdown for up to ${removalMs / 1000} s, in case the ensemble scales from 2 to 1`);
+    return undefined;
+  }
+
+  #reasonToGiveUp(own: Voter, serving: readonly Voter[], quorum: number): string | undefined {
+    const now = this.#view.now();
+    if (own.problem !== undefined) return now >= this.#noQuorumDeadline ? 'it is not part of a quorum' : undefined;
+    this.#noQuorumDeadline = now + recoveryMs;
+    const waitedMs = now - this.#startedAt;
+    if (waitedMs >= togetherMs && serving.some(({ state }) => state !== 'terminating')) this.#mayBeShutdown = false;
+    const isNext = serving.length + 1 >= quorum && serving.every(({ sid }) => sid > own.sid);
+    if (!this.#mayBeShutdown || !isNext || waitedMs < shutdownMs) return undefined;
+    return `all pods were deleted, and none has returned within ${shutdownMs / 1000} s`;
+  }
+}
