@@ -35,11 +35,11 @@ export function statePortOf({ POD_STATE_PORT: text }: NodeJS.ProcessEnv): number
   throw new UsageError(`POD_STATE_PORT=${text}: expected a port from 1 to 65535`);
 }
 
-export async function serveState(port: number, host: string, state: () => PodState): Promise<Server> {
+export async function serveState(self: Member, port: number, host: string, state: () => PodState): Promise<Server> {
   const server = createServer((socket) => {
     socket.on('error', () => undefined).unref();
     socket.setTimeout(askMsMax, () => socket.destroy());
-    socket.once('data', () => socket.end(state(), () => socket.destroy()));
+    socket.once('data', () => socket.end(`${state()} ${hostOf(self)}`, () => socket.destroy()));
   });
   await once(server.listen(port, host), 'listening');
   // A failed accept must not end the process.
@@ -48,15 +48,23 @@ export async function serveState(port: number, host: string, state: () => PodSta
 
 export async function askPeer(member: Member, statePort: number | undefined, host = hostOf(member)): Promise<Peer> {
   // The state comes first: a pod that exits between the two questions then counts as down.
-  const word = statePort && (await fourLetterWord('stat', { host, port: statePort }, askMsMax).catch(() => undefined));
+  const answer =
+    statePort === undefined ? '' : await fourLetterWord('stat', { host, port: statePort }, askMsMax).catch(() => '');
+  const [word, name] = answer.split(' ');
   const state = states.find((known) => known === word);
+  // A cached address may have passed to another pod, which must not count twice.
+  if (state !== undefined && name !== hostOf(member))
+    return { state: undefined, problem: 'another pod has its address' };
   const facts = await askServer({ host, port: member.client?.port ?? 2181 }, askMsMax);
   if (facts.kind !== 'serving') return { state, problem: facts.reason };
   if (facts.mode === 'read-only') return { state, problem: 'it has no leader' };
   return { state, problem: state === 'stopping' ? 'it is stopping' : undefined };
 }
 
-/** Whether DNS denies that `host` is this pod, as after an uninstall or a forced deletion. A DNS outage denies nothing. */
+/**
+ * Whether DNS denies that `host` is this pod, as after an uninstall or a forced deletion. A DNS outage denies nothing.
+ * The shared resolver would hide the answer behind the last known address.
+ */
 export async function hasLostName(host: string): Promise<boolean> {
   if (process.uptime() < dnsSettledSeconds) return false;
   const own = Object.values(networkInterfaces()).flatMap((list = []) => list.map(({ address }) => address));

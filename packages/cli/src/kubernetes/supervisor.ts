@@ -67,7 +67,7 @@ export async function supervise(
     }
   }
 
-  await serveState(statePort, listenAddress, () =>
+  await serveState(self, statePort, listenAddress, () =>
     stop.signal.aborted ? 'stopping' : (termination?.state ?? 'running'),
   );
   // A kubelet that restarts sends the signal again.

@@ -1,12 +1,15 @@
 // The decisions of the chart's commands. tests/packaging/chart runs them with real servers.
 
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { connect, digestMd5 } from '@corral/client';
 import { loadConfig, startServer } from '@corral/server';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { corralBesideServer } from '../corral.ts';
+import { membersIn } from '../../../../packages/cli/src/kubernetes/mounted.ts';
+import { askPeer, serveState } from '../../../../packages/cli/src/kubernetes/peers.ts';
 import { prepare } from '../../../../packages/cli/src/kubernetes/start.ts';
 
 const corral = corralBesideServer();
@@ -119,6 +122,17 @@ describe('the start of a pod', () => {
     expect(ran).toMatchObject({ code: 2, err: expect.stringContaining(message) });
     expect(existsSync(at('data/zoo.cfg'))).toBe(false);
   });
+});
+
+it('does not take a pod for another one whose address it has inherited', async () => {
+  const server = await startServer({ clientPort: 0, dataDir: at('data') });
+  onTestFinished(() => server.stop());
+  const [own, other] = membersIn(lines(2).join('\n').replaceAll('2181', String(server.port)), '');
+  const listener = await serveState(own, 0, '127.0.0.1', () => 'terminating');
+  onTestFinished(() => void listener.close());
+  const { port } = listener.address() as AddressInfo;
+  expect(await askPeer(own, port, '127.0.0.1')).toEqual({ state: 'terminating', problem: undefined });
+  expect(await askPeer(other, port, '127.0.0.1')).toEqual({ problem: 'another pod has its address' });
 });
 
 describe('scaling', () => {
