@@ -114,7 +114,7 @@ module.exports = {
           '^packages/testing/src/portable\\.ts$',
           '^packages/server/src/security/authority\\.ts$',
           '^packages/server/src/cluster/index\\.ts$',
-          '^packages/server/src/embedded\\.ts$',
+          '^packages/server/src/(embedded|text)\\.ts$',
           '^packages/sim/src/events\\.ts$',
           '(?<!^packages)/testing/',
         ],

@@ -7,6 +7,7 @@ import type { Context } from './context.ts';
 import { checkedContext, readContexts } from './contexts.ts';
 import type { SavedContext } from './contexts.ts';
 import { UsageError } from './exit-codes.ts';
+import { decodeFile } from './user-input.ts';
 
 export interface Target {
   readonly server: string;
@@ -88,12 +89,17 @@ async function password({ user, passwordEnv, passwordCommand }: SavedContext, co
   }
   if (passwordCommand === undefined) throw new UsageError(`the context names the user ${user} but no password`);
   try {
-    return (await promisify(exec)(passwordCommand)).stdout.trimEnd();
+    const { stdout } = await promisify(exec)(passwordCommand, { encoding: 'buffer' });
+    return decodeFile(`the password of ${user}`, stdout).trimEnd();
   } catch (error) {
-    const { stderr = '' } = error as { readonly stderr?: string };
-    throw new UsageError(`the command for the password of ${user} failed: ${passwordCommand}\n${stderr}`.trimEnd(), {
-      cause: error,
-    });
+    if (error instanceof UsageError) throw error;
+    const { stderr = '' } = error as { readonly stderr?: Buffer };
+    throw new UsageError(
+      `the command for the password of ${user} failed: ${passwordCommand}\n${stderr.toString()}`.trimEnd(),
+      {
+        cause: error,
+      },
+    );
   }
 }
 

@@ -1,5 +1,7 @@
 // Strict readers for files that users write. Ambiguous input is refused.
 
+import { EncodingError, decodeText } from '@corral/server/text';
+import type { InvalidText } from '@corral/server/text';
 import type { Context } from './context.ts';
 import { UsageError } from './exit-codes.ts';
 import { line } from './verb.ts';
@@ -16,20 +18,15 @@ export function located<T>(where: string, read: () => T): T {
 }
 
 /** Decodes UTF-8, or UTF-16 with a byte order mark. */
-export function decodeFile(name: string, bytes: Uint8Array): string {
+export function decodeFile(name: string, bytes: Uint8Array, invalid?: InvalidText): string {
   if (Buffer.from(bytes.subarray(0, 4)).toString() === 'ZKSN')
     throw new UsageError(
       `${name} is a snapshot, not text: sync, diff and export read it under a name like snapshot.1f`,
     );
-  const mark = (bytes[0] << 8) | bytes[1];
-  const encoding = mark === 0xfffe ? 'UTF-16LE' : mark === 0xfeff ? 'UTF-16BE' : 'UTF-8';
-  const problem = `${name} is not valid ${encoding} text: save it as UTF-8`;
-  // UTF-16 without a mark would pass as UTF-8.
-  if (bytes[0] === 0 || bytes[1] === 0) throw new UsageError(problem);
   try {
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
+    return decodeText(name, bytes, invalid);
   } catch (error) {
-    throw error instanceof TypeError ? new UsageError(problem, { cause: error }) : error;
+    throw error instanceof EncodingError ? new UsageError(error.message, { cause: error }) : error;
   }
 }
 

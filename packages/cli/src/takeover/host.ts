@@ -8,6 +8,7 @@ import type { LoadedConfig } from '@corral/server';
 import { ProblemsFound } from '../commands/data-files.ts';
 import { UsageError } from '../exit-codes.ts';
 import { changedDefaults } from '../migrate/defaults.ts';
+import { decodeFile } from '../user-input.ts';
 import { processesOf, scriptsOf, wordsOf } from './java.ts';
 import type { Java } from './java.ts';
 
@@ -35,7 +36,8 @@ const notSeen =
 export function examineHost(file: string, jvmFlags: string | undefined): Host {
   const configFile = resolve(file);
   if (!statSync(configFile).isFile()) throw new UsageError(`--from ${file}: expected a zoo.cfg, which is a file`);
-  const dataDir = reviewLines(readFileSync(configFile, 'utf8'))?.findLast(({ key }) => key === 'dataDir')?.value ?? '';
+  const text = decodeFile(configFile, readFileSync(configFile), 'latin1');
+  const dataDir = reviewLines(text)?.findLast(({ key }) => key === 'dataDir')?.value ?? '';
   // Another user's process could slip in a super user of its own. The owner of the data has all of it anyway.
   const running = processesOf(configFile).find(({ uid, cwd }) => uid === ownerOf(resolve(cwd, dataDir))?.uid);
   const cwd = running?.cwd ?? '/';
@@ -56,6 +58,8 @@ export function examineHost(file: string, jvmFlags: string | undefined): Host {
   );
   const properties = used.map(({ flag }) => flag);
   const input = { argv: [configFile], env: { SERVER_JVMFLAGS: properties.join(' ') }, cwd };
+  // A flag that is left out may be a misplaced protection, on which the server refuses to start.
+  load({ ...input, env: { SERVER_JVMFLAGS: all.map(({ flag }) => flag.replaceAll(/\s/g, '_')).join(' ') } });
   const { loaded, notes } = load(input);
   const owner = ownerOf(loaded.config.dataDir)!;
   const set = (reviewLines(loaded.initialText) ?? []).concat(used).map(({ key }) => key);

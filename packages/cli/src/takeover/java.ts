@@ -3,6 +3,8 @@
 import { readFileSync, readdirSync, readlinkSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { reviewSetting } from '@corral/server';
+import { isGarbled, notUtf8 } from '@corral/server/text';
+import { decodeFile } from '../user-input.ts';
 import { readAssignments, unknown } from './assignments.ts';
 
 export interface Java {
@@ -78,12 +80,13 @@ export function scriptsOf(configFile: string): Java {
   const doubts = files.flatMap((file) => {
     const stat = statSync(file);
     if (!stat.isFile() || stat.size > scriptBytesMax) return [`${file} is not a file of at most 64 KiB`];
-    const unread = readAssignments(readFileSync(file, 'utf8'), variables);
+    const unread = readAssignments(decodeFile(file, readFileSync(file), 'mark'), variables);
     return unread.slice(0, 3).map((line) => `${file}:${line} is more than an assignment`);
   });
   const flags = flagVariables.slice(isDebian ? 0 : 1).flatMap((name) => {
     const words = wordsOf(variables.get(name)!);
     if (words.some(mayHideSetting)) doubts.push(`${name} depends on a command, or on a variable that is set elsewhere`);
+    if (words.some(isGarbled)) doubts.push(`${name} in ${files.join(' or ')} ${notUtf8}`);
     return words.map((word) => word.replaceAll(unknown, '?'));
   });
   const source = files.length === 0 ? `nowhere: ${dir} has no start files` : files.join(', ');

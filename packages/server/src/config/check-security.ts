@@ -28,7 +28,6 @@ const needs: readonly (readonly [SettingName, SettingName])[] = [
   ['secureClientPort', 'ssl.keyStore'],
   ['secureClientPortAddress', 'secureClientPort'],
   ['clientPortUnification', 'ssl.keyStore'],
-  ['clientPortUnification', 'clientPort'],
   ['sslQuorum', 'ssl.quorum.keyStore'],
   ['sslQuorum', 'ssl.quorum.trustStore'],
   ['quorumPortUnification', 'ssl.quorum.keyStore'],
@@ -50,7 +49,14 @@ export function checkSecurity(draft: Draft, imageLogins: ImageLogins | undefined
   const isOn = (name: SettingName): boolean => values[name] !== undefined && values[name] !== false;
   const problem = (name: SettingName, text: string): void =>
     void problems.push(`${sources[name]}: ${settings[name].key}=${quote(String(values[name]))}: ${text}`);
+  if (values.clientPortUnification && !isOn('clientPort')) {
+    values.clientPortUnification = false;
+    draft.ignored.push({ key: settings.clientPortUnification.key, reason: 'there is no clientPort' });
+  }
   for (const [name, partner] of needs) {
+    if (name === 'ssl.crl' && !hasClientTls(values)) continue;
+    if (name === 'ssl.quorum.crl' && !hasMemberTls(values) && !hasAdminTls(values)) continue;
+    if (name.startsWith('admin') && !values.adminEnabled) continue;
     if (name === 'quorumSasl' && imageLogins?.members !== undefined) continue;
     const { key, kind, from } = settings[partner];
     if (isOn(name) && !isOn(partner))
@@ -86,7 +92,7 @@ function noteUnused({ values, sources, ignored }: Draft): void {
     ['ssl', hasClientTls(values), 'no client port uses TLS; set secureClientPort'],
     ['ssl.quorum', hasMemberTls(values) || hasAdminTls(values), 'members use no TLS; set sslQuorum=true'],
   ] as const) {
-    for (const name of ['keyStore', 'trustStore', 'clientAuth', 'crlFile'] as const)
+    for (const name of ['keyStore', 'trustStore', 'clientAuth', 'crl', 'crlFile'] as const)
       unused(`${prefix}.${name}`, hasTls, reason);
     const canVerify = values[`${prefix}.verifiesHosts`] && values[`${prefix}.clientAuth`] !== 'none';
     if (values[`${prefix}.verifiesCallers`])

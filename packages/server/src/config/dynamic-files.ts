@@ -6,6 +6,7 @@ import * as path from 'node:path';
 import { formatEnsembleConfig, zxidHex } from '@corral/protocol';
 import type { EnsembleConfig } from '@corral/protocol';
 import { NodeFiles, errorCode } from '../storage/node-files.ts';
+import { splitLines, toUtf8 } from '../text.ts';
 import { nextFileOf } from './members.ts';
 
 /** Keys that move from the static file to the dynamic one. */
@@ -36,32 +37,38 @@ export class DynamicConfig {
     this.#write(dynamicFile, lines.join('\n'));
     this.#rewriteStatic(dynamicFile, config);
     const next = nextFileOf(this.#staticFile);
-    if (this.#read(next)?.endsWith(`version=${zxidHex(config.version)}`) === true) this.#files.remove(next);
+    if (
+      this.#read(next)
+        ?.toString()
+        .endsWith(`version=${zxidHex(config.version)}`) === true
+    )
+      this.#files.remove(next);
   }
 
   /** The user's lines stay as they are; only what the dynamic file says now goes. */
   #rewriteStatic(dynamicFile: string, config: EnsembleConfig): void {
-    const before = this.#read(this.#staticFile) ?? '';
+    const original = this.#read(this.#staticFile) ?? Buffer.alloc(0);
+    // One character for each byte, so that lines in any 8-bit encoding are written back unchanged.
+    const before = toUtf8(this.#staticFile, original).toString('latin1');
     const ownPort = config.members.get(this.#sid)?.client;
-    const kept = before
-      .split(/\r?\n/)
-      .filter(
-        (line) => !movedKeys.test(line) && (ownPort === undefined || !/^\s*clientPort(Address)?\s*[=:]/.test(line)),
-      );
+    const kept = splitLines(before).filter(
+      (line) => !movedKeys.test(line) && (ownPort === undefined || !/^\s*clientPort(Address)?\s*[=:]/.test(line)),
+    );
     while (kept.at(-1)?.trim() === '') kept.pop();
-    const after = [...kept, `dynamicConfigFile=${path.resolve(dynamicFile)}`, ''].join('\n');
+    const added = Buffer.from(`dynamicConfigFile=${path.resolve(dynamicFile)}`).toString('latin1');
+    const after = [...kept, added, ''].join('\n');
     if (after === before) return;
-    if (/^\s*server\./m.test(before)) this.#write(`${this.#staticFile}.bak`, before);
-    this.#write(this.#staticFile, after);
+    if (/^\s*server\./m.test(before)) this.#write(`${this.#staticFile}.bak`, original);
+    this.#write(this.#staticFile, Buffer.from(after, 'latin1'));
   }
 
-  #write(file: string, text: string): void {
-    this.#files.writeDurably(file, new TextEncoder().encode(text));
+  #write(file: string, content: string | Buffer): void {
+    this.#files.writeDurably(file, Buffer.from(content));
   }
 
-  #read(file: string): string | undefined {
+  #read(file: string): Buffer | undefined {
     try {
-      return new TextDecoder().decode(this.#files.read(file, 0, this.#files.size(file)));
+      return Buffer.from(this.#files.read(file, 0, this.#files.size(file)));
     } catch (error) {
       if (errorCode(error) === 'ENOENT') return undefined;
       throw error;

@@ -8,6 +8,8 @@ import { ignoredKeys } from './settings-ignored.ts';
 import { valueText } from './shown.ts';
 import { rows } from './sources.ts';
 
+const tls = '\nsecureClientPort=2281\nssl.keyStore.location=k\nssl.clientAuth=none';
+
 describe('a wrong value', () => {
   const cases: readonly (readonly [string, string])[] = [
     ['tickTime=abc', 'tickTime=abc: expected a whole number of milliseconds, at least 1'],
@@ -16,7 +18,6 @@ describe('a wrong value', () => {
     ['maxClientCnxns=99999999999', 'maxClientCnxns=99999999999: expected a whole number'],
     ['secureClientPort=70000', 'secureClientPort=70000: expected a port number from 0 to 65535'],
     ['reconfigEnabled=yes', 'reconfigEnabled=yes: expected true or false'],
-    ['forceSync=true', 'forceSync=true: expected yes or no'],
     ['peerType=learner', 'peerType=learner: expected one of participant, observer'],
     ['connection_throttle_drop_increase=2', 'connection_throttle_drop_increase=2: expected a number from 0 to 1'],
     ['clientPortAddress=a b', 'clientPortAddress=a b: expected a host name or an IP address'],
@@ -25,7 +26,7 @@ describe('a wrong value', () => {
       'server.1=h:1',
       'server.1: "h:1" is not of the form host:quorumPort:electionPort[:participant|observer][;[host:]clientPort] with ports from 1 to 65535',
     ],
-    ['maxCnxns=1\\u001b[2J\\u000a2', 'maxCnxns=1\\u001b[2J\\u000a2: expected a whole number'],
+    ['maxClientCnxns=1\\u001b[2J\\u000a2', 'maxClientCnxns=1\\u001b[2J\\u000a2: expected a whole number'],
     ['minSessionTimeout=90000', 'minSessionTimeout=90000: expected at most maxSessionTimeout=60000'],
     ['admin.commandURL=commands', 'admin.commandURL=commands: expected a path like /commands'],
     [
@@ -33,7 +34,7 @@ describe('a wrong value', () => {
       'DigestAuthenticationProvider.superDigest=[secret]: expected user:<digest>',
     ],
     [
-      'ssl.ocsp=true',
+      `ssl.ocsp=true${tls}`,
       'ssl.ocsp=true: not supported by this version, and starting without it would be less safe ' +
         'than what was asked for. Remove it: ssl.crl.location checks for revocation',
     ],
@@ -45,9 +46,9 @@ describe('a wrong value', () => {
   }
 
   it('is reported together with all others', () => {
-    expect(problemsOf(() => load(['--client-port', 'x', '-Dzookeeper.snapCount=y', '--wrong']))).toEqual([
+    expect(problemsOf(() => load(['--client-port', 'x', '-DmaxClientCnxns=y', '--wrong']))).toEqual([
       '--wrong: unknown argument; corral server --help lists them',
-      '-Dzookeeper.snapCount: snapCount=y: expected a whole number of transactions',
+      '-DmaxClientCnxns: maxClientCnxns=y: expected a whole number',
       '--client-port: clientPort=x: expected a port number from 0 to 65535',
     ]);
   });
@@ -230,8 +231,8 @@ describe('a setting that asks for security', () => {
   it.each([
     ['authProvider.sasl=org.example.Mine', 'Corral runs no Java classes'],
     ['audit.impl.class=org.example.Mine', 'Corral runs no Java classes'],
-    ['ssl.ocsp=true', 'ssl.crl.location checks for revocation'],
-    ['ssl.crl=true', 'needs ssl.crl.location'],
+    [`ssl.ocsp=true${tls}`, 'ssl.crl.location checks for revocation'],
+    [`ssl.crl=true${tls}`, 'needs ssl.crl.location'],
     ['secureClientPort=2281', 'needs ssl.keyStore.location'],
     ['ssl.keyStore.location=k\nsecureClientPort=2281', 'needs ssl.trustStore.location'],
     ['sslQuorum=true\nssl.quorum.keyStore.location=k', 'needs ssl.quorum.trustStore.location'],

@@ -11,15 +11,18 @@ import { checkSecurity } from './check-security.ts';
 import { quote } from './draft.ts';
 import type { Draft, IgnoredSetting, Values } from './draft.ts';
 import { explainFileError } from '../file-errors.ts';
+import { EncodingError, decodeText } from '../text.ts';
 import type { ImageLogins } from './image-logins.ts';
+import { checkMisreadDirectories, literalSyntax, reasonForDefault } from './java-values.ts';
 import { secretPlaceholder } from './kinds.ts';
 import { bareKey, isSecretKey, meaningOf } from './names.ts';
 import type { EnsemblePlace } from './members.ts';
 import { membersOf, onlyMember, placeOf, readMyId, takeServer } from './membership.ts';
-import { checkLostProtections, lessSafe } from './protections.ts';
+import { checkLostProtections, isUnusedTls, lessSafe, tlsIsOff } from './protections.ts';
 import type { Setting } from './setting.ts';
 import { derived, settings } from './settings.ts';
 import type { SettingName, SettingValues } from './settings.ts';
+import { fallbackOf } from './shown.ts';
 import { collect, rows } from './sources.ts';
 import type { RawEntry } from './raw-entry.ts';
 import type { Collected, LoadInput } from './sources.ts';
@@ -71,12 +74,13 @@ export function loadConfig(
   const files = { ...input, readFile, listDir };
   const collected = collect(files);
   if (!collected.isFileRead) throw new ConfigError(collected.problems);
-  const draft = draftOf(Object.fromEntries(rows.map(([name, row]) => [name, row.fallback])) as Values);
+  const draft = draftOf(defaults());
   draft.problems.push(...collected.problems);
   draft.ignored.push(...collected.ignored);
-  for (const entry of collected.entries) take(draft, entry);
+  takeAll(draft, collected.entries);
   const members = membersOf(draft, collected, readFile, input.cwd);
   deriveValues(draft, collected, input.cwd);
+  checkMisreadDirectories(draft, listDir);
   const known = draft.problems.length;
   const { myId, isNewId } = readMyId(draft, collected, readFile, members !== undefined);
   // A wrong number is one problem, and no missing one besides.
@@ -122,6 +126,16 @@ export function changeConfig(
   return { config: deepFreeze({ ...before, ...draft.values }), notices: draft.notices };
 }
 
+/** Checks each entry by itself, for a client that shares settings with the server. Throws ConfigError. */
+export function parseSettings(entries: readonly RawEntry[]): SettingValues {
+  const draft = draftOf(defaults());
+  for (const entry of entries) take(draft, entry);
+  if (draft.problems.length > 0) throw new ConfigError(draft.problems);
+  return draft.values;
+}
+
+const defaults = (): Values => Object.fromEntries(rows.map(([name, row]) => [name, row.fallback])) as Values;
+
 const draftOf = (values: Values): Draft => ({
   values,
   sources: Object.fromEntries(rows.map(([name]) => [name, 'default'])) as Record<SettingName, string>,
@@ -138,8 +152,11 @@ const misspelt = ({ ignored }: Draft): string[] =>
 
 function readTextFile(path: string): string | undefined {
   try {
-    return readFileSync(path, 'utf8');
+    const bytes = readFileSync(path);
+    // The server writes these itself, and recovers from damage in them.
+    return /version-2[\\/]\w+$|\.dynamic\.next$/.test(path) ? bytes.toString() : decodeText(path, bytes, 'latin1');
   } catch (error) {
+    if (error instanceof EncodingError) throw new ConfigError([error.message]);
     if (error instanceof Error && 'code' in error && (error.code === 'ENOENT' || error.code === 'ENOTDIR')) {
       return undefined;
     }
@@ -154,6 +171,20 @@ function namesIn(dir: string): readonly string[] {
     return readdirSync(dir);
   } catch {
     return []; // what cannot be listed cannot contradict anything; what is needed is read, and its absence told
+  }
+}
+
+/** Whether TLS is on is known only after the last entry. */
+function takeAll(draft: Draft, entries: readonly RawEntry[]): void {
+  const results = entries.map((entry) => {
+    const problems: string[] = [];
+    take({ ...draft, problems }, entry);
+    return { entry, problems };
+  });
+  for (const { entry, problems } of results) {
+    if (problems.length > 0 && isUnusedTls(draft.values, entry))
+      draft.ignored.push({ key: entry.key, reason: tlsIsOff });
+    else draft.problems.push(...problems);
   }
 }
 
@@ -180,12 +211,21 @@ function take(draft: Draft, entry: RawEntry): void {
 function takeValue(draft: Draft, entry: RawEntry, name: SettingName, row: Setting<unknown>): void {
   const parsed = row.kind.parse(entry.value);
   const shown = `${entry.where}: ${row.key}=${row.kind.secret ? secretPlaceholder : quote(row.kind.redact?.(entry.value) ?? entry.value)}`;
+  const reason = entry.naming === 'row' ? undefined : reasonForDefault(name, entry.value);
+  if (reason !== undefined) {
+    draft.notices.push(`${shown}: ${reason}; the default is used (${fallbackOf(row)})`);
+    Object.assign(draft.values, { [name]: row.fallback });
+    draft.sources[name] = 'default';
+    return;
+  }
   if (parsed === undefined) {
     draft.problems.push(`${shown}: expected ${row.kind.expects}`);
     draft.sources[name] = entry.where; // so it is wrong, not missing as well
     return;
   }
-  if (parsed.notice !== undefined) draft.notices.push(`${shown}: ${parsed.notice}`);
+  const notice =
+    parsed.notice ?? (entry.naming === 'cfg' && !row.kind.secret ? literalSyntax(row, entry.value) : undefined);
+  if (notice !== undefined) draft.notices.push(`${shown}: ${notice}`);
   const isDefault = String(parsed.value) === String(row.fallback);
   if (row.status === 'refused' && !isDefault) {
     const advice = row.remark === undefined ? '' : `. Remove it: ${row.remark}`;

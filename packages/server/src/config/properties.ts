@@ -1,6 +1,8 @@
 // The syntax of zoo.cfg: Java properties. Converts text to entries with line numbers, in the order of the file. load.ts
 // knows the meaning of the keys.
 
+import { splitLines } from '../text.ts';
+
 export interface PropertyEntry {
   readonly key: string;
   readonly value: string;
@@ -22,7 +24,7 @@ const isBlank = (char: string | undefined): boolean => char === ' ' || char === 
 /** Reads all entries; of equal keys the caller lets the last one win. Key and value are trimmed, as ZooKeeper does. */
 export function parseProperties(source: string): PropertyEntry[] {
   const entries: PropertyEntry[] = [];
-  const lines = source.replace(/^\uFEFF/, '').split(/\r\n|\n|\r/);
+  const lines = splitLines(source.replace(/^\uFEFF/, ''));
   for (let at = 0; at < lines.length; at++) {
     const first = at;
     let logical = stripLeft(lines[at] ?? '');

@@ -43,9 +43,9 @@ describe('a protection that would be lost stops the start', () => {
     'metricsProvider.httpsPort=7443',
     'metricsProvider.ssl.need.client.auth=true',
   ])('%s, which is unknown', (line) => {
-    expect(() => loadFile(line)).toThrow('less safe');
-    expect(() => withEnv({ JVMFLAGS: `-Dzookeeper.${line}` })).toThrow('less safe');
-    expect(problemsOf(() => loadFile(line)).join()).not.toContain('password=hush');
+    expect(() => loadFile(tls + line)).toThrow('less safe');
+    expect(() => withEnv({ JVMFLAGS: `-Dzookeeper.${line}` }, tls)).toThrow('less safe');
+    expect(problemsOf(() => loadFile(tls + line)).join()).not.toContain('password=hush');
   });
 
   it.each(['ZOO_ENABLE_AUTH', 'ZOO_TLS_CLIENT_ENABLE', 'ZOO_TLS_QUORUM_ENABLE'])('%s, unused', (name) => {
@@ -61,6 +61,9 @@ it.each([
   'zookeeper.ssl.enabledProtocols=TLSv1.3',
   `${tls}zookeeper.ssl.hostnameVerification=false`,
   'ssl.sslProvider=JDK',
+  'ssl.crl=true',
+  `${tls}fips-mode=true`,
+  `${tls}ssl.quorum.ocsp=true`,
   'enforce.auth.schemes=sasl',
   'ssl.clientAuth=need',
   'ssl.quorum.trustStore.location=t',
@@ -69,6 +72,20 @@ it.each([
 ])('another security setting without effect is reported: %j', (lines) => {
   expect(loadFile(lines).ignored).toHaveLength(1);
 });
+
+it.each(['ssl.ocsp=true', 'ssl.keystore.location=k', 'ssl.protocol=TLSv1', 'ssl.new=1'])(
+  '%s is refused only with TLS',
+  (line) => {
+    const [key, value] = line.split('=');
+    expect(loadFile(line).ignored).toMatchObject([{ key }]);
+    expect(() => loadFile(`${line}\n${tls}`)).toThrow(key);
+    expect(levelsOf({ [`zookeeper.${key}`]: value })).toEqual(['note']);
+    expect(levelsOf({ [`zookeeper.${key}`]: value, 'zookeeper.ssl.keyStore.location': 'k' })).toEqual([
+      'problem',
+      'ok',
+    ]);
+  },
+);
 
 it('Bitnami’s variables lose no protection', () => {
   const env = { ZOO_TLS_CLIENT_ENABLE: 'yes', ZOO_TLS_CLIENT_KEYSTORE_FILE: 'k', ZOO_TLS_CLIENT_TRUSTSTORE_FILE: 't' };

@@ -2,7 +2,7 @@
 
 import { hasAdminTls, hasClientTls, hasMemberTls, requiredSchemes } from './check-security.ts';
 import type { Draft, Values } from './draft.ts';
-import { meaningOf } from './names.ts';
+import { bareKey, meaningOf, nearestKey } from './names.ts';
 import type { RawEntry } from './raw-entry.ts';
 import { settings } from './settings.ts';
 import type { SettingName } from './settings.ts';
@@ -10,12 +10,14 @@ import { rows } from './sources.ts';
 
 export const lessSafe = 'and starting without it would be less safe than what was asked for';
 
+export const tlsIsOff = 'it cannot be used, but TLS is off';
+
 const tlsProtections = ['crl', 'crlFile', 'ocsp', 'enabledProtocols', 'cipherSuites'] as const;
 
 /** Any value but the default restricts the server, apart from those in `permissive`. */
-const protections: ReadonlySet<SettingName> = new Set<SettingName>([
+export const protections: ReadonlySet<SettingName> = new Set<SettingName>([
   ...tlsProtections.flatMap((name) => [`ssl.${name}`, `ssl.quorum.${name}`] as const),
-  ...(['secureClientPort', 'ssl.verifiesCallers', 'sslQuorum', 'fipsMode', 'auditEnabled'] as const),
+  ...(['secureClientPort', 'ssl.verifiesCallers', 'sslQuorum', 'auditEnabled'] as const),
   ...(['requiresSasl', 'requiredScheme', 'enforceAuthEnabled', 'digestAuthEnabled'] as const),
   ...(['quorumSasl', 'quorumSaslDials', 'quorumSaslRequired', 'quorumAllowedAddresses'] as const),
   ...(['adminEnabled', 'adminForceHttps', 'adminNeedClientAuth', 'trustsLoopback'] as const),
@@ -43,8 +45,18 @@ export function checkLostProtections(
   }
 }
 
-/** The same for the settings that a running ZooKeeper reports: the entries on which a start would be refused. */
-export function lostProtectionsIn(entries: readonly RawEntry[]): RawEntry[] {
+/** Whether the entry is a detail of TLS, and TLS is off. Then no mistake in it can weaken the server. */
+export function isUnusedTls(values: Values, entry: RawEntry): boolean {
+  const key = bareKey(entry.key);
+  if (!/^ssl\./i.test(key)) return false;
+  const meaning = meaningOf(entry);
+  if (meaning.kind === 'row')
+    return !matters(values, key.startsWith('ssl.quorum.') ? 'ssl.quorum.keyStore' : 'ssl.keyStore');
+  return nearestKey(key) !== 'sslQuorum' && !matters(values, 'ssl.keyStore') && !matters(values, 'ssl.quorum.keyStore');
+}
+
+/** For the settings that a running ZooKeeper reports: the lost protections, and the entries that `isUnusedTls`. */
+export function classifyReported(entries: readonly RawEntry[]): { lost: RawEntry[]; unused: RawEntry[] } {
   const values = Object.fromEntries(rows.map(([name, row]) => [name, row.fallback])) as Values;
   const sources = Object.fromEntries(rows.map(([name]) => [name, 'default'])) as Draft['sources'];
   for (const entry of entries) {
@@ -55,10 +67,10 @@ export function lostProtectionsIn(entries: readonly RawEntry[]): RawEntry[] {
   }
   // It does not report whether TLS is on, so a key store stands for that.
   const hasStore = (scope: string): boolean =>
-    entries.some(({ key }) => key === `zookeeper.${scope}.keyStore.location`);
+    entries.some(({ key, value }) => value !== '' && key === `zookeeper.${scope}.keyStore.location`);
   values.clientPortUnification ||= hasStore('ssl');
   values.quorumPortUnification ||= hasStore('ssl.quorum');
-  return entries.filter((entry) => {
+  const lost = entries.filter((entry) => {
     const meaning = meaningOf(entry);
     return (
       meaning.kind === 'ignored' &&
@@ -66,6 +78,7 @@ export function lostProtectionsIn(entries: readonly RawEntry[]): RawEntry[] {
       isLost({ values, sources }, meaning.meant, entry.value)
     );
   });
+  return { lost, unused: entries.filter((entry) => isUnusedTls(values, entry)) };
 }
 
 function isLost({ values, sources }: Pick<Draft, 'values' | 'sources'>, name: SettingName, text: string): boolean {

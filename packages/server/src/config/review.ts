@@ -3,10 +3,11 @@
 import { Security } from '../security/security.ts';
 import { ConfigError, loadConfig } from './load.ts';
 import type { LoadedConfig } from './load.ts';
+import { reasonForDefault } from './java-values.ts';
 import { secretPlaceholder } from './kinds.ts';
 import { bareKey, isSecretKey, meaningOf } from './names.ts';
 import { PropertySyntaxError, parseProperties } from './properties.ts';
-import { lessSafe, lostProtectionsIn } from './protections.ts';
+import { classifyReported, lessSafe, tlsIsOff } from './protections.ts';
 import { valueText } from './shown.ts';
 import { rows } from './sources.ts';
 
@@ -67,12 +68,14 @@ export function reviewSetting(naming: 'cfg' | 'property', written: string, text:
   if (meaning.kind !== 'row')
     return { ...given, level: meaning.kind === 'refused' ? 'problem' : 'note', reason: meaning.reason };
   const { row } = meaning;
+  const fallback = row.fallback === undefined || row.kind.secret ? 'none' : valueText(row, row.fallback);
+  if (reasonForDefault(meaning.name, text) !== undefined)
+    return { key, value: fallback, fallback, level: 'ok', reason: null };
   const parsed = row.kind.parse(text);
   if (parsed === undefined) {
     const value = row.kind.redact?.(text) ?? given.value;
     return { ...given, value, level: 'problem', reason: `expected ${row.kind.expects}` };
   }
-  const fallback = row.fallback === undefined || row.kind.secret ? 'none' : valueText(row, row.fallback);
   const found = { key, value: valueText(row, parsed.value), fallback };
   const isLacking = (row.status === 'refused' || row.status === 'later') && found.value !== fallback;
   if (!isLacking) return { ...found, level: 'ok', reason: null };
@@ -96,12 +99,13 @@ export function reviewProperties(properties: Readonly<Record<string, string>>): 
       ? ({ naming: 'cfg', key: bareKey(key), value, where: 'zoo.cfg' } as const)
       : ({ naming: 'property', key, value, where: 'system property' } as const),
   );
-  const lost = lostProtectionsIn(entries);
+  const { lost, unused } = classifyReported(entries);
   return entries.flatMap((entry): ReviewedSetting[] => {
     const { naming, key, value } = entry;
     const one = reviewSetting(naming, key, value);
     if (lost.includes(entry))
       return [{ ...one, key, level: 'problem', reason: `it has no effect (${one.reason}), ${lessSafe}` }];
+    if (one.level === 'problem' && unused.includes(entry)) return [{ ...one, level: 'note', reason: tlsIsOff }];
     if (one.level !== 'note' || naming === 'cfg') return [one];
     // The others describe Java itself, or the members.
     if (!/^zookeeper\.(?!server\.|group\.|weight\.)/.test(key)) return [];

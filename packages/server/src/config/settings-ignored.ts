@@ -40,7 +40,7 @@ export const ignoredKeys: readonly IgnoredKey[] = [
   ...group(
     'property',
     'it chooses or tunes a Java network library; Corral has one, which does both TLS and plain connections',
-    'serverCnxnFactory clientCnxnSocket netty.* ssl.sslProvider',
+    'serverCnxnFactory clientCnxnSocket netty.* ssl.sslProvider ssl.quorum.sslProvider',
   ),
   ...group(
     'cfg',

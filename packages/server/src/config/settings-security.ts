@@ -1,5 +1,6 @@
 // Settings of TLS, SASL and the audit log: three chapters of the table in settings.ts.
 
+import { unescape } from 'node:querystring';
 import { boolean, integer, list, path, secret, text, word } from './kinds.ts';
 import type { Kind } from './kinds.ts';
 import { cfg, ensemble, family, later, plain, property, refused } from './setting.ts';
@@ -125,7 +126,7 @@ export const tlsSettings = {
     property('ssl.authProvider', text, 'x509', 'Scheme of a Java class that checks certificates.'),
     'the subject of a certificate becomes an x509 identity',
   ),
-  fipsMode: refused(
+  fipsMode: later(
     property('fips-mode', boolean, false, 'Use only what FIPS 140 allows.'),
     'Corral makes no claim to FIPS compliance',
   ),
@@ -151,6 +152,16 @@ const provider: Kind<readonly string[]> = {
   },
 };
 
+/** Java also accepts a file: URL, and a leading = that excludes its other JAAS files. */
+const pathOrUrl: Kind<string> = {
+  ...path,
+  parse(written) {
+    const location = written.replace(/^=/, '');
+    const inUrl = /^file:(?:\/\/(?:localhost)?(?=\/))?(?:\/(?=[a-z]:\/))?(.*)/i.exec(location)?.[1];
+    return path.parse(inUrl === undefined ? location : unescape(inUrl));
+  },
+};
+
 const userName: Kind<readonly string[]> = { ...text, parse: (name) => ({ value: name === '' ? [] : [name] }) };
 
 export const saslSettings = {
@@ -169,7 +180,7 @@ export const saslSettings = {
   ),
   jaasFile: plain(
     'java.security.auth.login.config',
-    path,
+    pathOrUrl,
     undefined,
     'JAAS file with users and passwords for DIGEST-MD5.',
   ),

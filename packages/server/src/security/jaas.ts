@@ -1,6 +1,7 @@
 // Java's login configuration: `Section { module flag name="value" ...; ... };`. Errors name line and column, never the
 // text, which may be a password.
 
+import { splitLines } from '../text.ts';
 import { unusable } from './watched.ts';
 
 export interface LoginModule {
@@ -10,8 +11,9 @@ export interface LoginModule {
 
 export type Jaas = ReadonlyMap<string, readonly LoginModule[]>;
 
-const blank = /\s+|\/\/.*|\/\*[^]*?\*\//y;
-const wordOrText = /[\p{L}\d$_.*-]+|"(?:[^"\\\n]|\\.)*"/uy;
+/** In Java's tokenizer a single slash begins a comment too. */
+const blank = /\s+|\/(?!\*).*|\/\*[^]*?\*\//y;
+const wordOrText = /[\p{L}\uFFFD\d$_.*-]+|"(?:[^"\\\n]|\\.)*"/uy;
 const escapes: Readonly<Record<string, string>> = { a: '\x07', b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' };
 
 class Tokens {
@@ -45,7 +47,7 @@ class Tokens {
   }
 
   fail(problem: string): never {
-    const lines = this.#text.slice(0, this.#at).split('\n');
+    const lines = splitLines(this.#text.slice(0, this.#at));
     throw unusable(`${this.#file}:${lines.length}:${lines.at(-1)!.length + 1}`, problem);
   }
 

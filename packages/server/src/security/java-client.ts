@@ -3,7 +3,7 @@
 import type { ConnectionOptions } from 'node:tls';
 import { quote } from '../config/draft.ts';
 import { boolean } from '../config/kinds.ts';
-import { ConfigError, loadConfig } from '../config/load.ts';
+import { ConfigError, parseSettings } from '../config/load.ts';
 import { bareKey, meaningOf } from '../config/names.ts';
 import { PropertySyntaxError, parseProperties } from '../config/properties.ts';
 import { tlsSettingsOf } from '../config/settings-security.ts';
@@ -15,9 +15,15 @@ const secureKey = 'zookeeper.client.secure';
 export function javaClientTls(text: string): ConnectionOptions | undefined {
   const properties = propertiesOf(text);
   if (!isSecure(properties)) return undefined;
-  const argv = [...properties].filter(isTlsProperty).map(([key, value]) => `-D${key}=${value}`);
-  const { config } = loadConfig({ argv, env: {}, cwd: '/', readFile: () => undefined });
-  return clientOptionsOf(tlsSettingsOf(config, 'ssl'));
+  const entries = [...properties]
+    .filter(isTlsProperty)
+    .map(([key, value]) => ({ naming: 'argument', key, value, where: `-D${key}` }) as const);
+  // Without a trust store, a client would trust the public authorities.
+  const empty = entries.find(({ value }) => value === '');
+  if (empty !== undefined) throw new ConfigError([`${quote(empty.key)}=: expected a path`]);
+  const settings = tlsSettingsOf(parseSettings(entries), 'ssl');
+  if (settings.crl && settings.crlFile === undefined) throw new ConfigError(['ssl.crl=true: needs ssl.crl.location']);
+  return clientOptionsOf(settings);
 }
 
 function propertiesOf(text: string): ReadonlyMap<string, string> {

@@ -9,7 +9,7 @@ import { tlsSettingsOf } from '../config/settings-security.ts';
 import type { TlsSettings } from '../config/settings-security.ts';
 import type { Logger } from '../log.ts';
 import type { Tls } from '../net/tls.ts';
-import { loadTlsContext } from './tls-context.ts';
+import { describeExpiry, loadTlsContext, skippedProtocols } from './tls-context.ts';
 import type { Expiry, TlsContext } from './tls-context.ts';
 import { clientAcceptor, loadClientUsers, loadMemberLogins } from './users.ts';
 import type { MemberLogins } from './users.ts';
@@ -33,7 +33,7 @@ export class Security {
   readonly userNames: () => Iterable<string>;
   readonly memberLogins: (() => MemberLogins) | undefined;
   readonly #place: Place;
-  readonly #watched: Watched<unknown>[] = [];
+  readonly #watched: Pick<Watched<unknown>, 'poll' | 'problem'>[] = [];
   readonly #contexts = new Map<TlsSettings['prefix'], Watched<TlsContext>>();
 
   /** Throws ConfigError when a file cannot be used. */
@@ -56,7 +56,7 @@ export class Security {
     }
   }
 
-  #watch<T>(what: string, files: readonly (string | undefined)[], load: () => T): Watched<T> {
+  #watch<T>(what: string, files: readonly (string | undefined)[], load: (previous?: T) => T): Watched<T> {
     const watched = new Watched(what, files, load);
     if (files.some((file) => file !== undefined)) this.#watched.push(watched);
     return watched;
@@ -65,7 +65,9 @@ export class Security {
   #tls(settings: TlsSettings, reloads: boolean): Tls {
     const { prefix, keyStore, keyStorePasswordPath, trustStore, trustStorePasswordPath, crlFile } = settings;
     const files = reloads ? [keyStore, keyStorePasswordPath, trustStore, trustStorePasswordPath, crlFile] : [];
-    const context = this.#watch(`certificates of ${prefix}.*`, files, () => loadTlsContext(settings, Date.now()));
+    const context = this.#watch(`certificates of ${prefix}.*`, files, (previous?: TlsContext) =>
+      loadTlsContext(settings, Date.now(), previous),
+    );
     this.#contexts.set(prefix, context);
     const { clientAuth, verifiesHosts, firstByteMs } = settings;
     const verifiesCallers = verifiesHosts && settings.verifiesCallers;
@@ -107,11 +109,17 @@ export class Security {
   }
 
   /** Among the warnings too. With any of these, this member cannot join the others. */
-  joinProblems(): string[] {
+  joinProblems(now = Date.now()): string[] {
     const showsCertificate =
       this.#place.ensemble !== undefined && this.#place.config.sslQuorum && this.memberTls?.clientAuth !== 'none';
     const isRefused = showsCertificate && !canDial(this.#contexts.get('ssl.quorum')!.value.dialing.certificate);
-    return [...this.#unnamedHosts(), ...(isRefused ? [serverOnly] : [])];
+    const usesTls = this.#place.ensemble !== undefined && this.#place.config.sslQuorum;
+    const expired = usesTls ? this.#contexts.get('ssl.quorum')!.value.expiries.filter(({ at }) => at <= now) : [];
+    return [
+      ...expired.map((expiry) => describeExpiry(expiry, now)),
+      ...this.#unnamedHosts(),
+      ...(isRefused ? [serverOnly] : []),
+    ];
   }
 
   #unnamedHosts(): string[] {
@@ -130,14 +138,19 @@ export class Security {
   warnings(now = Date.now()): string[] {
     const expiring = this.#expiries
       .filter(({ at }) => daysUntil(at, now) < warningDays)
-      .map(({ what, at }) => `${what} ${at > now ? 'expires' : 'expired'} at ${new Date(at).toISOString()}; renew it`);
+      .map((expiry) => describeExpiry(expiry, now));
     const problems = this.#watched.flatMap(({ problem }) => problem ?? []);
+    for (const prefix of this.#contexts.keys())
+      problems.push(...skippedProtocols(tlsSettingsOf(this.#place.config, prefix)));
     const { sessionPasswords, superDigest } = this.#place.config;
     if (superDigest !== undefined && !/^[^:]*:[A-Za-z\d+/]{20,}={0,2}$/.test(superDigest.reveal()))
       problems.push('superDigest matches no password: set it to the output of corral acl hash, without "digest:"');
     if (sessionPasswords !== 'keyed')
       problems.push(`session.passwords=${sessionPasswords} lets any client take over the session of another`);
-    return [...new Set(expiring), ...problems, ...this.joinProblems(), ...(this.isOpenEnsemble ? [openEnsemble] : [])];
+    return [
+      ...new Set([...expiring, ...problems, ...this.joinProblems(now)]),
+      ...(this.isOpenEnsemble ? [openEnsemble] : []),
+    ];
   }
 }
 

@@ -7,9 +7,10 @@ import type { ConnectionOptions, SecureContext, SecureContextOptions } from 'nod
 import type { Config } from '../config/load.ts';
 import { tlsSettingsOf } from '../config/settings-security.ts';
 import type { TlsSettings } from '../config/settings-security.ts';
-import { pemBlocks, readCertificates, readKeyPairFor } from './stores.ts';
+import { pemBlocks } from './store-formats.ts';
+import { readCertificates, readKeyPairFor } from './stores.ts';
 import type { KeyPair, StoreFile } from './stores.ts';
-import { readSecurityFile, unusable } from './watched.ts';
+import { readSecurityFile, readSecurityText, unusable } from './watched.ts';
 import { canDial, canServe, isListOf, nextUpdateOf, subjectOf } from './x509.ts';
 
 export interface Expiry {
@@ -34,20 +35,30 @@ const defaultSuites = ['AES_128_GCM_SHA256', 'AES_256_GCM_SHA384', 'CHACHA20_POL
   ['TLS_', 'TLS_ECDHE_ECDSA_WITH_', 'TLS_ECDHE_RSA_WITH_'].map((exchange) => exchange + cipher),
 );
 
-/** Throws ConfigError when something is missing, damaged or not valid at `now`. */
-export function loadTlsContext(settings: TlsSettings, now: number): TlsContext {
+export const describeExpiry = ({ what, at }: Expiry, now: number): string =>
+  `${what} ${at > now ? 'expires' : 'expired'} at ${new Date(at).toISOString()}; renew it`;
+
+/**
+ * Throws ConfigError when a file cannot be used. An expired certificate does not stop a start, because Java clients that
+ * have it in their trust store accept it. It never replaces one of the `previous` context.
+ */
+export function loadTlsContext(settings: TlsSettings, now: number, previous?: TlsContext): TlsContext {
   const keyStore = storeOf(settings, 'keyStore')!;
   const trustStore = storeOf(settings, 'trustStore');
-  const { pem: own, chain } = readKeyPairFor(keyStore, canServe);
-  const client = settings.prefix === 'ssl.quorum' && !canDial(chain[0]) ? readKeyPairFor(keyStore, canDial) : undefined;
   const trusted = trustStore === undefined ? [] : readCertificates(trustStore);
+  const pairFor = (purpose: typeof canServe): KeyPair => trimChain(readKeyPairFor(keyStore, purpose), trusted, now);
+  const { pem: own, chain } = pairFor(canServe);
+  const client = settings.prefix === 'ssl.quorum' && !canDial(chain[0]) ? pairFor(canDial) : undefined;
   const lists = settings.crlFile === undefined ? [] : readLists(settings.crlFile, trusted);
   const expiries = [
     ...[...chain, ...(client?.chain ?? [])].map((certificate) => expiryOf(certificate, keyStore)),
     ...neededOf(trusted, chain).map((certificate) => expiryOf(certificate, trustStore!)),
     ...lists,
   ];
-  const expired = expiries.find(({ at }) => at <= now);
+  const added = expiries.filter(({ what, at }) =>
+    previous?.expiries.every((old) => old.what !== what || old.at !== at),
+  );
+  const expired = [...lists, ...added].find(({ at }) => at <= now);
   if (expired !== undefined) throw unusable(expired.what, `expired at ${new Date(expired.at).toISOString()}; renew it`);
   if (Date.parse(chain[0].validFrom) > now)
     throw unusable(expiries[0].what, `not valid before ${chain[0].validFrom}; check the clock`);
@@ -81,6 +92,18 @@ export function loadTlsContext(settings: TlsSettings, now: number): TlsContext {
   }
 }
 
+/** `chain` ends where a trusted issuer takes over. Later links are still sent while valid, for peers with other roots. */
+function trimChain({ pem, chain }: KeyPair, trusted: readonly X509Certificate[], now: number): KeyPair {
+  const isValid = ({ validTo }: X509Certificate): boolean => Date.parse(validTo) > now;
+  const anchors = trusted.filter(isValid);
+  const last = chain.findIndex((link) =>
+    anchors.some((issuer) => link.checkIssued(issuer) && link.verify(issuer.publicKey)),
+  );
+  if (last < 0) return { pem, chain };
+  const end = chain.findIndex((link, index) => index > last && !isValid(link));
+  return { pem: end < 0 ? pem : { ...pem, cert: chain.slice(0, end).join('') }, chain: chain.slice(0, last + 1) };
+}
+
 /** Key and certificates of the server's own TLS port, with which a tool beside it can call that port. Throws ConfigError. */
 export const ownCredentials = (config: Config): KeyPair['pem'] =>
   readKeyPairFor(storeOf(tlsSettingsOf(config, 'ssl'), 'keyStore')!, canDial).pem;
@@ -89,12 +112,10 @@ export const ownCredentials = (config: Config): KeyPair['pem'] =>
 export function clientOptionsOf(settings: TlsSettings): ConnectionOptions {
   const [keyStore, trustStore] = [storeOf(settings, 'keyStore'), storeOf(settings, 'trustStore')];
   const trusted = trustStore && readCertificates(trustStore);
-  const enabledProtocols = settings.enabledProtocols?.filter((name) => versions.some((version) => version === name));
-  const cipherSuites = settings.cipherSuites?.filter(isAvailable);
-  const { ciphers, ...range } = protocolsOf({ ...settings, enabledProtocols, cipherSuites });
+  const { ciphers, ...range } = protocolsOf(settings);
   return {
     ...range,
-    ...(cipherSuites && { ciphers }),
+    ...(settings.cipherSuites && { ciphers }),
     ...(keyStore && readKeyPairFor(keyStore, canDial).pem),
     ...(trusted && { ca: trusted.map(String) }),
     ...(settings.crlFile !== undefined && { crl: readLists(settings.crlFile, trusted ?? []).map(({ pem }) => pem) }),
@@ -109,9 +130,7 @@ function storeOf(settings: TlsSettings, store: 'keyStore' | 'trustStore'): Store
   const password =
     passwordFile === undefined
       ? settings[`${store}Password`]?.reveal()
-      : readSecurityFile(passwordFile)
-          .toString()
-          .replace(/\r?\n$/, '');
+      : readSecurityText(passwordFile, 'refuse').replace(/\r?\n$|\r$/, '');
   return { file, type: settings[`${store}Type`], password };
 }
 
@@ -138,7 +157,9 @@ function readLists(file: string, trusted: readonly X509Certificate[]): List[] {
 
 function parseLists(file: string): List[] {
   const bytes = readSecurityFile(file);
-  const blocks = pemBlocks(bytes.toString(), 'X509 CRL').map((block) => Buffer.from(block.split('-----')[2], 'base64'));
+  const blocks = pemBlocks(readSecurityText(file, 'mark', bytes), 'X509 CRL').map((block) =>
+    Buffer.from(block.split('-----')[2], 'base64'),
+  );
   try {
     return (blocks.length > 0 ? blocks : [bytes]).map((der) => ({
       what: `a revocation list in ${file}`,
@@ -159,18 +180,33 @@ function protocolsOf({
   cipherSuites = defaultSuites,
 }: TlsSettings): SecureContextOptions {
   const asked: readonly string[] = enabledProtocols ?? (protocol === 'TLSv1.2' ? [protocol] : versions);
-  if (asked.length === 0 || !asked.every((name) => versions.some((version) => version === name)))
+  if (!asked.some(isVersion))
     throw unusable(`${prefix}.enabledProtocols=${asked.join()}`, 'expected TLSv1.2, TLSv1.3 or both');
-  const unknown = cipherSuites.find((suite) => !isAvailable(suite));
-  if (unknown !== undefined)
-    throw unusable(`${prefix}.ciphersuites`, `${unknown} is not available; expected names like ${defaultSuites[2]}`);
+  const suites = cipherSuites.filter(isAvailable);
+  if (suites.length === 0 && cipherSuites.length > 0)
+    throw unusable(
+      `${prefix}.ciphersuites`,
+      `${cipherSuites[0]} is not available; expected names like ${defaultSuites[2]}`,
+    );
   const usable = versions.filter(
     (version) =>
-      asked.includes(version) && cipherSuites.some((suite) => suite.includes('_WITH_') === (version === 'TLSv1.2')),
+      asked.includes(version) && suites.some((suite) => suite.includes('_WITH_') === (version === 'TLSv1.2')),
   );
   if (usable.length === 0) throw unusable(`${prefix}.ciphersuites`, `names no suite of ${asked.join(' or ')}`);
-  return { minVersion: usable[0], maxVersion: usable.at(-1), ciphers: cipherSuites.map(openSslName).join(':') };
+  return { minVersion: usable[0], maxVersion: usable.at(-1), ciphers: suites.map(openSslName).join(':') };
 }
+
+/** Warnings about the versions and suites that are listed, but not offered. */
+export function skippedProtocols({ prefix, enabledProtocols = [], cipherSuites = [] }: TlsSettings): string[] {
+  return Object.entries({
+    enabledProtocols: enabledProtocols.filter((name) => !isVersion(name)),
+    ciphersuites: cipherSuites.filter((suite) => !isAvailable(suite)),
+  }).flatMap(([key, names]) =>
+    names.length === 0 ? [] : `${prefix}.${key}: not available and ignored: ${names.join(', ')}`,
+  );
+}
+
+const isVersion = (name: string): boolean => versions.some((version) => version === name);
 
 const isAvailable = (suite: string): boolean =>
   suite.startsWith('TLS_') && getCiphers().includes(openSslName(suite).toLowerCase());

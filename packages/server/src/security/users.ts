@@ -6,8 +6,9 @@ import type { DigestLogin, SaslAcceptor, SaslService } from '@corral/protocol';
 import { requiredSchemes } from '../config/check-security.ts';
 import type { ImageLogin } from '../config/image-logins.ts';
 import type { Config } from '../config/load.ts';
+import { isGarbled, notUtf8, splitLines } from '../text.ts';
 import { parseJaas } from './jaas.ts';
-import { readSecurityFile, unusable } from './watched.ts';
+import { readSecurityText, unusable } from './watched.ts';
 
 /** Secrets by user name. */
 export type Users = ReadonlyMap<string, Uint8Array>;
@@ -82,7 +83,7 @@ const usersOf = (logins: readonly ImageLogin[], service: SaslService): Users =>
   new Map(logins.map((login) => [login.username, digestSecret(revealed(login), service.realm)]));
 
 function sectionOf(file: string, section: string): Options | undefined {
-  const modules = parseJaas(file, readSecurityFile(file).toString()).get(section);
+  const modules = parseJaas(file, readSecurityText(file, 'mark')).get(section);
   // Installations of Kafka name its PlainLoginModule, and ZooKeeper reads the same options from it.
   const other = modules?.find(({ name }) => !/\.(Digest|Plain)LoginModule$/.test(name));
   if (other !== undefined)
@@ -91,7 +92,11 @@ function sectionOf(file: string, section: string): Options | undefined {
       `the section ${section} uses ${other.name}. Corral has DIGEST-MD5 only (DigestLoginModule): the Kerberos library of ` +
         'Node cannot finish GSSAPI as a server. Client certificates are the closest replacement',
     );
-  const entries = modules?.flatMap(({ options }) => [...options]);
+  const entries = modules
+    ?.flatMap(({ options }) => [...options])
+    .filter(([option]) => /^(user_|username$|password$)/.test(option));
+  const garbled = entries?.find((entry) => entry.some(isGarbled));
+  if (garbled !== undefined) throw unusable(file, `${garbled[0]} in the section ${section} ${notUtf8}`);
   // Java puts a system property there. Taken literally, it would be a password that anybody can guess.
   const unexpanded = entries?.find(([, value]) => /\$\{.*\}/.test(value));
   if (unexpanded !== undefined)
@@ -120,10 +125,11 @@ function usersIn(options: Options, service: SaslService): Users {
 /** Lines of `user:realm:secret`, as htdigest writes them. Throws ConfigError. */
 export function readUsersFile(file: string): Users {
   const users = new Map<string, Uint8Array>();
-  for (const [index, line] of readSecurityFile(file).toString().split('\n').entries()) {
+  for (const [index, line] of splitLines(readSecurityText(file, 'mark')).entries()) {
     if (/^\s*(#|$)/.test(line)) continue;
     const [, name, lineRealm, secret] = /^([^:]+):([^:]+):([\da-f]{32})$/i.exec(line.trim()) ?? [];
     const where = `${file}:${index + 1}`;
+    if (isGarbled(line)) throw unusable(where, notUtf8);
     if (lineRealm !== realm)
       throw unusable(where, `expected user:${realm}:<32 hex digits>, as \`corral users add\` writes it`);
     if (users.has(name)) throw unusable(where, 'this user has a line already');

@@ -3,6 +3,8 @@
 import { readFileSync, statSync } from 'node:fs';
 import { ConfigError } from '../config/load.ts';
 import type { Logger } from '../log.ts';
+import { EncodingError, decodeText } from '../text.ts';
+import type { InvalidText } from '../text.ts';
 
 /** A file that was refused may become valid with time alone, and the operator needs a reminder. */
 const retryMs = 60_000;
@@ -25,6 +27,15 @@ export function readSecurityFile(file: string): Buffer {
   throw unusable(file, 'expected a regular file of at most 64 MiB');
 }
 
+/** Throws ConfigError. */
+export function readSecurityText(file: string, invalid: InvalidText, bytes = readSecurityFile(file)): string {
+  try {
+    return decodeText(file, bytes, invalid);
+  } catch (error) {
+    throw error instanceof EncodingError ? new ConfigError([error.message]) : error;
+  }
+}
+
 /** The last good value of some files. They are polled, because events miss the swapped links of a Kubernetes secret. */
 export class Watched<T> {
   value: T;
@@ -32,13 +43,13 @@ export class Watched<T> {
   problem: string | undefined;
   readonly #what: string;
   readonly #files: readonly string[];
-  readonly #load: () => T;
+  readonly #load: (previous?: T) => T;
   #loaded: string;
   #seen: string;
   #retryAt = Infinity;
 
   /** Throws what `load` throws. `what` is a plural, for the log. */
-  constructor(what: string, files: readonly (string | undefined)[], load: () => T) {
+  constructor(what: string, files: readonly (string | undefined)[], load: (previous?: T) => T) {
     this.#what = what;
     this.#files = files.filter((file) => file !== undefined);
     this.#load = load;
@@ -53,7 +64,7 @@ export class Watched<T> {
     if (this.#seen !== before || (this.#seen === this.#loaded && now < this.#retryAt)) return;
     this.#loaded = this.#seen;
     try {
-      this.value = this.#load();
+      this.value = this.#load(this.value);
       this.problem = undefined;
       this.#retryAt = Infinity;
       logger.info({ files: this.#files }, `${this.#what} reloaded`);

@@ -112,10 +112,22 @@ export function hostsOf(certificate: Fields): string[] {
   return Array.from(found, ([, host]) => host);
 }
 
+/** As in Java, the common name counts if the certificate has no DNS name. */
 export function namesHost(certificate: X509Certificate, host: string): boolean {
   const bare = host.replace(/\.$|%.*/, '');
   if (isIP(bare) !== 0) return certificate.checkIP(bare) !== undefined || hostsOf(certificate).includes(bare);
-  return certificate.checkHost(bare, { subject: isNamedBySubject(certificate) ? 'default' : 'never' }) !== undefined;
+  const { subject, subjectAltName = '', keyUsage } = certificate;
+  const names = hostsOf(/(^|, )DNS:/.test(subjectAltName) ? certificate : { subject, keyUsage });
+  return names.some((name) => isIP(name) === 0 && matchesName(name.toLowerCase(), bare.toLowerCase()));
+}
+
+/** ZooKeeper's rule: one wildcard, for any characters within a label. OpenSSL's is stricter. */
+function matchesName(pattern: string, host: string): boolean {
+  const parts = pattern.split('*');
+  if (parts.length !== 2) return pattern === host;
+  const [prefix, suffix] = parts;
+  const rest = host.slice(prefix.length);
+  return host.startsWith(prefix) && rest.endsWith(suffix) && !rest.slice(0, rest.length - suffix.length).includes('.');
 }
 
 /** The identities of a client that has shown a certificate with this subject. An empty subject names nobody. */

@@ -141,7 +141,9 @@ describe('corral init --from', () => {
   });
 
   it.each<[string, () => unknown, string]>([
-    ['a protection that Corral lacks', () => configure('ssl.ocsp=true\n'), 'ssl.ocsp'],
+    ['a protection that Corral lacks', () => configure('secureClientPort=2281\nssl.ocsp=true\n'), 'ssl.ocsp'],
+    ['a misplaced protection', () => put('java.env', '\uFEFFJVMFLAGS=-Dzookeeper.sslQuorum=true'), 'less safe'],
+    ['a protection without its prefix', () => put('java.env', 'JVMFLAGS=-Daudit.enable=true'), 'less safe'],
     ['data that is not there', () => configure('dataLogDir=logs-of-zookeeper\n'), 'does not exist'],
     ['a script that is a pipe', () => execFileSync('mkfifo', [at('etc/zookeeper/conf/java.env')]), 'not a file'],
     ['a script that is too long', () => put('java.env', '#'.repeat(65_537)), '64 KiB'],

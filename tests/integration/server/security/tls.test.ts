@@ -190,10 +190,8 @@ describe('stores', () => {
     ['keyStore.location', f.fileWith(f.alice.key + f.own.cert), 'does not belong to any certificate'],
     ['keyStore.location', f.javaStore('encrypted.pem'), 'it needs a password'],
     ['keyStore.location', f.javaStore('ec.jks'), 'it needs a password'],
-    ['keyStore.location', f.expired.file, 'expired at'],
     ['keyStore.location', f.fileWith('', 'k.bcfks'), 'keytool -importkeystore'],
     ['trustStore.location', f.fileWith(f.authority.cert + f.own.cert.slice(0, 200)), 'damaged'],
-    ['trustStore.location', f.expired.file, 'expired at'],
     ['crl.location', f.caFile, 'is not a revocation list'],
     ['crl.location', otherList, 'has no revocation list of an authority in the trust store'],
     ['keyStore.location', clientOnly.file, 'is for clients only'],
@@ -261,6 +259,27 @@ describe('warnings', () => {
     const lines = Object.entries({ dataDir, clientPort: 1, ...settings }).map(([key, value]) => `${key}=${value}\n`);
     const found = reviewConfig({ argv: [f.fileWith(lines.join(''), 'zoo.cfg')], env: {}, cwd: dataDir });
     expect(found.find(({ text }) => text.includes('does not name zk1'))?.level).toBe('problem');
+  });
+
+  it.each([
+    ['keyStore.location', f.expired.file, 'expired at'],
+    ['trustStore.location', f.expired.file, 'expired at'],
+    ['enabledProtocols', 'TLSv1.1,TLSv1.2', 'ignored: TLSv1.1'],
+    ['ciphersuites', 'SSL_RSA_WITH_RC4_128_SHA,TLS_AES_256_GCM_SHA384', 'ignored: SSL_RSA_WITH_RC4_128_SHA'],
+  ])('name a flaw of ssl.%s with which ZooKeeper starts', (key, value, warning) => {
+    expect(securityOf({ ...f.securePort, [`ssl.${key}`]: value }).warnings()).toEqual([
+      expect.stringContaining(warning),
+    ]);
+  });
+
+  it('tell that a member with an expired certificate cannot join', () => {
+    const members = { 'server.1': '127.0.0.1:2:3', 'server.2': '127.0.0.1:4:5', sslQuorum: true };
+    const security = securityOf({
+      ...members,
+      ...f.stores('ssl.quorum'),
+      'ssl.quorum.keyStore.location': f.expired.file,
+    });
+    expect(security.joinProblems()).toEqual([expect.stringContaining('expired at')]);
   });
 
   it('begin 30 days before a certificate expires', () => {

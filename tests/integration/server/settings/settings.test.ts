@@ -74,8 +74,10 @@ describe('without a part in this version', () => {
         const parsed = row.kind.parse(text);
         return parsed !== undefined && String(parsed.value) !== String(row.fallback);
       })!;
+      const stores = { 'ssl.keyStore.location': 'k', 'ssl.quorum.keyStore.location': 'k', 'ssl.clientAuth': 'none' };
+      const tls = { ...stores, secureClientPort: 2, 'admin.forceHttps': true };
       const start = (): readonly IgnoredSetting[] =>
-        loadSettings({ dataDir: '/d', clientPort: 1, [row.key]: value }, () => undefined).ignored;
+        loadSettings({ dataDir: '/d', clientPort: 1, ...tls, [row.key]: value }, () => undefined).ignored;
       if (row.status === 'refused') expect(start).toThrow(/: not supported by this version, and starting without it/);
       else expect(start()).toEqual([{ key: row.key, reason: expect.stringMatching(/.{20}/) as string }]);
     });

@@ -1,0 +1,148 @@
+// The entries of PEM, JKS and PKCS12 files. The libraries are loaded on demand. Their own readers are not used, because
+// one entry that they cannot decode fails the whole file.
+
+import { X509Certificate, createHash, createHmac, createPrivateKey } from 'node:crypto';
+import type { KeyObject } from 'node:crypto';
+import { createRequire } from 'node:module';
+import type * as Jks from 'jks-js';
+import type * as Forge from 'node-forge';
+import { splitLines } from '../text.ts';
+
+const require = createRequire(import.meta.url);
+const forge = (): typeof Forge => require('node-forge') as typeof Forge;
+
+export interface Store {
+  readonly certificates: readonly X509Certificate[];
+  /** Each is decrypted on demand: a trust store needs none, and a key may have a password of its own. */
+  readonly keys: readonly (() => KeyObject)[];
+}
+
+/** A failure that a wrong password can cause. */
+export class PasswordError extends Error {}
+
+function withPassword<T>(decrypt: () => T): T {
+  try {
+    return decrypt();
+  } catch (error) {
+    throw new PasswordError((error as Error).message, { cause: error });
+  }
+}
+
+/** The blocks whose label ends with these words, also one that is cut off: it must fail and not be skipped. */
+export function pemBlocks(text: string, label: string): string[] {
+  const begin = new RegExp(`^-----BEGIN [A-Z ]*${label}-----`);
+  const unindented = splitLines(text)
+    .map((line) => line.trim())
+    .join('\n');
+  return unindented.split(/(?=-----BEGIN )/).filter((block) => begin.test(block));
+}
+
+export const readPem = (text: string, passphrase: string): Store => ({
+  certificates: pemBlocks(text, 'CERTIFICATE').map((block) => new X509Certificate(block)),
+  keys: pemBlocks(text, 'PRIVATE KEY').map(
+    (key) => () =>
+      key.includes('ENCRYPTED') ? withPassword(() => createPrivateKey({ key, passphrase })) : createPrivateKey(key),
+  ),
+});
+
+// node-forge represents bytes as Latin-1 strings.
+type Node = Forge.asn1.Asn1;
+const parse = (bytes: string): Node => forge().asn1.fromDer(bytes);
+const octets = ({ value }: Node): string => (typeof value === 'string' ? value : value.map(octets).join(''));
+const bufferOf = (bytes: string): Buffer => Buffer.from(bytes, 'latin1');
+const pkcs8Key = (key: Buffer): KeyObject => createPrivateKey({ key, format: 'der', type: 'pkcs8' });
+
+function child(node: Node, ...path: number[]): Node {
+  return path.reduce(({ value }, index) => {
+    if (typeof value === 'string' || index >= value.length) throw new Error('unexpected ASN.1 structure');
+    return value[index];
+  }, node);
+}
+
+/** The object identifier with which a sequence begins. */
+const oidOf = (node: Node): string => forge().asn1.derToOid(octets(child(node, 0)));
+const isType = (node: Node, name: string): boolean => oidOf(node) === forge().pki.oids[name];
+
+export function readJks(bytes: Buffer, password: string): Store {
+  const { parseJks } = require('jks-js') as typeof Jks;
+  // Without a password only the structure is checked.
+  const entries = parseJks(bytes, '');
+  withPassword(() => parseJks(bytes, password));
+  const certificates = entries.flatMap((entry) => ('chain' in entry ? entry.chain : [entry.cert]));
+  return {
+    certificates: certificates.map(({ value }) => new X509Certificate(value)),
+    keys: entries.flatMap((entry) => ('chain' in entry ? [() => jksKey(entry.protectedPrivateKey, password)] : [])),
+  };
+}
+
+const sha1Bytes = 20;
+
+/** A salt, the key XORed with a chain of SHA-1 hashes, and a checksum. jks-js decodes only RSA, DSA and EC keys. */
+function jksKey(info: Buffer, password: string): KeyObject {
+  const data = bufferOf(octets(child(parse(info.toString('latin1')), 1)));
+  const secret = Buffer.from(password, 'utf16le').swap16();
+  const hash = (bytes: Buffer): Buffer => createHash('sha1').update(secret).update(bytes).digest();
+  const key = data.subarray(sha1Bytes, -sha1Bytes);
+  let pad = data.subarray(0, sha1Bytes);
+  for (let at = 0; at < key.length; at++) {
+    if (at % sha1Bytes === 0) pad = hash(pad);
+    key[at] ^= pad[at % sha1Bytes];
+  }
+  if (!hash(key).equals(data.subarray(-sha1Bytes))) throw new PasswordError('the key cannot be decrypted');
+  return pkcs8Key(key);
+}
+
+/** RFC 7292. Secret keys and other bags are skipped. */
+export function readPkcs12(bytes: Buffer, password: string): Store {
+  const pfx = parse(bytes.toString('latin1'));
+  if (child(pfx, 0).value !== '\x03') throw new Error('it is DER, but not PKCS12; convert it to PEM');
+  const content = octets(child(pfx, 1, 1));
+  if (pfx.value.length > 2) verifyMac(child(pfx, 2), content, password);
+  const bags = (parse(content).value as Node[]).flatMap((safe) => {
+    const body = child(safe, 1, 0);
+    const list = isType(safe, 'data') ? parse(octets(body)) : decrypted(child(body, 1, 1), child(body, 1, 2), password);
+    return list.value as Node[];
+  });
+  const valuesOf = (type: string): Node[] => bags.filter((bag) => isType(bag, type)).map((bag) => child(bag, 1, 0));
+  const keyOf = (node: Node): KeyObject => pkcs8Key(bufferOf(forge().asn1.toDer(node).getBytes()));
+  return {
+    certificates: valuesOf('certBag')
+      .filter((bag) => isType(bag, 'x509Certificate'))
+      .map((bag) => new X509Certificate(bufferOf(octets(child(bag, 1))))),
+    keys: [
+      ...valuesOf('keyBag').map((bag) => () => keyOf(bag)),
+      ...valuesOf('pkcs8ShroudedKeyBag').map((bag) => () => keyOf(decrypted(child(bag, 0), child(bag, 1), password))),
+    ],
+  };
+}
+
+/** Missing from the type declarations of node-forge. */
+interface Pbe {
+  readonly maxIterations: number;
+  getCipher(oid: string, parameters: Node, password: string): Forge.cipher.BlockCipher;
+}
+const pbe = (): Pbe => (forge().pki as unknown as { pbe: Pbe }).pbe;
+
+function verifyMac(mac: Node, content: string, password: string): void {
+  const { md, pkcs12, util } = forge();
+  const algorithm = child(mac, 0, 0);
+  const name = (['sha1', 'sha256', 'sha384', 'sha512', 'md5'] as const).find((hash) => isType(algorithm, hash));
+  if (name === undefined) throw new Error(`MAC algorithm ${oidOf(algorithm)}; export it with HMAC-SHA256 instead`);
+  const iterations = mac.value.length > 2 ? parseInt(util.bytesToHex(octets(child(mac, 2))), 16) : 1;
+  if (iterations > pbe().maxIterations)
+    throw new Error(`${iterations} MAC iterations; the limit is ${pbe().maxIterations}`);
+  const digest = md[name].create();
+  const salt = util.createBuffer(octets(child(mac, 1)));
+  const key = pkcs12.generateKey(password, salt, 3, iterations, digest.digestLength, digest);
+  const actual = createHmac(name, bufferOf(key.getBytes())).update(content, 'latin1').digest();
+  if (!actual.equals(bufferOf(octets(child(mac, 0, 1))))) throw new PasswordError('the MAC does not match');
+}
+
+function decrypted(algorithm: Node, data: Node, password: string): Node {
+  // PBES2 takes the password in UTF-8, the older schemes in UTF-16.
+  const secret = isType(algorithm, 'pkcs5PBES2') ? Buffer.from(password).toString('latin1') : password;
+  const cipher = pbe().getCipher(oidOf(algorithm), child(algorithm, 1), secret);
+  cipher.update(forge().util.createBuffer(octets(data)));
+  if (!cipher.finish()) throw new PasswordError('an entry cannot be decrypted');
+  return withPassword(() => parse(cipher.output.getBytes()));
+}
