@@ -1,7 +1,7 @@
 // Joins the client ports to the rest of a server: its settings, the threads that serve the sockets, and the engine.
 
 import { isMainThread } from 'node:worker_threads';
-import { originOf } from '@corral/core';
+import { RepeatedNotes, originOf } from '@corral/core';
 import { answerFourLetterWord, argumentBytesOf, matchFourLetterWord } from './admin/four-letter.ts';
 import { ConfigError } from './config/load.ts';
 import type { Config } from './config/load.ts';
@@ -77,10 +77,17 @@ export function clientPort(
       drained: ({ link }, hadToWait) => host.drained(link, hadToWait),
       answered: ({ link }, answers) => host.answered(link, answers),
       closed: ({ link }, wasCutOff) => host.closed(link, wasCutOff),
-      refused: (address, reason) => logger.debug({ address, reason }, 'connection refused'),
+      refused: refusalReporter(logger),
       word: (client, bytes) => answerWord(server.facts, client, bytes),
     },
   );
+}
+
+/** Logs one line a minute for each address and reason. A failed accept has no address. */
+function refusalReporter(logger: Logger): (address: string, reason: string) => void {
+  const notes = new RepeatedNotes((level, message, facts) => logger[level](facts, message));
+  return (address, reason) =>
+    notes.tell(performance.now(), `${address} ${reason}`, 'warn', 'connection refused', { address, reason });
 }
 
 /** Answers a four-letter word and closes; false when the bytes are none. */

@@ -98,6 +98,7 @@ export class EngineHost {
   readonly #shell: Shell;
   readonly #snapDir: string;
   readonly #stepped: HostParts['stepped'];
+  readonly #snapshotWritten: HostParts['snapshotWritten'];
   /** The secret behind the session passwords of a standalone server. */
   readonly #key: string | undefined;
   #isReplacing = false;
@@ -114,6 +115,7 @@ export class EngineHost {
     this.#snapDir = parts.dirs.snapDir;
     this.restoredAt = readLastRestore(this.#snapDir, restored.state.tree.lastZxid);
     this.#stepped = parts.stepped;
+    this.#snapshotWritten = parts.snapshotWritten;
     this.#key = restored.roster?.key;
     this.disk = new Disk(parts.storage, parts.dirs, parts.compression);
     this.#shell = new Shell({
@@ -249,8 +251,10 @@ export class EngineHost {
 
   /** Writes the state as of now. */
   async storeSnapshot(engine: Engine = this.engine): Promise<StoredFile & { readonly zxid: Zxid }> {
+    const began = performance.now();
     const source = engine.snapshotSource();
     const file = await promised<StoredFile>((done) => this.disk.snapshot(source, done, 'none'));
+    this.#snapshotWritten(Math.round(performance.now() - began));
     return { ...file, zxid: source.zxid };
   }
 

@@ -160,8 +160,7 @@ function* summarySamples(name: string, summary: Summary, quantiles: number[], ke
   const labels: Sample['labels'] = key === undefined ? [] : [['key', key]];
   const common = { family: name, type: 'summary' as const, help: helpOf(name) };
   for (const quantile of quantiles) {
-    // Prometheus writes NaN for a percentile of nothing; zero would draw a line in a chart.
-    const value = summary.count === 0 ? NaN : summary.percentile(quantile);
+    const value = summary.recentPercentile(quantile);
     yield { ...common, name, labels: [...labels, ['quantile', String(quantile)]], value };
   }
   yield { ...common, name: `${name}_count`, labels, value: summary.count };

@@ -49,6 +49,9 @@ function bucketTop(bucket: number): number {
   return (stepsPerOctave + step + 1) * 2 ** (octave - 4) - 1;
 }
 
+/** Prometheus quantiles cover the last eight to ten minutes. */
+export const quantileWindow = { steps: 5, stepMs: 120_000 } as const;
+
 /**
  * Count, sum, least, largest and percentiles of whole numbers. The buckets are allocated with the first value, as most
  * summaries never get one.
@@ -59,6 +62,8 @@ export class Summary {
   #min = Infinity;
   #max = -Infinity;
   #buckets: Uint32Array | undefined;
+  /** Copies of the buckets at the last steps of the window, oldest first. */
+  readonly #earlier: Uint32Array[] = [];
 
   record(value: number, times = 1): void {
     this.count += times;
@@ -81,9 +86,24 @@ export class Summary {
   /** The value that `fraction` of all recorded values do not exceed. */
   percentile(fraction: number): number {
     if (this.#buckets === undefined || this.count === 0) return 0;
-    let left = Math.ceil(fraction * this.count);
+    return this.#valueAt(Math.ceil(fraction * this.count), this.#buckets);
+  }
+  /** The same for the values within `quantileWindow`; NaN if there are none. */
+  recentPercentile(fraction: number): number {
+    if (this.#buckets === undefined) return NaN;
+    const expired = this.#earlier.at(-quantileWindow.steps);
+    const recent = expired === undefined ? this.#buckets : this.#buckets.map((count, at) => count - expired[at]);
+    const total = recent.reduce((sum, count) => sum + count, 0);
+    return total === 0 ? NaN : this.#valueAt(Math.ceil(fraction * total), recent);
+  }
+  advanceWindow(): void {
+    if (this.#buckets !== undefined) this.#earlier.push(this.#buckets.slice());
+    if (this.#earlier.length > quantileWindow.steps) this.#earlier.shift();
+  }
+  #valueAt(rank: number, buckets: Uint32Array): number {
+    let left = rank;
     for (let bucket = 0; bucket < bucketCount; bucket++) {
-      left -= this.#buckets[bucket] ?? 0;
+      left -= buckets[bucket];
       if (left <= 0) return Math.min(bucketTop(bucket), this.max);
     }
     return this.max;
@@ -109,6 +129,7 @@ export class Summary {
     this.#min = Infinity;
     this.#max = -Infinity;
     this.#buckets?.fill(0);
+    this.#earlier.length = 0;
   }
 }
 
@@ -184,6 +205,13 @@ export class Metrics {
   }
   histogramSet(name: HistogramSetName): MetricSet<Histogram> {
     return known(this.histogramSets, name);
+  }
+
+  /** Call this every `quantileWindow.stepMs`, so that recording needs no clock. */
+  advanceWindow(): void {
+    const sets = [...this.summarySets.values(), ...this.advancedSummarySets.values()];
+    for (const group of [this.summaries, this.advancedSummaries, ...sets])
+      for (const [, summary] of group.entries()) summary.advanceWindow();
   }
 
   /** Resets all counters and summaries, as the word srst does. */

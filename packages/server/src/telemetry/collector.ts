@@ -32,6 +32,7 @@ export const collectorLimits = {
   batchSpans: 256,
   interval: 1000,
   intervalMax: 30_000,
+  retryAfterMax: 3_600_000,
   request: 10_000,
   stop: 5000,
   responseBytes: 65_536,
@@ -40,6 +41,16 @@ export const collectorLimits = {
 
 /** The statuses after which OTLP allows another attempt. */
 const passing = new Set([429, 502, 503, 504]);
+
+interface Response {
+  readonly status: number;
+  readonly retryAfter: string;
+  readonly body: Buffer;
+}
+
+/** Retry-After holds seconds or a date. Anything else asks for no delay. */
+const delayMsOf = (header: string): number =>
+  /^\d+$/.test(header) ? Number(header) * 1000 : Date.parse(header) - Date.now() || 0;
 
 export class Collector {
   readonly #parts: CollectorParts;
@@ -50,6 +61,7 @@ export class Collector {
   #request: ClientRequest | undefined;
   #state: 'running' | 'stopping' | 'stopped' = 'running';
   #quietUntil = 0;
+  #throttledUntil = 0;
 
   constructor(parts: CollectorParts, limits = collectorLimits) {
     this.#parts = parts;
@@ -73,7 +85,7 @@ export class Collector {
       this.#request?.destroy(new Error('the server stops'));
     }, this.#limits.stop);
     await this.#sending;
-    await this.#sendAll();
+    if (performance.now() >= this.#throttledUntil) await this.#sendAll();
     clearTimeout(deadline);
     this.#parts.dropped.add(this.#queue.splice(0).length);
   }
@@ -83,23 +95,27 @@ export class Collector {
     this.#timer = setTimeout(() => {
       this.#sending = this.#sendAll();
       void this.#sending.then((isWell) => {
-        if (this.#state === 'running') this.#sendAfter(isWell ? interval : Math.min(2 * ms, intervalMax));
+        const backoff = Math.max(Math.min(2 * ms, intervalMax), this.#throttledUntil - performance.now());
+        if (this.#state === 'running') this.#sendAfter(isWell ? interval : backoff);
       });
     }, ms).unref();
   }
 
   /** Returns false if a batch has to be sent again later. */
   async #sendAll(): Promise<boolean> {
-    const { batchSpans } = this.#limits;
+    const { batchSpans, retryAfterMax } = this.#limits;
     const { codec, exported, dropped } = this.#parts;
     while (this.#queue.length > 0 && this.#state !== 'stopped') {
       const batch = this.#queue.slice(0, batchSpans);
       try {
-        const { status, body } = await this.#post(codec.encode(batch));
+        const { status, retryAfter, body } = await this.#post(codec.encode(batch));
         const isTaken = status >= 200 && status < 300;
         const lost = isTaken ? Math.max(0, Math.min(codec.rejected(body), batch.length)) : batch.length;
         if (lost > 0) this.#warn(isTaken ? `it rejected ${lost} spans` : `it answered with HTTP status ${status}`);
-        if (passing.has(status)) return false;
+        if (passing.has(status)) {
+          this.#throttledUntil = performance.now() + Math.min(delayMsOf(retryAfter), retryAfterMax);
+          return false;
+        }
         exported.add(batch.length - lost);
         dropped.add(lost);
       } catch (error) {
@@ -112,7 +128,7 @@ export class Collector {
     return true;
   }
 
-  #post(bytes: Uint8Array): Promise<{ readonly status: number; readonly body: Buffer }> {
+  #post(bytes: Uint8Array): Promise<Response> {
     const { url, request: begin } = this.#parts;
     const headers = { ...this.#parts.headers, 'content-type': 'application/x-protobuf' };
     return new Promise((resolve, reject) => {
@@ -124,13 +140,14 @@ export class Collector {
       });
       request.on('error', reject);
       request.on('response', (response: IncomingMessage) => {
+        const head = { status: response.statusCode ?? 0, retryAfter: response.headers['retry-after'] ?? '' };
         let body = Buffer.alloc(0);
         response.on('error', reject);
-        response.on('end', () => resolve({ status: response.statusCode ?? 0, body }));
+        response.on('end', () => resolve({ ...head, body }));
         response.on('data', (chunk: Buffer) => {
           body = Buffer.concat([body, chunk]);
           if (body.length <= this.#limits.responseBytes) return;
-          resolve({ status: response.statusCode ?? 0, body: Buffer.alloc(0) });
+          resolve({ ...head, body: Buffer.alloc(0) });
           request.destroy();
         });
       });

@@ -1,5 +1,5 @@
 // Spans as OTLP's protobuf messages. This is the only file that imports OpenTelemetry, and it is loaded only when
-// `otel.endpoint` is set.
+// tracing is on.
 
 import { SpanKind, SpanStatusCode, TraceFlags } from '@opentelemetry/api';
 import type { HrTime, SpanContext } from '@opentelemetry/api';

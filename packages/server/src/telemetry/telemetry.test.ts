@@ -5,6 +5,8 @@ import { opcodes } from '@corral/protocol';
 import type { SessionId, Zxid } from '@corral/protocol';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { Metrics } from '../admin/metrics.ts';
+import { prometheusText } from '../admin/metrics-text.ts';
+import { fakeFacts } from '../admin/testing/fake-facts.ts';
 import { LiveSettings } from '../config/live.ts';
 import { loadSettings } from '../embedded.ts';
 import { Logger } from '../log.ts';
@@ -44,5 +46,32 @@ it('a write that is applied before the disk here is done is reported when it is,
   probe.appended!(1, 7 as Zxid, 3);
   telemetry.stepped(now);
   expect(added.mock.calls.map(([spans]) => spans.map(({ name }) => name))).toEqual([['prepare', 'append', 'apply']]);
+  await telemetry.stop();
+});
+
+it('quantiles forget values after ten minutes, and the count does not', async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const facts = fakeFacts();
+  const logger = new Logger({ level: 'fatal', format: 'json', destination: process.stderr, now: Date.now });
+  const telemetry = new Telemetry(
+    new LiveSettings(loadSettings({ dataDir: '/d', clientPort: 1 })),
+    facts.metrics,
+    logger,
+    () => undefined,
+  );
+  await telemetry.start();
+  const latency = facts.metrics.advanced('updatelatency');
+  const p99After = (minutes: number): string => {
+    vi.advanceTimersByTime(minutes * 60_000);
+    return /^updatelatency\{quantile="0.99"\} (.*)/m.exec(prometheusText(facts))![1];
+  };
+  latency.record(2, 5000);
+  expect(p99After(9)).toBe('2');
+  latency.record(1000, 20);
+  expect([p99After(1), p99After(9), latency.count]).toEqual(['1000', 'NaN', 5020]);
+  facts.metrics.reset();
+  latency.record(7);
+  expect(p99After(0)).toBe('7');
   await telemetry.stop();
 });

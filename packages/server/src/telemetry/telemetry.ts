@@ -1,16 +1,18 @@
-// Joins the parts that watch requests: the latency histogram, the slow-request log, and traces if `otel.endpoint` is set.
+// Joins the parts that watch requests: the latency histogram, the slow-request log, and traces if a collector is set.
 // The core tells `probe` what happens within a step, and the host calls `stepped` after it.
 
 import { hostname } from 'node:os';
 import type { Probe, ZabNode } from '@corral/core';
+import { quantileWindow } from '../admin/metrics.ts';
 import type { Metrics } from '../admin/metrics.ts';
-import { parseHeaders } from '../config/settings-telemetry.ts';
 import type { LiveSettings } from '../config/live.ts';
 import type { Config } from '../config/load.ts';
 import type { Logger } from '../log.ts';
 import { readRecorder } from '../replica-metrics.ts';
 import { corralVersion } from '../version.ts';
 import { Collector } from './collector.ts';
+import { traceExportOf } from './environment.ts';
+import type { TraceExport } from './environment.ts';
 import { ReplicationHistory } from './finished.ts';
 import type { Finished, Reason } from './finished.ts';
 import { RequestMeter } from './request-meter.ts';
@@ -24,7 +26,7 @@ const undurableMax = 1024;
 
 export class Telemetry {
   readonly probe: Probe;
-  readonly #config: Config;
+  readonly #export: TraceExport | undefined;
   readonly #metrics: Metrics;
   readonly #logger: Logger;
   readonly #zab: () => ZabNode | undefined;
@@ -33,16 +35,24 @@ export class Telemetry {
   readonly #roles = new RoleSpans();
   readonly #undurable: (readonly [Finished, Reason])[] = [];
   #collector: Collector | undefined;
+  #windowTimer: NodeJS.Timeout | undefined;
 
   /** `zab` is not called before the first step. */
-  constructor(settings: LiveSettings, metrics: Metrics, logger: Logger, zab: () => ZabNode | undefined) {
-    const config = (this.#config = settings.config);
+  constructor(
+    settings: LiveSettings,
+    metrics: Metrics,
+    logger: Logger,
+    zab: () => ZabNode | undefined,
+    env: NodeJS.ProcessEnv = {},
+  ) {
+    const { config } = settings;
+    this.#export = traceExportOf(settings, env, (message) => logger.warn({}, message));
     this.#metrics = metrics;
     this.#logger = logger;
     this.#zab = zab;
     const history = (this.#history = new ReplicationHistory(zab));
     const slowLog = new SlowLog(config.slowThresholdMs, logger, history, metrics.counter('slow_requests_count'));
-    const sampler = config.otelEndpoint === undefined ? undefined : samplerOf(config, metrics);
+    const sampler = this.#export && samplerOf(this.#export.sampleRate, config, metrics);
     this.#meter = new RequestMeter({
       durations: metrics.histogramSet('corral_request_duration_seconds'),
       readsAnswered: readRecorder(metrics),
@@ -50,10 +60,8 @@ export class Telemetry {
       history,
       tracing: sampler && { sampler, trace: (request, reason) => this.#trace(request, reason) },
     });
-    settings.follow(['slowThresholdMs', 'otelSampleRate'], ({ slowThresholdMs, otelSampleRate }) => {
-      slowLog.thresholdMs = slowThresholdMs;
-      sampler?.setRate(otelSampleRate);
-    });
+    settings.follow(['slowThresholdMs'], ({ slowThresholdMs }) => (slowLog.thresholdMs = slowThresholdMs));
+    settings.follow(['otelSampleRate'], ({ otelSampleRate }) => sampler?.setRate(otelSampleRate));
     settings.follow(['otelTracesPerSecond'], ({ otelTracesPerSecond }) => sampler?.limit(otelTracesPerSecond));
     this.probe = {
       ...this.#meter.probe(),
@@ -67,27 +75,28 @@ export class Telemetry {
 
   /** Loads OpenTelemetry if it is needed. That holds the event loop, so call this before any port opens. */
   async start(): Promise<void> {
-    const { otelEndpoint: url, otelHeaders, otelServiceName } = this.#config;
-    if (url === undefined) return;
+    this.#windowTimer = setInterval(() => this.#metrics.advanceWindow(), quantileWindow.stepMs).unref();
+    if (this.#export === undefined) return;
+    const { url, headers, resource, sampleRate } = this.#export;
     const { otlpCodec } = await import('./otlp.ts');
     const { request } = await (url.startsWith('https:') ? import('node:https') : import('node:http'));
     const sid = this.#zab()?.known.options.sid;
     const codec = otlpCodec({
-      'service.name': otelServiceName,
       'service.version': corralVersion,
       'service.instance.id': sid === undefined ? hostname() : String(sid),
       'host.name': hostname(),
+      ...resource,
     });
     this.#collector = new Collector({
       url,
-      headers: parseHeaders(otelHeaders?.reveal() ?? '') ?? {},
+      headers,
       codec,
       request,
       logger: this.#logger,
       exported: this.#metrics.counter('spans_exported_count'),
       dropped: this.#metrics.counter('spans_dropped_count'),
     });
-    this.#logger.info({ endpoint: url, sampleRate: this.#config.otelSampleRate }, 'traces are sent to a collector');
+    this.#logger.info({ endpoint: url, sampleRate }, 'traces are sent to a collector');
   }
 
   /** The step of the core that began at `stepAt` is over. */
@@ -115,15 +124,16 @@ export class Telemetry {
 
   /** Sends the last spans; takes at most five seconds. */
   async stop(): Promise<void> {
+    clearInterval(this.#windowTimer);
     for (const waiting of this.#undurable.splice(0)) this.#traceWrite(...waiting);
     await this.#collector?.stop();
   }
 }
 
-function samplerOf(config: Config, metrics: Metrics): Sampler {
+function samplerOf(rate: number, config: Config, metrics: Metrics): Sampler {
   const skipped = metrics.counter('traces_skipped_count');
   return new Sampler({
-    rate: config.otelSampleRate,
+    rate,
     perSecond: config.otelTracesPerSecond,
     trustsClients: config.otelClientContext,
     skipped: () => skipped.add(1),

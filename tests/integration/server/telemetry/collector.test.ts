@@ -99,3 +99,18 @@ it('the stop sends what is left', async () => {
   await collector.stop();
   expect(counts()).toEqual([600, 0]);
 });
+
+it.each(['120', new Date('2999-01-01').toUTCString()])(
+  'Retry-After: %s delays the next attempt, up to a limit',
+  async (value) => {
+    const times: number[] = [];
+    const answer = (to: ServerResponse, n: number): void => {
+      times.push(performance.now());
+      to.writeHead(n === 1 ? 429 : 200, { 'retry-after': value }).end();
+    };
+    const { collector, counts } = await collectorOf(answer, { retryAfterMax: 400 });
+    collector.add(spans(1));
+    await until(() => counts()[0] === 1);
+    expect(times[1] - times[0]).toBeGreaterThan(200);
+  },
+);
