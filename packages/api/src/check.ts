@@ -2,7 +2,7 @@
 
 import type { z } from 'zod';
 import { ProblemError } from './problem.ts';
-import type { Route } from './route.ts';
+import type { Route, Tags } from './route.ts';
 
 /** A request as HTTP delivers it. */
 export interface RawRequest {
@@ -11,6 +11,7 @@ export interface RawRequest {
   /** Parsed JSON; undefined when there is no body. */
   readonly body: unknown;
   readonly ifMatch: string | undefined;
+  readonly ifNoneMatch: string | undefined;
 }
 
 const issuesShown = 3;
@@ -23,11 +24,14 @@ const detailLengthMax = 500;
  */
 export function checkRequest(route: Route, raw: RawRequest): Record<keyof RawRequest, unknown> {
   if (route.body === undefined && raw.body !== undefined) throw bad('this route takes no body');
+  const hasTag = route.conditional === true || route.tagged === true;
+  if (!hasTag && raw.ifMatch !== undefined) throw bad('If-Match: this route has no version to compare it with');
   return {
     params: checkTexts('path', route.params, raw.params),
     query: checkTexts('query', route.query, raw.query),
     body: route.body && checked('body', route.body, raw.body),
-    ifMatch: versionOf(route, raw.ifMatch),
+    ifMatch: tagsOf('If-Match', raw.ifMatch),
+    ifNoneMatch: hasTag ? tagsOf('If-None-Match', raw.ifNoneMatch) : undefined,
   };
 }
 
@@ -62,13 +66,12 @@ function converted(field: z.ZodType, text: string): unknown {
 }
 
 /** A proxy that compresses answers marks their tags as weak, and a shell swallows the quotes: both forms count. */
-export const ifMatchPattern = /^(?:\*|(?:W\/)?"(-?\d{1,10})"|(-?\d{1,10}))$/;
+const tag = /(?:W\/)?"([!#-~]*)"|(-?\d{1,10}(?:-0x[0-9a-f]{1,16})?)/g;
+export const ifMatchPattern = new RegExp(`^(?:\\*|(?:${tag.source})(?:[ \\t]*,[ \\t,]*(?:${tag.source}))*,?)$`);
 
-function versionOf(route: Route, header: string | undefined): number {
-  if (header === undefined) return -1;
-  if (route.conditional !== true) throw bad('If-Match: this route has no version to compare it with');
-  const match = ifMatchPattern.exec(header);
-  const version = Number(match?.[1] ?? match?.[2] ?? -1);
-  if (match === null || version !== (version | 0)) throw bad('If-Match: expected one version, such as "3"');
-  return version;
+function tagsOf(name: string, header: string | undefined): Tags | undefined {
+  if (header === undefined || header === '*') return header;
+  if (!ifMatchPattern.test(header))
+    throw bad(`${name}: expected *, or ETags such as "3-0x1f", or versions such as "3"`);
+  return [...header.matchAll(tag)].map(([, quoted, bare]) => quoted ?? bare);
 }

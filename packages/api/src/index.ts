@@ -6,7 +6,7 @@ export { ProblemError, problemMediaType, problemOf } from './problem.ts';
 export type { Problem, ProblemCode, ProblemExtras } from './problem.ts';
 export { httpApiReference } from './reference.ts';
 export { apiBase, capabilities, splitKey } from './route.ts';
-export type { Capability, Method, Route, RouteKey, RouteTable } from './route.ts';
+export type { Capability, Method, Preconditions, Route, RouteKey, RouteTable } from './route.ts';
 export { routes } from './routes.ts';
 export type { RouteInput, RouteName, RouteOutput, RouteRequest, Routes } from './routes.ts';
 export type { Operation } from './routes/data.ts';

@@ -43,7 +43,7 @@ function parametersOf(route: Route, components: Components): Json[] {
   const ifMatch = {
     name: 'If-Match',
     in: 'header',
-    description: 'The version that the node must have. Without it, every version matches',
+    description: 'ETags or versions, of which the node must have one. `If-None-Match` takes the same values',
     schema: { type: 'string', pattern: ifMatchPattern.source, examples: ['"0"'] },
   };
   return [...fields('path', route.params), ...fields('query', route.query), ...(route.conditional ? [ifMatch] : [])];

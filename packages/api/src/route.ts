@@ -32,7 +32,9 @@ export interface Route {
   readonly query?: z.ZodObject;
   /** A JSON body. */
   readonly body?: z.ZodType;
-  /** Takes the header `If-Match: "<version>"`, and answers 412 with the current value when the version differs. */
+  /** A read whose response has an `ETag`. It takes `If-Match` and `If-None-Match`. */
+  readonly tagged?: true;
+  /** A write that takes `If-Match` and `If-None-Match`, and answers 412 with the current value when one fails. */
   readonly conditional?: true;
   /** The schema of a JSON answer, or the media type of a stream. */
   readonly response: z.ZodType | 'text/event-stream' | 'application/octet-stream';
@@ -47,4 +49,13 @@ export type RouteTable = Readonly<Record<RouteKey, Route>>;
 export function splitKey(key: RouteKey): { readonly method: Method; readonly path: string } {
   const [method, path] = key.split(' ');
   return { method: method as Method, path };
+}
+
+/** The entity tags of a header, without their quotes. */
+export type Tags = '*' | readonly string[];
+
+/** The headers `If-Match` and `If-None-Match`; undefined where one is absent. */
+export interface Preconditions {
+  readonly ifMatch: Tags | undefined;
+  readonly ifNoneMatch: Tags | undefined;
 }

@@ -1,7 +1,7 @@
 // THE table of routes, joined from one file per area, and the types that callers and handlers derive from it.
 
 import type { z } from 'zod';
-import type { RouteTable } from './route.ts';
+import type { Preconditions, RouteTable } from './route.ts';
 import { clientRoutes } from './routes/clients.ts';
 import { dataRoutes } from './routes/data.ts';
 import { ensembleRoutes } from './routes/ensemble.ts';
@@ -47,12 +47,10 @@ type Parsed<R, P extends Part> = R extends Record<P, infer S extends z.ZodType> 
 export type RouteInput<N extends RouteName> = Sent<Routes[N], 'params'> &
   Sent<Routes[N], 'query'> &
   Sent<Routes[N], 'body'> &
-  (Routes[N] extends { conditional: true } ? { ifMatch?: number } : unknown);
+  (Routes[N] extends { conditional: true } ? { ifMatch?: number | string } : unknown);
 
-/** The request as a handler gets it: checked, with defaults filled in. Without `If-Match`, `ifMatch` is -1. */
-export type RouteRequest<N extends RouteName> = { readonly [P in Part]: Parsed<Routes[N], P> } & {
-  readonly ifMatch: number;
-};
+/** The request as a handler gets it: checked, with defaults filled in. */
+export type RouteRequest<N extends RouteName> = { readonly [P in Part]: Parsed<Routes[N], P> } & Preconditions;
 
 /** The JSON of a successful answer; `never` for a stream. */
 export type RouteOutput<N extends RouteName> = Routes[N]['response'] extends z.ZodType

@@ -22,7 +22,7 @@ describe('a standalone server', () => {
 
   test('admin commands', async () => {
     const page = await (await fetch(`http://127.0.0.1:${campaign.server.adminPort}/commands`)).text();
-    const commands = [...page.matchAll(/href="\/commands\/([a-z_]+)"/g)].map(([, name]) => name);
+    const commands = [...page.matchAll(/href="\.\/commands\/([a-z_]+)"/g)].map(([, name]) => name);
     expect(commands).toContain('stats');
     for (const name of isFull ? commands : ['stats']) await campaign.run(command(name));
   });

@@ -40,7 +40,9 @@ export const dataRoutes = {
   'GET /node': {
     id: 'getNode',
     summary: 'The data and Stat of a node',
-    description: 'The header `ETag` holds the version.',
+    description:
+      'The header `ETag` holds `version` and `czxid`. With that value in `If-None-Match`, the status is 304.',
+    tagged: true,
     needs: 'read',
     query: at.extend({
       encoding: z.literal('base64').optional().describe('Answer in base64 even if the data is text'),
@@ -76,7 +78,8 @@ export const dataRoutes = {
   'GET /acl': {
     id: 'getAcl',
     summary: 'The ACL of a node',
-    description: 'The header `ETag` holds the version of the ACL, `aversion`.',
+    description: 'The header `ETag` holds the version of the ACL, `aversion`, and `czxid`.',
+    tagged: true,
     needs: 'read',
     query: at,
     response: nodeAcl,
@@ -84,7 +87,7 @@ export const dataRoutes = {
   'PUT /acl': {
     id: 'setAcl',
     summary: 'Replace the ACL of a node',
-    description: '`If-Match` is compared with `aversion`.',
+    description: '`If-Match` is compared with the `ETag` of the ACL, or with `aversion`.',
     needs: 'write',
     query: at,
     body: z.strictObject({ acl }),

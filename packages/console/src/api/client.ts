@@ -1,6 +1,6 @@
 // Calls of the HTTP API, typed by its route table, and what they reveal about the server: whether it answers, and who we are.
 
-import type { Capability, Me, Problem, ProblemCode, RouteInput, RouteName, RouteOutput } from '@corral/api';
+import type { Capability, Me, Problem, ProblemCode, RouteInput, RouteName, RouteOutput, Stat } from '@corral/api';
 import { signal } from '@preact/signals';
 import { withStorage } from '../preferences.ts';
 import { problems, t } from '../strings/connection.ts';
@@ -8,15 +8,16 @@ import { problems, t } from '../strings/connection.ts';
 /** The caller as the server sees it; undefined until the first answer. */
 export const me = signal<Me | undefined>(undefined);
 
-const csrfKey = 'corral.csrfToken';
+/** A proxy may show several servers on one origin, each under its own prefix. */
+const csrfKey = (): string => `corral.csrfToken${new URL('..', location.href).pathname.slice(0, -1)}`;
 
 /** The cookie of a login counts only with this token. Other tabs share it through the storage, which other ports cannot read. */
 const csrfToken = (): string | undefined =>
-  withStorage(() => localStorage.getItem(csrfKey)) ?? me.peek()?.csrfToken ?? undefined;
+  withStorage(() => localStorage.getItem(csrfKey())) ?? me.peek()?.csrfToken ?? undefined;
 
 /** Keeps the token of a new login, or forgets it. */
 export const keepCsrfToken = (token: string | null): void =>
-  withStorage(() => (token === null ? localStorage.removeItem(csrfKey) : localStorage.setItem(csrfKey, token)));
+  withStorage(() => (token === null ? localStorage.removeItem(csrfKey()) : localStorage.setItem(csrfKey(), token)));
 
 /** False from a request without an answer until the next answer. */
 export const isReachable = signal(true);
@@ -44,12 +45,15 @@ export const isProblem = (error: unknown, ...codes: ProblemCode[]): error is Api
 export const nullOn = <T>(answer: Promise<T>, ...codes: ProblemCode[]): Promise<T | null> =>
   answer.catch((error: unknown) => (isProblem(error, ...codes) ? null : Promise.reject(error)));
 
+/** The ETag for `ifMatch`. Unlike a version, it does not match a node that was deleted and created again. */
+export const tagOf = (stat: Stat, field: 'version' | 'aversion' = 'version'): string => `${stat[field]}-${stat.czxid}`;
+
 type Values = Readonly<Record<string, string | number | boolean | undefined>>;
 interface Input {
   readonly params?: Values;
   readonly query?: Values;
   readonly body?: unknown;
-  readonly ifMatch?: number;
+  readonly ifMatch?: number | string;
 }
 
 /** The URL of a path below /api/v1. It is relative, because a proxy may add a prefix. */

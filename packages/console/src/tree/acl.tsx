@@ -2,7 +2,7 @@
 
 import type { AclEntry, NodeAcl } from '@corral/api';
 import { useState } from 'preact/hooks';
-import { api, can } from '../api/client.ts';
+import { api, can, tagOf } from '../api/client.ts';
 import { useRefresh } from '../api/events.ts';
 import { common } from '../strings/common.ts';
 import { permissions, t } from '../strings/tree.ts';
@@ -84,7 +84,7 @@ function AclDialog({
 }) {
   const [text, setText] = useState(acl.map(({ scheme, id, perms }) => `${scheme}:${id}:${perms}`).join('\n'));
   const save = async () =>
-    api('PUT /acl', { query: { path }, body: { acl: parseAclLines(text) }, ifMatch: stat.aversion });
+    api('PUT /acl', { query: { path }, body: { acl: parseAclLines(text) }, ifMatch: tagOf(stat, 'aversion') });
   return (
     <FormDialog title={t.aclTitle(visible(path))} verb={common.save} onSubmit={save} onClose={onClose}>
       <Field label={t.aclLines}>

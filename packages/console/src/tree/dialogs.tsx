@@ -3,7 +3,7 @@
 import type { Node } from '@corral/api';
 import { baseName, parentPath } from '@corral/protocol';
 import { useRef, useState } from 'preact/hooks';
-import { api } from '../api/client.ts';
+import { api, tagOf } from '../api/client.ts';
 import { formatCount } from '../format.ts';
 import { joined } from '../paths.ts';
 import { go, linkWith } from '../router.ts';
@@ -96,7 +96,7 @@ export function DeleteDialog({ node: { path, stat }, onClose }: NodeDialogProps)
       await api('POST /multi', { body: { ops: [{ op: 'check', path, version: stat.version }] } });
       await empty(path, stop, (count) => setDeleted((before) => before + count));
     }
-    await api('DELETE /node', { query: { path }, ifMatch: stat.version }, stop);
+    await api('DELETE /node', { query: { path }, ifMatch: tagOf(stat) }, stop);
     go(linkWith({ path: parentPath(path) }), { replace: true });
   };
   const isConfirmed = isLeaf || (size.value !== undefined && typed === visible(baseName(path)));

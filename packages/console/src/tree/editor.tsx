@@ -3,7 +3,7 @@
 import type { Encoding, Node } from '@corral/api';
 import { toBase64 } from '@corral/shell';
 import { useMemo, useState } from 'preact/hooks';
-import { api, isProblem } from '../api/client.ts';
+import { api, isProblem, tagOf } from '../api/client.ts';
 import { formatCount } from '../format.ts';
 import { common } from '../strings/common.ts';
 import { t } from '../strings/tree.ts';
@@ -41,7 +41,7 @@ async function compareAndSet(base: Node, body: ReturnType<typeof bodyOf>): Promi
   const now = await api('GET /node', { query });
   if (now.stat.mzxid !== base.stat.mzxid) return now;
   try {
-    await api('PUT /node', { query, body, ifMatch: base.stat.version });
+    await api('PUT /node', { query, body, ifMatch: tagOf(base.stat) });
     return undefined;
   } catch (error) {
     if (isProblem(error, 'BadVersion') && error.problem.current) return error.problem.current;

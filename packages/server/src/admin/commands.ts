@@ -28,6 +28,8 @@ export interface Command<Name extends CommandName = CommandName> {
   readonly always?: boolean;
   /** `changes`: something of the server, so it needs POST. Both need an identity, except that this machine may look. */
   readonly guard?: 'changes' | 'showsClients';
+  /** A change that also works with GET, as in Apache. A local caller then needs no identity. */
+  readonly allowsGet?: true;
   /** Fields before `command` and `error`; a field `error` takes the place of the latter and comes first. */
   readonly run: (
     facts: ServerFacts,
@@ -49,6 +51,7 @@ export const commands: readonly { [Name in CommandName]: Command<Name> }[Command
     name: 'connection_stat_reset',
     meaning: 'Starts the statistics of every connection again.',
     aliases: ['crst'],
+    allowsGet: true,
     guard: 'changes',
     run: resetConnections,
   },
@@ -124,6 +127,7 @@ export const commands: readonly { [Name in CommandName]: Command<Name> }[Command
     name: 'observer_connection_stat_reset',
     meaning: 'Does nothing: there are no such statistics.',
     aliases: ['orst'],
+    allowsGet: true,
     guard: 'changes',
     run: nothing,
   },
@@ -165,6 +169,7 @@ export const commands: readonly { [Name in CommandName]: Command<Name> }[Command
     name: 'set_trace_mask',
     meaning: 'Keeps `traceMask=N`, which has no further effect.',
     aliases: ['stmk'],
+    allowsGet: true,
     always: true,
     guard: 'changes',
     run: setTraceMask,
@@ -181,6 +186,7 @@ export const commands: readonly { [Name in CommandName]: Command<Name> }[Command
     name: 'stat_reset',
     meaning: 'Starts all counters, summaries and latencies again.',
     aliases: ['srst'],
+    allowsGet: true,
     guard: 'changes',
     run: resetStatistics,
   },

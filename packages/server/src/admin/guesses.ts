@@ -30,11 +30,13 @@ export class Guesses {
     this.#throttle.attemptFailed('sasl', `${scheme} ${placeOf(address)}`, now);
   }
 
-  /** For a digest identity that may be right or wrong. It counts once, because a script sends it with every request. */
-  countOnce(id: string, address: string): void {
+  /** For a credential that is sent with every request: it counts only the first time. Returns whether it counted. */
+  countOnce(scheme: string, id: string, address: string): boolean {
     const key = `${placeOf(address)} ${id}`;
-    if (!this.#remembered.delete(key)) this.count('digest', address);
+    const isNew = !this.#remembered.delete(key);
+    if (isNew) this.count(scheme, address);
     this.#remembered.add(key);
     if (this.#remembered.size > rememberedMax) this.#remembered.delete(this.#remembered.keys().next().value!);
+    return isNew;
   }
 }

@@ -115,9 +115,9 @@ describe('commands', () => {
     for (const url of ['/commands', '/commands/']) {
       const { text, type } = await ask(app, url);
       expect(type).toMatch(/^text\/html/);
-      expect(text).toContain('<a href="/commands/configuration">configuration</a>\n<br/>\n');
+      expect(text).toContain('./commands/configuration">configuration</a>\n<br/>\n');
     }
-    expect((await ask(app, '/')).text).toContain('<a href="/commands">');
+    expect((await ask(app, '/')).text).toContain('<a href="./commands">');
     expect((await ask(app, '/commands/ruok/x')).status).toBe(404);
   });
 
@@ -183,6 +183,18 @@ describe('snapshot and restore', () => {
     expect(facts.calls).toContain('restore 100000');
   });
 
+  it('take the default type of curl, but no form fields', async () => {
+    const facts = fakeFacts();
+    const app = await adminApp(facts);
+    const curl = post({ ...superUser, 'content-type': 'application/x-www-form-urlencoded' });
+    const upload = post({ ...superUser, 'content-type': 'multipart/form-data; boundary=x' });
+    expect((await ask(app, '/commands/restore', upload)).text).toContain('application/octet-stream');
+    expect((await ask(app, '/commands/stmk', curl)).text).toContain('query string');
+    expect((await ask(app, '/commands/srst', { ...curl, payload: '' })).status).toBe(200);
+    await ask(app, '/commands/restore', curl);
+    expect(facts.calls).toContain('restore 100000');
+  });
+
   it('are limited in their rate, each on its own', async () => {
     const facts = fakeFacts();
     const app = await adminApp(facts);
@@ -244,17 +256,30 @@ describe('snapshot and restore', () => {
 });
 
 describe('who is answered', () => {
-  it('what changes the server needs POST and an identity, also from this machine', async () => {
+  it('a POST that changes the server needs an identity, also from this machine', async () => {
     for (const name of ['stat_reset', 'connection_stat_reset', 'observer_connection_stat_reset', 'set_trace_mask']) {
       const facts = fakeFacts();
       const app = await adminApp(facts);
-      expect((await ask(app, `/commands/${name}?traceMask=1`, { headers: superUser })).status, name).toBe(500);
       expect((await ask(app, `/commands/${name}?traceMask=1`, { method: 'POST' })).status, name).toBe(401);
       expect(facts.calls).toEqual([]);
       expect(facts.traceMask()).toBe(306n);
       const allowed = await ask(app, `/commands/${name}?traceMask=1`, { method: 'POST', headers: superUser });
       expect(allowed.status, name).toBe(200);
     }
+  });
+
+  it.each(['srst', 'crst', 'orst', 'stmk'])('GET %s works for programs, and never for a browser', async (name) => {
+    const facts = fakeFacts();
+    const app = await adminApp(facts);
+    const statusOf = async (options: InjectOptions): Promise<number> =>
+      (await ask(app, `/commands/${name}?traceMask=1`, options)).status;
+    const browsers = [{ 'user-agent': 'Mozilla/5.0' }, { 'sec-fetch-site': 'same-site' }, { referer: 'http://a.test' }];
+    for (const headers of browsers) expect(await statusOf({ headers: { ...headers, ...superUser } })).toBe(403);
+    expect(await statusOf({ remoteAddress: '192.0.2.1' })).toBe(401);
+    expect([facts.calls, facts.traceMask()]).toEqual([[], 306n]);
+    expect(await statusOf({})).toBe(200);
+    expect(await statusOf({ remoteAddress: '192.0.2.1', headers: superUser })).toBe(200);
+    expect((await ask(app, '/commands/set_settings', { headers: superUser })).status).toBe(500);
   });
 
   it('sessions and their clients are shown to this machine, and to others with an identity', async () => {
@@ -325,7 +350,11 @@ describe('what a browser may be made to send', () => {
 
   it('is not a body that a form can have, nor a large one', async () => {
     const app = await adminApp();
-    const form = { method: 'POST', headers: { 'content-type': 'text/plain' }, payload: 'x' } as const;
+    const form = {
+      method: 'POST',
+      headers: { 'content-type': 'text/plain', 'user-agent': 'Mozilla/5.0' },
+      payload: 'x',
+    } as const;
     expect((await ask(app, '/commands/restore', form)).status).toBe(415);
   });
 });
@@ -348,6 +377,7 @@ describe('probes and metrics', () => {
       expect(answer.type).toContain('version=0.0.4');
       expect(answer.text).toContain('\nznode_count 5\n');
     }
+    expect((await ask(metricsApp, '/metrics', { headers: { host: 'zookeeper:7000' } })).status).toBe(200);
     expect((await ask(metricsApp, '/commands/ruok')).status).toBe(404);
   });
 });

@@ -14,9 +14,11 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { callerAddressOf } from './caller-address.ts';
 import { commands } from './commands.ts';
 import type { Command } from './commands.ts';
+import { crossSiteRefusal, isFromBrowser } from './cross-site.ts';
 import { serveHttps, subjectAt } from './https.ts';
 import type { HttpsOptions } from './https.ts';
 import { KnownHosts } from './known-hosts.ts';
+import { consolePath, linkPage, linkTo } from './links.ts';
 import { makeRoom } from './make-room.ts';
 import type { ServerFacts } from './facts.ts';
 import { addressesToBind } from '../net/listeners.ts';
@@ -48,8 +50,7 @@ export interface AdminServer {
   close(): Promise<void>;
 }
 
-/** Where the console is, unless `console.mode` is off. */
-export const consolePath = '/ui/';
+type CommandCaller = Caller & { readonly method: string };
 
 type Purpose = 'admin' | 'metrics';
 
@@ -113,8 +114,9 @@ export async function buildAdminApp(facts: ServerFacts, options: AdminOptions = 
   const app = await buildApp(facts, 'admin', options);
   const limiter = new RateLimiter(facts.config.adminRateLimitMs);
   const base = facts.config.adminCommandUrl;
-  const serveIndex = (_: FastifyRequest, reply: FastifyReply): FastifyReply =>
-    reply.type('text/html; charset=utf-8').send(indexPage(base));
+  const names = [...commands, ...privileged].map(({ name }) => name).sort();
+  const serveIndex = (request: FastifyRequest, reply: FastifyReply): FastifyReply =>
+    reply.type('text/html; charset=utf-8').send(linkPage(`${base}/`, names, request));
   app.get(base, serveIndex);
   app.get(`${base}/`, serveIndex);
   app.route({
@@ -134,10 +136,11 @@ export async function buildAdminApp(facts: ServerFacts, options: AdminOptions = 
         .send([serving ? 'ok' : reason, ...warnings.map((text) => `warning: ${text}`), ''].join('\n'));
     });
   const hasConsole = facts.config.consoleMode !== 'off';
-  app.get('/', ({ headers }, reply) =>
-    hasConsole && headers.accept?.includes('text/html') === true
-      ? reply.redirect(consolePath)
-      : reply.type('text/html; charset=utf-8').send(startPage(base, hasConsole)),
+  const pages = [...(hasConsole ? [consolePath] : []), base, '/metrics', '/livez', '/readyz'];
+  app.get('/', (request, reply) =>
+    hasConsole && request.headers.accept?.includes('text/html') === true
+      ? reply.redirect(linkTo(consolePath, request))
+      : reply.type('text/html; charset=utf-8').send(linkPage('', pages, request)),
   );
   await options.extend?.(app);
   return app;
@@ -177,8 +180,8 @@ async function buildApp(facts: ServerFacts, purpose: Purpose, options: AdminOpti
     },
   });
   makeRoom(app.server, limits.connectionsMax);
-  const bindAddress = purpose === 'admin' ? facts.config.adminAddress : facts.config.metricsAddress;
-  const hosts = new KnownHosts(facts, bindAddress);
+  // Prometheus may scrape the metrics port under any service name.
+  const hosts = purpose === 'admin' ? new KnownHosts(facts, facts.config.adminAddress) : undefined;
   app.addHook('onRequest', async (request, reply) => {
     reply.header('x-content-type-options', 'nosniff').header('cache-control', 'no-store');
     const refusal = refusalOf(request, hosts);
@@ -186,7 +189,7 @@ async function buildApp(facts: ServerFacts, purpose: Purpose, options: AdminOpti
   });
   app.removeAllContentTypeParsers();
   // The body of a restore is handed on as a stream; the limit of bodies does not apply to it.
-  app.addContentTypeParser('application/octet-stream', (_, payload, done) => {
+  app.addContentTypeParser('*', (_, payload, done) => {
     done(null, payload);
   });
   app.setNotFoundHandler((_, reply) => reply.code(404).type('text/plain').send('Not found\n'));
@@ -207,20 +210,21 @@ function statusOf(error: unknown): number {
   return typeof status === 'number' && status >= 400 && status < 600 ? status : 500;
 }
 
-function refusalOf(request: FastifyRequest, hosts: KnownHosts): Refusal | undefined {
-  const { method, headers, is404, url } = request;
+function refusalOf(request: FastifyRequest, hosts: KnownHosts | undefined): Refusal | undefined {
+  const { method, is404 } = request;
   if (is404 && method === 'TRACE') return new Refusal(403, 'TRACE is not allowed');
   if (is404 && method !== 'GET' && method !== 'POST') return new Refusal(405, 'Only GET and POST');
-  const { host, origin } = headers;
-  // A page of a foreign site whose name was made to point here still sends its own name.
-  if (host !== undefined && !hosts.includes(host))
-    return new Refusal(403, 'Unknown host: a name by which this server may be called belongs into admin.allowedHosts');
-  // Any site may link to a view of the console: its files hold no data, and no site may put them into a frame.
-  const isLink = method === 'GET' && headers['sec-fetch-mode'] === 'navigate' && url.startsWith(consolePath);
-  const foreignOrigin = origin !== undefined && origin.replace(/^https?:\/\//, '') !== host;
-  if (foreignOrigin || (headers['sec-fetch-site'] === 'cross-site' && !isLink))
-    return new Refusal(403, 'Requests from other sites are not allowed');
-  return undefined;
+  return crossSiteRefusal(request, hosts);
+}
+
+/** curl and Java label every body as a form by default, so the type of a snapshot is not checked for them. */
+function checkBody(name: string, { method, headers }: FastifyRequest): void {
+  const { 'content-length': length = '0', 'transfer-encoding': chunked, 'content-type': type = '' } = headers;
+  const isEmpty = method === 'GET' || (length === '0' && chunked === undefined);
+  if (isEmpty || /^application\/octet-stream *(;|$)/i.test(type)) return;
+  if (name !== 'restore') throw new Refusal(415, `${name} takes no body: put its parameters in the query string`);
+  if (isFromBrowser(headers) || /^multipart\//i.test(type))
+    throw new Refusal(415, 'restore takes the snapshot as the whole body, with Content-Type: application/octet-stream');
 }
 
 async function serveLiveness(_: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
@@ -230,16 +234,6 @@ async function serveLiveness(_: FastifyRequest, reply: FastifyReply): Promise<Fa
   const alive = lagMs <= limits.loopLagMsMax;
   reply.code(alive ? 200 : 503).type('text/plain; charset=utf-8');
   return reply.send(alive ? 'ok\n' : `the event loop lags ${lagMs} ms\n`);
-}
-
-function startPage(base: string, hasConsole: boolean): string {
-  const links = [...(hasConsole ? [consolePath] : []), base, '/metrics', '/livez', '/readyz'];
-  return links.map((path) => `<a href="${path}">${path}</a>\n<br/>\n`).join('');
-}
-
-function indexPage(base: string): string {
-  const names = [...commands, ...privileged].map((command) => command.name).sort();
-  return names.map((name) => `<a href="${base}/${name}">${name}</a>\n<br/>\n`).join('');
 }
 
 async function serveCommand(
@@ -256,6 +250,7 @@ async function serveCommand(
   const command = guarded === undefined ? commands.find(isNamed) : undefined;
   if (guarded === undefined && command === undefined) return sendFields(reply, name, {}, `Unknown command: ${name}`);
   const primary = guarded?.name ?? command?.name ?? name;
+  checkBody(primary, request);
   if (command?.always !== true && !facts.serving().serving) {
     return sendFields(reply, primary, {}, 'This ZooKeeper instance is not currently serving requests');
   }
@@ -280,26 +275,35 @@ async function serveCommand(
     return sendOutcome(reply, guarded.name, outcome);
   }
   const method = command?.guard === 'changes' ? 'POST' : 'GET';
-  if (request.method !== method) {
+  const isChangeByGet = request.method === 'GET' && command?.allowsGet === true;
+  // Any page can make a browser send a GET.
+  if (isChangeByGet && isFromBrowser(request.headers))
+    return sendFields(reply.code(403), primary, {}, `${primary} needs the method POST when a browser calls it`);
+  if (request.method !== method && !isChangeByGet) {
     return sendFields(reply.code(500), primary, {}, `${primary} needs the method ${method}`);
   }
-  return sendOutcome(reply, primary, await runCommand(facts, options, command!, caller, query));
+  return sendOutcome(
+    reply,
+    primary,
+    await runCommand(facts, options, command!, { ...caller, method: request.method }, query),
+  );
 }
 
-/** A command that needs an identity is audited with its outcome, and with what it says that it has changed. */
+/** A command that needs an identity or changes the server is audited with its outcome, and with what it says that it has changed. */
 async function runCommand(
   facts: ServerFacts,
   { audit }: AdminOptions,
   command: Command,
-  caller: Caller,
+  caller: CommandCaller,
   query: Readonly<Record<string, string>>,
 ): Promise<Outcome> {
-  const isGuarded = needsIdentity(command, caller.callerAddress, facts);
+  const isGuarded = needsIdentity(command, caller, facts);
   const denied = isGuarded ? checkIdentity(facts, caller) : undefined;
   let event = auditEventOf(command.name, caller, denied);
   const describe = (detail: string): void => void (event = { ...event, detail });
   const fields: Fields = denied === undefined ? await command.run(facts, query, describe) : {};
-  if (isGuarded) audit?.(fields['error'] === undefined ? event : { ...event, code: errorCodes.BadArguments });
+  if (isGuarded || command.guard === 'changes')
+    audit?.(fields['error'] === undefined ? event : { ...event, code: errorCodes.BadArguments });
   return denied ?? { kind: 'fields', fields };
 }
 
@@ -311,9 +315,9 @@ function auditEventOf(name: string, { authorization, callerAddress, subject }: C
   return { operation: `admin.${name}`, address: callerAddress, identities, code: status === 200 ? 0 : failure };
 }
 
-/** Words show clients to callers on the same machine alone, and so do these commands. They list paths, too. */
-const needsIdentity = ({ guard }: Command, callerAddress: string, facts: ServerFacts): boolean =>
-  guard === 'changes' || (guard === 'showsClients' && (!isLoopbackAddress(callerAddress) || facts.hasAccessRules()));
+/** As with the four-letter words, a local caller may list clients and reset statistics, unless there are access rules. */
+const needsIdentity = ({ guard }: Command, { callerAddress, method }: CommandCaller, facts: ServerFacts): boolean =>
+  guard !== undefined && (method === 'POST' || !isLoopbackAddress(callerAddress) || facts.hasAccessRules());
 
 /** Of a name given twice the last counts; no name is special. */
 function queryOf(request: FastifyRequest): Record<string, string> {

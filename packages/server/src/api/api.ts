@@ -85,7 +85,11 @@ export class Api {
     if (reply.raw.socket === null) await once(reply.raw, 'socket');
     const route: Route = routes[name];
     let detail: string | undefined;
-    const call = this.#callOf(this.#callers.identify(request), reply, (text) => (detail = text));
+    const call = this.#callOf(
+      this.#callers.identify(request, name === 'POST /login'),
+      reply,
+      (text) => (detail = text),
+    );
     const refusal = refusalFor(call.caller, route.needs);
     if (refusal !== undefined) {
       if (request.method !== 'GET') this.#audit(route, call.caller, errorCodes.NoAuth);
@@ -97,6 +101,7 @@ export class Api {
       params: Object.entries(request.params as Record<string, string>),
       query: [...new URLSearchParams(/\?.*/s.exec(request.url)?.[0])].filter(([key]) => key !== csrfParameter),
       ifMatch: request.headers['if-match'],
+      ifNoneMatch: request.headers['if-none-match'],
       body: await readJson(request.raw, smallBodyBytes + dataBytes),
     });
     const handler = this.#handlers[name] as (request: unknown, call: Call) => unknown;
@@ -104,8 +109,9 @@ export class Api {
     try {
       const answer = await handler(checked, call);
       code = 0;
-      reply.code(route.status ?? 200);
-      if (typeof route.response === 'string') reply.type(route.response).send(answer);
+      if (route.status !== undefined) reply.code(route.status);
+      if (reply.statusCode === 304) reply.send();
+      else if (typeof route.response === 'string') reply.type(route.response).send(answer);
       else sendJson(reply, answer);
     } finally {
       // The pipeline reports the writes of nodes.

@@ -50,9 +50,9 @@ describe('an ACL', () => {
 });
 
 describe('a node', () => {
-  it('is created, read, changed and deleted, and its version is the ETag', async () => {
+  it('is created, read, changed and deleted, and its ETag starts with the version', async () => {
     const created = await http.send('POST /node', { ...at('/a'), body: { data: '你好' } });
-    expect([created.status, created.headers.etag]).toEqual([201, '"0"']);
+    expect([created.status, created.headers.etag]).toEqual([201, expect.stringMatching(/^"0-0x[0-9a-f]+"$/)]);
     const set = await http.call('PUT /node', { ...at('/a'), body: { data: 'two' }, ifMatch: 0 });
     expect(set.stat).toMatchObject({ version: 1, mzxid: set.zxid, ephemeralOwner: null });
     expect(await http.call('GET /node', at('/a'))).toMatchObject({ data: 'two', encoding: 'utf8', stat: set.stat });
@@ -181,11 +181,14 @@ describe('bad input', () => {
   });
 
   it('is refused for a version that cannot be compared, and for a form', async () => {
-    for (const version of ['"x"', '"1", "2"', '"4294967295"'])
+    for (const version of ['x', '"1" "2"', '"1', '*, "1"'])
       expect(problemIn(await http.with({ 'if-match': version }).raw('DELETE', node)).status).toBe(400);
     expect(problemIn(await http.with({ 'if-match': '"1"' }).raw('POST', node, '{}')).status).toBe(400);
     for (const type of ['text/plain', 'application/x-www-form-urlencoded', ';'])
-      expect(problemIn(await http.with({ 'content-type': type }).raw('POST', node, '{}')).status).toBe(415);
+      expect(
+        problemIn(await http.with({ 'content-type': type, 'user-agent': 'Mozilla/5.0' }).raw('POST', node, '{}'))
+          .status,
+      ).toBe(415);
   });
 
   it('is refused just above each bound of size, and the session goes on', async () => {

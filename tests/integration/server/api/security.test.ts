@@ -180,7 +180,7 @@ describe('a browser', () => {
     const login = await http.send('POST /login', { body });
     expect((await http.problem('POST /login', { body })).detail).toContain('used up');
     const [cookie] = login.headers['set-cookie']!;
-    expect(cookie).toMatch(/^corral_\d+=[\w-]{32}; Path=\/api\/v1; HttpOnly; SameSite=Strict$/);
+    expect(cookie).toMatch(/^corral_\d+=[\w-]{32}; HttpOnly; SameSite=Strict$/);
     const browser = http.with({ cookie: `other=1; ${cookie.split(';')[0]}` });
     const csrf = { 'x-csrf-token': JSON.parse(login.text).csrfToken as string };
     for (const client of [browser, browser.with({ 'x-csrf-token': 'guess' }), http.with(csrf)])

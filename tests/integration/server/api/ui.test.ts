@@ -24,7 +24,7 @@ async function get(url: string, headers: Record<string, string> = {}, folder = '
 }
 
 it('a browser is led from the start page to the console, and every view is the same page', async () => {
-  expect((await get('/', { accept: 'text/html' })).headers.location).toBe('/ui/');
+  expect((await get('/', { accept: 'text/html' })).headers.location).toBe('./ui/');
   const link = { 'sec-fetch-site': 'cross-site', 'sec-fetch-mode': 'navigate' };
   expect(await get('/ui/tree/app/config.json', link)).toMatchObject({
     body: 'ui/index.html',

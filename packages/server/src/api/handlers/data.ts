@@ -6,14 +6,16 @@ import { createModes, errorCodes, formatZxid, opcodes, openAcl, ops, pathProblem
 import type { JuteReader, JuteWriter, OpRequest, OpRow, Stat } from '@corral/protocol';
 import type { Call, Handlers } from '../call.ts';
 import { bytesPerValue, pauseIfLarge } from '../large.ts';
+import { checkRead, expectedVersion, setTag } from '../preconditions.ts';
+import type { VersionField } from '../preconditions.ts';
 import { problemOfCode } from '../session/session.ts';
 import { TreeReader } from '../tree/reader.ts';
 import { aclOf, bytesOf, contentJson, statJson } from '../values.ts';
 
 export const dataHandlers = {
-  'GET /node': async ({ query }, call) => {
+  'GET /node': async ({ query, ...conditions }, call) => {
     const node = await readNode(call, query.path, query.encoding);
-    tag(call, node.stat.version);
+    checkRead(call, conditions, node.stat, 'version', { path: query.path, current: node });
     return node;
   },
   'POST /node': async ({ query, body }, call) => {
@@ -21,34 +23,40 @@ export const dataHandlers = {
     const { response, zxid } = await call.session.call(name, request);
     return written(call, response.path!, response.stat, zxid);
   },
-  'PUT /node': async ({ query: { path }, body, ifMatch: version }, call) => {
-    const request = { path, data: bytesOf(body), version };
+  'PUT /node': async ({ query: { path }, body, ...conditions }, call) => {
+    const request = { path, data: bytesOf(body), version: await expectedVersion(call, conditions, path, 'version') };
     const { response, zxid } = await call.session.call('setData', request).catch(withCurrent(call));
     return written(call, path, response.stat, zxid);
   },
-  'DELETE /node': async ({ query: { path }, ifMatch: version }, call) => {
+  'DELETE /node': async ({ query: { path }, ...conditions }, call) => {
+    const version = await expectedVersion(call, conditions, path, 'version');
     const { zxid } = await call.session.call('delete', { path, version }).catch(withCurrent(call));
     return { path, zxid: formatZxid(zxid) };
   },
-  'GET /acl': async ({ query }, call) => {
+  'GET /acl': async ({ query, ...conditions }, call) => {
     const acl = await readAcl(call, query.path);
-    tag(call, acl.stat.aversion);
+    checkRead(call, conditions, acl.stat, 'aversion', { path: query.path, currentAcl: acl });
     return acl;
   },
-  'PUT /acl': async ({ query: { path }, body, ifMatch: version }, call) => {
-    const request = { path, acl: aclOf(body.acl), version };
+  'PUT /acl': async ({ query: { path }, body, ...conditions }, call) => {
+    const request = { path, acl: aclOf(body.acl), version: await expectedVersion(call, conditions, path, 'aversion') };
     const { response, zxid } = await call.session.call('setACL', request).catch(withCurrent(call, 'currentAcl'));
-    return written(call, path, response.stat, zxid, response.stat.aversion);
+    return written(call, path, response.stat, zxid, 'aversion');
   },
   'POST /multi': ({ body }, call) => multi(call, body.ops).catch(withCurrent(call)),
   'POST /sync': async (_, { session }) => ({ zxid: formatZxid((await session.call('sync', { path: '/' })).zxid) }),
 } satisfies Partial<Handlers>;
 
-const tag = ({ reply }: Call, version: number): void => void reply.header('etag', `"${version}"`);
-
-function written(call: Call, path: string, stat: Stat, zxid: number, version = stat.version): RouteOutput<'PUT /node'> {
-  tag(call, version);
-  return { path, stat: statJson(stat), zxid: formatZxid(zxid) };
+function written(
+  call: Call,
+  path: string,
+  stat: Stat,
+  zxid: number,
+  field: VersionField = 'version',
+): RouteOutput<'PUT /node'> {
+  const json = statJson(stat);
+  setTag(call, json, field);
+  return { path, stat: json, zxid: formatZxid(zxid) };
 }
 
 async function readNode({ session, host, isMasked }: Call, path: string, encoding?: Encoding): Promise<Node> {

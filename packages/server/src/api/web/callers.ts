@@ -1,10 +1,12 @@
 // Finds out who calls: from the socket, the certificate, the header Authorization or the cookie of a login.
 
+import { createHash } from 'node:crypto';
 import { ProblemError, capabilities } from '@corral/api';
 import type { Credentials, Route } from '@corral/api';
 import type { AuditEvent, Identity } from '@corral/core';
 import { errorCodes } from '@corral/protocol';
 import type { FastifyReply, FastifyRequest } from 'fastify';
+import { isFromBrowser } from '../../admin/cross-site.ts';
 import type { ServerFacts } from '../../admin/facts.ts';
 import { tooManyGuesses } from '../../admin/guesses.ts';
 import type { EngineHost } from '../../host.ts';
@@ -18,6 +20,8 @@ import { Policy, nameOf, noCapabilities } from './policy.ts';
 import type { Capabilities } from './policy.ts';
 
 const identitiesMax = 16;
+/** An Authorization header with any other scheme may be meant for a proxy, which has passed it on. */
+const zooKeeperSchemes = /^(ip|x509|sasl|digest(?! +username="))( |$)/i;
 
 export interface Caller extends Channel {
   readonly identities: readonly Identity[];
@@ -51,6 +55,9 @@ export function refusalFor(caller: Caller, needs: Route['needs']): ProblemError 
   return new ProblemError('Forbidden', `this caller may not ${capabilities[needs]}; ${advice}`);
 }
 
+const hashOf = (credentials: Credentials): string =>
+  createHash('sha256').update(JSON.stringify(credentials)).digest('base64');
+
 export class Callers {
   readonly credentials: CredentialCheck;
   readonly logins = new Logins();
@@ -64,18 +71,30 @@ export class Callers {
   }
 
   /** Throws when the request came by an unsafe way, has wrong credentials, or may be forged. */
-  identify(request: FastifyRequest): Caller {
+  identify(request: FastifyRequest, isLoggingIn: boolean): Caller {
     const channel = channelOf(request, this.#parts.facts.config);
     const { authorization, 'sec-fetch-site': site } = request.headers;
     // An image or a link on a page of another port sends no Origin, and does send the cookie.
     if (site === 'same-site') throw new ProblemError('Forbidden', 'requests from other sites are not allowed');
-    if (authorization !== undefined) {
-      const credentials = this.credentials.inHeader(authorization);
-      const proven = credentials === undefined ? [] : this.#prove(this.#callerOf(channel, []), credentials);
-      return this.#callerOf(channel, proven, undefined, true);
-    }
     const login = this.logins.of(request);
-    return this.#callerOf(channel, login?.identities ?? [], login);
+    const withoutHeader = this.#callerOf(channel, login?.identities ?? [], login);
+    if (authorization === undefined) return withoutHeader;
+    if (zooKeeperSchemes.test(authorization)) return this.#byHeader(channel, authorization, false);
+    if (login !== undefined) return withoutHeader;
+    const mayBeForProxy = isLoggingIn || isFromBrowser(request.headers);
+    try {
+      return this.#byHeader(channel, authorization, mayBeForProxy);
+    } catch (error) {
+      if (mayBeForProxy && error instanceof ProblemError) return withoutHeader;
+      throw error;
+    }
+  }
+
+  #byHeader(channel: Channel, authorization: string, mayBeForProxy: boolean): Caller {
+    const credentials = this.credentials.inHeader(authorization);
+    const proven =
+      credentials === undefined ? [] : this.#prove(this.#callerOf(channel, []), credentials, mayBeForProxy);
+    return this.#callerOf(channel, proven, undefined, true);
   }
 
   /** Adds what the credentials prove to the caller's login, and sets the cookie. */
@@ -98,20 +117,23 @@ export class Callers {
     return this.#callerOf(caller, []);
   }
 
-  #prove(caller: Caller, credentials: Credentials): readonly Identity[] {
+  #prove(caller: Caller, credentials: Credentials, mayBeForProxy = false): readonly Identity[] {
     const { guesses } = this.#parts.facts;
-    if (!guesses.admits(credentials.scheme, caller.address)) throw new ProblemError('TooManyRequests', tooManyGuesses);
+    // A proxy may issue a new token for every request, which must not use up the attempts of the login form.
+    const scheme = mayBeForProxy && credentials.scheme === 'token' ? 'proxy-token' : credentials.scheme;
+    if (!guesses.admits(scheme, caller.address)) throw new ProblemError('TooManyRequests', tooManyGuesses);
     const proven = this.credentials.prove(credentials);
     const view = this.#parts.host.engine.inspect();
     const isKnown = (identity: Identity): boolean => this.#policy.knows(view, identity);
     if (proven?.some(isKnown) === true) return proven;
     // Only the ACLs of nodes can tell whether this digest password is right, so it may be a guess.
     if (proven !== undefined && (caller.isLocal || caller.identities.some(isKnown))) {
-      guesses.countOnce(proven[0].id, caller.address);
+      guesses.countOnce(scheme, proven[0].id, caller.address);
       return proven;
     }
-    guesses.count(credentials.scheme, caller.address);
-    this.#audit(caller, errorCodes.AuthFailed);
+    if (!mayBeForProxy) guesses.count(scheme, caller.address);
+    const isRepeat = mayBeForProxy && !guesses.countOnce(scheme, hashOf(credentials), caller.address);
+    if (!isRepeat) this.#audit(caller, errorCodes.AuthFailed);
     const what = credentials.scheme === 'token' ? 'the token is wrong or used up' : 'the user or the password is wrong';
     throw new ProblemError('AuthFailed', what);
   }

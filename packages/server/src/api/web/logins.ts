@@ -1,7 +1,6 @@
 // The logins of browsers, which live in this server's memory only. A login has two secrets, and a request needs both. Scripts
 // cannot read the cookie, but browsers send it to every port of the host. The CSRF token stays with the page of this port.
 
-import { apiBase } from '@corral/api';
 import type { Identity } from '@corral/core';
 import { encodeText, sameSecret } from '@corral/protocol';
 import type { FastifyReply, FastifyRequest } from 'fastify';
@@ -73,9 +72,7 @@ export class Logins {
   }
 }
 
+/** Without Path, the cookie is for the directory of the login route, including any prefix that a proxy adds. */
 function setCookie(reply: FastifyReply, value: string, more: string): void {
-  reply.header(
-    'set-cookie',
-    `${cookieName(reply.request)}=${value}; Path=${apiBase}; HttpOnly; SameSite=Strict${more}`,
-  );
+  reply.header('set-cookie', `${cookieName(reply.request)}=${value}; HttpOnly; SameSite=Strict${more}`);
 }

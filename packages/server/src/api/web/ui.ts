@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { extname } from 'node:path';
 import { getAsset, isSea } from 'node:sea';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { consolePath } from '../../admin/http.ts';
+import { consolePath, linkTo } from '../../admin/links.ts';
 import type { Config } from '../../config/load.ts';
 import { channelOf } from './channel.ts';
 
@@ -38,11 +38,11 @@ const securityHeaders = {
 
 const notBuilt =
   '<!doctype html><html lang="en"><title>Corral</title><h1>The console is not built</h1>' +
-  '<p>Run <code>npm run build</code>, then load this page again. The <a href="/api/v1/openapi.json">HTTP API</a> and the ' +
-  '<a href="/commands">admin commands</a> work without it.</p></html>\n';
+  '<p>Run <code>npm run build</code>, then load this page again. The <a href="../api/v1/openapi.json">HTTP API</a> and the ' +
+  '<a href="../commands">admin commands</a> work without it.</p></html>\n';
 
 export function serveUi(app: FastifyInstance, config: Config, folder: URL = builtFiles): void {
-  app.get(consolePath.slice(0, -1), (_, reply) => reply.redirect(consolePath));
+  app.get(consolePath.slice(0, -1), (request, reply) => reply.redirect(linkTo(consolePath, request)));
   app.get(`${consolePath}*`, async (request, reply) => {
     channelOf(request, config);
     reply.headers(securityHeaders);

@@ -1,0 +1,42 @@
+// Keeps pages of other sites from using the operator's browser to reach the admin server.
+
+import type { IncomingHttpHeaders } from 'node:http';
+import type { FastifyRequest } from 'fastify';
+import { lastEntryOf } from './caller-address.ts';
+import type { KnownHosts } from './known-hosts.ts';
+import { consolePath, pathOf } from './links.ts';
+import { Refusal } from './refusal.ts';
+
+/**
+ * Over plain HTTP, only User-Agent may reveal a browser. A page cannot change it in a cross-origin request without a
+ * preflight, which is refused.
+ */
+export const isFromBrowser = (headers: IncomingHttpHeaders): boolean =>
+  ['sec-fetch-site', 'origin', 'referer'].some((name) => headers[name] !== undefined) ||
+  /^Mozilla\/(?!.*PowerShell\/)/.test(headers['user-agent'] ?? '');
+
+/** Without `hosts`, every host name is accepted. */
+export function crossSiteRefusal(request: FastifyRequest, hosts: KnownHosts | undefined): Refusal | undefined {
+  const { host, 'sec-fetch-site': site } = request.headers;
+  // After DNS rebinding, a page still sends the name of its own site.
+  if (host !== undefined && hosts?.includes(host) === false)
+    return new Refusal(403, 'Unknown host: a name by which this server may be called belongs into admin.allowedHosts');
+  if (hasForeignOrigin(request.headers, hosts) || (site === 'cross-site' && !isLinkToConsole(request)))
+    return new Refusal(403, 'Requests from other sites are not allowed');
+  return undefined;
+}
+
+function hasForeignOrigin(headers: IncomingHttpHeaders, hosts: KnownHosts | undefined): boolean {
+  // A proxy may rewrite Host or drop its port. The browser knows the real origin, and no page can set this header.
+  if (headers.origin === undefined || headers['sec-fetch-site'] === 'same-origin') return false;
+  const origin = headers.origin.replace(/^https?:\/\//, '');
+  const isForwarded = origin === lastEntryOf(headers['x-forwarded-host']) && hosts?.includes(origin) === true;
+  return origin !== headers.host && !isForwarded;
+}
+
+/** Any site, such as a single sign-on page, may link to the console: its files hold no data and cannot be framed. */
+function isLinkToConsole(request: FastifyRequest): boolean {
+  const path = pathOf(request);
+  const isNavigation = request.method === 'GET' && request.headers['sec-fetch-mode'] === 'navigate';
+  return isNavigation && (path === '/' || `${path}/`.startsWith(consolePath));
+}

@@ -1,0 +1,49 @@
+// If-Match and If-None-Match on every route that has an ETag.
+
+import { afterAll, describe, expect, it } from 'vitest';
+import { apiServer } from './http.ts';
+
+const server = await apiServer();
+const { http } = server;
+afterAll(() => server[Symbol.asyncDispose]());
+
+const aclWith = (perms: string) => [{ scheme: 'world', id: 'anyone', perms }];
+const create = async (path: string, perms = 'cdrwa'): Promise<string> =>
+  (await http.send('POST /node', { query: { path }, body: { acl: aclWith(perms) } })).headers.etag!.slice(1, -1);
+let nodes = 0;
+
+describe.each([
+  ['GET', 'node', undefined],
+  ['GET', 'acl', undefined],
+  ['PUT', 'node', '{"data":"new"}'],
+  ['PUT', 'acl', JSON.stringify({ acl: aclWith('r') })],
+  ['DELETE', 'node', undefined],
+])('%s /%s of a node that was deleted and created again', (method, route, body) => {
+  const unchanged = method === 'GET' ? 304 : 412;
+  it.each([
+    ['if-match', ['"NEW"', 'NEW', 'W/"NEW"', '"OLD", "a,b" ,"NEW"', '*', '"0"', '0', 'W/"0"', '-1', '"7", "0"'], 200],
+    ['if-match', ['"OLD"', '"1"', '"x"', '""', '"*"', '"4294967295"', '"OLD", "1"'], 412],
+    ['if-none-match', ['"OLD"', '"x"'], 200],
+    ['if-none-match', ['*', 'W/"NEW"', '"OLD", "NEW"'], unchanged],
+  ])('%s: %j gets %i', async (header, values, status) => {
+    for (const value of values) {
+      const query = { path: `/n${nodes++}` };
+      const old = await create(query.path);
+      await http.call('DELETE /node', { query });
+      const client = http.with({ [header]: value.replace('OLD', old).replace('NEW', await create(query.path)) });
+      expect((await client.raw(method, `/api/v1/${route}?path=${query.path}`, body)).status, value).toBe(status);
+      if (status === 412)
+        expect((await http.call('GET /node', { query })).stat).toMatchObject({ version: 0, aversion: 0 });
+    }
+  });
+});
+
+it('a precondition needs no read permission, and does not hide other errors', async () => {
+  const put = async (path: string, tag: string): Promise<number> =>
+    (await http.with({ 'if-match': `"${tag}"` }).send('PUT /node', { query: { path }, body: { data: '' } })).status;
+  const tag = await create('/write-only', 'w');
+  await create('/read-only', 'r');
+  const racing = await Promise.all([1, 2, 3].map(() => put('/write-only', tag)));
+  expect(racing.sort((a, b) => a - b)).toEqual([200, 412, 412]);
+  expect([await put('/read-only', tag), await put('/missing', tag)]).toEqual([403, 404]);
+});
