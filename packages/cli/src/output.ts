@@ -58,19 +58,13 @@ export async function printJson(context: Context, format: OutputFormat, value: o
 
 /** Columns are the fields of the rows; one row alone stands upright. */
 async function table(rows: readonly object[]): Promise<string> {
-  const { default: Table } = await import('cli-table3');
+  const { boxTable } = await import('./box-table.ts');
   const cell = (value: unknown): string =>
     typeof value === 'string' ? harmless(value) : value === undefined || value === null ? '' : JSON.stringify(value);
-  const style = { head: [], border: [] };
-  if (rows.length === 1) {
-    const upright = new Table({ style });
-    upright.push(...Object.entries(rows[0]).map(([name, value]) => [name, cell(value)]));
-    return `${upright.toString()}\n`;
-  }
+  if (rows.length === 1) return boxTable(Object.entries(rows[0]).map(([name, value]) => [name, cell(value)]));
   const head = [...new Set(rows.flatMap((row) => Object.keys(row)))];
-  const level = new Table({ head, style });
-  level.push(...rows.map((row) => head.map((name) => cell((row as Readonly<Record<string, unknown>>)[name]))));
-  return `${level.toString()}\n`;
+  const body = rows.map((row) => head.map((name) => cell((row as Readonly<Record<string, unknown>>)[name])));
+  return boxTable([head, ...body]);
 }
 
 export function statText(stat: Stat): string {
