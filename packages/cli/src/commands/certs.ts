@@ -8,6 +8,7 @@ import type { CertificateFolder } from '../certificate-folder.ts';
 import type { Context } from '../context.ts';
 import { UsageError } from '../exit-codes.ts';
 import { report } from '../output.ts';
+import { shellWord } from '../shell-word.ts';
 import { confirmed, counted, examples, lines } from '../verb.ts';
 import { globalsOf } from '../with-client.ts';
 
@@ -80,7 +81,7 @@ export function registerCerts(program: Command, context: Context): void {
 
 const issue: Verb = async (folder, [name], { hosts, days }) => {
   if (existsSync(folder.fileOf(name)))
-    throw new UsageError(`${folder.fileOf(name)} exists already; corral certs renew ${name} replaces it`);
+    throw new UsageError(`${folder.fileOf(name)} exists already; corral certs renew ${shellWord(name)} replaces it`);
   return [await folder.issue({ name, hosts: parseHosts(hosts) ?? [], days: parseDays(days) })];
 };
 

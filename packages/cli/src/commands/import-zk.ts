@@ -8,6 +8,7 @@ import type { Context } from '../context.ts';
 import { UsageError } from '../exit-codes.ts';
 import { progress } from '../move/progress.ts';
 import { report } from '../output.ts';
+import { shellWord } from '../shell-word.ts';
 import { counted, examples, lines } from '../verb.ts';
 import { globalsOf } from '../with-client.ts';
 import type { GlobalOptions } from '../with-client.ts';
@@ -53,7 +54,7 @@ async function importZk(
   if (plan.copies.length === 0)
     throw new UsageError(`${from.dataDir} holds no data of ZooKeeper: no version-2 with files`);
   if (!starts) {
-    const what = `corral doctor --data-dir ${from.dataDir} tells all of it`;
+    const what = `corral doctor --data-dir ${shellWord(from.dataDir)} tells all of it`;
     throw new ProblemsFound(
       `no server could start on ${from.dataDir}: ${refused?.problem ?? 'it is damaged'}; ${what}`,
     );
@@ -83,6 +84,6 @@ async function importZk(
   // No server serves the data of a member alone.
   const next = plan.copies.some(({ to: file }) => file.endsWith('currentEpoch'))
     ? `dataDir=${to.dataDir} in the zoo.cfg of this member; for a standalone server, delete currentEpoch and acceptedEpoch in the copy`
-    : `corral server --data-dir ${to.dataDir}, or dataDir=${to.dataDir} in zoo.cfg`;
+    : `corral server --data-dir ${shellWord(to.dataDir)}, or dataDir=${to.dataDir} in zoo.cfg`;
   context.stderr.write(`next: ${next}\n`);
 }

@@ -6,6 +6,7 @@ import type { Context } from '../context.ts';
 import { endWith, runHeld, waitFor, whileConnected } from '../coordinate/around.ts';
 import { CodedError } from '../exit-codes.ts';
 import { report } from '../output.ts';
+import { shellWord } from '../shell-word.ts';
 import { examples, lines } from '../verb.ts';
 import { globalsOf } from '../with-client.ts';
 
@@ -46,7 +47,7 @@ export function registerLock(program: Command, context: Context): void {
             ? await mutex.tryAcquire()
             : await waitFor(context, flags.wait, (signal) => mutex.acquire({ signal }));
         if (held === null)
-          throw new CodedError('NodeExists', `${path} is taken; corral lock ${path} --list shows by whom`);
+          throw new CodedError('NodeExists', `${path} is taken; corral lock ${shellWord(path)} --list shows by whom`);
         try {
           return await runHeld(child, held, path, context);
         } finally {
