@@ -1,6 +1,7 @@
 // Reading a part of a tree whole, and writing it somewhere else: the ground of cp, mv, export, import, diff and sync.
 
-import type { Acl, CallOptions, Client, CreateOptions, Data, Stat } from '@corral/client';
+import type { Acl, CallOptions, Client, CreateOptions, Data } from '@corral/client';
+import { checkDataBytes, checkNodeCount } from './move/capacity.ts';
 import { isEphemeral } from './node-kind.ts';
 import { ifThere, inWindows, joined, walk } from './tree.ts';
 
@@ -45,20 +46,26 @@ export async function readNodes(
   call: CallOptions,
   { recursive = true, onProgress }: { recursive?: boolean; onProgress?: (count: number) => void } = {},
 ): Promise<Copied> {
-  const found: { path: string; stat: Stat }[] = [];
+  const found: { path: string; bytes: number }[] = [];
   const skipped: string[] = [];
   const isLeftOut = (path: string): boolean => client.fullPath(top) === '/' && isOwn(path);
   const enters = (path: string): boolean => !isLeftOut(path);
+  let [listed, dataBytes] = [1, 0];
   for await (const { path, stat } of walk(client, top, call, { maxDepth: recursive ? Infinity : 0, enters })) {
+    if (recursive) listed += stat.numChildren;
+    dataBytes += stat.dataLength;
+    checkNodeCount('tree', listed);
+    checkDataBytes(dataBytes);
     if (isEphemeral(stat)) skipped.push(path);
-    else if (!isLeftOut(path)) found.push({ path, stat });
+    else if (!isLeftOut(path)) found.push({ path, bytes: stat.dataLength });
   }
   let count = 0;
-  const nodes = await inWindows(found, async ({ path }) => {
+  const read = async ({ path }: { path: string }): Promise<CopiedNode | null> => {
     const [data, acl] = await Promise.all([ifThere(client.get(path, call)), ifThere(client.getAcl(path, call))]);
     onProgress?.(++count);
     return data === null || acl === null ? null : copied(below(top, path), data, acl.acl);
-  });
+  };
+  const nodes = await inWindows(found, read, ({ bytes }) => bytes);
   return { nodes: nodes.filter((node) => node !== null), skipped };
 }
 

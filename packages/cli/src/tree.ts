@@ -25,6 +25,8 @@ export interface WalkOptions {
 
 /** Requests in flight at once. */
 const windowSize = 64;
+/** Data in flight at once: the timeout of a request includes the transfer of those before it. */
+const windowBytes = 1 << 20;
 
 export const joined = (path: string, name: string): string => (path === '/' ? `/${name}` : `${path}/${name}`);
 
@@ -43,24 +45,37 @@ export async function* walk(
     if (node === null) onDenied?.(path);
     return node;
   };
-  const first = await visit(client, top, 0, call, options);
-  yield first;
-  yield* below(first, look, options.maxDepth ?? Infinity);
+  // An explicit stack: trees can be deeper than the call stack.
+  const levels: Level[] = [];
+  let node: WalkedNode | undefined = await visit(client, top, 0, call, options);
+  for (; node !== undefined; node = await nextNode(levels, look)) {
+    yield node;
+    if (node.depth < (options.maxDepth ?? Infinity)) levels.push({ parent: node, requested: 0, ready: [] });
+  }
 }
 
 type Look = (path: string, depth: number) => Promise<WalkedNode | null>;
 
-async function* below(parent: WalkedNode, look: Look, maxDepth: number): AsyncGenerator<WalkedNode> {
-  if (parent.depth >= maxDepth) return;
-  for (let at = 0; at < parent.children.length; at += windowSize) {
-    const paths = parent.children.slice(at, at + windowSize).map((name) => joined(parent.path, name));
-    const found = await Promise.all(paths.map((path) => ifThere(look(path, parent.depth + 1))));
-    for (const node of found) {
-      if (node === null) continue;
-      yield node;
-      yield* below(node, look, maxDepth);
+interface Level {
+  readonly parent: WalkedNode;
+  /** The number of children that have been requested. */
+  requested: number;
+  ready: WalkedNode[];
+}
+
+async function nextNode(levels: Level[], look: Look): Promise<WalkedNode | undefined> {
+  for (let level = levels.at(-1); level !== undefined; level = levels.at(-1)) {
+    if (level.ready.length > 0) return level.ready.shift();
+    const { path, depth, children } = level.parent;
+    const names = children.slice(level.requested, level.requested + windowSize);
+    level.requested += names.length;
+    if (names.length === 0) levels.pop();
+    else {
+      const found = await Promise.all(names.map((name) => ifThere(look(joined(path, name), depth + 1))));
+      level.ready = found.filter((node) => node !== null);
     }
   }
+  return undefined;
 }
 
 async function visit(
@@ -105,11 +120,29 @@ export async function* descendants(client: Client, path: string, call: CallOptio
   for await (const node of walk(client, path, call)) if (node.depth > 0) yield node.path;
 }
 
-/** Work on many items, this many at once, results in order. */
-export async function inWindows<T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<R[]> {
-  const results: R[] = [];
-  for (let at = 0; at < items.length; at += windowSize) {
-    results.push(...(await Promise.all(items.slice(at, at + windowSize).map(work))));
+/** Splits items into groups that may be in flight together. */
+export function* windows<T>(items: Iterable<T>, bytesOf: (item: T) => number = () => 0): Generator<T[]> {
+  let window: T[] = [];
+  let bytes = 0;
+  for (const item of items) {
+    const size = bytesOf(item);
+    if (window.length === windowSize || (window.length > 0 && bytes + size > windowBytes)) {
+      yield window;
+      [window, bytes] = [[], 0];
+    }
+    window.push(item);
+    bytes += size;
   }
+  if (window.length > 0) yield window;
+}
+
+/** Work on many items, a window at a time, results in order. */
+export async function inWindows<T, R>(
+  items: Iterable<T>,
+  work: (item: T) => Promise<R>,
+  bytesOf?: (item: T) => number,
+): Promise<R[]> {
+  const results: R[] = [];
+  for (const window of windows(items, bytesOf)) results.push(...(await Promise.all(window.map(work))));
   return results;
 }

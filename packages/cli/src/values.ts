@@ -1,5 +1,6 @@
 // Values as people write them on a command line.
 
+import { constants } from 'node:buffer';
 import type { Context } from './context.ts';
 import { UsageError } from './exit-codes.ts';
 import { decodeFile } from './user-input.ts';
@@ -33,7 +34,13 @@ export async function readData(argument: string, context: Context): Promise<Uint
 
 async function readAll(input: AsyncIterable<Uint8Array | string>): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];
-  for await (const chunk of input) chunks.push(typeof chunk === 'string' ? Buffer.from(chunk) : chunk);
+  let bytes = 0;
+  for await (const chunk of input) {
+    chunks.push(typeof chunk === 'string' ? Buffer.from(chunk) : chunk);
+    bytes += chunk.length;
+    if (bytes > constants.MAX_STRING_LENGTH)
+      throw new UsageError(`standard input exceeds the limit of ${constants.MAX_STRING_LENGTH} bytes`);
+  }
   return Buffer.concat(chunks);
 }
 

@@ -20,8 +20,12 @@ export interface GlobalOptions {
 
 export const globalsOf = (command: Command): GlobalOptions => command.optsWithGlobals<GlobalOptions>();
 
-/** A person waits: one round over all servers, then say what is wrong. */
-const oneRound: RetryDelay = (attempt) => (attempt === 0 ? 0 : null);
+/** Far above the client's defaults, so that the server's jute.maxbuffer decides. */
+export const frameLimits = { maxRequestBytes: 256 << 20, maxReplyBytes: 256 << 20 };
+
+/** A healthy server also closes connections: on a request that is too large, or that its version does not know. */
+export const reconnectsMax = 8;
+const reconnectStepMs = 20;
 
 export interface Task {
   readonly client: Client;
@@ -33,13 +37,18 @@ export async function withClient<T>(
   { target, timeout }: Pick<GlobalOptions, 'target' | 'timeout'>,
   lifetime: 'one command' | 'until interrupted',
   work: (task: Task) => Promise<T>,
-  more: Pick<ClientOptions, 'readOnly'> = {},
+  more: Pick<ClientOptions, 'readOnly' | 'maxRequestBytes'> = {},
 ): Promise<T> {
   const { connect, digestMd5 } = await import('@corral/client');
-  const retry = lifetime === 'one command' ? { retry: oneRound } : {};
+  // A person waits, so the first connection gets one round over all servers.
+  let retries = 0;
+  const briefly: RetryDelay = (attempt) => (attempt <= retries ? attempt * reconnectStepMs : null);
+  const retry = lifetime === 'one command' ? { retry: briefly } : {};
   const tls = target.tls === undefined ? {} : { tls: target.tls };
   const sasl = target.sasl && { sasl: digestMd5(target.sasl) };
-  const client = await connect(target.server, { timeout, auth: target.auth, ...tls, ...sasl, ...retry, ...more });
+  const options = { timeout, auth: target.auth, ...frameLimits, ...tls, ...sasl, ...retry, ...more };
+  const client = await connect(target.server, options);
+  retries = reconnectsMax;
   try {
     return await work({ client, call: { timeout } });
   } finally {

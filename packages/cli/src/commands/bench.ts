@@ -8,6 +8,7 @@ import type { Context } from '../context.ts';
 import { UsageError } from '../exit-codes.ts';
 import { progress } from '../move/progress.ts';
 import { report } from '../output.ts';
+import { checkSize, plainWrite } from '../request-size.ts';
 import { inWindows } from '../tree.ts';
 import { parseBytes, parseCount, parseDuration } from '../values.ts';
 import { confirmed, examples } from '../verb.ts';
@@ -108,6 +109,7 @@ async function measure(plan: Plan, globals: GlobalOptions, context: Context): Pr
 }
 
 async function prepare({ client, call }: Task, { path, nodes, size }: Plan): Promise<string[]> {
+  await checkSize({ client, call }, plainWrite('create', `${path}/${nodes - 1}`, new Uint8Array(size)));
   await client.create(path, '', call);
   const paths = Array.from({ length: nodes }, (_, at) => `${path}/${at}`);
   await inWindows(paths, (one) => client.create(one, new Uint8Array(size), call));

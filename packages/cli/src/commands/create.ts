@@ -7,6 +7,7 @@ import { parseAclText } from '../acl-text.ts';
 import type { Context } from '../context.ts';
 import { UsageError } from '../exit-codes.ts';
 import { printJson, statJson } from '../output.ts';
+import { checkSize, plainWrite } from '../request-size.ts';
 import { parseDuration, readData } from '../values.ts';
 import { aborted, examples, line } from '../verb.ts';
 import { globalsOf, withClient } from '../with-client.ts';
@@ -47,6 +48,7 @@ export function registerCreate(program: Command, context: Context): void {
       const data = await readData(argument, context);
       await withClient(globals, isEphemeral ? 'until interrupted' : 'one command', async ({ client, call }) => {
         const parents = parentsOf(flags);
+        await checkSize({ client, call }, plainWrite('create', path, data));
         const created = await client.create(path, data, { ...options, ...parents, ...call });
         if (globals.output === 'text') context.stdout.write(line(created.path));
         else await printJson(context, globals.output, { path: created.path, stat: statJson(created.stat) });

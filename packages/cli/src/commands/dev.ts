@@ -17,6 +17,7 @@ interface DevFlags {
   readonly commandName: string;
   readonly seed?: string;
   readonly persist?: string;
+  readonly console?: string;
   readonly tls?: boolean;
 }
 
@@ -28,6 +29,9 @@ export function registerDev(program: Command, context: Context): void {
     .option('--seed <file>', 'an export to begin with')
     .option('--persist <folder>', 'keep the data there; otherwise it goes with the process')
     .option('--base-port <port>', 'first client port of an ensemble with --persist', '2181')
+    .addOption(
+      new Option('--console <mode>', 'console.mode of an ensemble with --persist').choices(['off', 'read', 'write']),
+    )
     .option('--tls', 'clients need TLS; the certificate is made for this run')
     .addOption(new Option('--command-name <name>', 'the program in the printed examples').default('corral').hideHelp())
     .description('start servers to play with')
@@ -41,6 +45,8 @@ export function registerDev(program: Command, context: Context): void {
       const persist = nodes > 1 ? flags.persist : undefined;
       if (persist === undefined && command.getOptionValueSource('basePort') === 'cli')
         throw new UsageError('--base-port is for an ensemble with --persist');
+      if (persist === undefined && (flags.console ?? 'write') !== 'write')
+        throw new UsageError(`--console ${flags.console} is for an ensemble with --persist`);
       // From now on Ctrl-C ends it in order, and leaves no folder behind.
       context.interrupted();
       const playground = await start(nodes, flags, context);
@@ -69,7 +75,7 @@ async function start(nodes: number, flags: DevFlags, context: Context): Promise<
     });
   if (tls) throw new UsageError('an ensemble takes --tls or --persist, not both');
   const { startPersistent } = await import('../dev/persistent.ts');
-  return startPersistent({ nodes, persist, basePort: Number(flags.basePort) }, context);
+  return startPersistent({ nodes, persist, basePort: Number(flags.basePort), consoleMode: flags.console }, context);
 }
 
 function greet(
@@ -109,7 +115,8 @@ async function seed({ connectString, caFile }: Playground, file: string, context
     { writable },
     { parseDocument },
     { compare, writesOf },
-    { apply, plan },
+    { apply },
+    { plan },
     { readText },
   ] = await Promise.all([
     import('@corral/client'),
@@ -117,6 +124,7 @@ async function seed({ connectString, caFile }: Playground, file: string, context
     import('../masked-acl.ts'),
     import('../move/document.ts'),
     import('../move/compare.ts'),
+    import('../move/apply.ts'),
     import('../move/plan.ts'),
     import('../values.ts'),
   ]);

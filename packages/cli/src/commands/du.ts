@@ -69,10 +69,10 @@ async function* walked({ client, call }: Task, top: string, context: Context): A
 async function sharesOf(nodes: AsyncIterable<Measured>, top: string, depth: number): Promise<Share[]> {
   const shares = new Map<string, Share>();
   for await (const { path, bytes } of nodes) {
-    const names = path.split('/').slice(1);
-    for (let level = 0; level <= Math.min(depth, names.length); level++) {
-      const at = names.slice(0, level).map((name) => `/${name}`);
-      const shown = placed(top, at.join(''));
+    let ancestor = '';
+    for (const name of path.split('/', Math.min(depth, path.length) + 1)) {
+      if (name !== '') ancestor += `/${name}`;
+      const shown = placed(top, ancestor);
       const share = shares.get(shown) ?? { path: shown, bytes: 0, nodes: 0 };
       shares.set(shown, share);
       share.bytes += bytes;

@@ -7,6 +7,7 @@ import type { Command } from 'commander';
 import { runChild } from '../child.ts';
 import type { Context } from '../context.ts';
 import { UsageError } from '../exit-codes.ts';
+import { checkSize, plainWrite } from '../request-size.ts';
 import { hasCode } from '../tree.ts';
 import { examples } from '../verb.ts';
 import { globalsOf, withClient } from '../with-client.ts';
@@ -63,6 +64,7 @@ async function put(
   context: Context,
 ): Promise<void> {
   try {
+    await checkSize({ client, call }, plainWrite('setData', path, data));
     const written = await client.set(path, data, { version, ...call });
     context.stderr.write(`${path} has version ${written.version} now\n`);
   } catch (error) {

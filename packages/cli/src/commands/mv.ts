@@ -9,6 +9,7 @@ import { source, told } from '../copy-command.ts';
 import type { CopyFlags } from '../copy-command.ts';
 import { UsageError } from '../exit-codes.ts';
 import { noAclHelp } from '../masked-acl.ts';
+import { checkMultiSize } from '../request-size.ts';
 import { confirmed, examples } from '../verb.ts';
 import { globalsOf, withClient } from '../with-client.ts';
 import type { Task } from '../with-client.ts';
@@ -27,6 +28,13 @@ export function registerMv(program: Command, context: Context): void {
       const count = await withClient(globals, 'one command', async (task) => {
         const found = await source(task, from, to, flags, context);
         if (found.skipped.length > 0) throw new UsageError(`${found.skipped[0]} is ephemeral and cannot be moved`);
+        await checkMultiSize(
+          task,
+          found.nodes.flatMap((node) => [
+            { op: 'delete', path: placed(from, node.path), node },
+            { op: 'create', path: placed(to, node.path), node },
+          ]),
+        );
         const question = `Move ${found.nodes.length} nodes from ${from} to ${to}`;
         if (found.nodes.length > 1 && !(await confirmed(context, globals, question))) return 0;
         if (flags.parents === true) await createParents(task.client, to, task.call);

@@ -3,6 +3,7 @@
 import type { Command } from 'commander';
 import type { Context } from '../context.ts';
 import { printJson, statJson } from '../output.ts';
+import { checkSize, plainWrite } from '../request-size.ts';
 import { parseVersion, readData } from '../values.ts';
 import { examples } from '../verb.ts';
 import { globalsOf, withClient } from '../with-client.ts';
@@ -22,6 +23,7 @@ export function registerSet(program: Command, context: Context): void {
         // A literal, so that an ordinary set does not load the core.
         const isRules = client.fullPath(path) === '/zookeeper/access';
         const checked = isRules ? (await import('../access-rules.ts')).checkedRules(data) : data;
+        await checkSize({ client, call }, plainWrite('setData', path, checked));
         return client.set(path, checked, { version, ...call });
       });
       if (globals.output === 'text') context.stderr.write(`${path} has version ${stat.version} now\n`);

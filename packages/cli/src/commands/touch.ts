@@ -3,6 +3,7 @@
 import type { Command } from 'commander';
 import type { Context } from '../context.ts';
 import { printJson, statJson } from '../output.ts';
+import { checkSize, plainWrite } from '../request-size.ts';
 import { hasCode } from '../tree.ts';
 import { examples } from '../verb.ts';
 import { globalsOf, withClient } from '../with-client.ts';
@@ -28,6 +29,7 @@ async function touch({ client, call }: Task, path: string, parents: boolean) {
     try {
       const found = await client.get(path, call);
       const data = found.hasData ? found.data : null;
+      await checkSize({ client, call }, plainWrite('setData', path, found.data));
       return await client.set(path, data, { version: found.stat.version, ...call });
     } catch (error) {
       if (hasCode(error, 'BadVersion')) continue;

@@ -53,16 +53,16 @@ interface Look {
 
 /** Nodes come parents first, as a walk gives them. */
 function draw(nodes: readonly WalkedNode[], look: Look): string[] {
-  // For every depth, whether more siblings follow, so that the vertical line continues.
-  const more: boolean[] = [];
+  const more = hasNextSibling(nodes);
+  // For every depth, the vertical lines of the ancestors.
+  const stems = ['', ''];
   const rows = nodes.map((node, at) => {
-    more[node.depth] = hasSibling(nodes, at);
-    const stems = more.slice(1, node.depth).map((goesOn) => (goesOn ? '│  ' : '   '));
-    const branch = node.depth === 0 ? '' : more[node.depth] ? '├─ ' : '└─ ';
+    if (node.depth > 0) stems[node.depth + 1] = stems[node.depth] + (more[at] ? '│  ' : '   ');
+    const branch = node.depth === 0 ? '' : more[at] ? '├─ ' : '└─ ';
     const name = node.depth === 0 ? node.path : node.path.slice(node.path.lastIndexOf('/') + 1);
-    return { lead: `${stems.join('')}${branch}`, name, facts: factsOf(node, look) };
+    return { lead: `${stems[node.depth]}${branch}`, name, facts: factsOf(node, look) };
   });
-  const width = Math.max(...rows.map(({ lead, name }) => lead.length + name.length));
+  const width = rows.reduce((max, { lead, name }) => Math.max(max, lead.length + name.length), 0);
   const { dim, cyan } = look.colors;
   return rows.map(({ lead, name, facts }) => {
     const gap = facts === '' ? '' : ' '.repeat(width - lead.length - name.length + 2);
@@ -70,11 +70,16 @@ function draw(nodes: readonly WalkedNode[], look: Look): string[] {
   });
 }
 
-function hasSibling(nodes: readonly WalkedNode[], at: number): boolean {
-  for (let next = at + 1; next < nodes.length && nodes[next].depth >= nodes[at].depth; next++) {
-    if (nodes[next].depth === nodes[at].depth) return true;
+function hasNextSibling(nodes: readonly WalkedNode[]): boolean[] {
+  const more = nodes.map(() => false);
+  // The indexes of the previous node and its ancestors, by depth.
+  const branch: number[] = [];
+  for (const [at, { depth }] of nodes.entries()) {
+    if (depth < branch.length) more[branch[depth]] = true;
+    branch.length = depth;
+    branch.push(at);
   }
-  return false;
+  return more;
 }
 
 function factsOf({ path, depth, stat }: WalkedNode, { stat: all, maxDepth, denied }: Look): string {

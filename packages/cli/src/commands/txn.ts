@@ -5,7 +5,9 @@ import type { CreateMode, Multi } from '@corral/client';
 import { tokens } from '@corral/shell';
 import type { Context } from '../context.ts';
 import { UsageError } from '../exit-codes.ts';
+import type { Write } from '../move/write.ts';
 import { report } from '../output.ts';
+import { checkMultiSize, plainWrite } from '../request-size.ts';
 import { warn } from '../user-input.ts';
 import { parseVersion, readText } from '../values.ts';
 import { examples, lines } from '../verb.ts';
@@ -31,6 +33,7 @@ export function registerTxn(program: Command, context: Context): void {
       const done = await withClient(globals, 'one command', async ({ client, call }) => {
         const multi = client.multi();
         for (const operation of operations) operation.add(multi);
+        await checkMultiSize({ client, call }, operations.map(writeOfSameSize));
         await multi.commit(call);
         return operations.map(({ text }) => ({ done: text }));
       });
@@ -46,6 +49,11 @@ export function registerTxn(program: Command, context: Context): void {
 interface Operation {
   readonly text: string;
   readonly add: (multi: Multi) => void;
+}
+
+function writeOfSameSize({ text }: Operation): Write {
+  const [verb, path, data = ''] = tokens(text);
+  return plainWrite(verb === 'create' ? 'create' : verb === 'set' ? 'setData' : 'delete', path, data);
 }
 
 /** Lines that are empty or begin with # are skipped. */

@@ -2,6 +2,7 @@
 // it, and end the command as soon as they lose it.
 
 import { constants } from 'node:os';
+import { limits } from '@corral/protocol';
 import { ChildEnded, runChild, signalCode } from '../child.ts';
 import type { Context } from '../context.ts';
 import { CodedError, exitCodes } from '../exit-codes.ts';
@@ -23,8 +24,8 @@ export const whileConnected = <T>(
   globals: GlobalOptions,
   { stderr }: Context,
   work: (task: Task) => Promise<T>,
-): Promise<T> =>
-  withClient(globals, 'until interrupted', (task) => {
+): Promise<T> => {
+  const reporting = (task: Task): Promise<T> => {
     let isAway = false;
     task.client.on('state', (state) => {
       if (state === 'suspended') stderr.write('corral: no server answers; it goes on when one does\n');
@@ -32,7 +33,10 @@ export const whileConnected = <T>(
       isAway = state === 'suspended' || state === 'lost';
     });
     return work(task);
-  });
+  };
+  // Recipes retry after a lost connection, so they would repeat an oversized request forever.
+  return withClient(globals, 'until interrupted', reporting, { maxRequestBytes: limits.frameBytesMax });
+};
 
 /** Waits for something. `--wait` limits that: then it throws a TimeoutError, and Ctrl-C ends the program. */
 export async function waitFor<T>(

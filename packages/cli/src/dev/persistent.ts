@@ -18,12 +18,13 @@ interface Options {
   readonly nodes: number;
   readonly basePort: number;
   readonly persist: string;
+  readonly consoleMode: string | undefined;
 }
 
 export async function startPersistent(options: Options, context: Context): Promise<Playground> {
   await checkPorts(options);
   const layout = layoutOf(options);
-  writeConfigs(layout);
+  writeConfigs(layout, options);
   const members = layout.map((each) => new ProcessMember(each, context));
   const consoleUrls = await Promise.all(members.map((member) => member.restart()));
   const poll = setInterval(() => members.forEach((member) => void member.poll()), pollMs).unref();
@@ -74,7 +75,7 @@ async function checkPorts(options: Options): Promise<void> {
   throw new Error([...used, advice].join('\n'));
 }
 
-function writeConfigs(layout: readonly MemberLayout[]): void {
+function writeConfigs(layout: readonly MemberLayout[], { consoleMode }: Options): void {
   // Only a new ensemble is initialized: a server that lost its data must not vote as if it never had any.
   const isNew = layout.every(({ dir }) => !existsSync(join(dir, 'version-2')));
   const servers = layout.map(
@@ -84,6 +85,7 @@ function writeConfigs(layout: readonly MemberLayout[]): void {
   const timing = ['tickTime=1000', 'initLimit=10', 'syncLimit=5'];
   for (const { id, dir, ports } of layout) {
     const admin = ['admin.serverAddress=127.0.0.1', `admin.serverPort=${ports.admin}`, `console.members=${consoles}`];
+    if (consoleMode !== undefined) admin.push(`console.mode=${consoleMode}`);
     mkdirSync(dir, { recursive: true });
     writeFileSync(join(dir, 'myid'), `${id}\n`);
     writeFileSync(join(dir, 'zoo.cfg'), [`dataDir=${dir}`, ...timing, ...admin, ...servers, ''].join('\n'));

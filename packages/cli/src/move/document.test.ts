@@ -54,3 +54,21 @@ it.each([
 ])('refuses the misplaced %s', async (line) => {
   await expect(parseDocument(`corral: 1\nnodes:\n- path: /a\n${line}\n`)).rejects.toThrow(`"${line.split(':')[0]}"`);
 });
+
+it('reads YAML that uses an anchor on every node', async () => {
+  const many = Array.from({ length: 300 }, (_, n) => `- {path: /n${n}, acl: *acl}\n`).join('');
+  const text = `corral: 1\nacl: &acl [{scheme: world, id: anyone, perms: r}]\nnodes:\n${many}`;
+  expect(await pathsIn(text)).toHaveLength(300);
+});
+
+it.each([
+  [
+    'alias count',
+    `a0: &a0 x\n${Array.from({ length: 30 }, (_, n) => `a${n + 1}: &a${n + 1} [*a${n}, *a${n}]\n`).join('')}`,
+  ],
+  ['limit of an export', `x: &x ${'x'.repeat(1e6)}\nnodes:\n${'- {path: /a, data: *x}\n'.repeat(600)}`],
+  ['nested too deeply', `nodes: ${'['.repeat(20_000)}${']'.repeat(20_000)}`],
+  ['limit for a heap', `nodes:\n${'- path: /a\n'.repeat(2e6)}`],
+])('refuses excessive YAML: %s', async (cause, text) => {
+  await expect(parseDocument(`corral: 1\n${text}`)).rejects.toThrow(cause);
+});

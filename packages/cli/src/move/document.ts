@@ -8,6 +8,7 @@ import type { CopiedNode } from '../copy.ts';
 import { UsageError } from '../exit-codes.ts';
 import { dataJson } from '../output.ts';
 import { isRecord, located, parseJson } from '../user-input.ts';
+import { checkNodeCount, exportBytesMax, exportTooLong } from './capacity.ts';
 import { checkEndMarker, lengthMarkers, whyIncomplete, withEndMarker } from './completeness.ts';
 
 const formatVersion = 1;
@@ -44,8 +45,14 @@ export async function documentText(
   nodes: readonly CopiedNode[],
   format: DocumentFormat,
 ): Promise<string> {
-  const head: Head = { corral: formatVersion, root };
-  const rows = nodes.map(nodeJson);
+  try {
+    return await render({ corral: formatVersion, root }, nodes.map(nodeJson), format);
+  } catch (error) {
+    throw error instanceof RangeError && error.message.includes('string length') ? exportTooLong(root) : error;
+  }
+}
+
+async function render(head: Head, rows: readonly NodeJson[], format: DocumentFormat): Promise<string> {
   if (format === 'ndjson')
     return [{ ...head, ...lengthMarkers(rows) }, ...rows].map((row) => `${JSON.stringify(row)}\n`).join('');
   if (format === 'json') return `${JSON.stringify({ ...head, nodes: rows }, null, 2)}\n`;
@@ -81,6 +88,9 @@ function refuse(problem: string): never {
 }
 
 function parseNodes(rows: readonly unknown[]): CopiedNode[] {
+  // YAML aliases can repeat a large value.
+  const lengths = rows.map((row) => (isRecord(row) && typeof row['data'] === 'string' ? row['data'].length : 0));
+  if (lengths.reduce((a, b) => a + b, 0) > exportBytesMax) throw exportTooLong('the data of the nodes');
   const nodes = rows.map((row, index) => {
     const name = isRecord(row) && typeof row['path'] === 'string' ? JSON.stringify(row['path']) : index + 1;
     return located(`node ${name} of the export`, () => parseNode(row as NodeJson));
@@ -164,15 +174,25 @@ const isBase64 = (text: string): boolean => Buffer.from(text, 'base64').toString
 async function read(text: string): Promise<unknown> {
   const where = 'the export cannot be read';
   // A comment in front of JSON gets the error of JSON.
-  if (/^\s*[{/]/.test(text)) return located(where, () => readJson(text));
+  const isJson = /^\s*[{/]/.test(text);
+  // Counted before parsing, which is what needs the memory.
+  const pathKeys = isJson ? /"path"\s*:/g : /^ {0,4}(?:- )?(?:\{ ?)?path:/gm;
+  for (let count = 1; pathKeys.test(text); count++) checkNodeCount(isJson ? 'export' : 'YAML export', count);
+  if (isJson) return located(where, () => readJson(text));
   checkEndMarker(text);
   const yaml = await import('yaml');
   return located(where, (): unknown => {
-    const document = yaml.parseDocument(text);
-    // An unknown tag is only a warning, but drops a part of the value.
-    const problem = document.errors.at(0) ?? document.warnings.at(0);
-    if (problem !== undefined) throw problem;
-    return document.toJS();
+    try {
+      const document = yaml.parseDocument(text);
+      // An unknown tag is only a warning, but drops a part of the value.
+      const problem = document.errors.at(0) ?? document.warnings.at(0);
+      if (problem !== undefined) throw problem;
+      // Only aliases of aliases can outnumber the characters.
+      return document.toJS({ maxAliasCount: text.length });
+    } catch (cause) {
+      if (!String(cause).includes('Maximum call stack size')) throw cause;
+      throw new UsageError('its YAML is nested too deeply: "nodes" is a flat list', { cause });
+    }
   });
 }
 

@@ -10,6 +10,7 @@ import { readText } from '../values.ts';
 import { withClient } from '../with-client.ts';
 import type { GlobalOptions, Task } from '../with-client.ts';
 import { parseExport } from './document.ts';
+import { kindOfFile } from './file-kind.ts';
 import { progress } from './progress.ts';
 
 export type Place =
@@ -55,7 +56,7 @@ export async function readPlace(
   context: Context,
   { complete = false } = {},
 ): Promise<Copied> {
-  if (place.kind === 'file') return part(await readFileOf(place.file, context, complete), place.top);
+  if (place.kind === 'file') return part(await readExport(place.file, context, complete), place.top);
   return atTree(place, globals, 'one command', (task) => readTree(task, place.path, context));
 }
 
@@ -68,17 +69,19 @@ const part = ({ nodes, skipped }: Copied, top: string): Copied => ({
   skipped: skipped.filter((path) => isWithin(path, top)),
 });
 
-export async function readExport(file: string, context: Context, complete: boolean): ReturnType<typeof parseExport> {
-  return parseExport(await readText(file, context), complete ? undefined : (problem) => warn(context, problem));
-}
-
-/** A snapshot by its name, or an exported document. */
-async function readFileOf(file: string, context: Context, complete: boolean): Promise<Copied> {
-  const { isSnapshotFile, readSnapshotNodes } = await import('./snapshot-nodes.ts');
-  if (!isSnapshotFile(file)) return { nodes: (await readExport(file, context, complete)).nodes, skipped: [] };
-  const copied = readSnapshotNodes(file);
+/** An export, or a snapshot as the export of the whole tree. */
+export async function readExport(
+  file: string,
+  context: Context,
+  complete: boolean,
+): Promise<Copied & { root: string }> {
+  if ((await kindOfFile(file)) === 'export') {
+    const text = await readText(file, context);
+    return { ...(await parseExport(text, complete ? undefined : (problem) => warn(context, problem))), skipped: [] };
+  }
+  const copied = (await import('./snapshot-nodes.ts')).readSnapshotNodes(file);
   if (copied.hasRules === true) context.stderr.write(rulesWarning);
-  return copied;
+  return { ...copied, root: '/' };
 }
 
 const rulesWarning = 'warning: the access rules are left out; see docs/guide/access.md\n';

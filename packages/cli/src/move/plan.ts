@@ -2,11 +2,9 @@
 
 import { parentPath } from '@corral/protocol';
 import type { Context } from '../context.ts';
-import { createOptionsOf } from '../copy.ts';
-import { hasCode, ifThere } from '../tree.ts';
+import { hasCode } from '../tree.ts';
 import { warn } from '../user-input.ts';
 import type { Task } from '../with-client.ts';
-import { countingChanges } from './progress.ts';
 import { enforcesQuotas } from './quota-probe.ts';
 import { sumQuotas } from './quotas.ts';
 import { isReadOnly, rehearse } from './rehearse.ts';
@@ -15,6 +13,8 @@ import type { Write } from './write.ts';
 
 export interface Plan {
   readonly writes: readonly Write[];
+  /** Servers check a quota against committed writes only, so near one each write waits for the one before it. */
+  readonly isSerial: boolean;
 }
 
 /** Throws the error that one of the writes would get. With `parents`, missing ancestors are added. */
@@ -35,7 +35,11 @@ export async function plan(
   }
   // A new ACL may forbid the other writes, so it comes last unless they need it.
   const isLast = (write: Write): boolean => write.op === 'setACL' && !unlocking.has(write);
-  return { writes: [...writes.filter((write) => !isLast(write)), ...writes.filter(isLast)] };
+  const freesBytes = writes.some(
+    ({ op, node, oldBytes = 0 }) => op === 'setData' && (node.data?.length ?? 0) < oldBytes,
+  );
+  const isSerial = sums.some(({ excess }) => excess !== undefined || freesBytes);
+  return { isSerial, writes: [...writes.filter((write) => !isLast(write)), ...writes.filter(isLast)] };
 }
 
 /** Fails as the real run would, except for a client that may only read: it gets its preview, with a warning. */
@@ -50,16 +54,20 @@ export async function dryRun(task: Task, wanted: readonly Write[], context: Cont
 
 async function withParents(task: Task, wanted: readonly Write[]): Promise<Write[]> {
   const known = new Set<string>();
+  const created = new Set<string>();
   const writes: Write[] = [];
   for (const write of wanted) {
     const missing: Write[] = [];
     known.add(write.path);
     for (let path = parentPath(write.path); write.op === 'create' && !known.has(path); path = parentPath(path)) {
       known.add(path);
-      if ((await lookUp(task, path)) !== null) break;
+      if (!created.has(parentPath(path)) && (await lookUp(task, path)) !== null) break;
       missing.unshift({ op: 'create', path, node: emptyNode, isImplied: true });
     }
-    writes.push(...missing, write);
+    for (const one of [...missing, write]) {
+      writes.push(one);
+      if (one.op === 'create') created.add(one.path);
+    }
   }
   return writes;
 }
@@ -74,29 +82,5 @@ export async function lookUp(
   } catch (error) {
     if (hasCode(error, 'NoAuth')) return { ephemeral: false, dataLength: 0 };
     throw error;
-  }
-}
-
-export async function apply(task: Task, { writes }: Plan, context: Context): Promise<void> {
-  // A create makes its missing parents in the same transaction.
-  const named = writes.filter(({ isImplied }) => isImplied !== true);
-  await countingChanges(context, named.length, async (onDone) => {
-    for (const write of named) {
-      await send(task, write);
-      onDone();
-    }
-  });
-}
-
-function send({ client, call }: Task, { op, path, node, version = 'any' }: Write): Promise<unknown> {
-  switch (op) {
-    case 'create':
-      return client.create(path, node.data, { ...createOptionsOf(node), parents: 'persistent', ...call });
-    case 'setData':
-      return client.set(path, node.data, { version, ...call });
-    case 'setACL':
-      return client.setAcl(path, node.acl, call);
-    case 'delete':
-      return ifThere(client.delete(path, call));
   }
 }

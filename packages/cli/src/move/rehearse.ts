@@ -7,8 +7,10 @@ import type { Acl, AclName, ZkErrorCode } from '@corral/client';
 import { accessPath } from '@corral/core';
 import { limits, parentPath, perms } from '@corral/protocol';
 import { createOptionsOf, isWithin } from '../copy.ts';
-import { inWindows } from '../tree.ts';
+import { probeSize } from '../request-size.ts';
+import { inWindows, windows } from '../tree.ts';
 import type { Task } from '../with-client.ts';
+import { unthrottled } from './throttle.ts';
 import { refusal, requestBytes } from './write.ts';
 import type { Write } from './write.ts';
 
@@ -30,11 +32,7 @@ export async function rehearse(
   writes: readonly Write[],
   withinQuota: readonly string[] = [],
 ): Promise<ReadonlySet<Write>> {
-  for (const write of writes) {
-    const bytes = requestBytes(task.client, write);
-    if (bytes > limits.frameBytesMax)
-      throw refusal(write, 'TooLarge', `a request of ${bytes} bytes exceeds the limit of ${limits.frameBytesMax}`);
-  }
+  await probeLargest(task, writes);
   const byPath = (op: Write['op']) => new Map(writes.filter((one) => one.op === op).map((one) => [one.path, one]));
   const [creates, acls] = [byPath('create'), byPath('setACL')];
   await inWindows([...acls.values()], async (write) => {
@@ -44,18 +42,29 @@ export async function rehearse(
   // A multi can change neither an ACL nor the access rules.
   const queue = writes.filter(({ op, path }) => op !== 'setACL' && task.client.fullPath(path) !== accessPath);
   const unlocking = new Set<Write>();
-  for (let next = 0; next < queue.length;) {
-    const { steps, end } = batchFrom(task, queue, next, creates);
-    const failed = await tryBatch(task, steps);
-    next = failed === null ? end : failed.index + 1;
-    if (failed === null) continue;
-    const { write, code } = failed;
-    if (code === 'QuotaExceeded' && withinQuota.some((top) => isWithin(write.path, top))) continue;
+  const judge = (write: Write, code: ZkErrorCode): void => {
+    if (code === 'QuotaExceeded' && withinQuota.some((top) => isWithin(write.path, top))) return;
     const acl = acls.get(parentPath(write.path));
     if (code === 'NoAuth' && acl !== undefined && mayUnlock(acl, write)) unlocking.add(acl);
     else if (!isHarmless(write, code)) throw refusal(write, code);
-  }
+  };
+  const check = async ({ steps, members }: Batch): Promise<void> => {
+    const failed = await unthrottled(task, () => tryBatch(task, steps));
+    if (failed === null) return;
+    judge(failed.write, failed.code);
+    for (const rest of batchesOf(task, members.slice(failed.index + 1), creates)) await check(rest);
+  };
+  // No batch commits, so they are independent.
+  for (const window of windows(batchesOf(task, queue, creates), ({ bytes }) => bytes))
+    for (const result of await Promise.allSettled(window.map(check)))
+      if (result.status === 'rejected') throw result.reason;
   return unlocking;
+}
+
+async function probeLargest(task: Task, writes: readonly Write[]): Promise<void> {
+  const sizes = writes.map((write) => requestBytes(task.client, write));
+  const bytes = sizes.reduce((a, b) => Math.max(a, b), 0);
+  if (bytes > batchBytes) await unthrottled(task, () => probeSize(task, writes[sizes.indexOf(bytes)], bytes));
 }
 
 /** Whether the client may make none of the writes. */
@@ -90,32 +99,47 @@ function isHarmless({ op, path, isImplied }: Write, code: ZkErrorCode): boolean 
 
 interface Step {
   readonly write: Write;
-  /** The position in the queue of the write that needs this step. */
+  /** The position, among the members of the batch, of the write that needs this step. */
   readonly index: number;
 }
 
-/** The next writes, each behind those of its ancestors that do not exist yet. */
-function batchFrom({ client }: Task, queue: readonly Write[], start: number, creates: ReadonlyMap<string, Write>) {
-  const steps = new Map<string, Step>();
-  let [index, bytes] = [start, 0];
-  for (; index < queue.length; index++) {
-    const write = queue[index];
+interface Batch {
+  readonly members: Write[];
+  /** The members, each behind those of its ancestors that do not exist yet. */
+  readonly steps: Step[];
+  bytes: number;
+}
+
+function* batchesOf({ client }: Task, queue: readonly Write[], creates: ReadonlyMap<string, Write>): Generator<Batch> {
+  let batch: Batch = { members: [], steps: [], bytes: 0 };
+  const [included, tooDeep] = [new Set<string>(), new Set<string>()];
+  for (let next = 0; next < queue.length;) {
+    const write = queue[next];
     const ancestors: Write[] = [];
-    let extra = 0;
+    let extra = tooDeep.has(parentPath(write.path)) ? Infinity : 0;
     for (let { path } = write; path !== '/' && extra <= ancestorBytesMax;) {
       path = parentPath(path);
       const parent = creates.get(path);
-      if (parent === undefined || steps.has(path)) break;
+      if (parent === undefined || included.has(path)) break;
       ancestors.unshift(shortened(parent, Infinity));
       extra += requestBytes(client, ancestors[0]);
     }
-    if (extra > ancestorBytesMax) continue;
-    bytes += extra + requestBytes(client, write);
-    if (steps.size > 0 && bytes > batchBytes) break;
-    for (const one of [...ancestors, shortened(write, bytes - multiBytesMax)])
-      steps.set(one.path, { write: one, index });
+    const bytes = batch.bytes + extra + requestBytes(client, write);
+    if (extra > ancestorBytesMax) tooDeep.add(queue[next++].path);
+    else if (batch.members.length > 0 && bytes > batchBytes) {
+      yield batch;
+      batch = { members: [], steps: [], bytes: 0 };
+      included.clear();
+    } else {
+      for (const one of [...ancestors, shortened(write, bytes - multiBytesMax)]) {
+        batch.steps.push({ write: one, index: batch.members.length });
+        included.add(one.path);
+      }
+      batch.members.push(queue[next++]);
+      batch.bytes = bytes;
+    }
   }
-  return { steps: [...steps.values()], end: index };
+  if (batch.members.length > 0) yield batch;
 }
 
 const shortened = (write: Write, bytes: number): Write =>
@@ -125,7 +149,6 @@ async function tryBatch(
   { client, call }: Task,
   steps: readonly Step[],
 ): Promise<(Step & { code: ZkErrorCode }) | null> {
-  if (steps.length === 0) return null;
   const multi = client.multi();
   for (const { write } of steps) {
     const { op, path, node } = write;

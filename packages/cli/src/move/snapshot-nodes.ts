@@ -10,9 +10,6 @@ import { isOwn } from '../copy.ts';
 import type { Copied, CopiedNode } from '../copy.ts';
 import { UsageError } from '../exit-codes.ts';
 
-/** By its name, as servers give it. */
-export const isSnapshotFile = (file: string): boolean => /(^|\/)snapshot\.[0-9a-f]+(\.gz|\.snappy)?$/i.test(file);
-
 /** The one access list that snapshots refer to without writing it down. */
 const openAclId = -1;
 const openAcl: readonly Acl[] = [{ perms: perms.all, id: { scheme: 'world', id: 'anyone' } }];

@@ -2,6 +2,7 @@
 
 import { ZkError } from '@corral/client';
 import type { Client, Version, ZkErrorCode } from '@corral/client';
+import { placed } from '../copy.ts';
 import type { CopiedNode } from '../copy.ts';
 import { openAcl } from '../masked-acl.ts';
 
@@ -24,11 +25,19 @@ export function requestBytes(client: Client, { op, path, node }: Write): number 
   const data = field(node.data);
   const acl = node.acl.reduce((sum, { scheme, id }) => sum + 4 + field(scheme) + field(id), 4);
   const body = { create: data + acl + (node.type === 'ttl' ? 8 : 0), setData: data, setACL: acl, delete: 0 };
+  // The path is not validated here: the prefix of a sequential node may end in a slash.
+  const chroot = client.fullPath('/');
+  const fullPath = placed(chroot, path === '/' ? '' : path);
   // The header, and the flags or the version.
-  return 8 + 4 + field(client.fullPath(path)) + body[op];
+  return 8 + 4 + field(fullPath) + body[op];
 }
 
-export function refusal({ op, path }: Pick<Write, 'op' | 'path'>, code: ZkErrorCode, message?: string): ZkError {
+export interface Subject {
+  readonly op: Write['op'] | 'multi';
+  readonly path: string;
+}
+
+export function refusal({ op, path }: Subject, code: ZkErrorCode, message?: string): ZkError {
   const error = new ZkError(code, { op, path, ...(message !== undefined && { message }) });
   error.message += '; nothing was changed';
   return error;

@@ -6,6 +6,7 @@ import type { CallOptions, Client, ClientOptions, ClientState, WatchEvent } from
 import { ShellError, WatchBook, errorLine } from '@corral/shell';
 import type { Announce, Link } from '@corral/shell';
 import type { Target } from '../target.ts';
+import { frameLimits, reconnectsMax } from '../with-client.ts';
 
 export interface LinkOptions {
   readonly server: string;
@@ -50,6 +51,7 @@ export class ClientLink implements Link {
   readonly #pending = new Set<AbortController>();
   #refused = false;
   #ended = false;
+  #wasConnected = false;
   #lastEvent: WatchEvent | null = null;
 
   constructor(options: LinkOptions, announce: Announce) {
@@ -59,9 +61,12 @@ export class ClientLink implements Link {
     this.client = createClient(options.server, {
       sessionTimeout: options.sessionTimeout,
       readOnly: options.readOnly ? 'allow' : 'refuse',
+      ...frameLimits,
       sessionRecovery: 'fail',
       retry: (attempt, random) => {
-        if (attempt > 0) this.#roundFailed();
+        // A closed connection is not a failed round.
+        if (attempt > (this.#wasConnected ? reconnectsMax : 0)) this.#roundFailed();
+        this.#wasConnected = false;
         return exponentialBackoff(attempt, random);
       },
       ...(options.tls === undefined ? {} : { tls: options.tls }),
@@ -129,6 +134,7 @@ export class ClientLink implements Link {
 
   #stateChanged(state: ClientState, cause: Error | null): void {
     if (this.#ended || this.#refused) return;
+    if (state === 'connected' || state === 'readonly') this.#wasConnected = true;
     this.#ended = state === 'lost' || state === 'closed';
     if (state === 'closed') {
       const word = ZkError.is(cause, 'AuthFailed') ? 'AuthFailed' : 'Closed';

@@ -90,7 +90,7 @@ async function listBelow(call: Call, client: ShellClient, top: string, options: 
     if (path === top) call.out(top);
     const below = names.toSorted().map((name) => (path === '/' ? `/${name}` : `${path}/${name}`));
     for (const child of below) call.out(child);
-    open.push(...below.reverse());
+    for (const child of below.reverse()) open.push(child);
   }
 }
 

@@ -2,6 +2,7 @@
 
 import { ZkError } from '@corral/client/core';
 import type { CallOptions, CreateOptions } from '@corral/client/core';
+import { encodeText } from '@corral/protocol';
 import { fromBase64 } from '../bytes.ts';
 import { checkedPath, deprecated, versionOf } from '../command.ts';
 import type { Call, ShellCommand } from '../command.ts';
@@ -89,6 +90,10 @@ export const deleteCommand: ShellCommand = {
 };
 
 const defaultBatch = 1000;
+/** Below the default jute.maxbuffer, with room for a chroot before each path. */
+const batchBytes = 800_000;
+/** A delete in a multi, without its path. */
+const deleteBytes = 17;
 
 export const deleteall: ShellCommand = {
   name: 'deleteall',
@@ -110,9 +115,13 @@ export const deleteall: ShellCommand = {
 async function deleteBelow(client: ShellClient, top: string, batch: number, options: CallOptions): Promise<boolean> {
   const paths = (await pathsBelow(client, top, options)).reverse();
   let complete = true;
-  for (let at = 0; at < paths.length; at += batch) {
+  for (let at = 0; at < paths.length;) {
     const multi = client.multi();
-    for (const path of paths.slice(at, at + batch)) multi.delete(path);
+    const end = Math.min(paths.length, at + batch);
+    for (let bytes = 0; at < end && bytes < batchBytes; at++) {
+      multi.delete(paths[at]);
+      bytes += deleteBytes + encodeText(paths[at]).length;
+    }
     try {
       await multi.commit(options);
     } catch (error) {

@@ -1,0 +1,89 @@
+// The commands handle whatever a server holds, and name the limit of what they refuse.
+
+import { copyFile, readFile, truncate, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
+import { connect } from '@corral/client';
+import { expect, it } from 'vitest';
+import { tempDir } from '../../../harness/fixtures.ts';
+import { corralBesideServer } from '../corral.ts';
+import type { Corral } from '../corral.ts';
+
+const large = corralBesideServer({ 'jute.maxbuffer': 10 << 20 });
+const usual = corralBesideServer({
+  'admin.enableServer': true,
+  'admin.serverAddress': '127.0.0.1',
+  'admin.serverPort': 0,
+});
+const limited = corralBesideServer({ 'budget.perAddress': 100 });
+
+async function succeeds(corral: Corral, line: string, file = ''): Promise<string> {
+  const { code, out, err } = await corral(line.split(' '), { files: { file } });
+  expect(code, `${line}: ${err}`).toBe(0);
+  return out;
+}
+const exported = (count: number, pathOf: (n: number) => string): string =>
+  JSON.stringify({ corral: 1, nodes: Array.from({ length: count }, (_, n) => ({ path: pathOf(n) })) });
+
+it('a value of 5 MB is written, copied and read', async () => {
+  const value = 'v'.repeat(5e6);
+  for (const line of ['create /a @file', 'set /a @file', 'cp /a /b', 'mv /b /c']) await succeeds(large, line, value);
+  await succeeds(large, 'import file /d', await succeeds(large, 'export /c'));
+  expect((await succeeds(large, 'get /d')).length).toBe(value.length);
+});
+
+it.each(['create /big @file', 'set / @file', 'txn file'])('%s names the limit of the server', async (line) => {
+  const { code, err } = await usual(line.split(' '), { files: { file: `create /big ${'v'.repeat(2e6)}` } });
+  expect([code, err]).toEqual([1, expect.stringMatching(/TooLarge.*jute.maxbuffer.*nothing was changed/)]);
+});
+
+it.each(['rm -r -y', 'cli deleteall'])('%s removes a child list above 4 MB', async (command) => {
+  await succeeds(
+    usual,
+    'import file /list',
+    exported(300, (n) => `/${n}${'n'.repeat(15_000)}`),
+  );
+  expect(await succeeds(usual, 'find / --children 300')).toBe('/list\n');
+  await succeeds(usual, `${command} /list`);
+  expect((await usual(['stat', '/list'])).code).toBe(5);
+});
+
+it('import slows down for a rate limit', async () => {
+  await succeeds(
+    limited,
+    'import file /slow',
+    exported(100, (n) => `/${n}/child`),
+  );
+  await expect.poll(async () => (await limited(['count', '/slow'])).out, { timeout: 30_000 }).toBe('200\n');
+});
+
+it('sync deletes nothing after a failed create', async () => {
+  await succeeds(usual, 'create -p /race/old/child');
+  await using other = await connect(`127.0.0.1:${usual.port}`);
+  await other.setAcl('/race', [{ scheme: 'world', id: 'anyone', perms: 1 | 8 | 16 }]);
+  // Only the real run finds out that the new ACL permits no create to this client.
+  const acl = [
+    { scheme: 'ip', id: '192.0.2.1', perms: 'c' },
+    { scheme: 'world', id: 'anyone', perms: 'dra' },
+  ];
+  const file = JSON.stringify({ corral: 1, nodes: [{ path: '', acl }, { path: '/old/new' }, { path: '/z' }] });
+  expect((await usual(['sync', '--acl', 'file', '/race'], { files: { file } })).err).toContain('after 2 of 4 changes');
+  expect(await other.exists('/race/old/child')).not.toBeNull();
+});
+
+it('a snapshot is recognized under any name', async () => {
+  const file = join(tempDir(), 'today.snapshot');
+  await succeeds(usual, 'create /saved data');
+  await succeeds(usual, `snapshot save ${file} --admin ${new URL(usual.server.adminUrls[0]).host}`);
+  await writeFile(`${file}.gz`, gzipSync(await readFile(file)));
+  for (const name of [file, `${file}.gz`]) await succeeds(usual, `diff file:${name}#/saved /saved`);
+  await copyFile(`${file}.gz`, file);
+  expect((await usual(['du', `file:${file}`])).err).toContain('the extension .gz');
+});
+
+it('an export of 600 MB is refused unread', async () => {
+  const file = join(tempDir(), 'sparse.json');
+  await writeFile(file, '{');
+  await truncate(file, 600e6);
+  expect((await usual(['import', file])).err).toContain('the limit of an export');
+});
