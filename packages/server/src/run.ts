@@ -34,7 +34,7 @@ export async function runServer(argv: readonly string[], env: NodeJS.ProcessEnv,
   process.stdout.on('error', () => undefined);
   const logger = makeLogger(loaded);
   await logger.open();
-  const server = await start(loaded, logger);
+  const server = await start(loaded, logger, env);
   if (typeof server === 'number') return server;
   // A member does not wait for a majority here: the first one to start would never be ready.
   void notifyReady(env, logger);
@@ -57,7 +57,7 @@ function makeLogger({ config }: LoadedConfig): Logger {
 }
 
 /** Resolves to the exit code when the server does not start. */
-async function start(loaded: LoadedConfig, logger: Logger): Promise<CorralServer | number> {
+async function start(loaded: LoadedConfig, logger: Logger, env: NodeJS.ProcessEnv): Promise<CorralServer | number> {
   const { config } = loaded;
   for (const { key, reason } of loaded.ignored) logger.warn({ key, reason }, 'setting ignored');
   for (const notice of loaded.notices) logger.warn({}, notice);
@@ -67,7 +67,9 @@ async function start(loaded: LoadedConfig, logger: Logger): Promise<CorralServer
     logger.warn({}, 'snapshots are written uncompressed: SNAPPY is read but not written, use GZ for smaller files');
   if (config.skipAcl) logger.warn({}, 'skipACL=yes: access control lists are not checked');
   try {
-    return await CorralServer.start(loaded, logger, { beforeServing: (server) => openAdmin(server, logger) });
+    return await CorralServer.start({ ...loaded, env }, logger, {
+      beforeServing: (server) => openAdmin(server, logger),
+    });
   } catch (error) {
     const reason = explainStartError(error, loaded);
     logger.fatal({ reason }, 'the server does not start');

@@ -42,6 +42,9 @@ const anyAddress = '0.0.0.0';
 
 const noPorts: HeldPorts = new Map();
 
+/** `env` supplies the OTEL_* variables. */
+type Setup = LoadedConfig & { readonly env?: NodeJS.ProcessEnv };
+
 export interface StartOptions {
   /** Ports of its server.N lines that the caller has taken for it. */
   readonly held?: HeldPorts;
@@ -74,7 +77,7 @@ export class CorralServer {
   port = 0;
 
   /** Recovers and opens the client port. Rejects when the data is damaged or in use, or the port is taken. */
-  static async start(loaded: LoadedConfig, logger: Logger, options: StartOptions = {}): Promise<CorralServer> {
+  static async start(loaded: Setup, logger: Logger, options: StartOptions = {}): Promise<CorralServer> {
     const { config } = loaded;
     const { held = noPorts, beforeServing } = options;
     const security = new Security(loaded);
@@ -103,8 +106,8 @@ export class CorralServer {
     }
   }
 
-  private constructor(loaded: LoadedConfig, logger: Logger, unlock: () => void, held: HeldPorts, security: Security) {
-    const { config } = loaded;
+  private constructor(loaded: Setup, logger: Logger, unlock: () => void, held: HeldPorts, security: Security) {
+    const { config, env } = loaded;
     const audit = (this.#audit = config.auditEnabled ? new AuditLog(config, logger) : undefined);
     this.#security = security;
     const settings = (this.settings = new LiveSettings(loaded));
@@ -123,7 +126,7 @@ export class CorralServer {
     // The file `initialize` has been used: the data says by now what it said.
     if (place !== undefined && place.isLeftAlone !== true) this.#used = initializeFile(config.dataLogDir);
     const metrics = new Metrics();
-    const telemetry = (this.#telemetry = new Telemetry(settings, metrics, logger, () => this.host.engine.zab));
+    const telemetry = (this.#telemetry = new Telemetry(settings, metrics, logger, () => this.host.engine.zab, env));
     const history = (this.#history = historyOf(this, () => this.#listener));
     const threads = (this.#threads = clientThreads(config, security.clientTls, (reason) => this.#halt(reason)));
     const parts: HostParts = {
