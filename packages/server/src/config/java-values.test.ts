@@ -8,7 +8,7 @@ it.each([
     .filter(([, { key }]) => /Store\.(location|passwordPath)$|\.super|ciphersuites|Protocols$/.test(key))
     .map(([, { key }]) => `${key}=`),
   ...['sslQuorum=', 'ssl.protocol=', 'snapCount=', 'preAllocSize=64M', 'connection_throttle_fill_count=0'],
-  ...['forceSync=true', 'forceSync=false', 'skipACL=false', 'skipACL=YES', 'leaderServes=true'],
+  ...['forceSync=true', 'forceSync=false', 'skipACL=false', 'leaderServes=true'],
   ...['extendedTypesEnabled=yes', 'audit.enable=no'],
 ])('%s means the default, with a warning', (line) => {
   const { config, notices } = loadFile(line);

@@ -23,8 +23,8 @@ const lenientKeys = ['sslQuorum', 'portUnification', 'multiAddress.enabled'];
 export function reasonForDefault(name: SettingName, text: string): string | undefined {
   const { key, kind, from, fallback }: Setting<unknown> = settings[name];
   if ((from === 'cfg' && !lenientKeys.includes(key)) || /^(console|otel|budget)\./.test(key)) return undefined;
-  // ZooKeeper compares with one exact word: forceSync=false and skipACL=YES change nothing.
-  if (kind.name === 'yes/no') return /^(yes|no)$/.test(text) ? undefined : 'expected yes or no, in lower case';
+  // ZooKeeper compares with one exact word: forceSync=false changes nothing. Corral has always ignored its case.
+  if (kind.name === 'yes/no') return /^(yes|no)$/i.test(text) ? undefined : 'expected yes or no';
   if (text === '' && neverEmptyKey.test(key)) return 'the value is empty';
   if (kind.parse(text) !== undefined) return undefined;
   if (text === '') return protections.has(name) && fallback !== false ? undefined : 'the value is empty';
