@@ -20,9 +20,7 @@ export function located<T>(where: string, read: () => T): T {
 /** Decodes UTF-8, or UTF-16 with a byte order mark. */
 export function decodeFile(name: string, bytes: Uint8Array, invalid?: InvalidText): string {
   if (Buffer.from(bytes.subarray(0, 4)).toString() === 'ZKSN')
-    throw new UsageError(
-      `${name} is a snapshot, not text: sync, diff and export read it under a name like snapshot.1f`,
-    );
+    throw new UsageError(`${name} is a snapshot, not text: pass its path to import, sync, diff, du or export`);
   try {
     return decodeText(name, bytes, invalid);
   } catch (error) {

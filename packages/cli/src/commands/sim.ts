@@ -21,6 +21,7 @@ import { diagramPage } from '../diagram/page.ts';
 import { scenarioDiagram, stepsMax } from '../diagram/scenario.ts';
 import { UsageError } from '../exit-codes.ts';
 import { playLab } from '../lab.ts';
+import { decodeFile } from '../user-input.ts';
 import { examples } from '../verb.ts';
 import { writeWhole } from '../whole-file.ts';
 
@@ -87,7 +88,7 @@ export function registerSim(program: Command, context: Context): void {
 async function playScenario(file: string, html: string | undefined, context: Context): Promise<void> {
   const linked = linkedScenario(file);
   const name = linked === undefined ? file : 'the link';
-  const text = linked ?? new TextDecoder().decode(await context.readFile(file));
+  const text = linked ?? decodeFile(file, await context.readFile(file));
   const recording = html === undefined ? undefined : recordScenario(text, stepsMax);
   const { transcript, trace, failure } = recording ?? runScenario(text);
   context.stdout.write(transcript);
