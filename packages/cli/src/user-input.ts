@@ -4,9 +4,9 @@ import { EncodingError, decodeText } from '@corral/server/text';
 import type { InvalidText } from '@corral/server/text';
 import type { Context } from './context.ts';
 import { UsageError } from './exit-codes.ts';
-import { line } from './verb.ts';
+import { oneLine } from './terminal.ts';
 
-export const warn = ({ stderr }: Context, problem: string): void => void stderr.write(line(`warning: ${problem}`));
+export const warn = ({ stderr }: Context, problem: string): void => void stderr.write(`warning: ${oneLine(problem)}\n`);
 
 /** Names the place of any error that `read` throws. */
 export function located<T>(where: string, read: () => T): T {

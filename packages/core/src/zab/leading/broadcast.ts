@@ -156,7 +156,7 @@ export class Broadcast implements Ordering {
   decide(): void {
     const { history } = this.#known;
     if (this.#isOver) return;
-    this.#traceAccepted();
+    traceAccepted(this.#known, this.#learners);
     for (let target = this.#decidable(); target > history.committed; target = this.#decidable()) {
       const pending = this.#pending.proposed;
       // A new configuration changes who decides what follows it.
@@ -170,15 +170,6 @@ export class Broadcast implements Ordering {
       if (this.#isOver) return;
     }
     this.#confirmations.answer();
-  }
-
-  /** Acknowledgements come one by one and are remembered as they arrived: many at once. */
-  #traceAccepted(): void {
-    for (const learner of this.#learners.values()) {
-      if (learner.acked <= learner.traced) continue;
-      this.#known.traced('accepted', learner.sid, learner.traced, learner.acked);
-      learner.traced = learner.acked;
-    }
   }
 
   /** The last proposal that the quorums have accepted. */
@@ -277,11 +268,7 @@ export class Broadcast implements Ordering {
   moved(session: SessionId, from: number): void {
     for (const learner of this.#learners.values()) {
       if (learner.sid !== from || learner.make !== 'corral' || learner.state !== 'serving') continue;
-      this.sendTo(learner, (out) => {
-        const frame = beginPacket(out, packetTypes.moved, zxidNone);
-        writeRevalidateReply(out, { session, valid: false });
-        endPacket(out, frame);
-      });
+      this.sendTo(learner, (out) => writeMoved(out, session));
     }
   }
 
@@ -344,4 +331,19 @@ function measureQueue({ now, stats }: Known, learner: LearnerProgress): void {
   learner.queuedSince = backlog === 0 ? Infinity : Math.min(learner.queuedSince, now);
   stats.probe.measured?.('learner_handler_qp_size', backlog, String(learner.sid));
   stats.probe.measured?.('learner_handler_qp_time_ms', Math.max(0, now - learner.queuedSince), String(learner.sid));
+}
+
+/** Acknowledgements come one by one and are remembered as they arrived: many at once. */
+function traceAccepted(known: Known, learners: ReadonlyMap<number, LearnerProgress>): void {
+  for (const learner of learners.values()) {
+    if (learner.acked <= learner.traced) continue;
+    known.traced('accepted', learner.sid, learner.traced, learner.acked);
+    learner.traced = learner.acked;
+  }
+}
+
+function writeMoved(out: JuteWriter, session: SessionId): void {
+  const frame = beginPacket(out, packetTypes.moved, zxidNone);
+  writeRevalidateReply(out, { session, valid: false });
+  endPacket(out, frame);
 }

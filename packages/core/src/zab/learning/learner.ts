@@ -135,10 +135,7 @@ export class Learner implements Role {
     const { syncLimitMs, initLimitMs } = this.#known.options;
     if (!this.isEnding) this.#deadline = this.#known.now + (this.isServing ? syncLimitMs : initLimitMs);
     if (this.#discovery.hasDeferredSnapshot && continuations.has(packet.type))
-      return this.#parts.term.leave(
-        `it reconnects to the leader (server ${this.leader}) to request a snapshot`,
-        this.leader,
-      );
+      return this.#parts.term.leave(`it reconnects to leader ${this.leader} to request a snapshot`, this.leader);
     Learner.#handlers.get(packet.type)?.(this, packet);
   }
 
