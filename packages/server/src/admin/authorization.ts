@@ -7,7 +7,7 @@ import type { Acl } from '@corral/protocol';
 import type { Config } from '../config/load.ts';
 import { identitiesOf } from '../security/x509.ts';
 import type { Authorization, Credential } from './facts.ts';
-import { isLoopbackAddress } from './loopback.ts';
+import { isLoopbackAddress } from '../net/loopback.ts';
 
 /** With more lists than this, nobody looks whether all of them are open. */
 export const listsMax = 1000;

@@ -3,7 +3,7 @@
 import { isIP } from 'node:net';
 import type { FastifyRequest } from 'fastify';
 import type { Config } from '../config/load.ts';
-import { isLocalCaller, isLoopbackAddress } from './loopback.ts';
+import { isLocalCaller, isLoopbackAddress } from '../net/loopback.ts';
 
 const proxyHeaders = ['forwarded', 'via', 'x-forwarded-for', 'x-forwarded-host', 'x-forwarded-proto', 'x-real-ip'];
 

@@ -8,7 +8,7 @@
 
 import type { ServerFacts } from './facts.ts';
 import * as text from './four-letter-text.ts';
-import { isLocalCaller } from './loopback.ts';
+import { isLocalCaller } from '../net/loopback.ts';
 import { vote } from './vote-commands.ts';
 
 export interface Call {

@@ -1,7 +1,7 @@
 // Limits how fast a caller can guess passwords and tokens, at the admin commands and in the API together.
 
 import { Throttle } from '@corral/core';
-import { isLoopbackAddress } from './loopback.ts';
+import { isLoopbackAddress } from '../net/loopback.ts';
 
 /** For one scheme, from one place. */
 const guessesPerMinute = 10;

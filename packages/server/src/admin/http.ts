@@ -22,7 +22,7 @@ import { consolePath, linkPage, linkTo } from './links.ts';
 import { makeRoom } from './make-room.ts';
 import type { ServerFacts } from './facts.ts';
 import { addressesToBind } from '../net/listeners.ts';
-import { isLoopbackAddress } from './loopback.ts';
+import { isLoopbackAddress } from '../net/loopback.ts';
 import { inSteps } from '../net/write-in-steps.ts';
 import { LongMap, jsonPieces, renderJson } from './json.ts';
 import type { Fields } from './json.ts';

@@ -5,7 +5,7 @@ import { isIP } from 'node:net';
 import { hostname } from 'node:os';
 
 import type { ServerFacts } from './facts.ts';
-import { isLoopbackAddress } from './loopback.ts';
+import { isLoopbackAddress } from '../net/loopback.ts';
 
 /** The Host of a request without its port. */
 export const hostNameOf = (header: string): string =>

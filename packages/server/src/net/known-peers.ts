@@ -4,7 +4,7 @@
 import { BlockList, isIP } from 'node:net';
 import { systemNames } from '@corral/protocol';
 import type { NameAnswer, NameResolver } from '@corral/protocol';
-import { isLocalCaller } from '../admin/loopback.ts';
+import { isLocalCaller } from './loopback.ts';
 
 /** `any` admits everybody; otherwise the members' addresses and these addresses and subnets besides. */
 export type AllowedPeers = 'any' | readonly string[];

@@ -3,7 +3,7 @@
 import { TLSSocket } from 'node:tls';
 import type { FastifyRequest } from 'fastify';
 import { callerAddressOf, isProxied, lastEntryOf, peerOf } from '../../admin/caller-address.ts';
-import { isLocalCaller, isLoopbackAddress } from '../../admin/loopback.ts';
+import { isLocalCaller, isLoopbackAddress } from '../../net/loopback.ts';
 import { subjectAt } from '../../admin/https.ts';
 import { hostNameOf } from '../../admin/known-hosts.ts';
 import { Refusal } from '../../admin/refusal.ts';
