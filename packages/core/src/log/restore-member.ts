@@ -2,7 +2,7 @@
 // damaged, and the others are enough to decide without this server, it does not wait for an operator: what is damaged is
 // set aside, and this server begins like one whose disk was replaced, except that it keeps its promise.
 
-import { historyIdFile, restoreEpochs } from './epoch-files.ts';
+import { historyIdFile, readHistoryIdFile, restoreEpochs } from './epoch-files.ts';
 import type { EpochNumbers } from './epoch-files.ts';
 import type { Files } from './files.ts';
 import { recover } from './recovery.ts';
@@ -55,8 +55,10 @@ function restore<T extends RecoveryTarget>(
   const hasNothing = result.snapshotFile === undefined && result.replayed === 0;
   const isEmpty = hasNothing && (!options.mayBegin || isSetAside(files, options.snapDir));
   const epochs = restoreEpochs(files, options.snapDir, result.lastZxid, isEmpty);
-  // A new history has no number yet, whatever an earlier one has left behind.
-  if (hasNothing && files.list(options.snapDir).includes(historyIdFile))
-    files.remove(`${options.snapDir}/${historyIdFile}`);
-  return { result, epochs: hasNothing ? { ...epochs, historyId: 0 } : epochs, isEmpty };
+  if (!hasNothing) return { result, epochs, isEmpty };
+  const { snapDir } = options;
+  // A history that was set aside keeps its id, because it may be moved back. A new history has none yet.
+  if (!isSetAside(files, snapDir) && files.list(snapDir).includes(historyIdFile))
+    files.remove(`${snapDir}/${historyIdFile}`);
+  return { result, epochs: { ...epochs, historyId: readHistoryIdFile(files, snapDir) }, isEmpty };
 }
