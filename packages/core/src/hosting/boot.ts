@@ -66,7 +66,7 @@ export function bootMember(files: Files, options: MemberBoot, makeState: () => R
   if (missingFile === undefined) recordHistory(files, options);
   else notes.push(`${missingFile} is missing or empty: ${noVote} delete ${snapDir}/${newestLogFile} and restart it`);
   if (hasDiverged)
-    notes.push(`the tree does not match the last digest in the log: ${noVote} restart it with digest.enabled=false`);
+    notes.push(`the tree does not match the last digest in the log: ${noVote} use corral doctor --restore-vote`);
   const isSuspect = hasDiverged || missingFile !== undefined;
   return restored(result, { roster, notes }, { epochs, isUnknown: epochs.isUnknown || isSuspect, isSuspect, isEmpty });
 }

@@ -69,7 +69,8 @@ test('a tree that does not match its digests is accepted, and that is reported',
   expect(boot().isUnknown).toBe(true);
   expect(voteFindings(directories)[0].text).toContain('digests');
   expect((await restoreVote(directories, 'now')).losses.join()).toContain('digests');
-  const { isUnknown, state } = boot();
+  const { isUnknown, state, epochs } = boot();
+  expect(epochs.current, 'below that of every intact member with this transaction').toBe(2);
   expect([isUnknown, state.digestMismatches, state.tree.lastZxid]).toEqual([false, 0, last]);
 });
 

@@ -82,9 +82,9 @@ class VotePlan {
     if (lastZxid === undefined) return { actions: [], losses: [], diagnosis };
     this.#actions.push(...actions);
     this.#losses.push(...losses, `any transaction after ${formatZxid(lastZxid)} that no member of the next quorum has`);
-    if (isEmpty(files, directories)) this.#write(initializeFileOf(directories), new Uint8Array());
-    else this.#acceptDigests();
-    this.#writeEpochs(lastZxid);
+    const hasData = !isEmpty(files, directories);
+    if (!hasData) this.#write(initializeFileOf(directories), new Uint8Array());
+    this.#writeEpochs(lastZxid, hasData && this.#acceptDigests());
     return { actions: this.#actions, losses: this.#losses, diagnosis: diagnose(directories, files) };
   }
 
@@ -114,25 +114,27 @@ class VotePlan {
         }
   }
 
-  /** After a snapshot of the replayed tree, no startup replays the records whose digests differ. */
-  #acceptDigests(): void {
+  /** After a snapshot of the replayed tree, no startup replays the records whose digests differ. Returns whether any do. */
+  #acceptDigests(): boolean {
     const { target: state, lastZxid } = recover(this.#files, { ...this.#dirs, readOnly: true }, newState);
-    if (!state.hasDiverged) return;
+    if (!state.hasDiverged) return false;
     const source = snapshotOf(state, { digestEnabled: true, serializeLastZxid: true });
     const chunks: Uint8Array[] = [];
     for (let chunk = source.next(); chunk !== null; chunk = source.next()) chunks.push(Buffer.from(chunk));
     this.#write(path.join(this.#dirs.snapDir, snapshotFileName(lastZxid)), Buffer.concat(chunks));
     this.#losses.push('unknown changes: the tree does not match the digests in the log, and is accepted as it is');
+    return true;
   }
 
   /** The accepted epoch never goes down. The current one claims no more than the data shows, so a longer history wins. */
-  #writeEpochs(lastZxid: Zxid): void {
+  #writeEpochs(lastZxid: Zxid, hasDiverged: boolean): void {
     const present = epochFilesIn(this.#files, this.#dirs.snapDir);
     if (present.length === 0 && isEmpty(this.#files, this.#directories)) return;
-    const currentEpoch = epochOf(lastZxid);
+    // A diverged tree must lose the election against an intact member of the same epoch.
+    const currentEpoch = Math.max(0, epochOf(lastZxid) - Number(hasDiverged));
     const values = {
       currentEpoch,
-      acceptedEpoch: Math.max(currentEpoch, ...present.map((name) => this.#epoch(name) ?? 0)),
+      acceptedEpoch: Math.max(epochOf(lastZxid), ...present.map((name) => this.#epoch(name) ?? 0)),
     };
     for (const name of epochFileNames) {
       writeEpochFile(this.#files, this.#dirs.snapDir, name, values[name]);
