@@ -59,7 +59,7 @@ async function importFile(file: string, path: string, command: Command, context:
     // A forgotten path, or an empty shell variable, would replace the whole tree with one subtree.
     if (extra > 0 && command.args.length < 2 && root !== '/' && task.client.fullPath('/') === '/')
       throw new UsageError(
-        `this is an export of ${JSON.stringify(root)}, but without a path --prune deletes from the whole tree: name the target, even if it is /`,
+        `this is an export of ${root === '' ? 'an unknown root' : JSON.stringify(root)}, but without a path --prune deletes from the whole tree: name the target, even if it is /`,
       );
     writable(listed(chosen), path, { acl: true });
     refuseEphemerals(chosen, path, skipped);

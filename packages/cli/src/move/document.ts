@@ -78,7 +78,7 @@ export async function parseExport(text: string, onIncomplete: (problem: string) 
   const nodes = parseNodes(rows);
   const problem = whyIncomplete(document, rows);
   if (problem !== undefined) onIncomplete(problem);
-  return { root: typeof document['root'] === 'string' ? document['root'] : '/', nodes };
+  return { root: typeof document['root'] === 'string' ? document['root'] : '', nodes };
 }
 
 export const parseDocument = async (text: string): Promise<readonly CopiedNode[]> => (await parseExport(text)).nodes;

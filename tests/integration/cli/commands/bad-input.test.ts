@@ -111,7 +111,9 @@ describe('import and sync', () => {
 
   it('do not prune the whole tree when the path is forgotten', async () => {
     const top = await target();
-    await refuses(top, ['import file --prune'], await succeeds(`export ${top}`), /name the target/);
+    const text = await succeeds(`export ${top}`);
+    for (const key of ['root', 'Root'])
+      await refuses(top, ['import file --prune'], text.replace('root', key), /name the target/);
   });
 
   it.each([lines[0], lines[2]])('let a reader preview: %s', async (line) => {
