@@ -1,7 +1,7 @@
 import type { Zxid } from '@corral/protocol';
 import { describe, expect, test } from 'vitest';
-import { MemoryCluster, tickMs } from './testing/memory-cluster.ts';
-import type { ClusterNode } from './testing/memory-cluster.ts';
+import { tickMs } from './testing/memory-cluster.ts';
+import type { ClusterNode, MemoryCluster } from './testing/memory-cluster.ts';
 import { textOf } from './testing/test-client.ts';
 import type { TestClient } from './testing/test-client.ts';
 import { Replacement } from './zab/history.ts';

@@ -201,8 +201,11 @@ function brokenRule(what: Case): string | undefined {
       )
     )
       return `it does not say what to do: ${text}`;
-    // Data that was never a member's may have got its epochs by then.
-    const changed = [...after].filter(([name, hash]) => before.get(name) !== hash && !name.endsWith('Epoch'));
+    // Data that was never a member's may have got its epochs by then, and any data its copies and its list.
+    const isAdded = (name: string) => !before.has(name) && /(Epoch\.copy|newestLog)$/.test(name);
+    const changed = [...after].filter(
+      ([name, hash]) => before.get(name) !== hash && !name.endsWith('Epoch') && !isAdded(name),
+    );
     return changed.length === 0 && after.size >= before.size ? undefined : `it was refused and changed files: ${text}`;
   }
   if (kind === 'standalone' && speaksOfOthers(what)) return 'it serves alone, and something speaks of others';

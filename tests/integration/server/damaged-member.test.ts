@@ -55,7 +55,7 @@ it('sets the damaged files aside, has no vote, and gets everything from the othe
     .find((each) => each.includes('IS DAMAGED'))!;
   expect(line).toContain(file);
   // It says what it is going to do before it does it; this is what it logs when it is done.
-  await until(() => damaged.logText().includes('has lost its history'));
+  await until(() => damaged.logText().includes('has no vote and waits for a leader'));
   const aside = readdirSync(historyOf(damaged)).filter((name) => name.startsWith('damaged-'));
   expect(aside).toHaveLength(1);
   const kept = join(historyOf(damaged), aside[0], file.slice(file.lastIndexOf('/') + 1));

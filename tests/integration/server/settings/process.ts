@@ -370,7 +370,7 @@ export const processProofs: Proofs = {
     asMember,
   ),
   quorumAllowedAddresses: proof(
-    { members: undefined, any: true, '10.0.0.0/24': true },
+    { members: false, any: true, '10.0.0.0/24': true },
     dialling(({ known }) => {
       known.setMembers(['10.0.0.1']);
       return known.admits('10.0.0.9');
