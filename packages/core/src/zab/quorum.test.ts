@@ -57,6 +57,17 @@ test('servers and groups without weight decide nothing', () => {
   expect(nobody.isQuorum(new Set([1, 2]))).toBe(false);
 });
 
+test('a server that is no participant counts in no group, whatever its weight', () => {
+  const others = ['server.4=d:1:2:observer', 'weight.4=5', 'weight.5=1'];
+  const verifier = new QuorumVerifier(groupsOf([1, 2, 3], 'group.1=1:2:3:4', 'group.2=5', ...others));
+  expect(
+    [
+      [1, 2],
+      [1, 4, 5],
+    ].map((sids) => verifier.isQuorum(new Set(sids))),
+  ).toEqual([true, false]);
+});
+
 test('during a reconfiguration a quorum is needed in both configurations', () => {
   const next = parseEnsembleConfig([3, 4, 5].map((sid) => memberLine(sid)).join('\n') + '\nversion=5');
   const quorums = new Quorums(configOf(3, 1), next);

@@ -112,6 +112,11 @@ describe('a configuration', () => {
     );
   });
 
+  test('keeps observers and removed servers in groups and weights', () => {
+    const text = 'server.1=a:1:2\nserver.2=b:1:2:observer\ngroup.1=1:2:3:\nweight.2=0\nweight.3=0\nweight.4=+1';
+    expect(canonical(text)).toContain('group.1=1:2:3\nweight.1=1\nweight.2=0\nweight.3=0\nweight.4=1');
+  });
+
   const two = 'server.1=a:1:2\nserver.2=b:1:2';
   test.each([
     ['\ufeffserver.1=a:1:2', 'byte order mark'],
@@ -140,7 +145,6 @@ describe('a configuration', () => {
     [`${two}\ngroup.1=1:2:3`, 'remove 3'],
     [`${two}\nserver.3=c:1:2:observer\ngroup.1=1:2:3`, 'remove 3'],
     [`${two}\ngroup.1=1::2`, 'whole number'],
-    [`${two}\ngroup.1=1:2\nweight.3=1`, 'no server.3'],
     [`${two}\ngroup.1=1:2\nweight.2=-1`, 'whole number'],
     [`${two}\ngroup.1=1:2\nweight.2=1\nweight.2=1`, 'there twice'],
   ])('is refused with a sentence that says what to do: %j', (text, sentence) => {
@@ -190,6 +194,9 @@ describe('one member', () => {
     ['a:1:2;b:3', 'a:1:2:participant;b:3'],
     ['a:1:2;[::1]:3', 'a:1:2:participant;[::1]:3'],
     ['[2001:db8::1]:1:2:observer', '[2001:db8::1]:1:2:observer'],
+    ['a:1:2:|;', 'a:1:2:participant'],
+    ['a:+1:2: observer:;+3:;', 'a:1:2:observer;0.0.0.0:3'],
+    [':1:2;:3', 'localhost:1:2:participant;localhost:3'],
     ['[a]:1:2', 'a:1:2:participant'],
     ['b:1:2|a:3:4', 'a:3:4|b:1:2:participant'],
     ['b:1:2:observer|a:3:4:OBSERVER;5', 'a:3:4|b:1:2:observer;0.0.0.0:5'],
@@ -202,7 +209,6 @@ describe('one member', () => {
 
   test.each([
     ['', 'no valid host'],
-    [':1:2', 'no valid host'],
     ['::1:1:2', 'no valid host'],
     ['[]:1:2', 'no valid host'],
     ['[::1:1:2', 'no valid host'],
@@ -213,18 +219,15 @@ describe('one member', () => {
     ['a:1', 'with ports from 1 to 65535'],
     ['a:0:2', 'with ports from 1 to 65535'],
     ['a:1:65536', 'with ports from 1 to 65535'],
-    ['a:1:+2', 'with ports from 1 to 65535'],
+    ['a:1:-2', 'with ports from 1 to 65535'],
     ['a:1:2:observer:x', 'is not of the form'],
     ['a:1:1', 'different numbers'],
     ['a:1:2:leader', 'participant or observer'],
-    ['a:1:2:', 'participant or observer'],
     ['a:1:2:observer|b:1:2:participant', 'the same role'],
-    ['a:1:2|', 'no valid host'],
-    ['a:1:2;', 'behind the semicolon'],
+    ['|a:1:2', 'no valid host'],
     ['a:1:2;0', 'behind the semicolon'],
     ['a:1:2;b', 'behind the semicolon'],
     ['a:1:2;b:1:2', 'behind the semicolon'],
-    ['a:1:2;:3', 'behind the semicolon'],
     ['a:1:2;3;4', 'second semicolon'],
   ])('%j is refused', (value, sentence) => {
     expect(() => parseMember(7, value)).toThrow(EnsembleConfigError);

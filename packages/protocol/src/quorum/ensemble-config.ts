@@ -3,14 +3,14 @@
 
 import { isSafeZxid, zxidHex, zxidZero } from '../zxid.ts';
 import type { Zxid } from '../zxid.ts';
-import { EnsembleConfigError, formatMember, parseMember, quoted } from './member.ts';
+import { EnsembleConfigError, formatMember, parseMember, quoted, splitList } from './member.ts';
 import type { Member } from './member.ts';
 
 export interface EnsembleConfig {
   /** Zxid of the reconfiguration that made it; 0 where reconfiguration is switched off. */
   readonly version: Zxid;
   readonly members: ReadonlyMap<number, Member>;
-  /** Server ids by group id, in a hierarchical ensemble. Every participant is in exactly one group. */
+  /** Server ids by group id, in a hierarchical ensemble. Every participant is in exactly one group; others have no vote in theirs. */
   readonly groups?: ReadonlyMap<number, readonly number[]>;
   /** Votes by server id, for every participant; given whenever groups are. */
   readonly weights?: ReadonlyMap<number, number>;
@@ -105,10 +105,11 @@ function addOnce<T>(map: Map<number, T>, id: number, value: T, key: string): voi
 const twice = (key: string): EnsembleConfigError =>
   new EnsembleConfigError(`${quoted(key)} is there twice: remove one of the lines`);
 
-const parseGroup = (key: string, value: string): number[] => value.split(':').map((digits) => idOf(digits.trim(), key));
+const parseGroup = (key: string, value: string): number[] =>
+  splitList(value, ':').map((digits) => idOf(digits.trim(), key));
 
 function idOf(digits: string, key: string): number {
-  const id = /^\d{1,16}$/.test(digits) ? Number(digits) : NaN;
+  const id = /^\+?\d{1,16}$/.test(digits) ? Number(digits) : NaN;
   if (!Number.isSafeInteger(id)) {
     throw new EnsembleConfigError(`${quoted(key)}: write a whole number from 0 up instead of ${quoted(digits)}`);
   }
@@ -131,8 +132,11 @@ function checkGroups({ members, groups, weights }: Parts): void {
       if (before !== undefined) {
         throw new EnsembleConfigError(`server ${sid} is in group.${before} and in group.${group}: remove it from one`);
       }
-      if (members.get(sid)?.role !== 'participant') {
-        throw new EnsembleConfigError(`group.${group}: remove ${sid}, which is not a participant of this ensemble`);
+      // ZooKeeper cannot read such a group either.
+      if (members.get(sid)?.role !== 'participant' && !weights.has(sid)) {
+        throw new EnsembleConfigError(
+          `group.${group}: remove ${sid}, which is not a participant, or add weight.${sid}=0`,
+        );
       }
       groupOf.set(sid, group);
     }
@@ -141,8 +145,5 @@ function checkGroups({ members, groups, weights }: Parts): void {
     if (role === 'participant' && !groupOf.has(sid)) {
       throw new EnsembleConfigError(`server ${sid} is in no group: once there are groups or weights, add it to one`);
     }
-  }
-  for (const sid of weights.keys()) {
-    if (!members.has(sid)) throw new EnsembleConfigError(`weight.${sid}: there is no server.${sid}, remove the line`);
   }
 }

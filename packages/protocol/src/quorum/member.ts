@@ -32,11 +32,11 @@ const allInterfaces = '0.0.0.0';
 
 /** Reads the value of `server.<sid>`. Throws EnsembleConfigError. */
 export function parseMember(sid: number, value: string): Member {
-  const [servers, clientText, ...more] = value.split(';');
+  const [servers, clientText, ...more] = splitList(value, ';');
   if (more.length > 0) {
     throw new EnsembleConfigError(`server.${sid}: remove what follows the second semicolon; expected ${memberForm}`);
   }
-  const parts = servers.split('|').map((part) => parseAddress(sid, part.trim()));
+  const parts = splitList(servers, '|').map((part) => parseAddress(sid, part.trim()));
   const roles = new Set(parts.flatMap(({ role }) => role ?? []));
   if (roles.size > 1) throw new EnsembleConfigError(`server.${sid}: give all addresses the same role`);
   const [role = 'participant'] = roles;
@@ -56,8 +56,26 @@ export function formatMember({ addresses, role, client }: Member): string {
 /** By code units, so that every server sorts alike whatever its language. */
 const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
 
+/** Java's split: separators at the end do not count. */
+export function splitList(text: string, separator: string): string[] {
+  const items = text.split(separator);
+  while (items.length > 1 && items.at(-1)!.trim() === '') items.pop();
+  return items;
+}
+
+const withoutPlus = (text: string): string => text.replace(/^\+(?=\d)/, '');
+
+/** In Java an empty host is the loopback address. */
+const piecesOf = (part: string): string[] | undefined =>
+  splitAtColons(
+    splitList(part, ':')
+      .map(withoutPlus)
+      .join(':')
+      .replace(/^:(?!:)/, 'localhost:'),
+  );
+
 function parseAddress(sid: number, part: string): { address: MemberAddress; role: MemberRole | undefined } {
-  const pieces = splitAtColons(part);
+  const pieces = piecesOf(part);
   if (pieces === undefined) {
     throw new EnsembleConfigError(
       `server.${sid}: ${quoted(part)} has no valid host in front; expected ${memberForm}, an IPv6 address in brackets`,
@@ -74,7 +92,7 @@ function parseAddress(sid: number, part: string): { address: MemberAddress; role
   if (quorumPort === electionPort) {
     throw new EnsembleConfigError(`server.${sid}: give the quorum and the election port different numbers`);
   }
-  const role = roleText?.toLowerCase();
+  const role = roleText?.trim().toLowerCase();
   if (role !== undefined && role !== 'participant' && role !== 'observer') {
     throw new EnsembleConfigError(`server.${sid}: write participant or observer instead of ${quoted(roleText)}`);
   }
@@ -82,9 +100,9 @@ function parseAddress(sid: number, part: string): { address: MemberAddress; role
 }
 
 function parseClient(sid: number, clientText: string): HostPort {
-  const only = portOf(clientText);
+  const only = portOf(withoutPlus(splitList(clientText, ':').join(':')));
   if (only !== undefined) return { host: allInterfaces, port: only };
-  const [host = '', portText, ...more] = splitAtColons(clientText) ?? [];
+  const [host = '', portText, ...more] = piecesOf(clientText) ?? [];
   const port = portOf(portText);
   if (port === undefined || more.length > 0) {
     throw new EnsembleConfigError(

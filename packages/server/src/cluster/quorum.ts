@@ -31,7 +31,8 @@ export function isQuorum(config: EnsembleConfig, has: ReadonlySet<number>): bool
     const voters = votersOf(config);
     return 2 * voters.filter((sid) => has.has(sid)).length > voters.length;
   }
-  const weightOf = (sid: number): number => config.weights?.get(sid) ?? 1;
+  const weightOf = (sid: number): number =>
+    config.members.get(sid)?.role === 'participant' ? (config.weights?.get(sid) ?? 1) : 0;
   const sum = (sids: readonly number[]): number => sids.reduce((total, sid) => total + weightOf(sid), 0);
   const counting = [...config.groups.values()].filter((sids) => sum(sids) > 0);
   const won = counting.filter((sids) => 2 * sum(sids.filter((sid) => has.has(sid))) > sum(sids));

@@ -40,7 +40,7 @@ const serverIdMax = Number.MAX_SAFE_INTEGER;
 const serverIdMaxWithTtl = 254;
 
 function serverIdOf(text: string): number | undefined {
-  const id = /^\d{1,16}$/.test(text) ? Number(text) : NaN;
+  const id = /^\+?\d{1,16}$/.test(text) ? Number(text) : NaN;
   return id <= serverIdMax ? id : undefined;
 }
 
@@ -109,8 +109,16 @@ export function placeOf(
     draft.notices.push(
       `server.N: ${voters} participants survive no more failures than ${voters - 1}; an odd number is better`,
     );
+  warnOfUnusedWeights(draft, members.config);
   warnOfTwins(draft, members.config);
   return { sid: myId, config: members.config, nextConfig: members.next, dynamicFile };
+}
+
+/** ZooKeeper adds them to the total of the group. Each of its quorums is then one here too, so a mixed ensemble is safe. */
+function warnOfUnusedWeights({ ignored }: Draft, { members, weights }: EnsembleConfig): void {
+  for (const [sid, weight] of weights ?? [])
+    if (weight > 0 && members.get(sid)?.role !== 'participant')
+      ignored.push({ key: `weight.${sid}`, reason: `server ${sid} is not a participant` });
 }
 
 /** Session ids begin with the last byte of the server id, so two such servers may give out the same one. */
