@@ -43,7 +43,7 @@ export async function readRules({ client, call }: Task): Promise<{ document: Acc
     ]);
     if (acl.at(0)?.scheme !== seal[0].scheme)
       throw new Error(`${accessPath} was not written through Corral and has no effect; remove it with corral rm`);
-    const { enabled, roles } = parseAccess(data);
+    const { enabled, roles } = parseAccess(data, 'stored');
     return { document: { enabled, roles }, version: stat.version };
   } catch (error) {
     return ZkError.is(error, 'NoNode') ? { document: noRules } : explained(error);

@@ -203,7 +203,10 @@ describe('the node of the rules', () => {
   test.each([
     { acl: open, code: 0 },
     { acl: accessSeal, code: NoAuth },
-  ])('counts only with its seal, and then closes the tree if it cannot be read', ({ acl, code }) => {
+    { acl: accessSeal, code: 0, later: { format: 1, 'x-note': 'optional' } },
+    { acl: accessSeal, code: NoAuth, later: { format: 2 } },
+    { acl: accessSeal, code: NoAuth, later: { deny: [] } },
+  ])('counts only with its seal, and then closes the tree if it cannot be read', ({ acl, code, later }) => {
     const { world, as, root } = server();
     const client = as('bob');
     const header = { clientId: root.session, cxid: 0, zxid: world.tree.lastZxid, time: 0 };
@@ -211,7 +214,7 @@ describe('the node of the rules', () => {
       kind: 'create',
       code: 1,
       path: accessPath,
-      data: null,
+      data: later ? bytesOf(documentOf({}, { enabled: false, ...later })) : null,
       acl,
       ephemeral: false,
       parentCversion: -1,
@@ -229,6 +232,9 @@ describe('a document', () => {
     ['[]', 'must be an object'],
     ['{"roles":{}}', '"enabled" must be'],
     [documentOf({}, { deny: [] }), 'unknown key "deny"'],
+    [documentOf({}, { 'x-note': '' }), 'unknown key "x-note"'],
+    [documentOf({}, { format: 1 }), 'remove "format"'],
+    [documentOf({}, { format: 2, deny: [] }), 'format 2; this release reads format 1'],
     ['{"enabled":true,"roles":{"__proto__":{}}}', 'no role name'],
     [roleWith(['digest:bob']), 'digest:user:hash'],
     [roleWith(['digest:*']), 'digest:user:hash'],

@@ -35,12 +35,20 @@ export class AccessError extends Error {}
 /** Whether a member stands for more than one name. */
 export const isPattern = (member: string): boolean => member.startsWith('ip:') || member.endsWith('*');
 
-/** Throws AccessError, which says what is wrong. */
-export function parseAccess(data: Uint8Array): AccessDocument {
+/**
+ * Throws AccessError, which says what is wrong. A stored document may come from a later release, with `format` and
+ * optional `x-` keys. A new one must have neither: a member of release 8e65f7d would deny all access.
+ */
+export function parseAccess(data: Uint8Array, origin: 'new' | 'stored' = 'new'): AccessDocument {
   const { bytesMax, patternsMax } = accessLimits;
   demand(data.length <= bytesMax, `the rules take ${data.length} bytes; the limit is ${bytesMax}`);
-  const { enabled, roles, allowLockOut = false, ...unknown } = objectOf(jsonOf(data), 'the document');
-  refuseKeys(unknown);
+  const { enabled, roles, allowLockOut = false, format, ...unknown } = objectOf(jsonOf(data), 'the document');
+  if (format !== undefined) {
+    demand(typeof format === 'number', '"format" must be a number');
+    demand(format === 1, `the rules have format ${format}; this release reads format 1`);
+    demand(origin === 'stored', 'remove "format": 1 is the default, and older members cannot read the key');
+  }
+  refuseKeys(Object.keys(unknown).filter((key) => origin === 'new' || !key.startsWith('x-')));
   demand(typeof enabled === 'boolean', '"enabled" must be true or false');
   demand(typeof allowLockOut === 'boolean', '"allowLockOut" must be true or false');
   const entries = Object.entries(objectOf(roles, '"roles"')).map(([name, role]) => [name, roleOf(name, role)] as const);
@@ -55,7 +63,7 @@ function roleOf(name: string, role: unknown): AccessRole {
     `"${name}" is no role name: use up to 64 letters, digits, "_", "." or "-"`,
   );
   const { members, rules, ...unknown } = objectOf(role, `role ${name}`);
-  refuseKeys(unknown);
+  refuseKeys(Object.keys(unknown));
   demand(Array.isArray(members), `role ${name} needs a list "members"`);
   for (const [path, letters] of Object.entries(objectOf(rules, `"rules" of role ${name}`))) {
     demand(isValidPath(path), `"${path}" is not a valid path`);
@@ -96,8 +104,7 @@ function objectOf(value: unknown, what: string): Record<string, unknown> {
 }
 
 /** A misspelt key must not pass for a rule. */
-function refuseKeys(unknown: object): void {
-  const keys = Object.keys(unknown);
+function refuseKeys(keys: readonly string[]): void {
   demand(keys.length === 0, `unknown key "${keys[0]}"`);
 }
 

@@ -42,6 +42,6 @@ export class AccessKeeper implements TreeObserver {
     this.#node = node;
     // A document that this version cannot read must not open the tree.
     const closed = (): AccessRules => new AccessRules({ enabled: true, roles: {} });
-    this.rules = isSealed ? (AccessRules.from(this.#tree.data(node)) ?? closed()) : undefined;
+    this.rules = isSealed ? (AccessRules.from(this.#tree.data(node), 'stored') ?? closed()) : undefined;
   }
 }

@@ -38,9 +38,9 @@ export class AccessRules {
   readonly #callers = new WeakMap<readonly Identity[], Caller>();
 
   /** Returns undefined when the data is no valid document. */
-  static from(data: Uint8Array | null): AccessRules | undefined {
+  static from(data: Uint8Array | null, origin?: 'stored'): AccessRules | undefined {
     try {
-      return data === null ? undefined : new AccessRules(parseAccess(data));
+      return data === null ? undefined : new AccessRules(parseAccess(data, origin));
     } catch (error) {
       if (!(error instanceof AccessError)) throw error;
       return undefined;

@@ -15,7 +15,10 @@ export function restoreRoster(files: Files, dir: string, newKey = ''): { roster:
   const found = files.list(dir).includes(rosterFile)
     ? parseRoster(files.read(path, 0, Math.min(rosterBytesMax, files.size(path))))
     : emptyRoster;
-  const notes = found === undefined ? [`${path} is damaged: sessions expire unless another member has their key`] : [];
+  const notes =
+    found === undefined
+      ? [`${path} is damaged or not of format 1: sessions expire unless another member has their key`]
+      : [];
   let roster = found ?? emptyRoster;
   if (roster.key === '' && newKey !== '') {
     roster = { key: newKey, corral: [] };

@@ -1,5 +1,6 @@
 // A roster as Corral's members store and exchange it: the key in hexadecimal, the ids of the servers and a checksum,
-// separated by blanks.
+// separated by blanks. A later release may put `name=value` fields before the checksum. They are ignored, except that
+// `format` must be 1. None is written yet, because release 8e65f7d rejects them.
 
 import { crc32 } from '../checksums/crc32.ts';
 import { decodeText, encodeText } from '../jute/text.ts';
@@ -20,11 +21,14 @@ export function formatRoster({ key, corral }: RosterRecord): string {
   return `${text} ${crc32(encodeText(text))}`;
 }
 
-/** Returns undefined when the bytes are no roster. */
+/** Returns undefined when the bytes are not a roster of format 1. */
 export function parseRoster(bytes: Uint8Array): RosterRecord | undefined {
   if (bytes.length > rosterBytesMax) return undefined;
   const text = decodeText(bytes, 0, bytes.length);
-  const [key, ...numbers] = text.split(' ');
-  const record = { key, corral: numbers.slice(0, -1).map(Number) };
-  return /^([0-9a-f]{64})?$/.test(key) && formatRoster(record) === text ? record : undefined;
+  const match = /^(([0-9a-f]{64}|)((?: -?\d+)*)((?: [a-z]\w*=\S*)*)) (-?\d+)$/.exec(text);
+  if (match === null) return undefined;
+  const [, body, key, ids, fields, checksum] = match;
+  if (checksum !== String(crc32(encodeText(body))) || / format=(?!1( |$))/.test(fields)) return undefined;
+  const corral = ids.split(' ').slice(1).map(Number);
+  return corral.join(' ') === ids.slice(1) ? { key, corral } : undefined;
 }

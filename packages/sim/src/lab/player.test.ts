@@ -202,6 +202,13 @@ describe('a hostile scenario', () => {
     expect(player.view()).toEqual(before);
   });
 
+  test('of a later format is refused with both numbers', () => {
+    const open = (format: number): unknown =>
+      new Player().load(scenarioIn(`#x=y&scenario=format+${format};boot+A+B+C`)!);
+    expect(open(1)).toBeUndefined();
+    expect(() => open(2)).toThrow('format 2; this release reads format 1');
+  });
+
   test('in a damaged link is named', () => {
     expect(() => scenarioIn('#scenario=boot+A%2')).toThrow(/the link is damaged/);
     expect(scenarioIn('my.scenario')).toBeUndefined();

@@ -59,8 +59,16 @@ export function statementsOf(line: string, number: number): Statement[] {
   return code
     .split(';')
     .map((text) => text.trim().replace(/\s+/g, ' '))
-    .filter((text) => text !== '')
+    .filter((text) => text !== '' && !isFormat(text, number))
     .map((text) => ({ kind: 'statement', line: number, text }));
+}
+
+/** `format 1` is the default. Links omit it, because older releases do not know the statement. */
+function isFormat(text: string, line: number): boolean {
+  const format = /^format (\d{1,9})$/.exec(text)?.[1];
+  if (format !== undefined && format !== '1')
+    throw new ScenarioError(line, `the scenario has format ${format}; this release reads format 1`);
+  return format !== undefined;
 }
 
 interface Reader {
