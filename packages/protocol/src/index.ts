@@ -38,6 +38,7 @@ export {
   sequenceSuffix,
   systemPaths,
 } from './paths.ts';
+export { readExpectedCzxid, writeExpectedCzxid } from './expected-czxid.ts';
 export { parseTraceparent, traceContext } from './trace-context.ts';
 export type { SpanIds } from './trace-context.ts';
 export { PathSet } from './path-set.ts';
@@ -108,6 +109,7 @@ export {
   writeNotification,
 } from './quorum/notification.ts';
 export type { Ballot, ElectionState, InitialMessage, Notification } from './quorum/notification.ts';
+export { formatHostPort } from './quorum/host-port.ts';
 export type { HostPort } from './quorum/host-port.ts';
 export { EnsembleConfigError, formatMember, parseMember } from './quorum/member.ts';
 export type { Member, MemberAddress, MemberRole } from './quorum/member.ts';

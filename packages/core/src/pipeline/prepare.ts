@@ -12,13 +12,14 @@ import {
   sequenceSuffix,
   systemPaths,
 } from '@corral/protocol';
-import { createModes, isOpenAcl, isValidPath, openAcl, readAcls } from '@corral/protocol';
+import { createModes, isOpenAcl, isValidPath, openAcl, readAcls, readExpectedCzxid } from '@corral/protocol';
 import type { Acl, JuteReader, SessionId } from '@corral/protocol';
 import type { CreateTxn, SingleTxn } from '../log/txn.ts';
 import { storedOwner } from '../tree/owner.ts';
 import type { Room } from '../acl/permissions.ts';
 import type { Identity } from '../acl/schemes.ts';
 import type { Context } from './context.ts';
+import type { PendingNode } from './outstanding.ts';
 import { costs } from './work.ts';
 import { accessPath, accessSeal } from '../access/document.ts';
 
@@ -182,6 +183,12 @@ function fixedAcl(ctx: Context, by: Requester, acl: readonly Acl[] | null): read
   return errorCodes.BadArguments;
 }
 
+/** Whether the request ends with an expected czxid that is not the node's. */
+function hasOtherCzxid(ctx: Context, node: PendingNode, body: JuteReader): boolean {
+  const expected = readExpectedCzxid(body);
+  return expected !== undefined && expected !== (node.createdBy?.zxid ?? ctx.tree.czxid(node.index));
+}
+
 function prepareDelete(ctx: Context, by: Requester, body: JuteReader): Prepared {
   const path = body.text();
   const version = body.int();
@@ -194,6 +201,7 @@ function prepareDelete(ctx: Context, by: Requester, body: JuteReader): Prepared 
   if (!ctx.permissions.allows(parent.acl, perms.delete, by.identities)) return errorCodes.NoAuth;
   const node = ctx.outstanding.get(path);
   if (node === undefined) return errorCodes.NoNode;
+  if (hasOtherCzxid(ctx, node, body)) return errorCodes.BadVersion;
   if (version !== -1 && version !== node.version) return errorCodes.BadVersion;
   if (node.children > 0) return errorCodes.NotEmpty;
   ctx.outstanding.setChildren(parentName, parent, parent.children - 1, parent.cversion);
@@ -228,6 +236,7 @@ function prepareSetData(ctx: Context, by: Requester, body: JuteReader): Prepared
   const refused =
     path === accessPath ? rulesRefusal(ctx, by, data, false) : quotaRefusal(ctx, path, 0, dataLength - node.dataLength);
   if (refused !== 0) return refused;
+  if (hasOtherCzxid(ctx, node, body)) return errorCodes.BadVersion;
   if (version !== -1 && version !== node.version) return errorCodes.BadVersion;
   const next = (node.version + 1) | 0;
   const kept = ctx.arena.copy(data);
@@ -247,6 +256,7 @@ function prepareSetAcl(ctx: Context, by: Requester, body: JuteReader): Prepared 
   const node = ctx.outstanding.get(path);
   if (node === undefined) return errorCodes.NoNode;
   if (!ctx.permissions.allows(node.acl, perms.admin, by.identities)) return errorCodes.NoAuth;
+  if (hasOtherCzxid(ctx, node, body)) return errorCodes.BadVersion;
   if (version !== -1 && version !== node.aversion) return errorCodes.BadVersion;
   const next = (node.aversion + 1) | 0;
   ctx.outstanding.setAcl(path, node, next, acl);

@@ -32,3 +32,6 @@ export function portOf(digits: string | undefined, least = 1): number | undefine
 
 /** The host as it stands in front of a colon. */
 export const bracketed = (host: string): string => (host.includes(':') ? `[${host}]` : host);
+
+/** `host:port`, with an IPv6 address in brackets. */
+export const formatHostPort = ({ host, port }: HostPort): string => `${bracketed(host)}:${port}`;

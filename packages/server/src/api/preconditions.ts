@@ -11,6 +11,7 @@ export type VersionField = 'version' | 'aversion';
 
 const anyVersion = -1;
 const farVersion = 2 ** 30;
+const attemptsMax = 10;
 
 const tagOf = (stat: Stat, field: VersionField): string => `${stat[field]}-${stat.czxid}`;
 
@@ -44,30 +45,58 @@ export function checkRead(
   if (ifNoneMatch === '*' || ifNoneMatch.includes(tagOf(stat, field))) void call.reply.code(304);
 }
 
+/** The leader compares both with the node as part of the write. An Apache leader compares only the version. */
+interface Expected {
+  readonly version: number;
+  /** Present if the preconditions held for the node as this server had it. */
+  readonly czxid?: number;
+}
+
+/** Runs a write under its preconditions. */
+export async function writeIf<T>(
+  call: Call,
+  conditions: Preconditions,
+  path: string,
+  field: VersionField,
+  write: (expected: Expected) => Promise<T>,
+): Promise<T> {
+  let expected = await expectedOf(call, conditions, path, field);
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await write(expected);
+    } catch (error) {
+      const isConflict = error instanceof ProblemError && error.problem.code === 'BadVersion';
+      if (!isConflict || expected.czxid === undefined || attempt === attemptsMax) throw error;
+      // Another write came first. A list of tags, or If-None-Match, may hold for the new state too.
+      expected = await expectedOf(call, conditions, path, field);
+      if (expected.czxid === undefined) throw error;
+    }
+  }
+}
+
 /**
- * The expected version for a write. If a precondition fails, it is one that the node cannot have: the pipeline then
- * reports NoAuth or NoNode before BadVersion, and audits the attempt.
- *
- * The protocol cannot compare czxid, so a delete and create between this check and the write goes unnoticed.
+ * If a precondition fails, the version is one that the node cannot have: the pipeline then reports NoAuth or NoNode
+ * before BadVersion, and audits the attempt.
  */
-export async function expectedVersion(
+async function expectedOf(
   call: Call,
   { ifMatch = '*', ifNoneMatch }: Preconditions,
   path: string,
   field: VersionField,
-): Promise<number> {
+): Promise<Expected> {
   if (ifNoneMatch === undefined) {
-    if (ifMatch === '*') return anyVersion;
+    if (ifMatch === '*') return { version: anyVersion };
     const version = ifMatch.length === 1 ? versionIn(ifMatch[0]) : undefined;
-    if (version !== undefined) return version;
+    if (version !== undefined) return { version };
   }
   // A follower may lag behind the server that issued the tag.
   await call.session.call('sync', { path: '/' });
   // Not by exists, which needs the read permission.
   const reader = new TreeReader(call);
   const node = reader.tree.find(path);
-  if (node < 0) return -farVersion;
+  if (node < 0) return { version: -farVersion };
   const stat = reader.stat(node);
-  if (matches(ifMatch, stat, field) && !matches(ifNoneMatch ?? [], stat, field)) return stat[field];
-  return stat[field] < 0 ? farVersion : -farVersion;
+  if (matches(ifMatch, stat, field) && !matches(ifNoneMatch ?? [], stat, field))
+    return { version: stat[field], czxid: reader.tree.czxid(node) };
+  return { version: stat[field] < 0 ? farVersion : -farVersion };
 }

@@ -1,5 +1,6 @@
 // If-Match and If-None-Match on every route that has an ETag.
 
+import { connect } from '@corral/client';
 import { afterAll, describe, expect, it } from 'vitest';
 import { apiServer } from './http.ts';
 
@@ -46,4 +47,24 @@ it('a precondition needs no read permission, and does not hide other errors', as
   const racing = await Promise.all([1, 2, 3].map(() => put('/write-only', tag)));
   expect(racing.sort((a, b) => a - b)).toEqual([200, 412, 412]);
   expect([await put('/read-only', tag), await put('/missing', tag)]).toEqual([403, 404]);
+});
+
+it('If-Match never writes to a node that replaces the tagged one at the same time', async () => {
+  await using other = await connect(`127.0.0.1:${server.server.port}`);
+  for (let round = 0; round < 30; round++) {
+    const path = `/replaced${round}`;
+    const tagged = http.with({ 'if-match': `"${await create(path)}"` });
+    await Promise.all([
+      tagged.send('PUT /node', { query: { path }, body: { data: 'stale' } }),
+      other.multi().delete(path).create(path, '').commit(),
+    ]);
+    expect(await other.exists(path)).toMatchObject({ version: 0 });
+  }
+});
+
+it('a concurrent write does not fail a precondition that still holds', async () => {
+  await create('/busy');
+  const put = () =>
+    http.with({ 'if-none-match': '"x"' }).send('PUT /node', { query: { path: '/busy' }, body: { data: '' } });
+  expect(await Promise.all([put(), put(), put()])).toMatchObject([{ status: 200 }, { status: 200 }, { status: 200 }]);
 });

@@ -6,7 +6,7 @@ import { createModes, errorCodes, formatZxid, opcodes, openAcl, ops, pathProblem
 import type { JuteReader, JuteWriter, OpRequest, OpRow, Stat } from '@corral/protocol';
 import type { Call, Handlers } from '../call.ts';
 import { bytesPerValue, pauseIfLarge } from '../large.ts';
-import { checkRead, expectedVersion, setTag } from '../preconditions.ts';
+import { checkRead, setTag, writeIf } from '../preconditions.ts';
 import type { VersionField } from '../preconditions.ts';
 import { problemOfCode } from '../session/session.ts';
 import { TreeReader } from '../tree/reader.ts';
@@ -24,13 +24,16 @@ export const dataHandlers = {
     return written(call, response.path!, response.stat, zxid);
   },
   'PUT /node': async ({ query: { path }, body, ...conditions }, call) => {
-    const request = { path, data: bytesOf(body), version: await expectedVersion(call, conditions, path, 'version') };
-    const { response, zxid } = await call.session.call('setData', request).catch(withCurrent(call));
+    const data = bytesOf(body);
+    const { response, zxid } = await writeIf(call, conditions, path, 'version', ({ version, czxid }) =>
+      call.session.call('setData', { path, data, version }, czxid),
+    ).catch(withCurrent(call));
     return written(call, path, response.stat, zxid);
   },
   'DELETE /node': async ({ query: { path }, ...conditions }, call) => {
-    const version = await expectedVersion(call, conditions, path, 'version');
-    const { zxid } = await call.session.call('delete', { path, version }).catch(withCurrent(call));
+    const { zxid } = await writeIf(call, conditions, path, 'version', ({ version, czxid }) =>
+      call.session.call('delete', { path, version }, czxid),
+    ).catch(withCurrent(call));
     return { path, zxid: formatZxid(zxid) };
   },
   'GET /acl': async ({ query, ...conditions }, call) => {
@@ -39,8 +42,10 @@ export const dataHandlers = {
     return acl;
   },
   'PUT /acl': async ({ query: { path }, body, ...conditions }, call) => {
-    const request = { path, acl: aclOf(body.acl), version: await expectedVersion(call, conditions, path, 'aversion') };
-    const { response, zxid } = await call.session.call('setACL', request).catch(withCurrent(call, 'currentAcl'));
+    const acl = aclOf(body.acl);
+    const { response, zxid } = await writeIf(call, conditions, path, 'aversion', ({ version, czxid }) =>
+      call.session.call('setACL', { path, acl, version }, czxid),
+    ).catch(withCurrent(call, 'currentAcl'));
     return written(call, path, response.stat, zxid, 'aversion');
   },
   'POST /multi': ({ body }, call) => multi(call, body.ops).catch(withCurrent(call)),

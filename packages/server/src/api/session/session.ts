@@ -4,7 +4,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ProblemError } from '@corral/api';
 import type { ClientOrigin } from '@corral/core';
-import { errorName, limits, opcodes, ops, records, xids } from '@corral/protocol';
+import { errorName, limits, opcodes, ops, records, writeExpectedCzxid, xids } from '@corral/protocol';
 import type { JuteReader, JuteWriter, OpName, OpRequest, OpResponse, OpRow } from '@corral/protocol';
 import type { ServerFacts } from '../../admin/facts.ts';
 import { pauseIfLarge } from '../large.ts';
@@ -84,14 +84,15 @@ export class Session {
     return this.#connecting === undefined && (this.#connection?.inFlight ?? 0) === 0 && !this.changes.isHeld;
   }
 
-  /** One operation. Rejects with a ProblemError, which has the code of the reply if there was one. */
-  async call<N extends OpName>(name: N, request: OpRequest<N>): Promise<Reply<OpResponse<N>>> {
+  /** One operation. Rejects with a ProblemError, which has the code of the reply if there was one. `czxid`: that which the node must have. */
+  async call<N extends OpName>(name: N, request: OpRequest<N>, czxid?: number): Promise<Reply<OpResponse<N>>> {
     const row = ops[name] as OpRow<unknown, OpResponse<N>>;
     const { path, data } = request as { path?: string; data?: Uint8Array | null };
     const write = (to: JuteWriter): void => {
       // Otherwise the field behind the data would double the buffer, and copy it.
       to.reserve((data?.length ?? 0) + (path?.length ?? 0) + otherFieldsBytes);
       row.request.write(to, request);
+      if (czxid !== undefined) writeExpectedCzxid(to, czxid);
     };
     await pauseIfLarge(data?.length ?? 0);
     const send = (): Promise<Reply<JuteReader>> => this.send(row.code, write, { path });
