@@ -95,7 +95,16 @@ export { superIdentity } from './acl/schemes.ts';
 export type { Identity } from './acl/schemes.ts';
 export { Throttle } from './throttle.ts';
 export type { Budgets, HandshakeLimits } from './throttle.ts';
-export type { AnsweredRead, AppliedWrite, AuditEvent, Caller, Closer, Probe, SessionProbe } from './probe.ts';
+export type {
+  AnsweredRead,
+  AppliedWrite,
+  AuditEvent,
+  ClientRefusal,
+  Caller,
+  Closer,
+  Probe,
+  SessionProbe,
+} from './probe.ts';
 export { originOf, stamped } from './effects.ts';
 export type { ReplicaStats, Spread } from './stats.ts';
 export { shownIdentity } from './pipeline/audit.ts';

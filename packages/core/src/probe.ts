@@ -68,6 +68,24 @@ export interface AppliedWrite {
 /** `client`: the other end closed the connection. `election`: the role of this server ended. `server`: any other reason. */
 export type Closer = 'client' | 'election' | 'server';
 
+/** Why a client was disconnected. Throttles and failed authentication are reported as notes. */
+export type ClientRefusal =
+  | 'noLeader'
+  | 'leaderServes'
+  | 'readOnly'
+  | 'readOnlySession'
+  | 'laterZxid'
+  | 'sessionPassword'
+  | 'sessionExpired'
+  | 'sessionNotCreated'
+  | 'authRequired'
+  | 'handshakeTimeout'
+  | 'malformed'
+  | 'unimplemented'
+  | 'memory';
+
+export type RefusalFacts = Readonly<Record<string, string | number>>;
+
 /** The life of sessions as one server sees it. `connection` is the host's number; `now` is on the host's monotonic clock. */
 export interface SessionProbe {
   /** The transaction that creates a session is about to be applied. `wall`: the leader's time of it. */
@@ -111,6 +129,8 @@ export interface Probe {
   released?(reads: number): void;
   /** A client at this address announced a request of so many bytes, which is too long: its connection was closed. */
   tooLong?(address: string, bytes: number): void;
+  /** A client at this address is disconnected, and may not learn why. */
+  refused?(address: string, reason: ClientRefusal, facts?: RefusalFacts): void;
   /** A transaction was applied: by a leader for a client elsewhere, or by a learner; so long after it was prepared. */
   applied?(by: 'leader' | 'learner', ms: number, zxid: Zxid): void;
   /** A change of a node fired so many watches. `type`: of the event. */

@@ -5,7 +5,6 @@ import type { Probe, ReplicaStats } from '@corral/core';
 import { eventTypes, opNames, opcodes } from '@corral/protocol';
 import type { SummaryName } from './admin/metrics-table.ts';
 import type { Metrics } from './admin/metrics.ts';
-import type { Logger } from './log.ts';
 
 const firedNames = new Map<number, SummaryName>([
   [eventTypes.nodeCreated, 'node_created_watch_count'],
@@ -42,24 +41,6 @@ export function readRecorder(metrics: Metrics): (ms: number, count: number) => v
   return (ms, count) => {
     latency.record(ms, count);
     wait.record(ms, count);
-  };
-}
-
-const quietMs = 60_000;
-
-/** The client sees no more than the end of its connection, so the log says why: once a minute, for some try again for ever. */
-export function warnOfLongRequests(logger: Logger, bytesMax: number, now = Date.now): Probe {
-  let quietUntil = 0;
-  return {
-    tooLong(address, bytes) {
-      if (now() < quietUntil) return;
-      quietUntil = now() + quietMs;
-      const announced = bytes > 0 ? `a request of ${bytes} bytes` : 'no request of this protocol';
-      logger.warn(
-        { address },
-        `a client sent ${announced}, and its connection was closed: jute.maxbuffer allows ${bytesMax}`,
-      );
-    },
   };
 }
 

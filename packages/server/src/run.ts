@@ -1,6 +1,7 @@
 // `corral server`: reads the configuration, starts a server, says where it is, and stops it when asked to.
 
 import { isMainThread } from 'node:worker_threads';
+import { formatHostPort } from '@corral/protocol';
 import { ConfigError, loadConfig } from './config/load.ts';
 import type { LoadedConfig } from './config/load.ts';
 import { Logger } from './log.ts';
@@ -106,8 +107,12 @@ async function serve(server: CorralServer, loaded: LoadedConfig, logger: Logger,
 function announce(server: CorralServer, { config, configFile }: LoadedConfig, logger: Logger): void {
   const { port, securePort } = server;
   const where = {
-    ...(config.clientPort !== undefined && { clients: `${config.clientPortAddress ?? '0.0.0.0'}:${port}` }),
-    ...(securePort !== undefined && { tlsClients: `${config.secureClientPortAddress ?? '0.0.0.0'}:${securePort}` }),
+    ...(config.clientPort !== undefined && {
+      clients: formatHostPort({ host: config.clientPortAddress ?? '0.0.0.0', port }),
+    }),
+    ...(securePort !== undefined && {
+      tlsClients: formatHostPort({ host: config.secureClientPortAddress ?? '0.0.0.0', port: securePort }),
+    }),
     ...(config.threads > 0 && { threads: config.threads }),
   };
   const isServing = server.host.engine.isServing;

@@ -2,7 +2,7 @@
 // itself when it must not continue.
 
 import { run, secureStart } from '@corral/core';
-import { formatZxid } from '@corral/protocol';
+import { formatHostPort, formatZxid } from '@corral/protocol';
 import type { HostPort } from '@corral/protocol';
 import type { AdminServer } from './admin/http.ts';
 import type { Api } from './api/api.ts';
@@ -25,7 +25,7 @@ import { handshakeReporter } from './note-log.ts';
 import { AuditLog } from './security/audit-log.ts';
 import { Security } from './security/security.ts';
 import { SessionHistory } from './sessions/history.ts';
-import { requestProbe, warnOfLongRequests } from './replica-metrics.ts';
+import { requestProbe } from './replica-metrics.ts';
 import { replicaOptions } from './replica-options.ts';
 import { dataDirs, ensureDirs, keepId, keepMemberConfig, readState, restore } from './restore.ts';
 import { HostFacts } from './host-facts.ts';
@@ -35,6 +35,7 @@ import { NodeStorage } from './storage/node-storage.ts';
 import { promised } from './storage/task.ts';
 import { Telemetry } from './telemetry/telemetry.ts';
 import type { ClientThreads } from './threads/client-threads.ts';
+import { refusalProbe } from './refusal-log.ts';
 
 const drainMs = 10_000;
 /** In a configuration: every interface. */
@@ -142,7 +143,7 @@ export class CorralServer {
         ...requestProbe(metrics),
         ...telemetry.probe,
         ...(audit && { audited: audit.record }),
-        ...warnOfLongRequests(logger, options.frameBytesMax),
+        ...refusalProbe(logger, options.frameBytesMax),
         ...(place && memberProbe(metrics, options.serverId)),
       },
       stepped: (began) => {
@@ -206,7 +207,10 @@ export class CorralServer {
         { port: client.port },
         'the new configuration opens a port WITHOUT TLS: it does not name secureClientPort',
       );
-    this.#logger.info({ clients: `${host ?? anyAddress}:${this.port}` }, 'clients are served at another address');
+    this.#logger.info(
+      { clients: formatHostPort({ host: host ?? anyAddress, port: this.port }) },
+      'clients are served at another address',
+    );
   }
 
   /** Opens the admin and metrics ports, for which the HTTP library is loaded now. Rejects when one cannot be had. */

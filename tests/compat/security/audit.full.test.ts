@@ -17,17 +17,13 @@ async function auditOf(kind: string): Promise<string[]> {
   const [server] = (await startEnsemble([kind], { settings })).members;
   await work(server.connectString);
   await server.stop();
-  const lines = server.logText().match(/session=0x\w+\tuser=.*znode=.*/g) ?? [];
+  const lines = server.logText().match(/(session=0x\w+\t)?user=.*(znode=|=multiOperation|=serverStart).*/g) ?? [];
   return lines.map(comparable);
 }
 
-/** Apache lists users in no order, and names the user of its process for its own deletions. */
+/** Apache lists users in no order. */
 const comparable = (line: string): string =>
-  line
-    .replace(/^session=\w+/, '')
-    .replace(/user=([^\t]*)/, (_, users: string) =>
-      line.includes('\tip=') ? users.split(',').sort().join() : 'server',
-    );
+  line.replace(/^session=\w+/, '').replace(/user=([^\t]*)/, (_, users: string) => users.split(',').sort().join());
 
 async function work(address: string): Promise<void> {
   const zk = await connect(address, { auth: [{ scheme: 'digest', id: 'ann:secret' }] });
@@ -37,5 +33,6 @@ async function work(address: string): Promise<void> {
   await zk.setAcl('/a', 'open');
   await zk.multi().create('/m', '').set('/m', 'x').delete('/m').commit();
   await Promise.allSettled([zk.create('/a'), zk.set('/none', ''), zk.delete('/a')]);
+  await expect(zk.multi().delete('/none').commit()).rejects.toThrow();
   await zk.close();
 }

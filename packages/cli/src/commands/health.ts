@@ -10,6 +10,7 @@ import { report } from '../output.ts';
 import { parseDuration } from '../values.ts';
 import { examples, line } from '../verb.ts';
 import { globalsOf } from '../with-client.ts';
+import { shown } from '../host-port.ts';
 
 const pollMs = 200;
 
@@ -57,12 +58,13 @@ async function ask(config: Config, anyAnswerWillDo: boolean, timeoutMs: number):
     const answer = await askSrvr(config, timeoutMs);
     const mode = /^Mode: ([\w-]+)$/m.exec(answer)?.[1];
     if (mode !== undefined) return { mode };
-    if (!answer.includes('not currently serving')) return { problem: `${host}:${port}: another program answers there` };
+    if (!answer.includes('not currently serving'))
+      return { problem: `${shown({ host, port })}: another program answers there` };
     if (anyAnswerWillDo) return { mode: 'not serving' };
     return {
-      problem: `${host}:${port}: the server runs, but serves no clients; corral cluster status shows the members`,
+      problem: `${shown({ host, port })}: the server runs, but serves no clients; corral cluster status shows the members`,
     };
   } catch (error) {
-    return { problem: `${host}:${port}: ${reasonOf(error, timeoutMs)}` };
+    return { problem: `${shown({ host, port })}: ${reasonOf(error, timeoutMs)}` };
   }
 }

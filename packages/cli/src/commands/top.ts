@@ -15,6 +15,7 @@ import { parseCount, parseDuration } from '../values.ts';
 import { examples } from '../verb.ts';
 import { fieldsOf } from '../admin-client/words.ts';
 import { globalsOf } from '../with-client.ts';
+import { shown } from '../host-port.ts';
 
 interface TopFlags {
   readonly every: string;
@@ -77,7 +78,7 @@ const askMsMax = 2000;
 const down = { zxid: null, clients: null, received: null, sent: null, queued: null, latency: null, nodes: null };
 
 async function look(endpoint: Endpoint, timeout: number, samples: Map<string, Sample>): Promise<Row> {
-  const server = `${endpoint.host}:${endpoint.port}`;
+  const server = shown(endpoint);
   const text = await fourLetterWord('srvr', endpoint, Math.min(timeout, askMsMax)).catch(() => null);
   if (text === null) return { server, role: 'unreachable', ...down };
   const fields = fieldsOf(text);

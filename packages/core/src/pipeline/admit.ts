@@ -12,7 +12,7 @@ import type { Context } from './context.ts';
 import { refusesFrame, refusesRequest } from './limits.ts';
 import * as reads from './reads.ts';
 import type { ReadBehaviour, Request } from './reads.ts';
-import { replyHeader } from './reply.ts';
+import { refuseClient, replyHeader } from './reply.ts';
 import { Spares } from './spares.ts';
 import * as watchOps from './watch-ops.ts';
 import { bytesShift, costs } from './work.ts';
@@ -188,11 +188,11 @@ export class Admission {
     ctx.stats.packetsReceived++;
     try {
       if (connection.state === 'greeting') this.#next.greeting(connection, this.#body.reset(bytes, start, end));
-      else if (end - start < records.requestHeaderBytes) ctx.hangUp(connection);
+      else if (end - start < records.requestHeaderBytes) refuseClient(ctx, connection, 'malformed');
       else this.#dispatch(connection, bytes, start, end);
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
-      ctx.hangUp(connection); // what could be answered was; this is a handshake or an auth packet
+      refuseClient(ctx, connection, 'malformed'); // what could be answered was; this is a handshake or an auth packet
     }
   }
 
@@ -211,7 +211,7 @@ export class Admission {
     if (!isAdmitted(ctx, connection)) {
       ctx.audit?.record(connection, 'auth', errorCodes.SessionClosedRequireAuth);
       replyHeader(ctx, connection, xid, 0, errorCodes.SessionClosedRequireAuth);
-      return ctx.hangUp(connection);
+      return refuseClient(ctx, connection, 'authRequired', { schemes: ctx.options.requiredSchemes.join() });
     }
     if (connection.sendsContext && opcode === traceContext.opcode) return hearContext(ctx, connection, xid, body);
     if (refusesRequest(ctx, connection, opcode)) return this.#fail(connection, xid, errorCodes.ThrottledOp);
@@ -263,7 +263,7 @@ export class Admission {
   #answerError(connection: Connection, xid: number, code: number): void {
     const isFatal = code === errorCodes.Unimplemented;
     replyHeader(this.#ctx, connection, xid, isFatal ? -1 : this.#ctx.tree.lastZxid, code);
-    if (isFatal) this.#ctx.hangUp(connection);
+    if (isFatal) refuseClient(this.#ctx, connection, 'unimplemented');
   }
 
   #run(

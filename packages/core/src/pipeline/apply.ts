@@ -6,7 +6,7 @@ import type { JuteWriter } from '@corral/protocol';
 import type { SingleTxn, Txn, TxnHeader } from '../log/txn.ts';
 import type { Connection, Write } from './connection.ts';
 import type { Context } from './context.ts';
-import { beginReply, endReply, greet } from './reply.ts';
+import { beginReply, endReply, greet, refuseSession } from './reply.ts';
 
 type DecidedWrite = Omit<Write, 'kind' | 'touched' | 'digest' | 'bytes' | 'preparedAt'>;
 
@@ -32,6 +32,7 @@ export function applyAndReply(ctx: Context, write: DecidedWrite): void {
 /** Applies a transaction that no client of this learner waits for. */
 export function applyLearned(ctx: Context, header: TxnHeader, txn: Txn): void {
   ctx.host.probe?.applying?.(header);
+  if (txn.kind === 'closeSession') ctx.audit?.deletesEphemerals(header.clientId, header.zxid);
   ctx.state.apply(header, txn);
   ctx.host.probe?.learned?.(header, txn);
 }
@@ -48,7 +49,10 @@ function applyWrite(ctx: Context, write: DecidedWrite): void {
   ctx.host.probe?.replied?.(latency, header.clientId, write.xid);
   if (txn.kind === 'multi') return applyMulti(ctx, connection, write, txn.parts, latency);
   const node = ctx.state.apply(header, txn);
-  if (write.opcode === opcodes.createSession) return greet(ctx, connection, txn.kind === 'createSession');
+  if (write.opcode === opcodes.createSession)
+    return txn.kind === 'createSession'
+      ? greet(ctx, connection, true)
+      : refuseSession(ctx, connection, 'sessionNotCreated', header.clientId);
   const frame = beginReply(connection, write.xid, header.zxid, txn.kind === 'error' ? txn.code : 0);
   writeResult(ctx, connection, write.opcode, txn, node);
   endReply(ctx, connection, frame, latency);

@@ -117,7 +117,7 @@ export class Audit {
   decided(connection: Connection | undefined, opcode: number, { zxid, clientId }: TxnHeader, txn: Txn): void {
     if (connection !== undefined && opcode === opcodes.closeSession)
       this.record(connection, 'closeSession', txn.kind === 'error' ? txn.code : 0, { session: clientId });
-    if (txn.kind === 'closeSession') return this.#deletesEphemerals(clientId, zxid);
+    if (txn.kind === 'closeSession') return this.deletesEphemerals(clientId, zxid);
     if (txn.kind === 'createSession') return;
     if (opcode === opcodes.deleteContainer && txn.kind === 'delete')
       return this.#report({ operation: 'delete', path: txn.path, code: 0, zxid });
@@ -141,7 +141,8 @@ export class Audit {
     this.#asked.clear();
   }
 
-  #deletesEphemerals(session: SessionId, zxid: Zxid): void {
+  /** A session is about to end. As in ZooKeeper, every member records this. */
+  deletesEphemerals(session: SessionId, zxid: Zxid): void {
     const { tree } = this.#parts;
     const operation = 'ephemeralZNodeDeletionOnSessionCloseOrExpire';
     for (const node of tree.ephemeralsOf(session))

@@ -6,7 +6,7 @@ import { superIdentity } from '../acl/schemes.ts';
 import type { Identity } from '../acl/schemes.ts';
 import type { Connection } from './connection.ts';
 import type { Context } from './context.ts';
-import { beginReply, endReply, replyHeader } from './reply.ts';
+import { beginReply, endReply, refuseClient, replyHeader } from './reply.ts';
 import { costs } from './work.ts';
 
 /** Adds the identities a credential proves; one that proves nothing is refused and hung up on. Throws ProtocolError for an undecodable packet. */
@@ -54,7 +54,7 @@ const isWithinLimits = ({ identities, identityBytes }: Connection, added: readon
 export function saslStep(ctx: Context, connection: Connection, xid: number, body: JuteReader): void {
   const { token } = records.saslToken.read(body);
   const { sasl } = ctx.options;
-  if (token === null) return ctx.hangUp(connection);
+  if (token === null) return refuseClient(ctx, connection, 'malformed');
   // A null token tells the client to continue without SASL.
   if (sasl?.accept === undefined) return replyToken(ctx, connection, xid, 0, null);
   if (!ctx.throttle.admitsAttempt('sasl', connection.address, ctx.now)) {

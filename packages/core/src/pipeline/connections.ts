@@ -10,6 +10,7 @@ import { Connection } from './connection.ts';
 import type { Context } from './context.ts';
 import type { SessionOwners } from './session-owners.ts';
 import type { Ordering } from './ordering.ts';
+import { refuseClient } from './reply.ts';
 
 type Of<K extends Input['kind']> = Extract<Input, { kind: K }>;
 
@@ -60,7 +61,8 @@ export class Connections {
     const { ordering, admission } = this.#parts;
     const isClosed = ordering.kind === 'closed' && !this.#isHeld;
     if (isClosed) stats.closedWithoutLeader++;
-    if (isClosed || (ordering.kind === 'leading' && ordering.turnsClientsAway === true)) return this.hangUp(connection);
+    if (isClosed || (ordering.kind === 'leading' && ordering.turnsClientsAway === true))
+      return refuseClient(this.#ctx, connection, isClosed ? 'noLeader' : 'leaderServes');
     admission.receive(connection, bytes, start, end);
     this.#makeRoom();
   }
@@ -77,7 +79,7 @@ export class Connections {
   closed({ connection: id, wasCutOff = false }: Of<'closed'>): void {
     const connection = this.#byId.get(id);
     if (connection === undefined) return;
-    if (wasCutOff) this.#ctx.stats.cutOff++;
+    if (wasCutOff) this.#reportCutOff(connection);
     this.#forget(connection, wasCutOff ? 'server' : 'client');
     this.#byId.delete(id);
   }
@@ -210,7 +212,7 @@ export class Connections {
     for (const connection of this.#byId.values()) {
       if (connection.state !== 'greeting' || now - connection.openedAt < options.sessionlessTimeoutMs) continue;
       stats.sessionlessExpired++;
-      this.hangUp(connection);
+      refuseClient(this.#ctx, connection, 'handshakeTimeout', { timeoutMs: options.sessionlessTimeoutMs });
     }
   }
 
@@ -250,11 +252,17 @@ export class Connections {
   }
 
   #makeRoom(): void {
-    const { memory, stats } = this.#ctx;
-    for (let victim = memory.tooGreedy(); victim !== undefined; victim = memory.tooGreedy(), stats.cutOff++) {
+    const { memory } = this.#ctx;
+    for (let victim = memory.tooGreedy(); victim !== undefined; victim = memory.tooGreedy()) {
+      this.#reportCutOff(victim);
       this.#forget(victim, 'server');
       victim.link.cut();
     }
+  }
+
+  #reportCutOff({ address }: Connection): void {
+    this.#ctx.stats.cutOff++;
+    this.#ctx.host.probe?.refused?.(address, 'memory');
   }
 
   #forget(connection: Connection, by: Closer): void {

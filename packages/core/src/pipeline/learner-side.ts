@@ -17,7 +17,7 @@ import type { SessionOwners } from './session-owners.ts';
 import type { LeaderAccess, Ordering } from './ordering.ts';
 import { isClientsDeleteContainer } from './prepare.ts';
 import { multiOpcodes } from './prepare-multi.ts';
-import { greet } from './reply.ts';
+import { greet, refuseSession } from './reply.ts';
 
 interface Revalidation {
   /** Undefined when this server claims the session in order to end it. */
@@ -116,7 +116,7 @@ export class LearnerSide {
     const { connection, timeoutMs } = oldest;
     invariant(connection.isRevalidating && connection.session === undefined, 'a handshake is answered once');
     connection.isRevalidating = false;
-    if (!isValid) return greet(this.#ctx, connection, false);
+    if (!isValid) return refuseSession(this.#ctx, connection, 'sessionExpired', id);
     const before = this.#holders.get(id);
     if (before !== undefined) this.#ctx.hangUp(before);
     connection.session = this.#ctx.sessions.add(id, timeoutMs);

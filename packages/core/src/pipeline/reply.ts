@@ -1,7 +1,8 @@
 // Writing answers: header, body, length, and the statistics for `cons` and the metrics.
 
-import { limits, records, syncConnected, traceContext, xids } from '@corral/protocol';
-import type { Zxid } from '@corral/protocol';
+import { formatSessionId, limits, records, syncConnected, traceContext, xids } from '@corral/protocol';
+import type { SessionId, Zxid } from '@corral/protocol';
+import type { ClientRefusal, RefusalFacts } from '../probe.ts';
 import type { Connection } from './connection.ts';
 import type { Context } from './context.ts';
 import { bytesShift } from './work.ts';
@@ -75,4 +76,16 @@ export function greet(ctx: Context, connection: Connection, accepted: boolean): 
   ctx.markDirty(connection);
   if (isValid) ctx.host.probe?.sessions?.attached(connection.id, ctx.now);
   else ctx.hangUp(connection);
+}
+
+/** Answers a handshake with "session expired", and reports the real reason. */
+export function refuseSession(ctx: Context, connection: Connection, reason: ClientRefusal, id: SessionId): void {
+  ctx.host.probe?.refused?.(connection.address, reason, { session: formatSessionId(id) });
+  greet(ctx, connection, false);
+}
+
+/** Closes the connection after what is written, and reports the reason. */
+export function refuseClient(ctx: Context, connection: Connection, reason: ClientRefusal, facts?: RefusalFacts): void {
+  if (connection.state !== 'gone') ctx.host.probe?.refused?.(connection.address, reason, facts);
+  ctx.hangUp(connection);
 }

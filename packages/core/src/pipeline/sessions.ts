@@ -1,6 +1,6 @@
 // Sessions at the server of their client: a greeting begins one or moves it here; its client, time or the leader ends it.
 
-import { errorCodes, opcodes, records, traceContext } from '@corral/protocol';
+import { errorCodes, formatZxid, opcodes, records, traceContext } from '@corral/protocol';
 import type { JuteReader, SessionId } from '@corral/protocol';
 import { invariant } from '../invariant.ts';
 import type { Limit } from '../effects.ts';
@@ -14,7 +14,7 @@ import type { SessionOwners } from './session-owners.ts';
 import type { LearnerSide } from './learner-side.ts';
 import { LocalSessions, asksForEphemeral } from './local-sessions.ts';
 import type { Proposals } from './proposals.ts';
-import { greet } from './reply.ts';
+import { greet, refuseClient, refuseSession } from './reply.ts';
 
 /** The other parts of the pipeline, see pipeline.ts. */
 export interface SessionParts {
@@ -49,9 +49,9 @@ export class Sessions {
       ctx.host.probe?.traceContext !== undefined && body.remaining >= 4 && body.int() === traceContext.mark;
     connection.state = 'open';
     ctx.stats.connectionRequests++;
-    if (ctx.isReadOnly && !mayBeReadOnly) return ctx.hangUp(connection);
+    if (ctx.isReadOnly && !mayBeReadOnly) return refuseClient(ctx, connection, 'readOnly');
     // A client that has seen the future must not be served the past: it will find a server that is up to date.
-    if (request.lastZxidSeen > BigInt(ctx.tree.lastZxid)) return ctx.hangUp(connection);
+    if (request.lastZxidSeen > BigInt(ctx.tree.lastZxid)) return this.#refuseAhead(connection, request.lastZxidSeen);
     const scope = ctx.options.localSessionsEnabled === true ? 'local' : 'global';
     if (!ctx.throttle.admitsHandshake(request.sessionId === 0n ? scope : 'renewal', ctx.now))
       return this.#turnAway(connection, 'handshakes');
@@ -59,6 +59,11 @@ export class Sessions {
     const timeoutMs = Math.min(Math.max(request.timeOut, minSessionTimeoutMs), maxSessionTimeoutMs);
     if (request.sessionId === 0n) this.#open(connection, timeoutMs);
     else this.#reattach(connection, request.sessionId as SessionId, request.passwd, timeoutMs);
+  }
+
+  #refuseAhead(connection: Connection, seen: bigint): void {
+    const facts = { clientZxid: `0x${seen.toString(16)}`, serverZxid: formatZxid(this.#ctx.tree.lastZxid) };
+    refuseClient(this.#ctx, connection, 'laterZxid', facts);
   }
 
   /** The client gets no answer, so it keeps its session and tries again. */
@@ -85,7 +90,7 @@ export class Sessions {
     ctx.stats.revalidations++;
     const isLocal = ctx.locals.get(id) !== undefined;
     // Whether a session that others know is alive cannot be said without a leader.
-    if (ctx.isReadOnly && !isLocal) return ctx.hangUp(connection);
+    if (ctx.isReadOnly && !isLocal) return refuseClient(ctx, connection, 'readOnlySession');
     if (!ctx.throttle.admitsAttempt('session', connection.address, ctx.now))
       return this.#turnAway(connection, 'failures');
     // A stranger must not be able to cut the owner of a session off: nothing happens to its connection before this check.
@@ -93,13 +98,13 @@ export class Sessions {
     ctx.audit?.resuming(connection, id, isOwner);
     if (!isOwner) {
       ctx.throttle.attemptFailed('session', connection.address, ctx.now);
-      return greet(ctx, connection, false);
+      return refuseSession(ctx, connection, 'sessionPassword', id);
     }
     ctx.host.probe?.sessions?.resuming(id, ctx.now);
     if (learner.isLearning && !isLocal) return learner.revalidate(connection, id, timeoutMs);
     const table = isLocal ? ctx.locals : ctx.sessions;
     const session = table.get(id);
-    if (session === undefined || session.closing) return greet(ctx, connection, false);
+    if (session === undefined || session.closing) return refuseSession(ctx, connection, 'sessionExpired', id);
     const holder = holders.get(id);
     if (holder !== undefined && holder !== connection) ctx.hangUp(holder);
     table.add(id, timeoutMs);

@@ -1,7 +1,7 @@
 // A change of the members, computed before it is asked for: the configuration that would follow, and what that means for
 // the quorum. The leader computes the same for itself; this is what a person sees first.
 
-import { EnsembleConfigError, formatMember, parseEnsembleConfig, parseMember } from '@corral/protocol';
+import { EnsembleConfigError, formatHostPort, formatMember, parseEnsembleConfig, parseMember } from '@corral/protocol';
 import type { EnsembleConfig, Member } from '@corral/protocol';
 import type { Ask } from './ask.ts';
 import { observersOf, quorumFacts, votersOf } from './quorum.ts';
@@ -84,11 +84,13 @@ function refuseSharedAddresses({ members }: EnsembleConfig): void {
   const owners = new Map<string, number>();
   for (const { sid, addresses, client } of members.values()) {
     const hosts = addresses.flatMap(({ host, quorumPort, electionPort }) => [
-      `${host}:${quorumPort}`,
-      `${host}:${electionPort}`,
+      formatHostPort({ host, port: quorumPort }),
+      formatHostPort({ host, port: electionPort }),
     ]);
     const own =
-      client === undefined ? [] : [`${isAnyAddress(client.host) ? addresses[0].host : client.host}:${client.port}`];
+      client === undefined
+        ? []
+        : [formatHostPort(isAnyAddress(client.host) ? { ...client, host: addresses[0].host } : client)];
     for (const address of [...hosts, ...own]) {
       const owner = owners.get(address);
       if (owner !== undefined) {
@@ -148,7 +150,9 @@ export async function withSilentJoiners(planned: Preview, ask: Ask): Promise<Pre
       const facts = await ask({ host, port: client!.port });
       if (facts.kind !== 'unreachable') return [];
       const counts = role === 'participant' ? ', and it counts as a failure until it runs' : '';
-      return [`server ${sid} does not answer at ${host}:${client!.port} (${facts.reason})${counts}`];
+      return [
+        `server ${sid} does not answer at ${formatHostPort({ host, port: client!.port })} (${facts.reason})${counts}`,
+      ];
     }),
   );
   const silent = warnings.flat();

@@ -3,6 +3,7 @@
 
 import type { Socket } from 'node:net';
 import type { PeerLink } from '@corral/core';
+import { formatHostPort } from '@corral/protocol';
 import { plainAddress } from './client.ts';
 import { descriptorOf, writeNow } from './direct-write.ts';
 
@@ -25,7 +26,7 @@ export class PeerConnection implements PeerLink {
   constructor(id: number, socket: Socket) {
     this.id = id;
     this.socket = socket;
-    this.address = `${plainAddress(socket.remoteAddress ?? '')}:${socket.remotePort ?? 0}`;
+    this.address = formatHostPort({ host: plainAddress(socket.remoteAddress ?? ''), port: socket.remotePort ?? 0 });
     this.#descriptor = descriptorOf(socket);
   }
 

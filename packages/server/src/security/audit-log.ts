@@ -2,6 +2,7 @@
 // synchronously, so that a slow disk slows the clients down and cannot fill the memory.
 
 import { appendFileSync, closeSync, constants, existsSync, openSync, renameSync, statSync } from 'node:fs';
+import { userInfo } from 'node:os';
 import { RepeatedNotes } from '@corral/core';
 import type { AuditEvent, Identity } from '@corral/core';
 import { errorName, formatSessionId, formatZxid, permText } from '@corral/protocol';
@@ -81,6 +82,18 @@ const fieldsOf = (
   detail,
 });
 
+let processUser: string | undefined;
+
+/** Java's user.name, which is "?" for a uid that has no name. */
+function lookUpUser(): string {
+  try {
+    return userInfo().username;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ERR_SYSTEM_ERROR') return '?';
+    throw error;
+  }
+}
+
 const formats = {
   json(event: AuditEvent, time: string): string {
     const { code, zxid, acl } = event;
@@ -94,11 +107,13 @@ const formats = {
     });
   },
 
-  /** For the parsers that exist: users without their schemes, and an ACL only for setAcl. */
+  /** For the parsers that exist: users without their schemes, an ACL only for setAcl, and no path for a failed multi. */
   apache(event: AuditEvent, time: string): string {
-    const pairs = Object.entries(
-      fieldsOf(event, withoutSchemes(event), event.operation === 'setAcl' ? event.acl : undefined),
-    )
+    const { identities, operation, acl } = event;
+    const user = identities === undefined ? [(processUser ??= lookUpUser())] : withoutSchemes(event);
+    const fields = fieldsOf(event, user, operation === 'setAcl' ? acl : undefined);
+    if (operation === 'multiOperation') fields.znode = undefined;
+    const pairs = Object.entries(fields)
       .filter(([, value]) => value !== undefined)
       .map(([name, value]) => `${name}=${escapeControls(String(value))}`);
     return `${time.slice(0, -1).replace('T', ' ').replace('.', ',')} INFO audit.Slf4jAuditLogger: ${pairs.join('\t')}`;

@@ -136,6 +136,10 @@ it('follower and leader record the same, also for a client that does not wait an
   await leader.word('ruok');
   expect(briefly(`${leader.dir}/audit`).filter(isDecided)).toEqual(worked.filter(isDecided));
   expect(eventsOf(`${leader.dir}/audit`)[1]).toMatchObject({ ip: '127.0.0.1', user: ['ip:127.0.0.1', 'digest:bob'] });
+  const atLeader = await clientAt(leader);
+  await atLeader.create('/elsewhere', '', 1);
+  await atLeader.call('closeSession', undefined as never);
+  await until(() => briefly(file).includes('ephemeralZNodeDeletionOnSessionCloseOrExpire /elsewhere success'));
   const isForwarded = async (): Promise<boolean> => (await follower.word('srvr')).includes('Outstanding: 1');
   leader.child!.kill('SIGSTOP');
   hasty.create('/hasty', '').catch(() => undefined);

@@ -6,7 +6,14 @@
 // believed to come from the server the connection was greeted by, and from nobody else; whatever cannot be read costs
 // the connection or the message, never more.
 
-import { JuteWriter, ProtocolError, readNotification, writeInitialMessage, writeNotification } from '@corral/protocol';
+import {
+  JuteWriter,
+  ProtocolError,
+  formatHostPort,
+  readNotification,
+  writeInitialMessage,
+  writeNotification,
+} from '@corral/protocol';
 import type { InitialMessage, Notification } from '@corral/protocol';
 import type { DiskOp, EnsembleNote, PeerLink } from '../../effects.ts';
 import { Complaints, hostOf } from './complaints.ts';
@@ -137,7 +144,7 @@ export class ElectionMesh {
     this.#now = now;
     const peer = this.#peers.dialEnded(dial);
     if (peer === undefined) return;
-    const at = this.#peers.addressesOf(peer).map(({ host, port }) => `${host}:${port}`);
+    const at = this.#peers.addressesOf(peer).map(formatHostPort);
     this.#complaints.unreachable(peer.sid, at.join(', '), reason, now);
     this.#peers.retry(peer, now);
     this.#setDeadline();
