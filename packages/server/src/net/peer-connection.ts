@@ -70,14 +70,15 @@ export class PeerConnection implements PeerLink {
 
   /**
    * Of all that `open` and later steps send, only the first message leaves before `release`: SASL on the election port
-   * follows the greeting, which the core writes.
+   * follows the greeting, which the core writes. False if `open` closes the connection without one.
    */
-  holdAfterGreeting(open: () => void): void {
+  holdAfterGreeting(open: () => void): boolean {
     const held: (() => void)[] = (this.#held = []);
     open();
     this.#held = undefined;
     held.shift()?.();
     this.#held = held;
+    return !this.#isClosing;
   }
 
   release(): void {

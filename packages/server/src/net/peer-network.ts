@@ -307,7 +307,8 @@ export class PeerNetwork {
 
   #greetAndLogIn(connection: PeerConnection, reads: Reads, dial: number, login: DigestLogin): void {
     const { socket } = connection;
-    connection.holdAfterGreeting(() => this.#events.opened(connection, 'election', dial));
+    // The core closes it at once if the peer has connected first. That is no failed handshake.
+    if (!connection.holdAfterGreeting(() => this.#events.opened(connection, 'election', dial))) return;
     this.handshakes.run(socket, dialSasl(socket, login), (rest) => {
       connection.release();
       if (!socket.destroyed) reads.continueWith({ socket, rest });

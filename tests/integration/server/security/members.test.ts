@@ -34,6 +34,14 @@ describe.each(['election', 'quorum'] as const)('on the %s port', (port) => {
       }
   });
 
+  it.each([{}, memberTls])('a duplicate connection that the caller closes is no failed handshake (%#)', async (tls) => {
+    using caller = new Peer({ ...memberSasl, ...tls }, (connection) => connection.close());
+    using listener = new Peer({ ...memberSasl, ...tls });
+    caller.network.dial(1, port, [{ host: '127.0.0.1', port: await listener.listen(port) }]);
+    await until(() => caller.ended > 0 && listener.network.handshakes.size === 0);
+    expect([...caller.failures, ...listener.failures]).toEqual([]);
+  });
+
   it('SASL runs inside TLS', async () => {
     const both = { ...memberTls, ...memberSasl };
     expect([await call(both, both, port), await call(memberTls, both, port)]).toEqual([
