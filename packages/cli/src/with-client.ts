@@ -31,6 +31,8 @@ export interface Task {
   readonly client: Client;
   /** Time limit for every call. */
   readonly call: CallOptions;
+  /** Runs work in a second session, with the same servers and identities but no chroot. */
+  readonly withoutChroot?: <T>(work: (task: Task) => Promise<T>) => Promise<T>;
 }
 
 export async function withClient<T>(
@@ -50,8 +52,13 @@ export async function withClient<T>(
   const client = await connect(target.server, options);
   retries = reconnectsMax;
   try {
-    return await work({ client, call: { timeout } });
+    const root = { target: { ...target, server: removeChroot(target.server) }, timeout };
+    return await work({ client, call: { timeout }, withoutChroot: (other) => withClient(root, 'one command', other) });
   } finally {
     await client.close();
   }
 }
+
+/** Only a URL has a query, which stays. */
+const removeChroot = (server: string): string =>
+  server.includes('://') ? server.replace(/(:\/\/[^/?]*)[^?]*/, '$1') : server.split('/')[0];

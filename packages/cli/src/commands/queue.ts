@@ -5,6 +5,7 @@ import type { Message } from '@corral/recipes';
 import { commandOf } from '../child.ts';
 import type { Context } from '../context.ts';
 import { endWith, runHeld, waitFor, whileConnected } from '../coordinate/around.ts';
+import { withLargeItems } from '../coordinate/large-items.ts';
 import { UsageError } from '../exit-codes.ts';
 import { dataJson, printJson, report } from '../output.ts';
 import type { OutputFormat } from '../output.ts';
@@ -23,6 +24,9 @@ interface TakeFlags {
   readonly wait?: string;
   readonly loop?: boolean;
 }
+
+/** Larger items are probed first, because a server may also have a low jute.maxbuffer. */
+const safeBytes = 8192;
 
 /** Items are bytes as they are; those that programs put as JSON are read as JSON text. */
 const bytes = { encode: (value: Uint8Array) => value, decode: (value: Uint8Array) => value.slice() };
@@ -69,7 +73,9 @@ export function registerQueue(program: Command, context: Context): void {
     .argument('<name>', 'as `queue dead` shows it')
     .description('put an item that failed too often back into the queue')
     .action(async (path: string, name: string, _options: unknown, command: Command) => {
-      await whileConnected(globalsOf(command), context, async (task) => (await open(task, path)).revive(name));
+      await withLargeItems(globalsOf(command), context, { path }, async (task) =>
+        (await open(task, path)).revive(name),
+      );
     });
   examples(
     queue,
@@ -106,7 +112,7 @@ function registerPut(queue: Command, context: Context): void {
         ...(flags.key === undefined ? {} : { key: flags.key }),
       };
       const value = Buffer.from(await readData(item, context));
-      const added = await whileConnected(globals, context, async (task) =>
+      const added = await withLargeItems(globals, context, { path, safeBytes }, async (task) =>
         (await open(task, path)).put(value, options),
       );
       if (globals.output !== 'text') await printJson(context, globals.output, { path, added });
@@ -124,7 +130,7 @@ function registerTake(queue: Command, context: Context): void {
     .description('take an item; it is done when the command ends with 0, and comes again otherwise')
     .action(async (path: string, child: string[], flags: TakeFlags, command: Command) => {
       if (child.length > 0) commandOf(child);
-      const code = await whileConnected(globalsOf(command), context, (task) =>
+      const code = await withLargeItems(globalsOf(command), context, { path }, (task) =>
         take(task, path, { ...flags, child, output: globalsOf(command).output }, context),
       );
       endWith(code);

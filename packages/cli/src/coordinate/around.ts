@@ -19,11 +19,15 @@ const interruptedCode = ({ reason }: AbortSignal): number =>
       : 'SIGINT',
   );
 
-/** For as long as it takes: the client survives broken links, which are told, and holds end with its session. */
+/**
+ * For as long as it takes: the client survives broken links, which are told, and holds end with its session.
+ * Recipes retry after a lost connection, so the server must accept `maxRequestBytes`, or they would retry forever.
+ */
 export const whileConnected = <T>(
   globals: GlobalOptions,
   { stderr }: Context,
   work: (task: Task) => Promise<T>,
+  maxRequestBytes: number = limits.frameBytesMax,
 ): Promise<T> => {
   const reporting = (task: Task): Promise<T> => {
     let isAway = false;
@@ -34,8 +38,7 @@ export const whileConnected = <T>(
     });
     return work(task);
   };
-  // Recipes retry after a lost connection, so they would repeat an oversized request forever.
-  return withClient(globals, 'until interrupted', reporting, { maxRequestBytes: limits.frameBytesMax });
+  return withClient(globals, 'until interrupted', reporting, { maxRequestBytes });
 };
 
 /** Waits for something. `--wait` limits that: then it throws a TimeoutError, and Ctrl-C ends the program. */

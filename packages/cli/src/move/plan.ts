@@ -6,7 +6,7 @@ import { hasCode } from '../tree.ts';
 import { warn } from '../user-input.ts';
 import type { Task } from '../with-client.ts';
 import { enforcesQuotas } from './quota-probe.ts';
-import { sumQuotas } from './quotas.ts';
+import { atRoot, sumQuotas } from './quotas.ts';
 import { isReadOnly, rehearse } from './rehearse.ts';
 import { emptyNode, refusal } from './write.ts';
 import type { Write } from './write.ts';
@@ -25,14 +25,21 @@ export async function plan(
   { parents = true } = {},
 ): Promise<Plan> {
   const writes = parents ? await withParents(task, wanted) : wanted;
-  const sums = await sumQuotas(task, writes);
+  const { sums, unreadable } = await sumQuotas(task, writes);
   const withinQuota = sums.filter(({ excess }) => excess === undefined).map(({ top }) => top);
   const unlocking = await rehearse(task, writes, withinQuota);
   for (const { top, excess } of sums) {
     if (excess === undefined) continue;
-    if (await enforcesQuotas(task, top)) throw refusal(excess.write, 'QuotaExceeded', excess.problem);
+    if (await atRoot(task, (root) => enforcesQuotas(root, top)))
+      throw refusal(excess.write, 'QuotaExceeded', excess.problem);
     warn(context, `${excess.problem}; with enforceQuota, they stop at ${JSON.stringify(excess.write.path)}`);
   }
+  // The rehearsal is enough for a single write.
+  for (const top of writes.length > 1 ? unreadable : [])
+    warn(
+      context,
+      `the quotas at and below ${JSON.stringify(top)} cannot be read; if a hard quota is enforced there, the writes may stop halfway`,
+    );
   // A new ACL may forbid the other writes, so it comes last unless they need it.
   const isLast = (write: Write): boolean => write.op === 'setACL' && !unlocking.has(write);
   const freesBytes = writes.some(

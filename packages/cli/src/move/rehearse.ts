@@ -25,7 +25,7 @@ const wrongVersion = -2;
 
 /**
  * Throws the first refusal. Returns the ACL changes without which other writes would be refused.
- * @param withinQuota subtrees whose writes are known to fit their quota: one write may free the bytes that the next needs
+ * @param withinQuota full paths whose writes are known to fit their quota: one write may free the bytes that the next needs
  */
 export async function rehearse(
   task: Task,
@@ -43,7 +43,7 @@ export async function rehearse(
   const queue = writes.filter(({ op, path }) => op !== 'setACL' && task.client.fullPath(path) !== accessPath);
   const unlocking = new Set<Write>();
   const judge = (write: Write, code: ZkErrorCode): void => {
-    if (code === 'QuotaExceeded' && withinQuota.some((top) => isWithin(write.path, top))) return;
+    if (code === 'QuotaExceeded' && withinQuota.some((top) => isWithin(task.client.fullPath(write.path), top))) return;
     const acl = acls.get(parentPath(write.path));
     if (code === 'NoAuth' && acl !== undefined && mayUnlock(acl, write)) unlocking.add(acl);
     else if (!isHarmless(write, code)) throw refusal(write, code);

@@ -82,6 +82,19 @@ describe('import and sync', () => {
       expect(await small(line.replace('@', top).split(' '), { files: { file } })).toMatchObject({ code: 0 });
   });
 
+  it.each(['', 'zk://'])('respect a quota from below a chroot of "%s"', async (scheme) => {
+    const top = await target('quota set @ --nodes 9 --hard');
+    const line = `import file / -s ${scheme}127.0.0.1:${corral.port}@/keep/new`;
+    await refuses(top, [`${line} -n`, line], exported(...many('')), /QuotaExceeded.*has a hard quota/);
+  });
+
+  it.each(['', '/zookeeper_limits', '/zookeeper_stats'])('warn of an unreadable quota%s', async (node) => {
+    const top = await target('quota set @ --nodes 9 --hard', `acl set /zookeeper/quota@${node} world:anyone:a`);
+    const { err } = await corral(['import', 'file', top, '-n'], { files: { file: exported(...many('')) } });
+    await succeeds(`acl set /zookeeper/quota${top}${node} open`);
+    expect(err).toContain(`quotas at and below "${top}" cannot be read`);
+  });
+
   it('respect the quota of a deleted node', async () => {
     const top = await target('quota set @/keep --nodes 2 --hard', 'rm @/keep');
     await refuses(top, lines, exported(...many('/keep')), /QuotaExceeded/);

@@ -32,10 +32,20 @@ it('a value of 5 MB is written, copied and read', async () => {
   expect((await succeeds(large, 'get /d')).length).toBe(value.length);
 });
 
-it.each(['create /big @file', 'set / @file', 'txn file'])('%s names the limit of the server', async (line) => {
-  const { code, err } = await usual(line.split(' '), { files: { file: `create /big ${'v'.repeat(2e6)}` } });
-  expect([code, err]).toEqual([1, expect.stringMatching(/TooLarge.*jute.maxbuffer.*nothing was changed/)]);
+it('a queue item of 2 MB is put and taken once', async () => {
+  const item = `${'v'.repeat(2e6)}\n`;
+  await succeeds(large, 'queue put /jobs @file', item);
+  expect((await succeeds(large, 'queue take /jobs')).length).toBe(item.length);
+  expect(await succeeds(large, 'queue size /jobs')).toBe('0\n');
 });
+
+it.each(['queue put /jobs @file', 'create /big @file', 'set / @file', 'txn file'])(
+  '%s names the limit of the server',
+  async (line) => {
+    const { code, err } = await usual(line.split(' '), { files: { file: `create /big ${'v'.repeat(2e6)}` } });
+    expect([code, err]).toEqual([1, expect.stringMatching(/TooLarge.*jute.maxbuffer.*nothing was changed/)]);
+  },
+);
 
 it.each(['rm -r -y', 'cli deleteall'])('%s removes a child list above 4 MB', async (command) => {
   await succeeds(
