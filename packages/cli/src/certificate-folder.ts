@@ -3,13 +3,16 @@
 import { createPrivateKey } from 'node:crypto';
 import type { X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
-import { appendFile, mkdir, readFile, rm } from 'node:fs/promises';
+import { appendFile, mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readCertificates, subjectOf } from '@corral/server';
 import { createAuthority, isRevoked, issue, keyStoreOf, revocationList } from '@corral/server/authority';
 import type { CertificateRequest, Credentials } from '@corral/server/authority';
 import { UsageError } from './exit-codes.ts';
+import { decodePem } from './user-input.ts';
 import { writeWhole } from './whole-file.ts';
+
+export const readPem = (file: string): string => decodePem(file, readFileSync(file));
 
 /** `issued` holds every certificate so far: a revocation must also cover those from before a renewal. */
 const own = { cert: 'ca.pem', key: 'ca.key', crl: 'crl.pem', issued: 'issued.pem' };
@@ -66,7 +69,7 @@ export class CertificateFolder {
   async issue(request: CertificateRequest): Promise<string> {
     const file = this.fileOf(request.name);
     const hosts = (request.hosts ?? []).map((host) => host.replace(/\.$|%.*/, ''));
-    const credentials = await issue(await this.#authority(), { ...request, hosts });
+    const credentials = await issue(this.#authority(), { ...request, hosts });
     await appendFile(join(this.#dir, own.issued), credentials.cert);
     await writeWhole(file, keyStoreOf(credentials), secret);
     return file;
@@ -75,13 +78,13 @@ export class CertificateFolder {
   /** Removes the key store too, or the next renewal would bring its holder back. */
   async revoke(name: string): Promise<void> {
     const certs = this.#issuedTo(name).map(String);
-    const list = await revocationList(await this.#authority(), certs, await readFile(this.crlFile, 'utf8'));
+    const list = await revocationList(this.#authority(), certs, readPem(this.crlFile));
     await writeWhole(this.crlFile, list);
     await rm(this.fileOf(name), { force: true });
   }
 
   hasRevoked(certificate: X509Certificate): boolean {
-    return existsSync(this.crlFile) && isRevoked(readFileSync(this.crlFile, 'utf8'), String(certificate));
+    return existsSync(this.crlFile) && isRevoked(readPem(this.crlFile), String(certificate));
   }
 
   #issuedTo(name: string): X509Certificate[] {
@@ -92,12 +95,12 @@ export class CertificateFolder {
     return found;
   }
 
-  async #authority(): Promise<Credentials> {
+  #authority(): Credentials {
     this.#mustExist();
     const [certificate] = readCertificates({ file: this.caFile });
     if (Date.parse(certificate.validTo) < Date.now())
       throw new UsageError(`${this.caFile} has expired; make a new authority with corral certs init --dir`);
-    const key = await readFile(join(this.#dir, own.key), 'utf8');
+    const key = readPem(join(this.#dir, own.key));
     if (!certificate.checkPrivateKey(createPrivateKey(key)))
       throw new UsageError(`${own.key} is not the key of ${this.caFile}`);
     return { cert: certificate.toString(), key };

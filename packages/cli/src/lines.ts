@@ -1,13 +1,37 @@
-// Lines of standard input, without their ends.
+// Lines of standard input, without their ends. Each is passed on as it arrives.
 
+import { isUtf8 } from 'node:buffer';
+import { notUtf8, splitLines } from '@corral/server/text';
+import { UsageError } from './exit-codes.ts';
+import { decodeFile } from './user-input.ts';
+
+const name = 'standard input';
+
+/** Throws UsageError at the first line that is not valid text. */
 export async function* linesOf(input: AsyncIterable<Uint8Array | string>): AsyncGenerator<string> {
-  const decoder = new TextDecoder();
-  let rest = '';
-  for await (const chunk of input) {
-    rest += typeof chunk === 'string' ? chunk : decoder.decode(chunk, { stream: true });
-    const whole = rest.split(/\r?\n/);
-    rest = whole.pop() ?? '';
-    yield* whole;
+  let count = 0;
+  for await (const bytes of piecesOf(input)) {
+    if (count > 0 && !isUtf8(bytes)) throw new UsageError(`${name} ${notUtf8} (line ${count + 1})`);
+    const lines = splitLines(count === 0 ? decodeFile(name, bytes) : bytes.toString());
+    if (lines.at(-1) === '') lines.pop();
+    count += lines.length;
+    yield* lines;
   }
-  if (rest !== '') yield rest;
+}
+
+/** Cuts after each LF. UTF-16 stays in one piece, because that byte also occurs inside its characters. */
+async function* piecesOf(input: AsyncIterable<Uint8Array | string>): AsyncGenerator<Buffer> {
+  const pending: Buffer[] = [];
+  let isUtf16: boolean | undefined;
+  for await (const chunk of input) {
+    let rest = Buffer.from(chunk);
+    if (rest.length === 0) continue;
+    isUtf16 ??= rest[0] >= 0xfe;
+    for (let end = isUtf16 ? -1 : rest.indexOf('\n'); end >= 0; end = rest.indexOf('\n')) {
+      yield Buffer.concat([...pending.splice(0), rest.subarray(0, end + 1)]);
+      rest = rest.subarray(end + 1);
+    }
+    pending.push(rest);
+  }
+  yield Buffer.concat(pending);
 }

@@ -7,7 +7,7 @@ import type { Context } from './context.ts';
 import { checkedContext, readContexts } from './contexts.ts';
 import type { SavedContext } from './contexts.ts';
 import { UsageError } from './exit-codes.ts';
-import { decodeFile } from './user-input.ts';
+import { decodeFile, decodePem } from './user-input.ts';
 
 export interface Target {
   readonly server: string;
@@ -107,7 +107,7 @@ async function password({ user, passwordEnv, passwordCommand }: SavedContext, co
 export async function savedTls({ tls }: SavedContext, context: Context): Promise<ClientOptions['tls']> {
   if (tls === undefined) return undefined;
   const read = async (path: string | undefined): Promise<Buffer | undefined> =>
-    path === undefined ? undefined : Buffer.from(await context.readFile(path));
+    path === undefined ? undefined : Buffer.from(decodePem(path, await context.readFile(path)));
   const [ca, cert, key] = [await read(tls.ca), await read(tls.cert), await read(tls.key ?? tls.cert)];
   if (ca?.includes('-----BEGIN CERTIFICATE') === false) throw new UsageError(`${tls.ca} holds no certificate in PEM`);
   if (cert !== undefined && key !== undefined) await checkPair(cert, key, tls.cert!, tls.key ?? tls.cert!);

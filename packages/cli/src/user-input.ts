@@ -1,6 +1,6 @@
 // Strict readers for files that users write. Ambiguous input is refused.
 
-import { EncodingError, decodeText } from '@corral/server/text';
+import { EncodingError, decodeText, splitLines } from '@corral/server/text';
 import type { InvalidText } from '@corral/server/text';
 import type { Context } from './context.ts';
 import { UsageError } from './exit-codes.ts';
@@ -27,6 +27,12 @@ export function decodeFile(name: string, bytes: Uint8Array, invalid?: InvalidTex
     throw error instanceof EncodingError ? new UsageError(error.message, { cause: error }) : error;
   }
 }
+
+/** OpenSSL reads neither indented lines nor CR as a line end. The text around the blocks may have any encoding. */
+export const decodePem = (name: string, bytes: Uint8Array): string =>
+  splitLines(decodeFile(name, bytes, 'mark'))
+    .map((line) => line.trim())
+    .join('\n');
 
 /** Like JSON.parse, which would drop all but the last value of a duplicate key. The comment key "//" may repeat. */
 export function parseJson(text: string): unknown {

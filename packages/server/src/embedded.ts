@@ -1,11 +1,10 @@
 // Settings as a program hands them over, instead of a configuration file: for servers inside this process.
 // It is also the entry `@corral/server/embedded`, for tests that would otherwise load the whole server for this.
 
-import { existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { EnsembleOptions, ReplicaOptions } from '@corral/core';
 import { hasClientTls, hasMemberTls } from './config/check-security.ts';
-import { ConfigError, loadConfig } from './config/load.ts';
+import { ConfigError, loadConfig, readTextFile } from './config/load.ts';
 import type { LoadedConfig } from './config/load.ts';
 import { rows } from './config/sources.ts';
 import { ensembleOptions, replicaOptions } from './replica-options.ts';
@@ -17,7 +16,7 @@ export type FlatSettings = Readonly<Record<string, string | number | boolean>>;
 const plainProperties = new Set(rows.filter(([, row]) => row.from === 'plain').map(([, row]) => row.key));
 
 /** Throws ConfigError when they cannot be used. `readFile` is asked for the number of a member (myid). */
-export function loadSettings(settings: FlatSettings, readFile = readIfThere): LoadedConfig {
+export function loadSettings(settings: FlatSettings, readFile = readTextFile): LoadedConfig {
   const entries = Object.entries(settings);
   const file = entries.filter(([key]) => !plainProperties.has(key)).map(([key, value]) => `${key}=${String(value)}`);
   const properties = entries
@@ -31,10 +30,6 @@ export function loadSettings(settings: FlatSettings, readFile = readIfThere): Lo
     cwd: '/',
     readFile: (path) => (path === configFile ? file.join('\n') : readFile(path)),
   });
-}
-
-function readIfThere(path: string): string | undefined {
-  return existsSync(path) ? readFileSync(path, 'utf8') : undefined;
 }
 
 /** Settings for a server without sockets and files, whose core another program drives. */

@@ -16,7 +16,7 @@ export interface Call {
   /** Bytes of a node: unchanged, but for a terminal. */
   data(bytes: Uint8Array): void;
   err(line: string): void;
-  readFile(path: string): Promise<Uint8Array>;
+  readMembersFile(path: string): Promise<string[]>;
 }
 
 export interface ShellCommand {

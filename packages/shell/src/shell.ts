@@ -20,7 +20,8 @@ export interface ShellHost<L extends Link = Link> {
   /** Gets lines with their ends as text, and the data of nodes as bytes. */
   readonly stdout: { write(data: string | Uint8Array): unknown };
   readonly stderr: { write(text: string): unknown };
-  readFile(path: string): Promise<Uint8Array>;
+  /** The entries of a dynamic configuration file, as `key=value`. */
+  readMembersFile(path: string): Promise<string[]>;
   connect(server: string, announce: Announce): L;
 }
 
@@ -106,7 +107,7 @@ export class Shell<L extends Link = Link> {
       out: (line) => this.#out(line),
       data: (bytes) => void this.#host.stdout.write(bytes),
       err: (line) => this.#err(line),
-      readFile: (path) => this.#host.readFile(path),
+      readMembersFile: (path) => this.#host.readMembersFile(path),
     });
   }
 

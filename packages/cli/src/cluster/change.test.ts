@@ -66,7 +66,12 @@ describe('a change of the members', () => {
   it('takes ids and files as people write them', () => {
     expect(parseLeaving(['2,3', 'server.4'])).toEqual([2, 3, 4]);
     expect(() => parseLeaving(['two'])).toThrow(/not the id/);
-    expect(parseMembersFile('# mine\nserver.1=a:1:2;2181\n\nversion=5\n')).toEqual(['server.1=a:1:2;2181']);
-    expect(() => parseMembersFile('tickTime=2000')).toThrow(/tickTime/);
+    for (const bytes of [
+      Buffer.from('# Zoë\nserver.1=a:1:2;2181\n\nversion=5\n', 'latin1'),
+      Buffer.from('\ufeff! stored by Java\rserver.1 : a\\:1\\:2;\\\r  2181\rversion = 5', 'utf16le'),
+    ])
+      expect(parseMembersFile('file', bytes)).toEqual(['server.1=a:1:2;2181']);
+    expect(() => parseMembersFile('file', Buffer.from('\na=\\u'))).toThrow('file:2');
+    expect(() => parseMembersFile('file', Buffer.from('tickTime=2000'))).toThrow(/tickTime/);
   });
 });

@@ -4,6 +4,7 @@ import { EnsembleConfigError, parseEnsembleConfig } from '@corral/protocol';
 import { count, listed, observersOf, quorumFacts, survivesWords } from '@corral/server/cluster';
 import type { Preview } from '@corral/server/cluster';
 import { tableText } from './table.ts';
+import { entriesOfMembersFile } from './members-file.ts';
 
 /** Ids as people list them: `2`, `2,3`, `server.2`. */
 export function parseLeaving(texts: readonly string[]): number[] {
@@ -16,9 +17,8 @@ export function parseLeaving(texts: readonly string[]): number[] {
 }
 
 /** The lines of a file with a whole configuration, without comments and version. */
-export function parseMembersFile(text: string): string[] {
-  const lines = text.split('\n').map((line) => line.trim());
-  const kept = lines.filter((line) => line !== '' && !line.startsWith('#') && !line.startsWith('version='));
+export function parseMembersFile(name: string, bytes: Uint8Array): string[] {
+  const kept = entriesOfMembersFile(name, bytes);
   parseEnsembleConfig(kept.join('\n'));
   return kept;
 }

@@ -6,7 +6,6 @@ import type { Change } from '@corral/server/cluster';
 import type { Context } from '../context.ts';
 import { UsageError } from '../exit-codes.ts';
 import { printJson } from '../output.ts';
-import { decodeFile } from '../user-input.ts';
 import { examples, lines } from '../verb.ts';
 import { globalsOf } from '../with-client.ts';
 import type { Lifted } from '../cluster/lift-guard.ts';
@@ -187,8 +186,7 @@ async function changeOf({ joining, leaving, members }: ReconfigFlags, context: C
     throw new UsageError('--members is the whole list: leave out --joining and --leaving');
   }
   const { parseMembersFile } = await import('../cluster/change.ts');
-  const text = decodeFile(members, await context.readFile(members));
-  return { kind: 'bulk', members: parseMembersFile(text) };
+  return { kind: 'bulk', members: parseMembersFile(members, await context.readFile(members)) };
 }
 
 async function incremental(texts: { joining?: readonly string[]; leaving?: readonly string[] }): Promise<Change> {

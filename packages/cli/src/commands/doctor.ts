@@ -168,8 +168,12 @@ async function repairAndTell(
 ): Promise<void> {
   const stamp = new Date().toISOString().replaceAll(/[:.]/g, '-');
   const result = await how(directories, stamp, { dryRun });
+  const needless = how === restoreVote ? 'This member has its vote.' : 'The directory needs no repair.';
+  const why = result.diagnosis.starts ? needless : 'The server could not start afterwards; see the errors below.';
   const done =
-    result.actions.length > 0 ? result.actions : [dryRun ? 'There is nothing to do.' : 'Nothing was changed.'];
+    result.actions.length > 0
+      ? result.actions
+      : [`${dryRun ? 'There is nothing to do.' : 'Nothing was changed.'} ${why}`];
   const lost = result.losses.map((loss) => `${dryRun ? 'WOULD BE LOST' : 'LOST    '} ${loss}`);
   const after = dryRun && result.losses.length > 0 ? ['', 'Afterwards:'] : [''];
   const text = (): string => `${lines([...done, ...lost, ...after])}${describeDiagnosis(result.diagnosis)}\n`;

@@ -1,8 +1,7 @@
 // The certificates that the lines of tls.ts name.
 
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { CertificateFolder } from '../certificate-folder.ts';
+import { CertificateFolder, readPem } from '../certificate-folder.ts';
 import type { Files } from './machine.ts';
 import type { Plan } from './plan.ts';
 
@@ -20,9 +19,9 @@ export async function certificateFiles(plan: Plan, dir: string): Promise<Files> 
     if (!folder.exists) await folder.create(authorityDays);
     const local = purpose === 'clients' ? ['localhost', '127.0.0.1'] : [];
     const storesOf = async (name: string, hosts: readonly string[]): Promise<[string, string][]> => [
-      [`${purpose}.pem`, readFileSync(await folder.issue({ name, hosts: [...hosts, ...local], days }), 'utf8')],
-      [`${purpose}-ca.pem`, readFileSync(folder.caFile, 'utf8')],
-      [`${purpose}-crl.pem`, readFileSync(folder.crlFile, 'utf8')],
+      [`${purpose}.pem`, readPem(await folder.issue({ name, hosts: [...hosts, ...local], days }))],
+      [`${purpose}-ca.pem`, readPem(folder.caFile)],
+      [`${purpose}-crl.pem`, readPem(folder.crlFile)],
     ];
     for (const { id, host } of plan.members)
       for (const [name, text] of await storesOf(`server-${id}`, [host])) files.set(`server-${id}/tls/${name}`, text);

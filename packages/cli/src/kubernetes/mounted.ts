@@ -14,6 +14,7 @@ import { join } from 'node:path';
 import { EnsembleConfigError, parseEnsembleConfig } from '@corral/protocol';
 import type { Member } from '@corral/protocol';
 import { UsageError } from '../exit-codes.ts';
+import { decodeFile } from '../user-input.ts';
 
 export const superUser = 'super';
 
@@ -34,7 +35,8 @@ export class Mounted {
 
   /** Throws when the file is missing. */
   text(name: string): string {
-    return readFileSync(this.path(name), 'utf8');
+    const file = this.path(name);
+    return decodeFile(file, readFileSync(file), /\.(cfg|crt|key)$/.test(name) ? 'latin1' : 'refuse');
   }
 
   /** Throws UsageError for an empty one, and for a line break, which other readers of the Secret would keep. */

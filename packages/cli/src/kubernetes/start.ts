@@ -17,6 +17,7 @@ import { Mounted, podOf, superUser } from './mounted.ts';
 import { statePortOf } from './peers.ts';
 import { supervise } from './supervisor.ts';
 import type { SupervisedPod } from './supervisor.ts';
+import { decodeFile } from '../user-input.ts';
 
 export interface StartFlags {
   readonly config: string;
@@ -77,7 +78,9 @@ export function prepare(pod: string, flags: StartFlags): Prepared {
     textOf(configFile)?.match(/^dynamicConfigFile=(.*)$/m) ?? undefined;
   const members = (): Member[] => {
     const file = ownList()?.[1];
-    return file === undefined ? [] : [...parseEnsembleConfig(readFileSync(file, 'utf8')).members.values()];
+    return file === undefined
+      ? []
+      : [...parseEnsembleConfig(decodeFile(file, readFileSync(file), 'latin1')).members.values()];
   };
   const self = memberOf(pod, mounted.members(), members, idFile);
   const listenAddress = wildcardFor(flags.ip);
@@ -144,4 +147,5 @@ function memberOf(pod: string, listed: readonly Member[], committed: () => Membe
   );
 }
 
-const textOf = (file: string): string | undefined => (existsSync(file) ? readFileSync(file, 'utf8') : undefined);
+const textOf = (file: string): string | undefined =>
+  existsSync(file) ? decodeFile(file, readFileSync(file), 'latin1') : undefined;

@@ -72,3 +72,9 @@ it.each([
 ])('refuses excessive YAML: %s', async (cause, text) => {
   await expect(parseDocument(`corral: 1\n${text}`)).rejects.toThrow(cause);
 });
+
+it('names the line of a second YAML document', async () => {
+  await expect(parseDocument('---\ncorral: 1\nnodes: []\n'.repeat(2))).rejects.toThrow(
+    'second YAML document begins at line 4',
+  );
+});

@@ -186,6 +186,10 @@ async function read(text: string): Promise<unknown> {
       const document = yaml.parseDocument(text);
       // An unknown tag is only a warning, but drops a part of the value.
       const problem = document.errors.at(0) ?? document.warnings.at(0);
+      if (problem?.code === 'MULTIPLE_DOCS')
+        throw new UsageError(
+          `a second YAML document begins at line ${problem.linePos?.[0].line}; an export is one document: split the file, or remove that "---"`,
+        );
       if (problem !== undefined) throw problem;
       // Only aliases of aliases can outnumber the characters.
       return document.toJS({ maxAliasCount: text.length });

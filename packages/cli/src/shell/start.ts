@@ -29,8 +29,15 @@ export async function zkCli(argv: readonly string[], context: Context): Promise<
     return 0;
   }
   const start = await readStart(argv, context);
+  const readMembersFile = async (path: string): Promise<string[]> =>
+    (await import('../cluster/members-file.ts')).entriesOfMembersFile(path, await context.readFile(path));
   const shell = new Shell(
-    { ...context, version, connect: (server, announce) => new ClientLink({ ...start.link, server }, announce) },
+    {
+      ...context,
+      version,
+      readMembersFile,
+      connect: (server, announce) => new ClientLink({ ...start.link, server }, announce),
+    },
     start.link.server,
   );
   try {

@@ -40,7 +40,7 @@ export class Terminal {
         write: (data: string | Uint8Array) => this.#print('out', typeof data === 'string' ? data : textOf(data)),
       },
       stderr: { write: (text: string) => this.#print('err', text) },
-      readFile: () => Promise.reject(new Error(`: ${t.noFiles}`)),
+      readMembersFile: () => Promise.reject(new Error(t.noFiles)),
       connect: (server: string) => this.#link(server),
     };
     this.#shell = new Shell(host, location.host);

@@ -150,7 +150,7 @@ const draftOf = (values: Values): Draft => ({
 const misspelt = ({ ignored }: Draft): string[] =>
   ignored.filter(({ reason }) => reason.includes('did you mean')).map(({ key, reason }) => `${key}: ${reason}`);
 
-function readTextFile(path: string): string | undefined {
+export function readTextFile(path: string): string | undefined {
   try {
     const bytes = readFileSync(path);
     // The server writes these itself, and recovers from damage in them.

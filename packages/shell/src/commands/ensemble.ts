@@ -1,6 +1,5 @@
 // Commands on the ensemble: config and reconfig.
 
-import { textOf } from '../bytes.ts';
 import type { Call, ShellCommand } from '../command.ts';
 import { ShellError } from '../shell-error.ts';
 import { statLines } from '../texts.ts';
@@ -90,17 +89,13 @@ async function changeOf(call: Call): Promise<Change> {
   throw new ShellError(call.usage);
 }
 
-/** The `server.N=` lines of a dynamic configuration file. */
+/** The servers, groups and weights of a dynamic configuration file. */
 async function membersIn(call: Call, path: string): Promise<string[]> {
   try {
-    const text = textOf(await call.readFile(path));
-    return text
-      .split('\n')
-      .filter((line) => /^\s*server\.\d+\s*=/.test(line))
-      .map((line) => line.trim());
+    return (await call.readMembersFile(path)).filter((entry) => /^(server|group|weight)\./i.test(entry));
   } catch (error) {
     const missing = error instanceof Error && 'code' in error && error.code === 'ENOENT';
-    const reason = missing ? `${path} (No such file or directory)` : (error as Error).message;
+    const reason = missing ? `${path} (No such file or directory)` : `: ${(error as Error).message}`;
     throw new ShellError(`Error processing ${path}${reason}`);
   }
 }

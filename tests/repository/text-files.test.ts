@@ -1,0 +1,39 @@
+// Text that users supply goes through the decoder in packages/server/src/text.ts. Node's own would garble it silently.
+
+import { readFileSync, readdirSync } from 'node:fs';
+import { expect, it } from 'vitest';
+
+const packages = new URL('../../packages/', import.meta.url);
+
+/** Reads that are not passed straight to the decoder, and why. */
+const exceptions: Record<string, readonly string[]> = {
+  'cli/src/backup/store.ts': ['objects of a backup'],
+  'cli/src/commands/edit.ts': ['the data of a node'],
+  'cli/src/main.ts': ['implements Context.readFile'],
+  'cli/src/service/background.ts': ['our log', 'our pid file'],
+  'cli/src/shell/repl.ts': ['our history'],
+  'cli/src/takeover/host.ts': ['a table in /proc'],
+  'cli/src/values.ts': ['the data of a node', 'decoded on the next line'],
+  'server/src/api/web/ui.ts': ['files of the console'],
+  'server/src/config/load.ts': ['decoded on the next line'],
+  'server/src/security/watched.ts': ['key stores may be binary; text is decoded below'],
+  'server/src/storage/last-restore.ts': ['our own file'],
+};
+
+function rawReads(source: string): number {
+  // Elsewhere, a bare readFile is a parameter that returns decoded text.
+  const hasOwn = /\breadFile\b[^;]*'node:fs|'node:fs[^;]*\.readFile\(/.test(source);
+  const read = hasOwn ? /\breadFile(Sync)?\(/ : /\b(readFileSync|(context|fs|promises)\.readFile)\(/;
+  const isFine = /\b(decode(File|Text|Pem)|\w+MembersFile)\(|['`]\/proc\//;
+  return source.split(/;\n/).filter((statement) => read.test(statement) && !isFine.test(statement)).length;
+}
+
+it('every file that the product reads is decoded by the one reader, or is a listed exception', () => {
+  const sources = ['cli', 'server', 'testing'].flatMap((name) =>
+    readdirSync(new URL(`${name}/src`, packages), { recursive: true, encoding: 'utf8' })
+      .filter((file) => file.endsWith('.ts') && !file.endsWith('.test.ts'))
+      .map((file) => `${name}/src/${file}`),
+  );
+  const countIn = (file: string): number => rawReads(readFileSync(new URL(file, packages), 'utf8'));
+  expect(sources.filter((file) => countIn(file) !== (exceptions[file]?.length ?? 0))).toEqual([]);
+});
