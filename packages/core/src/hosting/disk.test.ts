@@ -248,3 +248,28 @@ test.each(['TRUNC', 'SNAP'])('no snapshot of discarded transactions outlives a %
       expect(bench.names).toContain('snapshot.6');
     }
 });
+
+test('a snapshot gets its name only after the configuration files that were requested before it', () => {
+  const bench = new Bench();
+  const { disk, log, as } = bench;
+  for (let op = 1; op <= 5; op++) disk.writeEpoch(op, 'acceptedEpoch', op, () => undefined);
+  disk.work(6, () => expect(bench.names).not.toContain('snapshot.7'), as('config'));
+  disk.snapshot(snapshotAt(7), as('snapshot'));
+  bench.advance();
+  expect(log).toEqual(['config', 'snapshot']);
+});
+
+test('a truncation cancels a snapshot that waits for a configuration file, or for another snapshot', () => {
+  const bench = new Bench();
+  const { disk, log, as } = bench;
+  disk.work(1, () => undefined, as('config'));
+  for (const zxid of [1, 2, 7]) disk.snapshot(snapshotAt(zxid), () => undefined);
+  disk.truncate(2, 2 as Zxid, as('truncate'));
+  disk.work(3, () => undefined, as('config'));
+  disk.snapshot(snapshotAt(8), () => undefined);
+  bench.advance();
+  expect([log, bench.names]).toEqual([
+    ['config', 'truncate', 'config'],
+    ['snapshot.1', 'snapshot.2'],
+  ]);
+});

@@ -18,7 +18,7 @@ import { purge } from './purge.ts';
 import { SnapshotCancelled, SnapshotFence } from './snapshot-fence.ts';
 import type { PendingSnapshot } from './snapshot-fence.ts';
 import { run, wait } from './steps.ts';
-import type { Steps } from './steps.ts';
+import type { Steps, Task } from './steps.ts';
 import type { Storage } from './storage.ts';
 import { writeSnapshot, writeWhole } from './whole-file.ts';
 import type { Compression, StoredFile } from './whole-file.ts';
@@ -66,6 +66,18 @@ class Lane {
     this.#next();
   }
 
+  /** Holds back later jobs until `other` has done the jobs that it has now. */
+  waitFor(other: Lane, pause: Task): void {
+    let isDone = false;
+    let resume: Done | undefined;
+    other.add(undefined, wait(pause), () => {
+      isDone = true;
+      resume?.(undefined);
+    });
+    const gate: Task = (done) => (isDone ? done(undefined) : void (resume = done));
+    this.add(undefined, wait(gate), () => undefined);
+  }
+
   #next(): void {
     if (this.#isBusy || this.#jobs.length === 0) return;
     this.#isBusy = true;
@@ -86,6 +98,8 @@ export class Disk {
   /** The content of the small files beside the snapshots: the epochs, and the place of the latest log. */
   readonly #small = new Map<string, Uint8Array>();
   #hasSnapshot = false;
+  /** Requested and not yet durable. */
+  #configWrites = 0;
   #failure: Error | undefined;
 
   /** `compression`: of the snapshots that are written now and then. */
@@ -215,9 +229,13 @@ export class Disk {
     work();
   }
 
-  /** Any other work with files, in its turn. */
+  /** Writes configuration files, in its turn. */
   work(op: DiskOp, work: () => void, done: Done): void {
-    this.#do(op, this.#still(work), done);
+    this.#configWrites++;
+    this.#do(op, this.#still(work), (error) => {
+      this.#configWrites--;
+      done(error);
+    });
   }
 
   /** Replaces the history by a snapshot. The old files are deleted, or moved to the directory `aside`. */
@@ -237,6 +255,8 @@ export class Disk {
   /** Writes a snapshot beside the traffic. When that fails, the log still holds everything. */
   snapshot(source: SnapshotSource, done: Done<StoredFile>, compression = this.#compression): void {
     const snapshot = this.#fence.admit(source);
+    // A leader applies a reconfiguration without waiting for its own disk, and must not restart with it in a snapshot only.
+    if (this.#configWrites > 0 && !snapshot.isCancelled) this.#beside.waitFor(this.#lane, this.storage.pause);
     this.#beside.add(undefined, this.#snapshot(snapshot, compression), (error, file) => {
       this.#fence.release(snapshot);
       done(error, file);
