@@ -245,8 +245,9 @@ export class ZabNode implements Term {
   }
 
   #heard(from: number, notification: Notification): void {
-    const isCalled = from === this.#designated && this.#role instanceof Learner && this.#role.phase === 'discovery';
-    if (isCalled && notification.state === 'looking')
+    // A candidate in a later round does not count this server's vote, and may have no quorum without it.
+    const hasMovedOn = from === this.#designated || notification.round > this.election.round;
+    if (hasMovedOn && notification.state === 'looking' && awaitsEpoch(this.#role, from))
       this.leave(`server ${from} looks for a leader instead of leading`);
     const isLooking = this.#state === 'looking';
     if (isLooking && notification.leader === this.known.options.sid && this.#parts.identity.wasRefused(from)) return;
@@ -345,6 +346,9 @@ export class ZabNode implements Term {
 
 /** How long this server looks for a leader before clients may read without one. */
 const readOnlyAfterMs = (tickMs: number): number => Math.max(2000, tickMs);
+
+const awaitsEpoch = (role: Role | undefined, leader: number): boolean =>
+  role instanceof Learner && role.leader === leader && role.phase === 'discovery';
 
 const progressOf = (role: Role | undefined): Progress => ({
   hasQuorum: role?.isServing === true || (role instanceof Learner && role.sync.kind !== 'none'),
