@@ -270,7 +270,8 @@ export class Member extends Engine implements Application {
 
   /** Begins a role. It takes over the idle connections of the previous role if its state continues. */
   #serve(ordering: PipelineOrdering, continues = false, owners?: ReadonlyMap<SessionId, number>): void {
-    const [before, among] = [this.pipeline, { ...ordering, roster: this.zab.roster }];
+    const before = this.pipeline;
+    const among = { ...ordering, roster: this.zab.roster, epoch: this.zab.known.epochs.current };
     this.#parting = undefined;
     const kept = continues ? before.connections.releaseIdle() : [];
     if (!continues) before.connections.closeAll();

@@ -55,6 +55,8 @@ export interface Context {
   readonly audit: Audit | undefined;
   /** No leader: clients may only read. */
   readonly isReadOnly: boolean;
+  /** The tree has every committed transaction of the epochs before this one. 0 without a leader. */
+  readonly epoch: number;
   /** The client of a session was heard. */
   heard(session: Session): void;
   /** Where the data of writes in flight is kept. */

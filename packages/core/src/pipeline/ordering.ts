@@ -52,4 +52,6 @@ export interface Learning {
 export type Ordering = (Leading | Learning | { readonly kind: 'readOnly' } | { readonly kind: 'closed' }) & {
   /** The servers that take part; by default this one alone, without a key. */
   readonly roster?: RosterView;
+  /** The current epoch of a member. */
+  readonly epoch?: number;
 };

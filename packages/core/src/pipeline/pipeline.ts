@@ -126,6 +126,7 @@ export class Pipeline implements Next {
       },
       audit: audited && new Audit({ tree: state.tree, work, digest: options.digest }, audited),
       isReadOnly: ordering.kind === 'readOnly',
+      epoch: ordering.kind === 'readOnly' ? 0 : (ordering.epoch ?? 0),
       heard: (session) => this.sessions.heard(session),
       arena: new Arena(),
       scratch: new JuteWriter(1024),

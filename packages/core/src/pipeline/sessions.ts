@@ -26,6 +26,10 @@ export interface SessionParts {
   readonly learner: LearnerSide;
 }
 
+/** Until the first commit of an epoch, Apache's servers tell clients its start, which is the zxid of no transaction. */
+const isAhead = ({ tree, epoch }: Context, seen: bigint): boolean =>
+  seen > BigInt(tree.lastZxid) && !(BigInt.asUintN(32, seen) === 0n && seen >> 32n <= epoch);
+
 export class Sessions {
   readonly #parts: SessionParts;
   readonly #ctx: Context;
@@ -51,7 +55,7 @@ export class Sessions {
     ctx.stats.connectionRequests++;
     if (ctx.isReadOnly && !mayBeReadOnly) return refuseClient(ctx, connection, 'readOnly');
     // A client that has seen the future must not be served the past: it will find a server that is up to date.
-    if (request.lastZxidSeen > BigInt(ctx.tree.lastZxid)) return this.#refuseAhead(connection, request.lastZxidSeen);
+    if (isAhead(ctx, request.lastZxidSeen)) return this.#refuseAhead(connection, request.lastZxidSeen);
     const scope = ctx.options.localSessionsEnabled === true ? 'local' : 'global';
     if (!ctx.throttle.admitsHandshake(request.sessionId === 0n ? scope : 'renewal', ctx.now))
       return this.#turnAway(connection, 'handshakes');

@@ -116,3 +116,29 @@ test('a leader does not hand over to a voter without weight', () => {
   cluster.node(4).now({ kind: 'handOver', restMs: 2000 });
   expect(cluster.elect().sid).toBe(2);
 });
+
+test('every member serves a client whose last zxid is the start of an epoch, unless that epoch is a later one', () => {
+  const cluster = new MemoryCluster(3, 1);
+  for (const node of cluster.nodes.values()) node.replica = { localSessionsEnabled: true };
+  cluster.start();
+  const leader = cluster.elect();
+  const epoch = BigInt(leader.zab.known.epochs.current);
+  const isRefused = (lastZxidSeen: bigint) =>
+    [...cluster.nodes.values()].map((node) => node.connect({ lastZxidSeen }).isClosed);
+  expect(isRefused(epoch << 32n)).toEqual([false, false, false, false]);
+  expect(isRefused((epoch << 32n) + 1n)).toEqual([true, true, true, true]);
+  expect(isRefused((epoch + 1n) << 32n)).toEqual([true, true, true, true]);
+});
+
+test('a follower votes again at once when its candidate has moved to a later round', () => {
+  const cluster = new MemoryCluster(5);
+  for (const node of cluster.nodes.values()) node.mayBegin = true;
+  cluster.cut(4, 5);
+  cluster.start(1, 4, 5);
+  const [follower, candidate] = [cluster.node(1), cluster.node(5)];
+  cluster.pass(250);
+  expect([follower.zab.state, candidate.zab.state]).toEqual(['following', 'looking']);
+  candidate.zab.election.look(cluster.now);
+  cluster.pass(100);
+  expect(follower.zab.election.round).toBe(2);
+});
