@@ -111,7 +111,7 @@ export class ApacheLearner implements Role {
     const { accepted, current } = known.epochs;
     const epoch = epochOf(zxid);
     if (epoch < accepted) return term.leave('it has promised a later epoch');
-    const last = known.isUnknown ? zxidNone : known.history.last;
+    const last = known.isUnknown || known.replacement.uncut?.epoch === epoch ? zxidNone : known.history.last;
     const answer = (): void => this.#line.send('ackEpoch', last, (out) => out.int(epoch > accepted ? current : -1));
     this.#epochStart = zxid;
     this.#stage = 'promised';
@@ -139,9 +139,10 @@ export class ApacheLearner implements Role {
     const { known, ghost, term } = this.#parts;
     return this.#afterDisk('history', () => {
       this.#following = new Following(this.#parts, this.#leader, this.#line);
-      // Apache would go on with whatever the cut has left.
-      if (cutAt !== undefined && ghost.lastTxnAt(cutAt) !== ghost.lastTxnAt(known.history.last))
-        term.leave(`its history has no ${hex(cutAt)}`);
+      if (cutAt === undefined || ghost.lastTxnAt(cutAt) === ghost.lastTxnAt(known.history.last)) return;
+      // Apache would keep what its snapshot holds, under any leader. The model requests a snapshot instead.
+      known.replacement.uncut = { at: cutAt, epoch: known.epochs.accepted };
+      term.leave(`its history has no ${hex(cutAt)}`, this.#leader);
     });
   }
 

@@ -60,12 +60,14 @@ export function serveReadOnly(cluster: Cluster, node: SimNode, random: Random): 
   cluster.runUntil(isConnected, readOnlyAfterMs);
   snapshotOnDemand(cluster, node, random.pick([4, 8, 100]));
   if (cluster.runUntil(() => node.process?.machine?.isReadOnly !== true, readOnlyAfterMs) && reader.isReadOnly) {
-    reader.answered = ({ outcome }) => {
-      if (outcome !== 'unknown')
+    // Replies to earlier requests may still be in flight.
+    const probe = { kind: 'get', path: '/a' } as const;
+    reader.answered = ({ op, outcome }) => {
+      if (op === probe && outcome !== 'unknown')
         cluster.auditor.ghost.fail(62, 'read-only mode', `a read-only session outlives the mode of ${node.sid}`);
     };
     reader.connected = () => reader.stop();
-    reader.submit({ kind: 'get', path: '/a' });
+    reader.submit(probe);
   }
   cluster.queue.after(4 * knobs.delayMaxMs, () => reader.stop());
   return `${node.name} has restarted in isolation, served read-only, and rejoins during a snapshot`;
