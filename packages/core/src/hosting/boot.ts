@@ -76,9 +76,12 @@ function absentFiles(files: Files, dir: string): string[] {
   const present = files.list(dir);
   const names = [historyIdFile, rosterFile, newestLogFile];
   const absent = names.filter((name) => !present.includes(name) || files.size(`${dir}/${name}`) === 0);
-  return absent.length === 1
-    ? [`${dir}/${absent[0]} is missing or empty: it will be written again, and no data is lost`]
-    : [];
+  if (absent.length !== 1) return [];
+  const outcome =
+    absent[0] === historyIdFile
+      ? 'the leader sends the id again. A quorum without it draws a new id and rejects the members that have the old one'
+      : 'it will be written again, and no data is lost';
+  return [`${dir}/${absent[0]} is missing or empty: ${outcome}`];
 }
 
 /** Restores a server on its own, with the same errors. */
