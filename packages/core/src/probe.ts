@@ -71,6 +71,7 @@ export type Closer = 'client' | 'election' | 'server';
 /** Why a client was disconnected. Throttles and failed authentication are reported as notes. */
 export type ClientRefusal =
   | 'noLeader'
+  | 'restoring'
   | 'leaderServes'
   | 'readOnly'
   | 'readOnlySession'

@@ -174,7 +174,10 @@ export class EngineHost {
   }
 
   opened(link: ClientLink, origin: ClientOrigin): void {
-    if (this.#isReplacing) return link.cut();
+    if (this.#isReplacing) {
+      this.#shell.probe.refused?.(origin.address, 'restoring');
+      return link.cut();
+    }
     const { id: connection } = link;
     this.#feed({
       kind: 'opened',

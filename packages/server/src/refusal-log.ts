@@ -7,6 +7,7 @@ import type { Logger } from './log.ts';
 /** Refusals that also occur in a healthy ensemble are not warnings. */
 const refusals: Readonly<Record<ClientRefusal, readonly [level: 'info' | 'warn', reason: string]>> = {
   noLeader: ['info', 'this server is not part of a quorum'],
+  restoring: ['info', 'this server is restoring a snapshot'],
   leaderServes: ['info', 'this server is the leader, and leaderServes=no'],
   readOnly: ['info', 'this server is in read-only mode, which the client does not accept'],
   readOnlySession: ['info', 'this server is in read-only mode, and cannot validate the session'],
