@@ -5,7 +5,8 @@
 #       static_configs: [{ targets: ['zk1:8080', 'zk2:8080', 'zk3:8080'] }]
 #   rule_files: [prometheus.rules.yml]
 #
-# Several ensembles: give each target a label `ensemble`; the rules keep them apart.
+# Port 8080 listens on 127.0.0.1 unless admin.serverAddress is set.
+# Several ensembles: give each target a label `ensemble`; the rules and the dashboard keep them apart.
 groups:
   - name: corral
     rules:
@@ -75,12 +76,12 @@ groups:
           description: Every client takes one. Raise LimitNOFILE, or look for clients that do not close their connections.
 
       - alert: CorralThreadBusy
-        expr: rate(process_cpu_seconds_total{job="corral"}[5m]) > 0.9
+        expr: rate(event_loop_active_seconds_total{job="corral"}[5m]) > 0.9
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} uses {{ $value | humanize }} processors'
-          description: One thread serves all requests. Spread the clients, or add an observer for reads.
+          summary: 'The main thread of {{ $labels.instance }} is {{ $value | humanizePercentage }} busy'
+          description: Spread the clients. For reads, raise `threads` or add an observer.
 
       - alert: CorralPauses
         expr: rate(jvm_pause_time_ms_sum{job="corral"}[5m]) / 1000 > 0.1

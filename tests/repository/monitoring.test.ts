@@ -44,11 +44,11 @@ it.each(['prometheus.rules.yml', 'grafana-dashboard.json'])(
   },
 );
 
-it('every expression of the dashboard chooses the job, so that no other server is shown', async () => {
+it('every expression of the dashboard chooses job and ensemble, so that no other server is shown', async () => {
   interface Panel {
     readonly targets?: readonly { readonly expr: string }[];
   }
   const { panels } = JSON.parse(await read('grafana-dashboard.json')) as { readonly panels: readonly Panel[] };
   const expressions = panels.flatMap(({ targets = [] }) => targets.map(({ expr }) => expr));
-  expect(expressions.filter((expr) => !expr.includes('{job="$job"}'))).toEqual([]);
+  expect(expressions.filter((expr) => !expr.includes('{job="$job",ensemble="$ensemble"}'))).toEqual([]);
 });

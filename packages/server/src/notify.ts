@@ -4,12 +4,18 @@
 import type { Logger } from './log.ts';
 
 const timeoutMs = 30_000;
+/** Before version 246, systemd drops a message whose sender has already exited. Repeating READY=1 is harmless. */
+const repeatDelaysMs = [1000, 2000, 5000, 20_000];
 
 /** Does nothing unless a service manager listens. A failure is logged, and the server goes on. */
 export async function notifyReady(env: NodeJS.ProcessEnv, logger: Logger): Promise<void> {
   if ((env['NOTIFY_SOCKET'] ?? '') === '') return;
   const { execFile } = await import('node:child_process');
-  execFile('systemd-notify', ['--ready'], { env, timeout: timeoutMs }, (error) => {
-    if (error !== null) logger.warn({ reason: error.message }, 'the service manager could not be told of the start');
-  });
+  const send = (attempt: number): void => {
+    execFile('systemd-notify', ['--ready'], { env, timeout: timeoutMs }, (error) => {
+      if (error !== null) logger.warn({ reason: error.message }, 'the service manager could not be told of the start');
+      else if (attempt < repeatDelaysMs.length) setTimeout(send, repeatDelaysMs[attempt], attempt + 1).unref();
+    });
+  };
+  send(0);
 }

@@ -77,6 +77,7 @@ export function systemdUnit({ dataDir, dataLogDir, confDir, installDir, user, re
 Description=Corral, a coordination service
 After=network-online.target
 Wants=network-online.target
+RequiresMountsFor=${writable.join(' ')}
 
 [Service]
 # Started means that the data is loaded and the ports are open. The server says so through systemd-notify.

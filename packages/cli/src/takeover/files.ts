@@ -34,6 +34,7 @@ function unit({ configFile, loaded, cwd, user, group, program }: Host): string {
     User: checked(user),
     ExecStart: [...program, 'server', configFile].map(checked).join(' '),
     Group: `${checked(group)}\nWorkingDirectory=${checked(cwd)}\nEnvironmentFile=/etc/corral/${secretFile}`,
+    RequiresMountsFor: [...new Set(folders)].map(checked).join(' '),
     ReadWritePaths: [...new Set(folders)].map(checked).join(' '),
     ProtectHome: usesBelow(/^\/(home|root)(\/|$)/) ? 'read-only' : undefined,
     PrivateTmp: usesBelow(/^(\/var)?\/tmp(\/|$)/) ? 'no' : undefined,

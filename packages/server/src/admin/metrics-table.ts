@@ -228,6 +228,7 @@ export const advancedSummarySets = {
 /** About the process and its disks. The type of each is in its name: counters end with `_total`. */
 export const processMetrics = {
   corral_build_info: 'Always 1; its labels are the version of Corral and that of Node.',
+  event_loop_active_seconds_total: 'Time in which the main thread was busy, in seconds. Not in Apache.',
   process_cpu_seconds_total: 'Processor time used, in seconds.',
   process_start_time_seconds: 'Start of the process, in seconds since 1970.',
   process_resident_memory_bytes: 'Memory of the process.',

@@ -19,6 +19,7 @@ export function processSamples(config: Config): ProcessSample[] {
   const cpu = process.cpuUsage();
   const files = processGauges();
   const values: Record<Exclude<ProcessMetricName, DiskMetricName | 'corral_build_info'>, number> = {
+    event_loop_active_seconds_total: performance.eventLoopUtilization().active / 1000,
     process_cpu_seconds_total: (cpu.user + cpu.system) / 1e6,
     process_start_time_seconds: Date.now() / 1000 - process.uptime(),
     process_resident_memory_bytes: memory.rss,

@@ -95,6 +95,7 @@ describe('corral init --from', () => {
       expect.arrayContaining([
         expect.stringMatching(`^ExecStart=.* server ${cfg()}$`),
         `User=${execFileSync('id', ['-un']).toString().trim()}`,
+        `RequiresMountsFor=${at('data')}`,
         `ReadWritePaths=${at('data')}`,
         'Conflicts=zookeeper.service',
         'EnvironmentFile=/etc/corral/corral.env',
