@@ -19,6 +19,7 @@ export interface Address {
 }
 
 const defaultPort = 2181;
+const chrootRule = 'write the chroot once, after the last host, as in h1:2181,h2:2181/app';
 const schemePattern = /^(zks?)(\+srv)?:\/\//;
 
 /**
@@ -30,6 +31,11 @@ export function parseAddress(input: string | readonly string[]): Address {
   if (typeof input !== 'string' && !Array.isArray(input)) {
     throw new TypeError(`an address is a string, a list of hosts or a function, not ${String(input)}`);
   }
+  if (
+    typeof input !== 'string' &&
+    input.slice(0, -1).some((host) => String(host).replace(schemePattern, '').includes('/'))
+  )
+    throw new TypeError(`a host of the list is followed by a path: ${chrootRule}`);
   const text = typeof input === 'string' ? input : input.join(',');
   const scheme = schemePattern.exec(text);
   const unknown = scheme === null ? /^[^/?]*:\/\//.exec(text) : null;
@@ -41,9 +47,9 @@ export function parseAddress(input: string | readonly string[]): Address {
   const named = authority
     .slice(at + 1)
     .split(',')
-    .map((host) => host.trim());
-  if (named.length === 1 && named[0] === '') throw new TypeError(`no host in the address "${hidePassword(text)}"`);
-  if (named.includes('')) throw new TypeError(`a host is missing beside a comma in "${hidePassword(text)}"`);
+    .map((host) => host.trim())
+    .filter((host) => host !== '');
+  if (named.length === 0) throw new TypeError(`no host in the address "${hidePassword(text)}"`);
   const service = scheme?.[2] === undefined ? undefined : parseService(named);
   return {
     endpoints: service === undefined ? named.map(parseEndpoint) : [],
@@ -133,11 +139,21 @@ function parsePort(digits: string | undefined, text: string): number {
   return port;
 }
 
+/** A comma is legal in a path, so what follows it must look like an address or repeat the chroot. */
+function containsHost(chroot: string): boolean {
+  const [first, ...others] = chroot.split(/[,;\s]+/).map((part) => part.replace(/\/$/, ''));
+  const address = /^([^/]+:\d+|\[[^/]*:[^/]*\]|\d+(\.\d+){3}|localhost)(\/|$)/;
+  return others.some((part) => address.test(part) || part.endsWith(first));
+}
+
 function parseChroot(path: string, hasScheme: boolean): string {
   // Without a scheme there are no options, and a question mark belongs to the path. Nobody means this one.
   if (!hasScheme && /\?(tls|ssl)=/.test(path)) throw new TypeError(`options need the form zk://: "${path}"`);
   const trimmed = path.replace(/\/+$/, '');
   if (trimmed === '') return '';
+  if (/,\s*$/.test(trimmed)) throw new TypeError(`the chroot "${hidePassword(path)}" ends with a comma: ${chrootRule}`);
+  // Java's client takes all of it for one path and may have stored data there, so guessing the intent is not safe.
+  if (containsHost(trimmed)) throw new TypeError(`the chroot "${hidePassword(path)}" contains a host: ${chrootRule}`);
   const problem = pathProblem(trimmed);
   if (problem !== undefined) throw new TypeError(`the chroot "${path}" is invalid: ${problem}`);
   return trimmed;

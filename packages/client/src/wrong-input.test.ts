@@ -12,9 +12,16 @@ describe('an address', () => {
   const wrong: readonly (readonly [string, string])[] = [
     ['', 'no host'],
     ['/app', 'no host'],
-    ['h1,,h2', 'a host is missing beside a comma'],
-    ['h1,', 'a host is missing'],
-    [',h1', 'a host is missing'],
+    [' , ', 'no host'],
+    ['h1:2181/app,h2:2181/app', 'once, after the last host'],
+    ['h1/a/b, h2/a/b/', 'once, after the last host'],
+    ['h1/app,h2:2181', 'once, after the last host'],
+    ['h1/a,10.0.0.2/b', 'once, after the last host'],
+    ['h1/,h2/', 'once, after the last host'],
+    ['h1/app;h2/app', 'once, after the last host'],
+    ['zk://h1/app,[::1]', 'once, after the last host'],
+    ['zk://h1/app,zk://h2/app', 'once, after the last host'],
+    ['h1,h2/app,', 'ends with a comma'],
     ['h 1', 'is not a host name'],
     ['h1:2181 h2:2181', 'neither host:port'],
     ['h\u00011', 'is not a host name'],
@@ -53,8 +60,15 @@ describe('an address', () => {
     expect(() => parseAddress(address)).toThrow(words);
   });
 
+  it('as a list has its chroot after the last host', () => {
+    expect(() => parseAddress(['h1/app', 'h2'])).toThrow('once, after the last host');
+  });
+
   const right = [
     'h1',
+    'h1,',
+    ',h1,,h2,/app',
+    'h1/a,b',
     ' h1:2181 , h2 ',
     'zoo_1.example.com.',
     'bücher.example:1',
