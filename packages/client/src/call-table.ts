@@ -123,6 +123,14 @@ export class CallTable {
     return this.#outbox.answered(xid);
   }
 
+  /** Rejects every call in flight with the operation of this xid, which the server does not implement. */
+  unimplemented(xid: number): void {
+    for (const call of this.#outbox.withOperationOf(xid)) {
+      this.#unknown = call.op;
+      this.reject(call, makeError('Unimplemented', { op: call.op, path: call.path }));
+    }
+  }
+
   settle(call: Call, { zxid, err }: ReplyHeader, reader: JuteReader, session: bigint): void {
     this.#saw(zxid);
     if (err === errorCodes.Unimplemented) this.#unknown = call.op;

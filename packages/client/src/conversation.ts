@@ -1,7 +1,7 @@
 // The conversation with a server that has taken the session: calls and their answers, events, and pings when there is nothing
 // else to say.
 
-import { JuteReader, xids } from '@corral/protocol';
+import { JuteReader, errorCodes, xids } from '@corral/protocol';
 import type { Infer, records } from '@corral/protocol';
 import type { CallTable } from './call-table.ts';
 import type { EffectQueue } from './effect-queue.ts';
@@ -26,6 +26,8 @@ export class Conversation {
   sendsContext = false;
   #probeAt = Infinity;
   #probeDelay = 0;
+  /** The link that its server is about to close. */
+  #closingLink: number | null = null;
 
   constructor(search: Search, calls: CallTable, liveness: Liveness, effects: EffectQueue) {
     this.#search = search;
@@ -68,7 +70,9 @@ export class Conversation {
         return true;
       case xids.ping:
         this.#liveness.ponged();
-        this.#calls.linkStays();
+        if (link === this.#closingLink)
+          this.#effects.hangUp(link, new Error('the server closes the connection after an unknown operation'));
+        else this.#calls.linkStays();
         this.flush(now);
         return true;
       case xids.setWatches:
@@ -82,6 +86,13 @@ export class Conversation {
 
   /** The answer to a call, which was made in this session. */
   answered(link: number, header: ReplyHeader, reader: JuteReader, session: bigint, now: number): void {
+    // ZooKeeper refuses an unknown operation outside its pipeline, without a zxid. The refusal can overtake earlier replies,
+    // and a ping can still be answered before the connection closes.
+    if (header.err === errorCodes.Unimplemented && header.zxid === -1n) {
+      this.#closingLink = link;
+      this.#calls.unimplemented(header.xid);
+      return this.#ping(link, now);
+    }
     const call = this.#calls.answered(header.xid);
     if (call === undefined)
       return this.#effects.hangUp(link, new Error(`the server answered out of turn (xid ${header.xid})`));

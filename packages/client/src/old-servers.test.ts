@@ -1,6 +1,7 @@
 // Servers before 3.6 know no persistent watches: chains of one-shot ones take their place. Servers before 3.5 answer a
 // create without a Stat and know no containers.
 
+import { errorCodes } from '@corral/protocol';
 import { describe, expect, it } from 'vitest';
 import { FakeTree } from './testing/fake-tree.ts';
 import { rejection, setUp } from './testing/setup.ts';
@@ -42,6 +43,25 @@ describe('creating on an old server', () => {
       ['exists', 'create'],
     ]);
   });
+
+  it.each(['answers a ping before it closes', 'closes'])(
+    'survives a refusal out of turn by a server that %s',
+    async (how) => {
+      const { client, tree, ensemble, clock } = await setUp34();
+      const { link } = ensemble;
+      ensemble.handler = (received, from) => void (from === link || tree.handler(received, from));
+      const calls = Promise.all([client.exists('/'), client.create('/a'), client.create('/b')]);
+      await clock.settle();
+      link.isDeaf = how === 'closes';
+      link.raw(link.received[1].xid, errorCodes.Unimplemented, undefined, -1n);
+      await clock.settle();
+      const later = client.set('/', 'x');
+      clock.after(5, () => link.fail());
+      await Promise.all([calls, later, clock.advance(1000)]);
+      expect(link.ops).toEqual(['exists', 'create2', 'create2', 'ping']);
+      expect(tree.paths).toEqual(['/app', '/app/a', '/app/b']);
+    },
+  );
 
   it('goes on when a server that does not know an operation stays', async () => {
     const { client, tree, ensemble, clock } = await setUp34();

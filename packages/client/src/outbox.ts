@@ -65,6 +65,14 @@ export class Outbox {
     return this.#inFlight.peek()?.xid === xid ? this.#inFlight.shift() : undefined;
   }
 
+  /** The calls in flight that have the same operation as the one with this xid, which is among them. */
+  withOperationOf(xid: number): Call[] {
+    const calls = this.#inFlight.drain();
+    this.#inFlight.replace(calls);
+    const op = calls.find((call) => call.xid === xid)?.op;
+    return calls.filter((call) => call.op === op);
+  }
+
   /** The link broke: writes that had left fail with an open outcome, reads queue up again in front. */
   linkBroke(cause: unknown): Rejection[] {
     const rejections: Rejection[] = [];
