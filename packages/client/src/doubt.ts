@@ -9,6 +9,7 @@ export const isInDoubt = (error: unknown): error is ZkError => ZkError.is(error,
 export function stillInDoubt(error: unknown, doubt: ZkError): ZkError {
   const { op, path } = doubt;
   if (!ZkError.is(error)) return makeError('Aborted', { op, path, ambiguous: true, cause: error });
+  if (error.code === 'Aborted') return error;
   const expected = error instanceof BadVersionError ? (error.expected ?? undefined) : undefined;
   return makeError(error.code, { op, path, ambiguous: true, cause: error, expected });
 }

@@ -111,7 +111,9 @@ export class ZkError extends Error {
   /** Creates an error as the client would, for tests. */
   constructor(code: ZkErrorCode, details: ZkErrorDetails) {
     const { op, path } = details;
-    const subject = path === undefined || path === null ? methodOf(op) : `${methodOf(op)} ${path}`;
+    // Recipes give their path with `connect` when no single request has failed.
+    const subject =
+      path === undefined || path === null ? methodOf(op) : op === 'connect' ? path : `${methodOf(op)} ${path}`;
     const doubt = details.ambiguous === true ? ' (the request may have been carried out)' : '';
     super(
       `${code}: ${subject}: ${details.message ?? problem(code, op, path)}${doubt}`,

@@ -19,7 +19,7 @@ export function openWatchStream(
   const start = async (stream: WatchStream): Promise<void> => {
     // The stream marks a reset by itself, together with the suspension before it.
     const listener: WatchListener = (event) => void (event.type === 'reset' || stream.push(event));
-    remove = await view.watching.addPersistent({ root: view.root, path, kind, listener }, {});
+    remove = await view.watching.addPersistent({ root: view.root, path, kind, listener }, { signal: options.signal });
     if (stopped) remove();
   };
   const stop = (): void => {

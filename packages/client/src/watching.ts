@@ -69,6 +69,7 @@ export class Watching {
     this.#connection.machine.watches.add(watcher);
     try {
       await this.#connection.submit(call, options);
+      options.signal?.throwIfAborted();
     } catch (error) {
       this.remove(watcher);
       throw error;
@@ -78,6 +79,7 @@ export class Watching {
   }
 
   async #chain({ root, path, kind, listener }: PersistentWatch, { signal }: CallOptions): Promise<() => void> {
+    signal?.throwIfAborted();
     const chain = new WatchChain(this.#connection, this, {
       path: root.full(path),
       recursive: kind === 'persistentRecursive',
@@ -90,6 +92,7 @@ export class Watching {
     };
     await chain.start().catch((error: unknown) => {
       stop();
+      signal?.throwIfAborted();
       throw error;
     });
     return stop;

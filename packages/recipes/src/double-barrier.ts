@@ -20,7 +20,7 @@ import type { CallSignal } from './kernel/parents.ts';
 import { patient } from './kernel/patience.ts';
 import { join, nameOf, parentOf } from './kernel/paths.ts';
 import { inOrder } from './kernel/sequence.ts';
-import { Vigil } from './kernel/vigil.ts';
+import { Vigil, abortable } from './kernel/vigil.ts';
 import { checkRecipe, lineChecks, signalOf } from './kernel/options.ts';
 import type { Checks } from './kernel/options.ts';
 
@@ -107,7 +107,7 @@ export class DoubleBarrier {
       try {
         const hold = await this.#untilReady(round, own, signal);
         if (hold === 'surplus') {
-          await removeOwn(this.#zk, own);
+          await abortable(removeOwn(this.#zk, own), signal);
           await this.#roundOver(round, signal);
         } else if (hold !== null) return new Entered(hold, (leaving) => this.#leave(round, own, hold, leaving));
       } catch (error) {
@@ -261,7 +261,7 @@ export class DoubleBarrier {
           await this.#untilGone(join(round.members, names.at(-1)!), vigil);
           continue;
         }
-        if (isIn) await hold.release();
+        if (isIn) await abortable(hold.release(), signal);
         if (names.length === 0 || (isIn && names.length === 1)) return await this.#close(round, vigil.signal);
         if (first !== own.name) await this.#untilGone(join(round.members, first), vigil);
       }

@@ -11,9 +11,10 @@ import type { NodeNames } from './kernel/names.ts';
 import type { CallSignal } from './kernel/parents.ts';
 import { patient, quietly } from './kernel/patience.ts';
 import { join } from './kernel/paths.ts';
-import { Vigil } from './kernel/vigil.ts';
+import { Vigil, abortable } from './kernel/vigil.ts';
 import { checkRecipe, lineChecks, namesCheck, signalOf } from './kernel/options.ts';
 import type { Checks } from './kernel/options.ts';
+import { releasing } from './kernel/cleanup.ts';
 
 /** Options of an election. */
 export interface ElectionOptions extends LineOptions {
@@ -103,8 +104,8 @@ export class Election {
 
   async *#terms(signal: AbortSignal | undefined): AsyncGenerator<Term, void> {
     for (;;) {
-      await using term = new Term(await takeTurn(patient(this.#zk), this.#spec, signal));
-      yield term;
+      await using turn = releasing(this.#zk, new Term(await takeTurn(patient(this.#zk), this.#spec, signal)), signal);
+      yield turn.held;
     }
   }
 
@@ -116,12 +117,12 @@ export class Election {
   async run<R>(work: (term: Term) => Promise<R> | R, options: CallSignal = {}): Promise<R> {
     const signal = signalOf('run', options);
     for (let zk = this.#zk; ; zk = patient(zk)) {
-      await using term = new Term(await takeTurn(zk, this.#spec, signal));
+      await using turn = releasing(this.#zk, new Term(await takeTurn(zk, this.#spec, signal)), signal);
       try {
-        return await work(term);
+        return await work(turn.held);
       } catch (error) {
         // Work that failed because its term ended is repeated in the next one.
-        if (signal?.aborted === true || (await term.verify())) throw error;
+        if (signal?.aborted === true || (await abortable(turn.held.verify(), signal))) throw error;
       }
     }
   }

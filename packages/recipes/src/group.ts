@@ -13,6 +13,7 @@ import { TreeCache } from './tree-cache.ts';
 import type { CachedNode } from './tree-cache.ts';
 import { aclChecks, checkRecipe, namesCheck, signalOf } from './kernel/options.ts';
 import type { Checks } from './kernel/options.ts';
+import { awaitCleanup } from './kernel/cleanup.ts';
 
 /** Options of a group. */
 export interface GroupOptions<T> extends AclOption {
@@ -75,6 +76,7 @@ export class Group<T> {
    */
   async join(id: string, data: T, options: CallSignal = {}): Promise<PersistentNode> {
     const signal = signalOf('join', options);
+    signal?.throwIfAborted();
     const asParty = this.#options.names === 'kazoo';
     const name = asParty
       ? `${this.#zk.clock.uuid().replaceAll('-', '')}${partySuffix}`
@@ -85,7 +87,7 @@ export class Group<T> {
       await whileServed(this.#zk, node.path, signal, (inner) => abortable(node.ready, inner));
       return node;
     } catch (error) {
-      await node.abandon();
+      await awaitCleanup(this.#zk, node.abandon(), signal);
       throw error;
     }
   }

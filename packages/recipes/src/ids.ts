@@ -45,6 +45,7 @@ export class Ids {
   /** Returns a number that no other call returns. Numbers of one process increase; those of several are not in order. */
   async next(options: CallSignal = {}): Promise<bigint> {
     const signal = signalOf('next', options);
+    signal?.throwIfAborted();
     while (this.#next === this.#end) {
       // Other calls may wait for the same block, so an abort ends only this wait.
       this.#fetching ??= this.#fetch().finally(() => (this.#fetching = null));

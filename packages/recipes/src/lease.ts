@@ -14,6 +14,7 @@ import { join } from './kernel/paths.ts';
 import { ServerTime } from './kernel/server-time.ts';
 import { aclChecks, checkRecipe, signalOf } from './kernel/options.ts';
 import type { Checks } from './kernel/options.ts';
+import { abortable } from './kernel/vigil.ts';
 
 /** Options of a lease. */
 export interface LeaseOptions extends AclOption {
@@ -142,7 +143,7 @@ export class Lease {
     for (;;) {
       signal?.throwIfAborted();
       const read = await this.#read(signal);
-      if (read !== null && (await this.#isTaken(read))) return null;
+      if (read !== null && (await abortable(this.#isTaken(read), signal))) return null;
       const sentAt = this.#zk.clock.now();
       try {
         return new HeldLease(this.#zk, this.path, await this.#write(read, data, signal), { ms, sentAt });
@@ -168,7 +169,9 @@ export class Lease {
     const { written, stat } = read;
     if (written === null) return null;
     const until = endOf(written, stat);
-    return (await this.#time.atLeast()) < until ? { id: written.holder, until: new Date(until) } : null;
+    return (await abortable(this.#time.atLeast(), signal)) < until
+      ? { id: written.holder, until: new Date(until) }
+      : null;
   }
 
   async #isTaken({ written, stat }: Read): Promise<boolean> {

@@ -7,6 +7,7 @@ import type { CallSignal } from './kernel/parents.ts';
 import { checked, signalChecks } from './kernel/options.ts';
 import { lock, lockChecks } from './lock.ts';
 import type { HeldLock, LockOptions } from './lock.ts';
+import { awaitCleanup } from './kernel/cleanup.ts';
 
 /** Several locks that this process holds together. */
 export class HeldLocks implements AsyncDisposable {
@@ -66,6 +67,7 @@ export async function lockAll(
 ): Promise<HeldLocks> {
   checkOptions('lockAll', { paths }, { paths: kinds.list });
   const { signal, ...rest } = checked('lockAll', options, { ...lockChecks, ...signalChecks });
+  signal?.throwIfAborted();
   const held = new Map<string, HeldLock>();
   try {
     for (const path of [...new Set(paths)].sort()) held.set(path, await lock(zk, path, rest).acquire({ signal }));
@@ -73,7 +75,7 @@ export async function lockAll(
     all.throwIfLost();
     return all;
   } catch (error) {
-    await Promise.allSettled([...held.values()].map((one) => one.release()));
+    await awaitCleanup(zk, Promise.allSettled([...held.values()].map((one) => one.release())), signal);
     throw error;
   }
 }

@@ -18,6 +18,7 @@ import { join } from './kernel/paths.ts';
 import { heldHere, runHolding } from './kernel/scope.ts';
 import { checkRecipe, lineChecks, namesCheck, signalOf } from './kernel/options.ts';
 import type { Checks } from './kernel/options.ts';
+import { releasing } from './kernel/cleanup.ts';
 
 /** Options of a lock. */
 export interface LockOptions extends LineOptions {
@@ -104,12 +105,14 @@ export class Lock {
    */
   async run<R>(work: (held: HeldLock) => Promise<R> | R, options: CallSignal = {}): Promise<R> {
     const signal = signalOf('run', options);
+    signal?.throwIfAborted();
     const outer = heldHere(this.#zk, this.#key) as HeldLock | undefined;
     if (outer !== undefined) {
       outer.throwIfLost();
       return await work(outer);
     }
-    await using held = await this.acquire({ signal });
+    await using turn = releasing(this.#zk, await this.acquire({ signal }), signal);
+    const { held } = turn;
     return await runHolding(this.#zk, this.#key, held, () => work(held));
   }
 

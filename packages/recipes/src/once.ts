@@ -1,7 +1,7 @@
 // Work that is done once for each key. The result is stored, provided that the lock is still held. A process that disappears
 // between the work and the result leaves a mark, which the next caller finds.
 
-import { ZkError, decodeData, json, kinds } from '@corral/client/core';
+import { ZkError, decodeData, json, kinds, onAbort } from '@corral/client/core';
 import type { Client, Codec } from '@corral/client/core';
 import { AmbiguousError, isAmbiguous } from './errors.ts';
 import { insist } from './kernel/insist.ts';
@@ -13,6 +13,7 @@ import { lock } from './lock.ts';
 import type { HeldLock } from './lock.ts';
 import { aclChecks, checkRecipe, checked, signalChecks, signalOf } from './kernel/options.ts';
 import type { Checks } from './kernel/options.ts';
+import { awaitCleanup } from './kernel/cleanup.ts';
 
 /** Options of `once(…).do`. */
 export interface OnceOptions<R> extends CallSignal {
@@ -68,13 +69,31 @@ export class Once {
     const done = join(join(this.path, 'done'), name);
     const stored = await this.#stored(done, codec, signal);
     if (stored !== null) return stored.value;
-    return await lock(this.#zk, join(join(this.path, 'locks'), name), this.#options).run(
+    // An abort must not leave the work marked as begun, so marking and unmarking finish under the lock, if need be in the
+    // background. Work that has started is awaited, and so is the storing of its result.
+    const givenUp = new AbortController();
+    let forget = onAbort(signal, () => givenUp.abort(signal?.reason));
+    const unlessAborted = async (held: HeldLock): Promise<R> => {
+      signal?.throwIfAborted();
+      forget();
+      try {
+        return await work(held);
+      } catch (error) {
+        if (signal?.aborted === true) givenUp.abort(error);
+        else forget = onAbort(signal, () => givenUp.abort(error));
+        throw error;
+      }
+    };
+    const running = lock(this.#zk, join(join(this.path, 'locks'), name), this.#options).run(
       async (held) => {
         const late = await this.#stored(done, codec, signal);
-        return late === null ? await this.#work(name, done, held, work, options) : late.value;
+        return late === null ? await this.#work(name, done, held, unlessAborted, options) : late.value;
       },
       { signal },
     );
+    await awaitCleanup(this.#zk, running, givenUp.signal).finally(() => forget());
+    givenUp.signal.throwIfAborted();
+    return await running;
   }
 
   async #work<R>(
@@ -85,9 +104,9 @@ export class Once {
     options: OnceOptions<R>,
   ): Promise<R> {
     const begun = join(join(this.path, 'begun'), name);
-    const { ttl, idempotent = false, signal } = options;
+    const { ttl, idempotent = false } = options;
     const codec = options.codec ?? json<R>();
-    await this.#begin(begun, held, idempotent, signal);
+    await this.#begin(begun, held, idempotent);
     let result: R;
     try {
       result = await work(held);
@@ -121,7 +140,7 @@ export class Once {
   }
 
   /** Leaves a mark before the work begins. An existing mark is from a process that disappeared. */
-  async #begin(begun: string, held: HeldLock, idempotent: boolean, signal?: AbortSignal): Promise<void> {
+  async #begin(begun: string, held: HeldLock, idempotent: boolean): Promise<void> {
     const { acl = 'open' } = this.#options;
     const id = this.#zk.clock.uuid();
     const mark = () =>
@@ -129,10 +148,10 @@ export class Once {
         acl,
       });
     try {
-      await insist(this.#zk, mark, signal);
+      await insist(this.#zk, mark);
     } catch (error) {
       if (isAmbiguous(error) || !ZkError.is(error, 'NodeExists')) throw error;
-      const isOurs = (await this.#zk.getText(begun, { signal })) === id;
+      const isOurs = (await this.#zk.getText(begun)) === id;
       if (!isOurs && !idempotent)
         throw new AmbiguousError(`${begun}: a process began this work and disappeared before it stored a result`);
     }

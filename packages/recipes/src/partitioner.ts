@@ -20,6 +20,7 @@ import type { HeldLock } from './lock.ts';
 import { rendezvous } from './rendezvous.ts';
 import { aclChecks, checkRecipe, holdChecks, signalOf } from './kernel/options.ts';
 import type { Checks } from './kernel/options.ts';
+import { awaitCleanup } from './kernel/cleanup.ts';
 
 /** Options of `partitions`. */
 export interface PartitionOptions extends AclOption, HoldOptions {
@@ -110,7 +111,7 @@ export class Partitions {
       yield* this.#follow(inner, fail);
     } finally {
       stop.abort();
-      await Promise.allSettled([coordinating, member.close()]);
+      await awaitCleanup(this.#zk, Promise.allSettled([coordinating, member.close()]), signal);
     }
   }
 
@@ -147,13 +148,14 @@ export class Partitions {
         if (gained.length > 0 || lost.length > 0) {
           yield { gained, lost: lost.map(({ name }) => name), parts: new Map(held) };
           // The loop has asked for more, so nobody works on the lost partitions any more.
-          for (const { lock: each } of lost) await each.release();
+          for (const { lock: each } of lost) await awaitCleanup(this.#zk, each.release(), signal);
         }
         if (arrived.length === 0 && lost.length === 0) await vigil.rung();
       }
     } finally {
       for (const controller of waiting.values()) controller.abort();
-      await Promise.allSettled([...held.values(), ...arrived].map(({ lock: each }) => each.release()));
+      const released = [...held.values(), ...arrived].map(({ lock: each }) => each.release());
+      await awaitCleanup(this.#zk, Promise.allSettled(released), signal);
     }
   }
 

@@ -53,6 +53,7 @@ export class PersistentTtlNode implements AsyncDisposable {
   /** Replaces the data. Resolves when the node has it. */
   async set(data: DataInput, options: CallSignal = {}): Promise<void> {
     const signal = signalOf('set', options);
+    signal?.throwIfAborted();
     this.#wanted = data;
     this.#upkeep.wake();
     await whileServed(this.#caller, this.path, signal, (inner) => this.#untilWritten(inner));

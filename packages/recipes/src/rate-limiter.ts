@@ -6,7 +6,7 @@ import type { Client } from '@corral/client/core';
 import { ConflictError, isAmbiguous, isLostRace } from './errors.ts';
 import type { AclOption, CallSignal } from './kernel/parents.ts';
 import { ServerTime } from './kernel/server-time.ts';
-import { Vigil } from './kernel/vigil.ts';
+import { Vigil, abortable } from './kernel/vigil.ts';
 import { aclChecks, checkCount, checkRecipe, signalOf } from './kernel/options.ts';
 import type { Checks } from './kernel/options.ts';
 
@@ -69,7 +69,7 @@ export class RateLimiter implements AsyncDisposable {
     if (count > this.#options.limit) throw new RangeError(`${count} at once is more than the limit`);
     const turn = this.#queue.then(() => this.#take(count, signal));
     this.#queue = turn.catch(() => undefined);
-    await turn;
+    await abortable(turn, signal);
   }
 
   /** Returns true if `count` operations are allowed now, and counts them; otherwise returns false. */
@@ -81,7 +81,7 @@ export class RateLimiter implements AsyncDisposable {
       () => undefined,
       () => undefined,
     );
-    if ((await turn) > 0) return false;
+    if ((await abortable(turn, signal)) > 0) return false;
     return true;
   }
 

@@ -21,6 +21,8 @@ import { formatSequence, sequenceOf } from './kernel/sequence.ts';
 import type { Ranked } from './kernel/sequence.ts';
 import { checkRecipe, lineChecks, namesCheck, signalOf } from './kernel/options.ts';
 import type { Checks } from './kernel/options.ts';
+import { abortable } from './kernel/vigil.ts';
+import { releasing } from './kernel/cleanup.ts';
 
 /** Options of a read/write lock. */
 export interface RwLockOptions extends LineOptions {
@@ -54,15 +56,24 @@ export class HeldWrite extends Hold {
   /** Converts this lock to a read lock. No other writer gets it in between. */
   async downgrade(options: CallSignal = {}): Promise<Hold> {
     const signal = signalOf('downgrade', options);
+    signal?.throwIfAborted();
     this.throwIfLost();
     const { dir, session } = this.#own;
     const sequence = sequenceOf(this.#own.name, this.#names.write.bases[0])!;
     const name = protectedName(this.#zk.clock.uuid(), this.#names.read.own) + formatSequence(sequence);
     const path = join(dir, name);
     const data = JSON.stringify(identityOf(this.#zk, this.#options));
-    await this.releaseWith(() => this.#replace(path, data));
     // The reader keeps the writer's place and token; the next holder has a larger one.
     const node = { dir, name, path, session, czxid: this.token };
+    const replaced = this.releaseWith(() => this.#replace(path, data));
+    await abortable(replaced, signal).catch((error: unknown) => {
+      // The transaction may still commit, and then nobody holds the read lock.
+      replaced.then(
+        () => abandon(this.#zk, node),
+        () => undefined,
+      );
+      throw error;
+    });
     const read = new Hold(this.#zk, node, this.#options);
     try {
       if (!(await read.confirm(signal))) throw read.signal.reason;
@@ -188,12 +199,15 @@ export class RwLock {
   }
 
   async #run<R>(kind: Kind, work: (held: Hold) => Promise<R> | R, signal?: AbortSignal): Promise<R> {
+    signal?.throwIfAborted();
     const outer = this.#heldHere();
     if (outer !== undefined && (kind === 'read' || outer.kind === 'write')) {
       outer.hold.throwIfLost();
       return await work(outer.hold);
     }
-    await using hold = kind === 'read' ? await this.acquireRead({ signal }) : await this.acquireWrite({ signal });
+    const acquiring = kind === 'read' ? this.acquireRead({ signal }) : this.acquireWrite({ signal });
+    await using turn = releasing(this.#zk, await acquiring, signal);
+    const hold = turn.held;
     return await runHolding(this.#zk, this.#key, { kind, hold }, () => work(hold));
   }
 

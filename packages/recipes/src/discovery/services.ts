@@ -13,6 +13,7 @@ import type { ServiceInstance, PayloadCodec } from './instance.ts';
 import { ServiceView } from './service-view.ts';
 import { aclChecks, checkRecipe, checked, signalOf } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
+import { awaitCleanup } from '../kernel/cleanup.ts';
 
 /** Description of an instance to register. */
 export interface InstanceInput<P> {
@@ -67,6 +68,7 @@ export class Registration<P> implements AsyncDisposable {
   /** Changes the description of the instance. */
   async update(change: Partial<Omit<InstanceInput<P>, 'name' | 'id'>>, options: CallSignal = {}): Promise<void> {
     checkOptions('update', change, changeable);
+    signalOf('update', options)?.throwIfAborted();
     this.#instance = { ...this.#instance, ...change };
     await this.#node.set(encodeInstance(this.#instance), options);
   }
@@ -98,6 +100,7 @@ export class Services {
   /** Registers an instance until `close`, also across sessions. Resolves when other processes can see it. */
   async register<P = unknown>(input: InstanceInput<P>, options: CallSignal = {}): Promise<Registration<P>> {
     const signal = signalOf('register', options);
+    signal?.throwIfAborted();
     checkOptions('an instance', input, inputChecks);
     const instance: ServiceInstance<P> = {
       address: null,
@@ -116,7 +119,7 @@ export class Services {
     try {
       await whileServed(this.#zk, path, signal, (inner) => abortable(node.ready, inner));
     } catch (error) {
-      await node.abandon();
+      await awaitCleanup(this.#zk, node.abandon(), signal);
       throw error;
     }
     return new Registration(node, instance);

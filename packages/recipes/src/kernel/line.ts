@@ -17,7 +17,7 @@ import { patient } from './patience.ts';
 import { join } from './paths.ts';
 import { inOrder, sequenceMax, sequenceOf } from './sequence.ts';
 import type { Ranked } from './sequence.ts';
-import { Vigil } from './vigil.ts';
+import { Vigil, abortable } from './vigil.ts';
 
 /** Options of recipes whose contenders wait in line. */
 export interface LineOptions extends HoldOptions, IdentityOptions, AclOption {}
@@ -47,7 +47,9 @@ export async function takeTurn<H extends Hold>(client: Client, spec: LineSpec<H>
   for (let entering = client; ; entering = zk) {
     const place = await enter(entering, spec, signal);
     try {
-      if (await waitForTurn(zk, spec, place, signal)) return place.hold;
+      const isOurTurn = await waitForTurn(zk, spec, place, signal);
+      signal?.throwIfAborted();
+      if (isOurTurn) return place.hold;
     } catch (error) {
       place.hold.abandon();
       throw error;
@@ -63,8 +65,9 @@ export async function tryTurn<H extends Hold>(zk: Client, spec: LineSpec<H>, sig
     const { own, hold, names } = await enter(zk, spec, signal);
     try {
       const where = await whereIs(zk, spec, own, names, signal);
+      signal?.throwIfAborted();
       if (where !== 'gone' && where.blocker !== undefined) {
-        await hold.release();
+        await abortable(hold.release(), signal);
         return null;
       }
       if (where !== 'gone' && hold.confirmSeen()) return hold;

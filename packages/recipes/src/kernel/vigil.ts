@@ -67,6 +67,8 @@ export async function pause(zk: Client, ms: number, signal?: AbortSignal): Promi
 /** The promise, or the signal's reason if that comes first. */
 export async function abortable<T>(promise: Promise<T>, signal?: AbortSignal): Promise<T> {
   if (signal === undefined) return await promise;
+  // Nobody else handles a failure that comes after the abort.
+  promise.catch(() => undefined);
   signal.throwIfAborted();
   let stop: () => void = () => undefined;
   const aborted = new Promise<never>((_, reject) => {

@@ -10,7 +10,7 @@ import type { HoldOptions } from '../kernel/hold.ts';
 import { ownNode } from '../kernel/own-node.ts';
 import type { OwnNode } from '../kernel/own-node.ts';
 import { join } from '../kernel/paths.ts';
-import { Vigil } from '../kernel/vigil.ts';
+import { Vigil, abortable } from '../kernel/vigil.ts';
 import { compareItems, decodeEnvelope, encodeEnvelope, parseItem } from './item.ts';
 import type { ItemName } from './item.ts';
 import { bury } from './message.ts';
@@ -91,7 +91,7 @@ export class Consumer implements AsyncDisposable {
     }
     this.#stopTimer();
     // The clock is only asked when something is delayed: asking it costs a write.
-    const now = waiting.some(({ item }) => item.due > 0) ? await this.#context.now() : 0;
+    const now = waiting.some(({ item }) => item.due > 0) ? await abortable(this.#context.now(), this.#vigil.signal) : 0;
     const next = Math.min(...waiting.filter(({ item }) => item.due > now).map(({ item }) => item.due));
     if (next !== Infinity) this.#stopTimer = this.#vigil.ringAfter(next - now);
     return waiting.filter(({ item }) => item.due <= now).sort((a, b) => compareItems(a.item, b.item));
@@ -119,8 +119,8 @@ export class Consumer implements AsyncDisposable {
       const { version } = stat;
       if (envelope.attempts >= maxAttempts) {
         // Its consumers vanished one after the other. If one has it still, the check of the version says so.
-        if ((await zk.exists(join(places.taken, name))) !== null) return null;
-        await bury(zk.multi(), places, { dir, name, version, envelope }, acl).commit();
+        if ((await zk.exists(join(places.taken, name), { signal: this.#vigil.signal })) !== null) return null;
+        await bury(zk.multi(), places, { dir, name, version, envelope }, acl).commit({ signal: this.#vigil.signal });
         return null;
       }
       const next = { ...envelope, attempts: envelope.attempts + 1 };
@@ -156,7 +156,7 @@ export class Consumer implements AsyncDisposable {
       return ownNode(places.taken, name, stat);
     } catch (error) {
       if (!isAmbiguous(error)) throw error;
-      const found = await findClaim(zk, places.taken, name, id).catch(() => null);
+      const found = await abortable(findClaim(zk, places.taken, name, id), signal).catch(() => null);
       if (signal.aborted || found?.session !== session) {
         removeClaim(zk, places.taken, name, id);
         signal.throwIfAborted();

@@ -29,6 +29,7 @@ import { decodeOrNull, waitingItems } from './waiting.ts';
 import type { WaitingItem } from './waiting.ts';
 import { aclChecks, checkRecipe, checked, holdChecks, signalChecks, signalOf } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
+import { awaitCleanup } from '../kernel/cleanup.ts';
 
 /** Options of a queue. */
 export interface QueueOptions<T> extends AclOption, HoldOptions {
@@ -154,8 +155,8 @@ export class Queue<T> {
    */
   async put(value: T, options: QueuePutOptions = {}): Promise<boolean> {
     const { priority = defaults.priority, delay = 0, key, signal } = checked('put', options, putChecks);
-    await this.#ensure();
-    const base = itemBase(priority, delay > 0 ? (await this.#time.now()) + delay : 0);
+    await this.#ensure(signal);
+    const base = itemBase(priority, delay > 0 ? (await abortable(this.#time.now(), signal)) + delay : 0);
     const dir = await this.#roomyShard(1, signal);
     const payload = this.#codec.encode(value);
     const data = encodeEnvelope({ attempts: 0, key: key ?? null, payload });
@@ -170,8 +171,8 @@ export class Queue<T> {
   async putAll(values: readonly T[], options: Omit<QueuePutOptions, 'key'> = {}): Promise<void> {
     const { priority = defaults.priority, delay = 0, signal } = checked('putAll', options, putAllChecks);
     checkOptions('putAll', { values }, { values: kinds.list });
-    await this.#ensure();
-    const base = itemBase(priority, delay > 0 ? (await this.#time.now()) + delay : 0);
+    await this.#ensure(signal);
+    const base = itemBase(priority, delay > 0 ? (await abortable(this.#time.now(), signal)) + delay : 0);
     const dir = await this.#roomyShard(values.length, signal);
     const data = values.map((value) => encodeEnvelope({ attempts: 0, key: null, payload: this.#codec.encode(value) }));
     const { acl } = this.#context;
@@ -213,7 +214,8 @@ export class Queue<T> {
         yield message;
       }
     } finally {
-      await Promise.allSettled([...open].filter(({ isSettled }) => !isSettled).map((message) => message.nack()));
+      const returned = [...open].filter(({ isSettled }) => !isSettled).map((message) => message.nack());
+      await awaitCleanup(this.#zk, Promise.allSettled(returned), signal);
     }
   }
 
@@ -313,12 +315,13 @@ export class Queue<T> {
     }
   }
 
-  async #ensure(): Promise<void> {
+  async #ensure(signal?: AbortSignal): Promise<void> {
+    signal?.throwIfAborted();
     this.#created ??= this.#places.create(this.#zk, this.#context.acl).catch((error: unknown) => {
       this.#created = null;
       throw error;
     });
-    await this.#created;
+    await abortable(this.#created, signal);
   }
 }
 
