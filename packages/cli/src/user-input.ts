@@ -17,12 +17,13 @@ export function located<T>(where: string, read: () => T): T {
   }
 }
 
-/** Decodes UTF-8, or UTF-16 with a byte order mark. */
+/** Decodes UTF-8, or UTF-16 with a byte order mark. If all lines end in CR, they get LF. */
 export function decodeFile(name: string, bytes: Uint8Array, invalid?: InvalidText): string {
   if (Buffer.from(bytes.subarray(0, 4)).toString() === 'ZKSN')
     throw new UsageError(`${name} is a snapshot, not text: pass its path to import, sync, diff, du or export`);
   try {
-    return decodeText(name, bytes, invalid);
+    const text = decodeText(name, bytes, invalid);
+    return text.includes('\n') ? text : text.replaceAll('\r', '\n');
   } catch (error) {
     throw error instanceof EncodingError ? new UsageError(error.message, { cause: error }) : error;
   }
@@ -36,18 +37,57 @@ export const decodePem = (name: string, bytes: Uint8Array): string =>
 
 /** Like JSON.parse, which would drop all but the last value of a duplicate key. The comment key "//" may repeat. */
 export function parseJson(text: string): unknown {
-  const value: unknown = JSON.parse(text);
+  const value = parseWithLine(text);
   const open: Set<string>[] = [];
   for (const { 0: token, 1: quoted, 2: colon, index } of text.matchAll(/[{}]|("[^"\\]*(?:\\.[^"\\]*)*")(\s*:)?/g)) {
     if (token === '{') open.push(new Set());
     else if (token === '}') open.pop();
     else if (colon !== undefined && quoted !== '"//"') {
       const [keys, key] = [open.at(-1)!, JSON.parse(quoted) as string];
-      if (keys.has(key)) throw new SyntaxError(`the key ${quoted} appears twice, at position ${index}`);
+      if (keys.has(key))
+        throw new SyntaxError(`the key ${quoted} appears twice, at position ${index}${lineAt(text, index)}`);
       keys.add(key);
     }
   }
   return value;
+}
+
+const lineAt = (text: string, index: number): string =>
+  text.trimEnd().includes('\n') ? ` (line ${text.slice(0, index).split('\n').length})` : '';
+
+/** Finding an unexpected token takes some twenty parses. */
+const searchedLengthMax = 8 << 20;
+
+function parseWithLine(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch (cause) {
+    if (!(cause instanceof SyntaxError)) throw cause;
+    // Only newer versions of Node name the line, and none does for an unexpected token.
+    const message = cause.message.replace(/ \(line \d+ column \d+\)$/, '').replace(/\s+/g, ' ');
+    const position = /at position (\d+)$/.exec(message)?.[1] ?? unexpectedTokenIn(text.slice(0, searchedLengthMax));
+    throw new SyntaxError(message + (position === undefined ? '' : lineAt(text, Number(position))), { cause });
+  }
+}
+
+/** Bisects for the shortest prefix that has the error. */
+function unexpectedTokenIn(text: string): number | undefined {
+  const fails = (length: number): boolean => {
+    try {
+      JSON.parse(text.slice(0, length));
+      return false;
+    } catch (error) {
+      return (error as Error).message.startsWith('Unexpected token');
+    }
+  };
+  let [good, bad] = [0, text.length];
+  if (!fails(bad)) return undefined;
+  while (bad - good > 1) {
+    const middle = (good + bad) >> 1;
+    if (fails(middle)) bad = middle;
+    else good = middle;
+  }
+  return good;
 }
 
 export const isRecord = (value: unknown): value is Record<string, unknown> =>

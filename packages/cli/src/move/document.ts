@@ -110,6 +110,8 @@ function checkedFormat(document: unknown): Record<string, unknown> {
       'this is not an export of corral: the field "corral" with the number of the format is missing',
     );
   const { corral } = document;
+  if (corral === String(formatVersion))
+    throw new UsageError(`the export has format "${corral}": write the number without quotes`);
   if (corral !== formatVersion)
     throw new UsageError(
       `the export has format ${JSON.stringify(corral)}, and this release reads only format ${formatVersion}`,

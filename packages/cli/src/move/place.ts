@@ -5,6 +5,7 @@ import { accessPath } from '@corral/core';
 import type { Context } from '../context.ts';
 import { below, isWithin, readNodes } from '../copy.ts';
 import type { Copied } from '../copy.ts';
+import { UsageError } from '../exit-codes.ts';
 import { warn } from '../user-input.ts';
 import { readText } from '../values.ts';
 import { withClient } from '../with-client.ts';
@@ -77,7 +78,12 @@ export async function readExport(
 ): Promise<Copied & { root: string }> {
   if ((await kindOfFile(file)) === 'export') {
     const text = await readText(file, context);
-    return { ...(await parseExport(text, complete ? undefined : (problem) => warn(context, problem))), skipped: [] };
+    try {
+      return { ...(await parseExport(text, complete ? undefined : (problem) => warn(context, problem))), skipped: [] };
+    } catch (error) {
+      if (error instanceof UsageError && file !== '-') error.message = `${file}: ${error.message}`;
+      throw error;
+    }
   }
   const copied = (await import('./snapshot-nodes.ts')).readSnapshotNodes(file);
   if (copied.hasRules === true) context.stderr.write(rulesWarning);
