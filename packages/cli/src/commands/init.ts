@@ -25,7 +25,7 @@ interface InitFlags extends Omit<InitOptions, 'ensemble'> {
 export function registerInit(program: Command, context: Context): void {
   const command = program
     .command('init')
-    .description('write the configuration of an ensemble for separate machines, systemd and Docker')
+    .description('write the configuration of an ensemble for separate machines, systemd, Docker and Kubernetes')
     .option('--ensemble <n>', 'servers that vote: 3 survive the loss of one, 5 of two')
     .option('--observers <n>', 'servers that follow without a vote', '0')
     .option('--hosts <a,b,c>', 'the machines, observers last')
@@ -88,7 +88,7 @@ async function init({ ensemble, ...flags }: InitFlags, command: Command, context
   const { ensembleFiles } = await import('../init/files.ts');
   const { certificateFiles } = await import('../init/certificates.ts');
   const texts = ensembleFiles(plan);
-  if (flags.force !== true) refuseToOverwrite(flags.dir, [...texts.keys(), 'certs']);
+  if (flags.force !== true) refuseToOverwrite(flags.dir, [...texts.keys(), 'certs', 'kubernetes/secret.yaml']);
   const secrets = await certificateFiles(plan, flags.dir);
   const files = new Map([...texts, ...secrets]);
   await writeFiles(flags.dir, files, (name) => secrets.has(name));

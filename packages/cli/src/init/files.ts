@@ -1,6 +1,7 @@
 // Everything `corral init` writes, and the examples in the folder deploy, from the same templates.
 
 import { dockerfile, dockerignore } from './container.ts';
+import { kubernetesManifest } from './kubernetes.ts';
 import { machineFiles, systemdUnit } from './machine.ts';
 import type { Files } from './machine.ts';
 import { makePlan } from './plan.ts';
@@ -13,6 +14,7 @@ export function ensembleFiles(plan: Plan): Files {
     ...plan.members.flatMap((member) => [...machineFiles(plan, member)]),
     ['docker/Dockerfile', dockerfile],
     ['docker/Dockerfile.dockerignore', dockerignore],
+    ['kubernetes/corral.yaml', kubernetesManifest(plan)],
   ]);
 }
 

@@ -1,7 +1,8 @@
 // The output of `corral init`, and that the folder deploy has the same files. After a change of a template: npx vitest
 // run packages/cli/src/init -u
 
-import { chmod, mkdtemp, readFile, readdir, rm, stat, writeFile } from 'node:fs/promises';
+import { spawnSync } from 'node:child_process';
+import { chmod, mkdir, mkdtemp, readFile, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
@@ -9,6 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { parseMember } from '@corral/protocol';
 import { loadConfig } from '@corral/server';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { parseAllDocuments } from 'yaml';
 import { run } from '../run.ts';
 import { deployFiles } from './files.ts';
 
@@ -144,4 +146,31 @@ describe('corral init', () => {
 
 it('the folder deploy holds what the templates make', async () => {
   for (const [name, content] of deployFiles()) await expect(content).toMatchFileSnapshot(join(deploy, name));
+});
+
+interface Resource {
+  data: Record<string, string>;
+  spec: { template: { spec: { containers: { command: string[]; env: { name: string; value: string }[] }[] } } };
+}
+
+it.each(['--no-member-tls', '--reconfig'])('a pod of the manifest with %s loads its configuration', async (flag) => {
+  await init('--ensemble', '3', flag);
+  const manifest = (await text('kubernetes', 'corral.yaml'))
+    .replace(/\/data\b/g, `${dir}/data`)
+    .replaceAll('/etc/corral/', `${dir}/`);
+  const resources = parseAllDocuments(manifest).map((document) => document.toJS() as Resource);
+  await mkdir(join(dir, 'data'));
+  for (const [name, content] of Object.entries(resources[0].data)) await writeFile(join(dir, name), content);
+  const prepare = (POD_NAME: string): number | null =>
+    spawnSync('sh', [join(dir, 'prepare.sh')], { env: { ...process.env, POD_NAME } }).status;
+  expect(['corral-1', 'corral-1', 'corral-2'].map(prepare)).toEqual([0, 0, 1]);
+
+  const [container] = resources.at(-1)!.spec.template.spec.containers;
+  const env: Record<string, string> = {};
+  for (const [, name, value] of (await text('docker', 'Dockerfile')).matchAll(/^ +(\w+)=(\S+)/gm)) env[name] = value;
+  for (const { name, value } of container.env) env[name] = value;
+  expect(loadConfig({ argv: container.command.slice(2), env, cwd: dir })).toMatchObject({
+    config: { serverId: 2, dataLogDir: join(dir, 'data') },
+    ignored: [],
+  });
 });

@@ -15,7 +15,7 @@ export function serverLines({ members, ports }: Pick<Plan, 'members' | 'ports'>)
   });
 }
 
-const timing = [
+export const timing = [
   '# Milliseconds. Sessions last between 2 and 20 ticks.',
   'tickTime=2000',
   '# Ticks a server may take to get the data of the leader. Make it longer for trees of many gigabytes.',
@@ -24,7 +24,7 @@ const timing = [
   'syncLimit=5',
 ];
 
-const reconfigLines = [
+export const reconfigLines = [
   '# Members may be changed with "corral cluster add" and "remove". The server then rewrites this file.',
   'reconfigEnabled=true',
 ];

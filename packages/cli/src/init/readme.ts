@@ -50,7 +50,8 @@ export function readme(plan: Plan): string {
     ...certificateLines(plan),
     ...autopsyLines(plan),
     'More: docs/guide/ensemble.md, docs/guide/secure.md and docs/guide/rolling-restart.md in the repository.',
-    'For Kubernetes there is a Helm chart instead of these files: docs/guide/kubernetes.md.',
+    'For Kubernetes, prefer the Helm chart, which also scales and backs up: docs/guide/kubernetes.md. Without Helm, build',
+    'docker/Dockerfile, set the image in kubernetes/corral.yaml, and run: kubectl apply -f kubernetes/',
     '',
   ];
   return lines.join('\n');
