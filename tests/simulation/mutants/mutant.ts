@@ -4,6 +4,7 @@
 import { execFileSync } from 'node:child_process';
 import { cpSync, linkSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import ts from 'typescript';
 import { messageOf } from '../../harness/errors.ts';
 import { program, root } from '../../harness/places.ts';
@@ -77,15 +78,16 @@ export class MutantLab {
    *
    * @throws Error when the patch does not apply to the sources any more.
    */
-  make(name: string): string {
+  make(...names: readonly string[]): string {
+    const name = names.join('+');
     const folder = join(this.#folder, name);
     const sources = join(folder, 'sources');
-    const { files } = describeMutant(name);
+    const files = names.flatMap((one) => describeMutant(one).files);
     for (const file of files) cpSync(join(root, file), join(sources, file));
     try {
       // Inside a repository, git would take the paths of the patch as relative to its root.
       const env = { ...process.env, GIT_CEILING_DIRECTORIES: folder };
-      execFileSync('git', ['apply', patchOf(name)], { cwd: sources, env, stdio: 'pipe' });
+      for (const one of names) execFileSync('git', ['apply', patchOf(one)], { cwd: sources, env, stdio: 'pipe' });
     } catch (error) {
       throw new Error(`${name}.patch does not apply to the sources: ${messageOf(error)}`, { cause: error });
     }
@@ -126,6 +128,19 @@ export class MutantLab {
 
   #target(folder: string, packageName: string, file: string): string {
     return join(folder, 'node_modules/@corral', packageName, file.replace(/\.ts$/, '.js'));
+  }
+}
+
+/**
+ * The module `@corral/sim` with these patches applied.
+ * @public `corral sim --defect` imports it by path.
+ */
+export async function loadMutant(names: readonly string[]): Promise<unknown> {
+  const lab = new MutantLab();
+  try {
+    return await import(new URL('node_modules/@corral/sim/index.js', pathToFileURL(lab.make(...names))).href);
+  } finally {
+    lab.close();
   }
 }
 

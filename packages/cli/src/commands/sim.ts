@@ -17,6 +17,8 @@ import type { SeedOptions } from '@corral/sim';
 import { InvalidArgumentError, Option } from 'commander';
 import type { Command } from 'commander';
 import type { Context } from '../context.ts';
+import { extractDefects, patchedSimulator } from '../defects.ts';
+import type { Simulator } from '../defects.ts';
 import { diagramPage } from '../diagram/page.ts';
 import { scenarioDiagram, stepsMax } from '../diagram/scenario.ts';
 import { UsageError } from '../exit-codes.ts';
@@ -30,6 +32,7 @@ interface SimOptions {
   readonly scenario?: string;
   readonly html?: string;
   readonly play?: string | true;
+  readonly defect: readonly string[];
   readonly knobs: string;
   readonly only?: string;
   readonly long?: boolean;
@@ -38,6 +41,10 @@ interface SimOptions {
 }
 
 const seedOptions = ['seed', 'knobs', 'only', 'long', 'shrink'];
+const collect = (name: string, names: readonly string[]): string[] => [...names, name];
+
+const simulatorWith = async (defects: readonly string[]): Promise<Simulator> =>
+  defects.length === 0 ? { recordScenario, runScenario, runSeed, shrink } : await patchedSimulator(defects);
 
 export function registerSim(program: Command, context: Context): void {
   const command = program
@@ -53,9 +60,13 @@ export function registerSim(program: Command, context: Context): void {
       ).conflicts([...seedOptions, 'play']),
     )
     .addOption(
-      new Option('--play [boot]', 'control an ensemble step by step: --play "boot A B C D E"').conflicts(seedOptions),
+      new Option('--play [boot]', 'control an ensemble step by step: --play "boot A B C D E"').conflicts([
+        ...seedOptions,
+        'defect',
+      ]),
     )
     .option('--html <file>', 'with --scenario: also draw the packets, as a page with a slider')
+    .option('--defect <name>', 'in a clone: apply the patch of a known defect (repeatable)', collect, [])
     .option('--knobs <list>', 'name=value,... instead of what the seed draws: voters=5,tickMs=100', '')
     .option('--only <steps>', 'leave out all other steps that the seed draws: write1,crash0, or nothing')
     .option('--long', 'a run of up to 200,000 events')
@@ -67,8 +78,8 @@ export function registerSim(program: Command, context: Context): void {
       if (html !== undefined && scenario === undefined)
         throw new UsageError('--html draws a scenario: add --scenario FILE');
       if (boot !== undefined) await playLab(boot === true ? 'boot A B C' : boot, context);
-      else if (scenario !== undefined) await playScenario(scenario, html, context);
-      else if (seed !== undefined) simulate(seed, options, context);
+      else if (scenario !== undefined) await playScenario(scenario, options, context);
+      else if (seed !== undefined) await simulate(seed, options, context);
       else throw new UsageError('say which run: --seed NUMBER, --scenario FILE or --play');
     });
   examples(
@@ -85,13 +96,15 @@ export function registerSim(program: Command, context: Context): void {
 }
 
 /** Prints what happens; fails when something does not come as the script says. */
-async function playScenario(file: string, html: string | undefined, context: Context): Promise<void> {
+async function playScenario(file: string, { html, defect }: SimOptions, context: Context): Promise<void> {
   const linked = linkedScenario(file);
   const name = linked === undefined ? file : 'the link';
-  const text = linked ?? decodeFile(file, await context.readFile(file));
-  const recording = html === undefined ? undefined : recordScenario(text, stepsMax);
-  const { transcript, trace, failure } = recording ?? runScenario(text);
-  context.stdout.write(transcript);
+  const { text, defects, violation } = extractDefects(linked ?? decodeFile(file, await context.readFile(file)));
+  const sim = await simulatorWith([...defect, ...defects]);
+  const recording = html === undefined ? undefined : sim.recordScenario(text, stepsMax);
+  const { transcript, trace, failure } = recording ?? sim.runScenario(text);
+  const isCaught = violation?.test(failure ?? '') ?? false;
+  context.stdout.write(isCaught ? transcript.replace(/^ {4}FAILED:/m, '    caught:') : transcript);
   // It is no part of the transcript, which stays the same when something takes a millisecond longer.
   context.stderr.write(`trace hash ${trace}\n`);
   if (recording !== undefined)
@@ -99,7 +112,9 @@ async function playScenario(file: string, html: string | undefined, context: Con
       html!,
       diagramPage((say) => scenarioDiagram(basename(name), recording, say)),
     );
+  if (isCaught) return;
   if (failure !== undefined) throw new Error(`${name}: ${failure}`);
+  if (violation !== undefined) throw new Error(`${name}: expected a violation, but no rule was broken`);
 }
 
 /** The scenario in a link of the explorer; undefined for the name of a file. */
@@ -114,28 +129,31 @@ function linkedScenario(link: string): string | undefined {
   return `# A link of the explorer.\n${scenario}`;
 }
 
-function simulate(
+async function simulate(
   seed: number,
-  { knobs, only, long, verbose, ...options }: SimOptions,
+  { knobs, only, long, verbose, defect, ...options }: SimOptions,
   { stdout, stderr }: Context,
-): void {
+): Promise<void> {
+  const sim = await simulatorWith(defect);
+  const withDefects = (text: string): string =>
+    text.replace(/corral sim --seed \d+/g, (command) => [command, ...defect].join(' --defect '));
   const run: SeedOptions = {
     knobs,
     ...(long === true && { tier: 'long' }),
     ...(only !== undefined && { only: only === 'nothing' ? [] : only.split(',') }),
   };
   if (options.shrink === true) {
-    const shrunk = shrink(seed, run);
-    if (shrunk !== undefined) throw new Error(tellShrunk(shrunk));
+    const shrunk = sim.shrink(seed, run);
+    if (shrunk !== undefined) throw new Error(withDefects(tellShrunk(shrunk)));
     stderr.write(`seed ${seed} breaks no rule, so there is nothing to shrink\n`);
   }
   const note = verbose === true ? { note: (line: string) => stdout.write(`${line}\n`) } : {};
-  const report = runSeed(seed, { ...run, ...note });
+  const report = sim.runSeed(seed, { ...run, ...note });
   stdout.write(`${seedLine(report)}\n`);
   const missing = run.only?.filter((step) => !report.steps.some(({ id }) => id === step)) ?? [];
   if (missing.length > 0) stderr.write(`these steps of --only did not happen in this run: ${missing.join(', ')}\n`);
   if (report.verdict === 'pass') return;
-  throw new Error(`${report.message}\nagain: ${reproduction(seed, run)}`);
+  throw new Error(`${report.message}\nagain: ${withDefects(reproduction(seed, run))}`);
 }
 
 function parseSeed(text: string): number {
