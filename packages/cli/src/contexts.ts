@@ -48,6 +48,9 @@ export async function readContexts(context: Context): Promise<SavedContexts> {
     if (error instanceof SyntaxError) throw new UsageError(`${file} is not JSON: ${error.message}`);
     throw error;
   }
+  const format = isRecord(saved) ? saved['format'] : undefined;
+  if (typeof format === 'number' && format !== 1)
+    throw new UsageError(`${file} has format ${format}; this release reads format 1`);
   located(file, () => checkKeys(saved, { current: 'string', contexts: 'object' }, isFileAnnotation));
   return { contexts: {}, ...(saved as Partial<SavedContexts>) };
 }
@@ -77,7 +80,10 @@ export function checkedContext(name: string, entry: SavedContext, context: Conte
 type AnnotationTest = (key: string, owner: Record<string, unknown>) => boolean;
 
 const isFileAnnotation: AnnotationTest = (key, { contexts, [key]: value }) =>
-  isRecord(contexts) && !/current|context/i.test(key) && !(typeof value === 'string' && Object.hasOwn(contexts, value));
+  (key === 'format' && value === 1) ||
+  (isRecord(contexts) &&
+    !/current|context/i.test(key) &&
+    !(typeof value === 'string' && Object.hasOwn(contexts, value)));
 
 const connectionWords = /^ca(file)?$|^port|server|host|root|path|user|pass|^auth$|sasl|tls|ssl|secure|cert|key/i;
 

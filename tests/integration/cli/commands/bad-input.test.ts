@@ -256,6 +256,7 @@ it.each([
   '{"contexts":{"prod":{"server":"@","chroot":"/app"}}}',
   '{"contexts":{"prod":{"server":"@","tsl":{}}}}',
   '{"contexts":{"prod":{"server":"@","usr":"bob","passwordEnv":"P"}}}',
+  '{"format":2,"contexts":{"prod":{"server":"@"}}}',
   '[]',
 ])('the contexts %s reach no server', async (text) => {
   const top = await target();
@@ -267,7 +268,7 @@ it.each([
 
 it('contexts keep their annotations, and are not replaced given empty arguments', async () => {
   const server = `127.0.0.1:${corral.port}`;
-  const file = { $schema: 's', current: 'prod', contexts: { prod: { server, comment: 'c' } } };
+  const file = { format: 1, $schema: 's', current: 'prod', contexts: { prod: { server, comment: 'c' } } };
   const env = { CORRAL_CONFIG: await saved(JSON.stringify(file)) };
   for (const line of ['context use prod', 'ls / --context prod'])
     expect(await corral(line.split(' '), { env })).toMatchObject({ code: 0 });
