@@ -11,7 +11,7 @@ export interface Context {
   /** Data. */
   readonly stdout: { write(bytes: Uint8Array | string): unknown; readonly isTTY?: boolean | undefined };
   /** Resolves when all of it has left this process; rejects when it could not. For what is only done when somebody has it. */
-  written(): Promise<void>;
+  written?(): Promise<void>;
   /** Talk: notices, questions, errors. */
   readonly stderr: { write(text: string): unknown; readonly isTTY?: boolean | undefined };
   readonly stdin: AsyncIterable<Uint8Array | string> & { readonly isTTY?: boolean | undefined };

@@ -3,8 +3,9 @@
 /** Runs `corral server` until it ends. */
 export { runServer } from './run.ts';
 /** Interprets the command line of a server. */
-export { ConfigError, loadConfig } from './config/load.ts';
-export type { Config, LoadedConfig } from './config/load.ts';
+export { ConfigError } from './config/load.ts';
+export { loadConfig } from './aliases.ts';
+export type { Config, LoadedConfig } from './aliases.ts';
 export { reviewConfig, reviewLines, reviewProperties, reviewSetting } from './config/review.ts';
 export type { ReviewedSetting } from './config/review.ts';
 export { dataDirHolder } from './data-lock.ts';
@@ -27,7 +28,7 @@ export type { Repair } from './storage/doctor-repair.ts';
 export { voteFindings, voteNotes } from './storage/doctor-vote.ts';
 export { restoreVote } from './storage/restore-vote.ts';
 export { isUnused, planImport, runImport } from './storage/import.ts';
-export { Purger } from './storage/purge.ts';
+export { Purger, dataDirInUse } from './aliases.ts';
 export { describeLogEnd, inspectLog, inspectSnapshot, isSoundEnd, logScanner } from './storage/inspect.ts';
 export type { LogFacts, SnapshotFacts } from './storage/inspect.ts';
 /** The files of TLS and SASL. `@corral/server/authority` makes certificates. */

@@ -194,6 +194,6 @@ async function deliver(
   const { value, encoding } = shown(item);
   if (output !== 'text') await printJson(context, output, { value, ...(encoding && { encoding }), attempts });
   else context.stdout.write(encoding === undefined && !value.endsWith('\n') ? Buffer.from(`${value}\n`) : item);
-  await context.written();
+  await context.written?.();
   return 0;
 }

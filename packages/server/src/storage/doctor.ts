@@ -7,6 +7,7 @@ import type { Files, RecoveryTarget, RefusalFacts } from '@corral/core';
 import { epochOf, formatZxid } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
 import { describeLogEnd, inspectLog, inspectSnapshot, isSoundEnd } from './inspect.ts';
+import type { InspectedFiles } from './inspect.ts';
 import { NodeFiles, temporaryPrefix } from './node-files.ts';
 
 export interface Finding {
@@ -48,7 +49,8 @@ export function directoriesOf({ dataDir, dataLogDir }: DataDirectories): { snapD
 }
 
 /** `files`: the disk, when it is not read as it is. */
-export function diagnose(directories: DataDirectories, files: Files = new NodeFiles()): Diagnosis {
+export function diagnose(directories: DataDirectories, inspected: InspectedFiles = new NodeFiles()): Diagnosis {
+  const files = inspected as Files;
   const { snapDir, logDir } = directoriesOf(directories);
   const start = tryStart(files, snapDir, logDir);
   const findings = [

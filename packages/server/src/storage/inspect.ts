@@ -5,6 +5,9 @@ import type { Files, LogEnd, RecoveryTarget, SnapshotSummary } from '@corral/cor
 import { ProtocolError, formatZxid } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
 
+/** Inspection never calls `rewrite`, which implementations written for earlier releases lack. */
+export type InspectedFiles = Omit<Files, 'rewrite'> & Partial<Pick<Files, 'rewrite'>>;
+
 export interface LogFacts {
   readonly path: string;
   readonly size: number;
@@ -14,10 +17,10 @@ export interface LogFacts {
   readonly end: LogEnd;
 }
 
-export const logScanner = (files: Files, path: string): LogScanner =>
+export const logScanner = (files: InspectedFiles, path: string): LogScanner =>
   new LogScanner({ size: files.size(path), read: (offset, length) => files.read(path, offset, length) });
 
-export function inspectLog(files: Files, path: string): LogFacts {
+export function inspectLog(files: InspectedFiles, path: string): LogFacts {
   const scanner = logScanner(files, path);
   let records = 0;
   let first: Zxid | undefined;
@@ -64,12 +67,12 @@ const nowhere: Pick<RecoveryTarget, 'session' | 'acl' | 'node'> = {
 };
 
 export function inspectSnapshot(
-  files: Files,
+  files: InspectedFiles,
   path: string,
   into: Pick<RecoveryTarget, 'session' | 'acl' | 'node'> = nowhere,
 ): SnapshotFacts {
   try {
-    return { path, valid: true, summary: readSnapshotInto(files, path, into) };
+    return { path, valid: true, summary: readSnapshotInto(files as Files, path, into) };
   } catch (error) {
     if (!(error instanceof ProtocolError)) throw error;
     return { path, valid: false, problem: error.message };

@@ -1,0 +1,74 @@
+// Names of earlier releases, for programs that use this package. The server itself uses none of them.
+
+import { basename } from 'node:path';
+import { loadConfig as loadCurrent } from './config/load.ts';
+import type { Config as CurrentConfig, LoadedConfig as CurrentLoadedConfig } from './config/load.ts';
+import type { SettingName } from './config/settings.ts';
+import { dataDirHolder } from './data-lock.ts';
+import { Purger as CurrentPurger } from './storage/purge.ts';
+
+const renamedSettings = {
+  cnxTimeoutSeconds: 'cnxTimeoutMs',
+  sslQuorumReloadCertFiles: 'quorumCertReload',
+  sessionRequireClientSaslAuth: 'requiresSasl',
+  quorumAuthEnableSasl: 'quorumSasl',
+  quorumAuthServerRequireSasl: 'quorumSaslRequired',
+  quorumAuthLearnerRequireSasl: 'quorumSaslDials',
+  connectionThrottleTokens: 'connectionTokens',
+  connectionThrottleFillTime: 'connectionFillMs',
+  connectionThrottleFillCount: 'connectionFillCount',
+  connectionThrottleFreezeTime: 'connectionFreezeMs',
+  connectionThrottleDropIncrease: 'connectionDropIncrease',
+  connectionThrottleDropDecrease: 'connectionDropDecrease',
+  connectionThrottleDecreaseRatio: 'connectionDecreaseRatio',
+  connectionThrottleWeightEnabled: 'connectionWeighted',
+  connectionThrottleGlobalWeight: 'connectionGlobalWeight',
+  connectionThrottleRenewWeight: 'connectionRenewWeight',
+  connectionThrottleLocalWeight: 'connectionLocalWeight',
+} as const satisfies Record<string, SettingName>;
+
+type Renamed<T extends Record<SettingName, unknown>> = {
+  readonly [Old in keyof typeof renamedSettings]: T[(typeof renamedSettings)[Old]];
+};
+
+export type Config = CurrentConfig & Renamed<CurrentConfig>;
+
+export interface LoadedConfig extends CurrentLoadedConfig {
+  readonly config: Config;
+  readonly sources: Readonly<Record<SettingName | keyof typeof renamedSettings, string>>;
+}
+
+const renamed = <T extends Record<SettingName, unknown>>(values: T): Renamed<T> =>
+  Object.fromEntries(Object.entries(renamedSettings).map(([old, name]) => [old, values[name]])) as Renamed<T>;
+
+/** Reads the configuration; throws ConfigError when it cannot be used. */
+export function loadConfig(input: Parameters<typeof loadCurrent>[0]): LoadedConfig {
+  const { config, sources, ...rest } = loadCurrent(input);
+  return {
+    ...rest,
+    config: Object.freeze({ ...config, ...renamed(config), cnxTimeoutSeconds: config.cnxTimeoutMs / 1000 }),
+    sources: { ...sources, ...renamed(sources) },
+  };
+}
+
+/** Whether a server runs on the directory; undefined where there is no lock. `dataDirHolder` also returns its pid. */
+export async function dataDirInUse(dir: string): Promise<boolean | undefined> {
+  const holder = await dataDirHolder(dir);
+  return holder === undefined ? undefined : holder !== null;
+}
+
+type PurgePlan = readonly string[] & { readonly snapshots: readonly string[]; readonly logs: readonly string[] };
+
+/** Deletes old snapshots and logs, whether the server runs or not. */
+export class Purger extends CurrentPurger {
+  /** Paths of what a run would delete, in that order. `snapshots` and `logs` have their file names. */
+  override async plan(): Promise<PurgePlan> {
+    const paths = await super.plan();
+    const names = paths.map((path) => basename(path));
+    // Not enumerable, so that the result still equals a plain array.
+    return Object.defineProperties(paths, {
+      snapshots: { value: names.filter((name) => name.startsWith('snapshot.')) },
+      logs: { value: names.filter((name) => name.startsWith('log.')) },
+    }) as PurgePlan;
+  }
+}
