@@ -34,6 +34,10 @@ export const kinds = {
   anything: check('anything', () => true),
   /** A number of things. */
   count: range('a whole number of at least 1', (v) => Number.isSafeInteger(v) && v >= 1),
+  /** A maximum number of things. */
+  bound: range('a number of at least 1, or Infinity', (v) => v >= 1),
+  /** A negative one is already due, as in `due - Date.now()`. */
+  delay: range(`a number of milliseconds up to ${spanMax}`, (v) => v <= spanMax),
   positive: range('a positive number', (v) => v > 0 && v !== Infinity),
   /** A duration that is stored, so Infinity is invalid. */
   span: range(`a number of milliseconds from 0 to ${spanMax}`, (v) => v >= 0 && v <= spanMax),

@@ -38,7 +38,7 @@ import type { RemoveKind, Watching } from './watching.ts';
 /** The parts that all scopes of a client share. */
 export interface Shared {
   readonly connection: Connection;
-  readonly clock: Clock;
+  readonly clock: Required<Clock>;
   readonly lifecycle: Lifecycle;
   readonly watching: Watching;
   readonly background: Background;
@@ -106,7 +106,7 @@ export class Client implements AsyncDisposable {
   }
 
   /** The clock that `sessionDeadline` refers to. */
-  get clock(): Clock {
+  get clock(): Required<Clock> {
     return this.#shared.clock;
   }
 
@@ -139,7 +139,7 @@ export class Client implements AsyncDisposable {
    * @throws ConnectError with the failure of every address: `ConnectFailed` when all of them refused, `OperationTimeout`
    * when some did not answer in time.
    */
-  async connect(options: ConnectLimits = {}): Promise<void> {
+  async connect(options: ConnectLimits & Pick<CallOptions, 'pin'> = {}): Promise<void> {
     checkMethod('connect', options);
     await this.#shared.lifecycle.connect(options);
   }

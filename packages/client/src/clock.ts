@@ -15,15 +15,15 @@ export interface Clock {
   soon(callback: () => void): void;
   /** Random number from 0 to 1, excluding 1. */
   random(): number;
-  /** New UUID. */
-  uuid(): string;
+  /** New UUID. Without this method, the client uses random ones. */
+  uuid?(): string;
 }
 
 /** Longest timer of the platforms: a longer one would fire at once. `fired` starts the timer again for the rest. */
 const timerMsMax = 2 ** 31 - 1;
 
 /** The clock, timers and random numbers of the platform. */
-export const systemClock: Clock = {
+export const systemClock: Required<Clock> = {
   now: () => performance.now(),
   after(ms, callback, process = 'held') {
     const due = performance.now() + ms;
@@ -49,3 +49,15 @@ export const systemClock: Clock = {
   random: () => Math.random(),
   uuid: () => crypto.randomUUID(),
 };
+
+/** Adds `uuid` to a clock that lacks it. */
+export function completeClock(clock: Clock): Required<Clock> {
+  if (clock.uuid !== undefined) return clock as Required<Clock>;
+  return {
+    now: () => clock.now(),
+    after: (...args) => clock.after(...args),
+    soon: (callback) => clock.soon(callback),
+    random: () => clock.random(),
+    uuid: systemClock.uuid,
+  };
+}

@@ -4,6 +4,7 @@
 // Connecting: `connect` waits for the session, `createClient` returns at once.
 export { connect, createClient } from './create-client.ts';
 export type { CommonClientOptions, TransportOption } from './create-client.ts';
+export type { ClientOptions } from './aliases.ts';
 export type { AddressInput, AddressProvider } from './address-source.ts';
 export type { Client, ScopeOptions } from './client.ts';
 export type {

@@ -5,7 +5,7 @@ import { exponentialBackoff } from './backoff.ts';
 import type { RetryDelay } from './backoff.ts';
 import { Client } from './client.ts';
 import type { ScopeOptions } from './client.ts';
-import { systemClock } from './clock.ts';
+import { completeClock, systemClock } from './clock.ts';
 import type { Clock } from './clock.ts';
 import { Connection } from './connection.ts';
 import { hostSource, readAddress } from './address-source.ts';
@@ -130,7 +130,7 @@ const known: Readonly<Record<keyof CommonClientOptions | keyof ConnectLimits | '
 export function createClient(address: AddressInput, options: CommonClientOptions & TransportOption): Client {
   checkOptions('a client', options, known);
   const parsed = readAddress(address);
-  const clock = options.clock ?? systemClock;
+  const clock = completeClock(options.clock ?? systemClock);
   const emitter = new Emitter();
   const { transport } = options;
   let tls = (options as { tls?: object }).tls ?? (parsed.tls ? {} : undefined);

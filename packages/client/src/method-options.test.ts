@@ -86,6 +86,14 @@ describe('a method of the client', () => {
     });
   }
 
+  it.each(['put', 'deleteTree', 'reconfig'])('%s rejects a version, which it would not compare', async (name) => {
+    const { client } = await setUp();
+    expect(String(await refusalOf(() => methods[name](client, { version: 1 } as never)))).toContain(
+      'no option "version"',
+    );
+    await client.close();
+  });
+
   it('says which option was meant', async () => {
     const { client } = await setUp();
     const said = async (work: Promise<unknown>): Promise<string> => (await rejection(work)).message;

@@ -35,12 +35,12 @@ const known = {
   set: { ...call, ...versioned, ...repeated },
   put: { ...call, ...repeated, ...parents, acl: kinds.acl },
   ensurePath: { ...call, acl: kinds.acl, mode: kinds.oneOf('container', 'persistent') },
-  update: { ...call, attempts: kinds.count },
+  update: { ...call, attempts: kinds.bound },
   delete: { ...call, ...versioned, ...repeated },
   deleteTree: call,
   setAcl: { ...call, ...versioned },
   changed: call,
-  watch: { signal: kinds.signal, recursive: kinds.boolean, coalesce: kinds.boolean, bufferMax: kinds.count },
+  watch: { signal: kinds.signal, recursive: kinds.boolean, coalesce: kinds.boolean, bufferMax: kinds.bound },
   addWatch: { ...call, mode: kinds.oneOf('persistent', 'persistentRecursive'), listener: kinds.callback },
   removeWatches: {
     ...call,
@@ -54,9 +54,17 @@ const known = {
   'multi.delete': versioned,
 } satisfies Readonly<Record<string, Checks>>;
 
+/** A program may pass one object to several methods, so each ignores the options of the others. */
+const shared = Object.assign({}, ...Object.values(known), made) as Checks;
+/** Except where the caller would rely on an ignored `version`, `mode` or `ttl`. */
+const strict = ['put', 'ensurePath', 'deleteTree', 'reconfig'];
+const accepted = Object.fromEntries(
+  Object.entries(known).map(([method, own]) => [method, strict.includes(method) ? own : { ...shared, ...own }]),
+);
+
 /** Throws a TypeError or RangeError that names the first invalid option. */
 export const checkMethod = (method: keyof typeof known, options: object): void =>
-  checkOptions(method, options, known[method]);
+  checkOptions(method, options, accepted[method]);
 
 /** The same, and requires the named options. */
 export function checkNeeded(method: keyof typeof known, options: object, ...names: readonly string[]): void {

@@ -51,7 +51,7 @@ export class WatchStream implements AsyncIterable<StreamEvent> {
     this.ready.catch((error: unknown) => this.#queue.fail(error));
   }
 
-  /** @internal */
+  /** Called by the client: adds an event to the stream. */
   push(event: WatchEvent): void {
     const key = this.#coalesce ? keyOf(event) : {};
     if (this.#queue.size < this.#bufferMax || this.#queue.waiting(key) !== undefined) {
@@ -63,7 +63,7 @@ export class WatchStream implements AsyncIterable<StreamEvent> {
     this.#parts.slow({ path: this.#path, dropped });
   }
 
-  /** @internal */
+  /** Called by the client when its state changes. */
   stateChanged(state: ClientState): void {
     if (state === 'closed') return this.close();
     if (!this.#set) return;

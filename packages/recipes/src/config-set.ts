@@ -5,6 +5,7 @@ import type { Client, Codec, Data } from '@corral/client/core';
 import { isAmbiguous, toError } from './errors.ts';
 import type { CallSignal } from './kernel/parents.ts';
 import { patient, quietly, whileServed } from './kernel/patience.ts';
+import type { LoopOptions } from './kernel/patience.ts';
 import { Upkeep } from './kernel/upkeep.ts';
 import { abortable } from './kernel/vigil.ts';
 import type { Vigil } from './kernel/vigil.ts';
@@ -88,7 +89,7 @@ export class ConfigSet<P extends ConfigParts> implements AsyncDisposable {
   }
 
   /** Yields the current values and then all new ones, until `signal` aborts. */
-  async *changes(options: CallSignal = {}): AsyncGenerator<ConfigValues<P>, void> {
+  async *changes(options: LoopOptions = {}): AsyncGenerator<ConfigValues<P>, void> {
     const signal = signalOf('changes', options);
     let last: ConfigValues<P> | null = null;
     const look = (): ConfigValues<P>[] => {
@@ -96,10 +97,10 @@ export class ConfigSet<P extends ConfigParts> implements AsyncDisposable {
       last = this.#values;
       return [this.#values];
     };
-    yield* quietly(signal, this.#upkeep.bell.each(this.#zk, '/', signal, look));
+    yield* quietly(options, this.#upkeep.bell.each(this.#zk, '/', signal, look));
   }
 
-  /** @internal */
+  /** Waits until it is loaded. It already is when opening it has resolved. */
   async ready(signal?: AbortSignal): Promise<this> {
     for await (const _ of this.changes({ signal })) return this;
     signal?.throwIfAborted();

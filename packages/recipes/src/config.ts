@@ -5,6 +5,7 @@ import type { Client, Codec } from '@corral/client/core';
 import { isAmbiguous, toError } from './errors.ts';
 import type { AclOption, CallSignal } from './kernel/parents.ts';
 import { patient, quietly, whileServed } from './kernel/patience.ts';
+import type { LoopOptions } from './kernel/patience.ts';
 import { Upkeep } from './kernel/upkeep.ts';
 import { abortable } from './kernel/vigil.ts';
 import type { Vigil } from './kernel/vigil.ts';
@@ -85,7 +86,7 @@ export class Config<T> implements AsyncDisposable {
   }
 
   /** Yields the current value and then every new one, until `signal` aborts. */
-  async *changes(options: CallSignal = {}): AsyncGenerator<T, void> {
+  async *changes(options: LoopOptions = {}): AsyncGenerator<T, void> {
     const signal = signalOf('changes', options);
     let last = -1n;
     const look = (): T[] => {
@@ -93,10 +94,10 @@ export class Config<T> implements AsyncDisposable {
       last = this.#seen.mzxid;
       return [this.#seen.value];
     };
-    yield* quietly(signal, this.#upkeep.bell.each(this.#zk, this.path, signal, look));
+    yield* quietly(options, this.#upkeep.bell.each(this.#zk, this.path, signal, look));
   }
 
-  /** @internal */
+  /** Waits until it is loaded. It already is when opening it has resolved. */
   async ready(signal?: AbortSignal): Promise<this> {
     for await (const _ of this.changes({ signal })) return this;
     signal?.throwIfAborted();

@@ -75,7 +75,7 @@ const known: Checks<CounterOptions> = {
   ...aclChecks,
   format: kinds.oneOf('int64', 'int32', 'text'),
   initial: kinds.bigint,
-  attempts: kinds.count,
+  attempts: kinds.bound,
 };
 
 /** A number that all processes share, see `counter`. */

@@ -10,6 +10,7 @@ import { electionNames } from './kernel/names.ts';
 import type { NodeNames } from './kernel/names.ts';
 import type { CallSignal } from './kernel/parents.ts';
 import { patient, quietly } from './kernel/patience.ts';
+import type { LoopOptions } from './kernel/patience.ts';
 import { join } from './kernel/paths.ts';
 import { Vigil, abortable } from './kernel/vigil.ts';
 import { checkRecipe, lineChecks, namesCheck, signalOf } from './kernel/options.ts';
@@ -97,9 +98,9 @@ export class Election {
    * @example
    * for await (const term of election(zk, '/leader').terms({ signal })) await lead(term);
    */
-  terms(options: CallSignal = {}): AsyncGenerator<Term, void> {
+  terms(options: LoopOptions = {}): AsyncGenerator<Term, void> {
     const signal = signalOf('terms', options);
-    return quietly(signal, this.#terms(signal));
+    return quietly(options, this.#terms(signal));
   }
 
   async *#terms(signal: AbortSignal | undefined): AsyncGenerator<Term, void> {
@@ -140,9 +141,9 @@ export class Election {
   }
 
   /** Yields the current leader and then every new one, until `signal` aborts. Yields null while there is none. */
-  observe(options: CallSignal = {}): AsyncGenerator<Contender | null, void> {
+  observe(options: LoopOptions = {}): AsyncGenerator<Contender | null, void> {
     const signal = signalOf('observe', options);
-    return quietly(signal, this.#observe(signal));
+    return quietly(options, this.#observe(signal));
   }
 
   async *#observe(signal: AbortSignal | undefined): AsyncGenerator<Contender | null, void> {

@@ -14,8 +14,8 @@ export abstract class RecipeError extends Error {
   abstract readonly code: RecipeErrorCode;
 
   /** Creates an error as a recipe would, for tests. */
-  constructor(message: string) {
-    super(message);
+  constructor(message?: string, options?: ErrorOptions) {
+    super(message, options);
     Object.defineProperty(this, brand, { value: true });
   }
 
@@ -56,12 +56,15 @@ export class LostError extends RecipeError {
   readonly path: string;
   /** Why it was lost. */
   readonly reason: LossReason;
+  /** The same as `reason`. */
+  override readonly cause: LossReason;
 
   /** Creates an error as a recipe would, for tests. */
   constructor(path: string, reason: LossReason, why: string = reasons[reason]) {
     super(`${path} is lost: ${why}`);
     this.path = path;
     this.reason = reason;
+    this.cause = reason;
   }
 }
 

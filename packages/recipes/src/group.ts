@@ -6,6 +6,7 @@ import type { Client, Codec } from '@corral/client/core';
 import type { AclOption, CallSignal } from './kernel/parents.ts';
 import type { NodeNames } from './kernel/names.ts';
 import { quietly, whileServed } from './kernel/patience.ts';
+import type { LoopOptions } from './kernel/patience.ts';
 import { childName, join, nameOf } from './kernel/paths.ts';
 import { abortable } from './kernel/vigil.ts';
 import { PersistentNode } from './persistent-node.ts';
@@ -103,9 +104,9 @@ export class Group<T> {
   }
 
   /** Yields the current members as `joined`, and then every change, until `signal` aborts. */
-  changes(options: CallSignal = {}): AsyncGenerator<GroupChange<T>, void> {
+  changes(options: LoopOptions = {}): AsyncGenerator<GroupChange<T>, void> {
     const signal = signalOf('changes', options);
-    return quietly(signal, this.#changes(signal));
+    return quietly(options, this.#changes(signal));
   }
 
   async *#changes(signal: AbortSignal | undefined): AsyncGenerator<GroupChange<T>, void> {

@@ -47,9 +47,9 @@ export type { Assignment, Partition, PartitionOptions, Partitions } from './part
 
 export { treeCache } from './tree-cache.ts';
 export type { CacheChange, CacheOptions, CachedNode, TreeCache } from './tree-cache.ts';
-export { openConfig, /** @deprecated Use `openConfig`. */ openConfig as config } from './config.ts';
+export { openConfig } from './config.ts';
 export type { Config, ConfigOptions } from './config.ts';
-export { openConfigSet, /** @deprecated Use `openConfigSet`. */ openConfigSet as configSet } from './config-set.ts';
+export { openConfigSet } from './config-set.ts';
 export type { ConfigPart, ConfigParts, ConfigSet, ConfigSetOptions, ConfigValues } from './config-set.ts';
 export { migrate, step } from './migrations.ts';
 export type { MigrateOptions, Migration, MigrationStep, StepBuilder } from './migrations.ts';
@@ -60,9 +60,13 @@ export type { Contender, IdentityOptions } from './kernel/identity.ts';
 export type { LineOptions } from './kernel/line.ts';
 export type { NodeNames } from './kernel/names.ts';
 export type { AclOption, CallSignal } from './kernel/parents.ts';
+export type { LoopOptions } from './kernel/patience.ts';
 export { setAsyncStorage } from './kernel/scope.ts';
 export type { AsyncStorage } from './kernel/scope.ts';
 
 // Errors: an operation that a server refused fails with the client's ZkError instead.
 export { AmbiguousError, ConflictError, DeadlockError, LostError, QueueFullError, RecipeError } from './errors.ts';
 export type { LossReason, RecipeErrorCode } from './errors.ts';
+
+// Names of earlier releases.
+export * from './aliases.ts';

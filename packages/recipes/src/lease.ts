@@ -11,6 +11,7 @@ import { identityOf } from './kernel/identity.ts';
 import { insist } from './kernel/insist.ts';
 import type { AclOption, CallSignal } from './kernel/parents.ts';
 import { join } from './kernel/paths.ts';
+import { storedFields } from './kernel/stored.ts';
 import { ServerTime } from './kernel/server-time.ts';
 import { aclChecks, checkRecipe, signalOf } from './kernel/options.ts';
 import type { Checks } from './kernel/options.ts';
@@ -201,12 +202,8 @@ const endOf = ({ ms }: Written, { mtime }: Stat): number => mtime.getTime() + 1 
 
 function parse(text: string, path: string): Written | null {
   if (text === '') return null;
-  try {
-    const { holder, ms } = JSON.parse(text) as Partial<Written>;
-    if (typeof holder === 'string' && typeof ms === 'number') return { holder, ms };
-  } catch {
-    // Said below.
-  }
+  const { holder, ms } = storedFields(text, path);
+  if (typeof holder === 'string' && typeof ms === 'number') return { holder, ms };
   throw new ConflictError(`${path} does not hold a lease`);
 }
 

@@ -37,6 +37,8 @@ type Make = (options: never) => unknown;
 const noNumbers = ['3', null, NaN, -1, {}, true];
 const noCounts = [...noNumbers, 0, 1.5, Infinity, 2 ** 53];
 const noSpans = [...noNumbers, Infinity, 1e13];
+const noBounds = [...noNumbers, 0];
+const noDelays = noSpans.filter((value) => value !== -1);
 const noTexts = [3, null, {}, true];
 const noFlags = ['yes', 1, null];
 const noCodecs = ['json', null, {}, { encode: () => new Uint8Array() }];
@@ -74,13 +76,13 @@ const made: Readonly<Record<string, Row>> = {
   barrier: { make: (o) => barrier(zk, '/o', o), wrong: acl },
   counter: {
     make: (o) => counter(zk, '/o', o),
-    wrong: { ...acl, format: ['int', 3, null], initial: noBigints, attempts: noCounts },
+    wrong: { ...acl, format: ['int', 3, null], initial: noBigints, attempts: noBounds },
   },
   ids: { make: (o) => ids(zk, '/o', o), wrong: { ...acl, block: noCounts, first: noBigints } },
   rateLimiter: {
     make: (o) => rateLimiter(zk, '/o', o),
     needed: { limit: 1, interval: 1 },
-    wrong: { ...acl, limit: [...noNumbers, 0, Infinity], interval: [...noNumbers, 0, Infinity], batch: noCounts },
+    wrong: { ...acl, limit: [...noNumbers, 0, Infinity], interval: [...noNumbers, 0, Infinity], batch: noNumbers },
   },
   once: { make: (o) => once(zk, '/o', o), wrong: acl },
   queue: {
@@ -105,7 +107,7 @@ const made: Readonly<Record<string, Row>> = {
   },
   treeCache: {
     make: (o) => treeCache(zk, '/o', o),
-    wrong: { recursive: noFlags, filter: noCallbacks, data: ['all', 3, null], maxNodes: noCounts },
+    wrong: { recursive: noFlags, filter: noCallbacks, data: ['all', 3, null], maxNodes: noBounds },
   },
   openConfig: {
     make: (o) => openConfig(zk, '/o', json(), o),
@@ -187,11 +189,11 @@ const methods: Readonly<Record<string, Row>> = {
   'Once.settle': { make: (o) => once(zk, '/o').settle('a', o), wrong: signal },
   'Queue.put': {
     make: (o) => lazily.queue().put(1, o),
-    wrong: { ...signal, priority: [...noNumbers, 1.5, 1000], delay: noSpans, key: noTexts },
+    wrong: { ...signal, priority: [...noNumbers, 1.5, 1000], delay: noDelays, key: noTexts },
   },
   'Queue.putAll': {
     make: (o) => lazily.queue().putAll([1], o),
-    wrong: { ...signal, priority: [...noNumbers, 1.5, 1000], delay: noSpans },
+    wrong: { ...signal, priority: [...noNumbers, 1.5, 1000], delay: noDelays },
   },
   'Queue.consume': { make: (o) => lazily.queue().consume(o).next(), wrong: { ...signal, concurrency: noCounts } },
   'Queue.process': { make: (o) => lazily.queue().process(() => 1, o), wrong: { ...signal, concurrency: noCounts } },
@@ -291,7 +293,7 @@ describe('an argument', () => {
     'a path that ends in a slash': () => queue(zk, '/o/'),
     'a share of a permit': () => lazily.semaphore().resize(0.5),
     'a negative number of tokens': () => lazily.limiter().acquire(-1),
-    'no token': () => lazily.limiter().tryAcquire(0),
+    'NaN tokens': () => lazily.limiter().tryAcquire(NaN),
     'an endless lease': () => lazily.lease().tryAcquire(Infinity),
     'a lease of text': () => lazily.lease().tryAcquire('5s' as never),
     'a number for a bigint': () => lazily.counter().add(1 as never),

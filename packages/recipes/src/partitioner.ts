@@ -11,14 +11,15 @@ import { group } from './group.ts';
 import { Bell } from './kernel/bell.ts';
 import type { HoldOptions } from './kernel/hold.ts';
 import { insist } from './kernel/insist.ts';
-import type { AclOption, CallSignal } from './kernel/parents.ts';
+import type { AclOption } from './kernel/parents.ts';
 import { patient, quietly } from './kernel/patience.ts';
+import type { LoopOptions } from './kernel/patience.ts';
 import { join } from './kernel/paths.ts';
 import { Vigil } from './kernel/vigil.ts';
 import { lock } from './lock.ts';
 import type { HeldLock } from './lock.ts';
 import { rendezvous } from './rendezvous.ts';
-import { aclChecks, checkRecipe, holdChecks, signalOf } from './kernel/options.ts';
+import { aclChecks, checkRecipe, holdChecks, renameOption, signalOf } from './kernel/options.ts';
 import type { Checks } from './kernel/options.ts';
 import { awaitCleanup } from './kernel/cleanup.ts';
 
@@ -33,6 +34,8 @@ export interface PartitionOptions extends AclOption, HoldOptions {
    * @default 1000
    */
   readonly settleDelay?: number | undefined;
+  /** Earlier name of `settleDelay`. */
+  readonly settleMs?: number | undefined;
 }
 
 /** A partition that this member has. */
@@ -71,6 +74,7 @@ const known: Checks<PartitionOptions> = {
   parts: kinds.list,
   id: kinds.text,
   settleDelay: kinds.span,
+  settleMs: kinds.span,
 };
 
 /** Partitions that are divided among members, see `partitions`. */
@@ -85,7 +89,7 @@ export class Partitions {
     checkRecipe('partitions', { zk, path, options }, known, ['parts', 'id']);
     this.#zk = patient(zk);
     this.path = path;
-    this.#options = options;
+    this.#options = renameOption(options, 'settleMs', 'settleDelay');
   }
 
   /**
@@ -94,9 +98,9 @@ export class Partitions {
    * for await (const { gained } of partitions(zk, '/shards', { parts, id }).assignments({ signal }))
    *   for (const partition of gained) void work(partition.name, partition.signal);
    */
-  assignments(options: CallSignal = {}): AsyncGenerator<Assignment, void> {
+  assignments(options: LoopOptions = {}): AsyncGenerator<Assignment, void> {
     const signal = signalOf('assignments', options);
-    return quietly(signal, this.#assignments(signal));
+    return quietly(options, this.#assignments(signal));
   }
 
   async *#assignments(signal: AbortSignal | undefined): AsyncGenerator<Assignment, void> {

@@ -1,21 +1,24 @@
 // A token bucket that all processes share. The node has the remaining tokens and is refilled by the servers' clock. Each
 // process takes a batch at a time, so most calls need no request.
 
-import { kinds, ZkError } from '@corral/client/core';
+import { checkOptions, kinds, ZkError } from '@corral/client/core';
 import type { Client } from '@corral/client/core';
 import { ConflictError, isAmbiguous, isLostRace } from './errors.ts';
 import type { AclOption, CallSignal } from './kernel/parents.ts';
+import { storedFields } from './kernel/stored.ts';
 import { ServerTime } from './kernel/server-time.ts';
 import { Vigil, abortable } from './kernel/vigil.ts';
-import { aclChecks, checkCount, checkRecipe, signalOf } from './kernel/options.ts';
+import { aclChecks, checkRecipe, renameOption, signalOf } from './kernel/options.ts';
 import type { Checks } from './kernel/options.ts';
 
 /** Options of a rate limiter. */
 export interface RateLimiterOptions extends AclOption {
   /** Operations that are allowed within `interval`. */
   readonly limit: number;
-  /** Length of the interval in milliseconds. */
-  readonly interval: number;
+  /** Length of the interval in milliseconds. Required, unless given as `perMs`. */
+  readonly interval?: number;
+  /** Earlier name of `interval`. */
+  readonly perMs?: number;
   /**
    * Operations that a process reserves with one request.
    * @default a tenth of `limit`
@@ -35,7 +38,8 @@ const known: Checks<RateLimiterOptions> = {
   ...aclChecks,
   limit: kinds.positive,
   interval: kinds.positive,
-  batch: kinds.count,
+  perMs: kinds.positive,
+  batch: kinds.most,
 };
 
 /** A rate limit for all processes together, see `rateLimiter`. */
@@ -44,17 +48,20 @@ export class RateLimiter implements AsyncDisposable {
   readonly path: string;
   readonly #zk: Client;
   readonly #options: RateLimiterOptions;
+  readonly #interval: number;
   readonly #batch: number;
   readonly #time: ServerTime;
   #local = 0;
   #queue: Promise<void> = Promise.resolve();
 
   /** @internal */
-  constructor(zk: Client, path: string, options: RateLimiterOptions) {
+  constructor(zk: Client, path: string, given: RateLimiterOptions) {
+    const options = renameOption(given, 'perMs', 'interval');
     checkRecipe('a rate limiter', { zk, path, options }, known, ['limit', 'interval']);
     this.#zk = zk;
     this.path = path;
     this.#options = options;
+    this.#interval = options.interval!;
     this.#batch = Math.max(1, options.batch ?? Math.floor(options.limit / 10));
     this.#time = ServerTime.at(zk, `${path}/clock`, options);
   }
@@ -65,7 +72,7 @@ export class RateLimiter implements AsyncDisposable {
    */
   async acquire(count = 1, options: CallSignal = {}): Promise<void> {
     const signal = signalOf('acquire', options);
-    checkCount('count', count);
+    checkOptions('this call', { count }, { count: kinds.most });
     if (count > this.#options.limit) throw new RangeError(`${count} at once is more than the limit`);
     const turn = this.#queue.then(() => this.#take(count, signal));
     this.#queue = turn.catch(() => undefined);
@@ -75,7 +82,7 @@ export class RateLimiter implements AsyncDisposable {
   /** Returns true if `count` operations are allowed now, and counts them; otherwise returns false. */
   async tryAcquire(count = 1, options: CallSignal = {}): Promise<boolean> {
     const signal = signalOf('tryAcquire', options);
-    checkCount('count', count);
+    checkOptions('this call', { count }, { count: kinds.most });
     const turn = this.#queue.then(() => this.#fill(count, signal));
     this.#queue = turn.then(
       () => undefined,
@@ -125,7 +132,7 @@ export class RateLimiter implements AsyncDisposable {
       let left = 0;
       await this.#change(
         (bucket) => {
-          got = bucket.tokens < missing ? 0 : Math.min(Math.floor(bucket.tokens), Math.max(missing, this.#batch));
+          got = bucket.tokens < missing ? 0 : Math.max(missing, Math.min(Math.floor(bucket.tokens), this.#batch));
           left = bucket.tokens;
           return bucket.tokens - got;
         },
@@ -133,8 +140,7 @@ export class RateLimiter implements AsyncDisposable {
         signal,
       );
       this.#local += got;
-      if (got < missing)
-        return Math.max(1, Math.ceil(((missing - left) * this.#options.interval) / this.#options.limit));
+      if (got < missing) return Math.max(1, Math.ceil(((missing - left) * this.#interval) / this.#options.limit));
     }
     this.#local -= count;
     return 0;
@@ -170,14 +176,14 @@ export class RateLimiter implements AsyncDisposable {
     now: number,
     signal?: AbortSignal,
   ): Promise<{ readonly bucket: Bucket; readonly version: number | null }> {
-    const { limit, interval } = this.#options;
+    const { limit } = this.#options;
     try {
       const { data, stat } = await this.#zk.get(this.path, { signal });
       const text = new TextDecoder().decode(data);
       // The node for the clock was created first; the bucket is full.
       if (text === '') return { bucket: { tokens: limit, at: now }, version: stat.version };
       const { tokens, at } = parseBucket(text, this.path);
-      const refilled = Math.min(limit, tokens + (Math.max(0, now - at) * limit) / interval);
+      const refilled = Math.min(limit, tokens + (Math.max(0, now - at) * limit) / this.#interval);
       return { bucket: { tokens: refilled, at: Math.max(now, at) }, version: stat.version };
     } catch (error) {
       if (ZkError.is(error, 'NoNode')) return { bucket: { tokens: limit, at: now }, version: null };
@@ -187,12 +193,8 @@ export class RateLimiter implements AsyncDisposable {
 }
 
 function parseBucket(text: string, path: string): Bucket {
-  try {
-    const { tokens, at } = JSON.parse(text) as Partial<Bucket>;
-    if (typeof tokens === 'number' && typeof at === 'number') return { tokens, at };
-  } catch {
-    // Said below.
-  }
+  const { tokens, at } = storedFields(text, path);
+  if (typeof tokens === 'number' && typeof at === 'number') return { tokens, at };
   throw new ConflictError(`${path} does not hold a rate limiter`);
 }
 

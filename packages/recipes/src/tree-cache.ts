@@ -6,8 +6,8 @@ import type { Client, Stat, WatchStream } from '@corral/client/core';
 import { toError } from './errors.ts';
 import { Bell } from './kernel/bell.ts';
 import { namesIn } from './kernel/children.ts';
-import type { CallSignal } from './kernel/parents.ts';
 import { patient, quietly } from './kernel/patience.ts';
+import type { LoopOptions } from './kernel/patience.ts';
 import { join, nameOf, parentOf } from './kernel/paths.ts';
 import { Vigil, abortable } from './kernel/vigil.ts';
 import { checkRecipe, signalOf } from './kernel/options.ts';
@@ -60,7 +60,7 @@ const known: Checks<CacheOptions> = {
   recursive: kinds.boolean,
   filter: kinds.callback,
   data: kinds.oneOf('keep', 'skip'),
-  maxNodes: kinds.count,
+  maxNodes: kinds.bound,
 };
 
 /** An up-to-date copy of a subtree, see `treeCache`. */
@@ -132,12 +132,12 @@ export class TreeCache implements AsyncDisposable {
   }
 
   /** Yields every cached node as `added`, then every change. Several changes of one node may arrive as one. */
-  async *changes(options: CallSignal = {}): AsyncGenerator<CacheChange, void> {
+  async *changes(options: LoopOptions = {}): AsyncGenerator<CacheChange, void> {
     for await (const batch of this.batches(options)) yield* batch;
   }
 
   /** The same, with simultaneous changes in one list. */
-  async *batches(options: CallSignal = {}): AsyncGenerator<readonly CacheChange[], void> {
+  async *batches(options: LoopOptions = {}): AsyncGenerator<readonly CacheChange[], void> {
     const signal = signalOf('batches', options);
     const known = new Map<string, Stat>();
     const unseen = new Set(this.#nodes.keys());
@@ -150,7 +150,7 @@ export class TreeCache implements AsyncDisposable {
       return [changes];
     };
     try {
-      yield* quietly(signal, this.#bell.each(this.#zk, this.path, signal, look));
+      yield* quietly(options, this.#bell.each(this.#zk, this.path, signal, look));
     } finally {
       this.#unseen.delete(unseen);
     }

@@ -118,7 +118,7 @@ export class InjectedFault {
     this.release();
   }
 
-  /** @internal */
+  /** Called by the server: counts a request, and returns this fault if it applies. */
   meet(facts: FrameFacts, where: Pick<FaultHit, 'session' | 'server'>): this | undefined {
     const { nth = 1, times = 1 } = this.fault;
     if (!this.#fits(facts, where.session)) return undefined;
@@ -128,7 +128,7 @@ export class InjectedFault {
     return this;
   }
 
-  /** @internal */
+  /** Called by the server: records the hit, and returns its effect. */
   strike(facts: FrameFacts, where: Pick<FaultHit, 'session' | 'server'>): Action {
     const hit: FaultHit = { op: facts.op, paths: facts.paths, ...where };
     this.hits.push(hit);

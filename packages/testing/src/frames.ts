@@ -33,11 +33,15 @@ export class FrameCutter {
  */
 export type FrameOp = OpName | 'connect' | 'watchEvent';
 
+/** Summary of a request. */
 export interface FrameFacts {
+  /** Id of the request. */
   readonly xid: number;
+  /** Its operation. */
   readonly op: FrameOp;
   /** Operations of a multi or multiRead; otherwise the operation itself. */
   readonly parts: readonly FrameOp[];
+  /** Paths that it names. */
   readonly paths: readonly string[];
 }
 

@@ -22,3 +22,6 @@ export type { NodeFacts, SessionFacts, WatcherFacts } from './inspect.ts';
 export type { LeakPolicy, LeakReport } from './leaks.ts';
 export type { TestScope } from './scope.ts';
 export type { FrameOp } from './frames.ts';
+
+// Names of earlier releases.
+export type * from './aliases.ts';

@@ -44,7 +44,7 @@ export abstract class TestService implements AsyncDisposable {
    * @example
    * const zk = await connect(server.address, server.clientOptions);
    */
-  get clientOptions(): Pick<ClientOptions, 'transport' | 'clock'> {
+  get clientOptions(): Pick<ClientOptions, 'transport'> & { readonly clock?: Client['clock'] } {
     return this.world.optionsOf({});
   }
 

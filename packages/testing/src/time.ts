@@ -25,10 +25,12 @@ export function milliseconds(duration: Duration): number {
 export class Turns {
   #waiting = 0;
 
+  /** Whether no task waits. */
   get isIdle(): boolean {
     return this.#waiting === 0;
   }
 
+  /** Runs the task in a later turn. */
   post(task: () => void | Promise<void>): void {
     this.#waiting++;
     setImmediate(() => {
@@ -42,7 +44,7 @@ export class Turns {
 export interface Time {
   readonly turns: Turns;
   /** The clock for clients. */
-  readonly clients: Clock;
+  readonly clients: Required<Clock>;
   /** Monotonic milliseconds. */
   now(): number;
   wall(): number;
@@ -59,7 +61,7 @@ const lookAgainMs = 1;
 export class RealTime implements Time {
   readonly turns = new Turns();
   #isOver = false;
-  readonly clients: Clock = {
+  readonly clients: Required<Clock> = {
     ...systemClock,
     after: (ms, callback, process) => systemClock.after(ms, callback, this.#isOver ? 'released' : process),
   };
@@ -100,7 +102,7 @@ const defaultLimit: Duration = '1h';
  * await clock.advance('30s');
  */
 export class VirtualClock implements Clock {
-  /** @internal */
+  /** Tasks that wait for a turn of the event loop. */
   readonly turns = new Turns();
   readonly #queue = new EventQueue();
   readonly #wallAtStart: number;
@@ -119,8 +121,8 @@ export class VirtualClock implements Clock {
     this.#wallAtStart = (options.startAt ?? new Date()).getTime();
   }
 
-  /** @internal */
-  get clients(): Clock {
+  /** The clock for clients, which is this one. */
+  get clients(): Required<Clock> {
     return this;
   }
 
@@ -146,7 +148,7 @@ export class VirtualClock implements Clock {
     return () => event.cancel();
   }
 
-  /** @internal */
+  /** Like `after`, for the periodic tasks of a server. */
   later(ms: number, task: () => void): () => void {
     const event = this.#queue.at(this.now() + Math.max(0, ms), task);
     return () => event.cancel();

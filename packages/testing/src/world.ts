@@ -130,7 +130,7 @@ export class World {
 
   // Clients.
 
-  optionsOf(owner: object): Pick<ClientOptions, 'transport' | 'clock'> {
+  optionsOf(owner: object): Pick<ClientOptions, 'transport'> & { readonly clock?: Client['clock'] } {
     return { transport: this.network.transport(owner), clock: this.time.clients };
   }
 

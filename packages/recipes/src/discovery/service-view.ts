@@ -5,6 +5,7 @@ import type { Client } from '@corral/client/core';
 import { Bell } from '../kernel/bell.ts';
 import type { CallSignal } from '../kernel/parents.ts';
 import { quietly, whileServed } from '../kernel/patience.ts';
+import type { LoopOptions } from '../kernel/patience.ts';
 import { nameOf } from '../kernel/paths.ts';
 import { abortable } from '../kernel/vigil.ts';
 import { TreeCache } from '../tree-cache.ts';
@@ -83,9 +84,9 @@ export class ServiceView<P> implements AsyncDisposable {
   }
 
   /** Yields the list now and after every change, until `signal` aborts. */
-  changes(options: CallSignal = {}): AsyncGenerator<readonly ServiceInstance<P>[], void> {
+  changes(options: LoopOptions = {}): AsyncGenerator<readonly ServiceInstance<P>[], void> {
     const signal = signalOf('changes', options);
-    return quietly(signal, this.#changes(signal));
+    return quietly(options, this.#changes(signal));
   }
 
   async *#changes(signal: AbortSignal | undefined): AsyncGenerator<readonly ServiceInstance<P>[], void> {

@@ -38,9 +38,12 @@ export interface InstanceInput<P> {
   readonly enabled?: boolean;
 }
 
-const port = kinds.port;
+// `registration.instance` is valid input too. It has null for what is unset, and two more fields.
+const port = { ...kinds.port, ...kinds.either(kinds.port, kinds.just(null)) };
 const changeable = {
-  address: kinds.text,
+  registeredAt: kinds.anything,
+  serviceType: kinds.text,
+  address: kinds.either(kinds.text, kinds.just(null)),
   port,
   sslPort: port,
   payload: kinds.anything,
@@ -67,9 +70,10 @@ export class Registration<P> implements AsyncDisposable {
 
   /** Changes the description of the instance. */
   async update(change: Partial<Omit<InstanceInput<P>, 'name' | 'id'>>, options: CallSignal = {}): Promise<void> {
-    checkOptions('update', change, changeable);
+    const { name, id } = this.#instance;
+    checkOptions('update', change, { ...changeable, name: kinds.just(name), id: kinds.just(id) });
     signalOf('update', options)?.throwIfAborted();
-    this.#instance = { ...this.#instance, ...change };
+    this.#instance = { ...this.#instance, ...change, name, id };
     await this.#node.set(encodeInstance(this.#instance), options);
   }
 

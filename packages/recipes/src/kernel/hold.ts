@@ -79,7 +79,6 @@ export class Hold implements AsyncDisposable {
   /**
    * Checks that the nodes exist and belong to the client's current session, and watches them from now on. The node of an
    * expired session may still be visible, but grants nothing.
-   * @internal
    */
   async confirm(signal?: AbortSignal): Promise<boolean> {
     signal?.throwIfAborted();
@@ -101,7 +100,6 @@ export class Hold implements AsyncDisposable {
   /**
    * The same for a caller who has just seen the nodes in a list of children, which proves as much. The watches are set in
    * the background, and notice every change since that list.
-   * @internal
    */
   confirmSeen(): boolean {
     const isHeld = this.#begin();
@@ -174,7 +172,6 @@ export class Hold implements AsyncDisposable {
 
   /**
    * Releases the hold with a transaction of the caller, which must delete the nodes.
-   * @internal
    */
   async releaseWith(commit: () => Promise<unknown>): Promise<void> {
     this.throwIfLost();
@@ -187,7 +184,6 @@ export class Hold implements AsyncDisposable {
 
   /**
    * Releases the hold in the background.
-   * @internal
    */
   abandon(): void {
     this.release().catch((error: unknown) => {
@@ -200,7 +196,7 @@ export class Hold implements AsyncDisposable {
     return this.release();
   }
 
-  /** @internal */
+  /** Marks the hold as lost, and aborts its signal. */
   lose(reason: LossReason, why?: string): void {
     if (this.#state !== 'held' && this.#state !== 'unconfirmed') return;
     this.#state = 'lost';

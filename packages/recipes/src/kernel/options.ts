@@ -18,6 +18,28 @@ export const lineChecks: Checks<LineOptions> = { ...aclChecks, ...holdChecks, ..
 export const signalChecks: Checks<CallSignal> = { signal: kinds.signal };
 export const namesCheck = kinds.oneOf('curator', 'kazoo');
 
+/** A program may pass one object to several recipes and methods, so each ignores the options of the others. */
+const sharedNames = new Set(
+  `acl attempts base batch block codec concurrency data delay dryRun filter first format id idempotent initial interval
+  key limit maxAttempts maxItems maxNodes mode names onConflict onInvalid onSuspend parties parts perMs permits priority
+  recursive seed settleDelay settleMs shards signal throwOnAbort ttl`.split(/\s+/),
+);
+
+function checkOwn(what: string, options: unknown, known: Readonly<Record<string, OptionCheck>>): void {
+  const others = Object.keys(options ?? {}).filter((name) => !Object.hasOwn(known, name) && sharedNames.has(name));
+  const ignored = others.map((name) => [name, name === 'throwOnAbort' ? kinds.boolean : kinds.anything] as const);
+  checkOptions(what, options, ignored.length === 0 ? known : { ...Object.fromEntries(ignored), ...known });
+}
+
+/** Accepts the earlier name of an option. */
+export function renameOption<O extends object>(options: O, earlier: keyof O & string, name: keyof O & string): O {
+  const value = (options as O | undefined)?.[earlier];
+  if (value === undefined) return options;
+  if (!Object.is(options[name] ?? value, value))
+    throw new TypeError(`${earlier} and ${name} differ: give only ${name}`);
+  return { ...options, [name]: value };
+}
+
 /** Arguments of a recipe. */
 interface Made<O> {
   readonly zk: Client;
@@ -37,7 +59,7 @@ export function checkRecipe<O>(
   }
   if (typeof path !== 'string') throw new TypeError(`the path of ${what} is a string, not ${String(path)}`);
   zk.fullPath(path);
-  checkOptions(what, options, known);
+  checkOwn(what, options, known);
   for (const name of needed) {
     if (options[name] === undefined) throw new TypeError(`${what} needs the option "${name}": ${known[name].expected}`);
   }
@@ -48,7 +70,7 @@ export function checked<O extends object>(method: string, options: O, known: Che
   if (typeof options === 'object' && Object.hasOwn(options, 'timeout') && !Object.hasOwn(known, 'timeout')) {
     throw new TypeError(`${method} has no option "timeout": a time limit is a signal, AbortSignal.timeout(5000)`);
   }
-  checkOptions(method, options, known);
+  checkOwn(method, options, known);
   return options;
 }
 

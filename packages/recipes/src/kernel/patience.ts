@@ -3,6 +3,7 @@
 
 import { OperationTimeoutError, ZkError, onAbort } from '@corral/client/core';
 import type { Client } from '@corral/client/core';
+import type { CallSignal } from './parents.ts';
 
 const patients = new WeakMap<Client, Client>();
 
@@ -56,9 +57,18 @@ export async function whileServed<T>(
   }
 }
 
+/** Options of a loop. */
+export interface LoopOptions extends CallSignal {
+  /**
+   * Whether the loop throws when `signal` aborts, instead of ending.
+   * @default false
+   */
+  readonly throwOnAbort?: boolean | undefined;
+}
+
 /** Ends a loop without an error when the caller's signal aborts. */
 export async function* quietly<T>(
-  signal: AbortSignal | undefined,
+  { signal, throwOnAbort = false }: LoopOptions,
   loop: AsyncGenerator<T, void>,
 ): AsyncGenerator<T, void> {
   try {
@@ -67,4 +77,5 @@ export async function* quietly<T>(
     const isOurs = error === signal?.reason || (ZkError.is(error, 'Aborted') && error.cause === signal?.reason);
     if (signal?.aborted !== true || !isOurs) throw error;
   }
+  if (throwOnAbort) signal?.throwIfAborted();
 }

@@ -40,7 +40,7 @@ export interface NackOptions {
   readonly delay?: number | undefined;
 }
 
-const nackChecks: Checks<NackOptions> = { delay: kinds.span };
+const nackChecks: Checks<NackOptions> = { delay: kinds.delay };
 
 /** An item that this process has taken from a queue. */
 export class Message<T> {

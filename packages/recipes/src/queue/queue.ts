@@ -16,6 +16,7 @@ import { insist } from '../kernel/insist.ts';
 import { protectedName } from '../kernel/names.ts';
 import type { AclOption, CallSignal } from '../kernel/parents.ts';
 import { patient, quietly } from '../kernel/patience.ts';
+import type { LoopOptions } from '../kernel/patience.ts';
 import { join } from '../kernel/paths.ts';
 import { ServerTime } from '../kernel/server-time.ts';
 import { abortable } from '../kernel/vigil.ts';
@@ -69,7 +70,7 @@ export interface QueuePutOptions extends CallSignal {
 }
 
 /** Options of `consume` and `process`. */
-export interface ConsumeOptions extends CallSignal {
+export interface ConsumeOptions extends LoopOptions {
   /**
    * Items to process at the same time.
    * @default 1
@@ -109,10 +110,14 @@ const known: Checks<QueueOptions<unknown>> = {
 const putAllChecks: Checks<Omit<QueuePutOptions, 'key'>> = {
   ...signalChecks,
   priority: { ...kinds.count, expected: 'an integer from 0 to 999', accepts: isPriority },
-  delay: kinds.span,
+  delay: kinds.delay,
 };
 const putChecks: Checks<QueuePutOptions> = { ...putAllChecks, key: kinds.text };
-const consumeChecks: Checks<ConsumeOptions> = { ...signalChecks, concurrency: kinds.count };
+const consumeChecks: Checks<ConsumeOptions> = {
+  ...signalChecks,
+  throwOnAbort: kinds.boolean,
+  concurrency: kinds.count,
+};
 const peekChecks: Checks<PeekOptions> = { ...signalChecks, limit: kinds.most };
 
 /** A queue that all processes share, see `queue`. */
@@ -170,6 +175,7 @@ export class Queue<T> {
   /** Adds several items, in order, either all or none. */
   async putAll(values: readonly T[], options: Omit<QueuePutOptions, 'key'> = {}): Promise<void> {
     const { priority = defaults.priority, delay = 0, signal } = checked('putAll', options, putAllChecks);
+    if ((options as QueuePutOptions).key !== undefined) throw new TypeError('putAll has no option "key"; use put');
     checkOptions('putAll', { values }, { values: kinds.list });
     await this.#ensure(signal);
     const base = itemBase(priority, delay > 0 ? (await abortable(this.#time.now(), signal)) + delay : 0);
@@ -194,7 +200,7 @@ export class Queue<T> {
    */
   consume(options: ConsumeOptions = {}): AsyncGenerator<Message<T>, void> {
     const { concurrency = 1, signal } = checked('consume', options, consumeChecks);
-    return quietly(signal, this.#consume(concurrency, signal));
+    return quietly(options, this.#consume(concurrency, signal));
   }
 
   async *#consume(concurrency: number, signal: AbortSignal | undefined): AsyncGenerator<Message<T>, void> {

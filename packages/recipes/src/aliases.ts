@@ -1,0 +1,13 @@
+// Exports under the names of earlier releases. Renamed methods and options stay in their classes.
+
+export { /** @deprecated Use `openConfig`. */ openConfig as config } from './config.ts';
+export { /** @deprecated Use `openConfigSet`. */ openConfigSet as configSet } from './config-set.ts';
+export type { /** @deprecated Use `CounterChange`. */ CounterChange as Change } from './counter.ts';
+export type { /** @deprecated Use `ServiceInstance`. */ ServiceInstance as Instance } from './discovery/instance.ts';
+export type { /** @deprecated Use `PickStrategy`. */ PickStrategy as Strategy } from './discovery/service-view.ts';
+export type { /** @deprecated Use `GroupMember`. */ GroupMember as Member } from './group.ts';
+export type { /** @deprecated Use `NodeNames`. */ NodeNames as Names } from './kernel/names.ts';
+export type { /** @deprecated Use `MigrationStep`. */ MigrationStep as Step } from './migrations.ts';
+export type { /** @deprecated Use `OnceOptions`. */ OnceOptions as DoOptions } from './once.ts';
+export type { /** @deprecated Use `Partition`. */ Partition as Part } from './partitioner.ts';
+export type { /** @deprecated Use `QueuePutOptions`. */ QueuePutOptions as PutOptions } from './queue/queue.ts';
