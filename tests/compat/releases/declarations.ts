@@ -27,6 +27,12 @@ class Reader {
     if (type.flags & ts.TypeFlags.TypeParameter) return this.#define(type, '', () => this.#parameter(type));
     const parts = type.isIntersection() ? type.types : [type];
     if (!parts.every(({ flags }) => flags & ts.TypeFlags.Object)) return checker.typeToString(type);
+    const array = type.isIntersection() ? parts.find((part) => checker.isArrayType(part)) : undefined;
+    if (array)
+      return this.#define(type, '', () => ({
+        ...(this.types[this.shape(array) as string] as Structure),
+        ...this.#structure(type),
+      }));
     const reference = type as ts.TypeReference;
     const target = reference.objectFlags & ts.ObjectFlags.Reference ? reference.target : type;
     const args = (): Shape[] => checker.getTypeArguments(reference).map((one) => this.shape(one));

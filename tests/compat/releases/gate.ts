@@ -1,6 +1,6 @@
 // Compares a checkout with the record of a release.
 
-import { readFileSync } from 'node:fs';
+import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { asset, program } from '../../harness/places.ts';
 import { run } from '../../harness/process.ts';
@@ -8,6 +8,7 @@ import { contractBreaks } from './shapes.ts';
 import type { Contract } from './shapes.ts';
 
 export const records = asset('tests', 'compat', 'releases', 'test-data');
+export const releases = readdirSync(records).filter((name) => !name.startsWith('.'));
 /** Each check is named after its file in a record. */
 export const checks = ['declarations.json', 'routes.json', 'surface.txt', 'use.txt', 'read.txt'];
 

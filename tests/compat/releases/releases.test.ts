@@ -1,11 +1,11 @@
 // Programs and stored data of every release work with this build.
 
-import { readFileSync, readdirSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, onTestFailed, test } from 'vitest';
+import { expect, onTestFailed, test } from 'vitest';
 import { tempDir } from '../../harness/fixtures.ts';
 import { root } from '../../harness/places.ts';
-import { breaks, checks, observe, records } from './gate.ts';
+import { breaks, checks, observe, records, releases } from './gate.ts';
 
 interface Exception {
   release: string;
@@ -16,20 +16,21 @@ interface Exception {
 }
 
 const exceptions = JSON.parse(readFileSync(new URL('exceptions.json', import.meta.url), 'utf8')) as Exception[];
-const releases = readdirSync(records).filter((name) => !name.startsWith('.'));
 
-describe.each(releases)('release %s', (release) => {
-  test.each(checks)('nothing in %s is removed or changed', async (check) => {
-    const dir = tempDir();
-    const errors = await observe(root, release, check, dir);
-    onTestFailed(() => console.log(errors));
+test.each(checks)('nothing in %s of any release is removed or changed', async (check) => {
+  const dir = tempDir();
+  let errors = '';
+  onTestFailed(() => console.log(errors));
+  for (const release of releases) {
+    // Only the scripts differ between releases.
+    if (release === releases[0] || ['use.txt', 'read.txt'].includes(check))
+      errors += await observe(root, release, check, dir);
     const found = breaks(check, join(records, release), dir);
     const allowed = exceptions.flatMap((one) => (one.release === release && one.check === check ? one.breaks : []));
-    expect({
-      broken: found.filter((one) => !allowed.includes(one)),
-      staleExceptions: allowed.filter((one) => !found.includes(one)),
-    }).toEqual({ broken: [], staleExceptions: [] });
-  });
+    const broken = found.filter((one) => !allowed.includes(one));
+    const staleExceptions = allowed.filter((one) => !found.includes(one));
+    expect.soft({ broken, staleExceptions }, `release ${release}`).toEqual({ broken: [], staleExceptions: [] });
+  }
 });
 
 test('every exception names a recorded check, a reason and an upgrade note', () => {

@@ -40,8 +40,10 @@ const produced = ['Config'];
 const primitives: Shape[] = ['null', 'undefined', 'string', 'number', 'bigint'];
 const nameOf = (shape: Shape): string => (typeof shape === 'string' ? shape.replace(/#\d+$/, '') : '');
 const closest = (candidates: string[][]): string[] | undefined => candidates.sort((a, b) => a.length - b.length)[0];
+/** An unresolved type such as `Values<P>[string]` is recorded as text, and may have been renamed. */
+const unnamed = (text: string): string => text.replace(/^\w+(?=<.*>\[)/, '');
 const widens = (old: string, now: string): boolean =>
-  (now === 'string' && old.startsWith('"')) || (now === 'number' && /^-?\d/.test(old));
+  now === old || (now === 'string' && old.startsWith('"')) || (now === 'number' && /^-?\d/.test(old));
 
 class Comparison {
   readonly breaks = new Set<string>();
@@ -60,7 +62,7 @@ class Comparison {
   }
 
   #union(old: Shape, now: Shape, flow: Flow): string[] {
-    if (old === 'void' || (now === 'unknown' && flow !== 'out')) return [];
+    if (old === 'void' || (old === 'undefined' && now === 'any') || (now === 'unknown' && flow !== 'out')) return [];
     const [before, after] = [[old].flat(), [now].flat()];
     const lost = before.flatMap((one) => {
       const namesakes = after.filter((other) => nameOf(other) === nameOf(one));
@@ -79,7 +81,7 @@ class Comparison {
     const after = typeof now === 'string' ? (this.#now[now] ?? now) : now;
     if (Array.isArray(before) || Array.isArray(after)) return this.#union(before, after, flow);
     if (typeof before === 'string' || typeof after === 'string')
-      return before === after || widens(nameOf(before), nameOf(after)) ? [] : undefined;
+      return before === after || widens(unnamed(nameOf(before)), unnamed(nameOf(after))) ? [] : undefined;
     const key = JSON.stringify([old, now, flow]);
     if (!this.#compared.has(key)) {
       // Ends the recursion of a type that refers to itself.

@@ -47,20 +47,21 @@ async function* commands(checkout: string, path: string[]): AsyncGenerator<strin
   }
 }
 
-async function* settings(checkout: string): AsyncGenerator<string> {
+async function* settings(checkout: string, recorded: string): AsyncGenerator<string> {
   const { loadConfig, ConfigError } = await load<typeof ServerPackage>(checkout, '@corral/server');
   const configWith = (spelling: string, value: string): string[] => {
     const isVariable = /^[A-Z\d_]+$/.test(spelling);
     const line = `${spelling}=${value}`;
     const file = `dataDir=/data\nclientPort=2181\n${/^\w/.test(spelling) ? line : ''}`;
     try {
-      const { config } = loadConfig({
+      const { config, ignored } = loadConfig({
         argv: isVariable ? [] : ['/zoo.cfg', ...(spelling.startsWith('-') ? [line] : [])],
         env: isVariable ? { [spelling]: value } : {},
         cwd: '/',
         readFile: (path) => (path === '/zoo.cfg' ? file : undefined),
         listDir: () => [],
       });
+      if (spelling && ignored.some(({ reason }) => reason.startsWith('unknown key'))) return [];
       const plain = (_: string, one: unknown): unknown =>
         one instanceof Set ? [...one] : typeof one === 'bigint' ? `${one}` : one;
       return Object.entries(config).map(([key, one]) => `${key}=${JSON.stringify(one, plain)}`);
@@ -72,6 +73,7 @@ async function* settings(checkout: string): AsyncGenerator<string> {
   // With a file, and without one: an empty variable counts as unset.
   const defaults = new Set([...configWith('', ''), ...configWith('ZOO_TICK_TIME', '')]);
   for (const value of defaults) yield `setting default ${value}`;
+  const trials = new Set(matches(recorded, /^setting (\S+=\S+) loads$/gm));
   for (const [names, , kind = '', , hot] of rows(checkout, 'settings.md')) {
     const spellings = quoted(names);
     if (hot === 'yes') yield `setting ${spellings[0]} is hot`;
@@ -81,17 +83,19 @@ async function* settings(checkout: string): AsyncGenerator<string> {
     if (kind === 'true or false') samples.push('false');
     for (const spelling of spellings) {
       yield `setting ${spelling}`;
-      for (const sample of samples)
-        yield* new Set(
-          configWith(spelling, sample).map(
-            (value) => `setting ${spelling}=${sample} ${defaults.has(value) ? 'loads' : `gives ${value}`}`,
-          ),
-        );
+      for (const sample of samples) trials.add(`${spelling}=${sample}`);
     }
+  }
+  for (const trial of trials) {
+    const [spelling, sample] = trial.split('=');
+    const values = configWith(spelling, sample);
+    if (values.length > 0) yield* [`setting ${spelling}`, `setting ${trial} loads`];
+    yield* values.filter((value) => !defaults.has(value)).map((value) => `setting ${trial} gives ${value}`);
   }
 }
 
-export async function* surface(checkout: string): AsyncGenerator<string> {
+/** The settings in `recorded` are tried too, even if the reference no longer lists them. */
+export async function* surface(checkout: string, recorded: string): AsyncGenerator<string> {
   // The vitest entry loads only inside vitest. Its declarations are compared like the others.
   for (const { name } of entryPoints(checkout).filter((entry) => !entry.name.endsWith('/vitest')))
     for (const [key, value] of Object.entries(await load<object>(checkout, name)))
@@ -99,7 +103,7 @@ export async function* surface(checkout: string): AsyncGenerator<string> {
   const { exitCodes } = await load<typeof Cli>(checkout, '@corral/cli');
   for (const [name, code] of Object.entries(exitCodes)) yield `exit code ${name}=${code}`;
   yield* commands(checkout, []);
-  yield* settings(checkout);
+  yield* settings(checkout, recorded);
   for (const [names] of rows(checkout, 'metrics.md')) yield* quoted(names).map((name) => `metric ${name}`);
   for (const [code, name] of rows(checkout, 'errors.md')) yield* quoted(name).map((one) => `error ${one}=${code}`);
   for (const [names, second] of rows(checkout, 'http-api.md'))
