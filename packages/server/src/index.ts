@@ -39,5 +39,3 @@ export { readCertificates, readKeyPair } from './security/stores.ts';
 export { ownCredentials } from './security/tls-context.ts';
 export { readUsersFile, usersFileLine } from './security/users.ts';
 export { hostsOf, subjectOf } from './security/x509.ts';
-export { PropertySyntaxError, parseProperties } from './config/properties.ts';
-export type { PropertyEntry } from './config/properties.ts';

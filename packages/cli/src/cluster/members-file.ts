@@ -1,6 +1,6 @@
 // A dynamic configuration file, as `cluster reconfig --members` and the shell's `reconfig -file` read it.
 
-import { PropertySyntaxError, parseProperties } from '@corral/server';
+import { PropertySyntaxError, parseProperties } from '@corral/server/cluster';
 import { UsageError } from '../exit-codes.ts';
 import { decodeFile } from '../user-input.ts';
 

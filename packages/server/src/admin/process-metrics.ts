@@ -2,6 +2,7 @@
 // for Node use; `mntr` and `/commands/monitor` keep to ZooKeeper's list. Names and meanings: metrics-table.ts.
 
 import { statfsSync } from 'node:fs';
+import { performance } from 'node:perf_hooks';
 
 import type { Config } from '../config/load.ts';
 import { processGauges } from '../process-gauges.ts';
