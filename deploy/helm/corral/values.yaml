@@ -83,6 +83,7 @@ backup:
   snapshotEvery: 24h
   keep: 7d
   existingClaim: ''
+  serviceAccountName: ''
   s3:
     url: ''
     existingSecret: ''

@@ -3,12 +3,17 @@
 // library for S3.
 
 import { randomBytes } from 'node:crypto';
+import dns from 'node:dns';
 import { once } from 'node:events';
-import { mkdirSync, rmSync } from 'node:fs';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import type { ChildProcess } from 'node:child_process';
+import { devNull } from 'node:os';
 import { join } from 'node:path';
-import { beforeAll, expect, onTestFinished, test } from 'vitest';
+import { CreateBucketCommand, PutObjectLockConfigurationCommand, S3Client } from '@aws-sdk/client-s3';
+import { beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { s3Config } from '../../../packages/cli/src/backup/s3-config.ts';
+import { s3Store } from '../../../packages/cli/src/backup/s3.ts';
 import { addMore, compare, dump, fill } from '../../compat/disk/exchange.ts';
 import { startServer, step } from '../../harness/fixtures.ts';
 import { condaInstall } from '../../harness/install.ts';
@@ -18,13 +23,27 @@ import type { Server } from '../../harness/server.ts';
 import { eventually, until } from '../../harness/wait.ts';
 import { Wire, body, op } from '../../harness/wire/wire.ts';
 import { executable, removeScratch, scratch } from '../one-file/build.ts';
+import { startIdentityProvider } from './identity-provider.ts';
 
 const keys = { AWS_ACCESS_KEY_ID: 'corral', AWS_SECRET_ACCESS_KEY: 'a secret of the test' };
 const place = 's3://backups/of/corral';
 const settings = { snapCount: 200, 'znode.container.checkIntervalMs': 600_000, 'admin.rateLimiterIntervalInMS': 0 };
 const s3Port = await freePort();
 
-const envFor = (port: number) => ({ ...keys, AWS_ENDPOINT_URL: `http://127.0.0.1:${port}` });
+const s3Url = `http://127.0.0.1:${s3Port}`;
+const provider = await startIdentityProvider();
+
+for (const name of Object.keys(process.env)) if (name.startsWith('AWS_')) vi.stubEnv(name, undefined);
+const isolated = {
+  AWS_EC2_METADATA_DISABLED: 'true',
+  AWS_CONFIG_FILE: devNull,
+  AWS_SHARED_CREDENTIALS_FILE: devNull,
+  AWS_ENDPOINT_URL: s3Url,
+  AWS_ENDPOINT_URL_STS: s3Url,
+};
+for (const [name, value] of Object.entries(isolated)) vi.stubEnv(name, value);
+
+const envFor = (port: number) => ({ ...isolated, ...keys, AWS_ENDPOINT_URL: `http://127.0.0.1:${port}` });
 const backup = async (...args: readonly string[]): Promise<string> =>
   run(await executable(), ['backup', ...args], { env: envFor(s3Port) });
 const shipArgs = ({ adminPort }: Server): string[] => ['run', place, '--admin', `127.0.0.1:${adminPort}`];
@@ -36,13 +55,20 @@ beforeAll(async () => {
   mkdirSync(join(dir, 's3', 'backups'), { recursive: true });
   const env = { MINIO_ROOT_USER: keys.AWS_ACCESS_KEY_ID, MINIO_ROOT_PASSWORD: keys.AWS_SECRET_ACCESS_KEY };
   const s3 = start(minio, ['server', '--address', `127.0.0.1:${s3Port}`, join(dir, 's3')], {
-    env: { ...env, MINIO_BROWSER: 'off', MINIO_UPDATE: 'off', HOME: dir },
+    env: {
+      ...env,
+      ...provider.minioEnv,
+      MINIO_DOMAIN: 's3.localhost',
+      MINIO_BROWSER: 'off',
+      MINIO_UPDATE: 'off',
+      HOME: dir,
+    },
     stdio: 'ignore',
   });
   await eventually(async () =>
     expect((await fetch(`http://127.0.0.1:${s3Port}/minio/health/cluster`)).status).toBe(200),
   );
-  return () => stop(s3, 'SIGKILL').then(removeScratch);
+  return () => stop(s3, 'SIGKILL').then(provider.close).then(removeScratch);
 });
 
 test('a wrong key and a missing bucket are explained', async () => {
@@ -51,6 +77,62 @@ test('a wrong key and a missing bucket are explained', async () => {
   expect(said.includes('check the keys') && !said.includes('hunter2'), said).toBe(true);
   const missing = await backup('list', 's3://missing').catch(String);
   expect(missing).toContain('there is no bucket missing');
+});
+
+test('a web identity, temporary keys and a profile reach a bucket with Object Lock', async () => {
+  const [admin, Bucket] = [new S3Client(await s3Config(envFor(s3Port))), 'locked'];
+  await admin.send(new CreateBucketCommand({ Bucket, ObjectLockEnabledForBucket: true }));
+  const Rule = { DefaultRetention: { Mode: 'COMPLIANCE', Days: 1 } } as const;
+  await admin.send(
+    new PutObjectLockConfigurationCommand({ Bucket, ObjectLockConfiguration: { ObjectLockEnabled: 'Enabled', Rule } }),
+  );
+  const { adminPort } = await startServer({ settings });
+  const command = [
+    'backup',
+    'run',
+    's3://locked',
+    '--admin',
+    `127.0.0.1:${adminPort}`,
+    '--snapshot-every',
+    '1ms',
+    '--keep',
+    '1ms',
+  ];
+  const ship = async (env: object): Promise<string> =>
+    run(await executable(), command, { env: { ...isolated, ...env } });
+
+  const file = join(scratch(), 'secret');
+  const identity = { AWS_WEB_IDENTITY_TOKEN_FILE: file, AWS_ROLE_ARN: provider.role };
+  writeFileSync(file, 'not a token');
+  await expect(ship(identity)).rejects.toThrow('no credentials for S3');
+  writeFileSync(file, provider.token);
+  await ship(identity);
+
+  const form = {
+    Action: 'AssumeRoleWithWebIdentity',
+    Version: '2011-06-15',
+    RoleArn: provider.role,
+    WebIdentityToken: provider.token,
+  };
+  const issued = await (await fetch(s3Url, { method: 'POST', body: new URLSearchParams(form) })).text();
+  const [id, secret, token] = ['AccessKeyId', 'SecretAccessKey', 'SessionToken'].map(
+    (tag) => new RegExp(`<${tag}>(.*?)<`).exec(issued)![1],
+  );
+  await ship({ AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: secret, AWS_SESSION_TOKEN: token });
+
+  writeFileSync(file, `[ops]\naws_access_key_id=${id}\naws_secret_access_key=${secret}\naws_session_token=${token}\n`);
+  await ship({ AWS_PROFILE: 'ops', AWS_SHARED_CREDENTIALS_FILE: file });
+  expect(await backup('verify', 's3://locked')).toContain('1 chain restored');
+});
+
+test('virtual-host style reaches the same objects', async () => {
+  const { lookup } = dns;
+  const toLoopback = (_: string, ...rest: unknown[]): unknown => Reflect.apply(lookup, dns, ['127.0.0.1', ...rest]);
+  using names = vi.spyOn(dns, 'lookup').mockImplementation(toLoopback);
+  const virtual = { ...keys, AWS_ENDPOINT_URL: `http://s3.localhost:${s3Port}`, AWS_S3_ADDRESSING_STYLE: 'virtual' };
+  await s3Store('s3://backups/virtual', virtual).put('chain-a/b', randomBytes(9));
+  expect(names.mock.calls.map(([name]) => name)).toContain('backups.s3.localhost');
+  expect(await s3Store('s3://backups/virtual', envFor(s3Port)).list()).toEqual(['chain-a/b']);
 });
 
 /** Runs a shipper through a proxy, and kills it when half a megabyte of its upload has passed. */

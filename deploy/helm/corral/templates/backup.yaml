@@ -20,6 +20,9 @@ spec:
         metadata: {{- include "corral.jobMetadata" (list . "backup") | nindent 10 }}
         spec:
           {{- include "corral.pod" . | nindent 10 }}
+          {{- with $backup.serviceAccountName }}
+          serviceAccountName: {{ quote . }}
+          {{- end }}
           restartPolicy: Never
           containers:
             - name: backup

@@ -57,8 +57,8 @@
 {{- if and .backup.enabled (eq (empty .backup.existingClaim) (empty .backup.s3.url)) }}
 {{- fail "backup needs one place: existingClaim or s3.url" }}
 {{- end }}
-{{- if ne (empty .backup.s3.url) (empty .backup.s3.existingSecret) }}
-{{- fail "backup.s3.url and backup.s3.existingSecret need each other" }}
+{{- if and (ne (empty .backup.s3.url) (empty .backup.s3.existingSecret)) (not (and .backup.s3.url .backup.serviceAccountName)) }}
+{{- fail "backup.s3.url and backup.s3.existingSecret need each other, unless backup.serviceAccountName gives the job a role" }}
 {{- end }}
 {{- end }}
 {{- if and .Values.metrics.enabled (has (int .Values.metrics.containerPort) (list 2181 2888 3888 3889)) }}

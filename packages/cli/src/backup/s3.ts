@@ -1,93 +1,160 @@
-// A bucket as the place of a backup. This file and its library are loaded only for a place that begins with s3://.
+// A bucket as the place of a backup. This file and the AWS SDK are loaded only for a place that begins with s3://.
 
-import { setTimeout as sleep } from 'node:timers/promises';
-import { S3ServiceError, S3mini } from 's3mini';
+import { createHash } from 'node:crypto';
+import { Readable } from 'node:stream';
+import {
+  DeleteObjectCommand,
+  GetObjectCommand,
+  ListObjectsV2Command,
+  PutObjectCommand,
+  S3Client,
+} from '@aws-sdk/client-s3';
+import { onAbort } from '@corral/client';
 import type { Context } from '../context.ts';
-import { reasonOf } from '../admin-client/http.ts';
 import { CodedError, UsageError } from '../exit-codes.ts';
 import { timeLimit } from '../time.ts';
+import { s3Config } from './s3-config.ts';
 import { Damaged, bounded, chainPrefix } from './store.ts';
 import type { Store } from './store.ts';
 
 /** For one object, or for all pages of a listing. */
 const operationMsMax = 300_000;
-/** Before the second and the third attempt. S3 expects its clients to repeat a request that fails with 5xx. */
-const pausesMs = [200, 1000];
 const keysMax = 2_000_000;
 
-/** Throws UsageError when the place or the variables cannot be used. No message repeats them: they may hold a secret. */
+type Operation<T> = (client: S3Client, options: { readonly abortSignal: AbortSignal }) => Promise<T>;
+type SdkError = Error & { readonly code?: string; readonly $metadata?: { readonly httpStatusCode?: number } };
+
+/** Throws UsageError when the place is invalid. No message repeats it: it may hold a secret. */
 export function s3Store(place: string, env: Context['env'], interrupted?: AbortSignal): Store {
-  const [, bucket, path] = /^s3:\/\/([a-z0-9][a-z0-9.-]*)((?:\/[\w.=-]+)*)\/?$/.exec(place) ?? [];
-  if (bucket === undefined || /\/\.\.?(\/|$)/.test(path))
+  const [, Bucket, path] = /^s3:\/\/([a-z0-9][a-z0-9.-]*)((?:\/[\w.=-]+)*)\/?$/.exec(place) ?? [];
+  if (Bucket === undefined || /\/\.\.?(\/|$)/.test(path))
     throw new UsageError('expected s3://bucket/prefix, in letters, digits and . _ - =; keys go into the environment');
   const prefix = `${path}/`.slice(1);
-  const config = configOf(bucket, env);
-  const ask = async <T>(key: string, work: (client: S3mini) => Promise<T>): Promise<T> => {
-    const signal = AbortSignal.any([timeLimit(operationMsMax), ...(interrupted ? [interrupted] : [])]);
+  let opened: Promise<S3Client> | undefined;
+  const send = async <T>(key: string, operation: Operation<T>): Promise<T> => {
+    const client = await (opened ??= openClient(env));
+    const abortSignal = AbortSignal.any([timeLimit(operationMsMax), ...(interrupted ? [interrupted] : [])]);
     try {
-      return await work(new S3mini({ ...config, fetch: (url, init) => patiently(url, { ...init, signal }, key) }));
+      await authenticate(client, abortSignal);
+      return await operation(client, { abortSignal });
     } catch (error) {
-      throw error instanceof Damaged ? error : explained(error, `s3://${bucket}/${prefix}${key}`);
+      throw explained((abortSignal.aborted ? abortSignal.reason : error) as SdkError, Bucket, prefix + key);
     }
   };
   return {
-    async list() {
-      const objects = await ask('', (client) => client.listObjects('/', prefix + chainPrefix, keysMax));
-      if (objects === null) throw new UsageError(`there is no bucket ${bucket}: create it first`);
-      if (objects.length >= keysMax) throw new Error(`${place} has more than ${keysMax} objects: delete old chains`);
-      return objects.flatMap(({ Key }) => (typeof Key === 'string' ? [Key.slice(prefix.length)] : []));
-    },
+    list: () => send('', listing(Bucket, prefix)),
     get: (key) =>
-      ask(key, async (client) => {
-        const response = await client.getObjectResponse(prefix + key);
-        return response === null ? undefined : new Uint8Array(await response.arrayBuffer());
+      send(key, async (client, options) => {
+        const object = await client
+          .send(new GetObjectCommand({ Bucket, Key: prefix + key }), options)
+          .catch(unlessMissing);
+        return await object?.Body?.transformToByteArray();
       }),
-    put: (key, bytes) => ask(key, async (client) => void (await client.putObject(prefix + key, bytes))),
-    remove: (key) => ask(key, async (client) => void (await client.deleteObject(prefix + key))),
+    put: (key, Body) =>
+      send(key, async (client, options) => {
+        const ContentMD5 = createHash('md5').update(Body).digest('base64');
+        await client.send(new PutObjectCommand({ Bucket, Key: prefix + key, Body, ContentMD5 }), options);
+      }),
+    remove: (key) =>
+      send(key, async (client, options) => {
+        await client.send(new DeleteObjectCommand({ Bucket, Key: prefix + key }), options).catch(unlessMissing);
+      }),
   };
 }
 
-function configOf(bucket: string, env: Context['env']) {
-  // A secret that was made from a file often ends in a line break.
-  const given = (name: string): string | undefined => (env[name]?.trim() === '' ? undefined : env[name]?.trim());
-  const [accessKeyId, secretAccessKey] = [given('AWS_ACCESS_KEY_ID'), given('AWS_SECRET_ACCESS_KEY')];
-  if (accessKeyId === undefined || secretAccessKey === undefined || !/^[!-~]+$/.test(accessKeyId))
-    throw new UsageError('the keys of the bucket are expected in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY');
-  if (given('AWS_SESSION_TOKEN') !== undefined)
-    throw new UsageError('temporary keys (AWS_SESSION_TOKEN) are not supported: give the access key of a user');
-  const region = given('AWS_REGION') ?? 'us-east-1';
-  if (!/^[\w-]+$/.test(region)) throw new UsageError('AWS_REGION is not a region such as eu-west-1');
-  const server = given('AWS_ENDPOINT_URL') ?? `https://s3.${region}.amazonaws.com`;
-  if (!/^https?:\/\/[^/@?#]+\/?$/.test(server) || !URL.canParse(server))
-    throw new UsageError('AWS_ENDPOINT_URL must be https://host[:port] or http://host[:port], and nothing more');
-  return { accessKeyId, secretAccessKey, region, endpoint: new URL(bucket, server).href };
+async function openClient(env: Context['env']): Promise<S3Client> {
+  // On Node 20 the SDK warns about its future releases, and cron would mail that after every run.
+  // oxlint-disable-next-line no-restricted-properties -- the SDK has no option for it
+  process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true';
+  const client = new S3Client(await s3Config(env));
+  // Reading the body here bounds it, and lets the SDK retry a download that breaks off.
+  client.middlewareStack.add(
+    (next, { commandName }) =>
+      async (args) => {
+        const result = await next(args);
+        const response = result.response as { readonly statusCode: number; body: Readable };
+        const bytes = await bounded(response.body);
+        if (bytes === undefined) throw new Damaged('the response is too large');
+        // The SDK takes any other page for an empty bucket.
+        if (
+          commandName === 'ListObjectsV2Command' &&
+          response.statusCode < 300 &&
+          !bytes.includes('</ListBucketResult>')
+        )
+          throw new Error('the response is not a list of objects');
+        response.body = Readable.from([bytes]);
+        return result;
+      },
+    { step: 'deserialize', priority: 'low' },
+  );
+  return client;
 }
 
-/** Every request of a backup can be repeated without harm. The library reads answers whole, so they are bounded here. */
-async function patiently(url: Parameters<typeof fetch>[0], init: RequestInit, key: string): Promise<Response> {
-  for (let attempt = 0; ; attempt++) {
-    const isLast = attempt === pausesMs.length;
-    try {
-      const { status, headers, body } = await fetch(url, { ...init, redirect: 'manual' });
-      const bytes = await bounded((body ?? []) as AsyncIterable<Uint8Array>);
-      if (bytes === undefined) throw new Damaged(`the answer for ${key || 'the list of objects'} is too large`);
-      // The library takes any other page for an empty bucket, and a part of a list for the whole.
-      if (key === '' && status === 200 && !bytes.includes('</ListBucketResult>'))
-        throw new Error('the answer is not a list of objects');
-      if (isLast || (status < 500 && status !== 429))
-        return new Response(bytes.length === 0 ? null : bytes, { status, headers });
-    } catch (error) {
-      if (error instanceof Damaged) throw error;
-      if (isLast || init.signal?.aborted === true) throw new Error(reasonOf(error, operationMsMax), { cause: error });
-    }
-    await sleep(pausesMs[attempt]);
+/** A step of its own, so that a failure of STS is not blamed on the bucket. The SDK caches and renews the credentials. */
+async function authenticate(client: S3Client, signal: AbortSignal): Promise<void> {
+  signal.throwIfAborted();
+  let forget = (): void => undefined;
+  const aborted = new Promise<void>((resolve) => (forget = onAbort(signal, resolve)));
+  try {
+    await Promise.race([client.config.credentials(), aborted]);
+  } catch (error) {
+    const advice = 'set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or check the profile or role';
+    const message = `no credentials for S3: ${described(error as SdkError)}; ${advice}`;
+    throw (error as SdkError).$metadata === undefined ? new UsageError(message) : new CodedError('NoAuth', message);
+  } finally {
+    forget();
   }
+  signal.throwIfAborted();
 }
 
-function explained(error: unknown, object: string): Error {
-  const message = `${object}: ${error instanceof Error ? error.message : String(error)}`;
-  if (!(error instanceof S3ServiceError)) return new CodedError('ConnectFailed', `${message}; check AWS_ENDPOINT_URL`);
-  if (error.status === 403)
-    return new CodedError('NoAuth', `${message}; check the keys, their permissions, and the clock of this machine`);
-  return new Error(error.status < 500 ? `${message}; check AWS_REGION and AWS_ENDPOINT_URL` : message);
+const listing =
+  (Bucket: string, prefix: string): Operation<string[]> =>
+  async (client, options) => {
+    const keys: string[] = [];
+    for (let token: string | undefined; ;) {
+      const command = new ListObjectsV2Command({ Bucket, Prefix: prefix + chainPrefix, ContinuationToken: token });
+      const page = await client.send(command, options).catch(unlessMissing);
+      if (page === undefined) throw noBucket(Bucket);
+      for (const { Key } of page.Contents ?? []) if (Key !== undefined) keys.push(Key.slice(prefix.length));
+      if (keys.length >= keysMax) throw new Damaged(`there are more than ${keysMax} objects: delete old chains`);
+      if (page.IsTruncated !== true) return keys;
+      if ([undefined, '', token].includes(page.NextContinuationToken))
+        throw new Error('the list of objects is truncated and has no new continuation token');
+      token = page.NextContinuationToken;
+    }
+  };
+
+const noBucket = (bucket: string): Error => new UsageError(`there is no bucket ${bucket}: create it first`);
+
+function unlessMissing(error: SdkError): undefined {
+  if (error.$metadata?.httpStatusCode !== 404 || error.name === 'NoSuchBucket') throw error;
+  return undefined;
+}
+
+/** Further lines of the SDK's messages are for programmers. */
+function described({ name, message, code, $metadata }: SdkError): string {
+  const text = message === '' ? (code ?? name) : message.split('\n')[0].replace(/\.$/, '');
+  return $metadata?.httpStatusCode === undefined ? text : `${$metadata.httpStatusCode} ${name}: ${text}`;
+}
+
+const adviceByMessage: readonly (readonly [RegExp, string])[] = [
+  [/virtual.host|DomainForbidden/i, 'set AWS_S3_ADDRESSING_STYLE=virtual'],
+  [/self.signed|unable to (get|verify)/, 'name the certificate authority in AWS_CA_BUNDLE'],
+  [/ExpiredToken|InvalidToken/, 'renew the keys and AWS_SESSION_TOKEN'],
+  [/^30\d |AuthorizationHeaderMalformed/, 'check AWS_REGION and AWS_ENDPOINT_URL'],
+  [/^403 /, 'check the keys, their permissions, and the clock of this machine'],
+  [/^(?!\d{3} )/, 'check AWS_ENDPOINT_URL'],
+];
+
+function explained(error: SdkError, bucket: string, key: string): Error {
+  if (error instanceof UsageError || error instanceof CodedError) return error;
+  if (error.name === 'NoSuchBucket') return noBucket(bucket);
+  const problem = described(error);
+  const message = `s3://${bucket}/${key}: ${problem}`;
+  if (error instanceof Damaged) return new Damaged(message);
+  const advice = adviceByMessage.find(([pattern]) => pattern.test(problem))?.[1];
+  const advised = advice === undefined ? message : `${message}; ${advice}`;
+  const status = error.$metadata?.httpStatusCode;
+  if (status === undefined) return new CodedError('ConnectFailed', advised);
+  return status === 403 ? new CodedError('NoAuth', advised) : new Error(advised);
 }

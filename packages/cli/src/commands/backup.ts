@@ -15,8 +15,10 @@ const keepOption = ['--keep <time>', 'remove what no moment of this last period 
 const environment = `
 A place is a folder or s3://bucket/prefix. Secrets come from the environment:
   CORRAL_AUTH                                the identity at the servers, such as digest:super:password
-  AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY   the keys of the bucket
-  AWS_REGION, AWS_ENDPOINT_URL               where it is (default: us-east-1, at Amazon)`;
+  AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY   the keys of the bucket, with AWS_SESSION_TOKEN if temporary;
+                                             without them: AWS_PROFILE, a web identity, or the machine's role
+  AWS_REGION, AWS_ENDPOINT_URL               where it is (default: us-east-1, at Amazon)
+  AWS_S3_ADDRESSING_STYLE, AWS_CA_BUNDLE     path or virtual; the certificate authority of a private store`;
 
 export function registerBackup(program: Command, context: Context): void {
   const backup = program

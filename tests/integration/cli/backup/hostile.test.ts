@@ -8,7 +8,7 @@ import { createHash } from 'node:crypto';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { appendRecord, logFileHeader } from '@corral/core';
 import { JuteWriter } from '@corral/protocol';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Scene, failing, moment } from '../backups.ts';
 import { hashOf, recordsIn } from '../../../../packages/cli/src/backup/objects.ts';
 import { txnOf } from '../../../../packages/cli/src/backup/source.ts';
@@ -220,7 +220,11 @@ describe('a server', () => {
 });
 
 describe('a bucket', () => {
-  const keys = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'hunter2' };
+  const keys = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'hunter2', AWS_ENDPOINT_URL: 'http://127.0.0.1:1' };
+  beforeEach(() => {
+    vi.stubEnv('AWS_EC2_METADATA_DISABLED', 'true');
+    return () => void vi.unstubAllEnvs();
+  });
 
   it('that fails is asked three times, and one that only says yes does not pass for a backup', async () => {
     const scene = await Scene.begin();
@@ -258,9 +262,9 @@ describe('a bucket', () => {
       ['list s3://id:hunter2@bucket', keys, 'keys go into the environment'],
       ['list https://id:hunter2@host/bucket', keys, 'a folder, or at s3://'],
       ['list s3://bucket/../other', keys, 'expected s3://'],
-      ['list s3://bucket', {}, 'AWS_ACCESS_KEY_ID'],
+      ['list s3://bucket', { ...keys, AWS_ACCESS_KEY_ID: '' }, 'AWS_ACCESS_KEY_ID'],
       ['list s3://bucket', { ...keys, AWS_ENDPOINT_URL: 'http://id:hunter2@host' }, 'nothing more'],
-      ['list s3://bucket', { ...keys, AWS_SESSION_TOKEN: 'hunter2' }, 'not supported'],
+      ['list s3://bucket', { ...keys, AWS_SESSION_TOKEN: 'hunter2\nx' }, 'white space'],
       [`list ${scene.place}`, {}, 'no such file or folder'],
       [`run ${scene.place}/not/mounted --admin ${scene.admin}`, {}, 'no such file or folder'],
       ['run x --interval 1s', {}, 'needs --follow'],

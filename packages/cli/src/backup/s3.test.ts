@@ -1,0 +1,132 @@
+// The S3 store against stand-ins on loopback. Public endpoints are only computed; nothing is sent to them.
+
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { devNull } from 'node:os';
+import { S3Client } from '@aws-sdk/client-s3';
+import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
+import { s3Config } from './s3-config.ts';
+import { s3Store } from './s3.ts';
+
+const keys = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'secret' };
+const data = Buffer.from('data');
+
+beforeEach(() => {
+  for (const name of Object.keys(process.env)) if (name.startsWith('AWS_')) vi.stubEnv(name, undefined);
+  vi.stubEnv('AWS_EC2_METADATA_DISABLED', 'true');
+  vi.stubEnv('AWS_CONFIG_FILE', devNull);
+  vi.stubEnv('AWS_SHARED_CREDENTIALS_FILE', devNull);
+  return () => void vi.unstubAllEnvs();
+});
+
+type Reply = (response: ServerResponse) => unknown;
+const ok =
+  (body = ''): Reply =>
+  (response) =>
+    response.end(body);
+const refusal =
+  (status: number, code: string): Reply =>
+  (response) =>
+    response.writeHead(status).end(`<Error><Code>${code}</Code><Message>the reason</Message></Error>`);
+const page = (key: string, more = ''): Reply =>
+  ok(`<ListBucketResult><Contents><Key>p/${key}</Key></Contents>${more}</ListBucketResult>`);
+
+async function bucket(replies: Reply[], env: Record<string, string> = {}, signal?: AbortSignal) {
+  const requests: IncomingMessage[] = [];
+  const server = createServer((request, response) => {
+    const reply = replies[requests.push(request) - 1];
+    request.resume().on('end', () => void reply(response));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => server.close().closeAllConnections());
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  return { requests, store: s3Store('s3://bucket/p', { ...keys, AWS_ENDPOINT_URL_S3: url, ...env }, signal) };
+}
+
+it.each(['eu-west-1', 'my_region'])('uploads to %s with a checksum and a session token', async (region) => {
+  const { store, requests } = await bucket([ok()], {
+    AWS_SESSION_TOKEN: 'token\n',
+    AWS_REGION: '',
+    AWS_DEFAULT_REGION: region,
+  });
+  await store.put('k', data);
+  const [{ headers }] = requests;
+  expect(headers['content-md5']).toBe(createHash('md5').update(data).digest('base64'));
+  expect(headers['x-amz-security-token']).toBe('token');
+  expect(headers.authorization).toContain(`/${region}/s3/`);
+});
+
+it.each<[string, Reply]>([
+  ['503 SlowDown', refusal(503, 'SlowDown')],
+  ['400 RequestTimeout', refusal(400, 'RequestTimeout')],
+  ['the error page of a proxy', (response) => response.writeHead(502).end('<html><hr>Bad Gateway</html>')],
+  [
+    'a broken download',
+    (response) => response.writeHead(200, { 'content-length': 4 }).write('d', () => response.destroy()),
+  ],
+])('retries after %s', async (_, failure) => {
+  const { store } = await bucket([failure, ok('data')]);
+  expect(await store.get('k')).toEqual(new Uint8Array(data));
+});
+
+it.each([
+  [400, 'InvalidRequest', /400 InvalidRequest: the reason$/],
+  [403, 'SecondLevelDomainForbidden', /AWS_S3_ADDRESSING_STYLE=virtual/],
+  [400, 'ExpiredToken', /renew/],
+  [404, 'NoSuchBucket', /there is no bucket/],
+])('explains %i %s', async (status, code, message) => {
+  const { store } = await bucket([refusal(status, code)]);
+  await expect(store.get('k')).rejects.toThrow(message);
+});
+
+it('lists all pages, and does not take a part for the whole', async () => {
+  const truncated = '<IsTruncated>true</IsTruncated>';
+  const { store } = await bucket([
+    page('a', `${truncated}<NextContinuationToken>t</NextContinuationToken>`),
+    page('b'),
+    page('a', truncated),
+  ]);
+  expect(await store.list()).toEqual(['a', 'b']);
+  await expect(store.list()).rejects.toThrow('truncated');
+});
+
+it('ends a download when it is interrupted', async () => {
+  const stop = new AbortController();
+  const { store } = await bucket(
+    [(response) => response.write('d', () => stop.abort(new Error('stopped')))],
+    {},
+    stop.signal,
+  );
+  await expect(store.get('k')).rejects.toThrow('stopped');
+});
+
+it.each([
+  [{ AWS_ACCESS_KEY_ID: '', AWS_SECRET_ACCESS_KEY: '' }, 'no credentials for S3'],
+  [{ AWS_SECRET_ACCESS_KEY: '' }, 'only one of'],
+  [{ AWS_S3_ADDRESSING_STYLE: 'host' }, 'auto, path or virtual'],
+  [{ AWS_CA_BUNDLE: devNull }, 'holds no certificate'],
+])('refuses %o', async (env, message) => {
+  const { store } = await bucket([], env);
+  await expect(store.list()).rejects.toThrow(message);
+});
+
+it.each([
+  [{}, 'https://s3.us-east-1.amazonaws.com/bucket'],
+  [{ AWS_REGION: 'cn-north-1' }, 'https://s3.cn-north-1.amazonaws.com.cn/bucket'],
+  [{ AWS_S3_ADDRESSING_STYLE: 'virtual' }, 'https://bucket.s3.us-east-1.amazonaws.com/'],
+  [{ AWS_ENDPOINT_URL: 'https://oss-cn-hangzhou.aliyuncs.com' }, 'https://bucket.oss-cn-hangzhou.aliyuncs.com/'],
+  [{ AWS_ENDPOINT_URL: 'https://a.example', AWS_ENDPOINT_URL_S3: 'https://b.example' }, 'https://b.example/bucket'],
+])('with %o computes the URL %s', async (env, url) => {
+  vi.stubEnv('AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED', 'true');
+  const config = await s3Config({ ...keys, ...env });
+  const computed = new S3Client(config).config.endpointProvider({
+    Bucket: 'bucket',
+    Region: config.region as string,
+    Endpoint: config.endpoint as string | undefined,
+    ForcePathStyle: config.forcePathStyle,
+  });
+  expect(computed.url.href).toBe(url);
+});
