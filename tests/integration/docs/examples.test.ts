@@ -1,6 +1,7 @@
 // Every example in README and guide that is marked `sh run` is run here, in the order of its page, in an empty folder and
 // beside a fresh server; a `text` block right behind it is what it prints. `js run` blocks are programs. Ports 2181 and
-// 8080 stand for those of the test's server, 2281 for a free one.
+// 8080 stand for those of the test's server, 2281 and 8443 for free ones. `sh continued` blocks of the security guide run
+// after the production guide.
 // Uses the compiled command: `npm test` compiles first.
 
 import { spawn } from 'node:child_process';
@@ -27,7 +28,7 @@ interface Example {
 }
 
 function examplesOf(page: string): Example[] {
-  const block = /^ *```(sh|js) run\n([\s\S]*?)^ *```\n(?:\n *```text\n([\s\S]*?)^ *```)?/gm;
+  const block = /^ *```(sh|js) (?:run|continued)\n([\s\S]*?)^ *```\n(?:\n *```text\n([\s\S]*?)^ *```)?/gm;
   return [...page.matchAll(block)].map((found) => ({
     line: page.slice(0, found.index).split('\n').length,
     language: found[1] as Example['language'],
@@ -39,7 +40,13 @@ function examplesOf(page: string): Example[] {
 /** Stand-ins for what the examples call, so that nothing but Node is needed. */
 const tools = {
   corral: `#!/bin/sh\nexec '${process.execPath}' '${join(root, 'packages/cli/bin/corral.js')}' "$@"\n`,
-  curl: `#!${process.execPath}\nfetch(process.argv.at(-1)).then((r) => r.text()).then((t) => process.stdout.write(t));\n`,
+  curl: `#!${process.execPath}
+const [url, at] = [process.argv.at(-1), process.argv.indexOf('--cacert')];
+const ca = at < 0 ? undefined : require('node:fs').readFileSync(process.argv[at + 1]);
+require(url.split(':')[0]).get(url, { ca, agent: false }, (response) => {
+  if (process.argv.includes('-fsS') && response.statusCode >= 400) process.exitCode = 22;
+  response.pipe(process.stdout);
+});\n`,
   nc: `#!${process.execPath}
 const [host, port] = process.argv.slice(-2);
 const socket = require('node:net').connect(Number(port), host);
@@ -48,7 +55,7 @@ socket.pipe(process.stdout);
 socket.on('close', () => process.exit());\n`,
 };
 
-const [sparePort] = await freePorts(1);
+const [sparePort, httpsPort] = await freePorts(2);
 let folder = '';
 let server: RunningServer | undefined;
 
@@ -77,10 +84,8 @@ afterEach(async () => {
 
 async function run({ language, code }: Pick<Example, 'language' | 'code'>): Promise<string> {
   const adminPort = new URL(server!.adminUrls[0]).port;
-  const text = code
-    .replaceAll('2181', String(server!.port))
-    .replaceAll('8080', adminPort)
-    .replaceAll(/\b2281\b/g, String(sparePort));
+  const ports: Record<string, unknown> = { 2181: server!.port, 8080: adminPort, 2281: sparePort, 8443: httpsPort };
+  const text = code.replaceAll(/\b(2181|8080|2281|8443)\b/g, (port) => String(ports[port]));
   const script = join(folder, 'work', language === 'sh' ? 'example.sh' : 'example.mjs');
   await writeFile(script, text);
   const [command, args] = language === 'sh' ? ['sh', ['-eu', script]] : [process.execPath, [script]];
@@ -102,7 +107,9 @@ async function run({ language, code }: Pick<Example, 'language' | 'code'>): Prom
 /** A translation that differs from its twin only in the comments shares a run with it. */
 const runs = new Map<string, { names: string[]; examples: Example[] }>();
 for (const page of pages) {
-  const examples = examplesOf(await readFile(join(root, page), 'utf8'));
+  if (page.includes('/secure.')) continue;
+  const parts = page.includes('/production.') ? [page, page.replace('production', 'secure')] : [page];
+  const examples = (await Promise.all(parts.map((part) => readFile(join(root, part), 'utf8')))).flatMap(examplesOf);
   if (examples.length === 0) continue;
   const key = JSON.stringify(examples.map(({ code, prints }) => [code.replaceAll(comments, ''), prints]));
   runs.set(key, { names: [...(runs.get(key)?.names ?? []), page], examples });

@@ -136,8 +136,12 @@ function refusal(server: Source, status: number, error: string | null | undefine
     const advice = status === 403 ? 'add this name to its admin.allowedHosts' : 'is this the AdminServer?';
     return failure(server, `status ${status}; ${advice}`);
   }
-  if (status === 401 || status === 403)
-    return failure(server, `${error}; put an identity with all permissions on / into CORRAL_AUTH`, 'NoAuth');
+  if (status === 401 || status === 403) {
+    const advice = server.authorization.startsWith('x509')
+      ? 'x509 needs --admin https://HOST:PORT, admin.needClientAuth=true, and a certificate with all permissions on /'
+      : 'put an identity with all permissions on / into CORRAL_AUTH, such as digest:super:PASSWORD (docs/guide/production.md)';
+    return failure(server, `${error}; ${advice}`, 'NoAuth');
+  }
   if (error.startsWith('Unknown command'))
     return failure(server, 'it cannot send its log: it is not Corral, or an older release; use corral snapshot save');
   const isEarly = error.startsWith('Rate limit');

@@ -87,12 +87,12 @@ async function askMembers(
   ];
 }
 
-/** When one member was not found, and one of those that were named does not answer, they are the same. */
+/** When one member was not found, and one of those that were named does not serve, they are the same. */
 function lastOne(one: Seen, all: readonly Seen[], open: Set<Asked>): Seen {
   const [left, ...others] = open;
   const unknown = all.filter(({ facts }) => facts.kind === 'not asked');
   if (one.facts.kind !== 'not asked' || unknown.length > 1 || others.length > 0) return one;
-  if ((left as Asked | undefined)?.facts.kind !== 'unreachable') return one;
+  if (open.size === 0 || left.facts.kind === 'serving') return one;
   open.delete(left);
   return { ...one, address: shown(left.endpoint), facts: left.facts };
 }

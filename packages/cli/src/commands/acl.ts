@@ -14,6 +14,7 @@ import { warn } from '../user-input.ts';
 import { confirmed, examples, lines } from '../verb.ts';
 import { globalsOf, withClient } from '../with-client.ts';
 import type { Task } from '../with-client.ts';
+import { passwordIn } from '../values.ts';
 
 export function registerAcl(program: Command, context: Context): void {
   const acl = program.command('acl').description('show and change access lists');
@@ -50,8 +51,12 @@ export function registerAcl(program: Command, context: Context): void {
     .command('hash')
     .argument('<user:password>')
     .description('the id that stands for a user of the digest scheme in access lists')
-    .action(async (user: string, _options: unknown, command: Command) => {
-      const value = { scheme: 'digest', id: digestId(user) };
+    .option('--password-env <variable>', 'where the password is; the argument is then only the user')
+    .action(async (user: string, { passwordEnv }: { passwordEnv?: string }, command: Command) => {
+      if (passwordEnv !== undefined && user.includes(':'))
+        throw new UsageError('with --password-env, give only the user');
+      const login = passwordEnv === undefined ? user : `${user}:${passwordIn(context, passwordEnv)}`;
+      const value = { scheme: 'digest', id: digestId(login) };
       await report(context, globalsOf(command).output, { value, text: () => `${value.scheme}:${value.id}\n` });
     });
   examples(

@@ -49,7 +49,9 @@ export function registerBackup(program: Command, context: Context): void {
     .requiredOption('--data-dir <folder>', 'the dataDir of a server that is stopped')
     .addOption(new Option('--zxid <zxid>', 'up to this transaction, which is included').argParser(parseZxid))
     .addOption(
-      new Option('--time <time>', 'as of this moment: 2026-01-31T12:00:00Z').argParser(parseMoment).conflicts('zxid'),
+      new Option('--time <time>', 'as of this moment: 2026-01-31T12:00:00Z, or so long ago: 5m')
+        .argParser(parseMoment)
+        .conflicts('zxid'),
     )
     .option('--history <id>', 'which one, if the place holds several')
     .option('--epoch <n>', 'the epoch to go on in (default: 1000 above the last one of the history)', parseCount)
@@ -74,13 +76,15 @@ function parseSpan(text: string): number {
   return parseDuration(text);
 }
 
-/** The zone is required, because the machines that restore an ensemble must agree on the moment. */
+/** A date needs its zone, because the machines that restore an ensemble must agree on the moment. */
 function parseMoment(text: string): number {
+  const age = /^([\d.]+) ?(s|m|h|d|(?:second|minute|hour|day)s?)(?: ago)?$/.exec(text);
+  if (age !== null) return Date.now() - parseDuration(age[1] + age[2][0]);
   const day = /^(\d{4}-\d\d-\d\d)T\d\d:\d\d(:\d\d(\.\d{1,3})?)?(Z|[+-]\d\d:\d\d)$/.exec(text)?.[1];
   const time = Date.parse(text);
   // Date.parse takes the 30th of February for a day in March.
   if (day !== undefined && !Number.isNaN(time) && new Date(day).toISOString().startsWith(day)) return time;
   throw new UsageError(
-    `"${text}" is not a moment with its zone, such as 2026-01-31T12:00:00Z or 2026-01-31T13:00+01:00`,
+    `"${text}" is not a moment with its zone, such as 2026-01-31T12:00:00Z or 2026-01-31T13:00+01:00, or an age such as 5m`,
   );
 }

@@ -23,7 +23,11 @@ export function Account() {
   return (
     <>
       {server.id !== null && <Badge>{t.server(server.id)}</Badge>}
-      {can('read') && !can('write') && <Badge tone="warn">{t.readOnly}</Badge>}
+      {can('read') && !can('write') && (
+        <span title={t.readOnlyWhy}>
+          <Badge tone="warn">{t.readOnly}</Badge>
+        </span>
+      )}
       {names.length > 0 && (
         <Badge tone="accent">
           <Safe text={names.join(', ')} max={40} />

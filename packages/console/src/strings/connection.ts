@@ -43,6 +43,10 @@ export const t = strings({
   user: ['User', '用户名'],
   password: ['Password', '密码'],
   readOnly: ['read-only', '只读'],
+  readOnlyWhy: [
+    'To edit, start the server with --console write, or log in as a user who may write.',
+    '如需编辑，请用 --console write 启动服务器，或以有写权限的用户登录。',
+  ],
   server: [(id: number) => `server ${id}`, (id: number) => `服务器 ${id}`],
 });
 

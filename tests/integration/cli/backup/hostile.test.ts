@@ -84,6 +84,15 @@ describe('a segment', () => {
   });
 });
 
+it.each(['2h', '120 minutes ago'])('--time %s counts back from now', async (age) => {
+  const scene = await Scene.begin();
+  await scene.ship();
+  const before = Date.now();
+  const [, asked] = /does not cover (\S+);/.exec((await scene.restore('--time', age)).err)!;
+  const now = Date.parse(asked) + 7_200_000;
+  expect([now >= before, now <= Date.now()]).toEqual([true, true]);
+});
+
 describe('a damaged snapshot', () => {
   it.each<[string, (file: string) => void]>([
     ['is missing', (file) => rmSync(file)],
@@ -272,6 +281,7 @@ describe('a bucket', () => {
       [`restore ${scene.dir} --data-dir=`, {}, '--data-dir is empty'],
       ['prune x', {}, 'either --keep or --history'],
       ['restore x --data-dir y --time 2026-01-31T12:00', {}, 'with its zone'],
+      ['restore x --data-dir y --time 5', {}, 'an age such as 5m'],
       ['restore x --data-dir y --time 2026-02-30T12:00Z', {}, 'not a moment'],
       ['restore x --data-dir y --time 2026-01-31T12:00Z --zxid 1', {}, 'cannot be used with'],
     ];
