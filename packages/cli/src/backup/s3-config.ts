@@ -1,5 +1,6 @@
 // The configuration of the S3 client, from the standard AWS variables and the profile.
 
+import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { S3Client } from '@aws-sdk/client-s3';
 import type { S3ClientConfig } from '@aws-sdk/client-s3';
@@ -88,10 +89,8 @@ function keysOf(env: Env): S3ClientConfig['credentials'] {
 
 async function authorities(file: string | undefined): Promise<string | undefined> {
   if (file === undefined) return undefined;
-  const bytes = await readFile(file).catch((error: unknown) => {
-    throw new UsageError(`AWS_CA_BUNDLE cannot be read: ${(error as Error).message}`);
-  });
-  const pem = decodeFile(file, bytes);
+  if (!existsSync(file)) throw new UsageError(`AWS_CA_BUNDLE: there is no file ${file}`);
+  const pem = decodeFile(file, await readFile(file));
   if (!pem.includes('-----BEGIN CERTIFICATE'))
     throw new UsageError(`AWS_CA_BUNDLE: ${file} holds no certificate in PEM`);
   return pem;

@@ -43,3 +43,13 @@ test('a client reads from a server without a quorum, and writes when the quorum 
   await until(() => reader.state === 'connected');
   expect((await reader.create('/x', 'y')).path).toBe('/x');
 });
+
+test('3.4 refuses the first create of a session while other calls are in flight', async () => {
+  const { connectString } = await startServer({ kind: 'apache34', settings: noAdmin });
+  for (let round = 0; round < 20; round++) {
+    await using client = await connect(connectString);
+    const paths = [`/a${round}`, `/b${round}`];
+    const [, ...created] = await Promise.all([client.exists('/'), ...paths.map((path) => client.create(path))]);
+    expect(created.map(({ path }) => path)).toEqual(paths);
+  }
+});

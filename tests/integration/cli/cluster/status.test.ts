@@ -160,6 +160,15 @@ describe('cluster status', () => {
       ]);
     });
 
+    it('knows the last member while it does not serve', async () => {
+      const zk3 = readSrvr('This ZooKeeper instance is not currently serving requests\n');
+      const found = await status({ ...all, zk3 }, 'zk1,zk2,zk3', oneHost.replace(/\n.*257.*/, ''), {
+        zk1: whole(1),
+        zk2: whole(2),
+      });
+      expect(found.members.slice(2)).toMatchObject([{ id: 3, address: 'zk3:2181' }]);
+    });
+
     it('tells apart a member that is down from one that nobody could ask', async () => {
       const found = await status({ ...all, zk3: down }, 'zk1,zk2,zk3', oneHost, { zk1: whole(1), zk2: whole(2) });
       expect(found.members.map(({ state }) => state)).toEqual([
