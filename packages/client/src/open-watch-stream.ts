@@ -19,8 +19,13 @@ export function openWatchStream(
   const start = async (stream: WatchStream): Promise<void> => {
     // The stream marks a reset by itself, together with the suspension before it.
     const listener: WatchListener = (event) => void (event.type === 'reset' || stream.push(event));
-    remove = await view.watching.addPersistent({ root: view.root, path, kind, listener }, { signal: options.signal });
-    if (stopped) remove();
+    try {
+      remove = await view.watching.addPersistent({ root: view.root, path, kind, listener }, { signal: options.signal });
+      if (stopped) remove();
+    } catch (error) {
+      // An abort ends the stream without an error, and so the wait for `ready`.
+      if (options.signal?.aborted !== true) throw error;
+    }
   };
   const stop = (): void => {
     stopped = true;

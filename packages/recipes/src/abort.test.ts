@@ -38,7 +38,7 @@ const calls: Readonly<Record<string, Prepare>> = {
   update: (zk) => (o) => zk.update('/n', text, () => '2', o),
   deleteTree: (zk) => (o) => zk.deleteTree('/n', o),
   changed: (zk) => (o) => zk.changed('/n', o),
-  watch: (zk) => (o) => zk.watch('/n', o).ready,
+  watch: (zk) => (o) => zk.watch('/n', o).ready.then(() => o.signal.throwIfAborted()),
   'lock.acquire': after(
     (_, other) => lock(other, '/r').acquire(),
     (_, o, zk) => lock(zk, '/r').acquire(o),
