@@ -3,7 +3,6 @@
 // library for S3.
 
 import { randomBytes } from 'node:crypto';
-import dns from 'node:dns';
 import { once } from 'node:events';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
@@ -12,11 +11,10 @@ import { devNull } from 'node:os';
 import { join } from 'node:path';
 import { CreateBucketCommand, PutObjectLockConfigurationCommand, S3Client } from '@aws-sdk/client-s3';
 import { beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { s3Config } from '../../../packages/cli/src/backup/s3-config.ts';
-import { s3Store } from '../../../packages/cli/src/backup/s3.ts';
 import { addMore, compare, dump, fill } from '../../compat/disk/exchange.ts';
 import { startServer, step } from '../../harness/fixtures.ts';
 import { condaInstall } from '../../harness/install.ts';
+import { asset } from '../../harness/places.ts';
 import { freePort } from '../../harness/ports.ts';
 import { ended, run, start, stop } from '../../harness/process.ts';
 import type { Server } from '../../harness/server.ts';
@@ -80,7 +78,8 @@ test('a wrong key and a missing bucket are explained', async () => {
 });
 
 test('a web identity, temporary keys and a profile reach a bucket with Object Lock', async () => {
-  const [admin, Bucket] = [new S3Client(await s3Config(envFor(s3Port))), 'locked'];
+  const credentials = { accessKeyId: keys.AWS_ACCESS_KEY_ID, secretAccessKey: keys.AWS_SECRET_ACCESS_KEY };
+  const [admin, Bucket] = [new S3Client({ endpoint: s3Url, region: 'us-east-1', credentials }), 'locked'];
   await admin.send(new CreateBucketCommand({ Bucket, ObjectLockEnabledForBucket: true }));
   const Rule = { DefaultRetention: { Mode: 'COMPLIANCE', Days: 1 } } as const;
   await admin.send(
@@ -126,13 +125,23 @@ test('a web identity, temporary keys and a profile reach a bucket with Object Lo
 });
 
 test('virtual-host style reaches the same objects', async () => {
-  const { lookup } = dns;
-  const toLoopback = (_: string, ...rest: unknown[]): unknown => Reflect.apply(lookup, dns, ['127.0.0.1', ...rest]);
-  using names = vi.spyOn(dns, 'lookup').mockImplementation(toLoopback);
-  const virtual = { ...keys, AWS_ENDPOINT_URL: `http://s3.localhost:${s3Port}`, AWS_S3_ADDRESSING_STYLE: 'virtual' };
-  await s3Store('s3://backups/virtual', virtual).put('chain-a/b', randomBytes(9));
-  expect(names.mock.calls.map(([name]) => name)).toContain('backups.s3.localhost');
-  expect(await s3Store('s3://backups/virtual', envFor(s3Port)).list()).toEqual(['chain-a/b']);
+  const { adminPort } = await startServer({ settings });
+  // Prints the host of every connection, and connects to loopback without a lookup.
+  const preload = join(scratch(), 'preload.cjs');
+  writeFileSync(
+    preload,
+    `require('node:http').Agent.prototype.createConnection = ({ host, port }) =>
+      (console.log(host), require('node:net').connect(port, '127.0.0.1'));`,
+  );
+  const env = {
+    ...envFor(s3Port),
+    AWS_ENDPOINT_URL: `http://s3.localhost:${s3Port}`,
+    AWS_S3_ADDRESSING_STYLE: 'virtual',
+  };
+  const command = ['backup', 'run', 's3://backups/virtual', '--admin', `127.0.0.1:${adminPort}`];
+  const said = await run(process.execPath, ['-r', preload, asset('packages/cli/bin/corral.js'), ...command], { env });
+  expect(said).toContain('backups.s3.localhost');
+  expect(await backup('verify', 's3://backups/virtual')).toContain('1 chain restored');
 });
 
 /** Runs a shipper through a proxy, and kills it when half a megabyte of its upload has passed. */
