@@ -26,6 +26,7 @@ export type { LabCell, LabClient, LabNetwork, LabRequest, LabServer, LabState } 
 export { Player } from './lab/player.ts';
 export type { Goal } from './lab/player.ts';
 export type { InspectedPacket, Instant, PacketView, View, ViewOptions } from './lab/view.ts';
+export { labLimits } from './lab/limits.ts';
 export { linkOf, scenarioIn } from './lab/link.ts';
 // Packets as they are on the wire, decoded.
 export type { Phase } from './wire/decode.ts';

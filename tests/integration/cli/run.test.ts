@@ -224,6 +224,7 @@ describe('corral sim', () => {
       err: `trace hash ${player.view().state.trace}\n`,
     });
     expect((await play('scenario=boot+A;run+99999999s')).err).toContain('a number is at most');
+    expect((await play('scenario=boot+A;puts+60000;puts+60000')).err).toContain('has 120000 writes');
     expect(await play('lesson=write')).toMatchObject({
       code: 2,
       err: expect.stringContaining('no scenario') as string,

@@ -4,6 +4,7 @@
 import { basename } from 'node:path';
 import {
   Player,
+  labLimits,
   recordScenario,
   reproduction,
   runScenario,
@@ -124,6 +125,9 @@ function linkedScenario(link: string): string | undefined {
     throw new UsageError('the link has no scenario; copy it from the explorer, and put it in quotes');
   if (scenario === undefined) return undefined;
   // A link may come from anybody, so it first has to pass the limits of the explorer.
+  const writes = [...scenario.matchAll(/^ *puts +(\d+)/gm)].reduce((sum, [, count]) => sum + Number(count), 0);
+  if (writes > labLimits.moments)
+    throw new Error(`the link has ${writes} writes, but a run has at most ${labLimits.moments} events; use a file`);
   const problem = new Player().load(scenario);
   if (problem !== undefined) throw new Error(`the link: ${problem}`);
   return `# A link of the explorer.\n${scenario}`;
