@@ -6,7 +6,7 @@ export { runServer } from './run.ts';
 export { ConfigError } from './config/load.ts';
 export { loadConfig } from './aliases.ts';
 export type { Config, LoadedConfig } from './aliases.ts';
-export { reviewConfig, reviewLines, reviewProperties, reviewSetting } from './config/review.ts';
+export { lookUpOwnHost, reviewConfig, reviewLines, reviewProperties, reviewSetting } from './config/review.ts';
 export type { ReviewedSetting } from './config/review.ts';
 export { dataDirHolder } from './data-lock.ts';
 export type { DataDirHolder } from './data-lock.ts';

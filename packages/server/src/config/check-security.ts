@@ -44,7 +44,18 @@ const needs: readonly (readonly [SettingName, SettingName])[] = [
   ['quorumSaslRequired', 'quorumSaslDials'],
 ];
 
-export function checkSecurity(draft: Draft, imageLogins: ImageLogins | undefined): void {
+const memberSwitches: readonly SettingName[] = ['sslQuorum', 'quorumPortUnification', 'quorumSasl'];
+
+/** Without a trust store no certificate is accepted: Corral never falls back to the public authorities. */
+function checkClientTrust({ values, sources, problems, notices }: Draft): void {
+  const keyStore = values['ssl.keyStore'];
+  if (keyStore === undefined || (values['ssl.serverTrustStore'] ?? values['ssl.trustStore']) !== undefined) return;
+  (values['ssl.clientAuth'] === 'need' ? problems : notices).push(
+    `${sources['ssl.keyStore']}: ssl.keyStore.location=${quote(keyStore)}: needs ssl.trustStore.location to check the certificates of clients, or ssl.clientAuth=none`,
+  );
+}
+
+export function checkSecurity(draft: Draft, imageLogins: ImageLogins | undefined, isMember: boolean): void {
   const { values, sources, problems } = draft;
   const isOn = (name: SettingName): boolean => values[name] !== undefined && values[name] !== false;
   const problem = (name: SettingName, text: string): void =>
@@ -53,8 +64,13 @@ export function checkSecurity(draft: Draft, imageLogins: ImageLogins | undefined
     values.clientPortUnification = false;
     draft.ignored.push({ key: settings.clientPortUnification.key, reason: 'there is no clientPort' });
   }
+  if (!isMember)
+    for (const name of memberSwitches.filter(isOn))
+      draft.ignored.push({ key: settings[name].key, reason: 'this server is standalone' });
+  const checksClients = hasClientTls(values) && values['ssl.clientAuth'] !== 'none';
   for (const [name, partner] of needs) {
-    if (name === 'ssl.crl' && !hasClientTls(values)) continue;
+    if (!isMember && memberSwitches.includes(name)) continue;
+    if (name === 'ssl.crl' && !checksClients) continue;
     if (name === 'ssl.quorum.crl' && !hasMemberTls(values) && !hasAdminTls(values)) continue;
     if (name.startsWith('admin') && !values.adminEnabled) continue;
     if (name === 'quorumSasl' && imageLogins?.members !== undefined) continue;
@@ -62,24 +78,27 @@ export function checkSecurity(draft: Draft, imageLogins: ImageLogins | undefined
     if (isOn(name) && !isOn(partner))
       problem(name, `needs ${from === 'plain' ? '-D' : ''}${key}${kind.name === 'boolean' ? '=true' : ''}`);
   }
-  const checksClients = hasClientTls(values) && values['ssl.clientAuth'] !== 'none';
-  if (checksClients && isOn('ssl.keyStore') && !isOn('ssl.trustStore'))
-    problem(
-      'ssl.keyStore',
-      'needs ssl.trustStore.location to check the certificates of clients, or ssl.clientAuth=none',
-    );
+  if (checksClients) checkClientTrust(draft);
   if ((values.secureClientPort ?? 0) > 0 && values.secureClientPort === values.clientPort)
     problem(
       'secureClientPort',
       'expected another port than clientPort; client.portUnification=true serves both on one',
     );
   if (values.x509SuperUser?.includes('=') === false)
-    problem('x509SuperUser', 'expected the subject of a certificate, such as CN=admin');
-  const enforced = values.enforceAuthSchemes;
+    draft.ignored.push({
+      key: settings.x509SuperUser.key,
+      reason: 'expected the subject of a certificate, such as CN=admin',
+    });
+  const enforced = requiredSchemes(values);
   if (values.enforceAuthEnabled && (enforced.length === 0 || enforced.some((scheme) => !schemes.includes(scheme))))
     problem('enforceAuthSchemes', `expected some of ${schemes.join(', ')}`);
-  if (requiredSchemes(values).includes('x509') && !checksClients)
+  if (enforced.join() === 'x509' && !checksClients)
     problem('enforceAuthSchemes', 'x509 needs a TLS port that asks clients for a certificate');
+  const isNewest = sources['ssl.protocol'] !== 'default' && values['ssl.protocol'] === 'TLSv1.3';
+  if (isNewest && hasClientTls(values) && !isOn('ssl.enabledProtocols'))
+    draft.notices.push(
+      'ssl.protocol=TLSv1.3 allows TLSv1.2 too; to refuse that as ZooKeeper 3.9.5 does, set ssl.enabledProtocols=TLSv1.3',
+    );
   noteUnused(draft);
 }
 
@@ -92,7 +111,15 @@ function noteUnused({ values, sources, ignored }: Draft): void {
     ['ssl', hasClientTls(values), 'no client port uses TLS; set secureClientPort'],
     ['ssl.quorum', hasMemberTls(values) || hasAdminTls(values), 'members use no TLS; set sslQuorum=true'],
   ] as const) {
-    for (const name of ['keyStore', 'trustStore', 'clientAuth', 'crl', 'crlFile'] as const)
+    for (const name of [
+      'keyStore',
+      'trustStore',
+      'clientKeyStore',
+      'serverTrustStore',
+      'clientAuth',
+      'crl',
+      'crlFile',
+    ] as const)
       unused(`${prefix}.${name}`, hasTls, reason);
     const canVerify = values[`${prefix}.verifiesHosts`] && values[`${prefix}.clientAuth`] !== 'none';
     if (values[`${prefix}.verifiesCallers`])
@@ -102,6 +129,8 @@ function noteUnused({ values, sources, ignored }: Draft): void {
         `it needs ${prefix}.hostnameVerification and ${prefix}.clientAuth`,
       );
   }
+  if (values['ssl.crl'] && hasClientTls(values))
+    unused('ssl.crl', values['ssl.clientAuth'] !== 'none', 'clients show no certificate');
   unused('ssl.crlFile', values['ssl.clientAuth'] !== 'none', 'clients show no certificate; set ssl.clientAuth=need');
   unused('enforceAuthSchemes', values.enforceAuthEnabled, 'no scheme is enforced; set enforce.auth.enabled=true');
   unused('largeRequestMaxBytes', values.largeRequestThreshold >= 0, 'no request is large; set largeRequestThreshold');

@@ -10,7 +10,7 @@ import { splitLines, toUtf8 } from '../text.ts';
 import { nextFileOf } from './members.ts';
 
 /** Keys that move from the static file to the dynamic one. */
-const movedKeys = /^\s*(server\.|group\.|weight\.|dynamicConfigFile\b|peerType\b)/;
+const movedKeys = /^\s*(server\.|(group|weight)\w*\.|dynamicConfigFile\b|peerType\b)/;
 
 export class DynamicConfig {
   readonly #files = new NodeFiles();

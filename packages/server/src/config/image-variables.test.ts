@@ -108,7 +108,9 @@ describe('variables of Bitnami’s image', () => {
       'ZOO_ENABLE_AUTH',
       'ZOO_ENABLE_QUORUM_AUTH',
     ]) {
-      expect(() => new Security(load({ [name]: 'yes' })), name).toThrow(/ needs |there are no users/);
+      expect(() => new Security(load({ [name]: 'yes', ZOO_SERVERS: 'a:1:2,b:1:2', ZOO_SERVER_ID: '1' })), name).toThrow(
+        / needs |there are no users/,
+      );
       expect(load({ [name]: 'no' }).ignored, name).toEqual([]);
     }
   });

@@ -8,28 +8,71 @@ import { settings } from './settings.ts';
 import type { SettingName } from './settings.ts';
 import type { LoadInput } from './sources.ts';
 
-/** Tuning properties, for which ZooKeeper uses the default if it cannot parse the number. */
-const tuningKey =
-  /^(snapCount|maxCnxns|globalOutstandingLimit|preAllocSize|commitLogCount|electionPortBindRetry|\w+SizeLimitInKb)$|^(jute|znode|nio|fsync|fastleader|netty)\.|^largeRequest|throttled?_/;
+/** Properties that ZooKeeper lacks, so that nobody relies on a mistake in them. */
+const ownKey = /^(threads|leader\.epochTxnsMax|admin\.trustLoopback|\w+BytesMax)$|^(auth\.|slow\.|audit\.file)/;
+
+/** Invalid values with which ZooKeeper starts, besides any text for a numeric or boolean system property. */
+const tolerated: Partial<Record<SettingName, RegExp>> = {
+  clientPortListenBacklog: /^-?\d+$/,
+  observerMasterPort: /^-\d+$/,
+  adminPort: /[^\d-]/,
+  metricsPort: /^\D*$/,
+  snapshotCompression: /./,
+  'ssl.protocol': /^(SSL|SSLv3|TLSv1|TLSv1\.1)$/i,
+  'ssl.quorum.protocol': /^(SSL|SSLv3|TLSv1|TLSv1\.1)$/i,
+};
+
+const meansOff = /^(no|off|0|(["'])false\2|false\s+#.*)$/i;
 
 /** Their kinds accept an empty text, which is no usable value. */
 const neverEmptyKey =
   /\.(superDigest|superPassword|superUser|serverconfig|authProvider|class|enabledProtocols|ciphersuites)$/;
 
-/** ZooKeeper reads these keys of zoo.cfg like system properties. */
-const lenientKeys = ['sslQuorum', 'portUnification', 'multiAddress.enabled'];
+/** Keys of zoo.cfg that are read like system properties. */
+const lenientKeys = ['sslQuorum', 'portUnification', 'multiAddress.enabled', 'metricsProvider.exportJvmInfo'];
+
+const isLenient = ({ from, key }: Setting<unknown>): boolean =>
+  (from !== 'cfg' || lenientKeys.includes(key)) && !/^(console|otel|budget)\./.test(key);
+
+/** The valid text that means what ZooKeeper makes of this one, or else the text itself. */
+export function javaSpelling(name: SettingName, text: string): string {
+  const row: Setting<unknown> = settings[name];
+  const { key, kind, fallback } = row;
+  if (name === 'adminCommandUrl' && /\w/.test(text)) return `/${text.replace(/^\/+|\/+$/g, '')}`;
+  if (kind.parse(text) !== undefined || ownKey.test(key)) return text;
+  if (kind.name === 'address' && text === '') return '127.0.0.1';
+  if (kind.name === 'port' || name === 'electionAlg') return text.replace(/^\+?0*(?=\d+$)/, '');
+  if (/^(minSessionTimeout|initLimit|syncLimit)$/.test(key) && /^-\d+$/.test(text)) return '0';
+  if (!isLenient(row)) return text;
+  if (kind.name === 'integer') return text.replace(/^#(?=[\da-f]+$)/i, '0x');
+  if (kind.name === 'decimal' && /^[\d.]+(e-?\d+)?[fd]?$/i.test(text)) return String(parseFloat(text));
+  if (kind.name !== 'boolean' || fallback !== true) return text;
+  // To Java anything but true is false. That must not turn a check off against the intent of its author.
+  return meansOff.test(text) || (protections.has(name) && name !== 'adminEnabled') ? 'false' : text;
+}
 
 /** Why the default replaces this text. Undefined if the text is valid, or must be refused. */
 export function reasonForDefault(name: SettingName, text: string): string | undefined {
-  const { key, kind, from, fallback }: Setting<unknown> = settings[name];
-  if ((from === 'cfg' && !lenientKeys.includes(key)) || /^(console|otel|budget)\./.test(key)) return undefined;
+  const { key, kind, fallback }: Setting<unknown> = settings[name];
+  if (kind.parse(text) === undefined && tolerated[name]?.test(text) === true) return `expected ${kind.expects}`;
+  if (!isLenient(settings[name])) return undefined;
   // ZooKeeper compares with one exact word: forceSync=false changes nothing. Corral has always ignored its case.
   if (kind.name === 'yes/no') return /^(yes|no)$/i.test(text) ? undefined : 'expected yes or no';
   if (text === '' && neverEmptyKey.test(key)) return 'the value is empty';
   if (kind.parse(text) !== undefined) return undefined;
-  if (text === '') return protections.has(name) && fallback !== false ? undefined : 'the value is empty';
-  const isOff = fallback === false && (!protections.has(name) || /^(no|off|0)$/i.test(text));
-  return isOff || (kind.name === 'integer' && tuningKey.test(key)) ? `expected ${kind.expects}` : undefined;
+  const isGuarded = protections.has(name) && name !== 'adminEnabled';
+  if (text === '') return isGuarded && fallback !== false && !name.endsWith('Store') ? undefined : 'the value is empty';
+  if (ownKey.test(key) || (isGuarded && !meansOff.test(text))) return undefined;
+  return ['boolean', 'integer', 'decimal'].includes(kind.name) ? `expected ${kind.expects}` : undefined;
+}
+
+/** A valid value that has an effect here, and none in ZooKeeper. */
+export function overlookedByApache(name: SettingName, text: string): string | undefined {
+  const { kind, fallback }: Setting<unknown> = settings[name];
+  if (kind.parse(text)?.value === fallback) return undefined;
+  if (name === 'requiredScheme') return 'clients without SASL are refused; ZooKeeper ignores this key';
+  const isCapitalized = kind.name === 'yes/no' && text !== text.toLowerCase();
+  return isCapitalized ? 'this takes effect; ZooKeeper ignores it unless it is in lower case' : undefined;
 }
 
 /** Syntax of a shell or of YAML that a properties file takes literally. */

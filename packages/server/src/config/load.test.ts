@@ -8,7 +8,7 @@ import { ignoredKeys } from './settings-ignored.ts';
 import { valueText } from './shown.ts';
 import { rows } from './sources.ts';
 
-const tls = '\nsecureClientPort=2281\nssl.keyStore.location=k\nssl.clientAuth=none';
+const tls = '\nsecureClientPort=2281\nssl.keyStore.location=k\nssl.trustStore.location=t';
 
 describe('a wrong value', () => {
   const cases: readonly (readonly [string, string])[] = [
@@ -19,7 +19,6 @@ describe('a wrong value', () => {
     ['secureClientPort=70000', 'secureClientPort=70000: expected a port number from 0 to 65535'],
     ['reconfigEnabled=yes', 'reconfigEnabled=yes: expected true or false'],
     ['peerType=learner', 'peerType=learner: expected one of participant, observer'],
-    ['connection_throttle_drop_increase=2', 'connection_throttle_drop_increase=2: expected a number from 0 to 1'],
     ['clientPortAddress=a b', 'clientPortAddress=a b: expected a host name or an IP address'],
     ['server.9007199254740992=h:1:2', 'server.9007199254740992: expected server.N with N from 0 to 9007199254740991'],
     [
@@ -28,11 +27,7 @@ describe('a wrong value', () => {
     ],
     ['maxClientCnxns=1\\u001b[2J\\u000a2', 'maxClientCnxns=1\\u001b[2J\\u000a2: expected a whole number'],
     ['minSessionTimeout=90000', 'minSessionTimeout=90000: expected at most maxSessionTimeout=60000'],
-    ['admin.commandURL=commands', 'admin.commandURL=commands: expected a path like /commands'],
-    [
-      'DigestAuthenticationProvider.superDigest=hunter2',
-      'DigestAuthenticationProvider.superDigest=[secret]: expected user:<digest>',
-    ],
+    ['admin.commandURL=/a b', 'admin.commandURL=/a b: expected a path like /commands'],
     [
       `ssl.ocsp=true${tls}`,
       'ssl.ocsp=true: not supported by this version, and starting without it would be less safe ' +
@@ -235,12 +230,17 @@ describe('a setting that asks for security', () => {
     [`ssl.crl=true${tls}`, 'needs ssl.crl.location'],
     ['secureClientPort=2281', 'needs ssl.keyStore.location'],
     ['ssl.keyStore.location=k\nsecureClientPort=2281', 'needs ssl.trustStore.location'],
-    ['sslQuorum=true\nssl.quorum.keyStore.location=k', 'needs ssl.quorum.trustStore.location'],
+    [
+      'sslQuorum=true\nssl.quorum.keyStore.location=k\nserver.1=a:1:2\nserver.2=b:1:2',
+      'needs ssl.quorum.trustStore.location',
+    ],
     ['quorum.auth.serverRequireSasl=true', 'needs quorum.auth.learnerRequireSasl=true'],
     ['admin.needClientAuth=true\nssl.quorum.trustStore.location=t', 'needs admin.forceHttps=true'],
     ['enforce.auth.schemes=x509\nenforce.auth.enabled=true', 'x509 needs a TLS port'],
   ])('stops the start when it cannot get it: %s', (lines, problem) => {
-    expect(problemsOf(() => loadFile(lines))).toEqual([expect.stringMatching(`^/srv/zoo.cfg:3: .*${problem}`)]);
+    expect(problemsOf(() => loadFile(lines, { '/data/myid': '1' }))).toEqual([
+      expect.stringMatching(`^/srv/zoo.cfg:3: .*${problem}`),
+    ]);
   });
 
   it('is reported when nothing uses it', () => {

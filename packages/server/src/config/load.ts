@@ -13,12 +13,20 @@ import type { Draft, IgnoredSetting, Values } from './draft.ts';
 import { explainFileError } from '../file-errors.ts';
 import { EncodingError, decodeText } from '../text.ts';
 import type { ImageLogins } from './image-logins.ts';
-import { checkMisreadDirectories, literalSyntax, reasonForDefault } from './java-values.ts';
+import { takeJaasProperties } from './jaas-properties.ts';
+import type { JaasProperties } from './jaas-properties.ts';
+import {
+  checkMisreadDirectories,
+  javaSpelling,
+  literalSyntax,
+  overlookedByApache,
+  reasonForDefault,
+} from './java-values.ts';
 import { secretPlaceholder } from './kinds.ts';
 import { bareKey, isSecretKey, meaningOf } from './names.ts';
 import type { EnsemblePlace } from './members.ts';
-import { membersOf, onlyMember, placeOf, readMyId, takeServer } from './membership.ts';
-import { checkLostProtections, isUnusedTls, lessSafe, tlsIsOff } from './protections.ts';
+import { assumedMember, membersOf, placeOf, readMyId, takeServer } from './membership.ts';
+import { checkLostProtections, lessSafe, reasonToIgnore } from './protections.ts';
 import type { Setting } from './setting.ts';
 import { derived, settings } from './settings.ts';
 import type { SettingName, SettingValues } from './settings.ts';
@@ -34,6 +42,8 @@ export type Config = SettingValues & {
   readonly serverId: number;
   /** Users that the variables of an image name. */
   readonly imageLogins?: ImageLogins | undefined;
+  /** The system properties that the JAAS file refers to. */
+  readonly jaasProperties?: JaasProperties;
 };
 
 export interface LoadedConfig {
@@ -88,12 +98,20 @@ export function loadConfig(
   const ensemble = hasWrongId
     ? undefined
     : placeOf(draft, members, myId, { ...files, configFile: collected.configFile });
-  takeClientPort(draft, collected, members?.config.members.get(myId ?? -1) ?? onlyMember(members));
+  takeClientPort(draft, collected, members?.config.members.get(myId ?? -1) ?? assumedMember(draft, members));
   const { imageLogins } = collected;
-  checkTogether(draft, imageLogins);
+  checkTogether(draft);
+  checkSecurity(draft, imageLogins, ensemble !== undefined);
+  const jaasProperties = takeJaasProperties(draft, collected.entries, readFile);
   checkLostProtections(draft, collected.entries, collected.overridden);
   if (draft.problems.length > 0) throw new ConfigError([...draft.problems, ...misspelt(draft)]);
-  const config: Config = { ...draft.values, myId, serverId: ensemble?.sid ?? 0, imageLogins };
+  const config: Config = {
+    ...draft.values,
+    myId,
+    serverId: ensemble?.sid ?? 0,
+    imageLogins,
+    ...(jaasProperties && { jaasProperties }),
+  };
   return {
     config: deepFreeze(config),
     ensemble,
@@ -174,19 +192,27 @@ function namesIn(dir: string): readonly string[] {
   }
 }
 
-/** Whether TLS is on is known only after the last entry. */
+/** Whether a mistake matters is known only after the last entry. */
 function takeAll(draft: Draft, entries: readonly RawEntry[]): void {
   const results = entries.map((entry) => {
     const problems: string[] = [];
     take({ ...draft, problems }, entry);
     return { entry, problems };
   });
-  for (const { entry, problems } of results) {
-    if (problems.length > 0 && isUnusedTls(draft.values, entry))
-      draft.ignored.push({ key: entry.key, reason: tlsIsOff });
-    else draft.problems.push(...problems);
+  for (const [at, { entry, problems }] of results.entries()) {
+    if (problems.length === 0) continue;
+    const later = entries.slice(at + 1).find((other) => replaces(other, entry));
+    const reason =
+      later === undefined
+        ? reasonToIgnore(draft, entry)
+        : `${later.where} replaces the invalid value of ${entry.where}`;
+    if (reason === undefined) draft.problems.push(...problems);
+    else draft.ignored.push({ key: entry.key, reason });
   }
 }
+
+const replaces = (later: RawEntry, entry: RawEntry): boolean =>
+  bareKey(later.key) === bareKey(entry.key) && meaningOf(later).kind !== 'ignored';
 
 function take(draft: Draft, entry: RawEntry): void {
   const meaning = meaningOf(entry);
@@ -209,9 +235,10 @@ function take(draft: Draft, entry: RawEntry): void {
 }
 
 function takeValue(draft: Draft, entry: RawEntry, name: SettingName, row: Setting<unknown>): void {
-  const parsed = row.kind.parse(entry.value);
+  const text = entry.naming === 'row' ? entry.value : javaSpelling(name, entry.value);
+  const parsed = row.kind.parse(text);
   const shown = `${entry.where}: ${row.key}=${row.kind.secret ? secretPlaceholder : quote(row.kind.redact?.(entry.value) ?? entry.value)}`;
-  const reason = entry.naming === 'row' ? undefined : reasonForDefault(name, entry.value);
+  const reason = entry.naming === 'row' ? undefined : reasonForDefault(name, text);
   if (reason !== undefined) {
     draft.notices.push(`${shown}: ${reason}; the default is used (${fallbackOf(row)})`);
     Object.assign(draft.values, { [name]: row.fallback });
@@ -224,7 +251,9 @@ function takeValue(draft: Draft, entry: RawEntry, name: SettingName, row: Settin
     return;
   }
   const notice =
-    parsed.notice ?? (entry.naming === 'cfg' && !row.kind.secret ? literalSyntax(row, entry.value) : undefined);
+    parsed.notice ??
+    (text === entry.value ? overlookedByApache(name, text) : `read as ${quote(text)}`) ??
+    (entry.naming === 'cfg' && !row.kind.secret ? literalSyntax(row, entry.value) : undefined);
   if (notice !== undefined) draft.notices.push(`${shown}: ${notice}`);
   const isDefault = String(parsed.value) === String(row.fallback);
   if (row.status === 'refused' && !isDefault) {
@@ -321,19 +350,12 @@ function checkTimeouts({ values, sources, problems }: Draft): void {
 }
 
 /** Conditions on more than one value. */
-function checkTogether(draft: Draft, imageLogins: ImageLogins | undefined): void {
+function checkTogether(draft: Draft): void {
   const { values, sources, problems } = draft;
   checkTimeouts(draft);
-  checkSecurity(draft, imageLogins);
   if (!/^(\/[A-Za-z0-9._~-]+)+$/.test(values.adminCommandUrl)) {
     problems.push(
       `${sources.adminCommandUrl}: admin.commandURL=${quote(values.adminCommandUrl)}: expected a path like /commands`,
-    );
-  }
-  const superDigest = values.superDigest?.reveal();
-  if (superDigest !== undefined && !/^[^:]*:\S+$/.test(superDigest)) {
-    problems.push(
-      `${sources.superDigest}: DigestAuthenticationProvider.superDigest=${secretPlaceholder}: expected user:<digest>`,
     );
   }
 }

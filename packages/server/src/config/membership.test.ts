@@ -44,13 +44,19 @@ describe('lines of members', () => {
     ['server.1=a:1:2\nserver.2=b:1:2:observer', 'server.N: observers need at least two participants to observe'],
     ['server.1=a:1:2:observer', 'no server.N line has the role participant: nobody could vote, add one'],
     ['server.1=a:1:1', '/srv/zoo.cfg:3: server.1: give the quorum and the election port different numbers'],
-    ['server.1=a:1:2;2999', '/srv/zoo.cfg:2: clientPort=2181: expected 2999, as in the line server.1'],
   ];
   for (const [lines, problem] of refusals) {
     it(`are refused: ${lines.replace('\n', ', ')}`, () => {
       expect(problemsOf(() => loadFile(lines))).toEqual([problem]);
     });
   }
+
+  it('contradict clientPort only in the line that myid names', () => {
+    expect(loadFile('server.1=a:1:2;2999').config.clientPort).toBe(2181);
+    expect(problemsOf(() => loadFile('server.1=a:1:2;2999', { '/data/myid': '1' }))).toEqual([
+      '/srv/zoo.cfg:2: clientPort=2181: expected 2999, as in the line server.1',
+    ]);
+  });
 
   it('may stand in a file of their own, with nothing else', () => {
     const dynamic = { '/srv/zoo.cfg.dynamic': 'server.1=a:1:2|b:1:2;2181\nversion=100\ntickTime=1\n' };

@@ -16,8 +16,19 @@ import type { Collected, LoadInput } from './sources.ts';
 export function takeServer(draft: Draft, entry: RawEntry): void {
   const problem = memberProblem(entry);
   if (problem !== undefined) draft.problems.push(`${entry.where}: ${problem}`);
-  draft.memberLines.push({ text: `${entry.key}=${entry.value}`, where: entry.where, isWrong: problem !== undefined });
+  // ZooKeeper looks only at the beginning of these keys, so groups.1 is a group.
+  const key = entry.key.replace(/^(group|weight)[^.]*/, '$1');
+  const before = draft.memberLines.findIndex(
+    ({ text, where, isWrong }) => text.startsWith(`${key}=`) && (isWrong || fileOf(where) === fileOf(entry.where)),
+  );
+  if (before >= 0) {
+    const [{ where }] = draft.memberLines.splice(before, 1);
+    draft.notices.push(`${entry.where}: ${key} was set before by ${where}; this one counts`);
+  }
+  draft.memberLines.push({ text: `${key}=${entry.value}`, where: entry.where, isWrong: problem !== undefined });
 }
+
+const fileOf = (where: string): string => where.replace(/:\d+$/, '');
 
 /** Errors of a single line. Contradictions between lines are found later. */
 function memberProblem({ key, value }: RawEntry): string | undefined {
@@ -177,8 +188,20 @@ function checkAddresses(draft: Draft, config: EnsembleConfig): void {
     if (addresses.length > 1) draft.problems.push(`server.${sid}: several addresses need multiAddress.enabled=true`);
 }
 
-export const onlyMember = (members: Members | undefined): Member | undefined =>
-  members?.config.members.size === 1 ? [...members.config.members.values()][0] : undefined;
+/** The only line describes a standalone server whatever its myid, unless clientPort says otherwise. */
+export function assumedMember({ values, ignored }: Draft, members: Members | undefined): Member | undefined {
+  if (members?.config.members.size !== 1) return undefined;
+  const [only] = members.config.members.values();
+  const { clientPort, secureClientPort } = values;
+  if (
+    only.client === undefined ||
+    clientPort === undefined ||
+    [clientPort, secureClientPort].includes(only.client.port)
+  )
+    return only;
+  ignored.push({ key: `server.${only.sid}`, reason: `myid does not name it, so clientPort=${clientPort} counts` });
+  return undefined;
+}
 
 /** `isListed`: there are members; otherwise the number decides nothing. */
 export function readMyId(

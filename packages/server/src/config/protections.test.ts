@@ -38,8 +38,8 @@ describe('a protection that would be lost stops the start', () => {
   });
 
   it.each([
-    'ssl.server.trustStore.location=hush',
-    'ssl.quorum.client.keyStore.password=hush',
+    'ssl.peer.allowList=hush',
+    'admin.ssl.keyStore.password=hush',
     'metricsProvider.httpsPort=7443',
     'metricsProvider.ssl.need.client.auth=true',
   ])('%s, which is unknown', (line) => {
@@ -62,6 +62,10 @@ it.each([
   `${tls}zookeeper.ssl.hostnameVerification=false`,
   'ssl.sslProvider=JDK',
   'ssl.crl=true',
+  'sslQuorum=true',
+  'audit.enabled=false',
+  `${tls}ssl.key.password=hush`,
+  `${tls}ssl.truststore.location=t`,
   `${tls}fips-mode=true`,
   `${tls}ssl.quorum.ocsp=true`,
   'enforce.auth.schemes=sasl',
@@ -73,7 +77,7 @@ it.each([
   expect(loadFile(lines).ignored).toHaveLength(1);
 });
 
-it.each(['ssl.ocsp=true', 'ssl.keystore.location=k', 'ssl.protocol=TLSv1', 'ssl.new=1'])(
+it.each(['ssl.ocsp=true', 'ssl.keystore.location=other', 'ssl.protocol=TLSv9', 'ssl.new=1'])(
   '%s is refused only with TLS',
   (line) => {
     const [key, value] = line.split('=');

@@ -2,7 +2,7 @@
 
 import { hasAdminTls, hasClientTls, hasMemberTls, requiredSchemes } from './check-security.ts';
 import type { Draft, Values } from './draft.ts';
-import { bareKey, meaningOf, nearestKey } from './names.ts';
+import { bareKey, byKey, meaningOf, nearestKey } from './names.ts';
 import type { RawEntry } from './raw-entry.ts';
 import { settings } from './settings.ts';
 import type { SettingName } from './settings.ts';
@@ -10,9 +10,9 @@ import { rows } from './sources.ts';
 
 export const lessSafe = 'and starting without it would be less safe than what was asked for';
 
-export const tlsIsOff = 'it cannot be used, but TLS is off';
+const tlsIsOff = 'it cannot be used, but TLS is off';
 
-const tlsProtections = ['crl', 'crlFile', 'ocsp', 'enabledProtocols', 'cipherSuites'] as const;
+const tlsProtections = ['serverTrustStore', 'crl', 'crlFile', 'ocsp', 'enabledProtocols', 'cipherSuites'] as const;
 
 /** Any value but the default restricts the server, apart from those in `permissive`. */
 export const protections: ReadonlySet<SettingName> = new Set<SettingName>([
@@ -45,8 +45,28 @@ export function checkLostProtections(
   }
 }
 
+/** Why an entry that would be refused cannot weaken this server, if so. */
+export function reasonToIgnore(
+  { values, sources }: Pick<Draft, 'values' | 'sources'>,
+  entry: RawEntry,
+): string | undefined {
+  if (isUnusedTls(values, entry)) return tlsIsOff;
+  const key = bareKey(entry.key);
+  if (/^admin\.(forceHttps|needClientAuth)$/.test(key) && !values.adminEnabled) return 'the AdminServer is off';
+  if (/^ssl\.(ocsp|crl)$/.test(key) && values['ssl.clientAuth'] === 'none') return 'clients show no certificate';
+  const meaning = meaningOf(entry);
+  if (meaning.kind !== 'refused' || !/^unknown key|no such TLS setting/.test(meaning.reason)) return undefined;
+  const meant = byKey.get(nearestKey(key) ?? '');
+  const asksNothing = /^(false)?$/i.test(entry.value) || /^ssl\..*(password|type|algorithm)$/i.test(key);
+  const isSetToo =
+    meant !== undefined &&
+    sources[meant] !== 'default' &&
+    String(values[meant]) === String(settings[meant].kind.parse(entry.value)?.value);
+  return asksNothing || isSetToo ? meaning.reason : undefined;
+}
+
 /** Whether the entry is a detail of TLS, and TLS is off. Then no mistake in it can weaken the server. */
-export function isUnusedTls(values: Values, entry: RawEntry): boolean {
+function isUnusedTls(values: Values, entry: RawEntry): boolean {
   const key = bareKey(entry.key);
   if (!/^ssl\./i.test(key)) return false;
   const meaning = meaningOf(entry);
@@ -55,8 +75,11 @@ export function isUnusedTls(values: Values, entry: RawEntry): boolean {
   return nearestKey(key) !== 'sslQuorum' && !matters(values, 'ssl.keyStore') && !matters(values, 'ssl.quorum.keyStore');
 }
 
-/** For the settings that a running ZooKeeper reports: the lost protections, and the entries that `isUnusedTls`. */
-export function classifyReported(entries: readonly RawEntry[]): { lost: RawEntry[]; unused: RawEntry[] } {
+/** For the settings that a running ZooKeeper reports: the lost protections, and each `reasonToIgnore`. */
+export function classifyReported(entries: readonly RawEntry[]): {
+  lost: RawEntry[];
+  unused: Map<RawEntry, string | undefined>;
+} {
   const values = Object.fromEntries(rows.map(([name, row]) => [name, row.fallback])) as Values;
   const sources = Object.fromEntries(rows.map(([name]) => [name, 'default'])) as Draft['sources'];
   for (const entry of entries) {
@@ -78,7 +101,7 @@ export function classifyReported(entries: readonly RawEntry[]): { lost: RawEntry
       isLost({ values, sources }, meaning.meant, entry.value)
     );
   });
-  return { lost, unused: entries.filter((entry) => isUnusedTls(values, entry)) };
+  return { lost, unused: new Map(entries.map((entry) => [entry, reasonToIgnore({ values, sources }, entry)])) };
 }
 
 function isLost({ values, sources }: Pick<Draft, 'values' | 'sources'>, name: SettingName, text: string): boolean {

@@ -1,13 +1,14 @@
 // Explains the effect of a configuration key by key, without starting a server: for users who come from ZooKeeper.
 
 import { Security } from '../security/security.ts';
+import { hasMemberTls } from './check-security.ts';
 import { ConfigError, loadConfig } from './load.ts';
 import type { LoadedConfig } from './load.ts';
-import { reasonForDefault } from './java-values.ts';
+import { javaSpelling, reasonForDefault } from './java-values.ts';
 import { secretPlaceholder } from './kinds.ts';
 import { bareKey, isSecretKey, meaningOf } from './names.ts';
 import { PropertySyntaxError, parseProperties } from './properties.ts';
-import { classifyReported, lessSafe, tlsIsOff } from './protections.ts';
+import { classifyReported, lessSafe } from './protections.ts';
 import { valueText } from './shown.ts';
 import { rows } from './sources.ts';
 
@@ -26,6 +27,16 @@ export function reviewConfig(input: Parameters<typeof loadConfig>[0]): Reviewed[
   }
 }
 
+/** Call it before `reviewConfig`, which otherwise cannot match the address in a certificate with a member's name. */
+export async function lookUpOwnHost(input: Parameters<typeof loadConfig>[0]): Promise<void> {
+  try {
+    const loaded = loadConfig(input);
+    if (hasMemberTls(loaded.config)) await new Security(loaded).lookUpOwnHost();
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error; // the review reports it
+  }
+}
+
 function reviewed({ config, sources, ignored, notices, ensemble }: LoadedConfig): Reviewed[] {
   const security = new Security({ config, ensemble });
   const problems = security.joinProblems();
@@ -39,7 +50,7 @@ function reviewed({ config, sources, ignored, notices, ensemble }: LoadedConfig)
   return [
     ...[...used, ...members].map((text): Reviewed => ({ level: 'ok', text })),
     ...ignored.map(({ key, reason }): Reviewed => ({ level: 'note', text: `${key} has no effect: ${reason}` })),
-    ...[...notices, ...security.warnings()].map((text): Reviewed => ({
+    ...[...notices, ...security.warnings(), ...security.refusedPeers()].map((text): Reviewed => ({
       level: problems.includes(text) ? 'problem' : 'note',
       text,
     })),
@@ -69,9 +80,10 @@ export function reviewSetting(naming: 'cfg' | 'property', written: string, text:
     return { ...given, level: meaning.kind === 'refused' ? 'problem' : 'note', reason: meaning.reason };
   const { row } = meaning;
   const fallback = row.fallback === undefined || row.kind.secret ? 'none' : valueText(row, row.fallback);
-  if (reasonForDefault(meaning.name, text) !== undefined)
+  const spelled = javaSpelling(meaning.name, text);
+  if (reasonForDefault(meaning.name, spelled) !== undefined)
     return { key, value: fallback, fallback, level: 'ok', reason: null };
-  const parsed = row.kind.parse(text);
+  const parsed = row.kind.parse(spelled);
   if (parsed === undefined) {
     const value = row.kind.redact?.(text) ?? given.value;
     return { ...given, value, level: 'problem', reason: `expected ${row.kind.expects}` };
@@ -105,7 +117,8 @@ export function reviewProperties(properties: Readonly<Record<string, string>>): 
     const one = reviewSetting(naming, key, value);
     if (lost.includes(entry))
       return [{ ...one, key, level: 'problem', reason: `it has no effect (${one.reason}), ${lessSafe}` }];
-    if (one.level === 'problem' && unused.includes(entry)) return [{ ...one, level: 'note', reason: tlsIsOff }];
+    const reason = unused.get(entry);
+    if (one.level === 'problem' && reason !== undefined) return [{ ...one, level: 'note', reason }];
     if (one.level !== 'note' || naming === 'cfg') return [one];
     // The others describe Java itself, or the members.
     if (!/^zookeeper\.(?!server\.|group\.|weight\.)/.test(key)) return [];

@@ -29,11 +29,29 @@ const storeRows = (row: typeof property) => ({
   trustStorePasswordPath: row('trustStore.passwordPath', path, undefined, 'File with its password; takes precedence.'),
 });
 
+/** ZooKeeper has these since ZOOKEEPER-5070, after 3.9.5. */
+const roleStoreRows = (row: typeof property) => ({
+  clientKeyStore: row('client.keyStore.location', path, undefined, 'Replaces the key store for outgoing connections.'),
+  clientKeyStoreType: row('client.keyStore.type', storeType, 'auto', 'Its format.'),
+  clientKeyStorePassword: row('client.keyStore.password', secret, undefined, 'Its password.'),
+  clientKeyStorePasswordPath: row('client.keyStore.passwordPath', path, undefined, 'File with its password.'),
+  serverTrustStore: row(
+    'server.trustStore.location',
+    path,
+    undefined,
+    'Replaces the trust store for incoming connections.',
+  ),
+  serverTrustStoreType: row('server.trustStore.type', storeType, 'auto', 'Its format.'),
+  serverTrustStorePassword: row('server.trustStore.password', secret, undefined, 'Its password.'),
+  serverTrustStorePasswordPath: row('server.trustStore.passwordPath', path, undefined, 'File with its password.'),
+});
+
 /** The same keys exist below `ssl.` for clients, and below `ssl.quorum.` for members and the AdminServer. */
 function tlsRows(prefix: 'ssl' | 'ssl.quorum') {
   const row: typeof property = (key, ...rest) => property(`${prefix}.${key}`, ...rest);
   return {
     ...storeRows(row),
+    ...roleStoreRows(row),
     clientAuth: row(
       'clientAuth',
       word(['none', 'want', 'need'], 'need'),

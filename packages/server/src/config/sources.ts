@@ -68,6 +68,7 @@ export function collect(input: LoadInput): Collected {
   const fromImage = image.entries.filter(
     ({ where }) => configFile === undefined || where.startsWith(`${adminAddressVariable} `),
   );
+  if (configFile === undefined) checkConfluent(input.env, [...fromImage, ...args.entries], { problems, ignored });
   const dynamic = dynamicEntries(input, file ?? fromImage, problems);
   const alwaysEnv = rows.flatMap(([name, row]) => entryOfVariable(name, row.env, input.env));
   return {
@@ -89,6 +90,27 @@ export function collect(input: LoadInput): Collected {
     imageLogins: configFile === undefined ? image.logins : undefined,
   };
 }
+
+/** Without a word, the members of an ensemble of Confluent's image would each become a standalone server. */
+function checkConfluent(
+  env: LoadInput['env'],
+  entries: readonly RawEntry[],
+  found: Pick<Collected, 'problems' | 'ignored'>,
+): void {
+  const reason =
+    "the variables of Confluent's image are not read; set ZOO_MY_ID, ZOO_SERVERS and ZOO_CFG_EXTRA, or mount a zoo.cfg";
+  const hasMembers = entries.some(({ key }) => /^server\.|^dynamicConfigFile$/.test(key));
+  for (const [key, value = ''] of Object.entries(env)) {
+    // Kubernetes sets tcp:// values for the services of a namespace.
+    if (!confluentVariable.test(key) || /^(tcp:|$)/.test(value)) continue;
+    if (key === 'ZOOKEEPER_SERVERS' && /:\d+:\d+.*;./.test(value) && !hasMembers)
+      found.problems.push(`${key}: ${reason}`);
+    else found.ignored.push({ key, reason });
+  }
+}
+
+const confluentVariable =
+  /^ZOOKEEPER_(SERVERS|SERVER_ID|(SECURE_)?CLIENT_PORT|TICK_TIME|(INIT|SYNC)_LIMIT|(SSL|AUTH|REQUIRE)_\w+)$/;
 
 /** The zoo.cfg of a container: in the place of the official image, or in that of Bitnami's. */
 function mountedFile({ env, readFile }: LoadInput, problems: string[]): string | undefined {
@@ -141,7 +163,7 @@ function dynamicEntries(
   const members: RawEntry[] = [];
   const advice = 'dynamicConfigFile names it as the list of the members: put it back, as another member has it';
   for (const entry of readEntries(input, path, problems, advice) ?? []) {
-    if (/^(server|group|weight)\./.test(entry.key)) members.push(toRaw(path)(entry));
+    if (/^(server|group\w*|weight\w*)\./.test(entry.key)) members.push(toRaw(path)(entry));
     else if (entry.key !== 'version') {
       problems.push(`${path}:${entry.line}: ${entry.key}: expected only server.N, group.N, weight.N and version here`);
     }

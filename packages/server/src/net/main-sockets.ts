@@ -26,7 +26,7 @@ export class MainSockets implements Sockets {
   }
 
   handshake(accepted: Socket, opening: Opening): Handshake {
-    const policy = { isUnified: opening === 'either', refusals: tlsRefusals, pacer: this.#pacer };
+    const policy = { isUnified: opening === 'either', refusals: tlsRefusals, admitsProbe: true, pacer: this.#pacer };
     const done = acceptTls(accepted, this.#tls!, policy).then(({ socket, ...proof }) => {
       if (socket.destroyed) throw new NothingSent();
       return { proof, open: opener(socket, (received) => readEvents(socket, received)) };

@@ -2,11 +2,12 @@
 // says in words what the peer did.
 
 import { X509Certificate } from 'node:crypto';
+import { isIP } from 'node:net';
 import type { Socket } from 'node:net';
 import { TLSSocket, connect } from 'node:tls';
 import type { PeerCertificate, SecureContext, SecureContextOptions } from 'node:tls';
-import { hostsOf, namesHost, subjectOf } from '../security/x509.ts';
-import { isAddressOf } from './known-peers.ts';
+import { hostsOf, namesHost, namesOf, subjectOf } from '../security/x509.ts';
+import { isAddressOf, isLoopback } from './known-peers.ts';
 import type { Pacer } from './pacer.ts';
 
 export interface Tls {
@@ -44,6 +45,8 @@ export interface PortPolicy {
   readonly refusals?: { readonly needsTls: string; readonly certificate: (reason: string) => string };
   /** Names that a wildcard in a caller's certificate may stand for. */
   readonly hosts?: Iterable<string>;
+  /** A local caller with the server's own key may ask `srvr`, as `corral health` does, even if it is refused otherwise. */
+  readonly admitsProbe?: boolean;
   /** Says when a handshake may begin; without it, at once. */
   readonly pacer?: Pacer;
 }
@@ -53,8 +56,6 @@ export class NothingSent extends Error {}
 
 /** No frame, word, packet or HTTP request begins with the type of a TLS handshake record. */
 export const startsTls = (bytes: Uint8Array): boolean => bytes[0] === 0x16 && (bytes.length === 1 || bytes[1] === 3);
-
-const lookupsMax = 32;
 
 /** Rejects with the reason, and leaves it to the caller to destroy `raw`. */
 export async function acceptTls(raw: Socket, tls: Tls, policy: PortPolicy): Promise<Accepted> {
@@ -82,7 +83,8 @@ export async function acceptTls(raw: Socket, tls: Tls, policy: PortPolicy): Prom
     if (tls.clientAuth === 'need') throw new Error(noCertificate);
     return { socket, isSecure: true };
   }
-  const refuse = async (reason: string): Promise<never> => {
+  const refuse = async (reason: string): Promise<Accepted> => {
+    if (policy.admitsProbe === true && (await isProbe(socket, der, tls))) return { socket, isSecure: true };
     const words = policy.refusals?.certificate(reason);
     if (words !== undefined) await new Promise((resolve) => socket.write(words, resolve));
     throw new Error(reason);
@@ -98,20 +100,34 @@ export async function acceptTls(raw: Socket, tls: Tls, policy: PortPolicy): Prom
   return { socket, isSecure: true, subject };
 }
 
+async function isProbe(socket: TLSSocket, der: Buffer, { firstByteMs }: Tls): Promise<boolean> {
+  const { remoteAddress = '', localAddress } = socket;
+  if (remoteAddress !== localAddress && !isLoopback(remoteAddress)) return false;
+  if (!der.equals((socket.getCertificate() as PeerCertificate).raw)) return false;
+  return Buffer.from(await firstBytes(socket, firstByteMs)).toString() === 'srvr';
+}
+
 /** Sends no server name and offers no application protocol, as ZooKeeper does not. */
 export async function dialTls(raw: Socket, tls: Tls, host: string): Promise<Socket> {
+  const { remoteAddress = '' } = raw;
   const socket = connect({
     socket: raw,
     secureContext: tls.context('dialing'),
     rejectUnauthorized: true, // whatever NODE_TLS_REJECT_UNAUTHORIZED says
-    checkServerIdentity: (_, { raw: der }) => {
-      const certificate = new X509Certificate(der);
-      if (!tls.verifiesHosts || namesHost(certificate, host)) return undefined;
-      return new Error(`${isFor(certificate)}, not for ${host} (${tls.prefix}.hostnameVerification)`);
-    },
+    checkServerIdentity: () => undefined, // it cannot wait for a lookup
   });
   await handshake(socket, 'secureConnect');
-  return socket;
+  if (!tls.verifiesHosts) return socket;
+  const certificate = new X509Certificate(socket.getPeerCertificate().raw);
+  if (namesHost(certificate, host) || namesHost(certificate, remoteAddress)) return socket;
+  // For a member that is listed by its address, ZooKeeper asks reverse DNS.
+  const names = isIP(host) === 0 ? [] : namesOf(certificate);
+  if (await isAddressOf(names, remoteAddress, names)) {
+    if (socket.destroyed) throw new Error(unfinished);
+    return socket;
+  }
+  socket.destroy();
+  throw new Error(`${isFor(certificate)}, not for ${host} (${tls.prefix}.hostnameVerification)`);
 }
 
 const isFor = (certificate: X509Certificate): string =>
@@ -120,8 +136,8 @@ const isFor = (certificate: X509Certificate): string =>
 /** Looks up the names of the certificate, never the address: its owner could forge that answer (CVE-2026-24281). */
 async function namesCaller(certificate: X509Certificate, address: string, known: Iterable<string>): Promise<boolean> {
   const members = [...known].filter((host) => namesHost(certificate, host));
-  const named = [...new Set([...members, ...hostsOf(certificate)])].filter((host) => !host.includes('*'));
-  return isAddressOf(named.slice(0, lookupsMax), address, members);
+  const addresses = hostsOf(certificate).filter((host) => isIP(host) !== 0);
+  return isAddressOf([...new Set([...members, ...addresses, ...namesOf(certificate)])], address, members);
 }
 
 /** Leaves the bytes in the socket. */

@@ -11,9 +11,9 @@ export interface LoginModule {
 
 export type Jaas = ReadonlyMap<string, readonly LoginModule[]>;
 
-/** In Java's tokenizer a single slash begins a comment too. */
-const blank = /\s+|\/(?!\*).*|\/\*[^]*?\*\//y;
-const wordOrText = /[\p{L}\uFFFD\d$_.*-]+|"(?:[^"\\\n]|\\.)*"/uy;
+/** In Java's tokenizer a single slash begins a comment too. The end of the file closes a comment, and that of a line a string. */
+const blank = /\s+|\/(?!\*).*|\/\*[^]*?(?:\*\/|$)/y;
+const wordOrText = /[\w\u00a1-\uffff$.*-]+|"(?:[^"\\\r\n]|\\.)*["\r\n]/y;
 const escapes: Readonly<Record<string, string>> = { a: '\x07', b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' };
 
 class Tokens {
@@ -77,7 +77,7 @@ export function parseJaas(file: string, text: string): Jaas {
 
 function readModule(tokens: Tokens): LoginModule {
   const name = tokens.value('a login module or }');
-  tokens.expect(/(required|requisite|sufficient|optional)\b/iy, 'required, requisite, sufficient or optional');
+  tokens.expect(/("?)(required|requisite|sufficient|optional)\b\1/iy, 'required, requisite, sufficient or optional');
   const options = new Map<string, string>();
   while (tokens.take(/;/y) === undefined) {
     const option = tokens.value('an option or ;');

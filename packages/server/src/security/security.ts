@@ -1,6 +1,7 @@
 // The keys, certificates and users of one server: read before it starts, and kept up to date while it runs.
 
-import type { SaslAcceptor } from '@corral/protocol';
+import { systemNames } from '@corral/protocol';
+import type { Member, SaslAcceptor } from '@corral/protocol';
 import { warningDays } from '../cluster/checks.ts';
 import { isLoopback } from '../net/known-peers.ts';
 import { hasAdminTls, hasClientTls, hasMemberTls } from '../config/check-security.ts';
@@ -9,12 +10,13 @@ import { tlsSettingsOf } from '../config/settings-security.ts';
 import type { TlsSettings } from '../config/settings-security.ts';
 import type { Logger } from '../log.ts';
 import type { Tls } from '../net/tls.ts';
-import { describeExpiry, loadTlsContext, skippedProtocols } from './tls-context.ts';
+import { certificateProblems, namesToLookUp } from './member-certificates.ts';
+import { describeExpiry, loadTlsContext, skippedProtocols, storeNames } from './tls-context.ts';
 import type { Expiry, TlsContext } from './tls-context.ts';
 import { clientAcceptor, loadClientUsers, loadMemberLogins } from './users.ts';
 import type { MemberLogins } from './users.ts';
 import { Watched } from './watched.ts';
-import { canDial, namesHost } from './x509.ts';
+import { subjectOf } from './x509.ts';
 
 const pollMs = 500;
 const dayMs = 86_400_000;
@@ -38,19 +40,20 @@ export class Security {
 
   /** Throws ConfigError when a file cannot be used. */
   constructor(place: Place) {
-    const { config } = place;
+    const { config, ensemble } = place;
+    const hasPeerTls = ensemble !== undefined && hasMemberTls(config);
     this.#place = place;
     if (hasClientTls(config)) this.clientTls = this.#tls(tlsSettingsOf(config, 'ssl'), config.certReload);
-    if (hasMemberTls(config) || hasAdminTls(config)) {
+    if (hasPeerTls || hasAdminTls(config)) {
       const tls = this.#tls(tlsSettingsOf(config, 'ssl.quorum'), config.quorumCertReload);
-      if (hasMemberTls(config)) this.memberTls = tls;
+      if (hasPeerTls) this.memberTls = tls;
       if (hasAdminTls(config))
         this.adminTls = { ...tls, clientAuth: config.adminNeedClientAuth ? 'need' : 'none', verifiesCallers: false };
     }
     const users = this.#watch('users', [config.jaasFile, config.usersFile], () => loadClientUsers(config));
     this.userNames = () => users.value?.keys() ?? [];
     this.acceptSasl = clientAcceptor(config, () => users.value);
-    if (config.quorumSasl) {
+    if (ensemble !== undefined && config.quorumSasl) {
       const logins = this.#watch('logins of members', [config.jaasFile], () => loadMemberLogins(config));
       this.memberLogins = () => logins.value;
     }
@@ -63,8 +66,9 @@ export class Security {
   }
 
   #tls(settings: TlsSettings, reloads: boolean): Tls {
-    const { prefix, keyStore, keyStorePasswordPath, trustStore, trustStorePasswordPath, crlFile } = settings;
-    const files = reloads ? [keyStore, keyStorePasswordPath, trustStore, trustStorePasswordPath, crlFile] : [];
+    const { prefix, crlFile } = settings;
+    const stores = storeNames.flatMap((store) => [settings[store], settings[`${store}PasswordPath`]]);
+    const files = reloads ? [...stores, crlFile] : [];
     const context = this.#watch(`certificates of ${prefix}.*`, files, (previous?: TlsContext) =>
       loadTlsContext(settings, Date.now(), previous),
     );
@@ -87,7 +91,8 @@ export class Security {
     const warn = (): void => this.warnings().forEach((warning) => logger.warn({}, warning));
     const poll = (): void => this.#watched.forEach((watched) => watched.poll(logger, performance.now()));
     const timers = [setInterval(warn, dayMs), ...(this.#watched.length > 0 ? [setInterval(poll, pollMs)] : [])];
-    warn();
+    if (this.#namesToLookUp.length === 0) warn();
+    else void this.lookUpOwnHost().then(warn);
     return () => timers.forEach(clearInterval);
   }
 
@@ -110,28 +115,53 @@ export class Security {
 
   /** Among the warnings too. With any of these, this member cannot join the others. */
   joinProblems(now = Date.now()): string[] {
-    const showsCertificate =
-      this.#place.ensemble !== undefined && this.#place.config.sslQuorum && this.memberTls?.clientAuth !== 'none';
-    const isRefused = showsCertificate && !canDial(this.#contexts.get('ssl.quorum')!.value.dialing.certificate);
-    const usesTls = this.#place.ensemble !== undefined && this.#place.config.sslQuorum;
-    const expired = usesTls ? this.#contexts.get('ssl.quorum')!.value.expiries.filter(({ at }) => at <= now) : [];
+    if (this.memberTls === undefined) return [];
+    const { sslQuorum } = this.#place.config;
+    const context = this.#contexts.get('ssl.quorum')!.value;
+    const expired = context.expiries.filter(({ at }) => sslQuorum && at <= now);
     return [
-      ...expired.map((expiry) => describeExpiry(expiry, now)),
-      ...this.#unnamedHosts(),
-      ...(isRefused ? [serverOnly] : []),
+      ...new Set(expired.map((expiry) => describeExpiry(expiry, now))),
+      ...certificateProblems(this.#member, this.memberTls, context, sslQuorum),
     ];
   }
 
-  #unnamedHosts(): string[] {
+  get #member(): Member | undefined {
     const { ensemble } = this.#place;
-    if (ensemble === undefined || this.memberTls?.verifiesHosts !== true) return [];
-    const { certificate } = this.#contexts.get('ssl.quorum')!.value;
-    return (ensemble.config.members.get(ensemble.sid)?.addresses ?? [])
-      .filter(({ host }) => !['0.0.0.0', '::'].includes(host) && !namesHost(certificate, host))
-      .map(
-        ({ host }) =>
-          `the other members will refuse this one: its certificate does not name ${host}, the host of server.${ensemble.sid}`,
-      );
+    return ensemble?.config.members.get(ensemble.sid);
+  }
+
+  get #namesToLookUp(): string[] {
+    if (this.memberTls?.verifiesHosts !== true) return [];
+    return namesToLookUp(this.#member, this.#contexts.get('ssl.quorum')!.value.certificate);
+  }
+
+  /** `joinProblems` needs this where the certificate has an address and server.N a name, or the reverse. */
+  async lookUpOwnHost(): Promise<void> {
+    const { resolver } = systemNames(process);
+    await Promise.all(this.#namesToLookUp.map((name) => new Promise((done) => resolver.refresh(name, done))));
+  }
+
+  /** Peers that ZooKeeper accepts and Corral does not. Only the operator knows whether there are any. */
+  refusedPeers(now = Date.now()): string[] {
+    return [...this.#contexts].flatMap(
+      ([
+        prefix,
+        {
+          value: { trusted },
+        },
+      ]) => {
+        const valid = new Set(trusted.filter(({ validTo }) => Date.parse(validTo) > now).map(subjectOf));
+        const expired = trusted.map(subjectOf).filter((subject) => !valid.has(subject));
+        const cases = [
+          'a certificate signed with SHA-1',
+          ...(this.#place.config[`${prefix}.cipherSuites`] === undefined ? ['only CBC cipher suites'] : []),
+          ...(expired.length === 0
+            ? []
+            : [`a certificate that is trusted only through the expired ${expired.join('; ')}`]),
+        ];
+        return `${prefix}.*: unlike ZooKeeper, Corral refuses a peer with ${cases.join(', or with ')}`;
+      },
+    );
   }
 
   /** Matters that an operator should attend to, although the server runs. */
@@ -153,9 +183,6 @@ export class Security {
     ];
   }
 }
-
-const serverOnly =
-  'the other members will refuse this one: no certificate in ssl.quorum.keyStore.location allows clientAuth; add one';
 
 const openEnsemble =
   'members do not have to authenticate: anybody who gets through to the quorum and election ports can read and change ' +

@@ -1,7 +1,7 @@
 // The entries of PEM, JKS and PKCS12 files. The libraries are loaded on demand. Their own readers are not used, because
 // one entry that they cannot decode fails the whole file.
 
-import { X509Certificate, createHash, createHmac, createPrivateKey } from 'node:crypto';
+import { X509Certificate, createDecipheriv, createHash, createHmac, createPrivateKey } from 'node:crypto';
 import type { KeyObject } from 'node:crypto';
 import { createRequire } from 'node:module';
 import type * as Jks from 'jks-js';
@@ -13,6 +13,8 @@ const forge = (): typeof Forge => require('node-forge') as typeof Forge;
 
 export interface Store {
   readonly certificates: readonly X509Certificate[];
+  /** Those that keytool lists as trustedCertEntry. */
+  readonly trusted: readonly X509Certificate[];
   /** Each is decrypted on demand: a trust store needs none, and a key may have a password of its own. */
   readonly keys: readonly (() => KeyObject)[];
 }
@@ -30,27 +32,48 @@ function withPassword<T>(decrypt: () => T): T {
 
 /** The blocks whose label ends with these words, also one that is cut off: it must fail and not be skipped. */
 export function pemBlocks(text: string, label: string): string[] {
-  const begin = new RegExp(`^-----BEGIN [A-Z ]*${label}-----`);
+  const begin = new RegExp(`^-----BEGIN [A-Z\\d ]*${label}-----`);
   const unindented = splitLines(text)
     .map((line) => line.trim())
+    // OpenSSL takes a blank line for the end of headers.
+    .filter((line, at, all) => line !== '' || all[at - 1]?.startsWith('DEK-Info:'))
     .join('\n');
   return unindented.split(/(?=-----BEGIN )/).filter((block) => begin.test(block));
 }
 
 export const readPem = (text: string, passphrase: string): Store => ({
   certificates: pemBlocks(text, 'CERTIFICATE').map((block) => new X509Certificate(block)),
+  trusted: [],
   keys: pemBlocks(text, 'PRIVATE KEY').map(
     (key) => () =>
-      key.includes('ENCRYPTED') ? withPassword(() => createPrivateKey({ key, passphrase })) : createPrivateKey(key),
+      key.includes('ENCRYPTED') ? withPassword(() => decryptedPem(key, passphrase)) : createPrivateKey(key),
   ),
 });
+
+function decryptedPem(key: string, passphrase: string): KeyObject {
+  if (key.startsWith('-----BEGIN ENCRYPTED')) {
+    const info = parse(Buffer.from(key.split('-----')[2], 'base64').toString('latin1'));
+    // OpenSSL 3 has dropped these, of which the first was once its default.
+    if (oidOf(child(info, 0)) === md5AndDes || isType(child(info, 0), 'pbewithSHAAnd40BitRC2-CBC'))
+      return shroudedKey(info, passphrase);
+  }
+  return createPrivateKey({ key, passphrase });
+}
+
+const md5AndDes = '1.2.840.113549.1.5.3';
+const trustedKeyUsage = '2.16.840.1.113894.746875.1.1';
 
 // node-forge represents bytes as Latin-1 strings.
 type Node = Forge.asn1.Asn1;
 const parse = (bytes: string): Node => forge().asn1.fromDer(bytes);
+/** Java ignores what follows, such as a newline that a template has added. The declarations lack the option. */
+const parseStart = (bytes: string): Node => forge().asn1.fromDer(bytes, { parseAllBytes: false } as unknown as boolean);
 const octets = ({ value }: Node): string => (typeof value === 'string' ? value : value.map(octets).join(''));
 const bufferOf = (bytes: string): Buffer => Buffer.from(bytes, 'latin1');
 const pkcs8Key = (key: Buffer): KeyObject => createPrivateKey({ key, format: 'der', type: 'pkcs8' });
+const keyOf = (node: Node): KeyObject => pkcs8Key(bufferOf(forge().asn1.toDer(node).getBytes()));
+const shroudedKey = (info: Node, password: string): KeyObject =>
+  keyOf(decrypted(child(info, 0), child(info, 1), password));
 
 function child(node: Node, ...path: number[]): Node {
   return path.reduce(({ value }, index) => {
@@ -71,6 +94,7 @@ export function readJks(bytes: Buffer, password: string): Store {
   const certificates = entries.flatMap((entry) => ('chain' in entry ? entry.chain : [entry.cert]));
   return {
     certificates: certificates.map(({ value }) => new X509Certificate(value)),
+    trusted: entries.flatMap((entry) => ('chain' in entry ? [] : [new X509Certificate(entry.cert.value)])),
     keys: entries.flatMap((entry) => ('chain' in entry ? [() => jksKey(entry.protectedPrivateKey, password)] : [])),
   };
 }
@@ -94,7 +118,7 @@ function jksKey(info: Buffer, password: string): KeyObject {
 
 /** RFC 7292. Secret keys and other bags are skipped. */
 export function readPkcs12(bytes: Buffer, password: string): Store {
-  const pfx = parse(bytes.toString('latin1'));
+  const pfx = parseStart(bytes.toString('latin1'));
   if (child(pfx, 0).value !== '\x03') throw new Error('it is DER, but not PKCS12; convert it to PEM');
   const content = octets(child(pfx, 1, 1));
   if (pfx.value.length > 2) verifyMac(child(pfx, 2), content, password);
@@ -104,14 +128,16 @@ export function readPkcs12(bytes: Buffer, password: string): Store {
     return list.value as Node[];
   });
   const valuesOf = (type: string): Node[] => bags.filter((bag) => isType(bag, type)).map((bag) => child(bag, 1, 0));
-  const keyOf = (node: Node): KeyObject => pkcs8Key(bufferOf(forge().asn1.toDer(node).getBytes()));
+  const certificates = bags.filter((bag) => isType(bag, 'certBag') && isType(child(bag, 1, 0), 'x509Certificate'));
+  const certificateOf = (bag: Node): X509Certificate => new X509Certificate(bufferOf(octets(child(bag, 1, 0, 1))));
+  const isTrusted = (bag: Node): boolean =>
+    bag.value.length > 2 && (child(bag, 2).value as Node[]).some((attribute) => oidOf(attribute) === trustedKeyUsage);
   return {
-    certificates: valuesOf('certBag')
-      .filter((bag) => isType(bag, 'x509Certificate'))
-      .map((bag) => new X509Certificate(bufferOf(octets(child(bag, 1))))),
+    certificates: certificates.map(certificateOf),
+    trusted: certificates.filter(isTrusted).map(certificateOf),
     keys: [
       ...valuesOf('keyBag').map((bag) => () => keyOf(bag)),
-      ...valuesOf('pkcs8ShroudedKeyBag').map((bag) => () => keyOf(decrypted(child(bag, 0), child(bag, 1), password))),
+      ...valuesOf('pkcs8ShroudedKeyBag').map((bag) => () => shroudedKey(bag, password)),
     ],
   };
 }
@@ -123,15 +149,35 @@ interface Pbe {
 }
 const pbe = (): Pbe => (forge().pki as unknown as { pbe: Pbe }).pbe;
 
-function verifyMac(mac: Node, content: string, password: string): void {
-  const { md, pkcs12, util } = forge();
-  const algorithm = child(mac, 0, 0);
-  const name = (['sha1', 'sha256', 'sha384', 'sha512', 'md5'] as const).find((hash) => isType(algorithm, hash));
-  if (name === undefined) throw new Error(`MAC algorithm ${oidOf(algorithm)}; export it with HMAC-SHA256 instead`);
-  const iterations = mac.value.length > 2 ? parseInt(util.bytesToHex(octets(child(mac, 2))), 16) : 1;
+function iterationsOf(node: Node): number {
+  const iterations = parseInt(bufferOf(octets(node)).toString('hex'), 16);
   if (iterations > pbe().maxIterations)
-    throw new Error(`${iterations} MAC iterations; the limit is ${pbe().maxIterations}`);
-  const digest = md[name].create();
+    throw new Error(`${iterations} iterations; the limit is ${pbe().maxIterations}`);
+  return iterations;
+}
+
+/** A hash of Node's in the form of node-forge, which lacks some. */
+function digestOf(name: string): Forge.md.MessageDigest {
+  let hash = createHash(name);
+  const digest = {
+    digestLength: hash.digest().length,
+    blockLength: /384|512/.test(name) ? 128 : 64,
+    start: () => (hash = createHash(name)),
+    update: (bytes: string) => hash.update(bytes, 'latin1'),
+    digest: () => forge().util.createBuffer(hash.digest('binary')),
+  };
+  return digest as unknown as Forge.md.MessageDigest;
+}
+
+function verifyMac(mac: Node, content: string, password: string): void {
+  const { pkcs12, util } = forge();
+  const algorithm = child(mac, 0, 0);
+  const name = ['sha1', 'sha224', 'sha256', 'sha384', 'sha512', 'sha512-224', 'sha512-256', 'md5'].find((hash) =>
+    isType(algorithm, hash),
+  );
+  if (name === undefined) throw new Error(`MAC algorithm ${oidOf(algorithm)}; export it with HMAC-SHA256 instead`);
+  const iterations = mac.value.length > 2 ? iterationsOf(child(mac, 2)) : 1;
+  const digest = digestOf(name);
   const salt = util.createBuffer(octets(child(mac, 1)));
   const key = pkcs12.generateKey(password, salt, 3, iterations, digest.digestLength, digest);
   const actual = createHmac(name, bufferOf(key.getBytes())).update(content, 'latin1').digest();
@@ -139,10 +185,20 @@ function verifyMac(mac: Node, content: string, password: string): void {
 }
 
 function decrypted(algorithm: Node, data: Node, password: string): Node {
+  if (oidOf(algorithm) === md5AndDes) return decryptedDes(child(algorithm, 1), data, password);
   // PBES2 takes the password in UTF-8, the older schemes in UTF-16.
   const secret = isType(algorithm, 'pkcs5PBES2') ? Buffer.from(password).toString('latin1') : password;
   const cipher = pbe().getCipher(oidOf(algorithm), child(algorithm, 1), secret);
   cipher.update(forge().util.createBuffer(octets(data)));
   if (!cipher.finish()) throw new PasswordError('an entry cannot be decrypted');
   return withPassword(() => parse(cipher.output.getBytes()));
+}
+
+/** PBES1 of RFC 8018. Triple DES with one key is DES. */
+function decryptedDes(parameters: Node, data: Node, password: string): Node {
+  let derived: Buffer = Buffer.concat([Buffer.from(password), bufferOf(octets(child(parameters, 0)))]);
+  for (let left = iterationsOf(child(parameters, 1)); left > 0; left--)
+    derived = createHash('md5').update(derived).digest();
+  const cipher = createDecipheriv('des-ede3-cbc', Buffer.alloc(24, derived.subarray(0, 8)), derived.subarray(8));
+  return withPassword(() => parse(cipher.update(octets(data), 'latin1', 'latin1') + cipher.final('latin1')));
 }

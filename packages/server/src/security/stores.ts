@@ -26,13 +26,19 @@ const conversion =
 /** All certificates of a file. Throws ConfigError when it has none or cannot be read. */
 export const readCertificates = (store: StoreFile): readonly X509Certificate[] => open(store).certificates;
 
-/** The key whose certificate lasts longest. Throws ConfigError. */
-export function readKeyPair(store: StoreFile): KeyPair {
-  return readKeyPairFor(store, () => true);
+/** As in Java, the chain of a key is not trusted. A file without trusted entries is a plain list. Throws ConfigError. */
+export function readTrusted(store: StoreFile): readonly X509Certificate[] {
+  const { trusted, certificates } = open(store);
+  return trusted.length > 0 ? trusted : certificates;
 }
 
-/** The same, but a certificate that suits the purpose comes first. */
-export function readKeyPairFor(store: StoreFile, suits: (certificate: X509Certificate) => boolean): KeyPair {
+/** The key whose certificate lasts longest. Throws ConfigError. */
+export function readKeyPair(store: StoreFile): KeyPair {
+  return readKeyPairs(store)[0];
+}
+
+/** At least one, in that order. */
+export function readKeyPairs(store: StoreFile): KeyPair[] {
   const { certificates, keys: readKeys } = open(store);
   const keys = decoded(store, () => readableKeys(readKeys));
   if (keys.length === 0)
@@ -41,14 +47,15 @@ export function readKeyPairFor(store: StoreFile, suits: (certificate: X509Certif
   const byEnd = certificates.toSorted(
     (a, b) => isEarly(a) - isEarly(b) || Date.parse(b.validTo) - Date.parse(a.validTo),
   );
-  for (const leaf of [...byEnd.filter(suits), ...byEnd]) {
+  const pairs = byEnd.flatMap((leaf) => {
     const key = keys.find((one) => leaf.checkPrivateKey(one));
-    if (key === undefined) continue;
+    if (key === undefined) return [];
     const chain = new Set([leaf]);
     for (const link of chain)
       chain.add(byEnd.find((issuer) => link.checkIssued(issuer) && link.verify(issuer.publicKey)) ?? link);
     return { pem: { key: key.export({ format: 'pem', type: 'pkcs8' }), cert: [...chain].join('') }, chain: [...chain] };
-  }
+  });
+  if (pairs.length > 0) return pairs;
   throw unusable(store.file, 'the private key does not belong to any certificate in this file');
 }
 

@@ -7,8 +7,9 @@ import type { ConnectionOptions, SecureContext, SecureContextOptions } from 'nod
 import type { Config } from '../config/load.ts';
 import { tlsSettingsOf } from '../config/settings-security.ts';
 import type { TlsSettings } from '../config/settings-security.ts';
+import { chooseKey } from './key-choice.ts';
 import { pemBlocks } from './store-formats.ts';
-import { readCertificates, readKeyPairFor } from './stores.ts';
+import { readKeyPairs, readTrusted } from './stores.ts';
 import type { KeyPair, StoreFile } from './stores.ts';
 import { readSecurityFile, readSecurityText, unusable } from './watched.ts';
 import { canDial, canServe, isListOf, nextUpdateOf, subjectOf } from './x509.ts';
@@ -25,6 +26,8 @@ export interface TlsContext {
   readonly certificate: X509Certificate;
   /** For connections to other members. A key store may hold a separate key for them. */
   readonly dialing: Pick<TlsContext, 'secureContext' | 'certificate'>;
+  /** Those that callers are checked against. */
+  readonly trusted: readonly X509Certificate[];
   /** Everything without which handshakes fail. */
   readonly expiries: readonly Expiry[];
 }
@@ -43,18 +46,11 @@ export const describeExpiry = ({ what, at }: Expiry, now: number): string =>
  * have it in their trust store accept it. It never replaces one of the `previous` context.
  */
 export function loadTlsContext(settings: TlsSettings, now: number, previous?: TlsContext): TlsContext {
-  const keyStore = storeOf(settings, 'keyStore')!;
-  const trustStore = storeOf(settings, 'trustStore');
-  const trusted = trustStore === undefined ? [] : readCertificates(trustStore);
-  const pairFor = (purpose: typeof canServe): KeyPair => trimChain(readKeyPairFor(keyStore, purpose), trusted, now);
-  const { pem: own, chain } = pairFor(canServe);
-  const client = settings.prefix === 'ssl.quorum' && !canDial(chain[0]) ? pairFor(canDial) : undefined;
+  const { serving, dialing } = rolesOf(settings, now);
+  const { chain, trusted } = serving;
+  const roles = settings.prefix === 'ssl.quorum' ? [serving, dialing()] : [serving];
   const lists = settings.crlFile === undefined ? [] : readLists(settings.crlFile, trusted);
-  const expiries = [
-    ...[...chain, ...(client?.chain ?? [])].map((certificate) => expiryOf(certificate, keyStore)),
-    ...neededOf(trusted, chain).map((certificate) => expiryOf(certificate, trustStore!)),
-    ...lists,
-  ];
+  const expiries = [...roles.flatMap((role) => role.expiries), ...lists];
   const added = expiries.filter(({ what, at }) =>
     previous?.expiries.every((old) => old.what !== what || old.at !== at),
   );
@@ -69,7 +65,7 @@ export function loadTlsContext(settings: TlsSettings, now: number, previous?: Tl
     );
   const options: SecureContextOptions = {
     ...protocolsOf(settings),
-    ...own,
+    ...serving.pem,
     ca: trusted.map(String),
     crl: lists.map(({ pem }) => pem),
     // Java trusts any certificate of the store, not only roots.
@@ -81,49 +77,71 @@ export function loadTlsContext(settings: TlsSettings, now: number, previous?: Tl
     secureOptions: constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION,
   };
   try {
-    const serving = { secureContext: createSecureContext(options), certificate: chain[0] };
-    const dialing = client && {
-      secureContext: createSecureContext({ ...options, ...client.pem }),
-      certificate: client.chain[0],
-    };
-    return { ...serving, dialing: dialing ?? serving, options, expiries };
+    const [accepts, dials = accepts] = roles.map((role) => ({
+      secureContext: createSecureContext({ ...options, ...role.pem, ca: role.trusted.map(String) }),
+      certificate: role.chain[0],
+    }));
+    return { ...accepts, dialing: dials, options, trusted, expiries };
   } catch (error) {
     throw unusable(`${settings.prefix}.*`, `TLS cannot be set up with these files (${(error as Error).message})`);
   }
 }
 
-/** `chain` ends where a trusted issuer takes over. Later links are still sent while valid, for peers with other roots. */
-function trimChain({ pem, chain }: KeyPair, trusted: readonly X509Certificate[], now: number): KeyPair {
-  const isValid = ({ validTo }: X509Certificate): boolean => Date.parse(validTo) > now;
-  const anchors = trusted.filter(isValid);
-  const last = chain.findIndex((link) =>
-    anchors.some((issuer) => link.checkIssued(issuer) && link.verify(issuer.publicKey)),
-  );
-  if (last < 0) return { pem, chain };
-  const end = chain.findIndex((link, index) => index > last && !isValid(link));
-  return { pem: end < 0 ? pem : { ...pem, cert: chain.slice(0, end).join('') }, chain: chain.slice(0, last + 1) };
+type Role = KeyPair & Pick<TlsContext, 'trusted' | 'expiries'>;
+
+/** The key and the trust for incoming and for outgoing connections. Opening a store is slow, so the two share them. */
+function rolesOf(settings: TlsSettings, now: number): { serving: Role; dialing: () => Role } {
+  const keysIn = (store: StoreFile | undefined) => store && { store, pairs: readKeyPairs(store) };
+  const trustIn = (store: StoreFile | undefined) => store && { store, trusted: readTrusted(store) };
+  const [ownKeys, ownTrust] = [keysIn(storeOf(settings, 'keyStore'))!, trustIn(storeOf(settings, 'trustStore'))];
+  const roleOf = (purpose: typeof canServe, keys = ownKeys, trust = ownTrust): Role => {
+    const trusted = trust?.trusted ?? [];
+    const suites = purpose === canServe ? (settings.cipherSuites?.filter(isAvailable) ?? defaultSuites) : defaultSuites;
+    const pair = chooseKey(keys.pairs, { purpose, trusted, suites, now });
+    const expiries = [
+      ...pair.chain.map((certificate) => expiryOf(certificate, keys.store)),
+      ...neededOf(trusted, pair.chain).map((certificate) => expiryOf(certificate, trust!.store)),
+    ];
+    return { ...pair, trusted, expiries };
+  };
+  return {
+    serving: roleOf(canServe, ownKeys, trustIn(storeOf(settings, 'serverTrustStore'))),
+    dialing: () => roleOf(canDial, keysIn(storeOf(settings, 'clientKeyStore'))),
+  };
 }
 
-/** Key and certificates of the server's own TLS port, with which a tool beside it can call that port. Throws ConfigError. */
-export const ownCredentials = (config: Config): KeyPair['pem'] =>
-  readKeyPairFor(storeOf(tlsSettingsOf(config, 'ssl'), 'keyStore')!, canDial).pem;
+function dialingKey(settings: TlsSettings, trusted: readonly X509Certificate[] = []): KeyPair['pem'] | undefined {
+  const store = storeOf(settings, 'clientKeyStore') ?? storeOf(settings, 'keyStore');
+  return store && chooseKey(readKeyPairs(store), { purpose: canDial, trusted, now: Date.now() }).pem;
+}
+
+/**
+ * Key and certificates of the server's own TLS port, with which a tool beside it can call that port. With those that it
+ * is `serving` with, it answers `srvr` even if it would refuse them from a client. Throws ConfigError.
+ */
+export const ownCredentials = (config: Config, role?: 'serving'): KeyPair['pem'] => {
+  const settings = tlsSettingsOf(config, 'ssl');
+  return role === 'serving' ? rolesOf(settings, Date.now()).serving.pem : dialingKey(settings)!;
+};
 
 /** The same settings for a client, which skips the versions and suites that it lacks. Throws ConfigError. */
 export function clientOptionsOf(settings: TlsSettings): ConnectionOptions {
-  const [keyStore, trustStore] = [storeOf(settings, 'keyStore'), storeOf(settings, 'trustStore')];
-  const trusted = trustStore && readCertificates(trustStore);
+  const trustStore = storeOf(settings, 'trustStore');
+  const trusted = trustStore && readTrusted(trustStore);
   const { ciphers, ...range } = protocolsOf(settings);
   return {
     ...range,
     ...(settings.cipherSuites && { ciphers }),
-    ...(keyStore && readKeyPairFor(keyStore, canDial).pem),
-    ...(trusted && { ca: trusted.map(String) }),
+    ...dialingKey(settings, trusted),
+    ...(trusted && { ca: trusted.map(String), allowPartialTrustChain: true }),
     ...(settings.crlFile !== undefined && { crl: readLists(settings.crlFile, trusted ?? []).map(({ pem }) => pem) }),
     ...(!settings.verifiesHosts && { checkServerIdentity: () => undefined }),
   };
 }
 
-function storeOf(settings: TlsSettings, store: 'keyStore' | 'trustStore'): StoreFile | undefined {
+export const storeNames = ['keyStore', 'trustStore', 'clientKeyStore', 'serverTrustStore'] as const;
+
+function storeOf(settings: TlsSettings, store: (typeof storeNames)[number]): StoreFile | undefined {
   const file = settings[store];
   const passwordFile = settings[`${store}PasswordPath`];
   if (file === undefined) return undefined;
@@ -208,8 +226,12 @@ export function skippedProtocols({ prefix, enabledProtocols = [], cipherSuites =
 
 const isVersion = (name: string): boolean => versions.some((version) => version === name);
 
+/** Node does not list the DHE suites, which need `dhparam`. */
 const isAvailable = (suite: string): boolean =>
-  suite.startsWith('TLS_') && getCiphers().includes(openSslName(suite).toLowerCase());
+  /^TLS_DHE_RSA_WITH_(AES_(128|256)_CBC_SHA(256)?|AES_256_GCM_SHA384|(AES_128_GCM|CHACHA20_POLY1305)_SHA256)$/.test(
+    suite,
+  ) ||
+  (suite.startsWith('TLS_') && getCiphers().includes(openSslName(suite).toLowerCase()));
 
 /** TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256 is ECDHE-RSA-AES128-SHA256. The suites of TLS 1.3 keep their names. */
 function openSslName(suite: string): string {

@@ -5,6 +5,7 @@ import { digestAcceptor, digestSecret, saslServices } from '@corral/protocol';
 import type { DigestLogin, SaslAcceptor, SaslService } from '@corral/protocol';
 import { requiredSchemes } from '../config/check-security.ts';
 import type { ImageLogin } from '../config/image-logins.ts';
+import { expand } from '../config/jaas-properties.ts';
 import type { Config } from '../config/load.ts';
 import { isGarbled, notUtf8, splitLines } from '../text.ts';
 import { parseJaas } from './jaas.ts';
@@ -32,7 +33,7 @@ export const acceptorFor = (service: SaslService, users: () => Users | undefined
 /** Begins the SASL exchange of a client; undefined without users. Throws ConfigError when there have to be some. */
 export function clientAcceptor(config: Config, users: () => Users | undefined): (() => SaslAcceptor) | undefined {
   if (users() !== undefined) return () => acceptorFor(saslServices.clients, users);
-  if (!requiredSchemes(config).includes('sasl')) return undefined;
+  if (requiredSchemes(config).join() !== 'sasl') return undefined;
   throw unusable(
     'SASL is required of clients, but there are no users',
     'set sasl.usersFile, or -Djava.security.auth.login.config to a file with a section Server; ' +
@@ -46,7 +47,7 @@ export function loadClientUsers(config: Config): Users | undefined {
   const sources: Users[] = [];
   if (imageLogins?.clients.length) sources.push(usersOf(imageLogins.clients, saslServices.clients));
   if (jaasFile !== undefined) {
-    const options = saslSection === undefined ? sectionOf(jaasFile, 'Server') : neededSection(jaasFile, saslSection);
+    const options = saslSection === undefined ? sectionOf(config, 'Server') : neededSection(config, saslSection);
     if (options !== undefined) sources.push(usersIn(options, saslServices.clients));
   }
   if (usersFile !== undefined) sources.push(readUsersFile(usersFile));
@@ -66,11 +67,11 @@ export function loadMemberLogins(config: Config): MemberLogins {
     return { users: usersOf(members.users, saslServices.quorum), own, isRequired: config.quorumSaslRequired };
   }
   const file = config.jaasFile!;
-  const users = usersIn(neededSection(file, config.quorumServerSection), saslServices.quorum);
+  const users = usersIn(neededSection(config, config.quorumServerSection), saslServices.quorum);
   if (users.size === 0)
     throw unusable(file, `the section ${config.quorumServerSection} needs user_<name>="<password>"`);
   if (!config.quorumSaslDials) return { users, own: undefined, isRequired: false };
-  const options = neededSection(file, config.quorumLearnerSection);
+  const options = neededSection(config, config.quorumLearnerSection);
   const [username, password] = [options.get('username'), options.get('password')];
   if (username === undefined || password === undefined)
     throw unusable(file, `the section ${config.quorumLearnerSection} needs username and password`);
@@ -82,7 +83,7 @@ const revealed = ({ username, password }: ImageLogin): DigestLogin => ({ usernam
 const usersOf = (logins: readonly ImageLogin[], service: SaslService): Users =>
   new Map(logins.map((login) => [login.username, digestSecret(revealed(login), service.realm)]));
 
-function sectionOf(file: string, section: string): Options | undefined {
+function sectionOf({ jaasFile: file = '', jaasProperties }: Config, section: string): Options | undefined {
   const modules = parseJaas(file, readSecurityText(file, 'mark')).get(section);
   // Installations of Kafka name its PlainLoginModule, and ZooKeeper reads the same options from it.
   const other = modules?.find(({ name }) => !/\.(Digest|Plain)LoginModule$/.test(name));
@@ -97,19 +98,19 @@ function sectionOf(file: string, section: string): Options | undefined {
     .filter(([option]) => /^(user_|username$|password$)/.test(option));
   const garbled = entries?.find((entry) => entry.some(isGarbled));
   if (garbled !== undefined) throw unusable(file, `${garbled[0]} in the section ${section} ${notUtf8}`);
-  // Java puts a system property there. Taken literally, it would be a password that anybody can guess.
-  const unexpanded = entries?.find(([, value]) => /\$\{.*\}/.test(value));
-  if (unexpanded !== undefined)
-    throw unusable(
-      file,
-      `${unexpanded[0]} in the section ${section}: \${...} is not expanded here; write the value itself`,
-    );
-  return entries && new Map(entries);
+  const expanded = entries?.map(([option, value]) => {
+    const text = expand(value, jaasProperties);
+    // Taken literally, it would be a password that anybody can guess.
+    if (text === undefined)
+      throw unusable(file, `${option} in the section ${section}: \${...} names a property that no -D sets`);
+    return [option, text] as const;
+  });
+  return expanded && new Map(expanded);
 }
 
-function neededSection(file: string, section: string): Options {
-  const options = sectionOf(file, section);
-  if (options === undefined) throw unusable(file, `has no section ${section}`);
+function neededSection(config: Config, section: string): Options {
+  const options = sectionOf(config, section);
+  if (options === undefined) throw unusable(config.jaasFile!, `has no section ${section}`);
   return options;
 }
 

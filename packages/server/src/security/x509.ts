@@ -98,9 +98,13 @@ export const canServe = ({ keyUsage = [serverAuth] }: Fields): boolean =>
 export const canDial = ({ keyUsage = [clientAuth] }: Fields): boolean =>
   keyUsage.includes(clientAuth) || keyUsage.includes(anyPurpose);
 
+/** Java accepts anyExtendedKeyUsage in place of a purpose. OpenSSL does not. */
+export const lacksPurpose = ({ keyUsage }: Fields, purpose: 'serverAuth' | 'clientAuth'): boolean =>
+  keyUsage?.includes({ serverAuth, clientAuth }[purpose]) === false;
+
 /** Old certificates of servers name their host so. In one that is for clients only, the common name is a person or a program. */
-const isNamedBySubject = ({ subjectAltName, keyUsage = [serverAuth] }: Fields): boolean =>
-  subjectAltName === undefined && keyUsage.includes(serverAuth);
+const isNamedBySubject = ({ subjectAltName = '', keyUsage = [serverAuth] }: Fields): boolean =>
+  !/(^|, )(DNS|IP Address):/.test(subjectAltName) && keyUsage.includes(serverAuth);
 
 /** The host names and addresses of a certificate. */
 export function hostsOf(certificate: Fields): string[] {
@@ -120,6 +124,14 @@ export function namesHost(certificate: X509Certificate, host: string): boolean {
   const names = hostsOf(/(^|, )DNS:/.test(subjectAltName) ? certificate : { subject, keyUsage });
   return names.some((name) => isIP(name) === 0 && matchesName(name.toLowerCase(), bare.toLowerCase()));
 }
+
+/** The names to look up for an address that a certificate does not hold. */
+export const namesOf = (certificate: Fields): string[] =>
+  hostsOf(certificate)
+    .filter((name) => isIP(name) === 0 && !name.includes('*'))
+    .slice(0, lookupsMax);
+
+const lookupsMax = 32;
 
 /** ZooKeeper's rule: one wildcard, for any characters within a label. OpenSSL's is stricter. */
 function matchesName(pattern: string, host: string): boolean {

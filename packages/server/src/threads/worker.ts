@@ -61,6 +61,7 @@ async function handshake(serial: number, raw: Socket, opening: Opening): Promise
     const { socket, ...proof } = await acceptTls(raw, tls!, {
       isUnified: opening === 'either',
       refusals: tlsRefusals,
+      admitsProbe: true,
       pacer,
     });
     if (socket.destroyed) throw new NothingSent();

@@ -1,4 +1,5 @@
 import { writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { digestInitiator, saslServices } from '@corral/protocol';
 import { expect, it } from 'vitest';
 import { usersFileLine } from '../../../../packages/server/src/security/users.ts';
@@ -7,12 +8,13 @@ import { fileWith, jaas, started } from './fixtures.ts';
 
 const kerberos = 'Server { com.sun.security.auth.module.Krb5LoginModule required; };';
 const bob = { username: 'bob', password: 'secret' };
+const member = { standaloneEnabled: false, 'server.1': '127.0.0.1:1:2', dataDir: dirname(fileWith('1', 'myid')) };
 
 it.each([
   [{ 'java.security.auth.login.config': fileWith(kerberos) }, 'Corral has DIGEST-MD5 only'],
-  [jaas({ Server: 'user_bob="${secret}"' }), 'is not expanded here'],
+  [jaas({ Server: 'user_bob="${secret}"' }), 'names a property that no -D sets'],
   [{ ...jaas({ Client: 'keyTab="${user.home}/k"' }), sessionRequireClientSASLAuth: true }, 'there are no users'],
-  [{ ...jaas({}), 'quorum.auth.enableSasl': true }, 'has no section QuorumServer'],
+  [{ ...jaas({}), ...member, 'quorum.auth.enableSasl': true }, 'has no section QuorumServer'],
   [{ 'sasl.usersFile': fileWith('# users\nbob:secret') }, 'file:2: expected user:zk-sasl-md5:'],
   [{ 'sasl.usersFile': fileWith(usersFileLine(bob).repeat(2)) }, 'file:2: this user has a line already'],
 ])('users that cannot be used stop the start (%#)', async (settings, problem) => {

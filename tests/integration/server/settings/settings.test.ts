@@ -74,7 +74,11 @@ describe('without a part in this version', () => {
         const parsed = row.kind.parse(text);
         return parsed !== undefined && String(parsed.value) !== String(row.fallback);
       })!;
-      const stores = { 'ssl.keyStore.location': 'k', 'ssl.quorum.keyStore.location': 'k', 'ssl.clientAuth': 'none' };
+      const stores = {
+        'ssl.keyStore.location': 'k',
+        'ssl.quorum.keyStore.location': 'k',
+        'ssl.trustStore.location': 't',
+      };
       const tls = { ...stores, secureClientPort: 2, 'admin.forceHttps': true };
       const start = (): readonly IgnoredSetting[] =>
         loadSettings({ dataDir: '/d', clientPort: 1, ...tls, [row.key]: value }, () => undefined).ignored;

@@ -8,6 +8,7 @@ import { ConfigError } from '../../../../packages/server/src/config/load.ts';
 import type { TlsPrefix } from '../../../../packages/server/src/config/settings-security.ts';
 import type { FlatSettings } from '../../../../packages/server/src/embedded.ts';
 import { keyStoreOf, revocationList } from '../../../../packages/server/src/security/authority.ts';
+import { ownCredentials } from '../../../../packages/server/src/security/tls-context.ts';
 import { until } from '../../../harness/wait.ts';
 import { freePorts } from '../../../harness/ports.ts';
 import * as f from '../security/fixtures.ts';
@@ -46,13 +47,43 @@ const shake =
 
 const [right, wrong] = [f.fileWith('changeit\n'), f.fileWith('other')];
 
-function proofsBelow(prefix: TlsPrefix, at: AtPort): Proofs {
-  const starts: Proof['look'] = (settings, value) =>
-    (at(() => true)(settings, value) as Promise<unknown>).catch((error: unknown) =>
-      error instanceof ConfigError ? false : error,
+const succeeds =
+  (look: Proof['look']): Proof['look'] =>
+  (settings, value) =>
+    (look(settings, value) as Promise<unknown>).then(
+      () => true,
+      (error: unknown) => (error instanceof ConfigError ? false : error),
     );
-  const locked = { [`${prefix}.keyStore.location`]: f.javaStore('rsa.jks') };
-  const sealed = { [`${prefix}.trustStore.location`]: f.javaStore('trust.jks') };
+
+/** Whether the server accepts the key with which a tool beside it, or another member, calls. */
+const calls: Record<TlsPrefix, Proof['look']> = {
+  ssl: onServer(
+    ({ server }) => shake({ ...f.anonymous, ...ownCredentials(server.config) })(server.securePort!),
+    f.securePort,
+  ),
+  'ssl.quorum': async (settings) => (await call({ ...memberTls, ...settings }, memberTls)) === 'heard',
+};
+
+function storeProofs(prefix: TlsPrefix, starts: Proof['look']): Record<string, Proof> {
+  const proofs: Record<string, Proof> = {
+    clientKeyStore: proof({ [f.alice.file]: true, [f.stranger.file]: false }, calls[prefix]),
+  };
+  for (const [name, key, file, opens] of [
+    ['keyStore', 'keyStore', 'rsa.jks', starts],
+    ['trustStore', 'trustStore', 'trust.jks', starts],
+    ['clientKeyStore', 'client.keyStore', 'rsa.jks', succeeds(calls[prefix])],
+    ['serverTrustStore', 'server.trustStore', 'trust.jks', starts],
+  ] as const) {
+    const [pem, locked] = [f.own.file, f.javaStore(file)].map((one) => ({ [`${prefix}.${key}.location`]: one }));
+    proofs[`${name}Type`] = proof({ PEM: true, JKS: false, BCFKS: false }, opens, pem);
+    proofs[`${name}Password`] = proof({ changeit: true, other: false }, opens, locked);
+    proofs[`${name}PasswordPath`] = proof({ [right]: true, [wrong]: false }, opens, locked);
+  }
+  return proofs;
+}
+
+function proofsBelow(prefix: TlsPrefix, at: AtPort): Proofs {
+  const starts = succeeds(at(() => true));
   const version = at(shake(f.alice, (socket) => socket.getProtocol()));
   const suites = [
     'TLS_AES_256_GCM_SHA384',
@@ -61,13 +92,9 @@ function proofsBelow(prefix: TlsPrefix, at: AtPort): Proofs {
   ];
   const proofs = {
     keyStore: proof({ [f.own.file]: true, [f.stranger.file]: false }, at(shake(f.alice))),
-    keyStoreType: proof({ PEM: true, JKS: false, BCFKS: false }, starts),
-    keyStorePassword: proof({ changeit: true, other: false }, starts, locked),
-    keyStorePasswordPath: proof({ [right]: true, [wrong]: false }, starts, locked),
+    ...storeProofs(prefix, starts),
     trustStore: proof({ [f.caFile]: false, [f.fileWith(f.otherAuthority.cert)]: true }, at(shake(f.stranger))),
-    trustStoreType: proof({ PEM: true, PKCS12: false }, starts),
-    trustStorePassword: proof({ changeit: true, other: false }, starts, sealed),
-    trustStorePasswordPath: proof({ [right]: true, [wrong]: false }, starts, sealed),
+    serverTrustStore: proof({ [f.caFile]: false, [f.fileWith(f.otherAuthority.cert)]: true }, at(shake(f.stranger))),
     clientAuth: proof(
       { none: [true, true], want: [true, false], need: [false, false] },
       at(async (port) => [await shake(f.anonymous)(port), await shake(f.stranger)(port)]),
@@ -141,7 +168,7 @@ export const tlsProofs: Proofs = {
     onServer(async ({ whoIs }) => [await whoIs(), await whoIs(f.alice)], f.stores('ssl')),
   ),
   certReload: proof({ true: 499, false: 99 }, reloads('ssl', f.securePort)),
-  quorumCertReload: proof({ true: 499, false: 99 }, reloads('ssl.quorum', memberTls)),
+  quorumCertReload: proof({ true: 499, false: 99 }, reloads('ssl.quorum', { ...admin, 'admin.forceHttps': true })),
   handshakesMax: proof(
     { 3: 2, 4: 3, '-1': 3 },
     onServer(async ({ server, whoIs }) => {

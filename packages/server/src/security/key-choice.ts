@@ -1,0 +1,52 @@
+// Java chooses among the keys of a store at each handshake. Corral chooses once for each role.
+
+import type { X509Certificate } from 'node:crypto';
+import type { KeyPair } from './stores.ts';
+
+interface Needs {
+  readonly purpose: (certificate: X509Certificate) => boolean;
+  readonly trusted: readonly X509Certificate[];
+  readonly suites?: readonly string[] | undefined;
+  readonly now: number;
+}
+
+const isValidAt = (now: number, { validFrom, validTo }: X509Certificate): boolean =>
+  Date.parse(validFrom) <= now && Date.parse(validTo) > now;
+
+/** The position of the first link that one of these has issued, or -1. */
+const anchorIn = (chain: KeyPair['chain'], anchors: readonly X509Certificate[]): number =>
+  chain.findIndex((link) => anchors.some((issuer) => link.checkIssued(issuer) && link.verify(issuer.publicKey)));
+
+/** A suite of TLS 1.2 names the type of the server's key. */
+function fits(suite: string, { publicKey: { asymmetricKeyType = 'rsa' } }: X509Certificate): boolean {
+  if (asymmetricKeyType === 'dsa') return suite.includes('_DSS_');
+  return !suite.includes('_WITH_') || suite.includes(asymmetricKeyType.startsWith('rsa') ? '_RSA_' : '_ECDSA_');
+}
+
+const fitsAny = (suites: readonly string[], certificate: X509Certificate): boolean =>
+  suites.some((suite) => fits(suite, certificate));
+
+/** Each wish, the most important first, narrows the choice unless no key meets it. */
+export function chooseKey(pairs: readonly KeyPair[], { purpose, trusted, suites, now }: Needs): KeyPair {
+  const wishes: ((pair: KeyPair) => boolean)[] = [
+    ({ chain }) => purpose(chain[0]),
+    ({ chain }) => suites === undefined || fitsAny(suites, chain[0]),
+    ({ chain }) => isValidAt(now, chain[0]),
+    ({ chain }) => anchorIn(chain, trusted) >= 0,
+    ({ chain }) => !chain[0].ca,
+    ({ chain }) => chain[0].subject !== chain[0].issuer,
+  ];
+  const [best] = wishes.reduce((left, wish) => (left.some(wish) ? left.filter(wish) : left), pairs);
+  return trimChain(best, trusted, now);
+}
+
+/** `chain` ends where a trusted issuer takes over. Later links are still sent while valid, for peers with other roots. */
+function trimChain({ pem, chain }: KeyPair, trusted: readonly X509Certificate[], now: number): KeyPair {
+  const last = anchorIn(
+    chain,
+    trusted.filter((anchor) => isValidAt(now, anchor)),
+  );
+  if (last < 0) return { pem, chain };
+  const end = chain.findIndex((link, index) => index > last && !isValidAt(now, link));
+  return { pem: end < 0 ? pem : { ...pem, cert: chain.slice(0, end).join('') }, chain: chain.slice(0, last + 1) };
+}
