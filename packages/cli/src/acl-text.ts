@@ -44,8 +44,8 @@ function bitsOf(text: string): number {
   return bits;
 }
 
-export function digestId(text: string): string {
+export function digestId(text: string, algorithm = 'sha1'): string {
   const cut = text.indexOf(':');
   if (cut <= 0) throw new UsageError('give user:password');
-  return `${text.slice(0, cut)}:${createHash('sha1').update(text).digest('base64')}`;
+  return `${text.slice(0, cut)}:${createHash(algorithm).update(text).digest('base64')}`;
 }

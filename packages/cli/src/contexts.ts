@@ -16,8 +16,8 @@ export interface SavedContext {
   readonly sasl?: boolean;
   readonly passwordEnv?: string;
   readonly passwordCommand?: string;
-  /** PEM files. */
-  readonly tls?: { readonly ca?: string; readonly cert?: string; readonly key?: string };
+  /** PEM files, or the properties file of a Java client. */
+  readonly tls?: { readonly ca?: string; readonly cert?: string; readonly key?: string; readonly properties?: string };
 }
 
 export interface SavedContexts {
@@ -70,7 +70,7 @@ const entryTypes: Readonly<Record<keyof SavedContext, JsonType>> = {
 export function checkedContext(name: string, entry: SavedContext, context: Context): SavedContext {
   return located(`${contextsFile(context)}, context "${name}"`, () => {
     checkKeys(entry, entryTypes, isEntryAnnotation);
-    checkKeys(entry.tls ?? {}, { ca: 'string', cert: 'string', key: 'string' });
+    checkKeys(entry.tls ?? {}, { ca: 'string', cert: 'string', key: 'string', properties: 'string' });
     if ((entry.server ?? '').trim() === '') throw new UsageError('"server" is missing or empty');
     return entry;
   });

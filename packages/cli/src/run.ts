@@ -143,10 +143,13 @@ export async function makeProgram(argv: readonly string[], context: Context): Pr
   return program;
 }
 
+const offline =
+  'context completion cheat explain certs users init health sbom kubernetes log purge import-zk sim'.split(' ');
+
 const neverConnects = (command: Command): boolean =>
-  ['context', 'completion', 'cheat', 'explain', 'certs', 'users', 'init', 'health', 'sbom', 'kubernetes'].includes(
-    command.name(),
-  ) ||
+  offline.includes(command.name()) ||
+  (command.name() === 'doctor' && ['dataDir', 'config'].some((name) => command.getOptionValue(name) !== undefined)) ||
+  (command.parent?.name() === 'snapshot' && ['inspect', 'diff'].includes(command.name())) ||
   (command.parent !== null && neverConnects(command.parent));
 
 function globalOptions(program: Command): void {

@@ -7,7 +7,7 @@ import type { Context } from './context.ts';
 import { checkedContext, readContexts } from './contexts.ts';
 import type { SavedContext } from './contexts.ts';
 import { UsageError } from './exit-codes.ts';
-import { decodeFile, decodePem } from './user-input.ts';
+import { decodeFile, decodePem, located } from './user-input.ts';
 
 export interface Target {
   readonly server: string;
@@ -106,12 +106,25 @@ async function password({ user, passwordEnv, passwordCommand }: SavedContext, co
 /** Reads the files of a context. Throws UsageError, which names the file, when they cannot be used. */
 export async function savedTls({ tls }: SavedContext, context: Context): Promise<ClientOptions['tls']> {
   if (tls === undefined) return undefined;
+  if (tls.properties !== undefined) {
+    if ((tls.ca ?? tls.cert) !== undefined)
+      throw new UsageError('--client-configuration replaces --ca, --cert and --key');
+    return javaTls(tls.properties, context);
+  }
   const read = async (path: string | undefined): Promise<Buffer | undefined> =>
     path === undefined ? undefined : Buffer.from(decodePem(path, await context.readFile(path)));
   const [ca, cert, key] = [await read(tls.ca), await read(tls.cert), await read(tls.key ?? tls.cert)];
   if (ca?.includes('-----BEGIN CERTIFICATE') === false) throw new UsageError(`${tls.ca} holds no certificate in PEM`);
   if (cert !== undefined && key !== undefined) await checkPair(cert, key, tls.cert!, tls.key ?? tls.cert!);
-  return { ...(ca && { ca }), ...(cert && { cert }), ...(key && { key }) };
+  return { ...(ca && { ca, allowPartialTrustChain: true }), ...(cert && { cert }), ...(key && { key }) };
+}
+
+async function javaTls(file: string, context: Context): Promise<ClientOptions['tls']> {
+  const { javaClientTls } = await import('@corral/server');
+  const text = decodeFile(file, await context.readFile(file), 'latin1');
+  const tls = located(file, () => javaClientTls(text));
+  if (tls === undefined) throw new UsageError(`${file}: expected zookeeper.client.secure=true`);
+  return tls;
 }
 
 /** OpenSSL would complain only when it connects, and name no file. */

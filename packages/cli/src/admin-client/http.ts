@@ -29,19 +29,28 @@ export interface Heard<Name extends AdminCommandName = 'ruok'> {
   readonly reason: string | null;
 }
 
+type AdminPort = Port & { readonly commandUrl?: string };
+
 export const defaultPort = 8080;
 
-/** `[https://]host[:port]`, with commas between; without any, the usual port on the hosts of --server. */
-export function adminAddresses(text: string | undefined, { endpoints }: Servers): Port[] {
+/** `[https://]host[:port][/admin.commandURL]`, with commas between; without any, the usual port on the hosts of --server. */
+export function adminAddresses(text: string | undefined, { endpoints }: Servers): AdminPort[] {
   if (text === undefined)
     return [...new Set(endpoints.map(({ host }) => host))].map((host) => ({ host, port: defaultPort }));
   return text.split(',').map((part) => {
-    const [, bracketed, bare, port] =
-      /^(?:\[([0-9a-f:.]+)\]|([^:\s]+))(?::(\d{1,5}))?$/i.exec(part.trim().replace(/^https?:\/\//, '')) ?? [];
+    const [, bracketed, bare, port, commandUrl] =
+      /^(?:\[([0-9a-f:.]+)\]|([^:/\s]+))(?::(\d{1,5}))?((?:\/[\w.~-]+)+)?\/?$/i.exec(
+        part.trim().replace(/^https?:\/\//, ''),
+      ) ?? [];
     const host = bracketed ?? bare;
     if (host === undefined) throw new UsageError(`--admin ${part}: expected host:port, an IPv6 address in brackets`);
     const secure = part.trim().startsWith('https://') && { tls: endpoints.at(0)?.tls ?? {} };
-    return { host, port: port === undefined ? defaultPort : Number(port), ...secure };
+    return {
+      host,
+      port: port === undefined ? defaultPort : Number(port),
+      ...secure,
+      ...(commandUrl && { commandUrl }),
+    };
   });
 }
 
@@ -50,13 +59,10 @@ export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
 /** Node's fetch takes no client certificate or private CA. With `tls`, a body must be a stream. */
 export function fetchWith(tls: ConnectionOptions | undefined): Fetch {
   if (tls === undefined) return fetch;
-  const { ca, cert, key } = tls;
   return (url, { method, headers, signal, body: sent }) =>
     new Promise<IncomingMessage>((resolve, reject) => {
       const options = {
-        ca,
-        cert,
-        key,
+        ...tls,
         method,
         headers: Object.fromEntries(new Headers(headers)),
         signal: signal ?? undefined,
@@ -73,12 +79,12 @@ export function fetchWith(tls: ConnectionOptions | undefined): Fetch {
 
 /** Sends a command. It follows no redirect, so that credentials reach only the server that was named. */
 export function sendCommand(
-  endpoint: Port,
+  endpoint: AdminPort,
   command: string,
   init: RequestInit,
   send: Fetch = fetchWith(endpoint.tls),
 ): Promise<Response> {
-  const url = `${endpoint.tls === undefined ? 'http' : 'https'}://${shown(endpoint)}/commands/${command}`;
+  const url = `${endpoint.tls === undefined ? 'http' : 'https'}://${shown(endpoint)}${endpoint.commandUrl ?? '/commands'}/${command}`;
   return send(url, { redirect: 'error', ...init });
 }
 

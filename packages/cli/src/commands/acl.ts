@@ -50,13 +50,15 @@ export function registerAcl(program: Command, context: Context): void {
   acl
     .command('hash')
     .argument('<user:password>')
+    .option('--algorithm <name>', 'the DigestAuthenticationProvider.digestAlg of the servers, if it is not SHA1')
     .description('the id that stands for a user of the digest scheme in access lists')
     .option('--password-env <variable>', 'where the password is; the argument is then only the user')
-    .action(async (user: string, { passwordEnv }: { passwordEnv?: string }, command: Command) => {
+    .action(async (user: string, { passwordEnv, algorithm }: HashFlags, command: Command) => {
       if (passwordEnv !== undefined && user.includes(':'))
         throw new UsageError('with --password-env, give only the user');
       const login = passwordEnv === undefined ? user : `${user}:${passwordIn(context, passwordEnv)}`;
-      const value = { scheme: 'digest', id: digestId(login) };
+      const hash = algorithm === undefined ? undefined : await hashOf(algorithm);
+      const value = { scheme: 'digest', id: digestId(login, hash) };
       await report(context, globalsOf(command).output, { value, text: () => `${value.scheme}:${value.id}\n` });
     });
   examples(
@@ -141,4 +143,16 @@ async function checkedPaths(task: Task, top: string, acl: AclName | Acl[], conte
     warn(context, `skipped ${path}: ${code}`);
     return false;
   });
+}
+
+interface HashFlags {
+  readonly passwordEnv?: string;
+  readonly algorithm?: string;
+}
+
+async function hashOf(javaName: string): Promise<string> {
+  const { reviewSetting } = await import('@corral/server');
+  const { value, reason } = reviewSetting('cfg', 'DigestAuthenticationProvider.digestAlg', javaName);
+  if (reason !== null) throw new UsageError(`--algorithm ${javaName}: ${reason}`);
+  return value;
 }

@@ -19,6 +19,7 @@ interface AddFlags {
   readonly ca?: string;
   readonly cert?: string;
   readonly key?: string;
+  readonly clientConfiguration?: string;
 }
 
 export function registerContext(program: Command, context: Context): void {
@@ -88,6 +89,10 @@ function registerAdd(saved: Command, context: Context): void {
     .option('--ca <file>', 'PEM file that signs the servers; switches TLS on')
     .option('--cert <file>', 'PEM file of our certificate')
     .option('--key <file>', 'PEM file of its key, unless that is in the same file')
+    .option(
+      '--client-configuration <file>',
+      'instead of these three: the TLS properties of a Java client, with any key store',
+    )
     .description('save a connection and use it; passwords are not saved, only where they are')
     .action((name: string, hosts: string, flags: AddFlags) => add(name, entryOf(hosts, flags), context));
 }
@@ -96,7 +101,7 @@ const unknown = (name: string): UsageError =>
   new UsageError(`there is no context "${name}"; corral context ls shows those there are`);
 
 function entryOf(server: string, flags: AddFlags): SavedContext {
-  const { user, sasl, passwordEnv, passwordCommand, ca, cert, key } = flags;
+  const { user, sasl, passwordEnv, passwordCommand, ca, cert, key, clientConfiguration } = flags;
   // An unset shell variable must not replace a working context.
   if (server.trim() === '') throw new UsageError('the list of hosts is empty');
   if ((ca ?? cert) !== undefined && `${ca ?? ''}${cert ?? ''}` === '')
@@ -116,6 +121,7 @@ function entryOf(server: string, flags: AddFlags): SavedContext {
     ...(ca && { ca: resolve(ca) }),
     ...(cert && { cert: resolve(cert) }),
     ...(key && { key: resolve(key) }),
+    ...(clientConfiguration !== undefined && { properties: resolve(clientConfiguration) }),
   };
   return {
     server,

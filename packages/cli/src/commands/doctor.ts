@@ -1,20 +1,11 @@
 // `corral doctor`: how a running ensemble is; or, with --data-dir, whether a stopped server can start on a data directory,
 // why not, and what to do.
 
-import {
-  describeDiagnosis,
-  diagnose,
-  loadConfig,
-  repair,
-  restoreVote,
-  reviewConfig,
-  tidyUp,
-  voteFindings,
-  voteNotes,
-} from '@corral/server';
+import { describeDiagnosis, diagnose, repair, restoreVote, tidyUp, voteFindings } from '@corral/server';
 import type { DataDirectories } from '@corral/server';
 import type { Command } from 'commander';
 import type { Context } from '../context.ts';
+import { reviewFile } from '../doctor/configuration.ts';
 import { CodedError, UsageError } from '../exit-codes.ts';
 import { report } from '../output.ts';
 import type { OutputFormat } from '../output.ts';
@@ -105,10 +96,7 @@ const nobodyServes = 'no server serves clients: start those that are down; a maj
 const words = { ok: 'ok     ', note: 'note   ', problem: 'PROBLEM' } as const;
 
 async function reviewAndTell(file: string, output: OutputFormat, context: Context): Promise<void> {
-  const input = { argv: [file], env: context.env, cwd: process.cwd() };
-  const found = reviewConfig(input);
-  if (found.every(({ level }) => level !== 'problem'))
-    found.push(...voteNotes(loadConfig(input)).map((note) => ({ level: 'note' as const, text: note })));
+  const found = await reviewFile(file, context);
   const text = (): string => lines(found.map((one) => `${words[one.level]}  ${one.text}`));
   await report(context, output, { value: found, rows: found, text });
   failOn(found);

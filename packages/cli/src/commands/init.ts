@@ -70,7 +70,7 @@ export function registerInit(program: Command, context: Context): void {
 async function takeOver(file: string, flags: InitFlags, command: Command, context: Context): Promise<void> {
   const { examineHost } = await import('../takeover/host.ts');
   const { hostFiles, secretFile, summary } = await import('../takeover/files.ts');
-  const host = examineHost(file, flags.jvmFlags);
+  const host = await examineHost(file, flags.jvmFlags);
   const files = hostFiles(host);
   if (flags.force !== true) refuseToOverwrite(flags.dir, [...files.keys()]);
   await writeFiles(flags.dir, files, (name) => name === secretFile);

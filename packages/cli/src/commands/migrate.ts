@@ -23,6 +23,7 @@ export function registerMigrate(program: Command, context: Context): void {
   );
   verb('check', 'succeed only if the next member may be stopped now, or if all have moved and are well')
     .argument('[id]', 'fail unless this member is the next one')
+    .option('--config <file>', 'also check the zoo.cfg of this machine and its files; -D properties come from JVMFLAGS')
     .option('--wait <time>', 'watch the ensemble for this long until the step is safe: 30s, 5m')
     .action(async (id: string | undefined, _: unknown, command: Command) =>
       (await load()).check(id, command.optsWithGlobals<Options>(), context),

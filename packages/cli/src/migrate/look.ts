@@ -9,6 +9,7 @@ import { adminAddresses } from '../admin-client/http.ts';
 import { serversOf, withSession } from '../cluster/connection.ts';
 import { askMsMax, survey } from '../cluster/survey.ts';
 import type { Context } from '../context.ts';
+import { obstacleFindings } from '../doctor/obstacles.ts';
 import { shown } from '../host-port.ts';
 import { hasCode } from '../tree.ts';
 import type { GlobalOptions } from '../with-client.ts';
@@ -65,6 +66,9 @@ export async function look(
     }),
   );
   const connectString = `${tls ? 'zks://' : ''}${ports.flatMap((port) => (port.tls === tls ? shown(port) : [])).join()}`;
+  if (status.members.some(({ state }) => state === 'not serving'))
+    for (const { level, text, advice } of await obstacleFindings(status, admin, globals))
+      if (level === 'problem') complaints.push(`${text}. ${advice}`);
   const facts = { members, connectString, quorum: status.quorum, problems: [...status.problems, ...complaints] };
   const nothing = { hasAccessRules: false, hasKeyedSessions: false };
   if (to === 'Corral' || members.some(({ runs }) => runs !== 'Corral')) return { ...facts, ...nothing };

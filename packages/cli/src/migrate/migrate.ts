@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ProblemsFound } from '../commands/data-files.ts';
 import type { Context } from '../context.ts';
+import { reviewFile } from '../doctor/configuration.ts';
 import { CodedError, UsageError } from '../exit-codes.ts';
 import { report } from '../output.ts';
 import { parseDuration } from '../values.ts';
@@ -19,6 +20,7 @@ export interface Options extends GlobalOptions {
   readonly back?: boolean;
   readonly expireSessions?: boolean;
   readonly admin?: string;
+  readonly config?: string;
   readonly wait?: string;
 }
 
@@ -71,6 +73,7 @@ export async function check(member: string | undefined, options: Options, contex
   if (member !== undefined && !/^\d{1,15}$/.test(member)) throw new UsageError(`"${member}" is not the id of a member`);
   const id = member === undefined ? null : Number(member);
   const goal = goalOf(options);
+  if (options.config !== undefined) await checkFile(options.config, context);
   const deadline = performance.now() + (options.wait === undefined ? 0 : parseDuration(options.wait));
   for (let said = ''; ; await sleep(pollMs)) {
     const facts = await lookAtEnsemble(goal, options, context);
@@ -85,6 +88,15 @@ export async function check(member: string | undefined, options: Options, contex
     if (reasons !== said) context.stderr.write(reasons);
     said = reasons;
   }
+}
+
+/** No server reports its files, and waiting does not repair them. */
+async function checkFile(file: string, context: Context): Promise<void> {
+  const found = await reviewFile(file, context);
+  const texts = (wanted: string): string[] => found.filter(({ level }) => level === wanted).map(({ text }) => text);
+  context.stderr.write(lines(texts('note').map((text) => `note: ${text}`)));
+  if (texts('problem').length > 0)
+    throw new ProblemsFound([`Corral would not serve with ${file}:`, ...texts('problem')].join('\n  '));
 }
 
 async function conclude(facts: Facts, goal: Goal, against: string[], { output }: Options, context: Context) {

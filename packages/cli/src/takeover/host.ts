@@ -3,7 +3,7 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { isSea } from 'node:sea';
-import { ConfigError, loadConfig, reviewConfig, reviewLines, reviewSetting } from '@corral/server';
+import { ConfigError, loadConfig, lookUpOwnHost, reviewConfig, reviewLines, reviewSetting } from '@corral/server';
 import type { LoadedConfig } from '@corral/server';
 import { ProblemsFound } from '../commands/data-files.ts';
 import { UsageError } from '../exit-codes.ts';
@@ -33,7 +33,7 @@ const notSeen =
   'no running ZooKeeper was found, so arguments in its unit or in other scripts are lost: run this as root while it runs';
 
 /** `jvmFlags` replaces the search for Java's arguments. Throws ProblemsFound unless Corral can take over. */
-export function examineHost(file: string, jvmFlags: string | undefined): Host {
+export async function examineHost(file: string, jvmFlags: string | undefined): Promise<Host> {
   const configFile = resolve(file);
   if (!statSync(configFile).isFile()) throw new UsageError(`--from ${file}: expected a zoo.cfg, which is a file`);
   const text = decodeFile(configFile, readFileSync(configFile), 'latin1');
@@ -47,7 +47,14 @@ export function examineHost(file: string, jvmFlags: string | undefined): Host {
       : { source: '--jvm-flags', flags: wordsOf(jvmFlags), doubts: [] };
   const advice = "Run this as root while ZooKeeper runs, or give Java's -D arguments with --jvm-flags";
   refuse(java.doubts.length === 0 ? [] : [...java.doubts, `No script is ever executed. ${advice}`]);
-  const all = java.flags.filter((flag) => flag.startsWith('-D')).map(reviewed);
+  const flags = java.flags.filter((flag) => flag.startsWith('-D'));
+  const inputWith = (some: readonly string[]) => ({
+    argv: [configFile],
+    env: { SERVER_JVMFLAGS: some.map((flag) => flag.replaceAll(/\s/g, '_')).join(' ') },
+    cwd,
+  });
+  const inJaas = namedByJaas(inputWith(flags));
+  const all = flags.map((flag) => reviewed(flag, inJaas));
   const used = all.filter(({ level }) => level !== 'note');
   refuse(
     used.flatMap(({ flag, key }) =>
@@ -57,10 +64,10 @@ export function examineHost(file: string, jvmFlags: string | undefined): Host {
     ),
   );
   const properties = used.map(({ flag }) => flag);
-  const input = { argv: [configFile], env: { SERVER_JVMFLAGS: properties.join(' ') }, cwd };
+  await lookUpOwnHost(inputWith(properties));
   // A flag that is left out may be a misplaced protection, on which the server refuses to start.
-  load({ ...input, env: { SERVER_JVMFLAGS: all.map(({ flag }) => flag.replaceAll(/\s/g, '_')).join(' ') } });
-  const { loaded, notes } = load(input);
+  load(inputWith(flags));
+  const { loaded, notes } = load(inputWith(properties));
   const owner = ownerOf(loaded.config.dataDir)!;
   const set = (reviewLines(loaded.initialText) ?? []).concat(used).map(({ key }) => key);
   const machine = java.flags.filter((flag) => flag.startsWith('-X')).map((flag) => flag.split('=')[0]);
@@ -80,8 +87,17 @@ export function examineHost(file: string, jvmFlags: string | undefined): Host {
   return { configFile, loaded, cwd, user, group, program, source: java.source, properties, kept, changes };
 }
 
-function reviewed(flag: string) {
+function namedByJaas(input: Parameters<typeof loadConfig>[0]): string[] {
+  try {
+    return Object.keys(loadConfig(input).config.jaasProperties ?? {});
+  } catch {
+    return []; // `load` reports it
+  }
+}
+
+function reviewed(flag: string, inJaas: readonly string[]) {
   const [key, ...value] = flag.slice(2).split('=');
+  if (inJaas.includes(key)) return { key, value: '[secret]', fallback: null, level: 'ok' as const, reason: null, flag };
   return { ...reviewSetting('property', key, value.join('=')), key: key.replace(/^zookeeper\./, ''), flag };
 }
 

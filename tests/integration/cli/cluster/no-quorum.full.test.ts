@@ -94,6 +94,9 @@ test('servers are initialized one by one through their AdminServers', async () =
     expect((await corral([server], 'doctor', '--timeout', '3s', ...admin)).out).toContain(
       `initialize ${admin.join(' ')}`,
     );
+    expect((await corral([server], 'migrate', 'check', '--timeout', '3s', ...admin)).out).toContain(
+      'cluster initialize',
+    );
     expect((await corral([server], 'cluster', 'initialize', ...admin)).code).toBe(0);
   }
   await ensemble.whole();

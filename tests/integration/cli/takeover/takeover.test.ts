@@ -71,6 +71,16 @@ describe('the assignments of a script', () => {
 });
 
 describe('corral init --from', () => {
+  it('keeps and hides a property that the JAAS file names', async () => {
+    put('jaas', 'Server { a.DigestLoginModule required user_bob="${bob}"; };');
+    const { out, err } = await init(
+      '--jvm-flags',
+      `-Djava.security.auth.login.config=${at('etc/zookeeper/conf/jaas')} -Dbob=hush`,
+    );
+    expect(written('corral.env'), err).toContain('-Dbob=hush');
+    expect(out + written('README.txt')).not.toContain('hush');
+  });
+
   it('keeps the properties that have an effect, hides secrets, and says what changes', async () => {
     configure('jvm.pause.monitor=true\nautopurge.purgeInterval=0\n');
     put('environment', 'JAVA_OPTS="-Xmx$(free) -Djute.maxbuffer=4000000"\n');
