@@ -29,7 +29,7 @@ export interface Heard<Name extends AdminCommandName = 'ruok'> {
   readonly reason: string | null;
 }
 
-type AdminPort = Port & { readonly commandUrl?: string };
+export type AdminPort = Port & { readonly commandUrl?: string };
 
 export const defaultPort = 8080;
 

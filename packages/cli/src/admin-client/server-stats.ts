@@ -5,11 +5,18 @@ import type { AdminAnswers } from '@corral/protocol';
 import { notServing, shortVersion } from '@corral/server/cluster';
 import type { ServerFacts } from '@corral/server/cluster';
 import { askCommand, hexOf, objectsIn, textOf } from './http.ts';
-import type { Answer } from './http.ts';
+import type { AdminPort, Answer } from './http.ts';
 
-/** Asks the AdminServer at `adminPort` of the same host. */
-export async function askAdmin({ host }: Endpoint, adminPort: number, timeoutMs: number): Promise<ServerFacts> {
-  const { answer, reason } = await askCommand({ host, port: adminPort }, 'server_stats', timeoutMs);
+/** Asks the AdminServer at `adminPort` of the same host. The question is no secret, so HTTPS is the second attempt. */
+export async function askAdmin(
+  { host }: Endpoint,
+  adminPort: number,
+  timeoutMs: number,
+  { tls, ...path }: Pick<AdminPort, 'tls' | 'commandUrl'> = {},
+): Promise<ServerFacts> {
+  const ask = (more = {}) => askCommand({ host, port: adminPort, ...path, ...more }, 'server_stats', timeoutMs);
+  const { answer: plain, reason } = await ask();
+  const answer = plain === null && tls !== undefined ? (await ask({ tls })).answer : plain;
   if (answer !== null) return readAdmin(answer);
   return { kind: 'unreachable', reason: `AdminServer on port ${adminPort}: ${reason ?? 'no answer'}` };
 }

@@ -16,12 +16,15 @@ export async function survey(
   { target, timeout }: Pick<GlobalOptions, 'target' | 'timeout'>,
   context: Context,
   adminPort?: number,
+  commandUrl = '/commands',
 ): Promise<ClusterStatus> {
   const address = serversOf(target);
   const askMs = Math.min(timeout, askMsMax);
   const { seen, config } = await collect(address, {
     ask: (endpoint) =>
-      adminPort === undefined ? askMember(endpoint, address, askMs) : askAdmin(endpoint, adminPort, askMs),
+      adminPort === undefined
+        ? askMember(endpoint, address, askMs)
+        : askAdmin(endpoint, adminPort, askMs, { tls: address.endpoints.at(0)?.tls, commandUrl }),
     async readConfig(endpoints) {
       try {
         return (await withSession(target, endpoints, timeout, (client) => client.getConfig({ timeout }))).config;

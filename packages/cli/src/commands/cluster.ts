@@ -17,7 +17,10 @@ export function registerCluster(program: Command, context: Context): void {
   cluster
     .command('status')
     .description('the members with their roles, and what the quorum survives; works with ZooKeeper too')
-    .option('--admin-port <port>', 'ask the AdminServer on this port of each host instead of srvr on the client port')
+    .option(
+      '--admin-port <port>',
+      'ask the AdminServer on this port[/path] of each host instead of srvr on the client port',
+    )
     .action((options: StatusOptions, command: Command) => status(options, command, context));
   registerAdmin(cluster, context);
   registerRepairs(cluster, context);
@@ -148,7 +151,8 @@ interface StatusOptions {
 async function status({ adminPort }: StatusOptions, command: Command, context: Context): Promise<void> {
   const globals = globalsOf(command);
   const { survey } = await import('../cluster/survey.ts');
-  const found = await survey(globals, context, adminPort === undefined ? undefined : parsePort(adminPort));
+  const [, port, commandUrl] = /^(.*?)((?:\/[\w.~-]+)+)?$/s.exec(adminPort ?? '')!;
+  const found = await survey(globals, context, adminPort === undefined ? undefined : parsePort(port), commandUrl);
   if (globals.output === 'text') {
     const { statusText } = await import('../cluster/status-text.ts');
     context.stdout.write(statusText(found));

@@ -29,6 +29,7 @@ it('a context takes the properties of a Java client, also for an AdminServer wit
   for (const line of [
     `context add a 127.0.0.1:${running.server.securePort} --client-configuration /client`,
     ...['ls /', 'ping', 'cluster status', `sessions ${at}`, `config get tickTime ${at}`],
+    `cluster status --admin-port ${new URL(running.adminUrl).port}/zk`,
     `snapshot save ${join(f.newDir(), 'snapshot')} ${at}`,
   ]) {
     const { code, err, out } = await runLine(line.split(' '), { files }, env);
