@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { root } from '../harness/places.ts';
 
-const guide = (await readdir(join(root, 'docs', 'guide'))).map((name) => `docs/guide/${name}`);
+const guide = (await readdir(join(root, 'docs/guide'), { recursive: true })).map((name) => `docs/guide/${name}`);
 const glossaryPage = 'docs/glossary.zh-CN.md';
 const pages = ['README.zh-CN.md', glossaryPage, ...guide.filter((name) => name.endsWith('.zh-CN.md'))];
 const read = (page: string): Promise<string> => readFile(join(root, page), 'utf8');
@@ -93,6 +93,7 @@ describe('a page and its Chinese twin', () => {
   });
 
   it('has a Chinese twin for every page of the guide', () => {
+    expect(guide).toContain('docs/guide/develop/lock.md');
     const missing = guide.filter(
       (name) => /^[^.]+\.md$/.test(name) && !pages.includes(name.replace('.md', '.zh-CN.md')),
     );

@@ -71,7 +71,7 @@ const problemsOf = (page: string): string[] =>
 describe('the commands of the pages', () => {
   it('exist, and fetch no package of a stranger', () => {
     const pages = pagesIn('');
-    expect(pages).toContain(join('docs', 'guide', 'install.md'));
+    expect(pages).toContain(join('docs', 'guide', 'operate', 'install.md'));
     expect(pages.flatMap((page) => problemsOf(read(page)).map((problem) => `${page}: ${problem}`))).toEqual([]);
   });
 

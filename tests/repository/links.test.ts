@@ -47,7 +47,7 @@ describe('the links of', () => {
 describe('what a page repeats of another', () => {
   const read = (page: string): Promise<string> => readFile(join(root, page), 'utf8');
 
-  it.each(['README.md', 'README.zh-CN.md', 'docs/guide/sizing.md', 'docs/guide/sizing.zh-CN.md'])(
+  it.each(['README.md', 'README.zh-CN.md', 'docs/guide/operate/sizing.md', 'docs/guide/operate/sizing.zh-CN.md'])(
     '%s: figures of benchmarks are those of its page',
     async (page) => {
       const [text, benchmarks] = [await read(page), await read('docs/benchmarks.md')];

@@ -1,4 +1,4 @@
-// Backups of an ensemble of real processes. The runbook of guide/backup.md is executed from the page: `sh once` blocks on one
+// Backups of an ensemble of real processes. The runbook of operate/backup.md is executed from the page: `sh once` blocks on one
 // machine, `sh everywhere` blocks on each member. Uses the compiled command: `npm test` compiles first.
 
 import { execFile } from 'node:child_process';
@@ -16,7 +16,7 @@ import { clientAt, quick, textAt } from '../server/members.ts';
 import { corral as program } from '../../harness/places.ts';
 
 function runbookOf(page: string): { where: string; script: string }[] {
-  const text = readFileSync(asset('docs/guide', page), 'utf8');
+  const text = readFileSync(asset('docs/guide/operate', page), 'utf8');
   return [...text.matchAll(/^ *```sh (once|everywhere)\n([\s\S]*?)^ *```/gm)].map(([, where, script]) => {
     return { where, script };
   });

@@ -15,7 +15,7 @@ import type { RunningServer } from '@corral/server';
 import { freePorts } from '../../harness/ports.ts';
 import { root } from '../../harness/places.ts';
 
-const guide = (await readdir(join(root, 'docs', 'guide'))).map((name) => `docs/guide/${name}`);
+const guide = (await readdir(join(root, 'docs/guide'), { recursive: true })).map((name) => `docs/guide/${name}`);
 const pages = ['README.md', 'README.zh-CN.md', ...guide].filter((name) => name.endsWith('.md'));
 
 const comments = /(?:^| +)(?:#|\/\/) .*$/gm;
@@ -114,6 +114,11 @@ for (const page of pages) {
   const key = JSON.stringify(examples.map(({ code, prints }) => [code.replaceAll(comments, ''), prints]));
   runs.set(key, { names: [...(runs.get(key)?.names ?? []), page], examples });
 }
+
+it('finds examples in every folder of the guide', () => {
+  const names = [...runs.values()].flatMap((entry) => entry.names).join();
+  for (const group of ['concepts', 'develop', 'operate', 'migrate']) expect(names).toContain(`docs/guide/${group}/`);
+});
 
 describe('the examples of', () => {
   for (const { names, examples } of runs.values()) {
