@@ -1,18 +1,18 @@
 // The simulator: the ensemble on a simulated network, simulated disks and clocks, under checkers that see everything.
 
 // Runs, by seed.
-export { checkKnobs, reproduction, runSeed, seedLine } from './seed.ts';
-export type { SeedOptions } from './seed.ts';
-export type { RunReport } from './random-run.ts';
+export { checkKnobs, reproduction, runSeed, seedLine } from './run/seed.ts';
+export type { SeedOptions } from './run/seed.ts';
+export type { RunReport } from './run/random-run.ts';
 // A failing run, cut down to what it needs to fail.
-export { shrink, tellShrunk } from './shrink.ts';
-export type { Shrunk } from './shrink.ts';
+export { shrink, tellShrunk } from './run/shrink.ts';
+export type { Shrunk } from './run/shrink.ts';
 // One run with a loss of power behind each operation of each disk.
-export { crashPoints } from './crash-points.ts';
-export type { CrashPoint } from './crash-points.ts';
+export { crashPoints } from './run/crash-points.ts';
+export type { CrashPoint } from './run/crash-points.ts';
 // Situations that runs come into.
-export { marks } from './marks.ts';
-export type { Mark } from './marks.ts';
+export { marks } from './ghost/coverage-points.ts';
+export type { Mark } from './ghost/coverage-points.ts';
 // Scenarios, by text.
 export { runScenario } from './scenario/run.ts';
 export type { ScenarioReport } from './scenario/run.ts';

@@ -11,8 +11,8 @@ import type { SessionId, Zxid } from '@corral/protocol';
 import { afterEach, describe, expect, it } from 'vitest';
 import { NodeStorage } from '../../server/src/storage/node-storage.ts';
 import { promised } from '../../server/src/storage/task.ts';
-import { SimDisk } from '../src/disk.ts';
-import { Random } from '../src/random.ts';
+import { SimDisk } from '../src/disk/disk.ts';
+import { Random } from '../src/base/random.ts';
 
 const folders: string[] = [];
 afterEach(() => {

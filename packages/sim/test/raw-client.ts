@@ -3,9 +3,9 @@
 
 import { JuteWriter, encodeText, openAcl, opcodes, ops, records, xids } from '@corral/protocol';
 import type { OpName, OpRequest, JuteReader } from '@corral/protocol';
-import type { Cluster } from '../src/cluster.ts';
-import { FrameReader } from '../src/frame-reader.ts';
-import type { Connection, End } from '../src/pipe.ts';
+import type { Cluster } from '../src/cluster/cluster.ts';
+import { FrameReader } from '../src/clients/frame-reader.ts';
+import type { Connection, End } from '../src/network/pipe.ts';
 
 export interface Answer {
   readonly kind: 'answer';

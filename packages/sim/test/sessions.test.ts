@@ -4,11 +4,11 @@
 import { ops } from '@corral/protocol';
 import type { OpRequest } from '@corral/protocol';
 import { expect, test } from 'vitest';
-import { SimClient } from '../src/clients.ts';
-import { Cluster } from '../src/cluster.ts';
-import { plainKnobs } from '../src/knobs.ts';
-import { memberKind } from '../src/member-machine.ts';
-import type { SimNode } from '../src/node.ts';
+import { SimClient } from '../src/clients/clients.ts';
+import { Cluster } from '../src/cluster/cluster.ts';
+import { plainKnobs } from '../src/knobs/knobs.ts';
+import { memberKind } from '../src/machine/member-machine.ts';
+import type { SimNode } from '../src/cluster/node.ts';
 import { RawClient, textOf } from './raw-client.ts';
 
 const none = {} as OpRequest<'closeSession'>;

@@ -3,8 +3,8 @@
 
 import { eventTypes } from '@corral/protocol';
 import { expect, test } from 'vitest';
-import { Cluster } from '../src/cluster.ts';
-import { memberKind } from '../src/member-machine.ts';
+import { Cluster } from '../src/cluster/cluster.ts';
+import { memberKind } from '../src/machine/member-machine.ts';
 import { RawClient } from './raw-client.ts';
 
 const changes = ['create', 'delete', 'set', 'child+', 'child-'] as const;

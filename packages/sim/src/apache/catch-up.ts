@@ -2,7 +2,7 @@
 
 import { counterOf, epochOf } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
-import type { Line } from './line.ts';
+import type { Line } from './peer-link.ts';
 import { entriesIn } from './parts.ts';
 import type { Parts } from './parts.ts';
 

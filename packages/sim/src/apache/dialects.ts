@@ -1,9 +1,9 @@
 // The releases of Apache ZooKeeper that simulated members speak, as far as a peer can tell them apart.
 
 import type { ReplicaOptions } from '@corral/core';
-import { plainKnobs } from '../knobs.ts';
-import type { Knobs } from '../knobs.ts';
-import type { Random } from '../random.ts';
+import { plainKnobs } from '../knobs/knobs.ts';
+import type { Knobs } from '../knobs/knobs.ts';
+import type { Random } from '../base/random.ts';
 
 export interface Dialect {
   readonly name: '3.5' | '3.8' | '3.9';

@@ -11,8 +11,8 @@ import {
   zxidNone,
 } from '@corral/protocol';
 import type { ForwardedRequest, QuorumPacket, SessionId, Zxid } from '@corral/protocol';
-import { hex } from '../checkers/ghost.ts';
-import type { Line } from './line.ts';
+import { hex } from '../ghost/ghost.ts';
+import type { Line } from './peer-link.ts';
 import { entriesIn, object, settle } from './parts.ts';
 import type { Entry, Parts } from './parts.ts';
 

@@ -15,11 +15,11 @@ import {
   zxidOf,
 } from '@corral/protocol';
 import type { PacketName, QuorumPacket, Zxid } from '@corral/protocol';
-import { hex } from '../checkers/ghost.ts';
+import { hex } from '../ghost/ghost.ts';
 import { ApacheBroadcast } from './broadcast.ts';
 import { sendHistory } from './catch-up.ts';
 import type { Peer } from './catch-up.ts';
-import { Line } from './line.ts';
+import { Line } from './peer-link.ts';
 import { entriesIn, object, settle } from './parts.ts';
 import type { Parts } from './parts.ts';
 

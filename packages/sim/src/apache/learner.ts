@@ -14,9 +14,9 @@ import {
   zxidZero,
 } from '@corral/protocol';
 import type { PacketName, QuorumPacket, Zxid } from '@corral/protocol';
-import { hex } from '../checkers/ghost.ts';
+import { hex } from '../ghost/ghost.ts';
 import { Following } from './following.ts';
-import { Line } from './line.ts';
+import { Line } from './peer-link.ts';
 import { object } from './parts.ts';
 import type { Parts } from './parts.ts';
 

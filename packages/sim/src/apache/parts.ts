@@ -3,7 +3,7 @@
 import type { RoleParts } from '@corral/core';
 import { counterOf } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
-import type { Ghost } from '../checkers/ghost.ts';
+import type { Ghost } from '../ghost/ghost.ts';
 import type { Dialect } from './dialects.ts';
 
 export interface Parts extends Pick<RoleParts, 'known' | 'disk' | 'term' | 'app'> {

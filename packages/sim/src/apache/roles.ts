@@ -2,7 +2,7 @@
 // They keep Apache's packets, its orders and its intolerance, but not the ways in which it loses data, so all rules hold.
 
 import type { Roles } from '@corral/core';
-import type { Ghost } from '../checkers/ghost.ts';
+import type { Ghost } from '../ghost/ghost.ts';
 import type { Dialect } from './dialects.ts';
 import { ApacheLeader } from './leader.ts';
 import { ApacheLearner } from './learner.ts';

@@ -4,8 +4,8 @@
 import { readTxnPayload, writeTxnPayload } from '@corral/core';
 import type { SingleTxn, Txn } from '@corral/core';
 import { opcodes, openAcl } from '@corral/protocol';
-import type { Ghost } from '../checkers/ghost.ts';
-import { bytesOf } from './line.ts';
+import type { Ghost } from '../ghost/ghost.ts';
+import { bytesOf } from './peer-link.ts';
 
 const headerBytes = 32;
 const digestBytes = 12;

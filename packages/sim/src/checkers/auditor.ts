@@ -4,15 +4,15 @@
 
 import { ProtocolError, decodeText, parseEnsembleConfig } from '@corral/protocol';
 import { SnapshotReader } from '@corral/core';
-import type { DiskWatcher, SimDisk } from '../disk.ts';
-import type { Machine } from '../machine.ts';
-import type { SimFile } from '../sim-file.ts';
-import { DurableHistory, loggedTxn, payloadsIn } from './durable-history.ts';
-import { configFile } from '../addresses.ts';
+import type { DiskWatcher, SimDisk } from '../disk/disk.ts';
+import type { Machine } from '../machine/machine.ts';
+import type { SimFile } from '../disk/sim-file.ts';
+import { DurableHistory, loggedTxn, payloadsIn } from '../ghost/durable-history.ts';
+import { configFile } from '../base/addresses.ts';
 import * as configs from './configs.ts';
 import * as epochs from './epochs.ts';
-import { Ghost } from './ghost.ts';
-import type { ServerView } from './ghost.ts';
+import { Ghost } from '../ghost/ghost.ts';
+import type { ServerView } from '../ghost/ghost.ts';
 import * as proposals from './proposals.ts';
 import * as state from './state.ts';
 import { WireAuditor } from './wire.ts';

@@ -3,10 +3,10 @@
 
 import { counterOf, epochOf } from '@corral/protocol';
 import type { EnsembleConfig } from '@corral/protocol';
-import type { Machine } from '../machine.ts';
+import type { Machine } from '../machine/machine.ts';
 import { beginsAlone, establish } from './epochs.ts';
-import type { Ghost, ServerView } from './ghost.ts';
-import { counterOfZxid, epochOfZxid, hex } from './ghost.ts';
+import type { Ghost, ServerView } from '../ghost/ghost.ts';
+import { counterOfZxid, epochOfZxid, hex } from '../ghost/ghost.ts';
 import { decide } from './proposals.ts';
 
 /** A configuration is in force on a disk: it is decided, and no older than the one before it. */

@@ -1,7 +1,7 @@
 // Invariants 3 to 7, 13 to 15, 18 and 24: what is promised in an election and when a leader may begin.
 
-import type { Attempt, Ghost, ServerView } from './ghost.ts';
-import { counterOfZxid, epochOfZxid, hex, isQuorumOf } from './ghost.ts';
+import type { Attempt, Ghost, ServerView } from '../ghost/ghost.ts';
+import { counterOfZxid, epochOfZxid, hex, isQuorumOf } from '../ghost/ghost.ts';
 import { checkLearnerKey } from './session-key.ts';
 
 /** A leader announces an epoch. */

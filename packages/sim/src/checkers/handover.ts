@@ -2,9 +2,9 @@
 // next epoch, and waits for it for a second at most.
 
 import { readHandOver } from '@corral/protocol';
-import type { ClientConnection, Machine } from '../machine.ts';
-import { hex } from './ghost.ts';
-import type { Ghost } from './ghost.ts';
+import type { ClientConnection, Machine } from '../machine/machine.ts';
+import { hex } from '../ghost/ghost.ts';
+import type { Ghost } from '../ghost/ghost.ts';
 import type { SentPacket } from './wire.ts';
 
 const keptMsMax = 1000;

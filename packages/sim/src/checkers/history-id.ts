@@ -3,8 +3,8 @@
 
 import { readAckEpoch, readHistoryId } from '@corral/protocol';
 import type { PacketName, QuorumPacket } from '@corral/protocol';
-import { counterOfZxid } from './ghost.ts';
-import type { Ghost, ServerView } from './ghost.ts';
+import { counterOfZxid } from '../ghost/ghost.ts';
+import type { Ghost, ServerView } from '../ghost/ghost.ts';
 import type { SentPacket } from './wire.ts';
 
 /** A server's id (0: none; negative: accepted; positive: final) and its current epoch. */

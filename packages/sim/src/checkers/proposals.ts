@@ -4,9 +4,9 @@ import { readTxnPayload } from '@corral/core';
 import type { Txn } from '@corral/core';
 import { decodeText, errorCodes, opcodes, parseEnsembleConfig, systemPaths } from '@corral/protocol';
 import type { EnsembleConfig } from '@corral/protocol';
-import { counterOfZxid, epochOfZxid, hex, isQuorumOf, votersIn } from './ghost.ts';
-import type { Attempt, Ghost, ServerView } from './ghost.ts';
-import type { LoggedTxn } from './durable-history.ts';
+import { counterOfZxid, epochOfZxid, hex, isQuorumOf, votersIn } from '../ghost/ghost.ts';
+import type { Attempt, Ghost, ServerView } from '../ghost/ghost.ts';
+import type { LoggedTxn } from '../ghost/durable-history.ts';
 import { beginsAlone, establish } from './epochs.ts';
 
 /** A leader proposes, on the wire or to its own log; or a learner logs what it was sent. */

@@ -1,7 +1,7 @@
 // Invariant 52: the key behind session passwords is durable on every server that enters an epoch. Sessions would expire
 // otherwise, but only after all servers have lost their power, which few runs with a waiting client come to.
 
-import type { Attempt, Ghost, ServerView } from './ghost.ts';
+import type { Attempt, Ghost, ServerView } from '../ghost/ghost.ts';
 
 /** A leader sends NEWLEADER. */
 export function checkLeaderKey(ghost: Ghost, attempt: Attempt): void {

@@ -2,8 +2,8 @@
 // sessions themselves are part of the state (22).
 
 import type { RestoredState } from '@corral/core';
-import type { Ghost } from './ghost.ts';
-import { hex } from './ghost.ts';
+import type { Ghost } from '../ghost/ghost.ts';
+import { hex } from '../ghost/ghost.ts';
 
 /** Nobody has used a session for far longer than its timeout, under one leader that was free to end it. */
 export function checkIdle(ghost: Ghost, sid: number, sessions: readonly bigint[], idleMs: number): void {

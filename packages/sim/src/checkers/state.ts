@@ -1,9 +1,9 @@
 // Invariants 10, 12, 13, 16, 19, 20 and 22: what servers apply, and that what is decided stays.
 
-import type { Ghost, ServerView } from './ghost.ts';
-import { hex } from './ghost.ts';
-import type { SimFile } from '../sim-file.ts';
-import type { LoggedTxn } from './durable-history.ts';
+import type { Ghost, ServerView } from '../ghost/ghost.ts';
+import { hex } from '../ghost/ghost.ts';
+import type { SimFile } from '../disk/sim-file.ts';
+import type { LoggedTxn } from '../ghost/durable-history.ts';
 import { decide } from './proposals.ts';
 
 /** A server's memory has come to another transaction. */

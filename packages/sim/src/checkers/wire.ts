@@ -2,16 +2,16 @@
 
 import { parseEnsembleConfig, readAckEpoch, readNewLeader } from '@corral/protocol';
 import type { EnsembleConfig, Notification, PacketName, QuorumPacket } from '@corral/protocol';
-import type { SimDisk } from '../disk.ts';
-import type { NetworkWatcher } from '../network.ts';
-import { ElectionTap, QuorumTap } from '../packet-tap.ts';
-import type { Tap } from '../packet-tap.ts';
-import type { Connection, Pipe } from '../pipe.ts';
-import { hashBytes } from '../trace.ts';
+import type { SimDisk } from '../disk/disk.ts';
+import type { NetworkWatcher } from '../network/network.ts';
+import { ElectionTap, QuorumTap } from '../network/packet-tap.ts';
+import type { Tap } from '../network/packet-tap.ts';
+import type { Connection, Pipe } from '../network/pipe.ts';
+import { hashBytes } from '../base/trace.ts';
 import * as epochs from './epochs.ts';
-import { counterOfZxid, epochOfZxid } from './ghost.ts';
-import type { Ghost, ServerView } from './ghost.ts';
-import { Learning } from './learning.ts';
+import { counterOfZxid, epochOfZxid } from '../ghost/ghost.ts';
+import type { Ghost, ServerView } from '../ghost/ghost.ts';
+import { Learning } from './learner-sync.ts';
 import * as proposals from './proposals.ts';
 import { checkLeaderKey } from './session-key.ts';
 import { toldToCut } from './state.ts';

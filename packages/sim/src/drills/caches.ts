@@ -1,8 +1,8 @@
 // Clients repeat the same reads at one server, whose threads reply from their caches. Meanwhile the nodes change, the main thread
 // stalls, and the server changes its role or replaces its tree.
 
-import type { Question } from '../model/questions.ts';
-import type { SimNode } from '../node.ts';
+import type { Question } from '../model/requests.ts';
+import type { SimNode } from '../cluster/node.ts';
 import { leaves, root, setRoot } from './drill.ts';
 import type { Drill } from './drill.ts';
 import type { Probe } from './probe.ts';

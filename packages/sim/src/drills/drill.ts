@@ -1,13 +1,13 @@
 // The tools of a drill: probes, their requests, and waiting. Everything that probes receive is compared with the model.
 
 import type { SentPacket } from '../checkers/wire.ts';
-import type { Cluster } from '../cluster.ts';
-import { plainKnobs } from '../knobs.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { plainKnobs } from '../knobs/knobs.ts';
 import { audit } from '../model/audit.ts';
 import { drawWrite } from '../model/draw.ts';
-import type { Question } from '../model/questions.ts';
-import type { SimNode } from '../node.ts';
-import type { Random } from '../random.ts';
+import type { Question } from '../model/requests.ts';
+import type { SimNode } from '../cluster/node.ts';
+import type { Random } from '../base/random.ts';
 import { Probe } from './probe.ts';
 
 /** No other client uses these nodes. */

@@ -1,10 +1,10 @@
 // Some random runs begin with a drill: a random workload for one mechanism, before the plan and its clients start. Networks and
 // disks are fast meanwhile and there are no other faults, so a drill can also demand that something succeeds.
 
-import type { Cluster } from '../cluster.ts';
-import type { Random } from '../random.ts';
-import { uniformScheduler } from '../scheduler.ts';
-import type { Scheduler } from '../scheduler.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import type { Random } from '../base/random.ts';
+import { uniformScheduler } from '../base/scheduler.ts';
+import type { Scheduler } from '../base/scheduler.ts';
 import { exerciseCaches } from './caches.ts';
 import { Drill, root } from './drill.ts';
 import { interruptFirstEpochs } from './first-epochs.ts';

@@ -2,7 +2,7 @@
 // the successor or another server fails.
 
 import { readHandOver } from '@corral/protocol';
-import type { SimNode } from '../node.ts';
+import type { SimNode } from '../cluster/node.ts';
 import { root } from './drill.ts';
 import type { Drill } from './drill.ts';
 import type { Probe } from './probe.ts';

@@ -1,8 +1,8 @@
 // A visitor with a single connection. It sends no pings, has no timeout and never reconnects, so it hides nothing that a
 // server does to its connection or its session.
 
-import { Visitor } from '../model/visitor.ts';
-import type { Answer } from '../model/visitor.ts';
+import { Visitor } from '../model/model-client.ts';
+import type { Answer } from '../model/model-client.ts';
 
 export class Probe extends Visitor {
   get answers(): Answer[] {

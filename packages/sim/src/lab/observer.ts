@@ -3,11 +3,11 @@
 
 import { readTxnPayload } from '@corral/core';
 import type { Notification } from '@corral/protocol';
-import { nameOf } from '../addresses.ts';
-import { counterOfZxid, epochOfZxid, hex } from '../checkers/ghost.ts';
-import type { Ghost } from '../checkers/ghost.ts';
-import type { Done, SimClient } from '../clients.ts';
-import type { SimNode } from '../node.ts';
+import { nameOf } from '../base/addresses.ts';
+import { counterOfZxid, epochOfZxid, hex } from '../ghost/ghost.ts';
+import type { Ghost } from '../ghost/ghost.ts';
+import type { Done, SimClient } from '../clients/clients.ts';
+import type { SimNode } from '../cluster/node.ts';
 import type { Asked, Stage } from '../scenario/stage.ts';
 import { errorOf, txnSummary } from '../wire/decode.ts';
 import type { WirePacket } from '../wire/packet-log.ts';

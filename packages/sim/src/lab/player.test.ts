@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { Random } from '../random.ts';
+import { Random } from '../base/random.ts';
 import { runScenario } from '../scenario/run.ts';
 import { labLimits } from './limits.ts';
 import { linkOf, scenarioIn } from './link.ts';

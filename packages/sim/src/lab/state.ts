@@ -1,7 +1,7 @@
 // The visible state of a simulated ensemble at one moment. It is plain data, so it can be kept, and sent from a worker to a page.
 // A zxid is written as epoch and counter: `2.5`.
 
-import type { Role } from '../machine.ts';
+import type { Role } from '../machine/machine.ts';
 
 /** A transaction in the history of a server. */
 export interface LabCell {

@@ -1,8 +1,8 @@
 // A run, and what it looked like at every moment: after each event and each statement. Looking back costs nothing. Going on from
 // an earlier moment plays the statements up to there again, which leads to the same state.
 
-import { Violation } from '../checkers/violation.ts';
-import { plainKnobs } from '../knobs.ts';
+import { Violation } from '../ghost/violation.ts';
+import { plainKnobs } from '../knobs/knobs.ts';
 import { readBoot } from '../scenario/boot.ts';
 import { carryOut, commandOf } from '../scenario/commands.ts';
 import { ScenarioError } from '../scenario/script.ts';

@@ -1,7 +1,7 @@
 // The data that a page needs to draw one moment of a recording: the state, the recent past as rows of a sequence diagram, and the
 // packets. A view has a bounded size, however long the run is.
 
-import type { Role } from '../machine.ts';
+import type { Role } from '../machine/machine.ts';
 import type { WirePacket } from '../wire/packet-log.ts';
 import { actionOf, weights } from './timeline.ts';
 import type { Flight, Timeline } from './timeline.ts';

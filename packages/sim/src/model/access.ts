@@ -3,8 +3,8 @@
 import { base64 } from '@corral/core';
 import type { AccessDocument } from '@corral/core';
 import { encodeText } from '@corral/protocol';
-import type { Random } from '../random.ts';
-import type { Question } from './questions.ts';
+import type { Random } from '../base/random.ts';
+import type { Question } from './requests.ts';
 
 export const rulesPath = '/zookeeper/access';
 /** The visitor who writes the rules, and nothing else. It is the super user. */

@@ -6,18 +6,18 @@ import { readTxnPayload } from '@corral/core';
 import type { SingleTxn, Txn, TxnHeader } from '@corral/core';
 import { errorCodes } from '@corral/protocol';
 import { inCorralsForm } from '../apache/txns.ts';
-import type { Ghost } from '../checkers/ghost.ts';
-import { hex } from '../checkers/ghost.ts';
-import { hasSmallLimits, sequenceMax, upgradesSessions } from '../features.ts';
-import type { Features } from '../features.ts';
-import { nameOfError } from '../marks.ts';
+import type { Ghost } from '../ghost/ghost.ts';
+import { hex } from '../ghost/ghost.ts';
+import { hasSmallLimits, sequenceMax, upgradesSessions } from '../knobs/features.ts';
+import type { Features } from '../knobs/features.ts';
+import { nameOfError } from '../ghost/coverage-points.ts';
 import { closeBytes, frameBytes, home, txnBytes, usagePath } from './limits.ts';
-import { inWords } from './questions.ts';
+import { inWords } from './requests.ts';
 import { TreeModel, isDue, mayUse } from './tree-model.ts';
 import type { ModelNode, Outcome } from './tree-model.ts';
 import { auditWatches } from './watch-audit.ts';
-import { isWrite } from './visitor.ts';
-import type { Answer, Asked, Visitor } from './visitor.ts';
+import { isWrite } from './model-client.ts';
+import type { Answer, Asked, Visitor } from './model-client.ts';
 import { rulesPath } from './access.ts';
 
 interface Requested {

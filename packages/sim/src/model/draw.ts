@@ -1,10 +1,10 @@
 // The actions of visitors: many of them at once on few nodes, so that they conflict.
 
-import { hasQuota, hasSmallLimits, sequenceMax, wornPath } from '../features.ts';
-import type { Knobs } from '../knobs.ts';
-import type { Random } from '../random.ts';
+import { hasQuota, hasSmallLimits, sequenceMax, wornPath } from '../knobs/features.ts';
+import type { Knobs } from '../knobs/knobs.ts';
+import type { Random } from '../base/random.ts';
 import { frameBytes, txnBytes, usagePath, writeOfSize } from './limits.ts';
-import type { Question, Write } from './questions.ts';
+import type { Question, Write } from './requests.ts';
 
 const paths = ['/v', '/v/a', '/v/b', '/v/a/x', '/v/a/y'] as const;
 

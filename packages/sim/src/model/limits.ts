@@ -1,8 +1,8 @@
 // The limits that visitors run into: a quota on their subtree, and the sizes of requests and transactions.
 
-import type { Features } from '../features.ts';
-import { bodyOf } from './questions.ts';
-import type { Question, Write } from './questions.ts';
+import type { Features } from '../knobs/features.ts';
+import { bodyOf } from './requests.ts';
+import type { Question, Write } from './requests.ts';
 
 /** The visitors' subtree. */
 export const home = '/v';

@@ -1,9 +1,9 @@
 import { errorCodes } from '@corral/protocol';
 import { expect, test } from 'vitest';
-import { noFeatures } from '../features.ts';
+import { noFeatures } from '../knobs/features.ts';
 import { setQuota } from './limits.ts';
 import { TreeModel } from './tree-model.ts';
-import type { Write } from './questions.ts';
+import type { Write } from './requests.ts';
 
 const ann = { session: 1n, user: 'ann' };
 const bob = { session: 2n, user: 'bob' };

@@ -5,10 +5,10 @@
 // and follows the server's (`told`) if it is one of them.
 
 import { errorCodes, sequenceSuffix } from '@corral/protocol';
-import { noFeatures, sequenceMax, upgradesSessions, wornPath } from '../features.ts';
-import type { Features } from '../features.ts';
+import { noFeatures, sequenceMax, upgradesSessions, wornPath } from '../knobs/features.ts';
+import type { Features } from '../knobs/features.ts';
 import { home, quotaRoot, usagePath } from './limits.ts';
-import type { SetAcl, Write } from './questions.ts';
+import type { SetAcl, Write } from './requests.ts';
 import { isPermitted, rulesPath } from './access.ts';
 
 export interface ModelNode {

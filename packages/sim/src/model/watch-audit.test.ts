@@ -2,8 +2,8 @@ import { eventTypes } from '@corral/protocol';
 import { expect, test } from 'vitest';
 import { TreeModel } from './tree-model.ts';
 import { auditWatches } from './watch-audit.ts';
-import type { Question } from './questions.ts';
-import type { Answer, Event } from './visitor.ts';
+import type { Question } from './requests.ts';
+import type { Answer, Event } from './model-client.ts';
 
 const ann = { session: 1n, user: 'ann' };
 

@@ -2,11 +2,11 @@
 // the change.
 
 import { errorCodes, eventTypes } from '@corral/protocol';
-import { hex } from '../checkers/ghost.ts';
+import { hex } from '../ghost/ghost.ts';
 import { mayUse, parentOf } from './tree-model.ts';
 import type { Change, TreeModel } from './tree-model.ts';
-import type { WatchLists } from './questions.ts';
-import type { Answer, Event, Heard } from './visitor.ts';
+import type { WatchLists } from './requests.ts';
+import type { Answer, Event, Heard } from './model-client.ts';
 
 type Kind = 'data' | 'child' | 'persistent' | 'recursive';
 

@@ -1,8 +1,8 @@
 // The statement that stands before everything else: what ensemble is booted.
 
-import { parseKnobs } from '../knobs.ts';
-import type { Knobs } from '../knobs.ts';
-import type { MemberSettings } from '../member-machine.ts';
+import { parseKnobs } from '../knobs/knobs.ts';
+import type { Knobs } from '../knobs/knobs.ts';
+import type { MemberSettings } from '../machine/member-machine.ts';
 import { ScenarioError } from './script.ts';
 
 export interface Boot {

@@ -2,7 +2,7 @@
 
 import { packetTypes } from '@corral/protocol';
 import type { PacketName } from '@corral/protocol';
-import { sidOfName } from '../addresses.ts';
+import { sidOfName } from '../base/addresses.ts';
 import type { Stage } from './stage.ts';
 
 /** The named groups of a command's pattern; those that were not written are undefined. */

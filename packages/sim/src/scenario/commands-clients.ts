@@ -1,10 +1,10 @@
 // Commands of clients: sessions, and what they ask for.
 
 import { errorCodes, errorName } from '@corral/protocol';
-import type { ClientOp, Done, SimClient } from '../clients.ts';
-import { changeMembers, replaceMembers } from '../reconfigurations.ts';
-import { sidOfName } from '../addresses.ts';
-import { hex } from '../checkers/ghost.ts';
+import type { ClientOp, Done, SimClient } from '../clients/clients.ts';
+import { changeMembers, replaceMembers } from '../clients/reconfigurations.ts';
+import { sidOfName } from '../base/addresses.ts';
+import { hex } from '../ghost/ghost.ts';
 import { exactly, msOf, pathOf, server, time } from './command.ts';
 import type { Command, Words } from './command.ts';
 import { Unmet } from './stage.ts';

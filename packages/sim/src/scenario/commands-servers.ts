@@ -1,12 +1,12 @@
 // Commands that concern servers, their disks and the network between them.
 
 import { zxidZero } from '@corral/protocol';
-import { memberOf } from '../cluster.ts';
-import type { Primitive } from '../disk.ts';
-import type { SyncFailure } from '../sim-file.ts';
+import { memberOf } from '../cluster/cluster.ts';
+import type { Primitive } from '../disk/disk.ts';
+import type { SyncFailure } from '../disk/sim-file.ts';
 import { checkPacket, exactly, msOf, packetOf, server, servers, sidOf, time } from './command.ts';
 import type { Command, Words } from './command.ts';
-import { bringOldData } from '../old-data.ts';
+import { bringOldData } from '../faults/foreign-data.ts';
 import { Unmet } from './stage.ts';
 import type { Stage } from './stage.ts';
 

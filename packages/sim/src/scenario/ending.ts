@@ -2,14 +2,14 @@
 // then nothing may be lost: what clients were told is so, every disk restores to what is in memory.
 
 import { PlainFiles, recover } from '@corral/core';
-import { checkHistories } from '../checkers/clients.ts';
+import { checkHistories } from '../clients/history-check.ts';
 import { checkConfigs } from '../checkers/configs.ts';
-import { hex } from '../checkers/ghost.ts';
+import { hex } from '../ghost/ghost.ts';
 import { checkRestart } from '../checkers/state.ts';
-import { heldConfigs } from '../cluster.ts';
-import type { Cluster } from '../cluster.ts';
-import type { SimNode } from '../node.ts';
-import { historyDirs } from '../addresses.ts';
+import { heldConfigs } from '../cluster/cluster.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import type { SimNode } from '../cluster/node.ts';
+import { historyDirs } from '../base/addresses.ts';
 import type { Stage } from './stage.ts';
 import { Unmet } from './stage.ts';
 

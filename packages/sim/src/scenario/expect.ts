@@ -1,9 +1,9 @@
 // Expectations of a scenario, now or within a time: roles, memory, disks, packets and answers.
 
 import { formatEnsembleConfig, parseEnsembleConfig, systemPaths } from '@corral/protocol';
-import { nameOf } from '../addresses.ts';
-import { hex } from '../checkers/ghost.ts';
-import type { SimNode } from '../node.ts';
+import { nameOf } from '../base/addresses.ts';
+import { hex } from '../ghost/ghost.ts';
+import type { SimNode } from '../cluster/node.ts';
 import { operationPattern } from './commands-clients.ts';
 import { checkPacket, exactly, msOf, packetOf, pathOf, server, servers, sidOf, time } from './command.ts';
 import type { Command, Words } from './command.ts';

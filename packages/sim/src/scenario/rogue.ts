@@ -13,7 +13,7 @@ import {
   zxidZero,
 } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
-import type { End, NetPort } from '../pipe.ts';
+import type { End, NetPort } from '../network/pipe.ts';
 import { exactly, server, sidOf } from './command.ts';
 import type { Command, Words } from './command.ts';
 import type { Stage } from './stage.ts';

@@ -1,7 +1,7 @@
 // Runs a scenario: statement after statement on the virtual clock, under all checkers, to the same transcript every time.
 
-import { plainKnobs } from '../knobs.ts';
-import { Violation } from '../checkers/violation.ts';
+import { plainKnobs } from '../knobs/knobs.ts';
+import { Violation } from '../ghost/violation.ts';
 import { commandOf } from './commands.ts';
 import { endScene } from './ending.ts';
 import { ScenarioError, readScript, withValues } from './script.ts';

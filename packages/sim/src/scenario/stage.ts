@@ -2,19 +2,19 @@
 // of it, and the transcript. Commands act on this.
 
 import { readTxnPayload } from '@corral/core';
-import { SimClient } from '../clients.ts';
-import type { ClientOp, Done } from '../clients.ts';
-import { Cluster } from '../cluster.ts';
-import type { SimNode } from '../node.ts';
-import { nameOf, sidOfName } from '../addresses.ts';
-import type { Knobs } from '../knobs.ts';
-import type { MemberSettings } from '../member-machine.ts';
-import { memberKindWith } from '../member-machine.ts';
+import { SimClient } from '../clients/clients.ts';
+import type { ClientOp, Done } from '../clients/clients.ts';
+import { Cluster } from '../cluster/cluster.ts';
+import type { SimNode } from '../cluster/node.ts';
+import { nameOf, sidOfName } from '../base/addresses.ts';
+import type { Knobs } from '../knobs/knobs.ts';
+import type { MemberSettings } from '../machine/member-machine.ts';
+import { memberKindWith } from '../machine/member-machine.ts';
 import { PacketLog } from '../wire/packet-log.ts';
 import type { Boot } from './boot.ts';
-import { ScenarioScheduler } from './pace.ts';
-import { Story } from './story.ts';
-import type { SentPacket } from './story.ts';
+import { ScenarioScheduler } from './scheduler.ts';
+import { Story } from './transcript.ts';
+import type { SentPacket } from './transcript.ts';
 
 /** A deviation from the script; the runner adds the line. */
 export class Unmet extends Error {

@@ -4,14 +4,14 @@ import { LogWriter, PlainFiles, PlainStorage, appendRawRecord, run, writeTxnPayl
 import { JuteWriter, encodeText, formatEnsembleConfig, systemPaths } from '@corral/protocol';
 import type { EnsembleConfig, SessionId, Zxid } from '@corral/protocol';
 import * as epochs from '../checkers/epochs.ts';
-import type { Attempt, Ghost, ServerView } from '../checkers/ghost.ts';
-import { loggedTxn } from '../checkers/durable-history.ts';
-import type { LoggedTxn } from '../checkers/durable-history.ts';
+import type { Attempt, Ghost, ServerView } from '../ghost/ghost.ts';
+import { loggedTxn } from '../ghost/durable-history.ts';
+import type { LoggedTxn } from '../ghost/durable-history.ts';
 import * as proposals from '../checkers/proposals.ts';
 import { Auditor } from '../checkers/auditor.ts';
-import { SimDisk } from '../disk.ts';
-import { dataDir } from '../addresses.ts';
-import { Random } from '../random.ts';
+import { SimDisk } from '../disk/disk.ts';
+import { dataDir } from '../base/addresses.ts';
+import { Random } from '../base/random.ts';
 
 export const zxid = (epoch: number, counter: number): number => epoch * 2 ** 32 + counter;
 

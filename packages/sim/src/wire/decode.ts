@@ -20,8 +20,8 @@ import {
   xids,
 } from '@corral/protocol';
 import type { Notification, PacketName, QuorumPacket } from '@corral/protocol';
-import { nameOf } from '../addresses.ts';
-import { counterOfZxid, epochOfZxid, hex } from '../checkers/ghost.ts';
+import { nameOf } from '../base/addresses.ts';
+import { counterOfZxid, epochOfZxid, hex } from '../ghost/ghost.ts';
 
 /**
  * The part of the protocol that a packet belongs to. A write has the three phases of the tutorials: `prepare` (PROPOSAL),

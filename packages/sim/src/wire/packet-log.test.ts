@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { plainKnobs } from '../knobs.ts';
+import { plainKnobs } from '../knobs/knobs.ts';
 import { readBoot } from '../scenario/boot.ts';
 import { carryOut } from '../scenario/commands.ts';
 import { openStage } from '../scenario/stage.ts';

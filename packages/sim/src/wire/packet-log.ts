@@ -2,11 +2,11 @@
 // It only listens, so a run has the same trace with and without it.
 
 import { JuteReader, ProtocolError } from '@corral/protocol';
-import { concat } from '../allocate.ts';
-import type { Wiretap } from '../network.ts';
-import { ElectionTap, QuorumTap } from '../packet-tap.ts';
-import type { Seen, TapEvents } from '../packet-tap.ts';
-import type { Connection, NetPort, Pipe } from '../pipe.ts';
+import { concat } from '../base/allocate.ts';
+import type { Wiretap } from '../network/network.ts';
+import { ElectionTap, QuorumTap } from '../network/packet-tap.ts';
+import type { Seen, TapEvents } from '../network/packet-tap.ts';
+import type { Connection, NetPort, Pipe } from '../network/pipe.ts';
 import { ClientDecoder, decodeNotification, decodePacket } from './decode.ts';
 import type { Decoded } from './decode.ts';
 

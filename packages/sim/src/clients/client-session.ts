@@ -1,0 +1,239 @@
+// The session of a simulated client: finds a server, keeps the session alive, and reconnects. Each kind of client
+// chooses its own requests and interprets the answers.
+
+import { JuteWriter, opcodes, records, xids } from '@corral/protocol';
+import type { JuteReader } from '@corral/protocol';
+import type { SimEvent } from '../events.ts';
+import { FrameReader } from './frame-reader.ts';
+import type { Connection, End } from '../network/pipe.ts';
+import type { Random } from '../base/random.ts';
+import type { World } from '../cluster/world.ts';
+
+/** How long a client waits for an answer: as long as its session may last, but slow links need their time. */
+const patienceMs = { min: 2000, max: 5000 };
+/** Requests a client has in mind at most: after a long run on slow disks, the end would wait for thousands of them. */
+export const planMax = 50;
+const noPassword = new Uint8Array(16);
+
+export abstract class ClientSession {
+  readonly id: number;
+  session = 0n;
+  isExpired = false;
+  isStopped = false;
+  acceptsReadOnly = false;
+  /** The last handshake was answered in read-only mode. */
+  isReadOnly = false;
+  /** Called after each handshake, before any request is sent. */
+  connected: (() => void) | undefined;
+  /** Servers it may use. */
+  servers: readonly number[];
+  protected readonly world: World;
+  protected readonly random: Random;
+  /** Highest zxid of an answer. */
+  protected lastZxid = 0;
+  readonly #timeoutMs: number;
+  readonly #patienceMs: number;
+  #password: Uint8Array = noPassword;
+  #connection: Connection | undefined;
+  #isConnected = false;
+  #isDialling = false;
+  #frames = new FrameReader();
+  #timeout: SimEvent | undefined;
+  #attempt = 0;
+  /** Where it was welcomed last. */
+  #server = 0;
+
+  constructor(world: World, id: number, servers: readonly number[], timeoutMs: number) {
+    this.world = world;
+    this.id = id;
+    this.servers = servers;
+    this.random = world.random.stream(`client ${id}`);
+    this.#timeoutMs = timeoutMs;
+    this.#patienceMs = Math.min(Math.max(timeoutMs, patienceMs.min), patienceMs.max);
+  }
+
+  /** Whether an answer is to come: then no ping is needed. */
+  protected abstract get isWaiting(): boolean;
+  /** The session begins or continues at this server. */
+  protected abstract welcomed(): void;
+  /** A frame behind the handshake, from its header on. */
+  protected abstract heard(frame: JuteReader): void;
+  /** The connection broke: nobody knows what became of requests without an answer. */
+  protected abstract lost(): void;
+
+  /** Where it is, or was last. */
+  get server(): number {
+    return this.#server;
+  }
+
+  get isConnected(): boolean {
+    return this.#isConnected;
+  }
+
+  /** Looks for a server. */
+  start(): void {
+    if (this.#isDialling || this.#connection !== undefined || this.isStopped) return;
+    this.#isDialling = true;
+    const attempt = ++this.#attempt;
+    const isCurrent = (): boolean => attempt === this.#attempt;
+    const end: End = {
+      isAlive: true,
+      opened: (connection) => isCurrent() && this.#opened(connection),
+      received: (bytes, start, stop) => isCurrent() && this.#received(bytes, start, stop),
+      drained: () => undefined,
+      closed: () => this.#lost(attempt),
+    };
+    const target = this.random.pick(this.servers);
+    this.world.network.dial(-this.id, target, 'client', end, () => this.#lost(attempt));
+  }
+
+  /** Leaves its server without a word and looks for one again. */
+  reconnect(): void {
+    if (this.#connection !== undefined) this.#lost(this.#attempt);
+  }
+
+  /** Goes on at another server, at once. */
+  moveTo(server: number): void {
+    this.servers = [server];
+    this.reconnect();
+    this.start();
+  }
+
+  /** Comes back after a stop, at one of these servers, with the session it had. */
+  comeBack(servers: readonly number[]): void {
+    this.isStopped = false;
+    this.servers = servers;
+    this.#isConnected = this.#isDialling = false;
+    this.start();
+  }
+
+  /** Knows the session of another client, as a thief would. */
+  takeSession(other: ClientSession): void {
+    this.session = other.session;
+    this.#password = other.#password;
+  }
+
+  /** From now on it is not served by a server that lacks this transaction. */
+  insistOn(zxid: number): void {
+    this.lastZxid = Math.max(this.lastZxid, zxid);
+  }
+
+  stop(): void {
+    this.isStopped = true;
+    this.#timeout?.cancel();
+    if (this.#connection) this.world.network.resetConnection(this.#connection);
+    this.#connection = undefined;
+  }
+
+  #opened(connection: Connection): void {
+    this.#isDialling = false;
+    if (this.isStopped) return this.world.network.resetConnection(connection);
+    this.#connection = connection;
+    this.#frames = new FrameReader();
+    const w = new JuteWriter(64);
+    const frame = w.beginFrame();
+    records.connectRequest.write(w, {
+      protocolVersion: 0,
+      lastZxidSeen: BigInt(this.lastZxid),
+      timeOut: this.#timeoutMs,
+      sessionId: this.session,
+      passwd: this.#password,
+    });
+    w.bool(this.acceptsReadOnly);
+    w.endFrame(frame);
+    this.#send(w.toBytes());
+    this.expectAnswer();
+  }
+
+  #received(bytes: Uint8Array, start: number, end: number): void {
+    this.#frames.push(bytes, start, end);
+    for (let frame = this.#frames.next(); frame !== undefined; frame = this.#frames.next()) {
+      if (this.#connection === undefined) return;
+      if (this.#isConnected) this.heard(frame);
+      else this.#welcomed(frame);
+    }
+  }
+
+  #lost(attempt: number): void {
+    if (attempt !== this.#attempt) return;
+    this.world.auditor.ghost.mark('a client finds a server behind what it has seen', this.#isBehind);
+    this.#attempt++;
+    this.#timeout?.cancel();
+    const connection = this.#connection;
+    this.#connection = undefined;
+    this.#isConnected = false;
+    this.#isDialling = false;
+    if (connection !== undefined) this.world.network.resetConnection(connection);
+    this.lost();
+    if (this.isStopped) return;
+    this.world.queue.after(20 + this.random.below(200), () => this.start());
+  }
+
+  /** It was sent away by a server that does not know yet what this client does. */
+  get #isBehind(): boolean {
+    if (this.#connection === undefined || this.#isConnected) return false;
+    return this.world.auditor.ghost.server(this.#connection.acceptor).applied < this.lastZxid;
+  }
+
+  #send(bytes: Uint8Array): void {
+    if (this.#connection !== undefined) this.world.network.send(this.#connection.toAcceptor, bytes);
+  }
+
+  /** Gives the server up when nothing comes for a while. */
+  protected expectAnswer(): void {
+    this.#timeout?.cancel();
+    const attempt = this.#attempt;
+    this.#timeout = this.world.queue.after(this.#patienceMs, () => this.#lost(attempt));
+  }
+
+  protected answerCame(): void {
+    this.#timeout?.cancel();
+  }
+
+  #welcomed(frame: JuteReader): void {
+    const { sessionId, passwd } = records.connectResponse.read(frame);
+    this.#timeout?.cancel();
+    const { ghost } = this.world.auditor;
+    const server = this.#connection!.acceptor;
+    const goesOn = sessionId !== 0n && sessionId === this.session && server !== this.#server;
+    ghost.mark('a client goes on with its session at another server', goesOn);
+    this.#server = server;
+    if (sessionId === 0n) {
+      this.isExpired = this.session !== 0n;
+      ghost.mark('a client is told that its session is over', this.isExpired);
+      this.session = 0n;
+      this.#password = noPassword;
+      this.#lost(this.#attempt);
+      return;
+    }
+    this.session = sessionId;
+    this.#password = passwd?.slice() ?? noPassword;
+    this.#isConnected = true;
+    this.isReadOnly = frame.bool();
+    if (this.isReadOnly && !this.acceptsReadOnly)
+      ghost.fail(62, 'read-only mode', `${server} serves client ${this.id}, which needs a quorum`);
+    this.connected?.();
+    if (this.isStopped) return;
+    this.welcomed();
+    this.#pingLater();
+  }
+
+  #pingLater(): void {
+    const attempt = this.#attempt;
+    this.world.queue.after(Math.floor(this.#timeoutMs / 3), () => {
+      if (attempt !== this.#attempt || !this.#isConnected || this.isStopped) return;
+      if (!this.isWaiting) this.request(xids.ping, opcodes.ping, new Uint8Array(0));
+      this.#pingLater();
+    });
+  }
+
+  protected request(xid: number, opcode: number, body: Uint8Array): void {
+    const w = new JuteWriter(32 + body.length);
+    const frame = w.beginFrame();
+    w.int(xid);
+    w.int(opcode);
+    w.raw(body);
+    w.endFrame(frame);
+    this.#send(w.toBytes());
+  }
+}

@@ -1,0 +1,228 @@
+// Clients of a simulated ensemble: each holds a session, asks one thing at a time and moves to another server when its
+// connection breaks. They remember what they were answered, which is all that counts in the end.
+
+import { JuteWriter, encodeText, errorCodes, openAcl, opcodes, ops } from '@corral/protocol';
+import type { JuteReader } from '@corral/protocol';
+import { checkAnswer, checkOwnReply } from './reply-check.ts';
+import { ClientSession, planMax } from './client-session.ts';
+
+export type ClientOp =
+  | {
+      readonly kind: 'create' | 'set';
+      readonly path: string;
+      readonly value: string;
+      readonly ephemeral?: boolean;
+      /** The server appends a number to the name. */
+      readonly sequential?: boolean;
+    }
+  /** Creates `path` and `path` + `twin`, or neither. */
+  | { readonly kind: 'multi'; readonly path: string; readonly value: string }
+  | {
+      readonly kind: 'reconfig';
+      readonly path: string;
+      readonly joining: string;
+      readonly leaving: string;
+      readonly members: string;
+      /** Only if the configuration in force has this version. */
+      readonly version?: number;
+    }
+  | { readonly kind: 'delete' | 'get' | 'sync' | 'close'; readonly path: string };
+
+export type Reconfig = ClientOp & { readonly kind: 'reconfig' };
+
+/** Suffix of the second node's name in a multi. */
+export const twin = '-too';
+
+/** Outcome of an operation. Unknown: the connection broke before the answer came. */
+export interface Done {
+  readonly client: number;
+  readonly session: bigint;
+  readonly op: ClientOp;
+  readonly calledAt: number;
+  readonly answeredAt: number;
+  readonly outcome: 'ok' | 'refused' | 'unknown';
+  readonly error: number;
+  /** Of the answer. */
+  readonly zxid: number;
+  /** Result of a get. */
+  readonly value?: string;
+  readonly mzxid?: number;
+  /** Name that the server chose. */
+  readonly created?: string;
+}
+
+interface Waiting {
+  readonly op: ClientOp;
+  readonly xid: number;
+  readonly calledAt: number;
+}
+
+const connectionLossError = -4;
+/** Why a configuration is refused, in the words of marks. */
+const refusals = new Map<number, string>([
+  [errorCodes.ReconfigInProgress, 'another is on its way'],
+  [errorCodes.NewConfigNoQuorum, 'its voters are not there'],
+  [errorCodes.BadVersion, 'it names another version'],
+  [errorCodes.BadArguments, 'it makes no sense'],
+]);
+
+export class SimClient extends ClientSession {
+  readonly history: Done[] = [];
+  /** Operations still to be done. */
+  readonly plan: ClientOp[] = [];
+  /** Hears what becomes of each operation. */
+  answered: ((done: Done) => void) | undefined;
+  #waiting: Waiting | undefined;
+  #nextXid = 1;
+
+  get isIdle(): boolean {
+    return this.isStopped || (this.plan.length === 0 && this.#waiting === undefined);
+  }
+
+  get isBusy(): boolean {
+    return this.plan.length >= planMax;
+  }
+
+  protected override get isWaiting(): boolean {
+    return this.#waiting !== undefined;
+  }
+
+  submit(op: ClientOp): void {
+    this.plan.push(op);
+    this.#goOn();
+  }
+
+  protected override welcomed(): void {
+    this.#goOn();
+  }
+
+  protected override lost(): void {
+    // Apache's learners would confuse the replies.
+    if (this.world.knobs.xidsRestart > 0 && this.world.knobs.apache === 0) this.#nextXid = 1;
+    const waiting = this.#waiting;
+    this.#waiting = undefined;
+    if (waiting !== undefined) this.#remember(waiting, 'unknown', connectionLossError, 0);
+  }
+
+  #goOn(): void {
+    if (!this.isConnected || this.#waiting !== undefined) return;
+    const op = this.plan.shift();
+    if (op === undefined) return;
+    const xid = this.#nextXid++;
+    this.#waiting = { op, xid, calledAt: this.world.queue.now };
+    this.request(xid, opcodeOf(op), bodyOf(op));
+    this.expectAnswer();
+  }
+
+  protected override heard(frame: JuteReader): void {
+    const xid = frame.int();
+    const zxid = frame.longNumber();
+    const error = frame.int();
+    if (xid < 0) return;
+    const waiting = this.#waiting;
+    if (waiting === undefined) return;
+    this.answerCame();
+    this.#waiting = undefined;
+    if (zxid > 0) {
+      checkAnswer(this.world.auditor.ghost, this.id, { xid: waiting.xid, seen: this.lastZxid }, { xid, zxid });
+      this.lastZxid = zxid;
+    }
+    if (error === 0 && waiting.op.kind === 'get') {
+      const { data, stat } = ops.getData.response.read(frame);
+      const value = data === null ? '' : String.fromCharCode(...data);
+      this.#remember(waiting, 'ok', 0, zxid, { value, mzxid: Number(stat.mzxid) });
+    } else if (error === 0 && waiting.op.kind === 'create') {
+      this.#remember(waiting, 'ok', 0, zxid, { created: ops.create.response.read(frame).path ?? '' });
+    } else if (error === 0 && waiting.op.kind === 'multi' && frame.int() < 0)
+      this.#remember(waiting, 'refused', -1, zxid);
+    else this.#remember(waiting, error === 0 ? 'ok' : 'refused', error, zxid);
+    if (waiting.op.kind === 'close') return this.stop();
+    this.#goOn();
+  }
+
+  #remember(
+    { op, calledAt }: Waiting,
+    outcome: Done['outcome'],
+    error: number,
+    zxid: number,
+    facts: Pick<Done, 'value' | 'mzxid' | 'created'> = {},
+  ): void {
+    const answeredAt = this.world.queue.now;
+    this.world.trace.number(zxid);
+    const { id: client, session } = this;
+    const done = { client, session, op, calledAt, answeredAt, outcome, error, zxid, ...facts };
+    this.history.push(done);
+    const { ghost } = this.world.auditor;
+    if (outcome === 'ok' && ('value' in op || op.kind === 'delete')) checkOwnReply(ghost, done);
+    ghost.markIfKnown(`${op.kind} ${outcome}`);
+    if (op.kind === 'reconfig') ghost.markIfKnown(`a configuration is refused: ${refusals.get(error)}`);
+    this.answered?.(done);
+  }
+}
+
+function opcodeOf(op: ClientOp): number {
+  switch (op.kind) {
+    case 'create':
+      return opcodes.create;
+    case 'set':
+      return opcodes.setData;
+    case 'delete':
+      return opcodes.delete;
+    case 'get':
+      return opcodes.getData;
+    case 'sync':
+      return opcodes.sync;
+    case 'close':
+      return opcodes.closeSession;
+    case 'multi':
+      return opcodes.multi;
+    case 'reconfig':
+      return opcodes.reconfig;
+  }
+}
+
+function bodyOf(op: ClientOp): Uint8Array {
+  const w = new JuteWriter(64);
+  switch (op.kind) {
+    case 'create': {
+      const flags = (op.ephemeral === true ? 1 : 0) | (op.sequential === true ? 2 : 0);
+      ops.create.request.write(w, { path: op.path, data: encodeText(op.value), acl: openAcl, flags });
+      break;
+    }
+    case 'set':
+      ops.setData.request.write(w, { path: op.path, data: encodeText(op.value), version: -1 });
+      break;
+    case 'delete':
+      ops.delete.request.write(w, { path: op.path, version: -1 });
+      break;
+    case 'get':
+      ops.getData.request.write(w, { path: op.path, watch: false });
+      break;
+    case 'sync':
+      ops.sync.request.write(w, { path: op.path });
+      break;
+    case 'multi':
+      for (const path of [op.path, op.path + twin]) {
+        writeMultiHeader(w, opcodes.create, false);
+        ops.create.request.write(w, { path, data: encodeText(op.value), acl: openAcl, flags: 0 });
+      }
+      writeMultiHeader(w, -1, true);
+      break;
+    case 'reconfig':
+      ops.reconfig.request.write(w, {
+        joiningServers: op.joining,
+        leavingServers: op.leaving,
+        newMembers: op.members,
+        curConfigId: BigInt(op.version ?? -1),
+      });
+      break;
+    case 'close':
+  }
+  return w.toBytes();
+}
+
+function writeMultiHeader(w: JuteWriter, opcode: number, isLast: boolean): void {
+  w.int(opcode);
+  w.bool(isLast);
+  w.int(-1);
+}

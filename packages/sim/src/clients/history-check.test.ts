@@ -1,0 +1,96 @@
+// Rules of answers: each is shown answers that break it and no other before it.
+
+import { errorCodes } from '@corral/protocol';
+import { describe, expect, it } from 'vitest';
+import { begin, historyOf, zxid } from '../testing/staged-history.ts';
+import { checkAnswer } from './reply-check.ts';
+import { checkHistories, checkMultis } from './history-check.ts';
+import type { ClientOp, Done } from './clients.ts';
+
+describe('rules of answers as they come', () => {
+  const brokenBy = (xid: number, z: number): number | undefined => {
+    const h = historyOf(begin);
+    checkAnswer(h.ghost, 1, { xid: 4, seen: zxid(1, 2) }, { xid, zxid: z });
+    return h.broken;
+  };
+
+  it('27 is broken when another request is answered than the first that waits', () => {
+    expect(brokenBy(4, zxid(1, 2))).toBeUndefined();
+    expect(brokenBy(5, zxid(1, 2))).toBe(27);
+  });
+
+  it('28 is broken when an answer comes from before what the client has seen', () => {
+    expect(brokenBy(4, zxid(1, 1))).toBe(28);
+  });
+});
+
+describe('rules of what clients were told', () => {
+  const done = (op: ClientOp, at: number, facts: Partial<Done>): Done => {
+    return { client: 1, session: 1n, op, calledAt: at, answeredAt: at + 1, outcome: 'ok', error: 0, zxid: 0, ...facts };
+  };
+  const set = (at: number, z: number): Done => done({ kind: 'set', path: '/a', value: 'x' }, at, { zxid: z });
+  const get = (at: number, facts: Partial<Done>): Done => done({ kind: 'get', path: '/a' }, at, facts);
+  const brokenBy = (...history: Done[]): number | undefined => {
+    const h = historyOf(begin);
+    checkHistories(h.ghost, [history]);
+    return h.broken;
+  };
+
+  it('holds for writes in order and a read of the last of them', () => {
+    const read = get(5, { zxid: zxid(1, 2), value: 'x', mzxid: zxid(1, 2) });
+    const create = done({ kind: 'create', path: '/a', value: 'y' }, 1, { zxid: zxid(1, 1) });
+    expect(brokenBy(create, set(3, zxid(1, 2)), read)).toBeUndefined();
+  });
+
+  it('25 is broken when a later write has an earlier zxid', () => {
+    expect(brokenBy(set(1, zxid(1, 2)), set(3, zxid(1, 1)))).toBe(25);
+  });
+
+  it('25 is broken when answers fit no order, and the window is drawn', () => {
+    const h = historyOf(begin);
+    const [create, remove] = [
+      done({ kind: 'create', path: '/a', value: 'x' }, 1, { zxid: zxid(1, 1) }),
+      done({ kind: 'delete', path: '/a' }, 3, { zxid: zxid(1, 2) }),
+    ];
+    const again = done({ kind: 'create', path: '/a', value: 'y' }, 5, {
+      outcome: 'refused',
+      error: errorCodes.NodeExists,
+    });
+    checkHistories(h.ghost, [[create, remove, again]]);
+    expect(h.broken).toBe(25);
+    expect(h.ghost.violation?.message.split('\n')).toEqual([
+      expect.stringContaining('the answers about /a fit no order'),
+      '  client 1   |--|                create x',
+      '  client 1         |--|          delete',
+      '  client 1               |--|    create y: refused',
+    ]);
+  });
+
+  it('16 is broken when a write was answered that is not decided', () => {
+    expect(brokenBy(set(1, zxid(1, 9)))).toBe(16);
+  });
+
+  it('29 is broken when a read shows what was not written, or not decided', () => {
+    expect(brokenBy(get(1, { zxid: zxid(1, 2), value: 'y', mzxid: zxid(1, 2) }))).toBe(29);
+    expect(brokenBy(get(1, { zxid: zxid(1, 2), value: 'x', mzxid: zxid(1, 7) }))).toBe(29);
+  });
+
+  it('30 is broken when a read behind a sync misses an earlier write', () => {
+    const sync = done({ kind: 'sync', path: '/a' }, 3, { zxid: zxid(1, 1) });
+    const read = get(5, { zxid: zxid(1, 1), value: 'x', mzxid: zxid(1, 1) });
+    expect(brokenBy({ ...set(1, zxid(1, 2)), session: 2n }, sync, read)).toBe(30);
+  });
+
+  it('37 is broken when a number is given twice', () => {
+    const op = { kind: 'create', path: '/s-', value: 'x', sequential: true } as const;
+    const create = (at: number, z: number): Done => done(op, at, { zxid: z, created: '/s-0000000001' });
+    expect(brokenBy(create(1, zxid(1, 1)), create(3, zxid(1, 2)))).toBe(37);
+  });
+
+  it('26 is broken when half of a multi is there', () => {
+    const h = historyOf(begin);
+    const multi = done({ kind: 'multi', path: '/m', value: 'x' }, 1, { outcome: 'unknown' });
+    checkMultis(h.ghost, [multi], (path) => (path === '/m' ? 'x' : null));
+    expect(h.broken).toBe(26);
+  });
+});

@@ -1,0 +1,82 @@
+// Requests of clients about each node, as operations on one value: the form in which an order of them is searched.
+
+import { errorCodes } from '@corral/protocol';
+import { twin } from './clients.ts';
+import type { Done } from './clients.ts';
+import type { Operation } from '../checkers/linearizability.ts';
+
+type Step = Operation['step'];
+
+/**
+ * By path. Ephemerals and numbered nodes are left out, as they come and go without being named; and so are reads without a
+ * sync before them, which may show the past.
+ */
+export function nodeHistories(histories: readonly (readonly Done[])[]): Map<string, Operation[]> {
+  const byPath = new Map<string, Operation[]>();
+  const add = (path: string, { client, calledAt, answeredAt, outcome }: Done, text: string, step: Step): void => {
+    const operations = byPath.get(path) ?? [];
+    byPath.set(path, operations);
+    operations.push({ client, calledAt, answeredAt: outcome === 'unknown' ? Infinity : answeredAt, text, step });
+  };
+  for (const history of histories) {
+    /** The last sync, by session. */
+    const syncs = new Map<bigint, Done>();
+    for (const done of history) {
+      const { op, session, outcome } = done;
+      if (op.kind === 'sync' && outcome === 'ok') syncs.set(session, done);
+      const sync = syncs.get(session);
+      if (op.kind === 'get') {
+        const step = sync && stepOfRead(done);
+        // A read behind a sync is as new as the moment at which the sync was asked for, or newer.
+        if (step)
+          add(op.path, { ...done, calledAt: sync.calledAt }, `reads ${done.value ?? 'that it is not there'}`, step);
+        continue;
+      }
+      const step = stepOfWrite(done);
+      if (step === undefined) continue;
+      const text = `${op.kind} ${'value' in op ? op.value : ''}`.trim() + (outcome === 'refused' ? ': refused' : '');
+      for (const path of op.kind === 'multi' ? [op.path, op.path + twin] : [op.path]) add(path, done, text, step);
+    }
+  }
+  for (const { op } of histories.flat()) if (op.kind === 'create' && op.ephemeral === true) byPath.delete(op.path);
+  return byPath;
+}
+
+function stepOfRead({ outcome, error, value }: Done): Step | undefined {
+  if (outcome === 'ok') return (node) => (node === value ? node : undefined);
+  return error === errorCodes.NoNode ? isMissing : undefined;
+}
+
+const isMissing: Step = (node) => (node === null ? node : undefined);
+const isThere: Step = (node) => (node === null ? undefined : node);
+
+/** Undefined when the answer says nothing about the node. */
+function stepOfWrite({ op, outcome, error }: Done): Step | undefined {
+  if (outcome === 'refused') {
+    if (op.kind === 'multi') return undefined;
+    return error === errorCodes.NoNode ? isMissing : error === errorCodes.NodeExists ? isThere : undefined;
+  }
+  const change = changeOf(op);
+  if (change === undefined || outcome === 'ok') return change;
+  // Without an answer it may have been refused.
+  return (node) => {
+    const changed = change(node);
+    return changed === undefined ? node : changed;
+  };
+}
+
+function changeOf(op: Done['op']): Step | undefined {
+  switch (op.kind) {
+    case 'create':
+      if (op.ephemeral === true || op.sequential === true) return undefined;
+      return (node) => (node === null ? op.value : undefined);
+    case 'multi':
+      return (node) => (node === null ? op.value : undefined);
+    case 'set':
+      return (node) => (node === null ? undefined : op.value);
+    case 'delete':
+      return (node) => (node === null ? undefined : null);
+    default:
+      return undefined;
+  }
+}

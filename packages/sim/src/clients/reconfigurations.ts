@@ -1,0 +1,67 @@
+// Requests of administrators: members that join, leave or change their role, or a whole new list.
+
+import { formatMember, systemPaths, zxidZero } from '@corral/protocol';
+import type { Member } from '@corral/protocol';
+import { linesOf } from './reconfig-check.ts';
+import type { Reconfig } from './clients.ts';
+import { memberOf } from '../cluster/cluster.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { drawHierarchy } from '../knobs/features.ts';
+import { hierarchyOf } from '../knobs/hierarchy.ts';
+import type { Hierarchy } from '../knobs/hierarchy.ts';
+import type { Random } from '../base/random.ts';
+
+type Role = Member['role'];
+type Roles = readonly (readonly [sid: number, role: Role])[];
+
+const listOf = (roles: Roles): string =>
+  roles.map(([sid, role]) => `server.${sid}=${formatMember(memberOf(sid, role))}`).join(',');
+
+export const changeMembers = (joining: Roles, leaving: readonly number[]): Reconfig => ({
+  kind: 'reconfig',
+  path: systemPaths.config,
+  joining: listOf(joining),
+  leaving: leaving.join(','),
+  members: '',
+});
+
+export const replaceMembers = (members: Roles, hierarchy: Hierarchy = {}): Reconfig => ({
+  kind: 'reconfig',
+  path: systemPaths.config,
+  joining: '',
+  leaving: '',
+  members: [listOf(members), ...linesOf({ version: zxidZero, members: new Map(), ...hierarchy })].join(','),
+});
+
+/** Some change of the members there are, sensible or not: whether it can be made is for the leader to say. */
+export function drawReconfiguration(cluster: Cluster, random: Random): Reconfig {
+  const change = drawChange(cluster, random);
+  if (!random.chance(35)) return change;
+  // The administrator has read the configuration just now, or before its last change.
+  const read = cluster.auditor.ghost.configs.at(random.chance(70) ? -1 : -2);
+  return { ...change, version: read?.version ?? 0 };
+}
+
+function drawChange(cluster: Cluster, random: Random): Reconfig {
+  const sids = random.shuffle([...cluster.nodes.keys()]);
+  const voters = cluster.voters.length;
+  // An ensemble with groups accepts whole lists only.
+  if (random.chance(cluster.auditor.ghost.hierarchy.groups === undefined ? 30 : 85)) {
+    const size = random.between(2, sids.length);
+    const hierarchy = random.chance(40) ? hierarchyOf(sids.slice(0, size), drawHierarchy(random)) : {};
+    return replaceMembers(
+      sids.slice(0, size + 1).map((sid, i) => [sid, i < size ? 'participant' : 'observer']),
+      hierarchy,
+    );
+  }
+  const joining: [number, Role][] = [];
+  const leaving: number[] = [];
+  for (const sid of sids.slice(0, random.between(1, 2))) {
+    const isVoter = cluster.voters.includes(sid);
+    // Ensembles grow again when they have become small.
+    if (!isVoter && random.chance(voters < 4 ? 80 : 50)) joining.push([sid, 'participant']);
+    else if (random.chance(40)) joining.push([sid, 'observer']);
+    else leaving.push(sid);
+  }
+  return changeMembers(joining, leaving);
+}

@@ -1,0 +1,44 @@
+// Invariants 27 and 28: a session is answered in the order in which it asked, by servers that are never behind what it has
+// seen, whichever server answers.
+
+import { readTxnPayload } from '@corral/core';
+import { decodeText } from '@corral/protocol';
+import type { Ghost } from '../ghost/ghost.ts';
+import { hex } from '../ghost/ghost.ts';
+
+/** `asked`: the request that waits longest, and the last zxid that the client has seen. */
+export function checkAnswer(
+  ghost: Ghost,
+  client: number,
+  asked: { readonly xid: number; readonly seen: number },
+  answer: { readonly xid: number; readonly zxid: number },
+): void {
+  if (answer.zxid < asked.seen) {
+    const facts = `client ${client} has seen ${hex(asked.seen)} and is answered from ${hex(answer.zxid)}`;
+    ghost.fail(28, 'monotonic reads', facts);
+  }
+  if (answer.xid === asked.xid) return;
+  ghost.fail(27, 'session order', `client ${client} asked ${asked.xid} and is answered ${answer.xid}`);
+}
+
+interface Acknowledged {
+  readonly client: number;
+  readonly zxid: number;
+  readonly op: { readonly kind: string; readonly path: string; readonly value?: string };
+}
+
+/** Invariant 60: the transaction that a reply names has the path and the data of its own request. */
+export function checkOwnReply(ghost: Ghost, { client, zxid, op }: Acknowledged): void {
+  const payload = ghost.proposals.get(zxid)?.payload;
+  if (payload === undefined) return;
+  const { txn } = readTxnPayload(payload, 0, payload.length);
+  const part = txn.kind === 'multi' ? txn.parts[0] : txn;
+  const value = 'data' in part ? decodeText(part.data ?? new Uint8Array(0), 0, part.data?.length ?? 0) : undefined;
+  const path = 'path' in part ? part.path : '';
+  if (path.startsWith(op.path) && value === op.value) return;
+  ghost.fail(
+    60,
+    'own reply',
+    `client ${client} sent ${op.kind} ${op.path}, and its reply names ${hex(zxid)}: ${part.kind} ${path}`,
+  );
+}

@@ -1,0 +1,161 @@
+// One simulated server over all its lives: its disk and its clocks stay, its processes come and go.
+
+import { RecoveryRefused } from '@corral/core';
+import { NodeClock } from '../base/clock.ts';
+import { CrashSignal, DiskError, SimDisk } from '../disk/disk.ts';
+import type { Place } from '../network/network.ts';
+import type { Connection, End, NetPort } from '../network/pipe.ts';
+import { dataDir, initializeFile, nameOf } from '../base/addresses.ts';
+import { SimProcess } from './process.ts';
+import type { Ending, ProcessOwner } from './process.ts';
+import type { World } from './world.ts';
+
+export class SimNode implements Place, ProcessOwner {
+  readonly sid: number;
+  readonly disk: SimDisk;
+  readonly clock: NodeClock;
+  readonly #world: World;
+  process: SimProcess | undefined;
+  state: 'up' | 'down' | 'off' = 'down';
+  /** Why the last life ended. */
+  ending: { readonly kind: Ending; readonly reason: string } | undefined;
+  /** A fault was injected that explains a halt or a refused start. */
+  isExcused = false;
+  starts = 0;
+  diskDelayMs = 0;
+
+  constructor(world: World, sid: number) {
+    this.#world = world;
+    this.sid = sid;
+    this.disk = new SimDisk(world.random.stream(`disk ${sid}`));
+    const random = world.random.stream(`clock ${sid}`);
+    const drift = world.knobs.driftPermille;
+    this.clock = new NodeClock({
+      driftPermille: random.between(-drift, drift),
+      wallOffsetMs: random.between(-drift, drift),
+    });
+    this.disk.create(initializeFile);
+    this.disk.syncDir(dataDir);
+    this.disk.primitives = 0;
+  }
+
+  get name(): string {
+    return nameOf(this.sid);
+  }
+
+  // Starting.
+
+  /** Starts a process on what is on the disk. False when it stops right away. */
+  start(): boolean {
+    if (this.state === 'up') return true;
+    this.starts++;
+    this.#world.trace.number(0x5000 + this.sid);
+    // A cache that returns garbage for durable data is rot, which rot.ts injects where the ensemble can afford it.
+    if (this.disk.isCacheGarbled) this.disk.power();
+    this.process = new SimProcess(this.#world, this);
+    try {
+      return this.#begin(this.process);
+    } catch (error) {
+      if (error instanceof CrashSignal) this.stopped(error.ending, error.message);
+      else if (error instanceof RecoveryRefused || error instanceof DiskError) this.#refused(error);
+      else throw error;
+      return false;
+    }
+  }
+
+  #begin(process: SimProcess): boolean {
+    const aside = {
+      maySetAside: this.#world.knobs.voters > 2,
+      asideName: `damaged-${this.starts}`,
+      settingAside: (facts?: { readonly problem: string }) => this.#settingAside(facts?.problem),
+    };
+    const last = process.boot(aside);
+    this.#world.network.serverStarted(this.sid);
+    this.state = 'up';
+    this.ending = undefined;
+    this.#world.auditor.started(this.sid, last);
+    process.start();
+    return process.isAlive;
+  }
+
+  #refused(error: Error): void {
+    this.#world.note(`refuses to start: ${error.message}`, this.sid);
+    this.process?.end();
+    this.process = undefined;
+    this.ending = { kind: 'halt', reason: error.message };
+    this.state = 'down';
+    this.#world.auditor.ghost.mark('a server does not start on a failing disk', error instanceof DiskError);
+    // A disk that fails is a reason; the next start may find it in order.
+    if (this.isExcused || error instanceof DiskError) return;
+    this.#world.auditor.ghost.fail(42, 'crash only', `${this.sid} does not start again: ${error.message}`);
+  }
+
+  /** From here on the server has no more than one whose disk was replaced. */
+  #settingAside(problem = 'an earlier start was interrupted'): void {
+    const { auditor } = this.#world;
+    this.#world.note(`sets its damaged history aside: ${problem}`, this.sid);
+    if (!this.isExcused)
+      auditor.ghost.fail(42, 'crash only', `${this.sid} finds damage where none was done: ${problem}`);
+    auditor.wiped(this.sid);
+  }
+
+  // Stopping.
+
+  /** The process is killed; what it wrote stays in the system's cache. */
+  kill(reason = 'killed'): void {
+    if (this.state === 'up') this.stopped('kill', reason);
+  }
+
+  /** The machine loses its power. */
+  power(reason = 'power failed'): void {
+    if (this.state === 'up') this.stopped('power', reason);
+    else if (this.state === 'down') {
+      this.disk.power();
+      this.state = 'off';
+      this.#world.auditor.stopped(this.sid);
+    }
+  }
+
+  stopped(ending: Ending, reason: string): void {
+    const { network, trace, auditor } = this.#world;
+    trace.number(0x6000 + this.sid);
+    this.#world.note(`${ending === 'power' ? 'loses power' : ending}: ${reason}`, this.sid);
+    const role = this.process?.machine?.role ?? 'starting';
+    auditor.ghost.markIfKnown(`${ending === 'power' ? 'power lost' : ending} while ${role}`);
+    auditor.ghost.markIfKnown(reason.replace('behind a', 'stop behind a'));
+    this.process?.end();
+    this.process = undefined;
+    this.ending = { kind: ending, reason };
+    this.state = ending === 'power' ? 'off' : 'down';
+    network.serverStopped(this.sid, ending === 'power' ? 'power' : 'kill');
+    if (ending === 'power') this.disk.power();
+    else this.disk.kill();
+    auditor.stopped(this.sid);
+    // No fault explains a broken invariant of the core.
+    const isExplained = (this.isExcused || this.disk.faultsStruck > 0) && !reason.startsWith('internal error');
+    if (ending === 'halt' && !isExplained) {
+      auditor.ghost.fail(42, 'crash only', `${this.sid} halts for no reason: ${reason}`);
+    }
+  }
+
+  /** Everything on its disk is gone, as after a replacement. */
+  wipe(): void {
+    this.kill('wiped');
+    this.#world.auditor.wiped(this.sid);
+    this.disk.wipe();
+    this.isExcused = true;
+  }
+
+  /** Stops and restarts the process as a debugger or an overloaded machine does. */
+  pause(): void {
+    if (this.process !== undefined) this.process.isPaused = true;
+  }
+
+  resume(): void {
+    this.process?.resume();
+  }
+
+  accept(connection: Connection, port: NetPort): End {
+    return this.process!.accept(connection, port);
+  }
+}

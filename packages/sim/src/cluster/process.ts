@@ -1,0 +1,276 @@
+// One life of a simulated server, from its start to a kill, a loss of power or a halt: the shell that every server has, on
+// simulated files, time and network. Nothing of it survives; what does is on the disk.
+
+import {
+  ConfigFiles,
+  Disk,
+  PlainFiles,
+  PlainStorage,
+  Shell,
+  SnapshotCancelled,
+  bootMember,
+  run,
+  secureStart,
+  stamped,
+} from '@corral/core';
+import type { InputBody, MemberBoot, Moment, Note, PeerAddress, PeerPort, SnapshotSource, Time } from '@corral/core';
+import type { Zxid } from '@corral/protocol';
+import type { NodeClock } from '../base/clock.ts';
+import type { SimDisk } from '../disk/disk.ts';
+import { ClientEnd, Numbers, PeerEnd } from './sockets.ts';
+import type { EndOwner } from './sockets.ts';
+import { SimNames } from '../network/dns.ts';
+import type { DiskOp, Machine } from '../machine/machine.ts';
+import type { Connection, End, NetPort } from '../network/pipe.ts';
+import { dataDir, historyDirs, hostOf, initializeFile, sidOfHost } from '../base/addresses.ts';
+import { SimThreads } from './threads.ts';
+import type { World } from './world.ts';
+
+const lateTimerMs = 40;
+const lateTurnMs = 10;
+
+/** How the life of a process ended. */
+export type Ending = 'kill' | 'power' | 'halt';
+
+export interface ProcessOwner {
+  readonly sid: number;
+  readonly disk: SimDisk;
+  readonly clock: NodeClock;
+  /** Milliseconds that each operation of the disk takes longer than usual. */
+  readonly diskDelayMs: number;
+  /** The process stopped by itself, or ran into a crash point. */
+  stopped(ending: Ending, reason: string): void;
+}
+
+export class SimProcess implements EndOwner, Time {
+  readonly sid: number;
+  isAlive = true;
+  isPaused = false;
+  machine: Machine | undefined;
+  readonly peers = new Numbers();
+  readonly clients = new Numbers();
+  readonly names: SimNames;
+  readonly #world: World;
+  readonly #owner: ProcessOwner;
+  readonly #storage: PlainStorage;
+  readonly #configs: ConfigFiles;
+  readonly #shell: Shell;
+  readonly #threads: SimThreads | undefined;
+  readonly #deferred: (() => void)[] = [];
+  #isStarting = true;
+  /** Changes that a stuck disk has not made. */
+  #stuck: (() => void)[] | undefined;
+
+  constructor(world: World, owner: ProcessOwner) {
+    this.#world = world;
+    this.#owner = owner;
+    this.sid = owner.sid;
+    this.names = new SimNames(world.queue);
+    const { knobs, auditor } = world;
+    if (knobs.threads > 0)
+      this.#threads = new SimThreads(world, this, world.random.stream(`threads ${owner.sid} ${world.queue.now}`));
+    this.#storage = new PlainStorage(new PlainFiles(owner.disk), (change) => this.#schedule(change));
+    this.#configs = new ConfigFiles(this.#storage.files, dataDir);
+    const disk = new Disk(this.#storage, historyDirs);
+    this.#shell = new Shell({
+      disk,
+      time: this,
+      net: this,
+      options: { tickMs: knobs.tickMs, containerCheckMs: Infinity },
+      keepConfig: (which, config) => this.#configs.write(which, config),
+      feed: (input) => this.input(input),
+      halted: (reason) => owner.stopped('halt', reason),
+      noted: (note) => this.#noted(note),
+      observer: {
+        appending: (records) => {
+          if (world.chance('newLogFile')) disk.roll();
+          auditor.appending(this.sid, records);
+        },
+        truncated: (zxid) => auditor.truncatedTo(this.sid, zxid),
+        stored: (kind) => {
+          if (kind !== 'snapshot' || knobs.keepSnapshots === 0) return;
+          disk.purge(knobs.keepSnapshots, (_error, gone = []) =>
+            auditor.ghost.mark('old files are purged', gone.length > 0),
+          );
+        },
+      },
+    });
+  }
+
+  /** Restores what the disk holds, and makes the core of it. The last transaction that was there. */
+  boot(options: Omit<MemberBoot, keyof typeof historyDirs | 'initializeFile'>): Zxid {
+    const { kind, knobs, seed } = this.#world;
+    const all = { ...historyDirs, initializeFile, ...options };
+    const recovered = bootMember(this.#storage.files, all, () => kind.emptyState(this.sid, knobs));
+    const { config, nextConfig } = this.#configs.read(this.#world.configFor(this.sid));
+    const isObserver = config.members.get(this.sid)?.role === 'observer';
+    const startedAt = this.moment().wall;
+    const setup = { sid: this.sid, config, nextConfig, isObserver, knobs, seed, startedAt };
+    this.machine = kind.create({ ...setup, host: this.#shell, ghost: this.#world.auditor.ghost, recovered });
+    run(secureStart(this.#storage, dataDir, recovered.isNew, this.machine, initializeFile), (error) => {
+      if (error !== undefined) throw error;
+    });
+    this.#isStarting = false;
+    return recovered.result.lastZxid;
+  }
+
+  /** Begins to look for the others. */
+  start(): void {
+    const { machine } = this;
+    this.#shell.start();
+    machine?.start(this.moment());
+    this.#stepped(machine);
+  }
+
+  /** From now on nothing reaches the core, and none of its requests continues. */
+  end(): void {
+    this.isAlive = false;
+    this.#shell.stop();
+    this.machine = undefined;
+  }
+
+  /** Somebody asks this server to let another one lead. */
+  handOver(restMs: number): void {
+    const { machine } = this;
+    if (!this.isAlive || this.isPaused || machine === undefined) return;
+    machine.handOver(this.moment(), restMs);
+    this.#stepped(machine);
+  }
+
+  resume(): void {
+    this.isPaused = false;
+    for (const input of this.#deferred.splice(0)) input();
+  }
+
+  input(input: InputBody): void {
+    if (!this.isAlive || this.#hasCrashed()) return;
+    if (this.isPaused) {
+      if ('bytes' in input) {
+        const bytes = input.bytes.slice(input.start, input.end);
+        const kept = { ...input, bytes, start: 0, end: bytes.length };
+        this.#deferred.push(() => this.input(kept));
+      } else this.#deferred.push(() => this.input(input));
+      return;
+    }
+    const { trace } = this.#world;
+    const { machine } = this;
+    trace.number(this.sid);
+    trace.text(input.kind);
+    machine?.step(stamped(input, this.moment()));
+    this.#stepped(machine);
+  }
+
+  #stepped(machine: Machine | undefined): void {
+    if (!this.isAlive || machine === undefined) return;
+    this.#threads?.hub.stepped(machine.cacheSource);
+    this.#world.auditor.stepped(this.sid, machine);
+  }
+
+  whenRunning(task: () => void): void {
+    if (this.isPaused) this.#deferred.push(() => this.whenRunning(task));
+    else if (this.isAlive) task();
+  }
+
+  // The disk.
+
+  #schedule(change: () => void): void {
+    if (this.#isStarting) return change();
+    const { queue, scheduler } = this.#world;
+    queue.after(scheduler.delay(this.sid, 'disk') + this.#owner.diskDelayMs, () => {
+      if (this.#stuck !== undefined) this.#stuck.push(change);
+      else this.#change(change);
+    });
+  }
+
+  #change(change: () => void): void {
+    if (!this.isAlive) return;
+    change();
+    this.#hasCrashed();
+  }
+
+  /** At a crash point the process ends. */
+  #hasCrashed(): boolean {
+    const { crash } = this.#owner.disk;
+    if (this.isAlive && crash !== undefined) this.#owner.stopped(crash.ending, crash.message);
+    return crash !== undefined;
+  }
+
+  snapshot(source: SnapshotSource): void {
+    this.#shell.disk.snapshot(source, (error) =>
+      this.#world.auditor.ghost.mark('a synchronisation cancels a snapshot', error instanceof SnapshotCancelled),
+    );
+  }
+
+  get isDiskIdle(): boolean {
+    return this.#shell.disk.isIdle;
+  }
+
+  get diskQueue(): number {
+    return this.#shell.disk.queueLength;
+  }
+
+  get isDiskStuck(): boolean {
+    return this.#stuck !== undefined;
+  }
+
+  /** The disk takes what it is asked for, and does nothing. */
+  holdDisk(): void {
+    this.#stuck ??= [];
+  }
+
+  releaseDisk(): void {
+    const changes = this.#stuck ?? [];
+    this.#stuck = undefined;
+    for (const change of changes) this.#schedule(change);
+  }
+
+  /** A message depends on disk operations, which must have been reported as done before it is sent. */
+  checkFence(durable: DiskOp): void {
+    const pending = this.#shell.disk.oldestPending;
+    if (pending <= durable) this.#world.auditor.brokenFence(this.sid, durable, pending);
+  }
+
+  // Time.
+
+  moment(): Moment {
+    return this.#owner.clock.moment(this.#world.queue.now);
+  }
+
+  at(now: number, task: () => void): () => void {
+    const { queue } = this.#world;
+    const lateMs = this.#world.chance('lateTimer') ? lateTimerMs : 0;
+    const time = Math.max(queue.now + 1, this.#owner.clock.timeOf(now) + lateMs);
+    const event = queue.at(time, () => this.isAlive && task());
+    return () => event.cancel();
+  }
+
+  soon(task: () => void): void {
+    const { queue, scheduler } = this.#world;
+    const lateMs = this.#world.chance('lateTurn') ? lateTurnMs : 0;
+    queue.after(scheduler.delay(this.sid, 'turn') + lateMs, () => this.isAlive && task());
+  }
+
+  // The network.
+
+  dial(dial: number, port: PeerPort, addresses: readonly PeerAddress[]): void {
+    const { network } = this.#world;
+    const end = new PeerEnd(this, network, port, dial, addresses[0].host);
+    const failed = (reason: string): void => this.input({ kind: 'dialFailed', dial, reason });
+    this.names.resolver.resolve(addresses[0].host, ({ addresses: found }) => {
+      if (found.length === 0) this.soon(() => failed('the name does not resolve'));
+      else network.dial(this.sid, sidOfHost(found[0]), port, end, failed);
+    });
+  }
+
+  accept(connection: Connection, port: NetPort): End {
+    const { network } = this.#world;
+    if (port === 'client') return new ClientEnd(this.#threads?.pick() ?? this, network, connection);
+    return new PeerEnd(this, network, port, undefined, hostOf(connection.dialler));
+  }
+
+  #noted(event: Note): void {
+    if (event.kind !== 'ensemble') return;
+    const facts = Object.entries(event.facts ?? {}).map(([name, value]) => ` ${name}=${value}`);
+    this.#world.note(`${event.level} ${event.message}${facts.join('')}`, this.sid);
+  }
+}

@@ -1,0 +1,361 @@
+// The disk of one simulated server, as bad as real ones are allowed to be. Data is durable after an fsync of the file,
+// names after an fsync of the directory. A killed process leaves the cache; a power failure keeps what is durable and,
+// of the rest, whatever hurts: every page old, new or torn at a sector, every change of a name done or not, sizes with
+// or without their data.
+
+import type { PlainDisk } from '@corral/core';
+import type { Random } from '../base/random.ts';
+import { SimFile } from './sim-file.ts';
+import type { SyncFailure } from './sim-file.ts';
+
+/** Every change of the disk is one of these; a server can stop right behind each. */
+export type Primitive = 'create' | 'write' | 'sync' | 'truncate' | 'rename' | 'remove' | 'syncDir';
+
+export type DiskFault =
+  /** The next fsync (after `skip` good ones) fails. */
+  | { readonly kind: 'syncFails'; readonly skip: number; readonly mode: SyncFailure }
+  /** Every fsync reports success and makes nothing durable. No protocol survives this; the checkers say so. */
+  | { readonly kind: 'lies' }
+  /** A primitive fails with EIO and changes nothing. */
+  | { readonly kind: 'fails'; readonly primitive: Primitive; readonly skip: number }
+  /** So many bytes may still be written; a write beyond comes to a short end. */
+  | { readonly kind: 'full'; readonly bytesLeft: number }
+  /** Files whose path contains this cannot be read. */
+  | { readonly kind: 'unreadable'; readonly path: string };
+
+/** Thrown at an armed crash point, and by every change behind it; whoever runs the server ends it. */
+export class CrashSignal extends Error {
+  override readonly name = 'CrashSignal';
+  readonly ending: 'kill' | 'power';
+
+  constructor(primitive: Primitive, ending: 'kill' | 'power') {
+    super(`behind a ${primitive}`);
+    this.ending = ending;
+  }
+}
+
+export class DiskError extends Error {
+  override readonly name = 'DiskError';
+  readonly code: string;
+
+  constructor(code: string, path: string) {
+    super(`${code}: ${path}`);
+    this.code = code;
+  }
+}
+
+/** Observer of data that has become durable, or may be lost. */
+export interface DiskWatcher {
+  /** More bytes of a file are durable. */
+  grown(path: string, file: SimFile): void;
+  /** Names, sizes or contents changed in any other way. */
+  changed(path: string): void;
+  /** An operation has failed, or a write has come to a short end: full. */
+  failed(what: Primitive | 'full'): void;
+}
+
+/** A change of names that the directory has not made durable. */
+interface NameChange {
+  readonly names: readonly (readonly [path: string, file: SimFile | undefined])[];
+}
+
+interface Armed {
+  readonly primitive: Primitive | 'any';
+  readonly ending: 'kill' | 'power';
+  left: number;
+}
+
+export class SimDisk implements PlainDisk {
+  watcher: DiskWatcher | undefined;
+  /** Names as the running system sees them. */
+  readonly names = new Map<string, SimFile>();
+  /** Names that survive a power failure. */
+  readonly durableNames = new Map<string, SimFile>();
+  readonly #pending: NameChange[] = [];
+  readonly #random: Random;
+  #faults: DiskFault[] = [];
+  #armed: Armed | undefined;
+  /** A crash point was reached: nothing changes until the server has stopped. */
+  crash: CrashSignal | undefined;
+  /** Primitives so far. */
+  primitives = 0;
+  /** Power fails right behind this one, whatever else is armed; 0: behind none. */
+  crashAt = 0;
+  /** Faults that have struck. */
+  faultsStruck = 0;
+  /** A failed fsync has left garbage in the cache. */
+  isCacheGarbled = false;
+
+  constructor(random: Random) {
+    this.#random = random;
+  }
+
+  // Faults.
+
+  inject(fault: DiskFault): void {
+    this.#faults.push(fault);
+  }
+
+  get isLying(): boolean {
+    return this.#faults.some(({ kind }) => kind === 'lies');
+  }
+
+  /** Whether a fault is waiting to strike. */
+  get isFaulty(): boolean {
+    return this.#faults.length > 0 || this.#armed !== undefined;
+  }
+
+  heal(): void {
+    this.crashAt = 0;
+    this.#faults = [];
+    this.#armed = undefined;
+  }
+
+  /** Stops the server right behind the k-th primitive from now: the machine without power, or only the process. */
+  crashAfter(k: number, primitive: Primitive | 'any' = 'any', ending: 'kill' | 'power' = 'power'): void {
+    this.#armed = { primitive, ending, left: k };
+  }
+
+  // Reading.
+
+  list(dir: string): string[] {
+    const prefix = `${dir}/`;
+    const found: string[] = [];
+    for (const path of this.names.keys()) {
+      if (path.startsWith(prefix) && !path.includes('/', prefix.length)) found.push(path.slice(prefix.length));
+    }
+    return found;
+  }
+
+  size(path: string): number {
+    return this.#get(path).size;
+  }
+
+  read(path: string, offset: number, length: number): Uint8Array {
+    const file = this.#get(path);
+    if (this.#faults.some((fault) => fault.kind === 'unreadable' && path.includes(fault.path))) {
+      this.faultsStruck++;
+      throw new DiskError('EIO', path);
+    }
+    return file.read(offset, length);
+  }
+
+  exists(path: string): boolean {
+    return this.names.has(path);
+  }
+
+  #get(path: string): SimFile {
+    const file = this.names.get(path);
+    if (file === undefined) throw new DiskError('ENOENT', path);
+    return file;
+  }
+
+  // Changing. Each method is one primitive.
+
+  /** A new, empty file; one of that name is replaced, or refused. */
+  create(path: string, mode: 'exclusive' | 'replace' = 'replace'): void {
+    if (mode === 'exclusive' && this.names.has(path)) throw new DiskError('EEXIST', path);
+    this.#maybeFail('create', path);
+    this.#rename([[path, new SimFile()]]);
+    this.#done('create');
+  }
+
+  /** Writes at an offset. Out of space, a beginning of it is written before the failure shows. */
+  write(path: string, offset: number, bytes: Uint8Array): void {
+    const file = this.#get(path);
+    this.#maybeFail('write', path);
+    const room = this.#room(bytes.length);
+    file.write(offset, room < bytes.length ? bytes.subarray(0, room) : bytes);
+    if (room < bytes.length) {
+      this.#struck('full');
+      throw new DiskError('ENOSPC', path);
+    }
+    this.#done('write');
+  }
+
+  sync(path: string): void {
+    const file = this.#get(path);
+    this.#maybeFail('sync', path);
+    const failure = this.#syncFailure();
+    if (failure !== undefined) {
+      this.#struck('sync');
+      this.isCacheGarbled ||= failure === 'garbage';
+      file.failSync(failure);
+      this.watcher?.changed(path);
+      throw new DiskError('EIO', path);
+    }
+    if (this.isLying) return this.#done('sync');
+    const onlyGrew = file.sync();
+    if (onlyGrew) this.watcher?.grown(path, file);
+    else this.watcher?.changed(path);
+    this.#done('sync');
+  }
+
+  truncate(path: string, size: number): void {
+    const file = this.#get(path);
+    this.#maybeFail('truncate', path);
+    file.truncate(size);
+    this.watcher?.changed(path);
+    this.#done('truncate');
+  }
+
+  rename(from: string, to: string): void {
+    const file = this.#get(from);
+    this.#maybeFail('rename', from);
+    this.#rename([
+      [from, undefined],
+      [to, file],
+    ]);
+    this.#done('rename');
+  }
+
+  remove(path: string): void {
+    this.#get(path);
+    this.#maybeFail('remove', path);
+    this.#rename([[path, undefined]]);
+    this.#done('remove');
+  }
+
+  /** Makes every change of a name in the directory durable. */
+  syncDir(dir: string): void {
+    this.#maybeFail('syncDir', dir);
+    const hasChanged = this.#pending.length > 0;
+    for (const change of this.#pending) this.#makeDurable(change);
+    this.#pending.length = 0;
+    if (hasChanged) this.watcher?.changed(dir);
+    this.#done('syncDir');
+  }
+
+  #rename(names: NameChange['names']): void {
+    for (const [path, file] of names) set(this.names, path, file);
+    this.#pending.push({ names });
+    this.watcher?.changed(names.at(-1)![0]);
+  }
+
+  #makeDurable(change: NameChange): void {
+    for (const [path, file] of change.names) set(this.durableNames, path, file);
+  }
+
+  /** Whether a power failure may leave no file of this name: a removal, or a move away, is not durable yet. */
+  mayVanish(path: string): boolean {
+    const ends = this.#pending.some(({ names }) => names.some(([name, file]) => name === path && file === undefined));
+    return ends || !this.durableNames.has(path);
+  }
+
+  get hasPendingNames(): boolean {
+    return this.#pending.length > 0;
+  }
+
+  // Crashes.
+
+  /** The process is gone, the cache is not. */
+  kill(): void {
+    this.#armed = this.crash = undefined;
+  }
+
+  /** Power fails: what is not durable is up to chance. */
+  power(): void {
+    this.#armed = this.crash = undefined;
+    this.isCacheGarbled = false;
+    const random = this.#random;
+    const untouchable = new Set<string>();
+    for (const change of this.#pending) {
+      const isPossible = change.names.every(([path]) => !untouchable.has(path));
+      if (isPossible && random.chance(50)) this.#makeDurable(change);
+      else for (const [path] of change.names) untouchable.add(path);
+    }
+    this.#pending.length = 0;
+    this.names.clear();
+    for (const [path, file] of this.durableNames) this.names.set(path, file);
+    for (const file of new Set(this.names.values())) file.power(random);
+    this.watcher?.changed('/');
+  }
+
+  /** Somebody empties the disk. */
+  wipe(): void {
+    this.names.clear();
+    this.durableNames.clear();
+    this.#pending.length = 0;
+    this.watcher?.changed('/');
+  }
+
+  /** Gets what another disk has, which must not be used any more. */
+  takeOver(other: SimDisk): void {
+    this.wipe();
+    for (const [path, file] of other.durableNames) {
+      this.names.set(path, file);
+      this.durableNames.set(path, file);
+    }
+    this.watcher?.changed('/');
+  }
+
+  /** Rot: one sector of a file changes by itself. */
+  damage(path: string, sector: number, mode: 'flip' | 'zero'): void {
+    this.#get(path).damage(sector, mode);
+    this.watcher?.changed(path);
+  }
+
+  /** Rot: one bit changes by itself. */
+  flip(path: string, offset: number, bit: number): void {
+    this.#get(path).flip(offset, bit);
+    this.watcher?.changed(path);
+  }
+
+  // Counting.
+
+  #done(primitive: Primitive): void {
+    this.primitives++;
+    if (this.primitives === this.crashAt) throw (this.crash = new CrashSignal(primitive, 'power'));
+    const armed = this.#armed;
+    if (armed === undefined || (armed.primitive !== 'any' && armed.primitive !== primitive)) return;
+    armed.left--;
+    if (armed.left > 0) return;
+    this.#armed = undefined;
+    throw (this.crash = new CrashSignal(primitive, armed.ending));
+  }
+
+  #maybeFail(primitive: Primitive, path: string): void {
+    if (this.crash !== undefined) throw this.crash;
+    for (const [index, fault] of this.#faults.entries()) {
+      if (fault.kind !== 'fails' || fault.primitive !== primitive) continue;
+      if (fault.skip > 0) this.#faults[index] = { ...fault, skip: fault.skip - 1 };
+      else {
+        this.#faults.splice(index, 1);
+        this.#struck(primitive);
+        throw new DiskError('EIO', path);
+      }
+      return;
+    }
+  }
+
+  #struck(what: Primitive | 'full'): void {
+    this.faultsStruck++;
+    this.watcher?.failed(what);
+  }
+
+  #syncFailure(): SyncFailure | undefined {
+    const index = this.#faults.findIndex((fault) => fault.kind === 'syncFails');
+    const fault = this.#faults.at(index);
+    if (fault?.kind !== 'syncFails') return undefined;
+    if (fault.skip > 0) {
+      this.#faults[index] = { ...fault, skip: fault.skip - 1 };
+      return undefined;
+    }
+    this.#faults.splice(index, 1);
+    return fault.mode;
+  }
+
+  #room(wanted: number): number {
+    const index = this.#faults.findIndex((fault) => fault.kind === 'full');
+    const fault = this.#faults.at(index);
+    if (fault?.kind !== 'full') return wanted;
+    const room = Math.min(wanted, fault.bytesLeft);
+    this.#faults[index] = { ...fault, bytesLeft: fault.bytesLeft - room };
+    return room;
+  }
+}
+
+function set(names: Map<string, SimFile>, path: string, file: SimFile | undefined): void {
+  if (file === undefined) names.delete(path);
+  else names.set(path, file);
+}

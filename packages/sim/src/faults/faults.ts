@@ -1,0 +1,244 @@
+// How the faults of a plan are carried out. Each says in words what it has done, or nothing when it does not apply now.
+
+import type { PacketName } from '@corral/protocol';
+import type { Cluster } from '../cluster/cluster.ts';
+import type { Primitive } from '../disk/disk.ts';
+import { Garbling } from '../network/garbling.ts';
+import { loseFile } from './lost-file.ts';
+import { moveSession } from './moving-session.ts';
+import { serveReadOnly, snapshotOnDemand } from './read-only.ts';
+import type { SimNode } from '../cluster/node.ts';
+import { bringOldData, knowsItsHistory } from './foreign-data.ts';
+import { nameOf } from '../base/addresses.ts';
+import { interesting } from '../plan/plan.ts';
+import type { Due, FaultKind } from '../plan/plan.ts';
+import type { Random } from '../base/random.ts';
+import { rotRecord } from './log-corruption.ts';
+import type { SyncFailure } from '../disk/sim-file.ts';
+
+interface Blow {
+  readonly cluster: Cluster;
+  readonly random: Random;
+  /** A server that is up. */
+  readonly node: SimNode;
+  /** Another one; the same when there is no other. */
+  readonly other: number;
+  /** The packet behind which this happens. */
+  readonly packet: PacketName | undefined;
+}
+type Fault = (blow: Blow) => string | undefined;
+
+const primitives: readonly (Primitive | 'any')[] = [
+  ...(['any', 'any', 'sync', 'rename', 'syncDir', 'truncate', 'remove', 'create', 'write'] as const),
+];
+/** The disk operation that follows each of these packets on a server. */
+const answers: Partial<Record<PacketName, readonly (Primitive | 'any')[]>> = {
+  trunc: ['remove', 'remove', 'truncate', 'any'],
+  snap: ['create', 'write', 'rename', 'any'],
+  newLeader: ['rename', 'sync', 'any'],
+};
+const syncFailures: readonly SyncFailure[] = ['kept', 'reverted', 'garbage'];
+
+/** Carries out a fault. */
+export function strike(cluster: Cluster, random: Random, kind: FaultKind, { near, packet }: Due): string | undefined {
+  const all = [...cluster.nodes.values()];
+  const up = all.filter(({ state }) => state === 'up');
+  if (kind === 'start') {
+    const down = all.filter(({ state }) => state !== 'up');
+    return down.length > 0 ? startOne(random, random.pick(down)) : undefined;
+  }
+  if (up.length === 0) return undefined;
+  // A packet of a synchronisation concerns the learner.
+  const node = pickNode(random, up, packet && answers[packet] ? near.slice(1) : near);
+  const others = all.map(({ sid }) => sid).filter((sid) => sid !== node.sid);
+  const other = others.length === 0 ? node.sid : random.pick(others);
+  return faults[kind]({ cluster, random, node, other, packet });
+}
+
+/** Some starts do not come to their end. */
+function startOne(random: Random, node: SimNode): string {
+  if (random.chance(15)) node.disk.crashAfter(random.between(1, 4));
+  else if (random.chance(5)) node.disk.inject({ kind: 'fails', primitive: 'sync', skip: 0 });
+  node.start();
+  return `${node.name} starts`;
+}
+
+/** Servers that have to do with the packet at hand are hit most often, and the leader more often than the others. */
+function pickNode(random: Random, up: readonly SimNode[], near: readonly number[]): SimNode {
+  const close = up.filter(({ sid }) => near.includes(sid));
+  if (close.length > 0 && random.chance(70)) return random.pick(close);
+  const leading = up.filter((node) => node.process?.machine?.role === 'leading');
+  return random.pick(leading.length > 0 && random.chance(40) ? leading : up);
+}
+
+function crashPoint(ending: 'kill' | 'power'): Fault {
+  return ({ node, random, packet }) => {
+    const known = packet && answers[packet];
+    const [count, primitive] = [random.between(1, known ? 3 : 6), random.pick(known ?? primitives)];
+    node.disk.crashAfter(count, primitive, ending);
+    return `${node.name} will stop (${ending}) behind operation ${count} (${primitive}) of its disk`;
+  };
+}
+
+/** Links are whole again by themselves in most cases. */
+function untilHealed({ cluster, random }: Blow, what: string): string {
+  if (!random.chance(60)) return what;
+  const ms = random.between(50, 5000);
+  cluster.queue.after(ms, () => {
+    cluster.network.release();
+    cluster.network.heal();
+  });
+  return `${what} for ${ms} ms`;
+}
+
+/** Whether a server may lose what it knows. */
+function canDoWithout({ nodes, knobs, auditor }: Cluster, node: SimNode): boolean {
+  if (!auditor.ghost.hasQuorum(({ sid }) => sid !== node.sid)) return false;
+  // Two of three voters with their memory are needed; one that has lost it has no vote.
+  if (knobs.voters < 3 || [...nodes.values()].some(({ isExcused }) => isExcused)) return false;
+  // Where members leave, the one that lost its disk may be needed for a majority: nobody could help it. Before there was any
+  // leader all servers look empty, and a promise that is lost then is beyond the model.
+  return knobs.reconfigs === 0 && auditor.ghost.established.size > 0;
+}
+
+const faults: Readonly<Record<Exclude<FaultKind, 'start'>, Fault>> = {
+  // Servers.
+  kill: ({ node }) => {
+    node.kill();
+    return `${node.name} is killed`;
+  },
+  power: ({ node }) => {
+    node.power();
+    return `${node.name} loses its power`;
+  },
+  crashPoint: crashPoint('power'),
+  killPoint: crashPoint('kill'),
+  allDown: ({ cluster, random }) => {
+    for (const node of random.shuffle([...cluster.nodes.values()].filter(({ state }) => state === 'up'))) {
+      if (random.chance(50)) node.kill();
+      else node.power();
+    }
+    return 'all servers stop';
+  },
+  pause: ({ cluster, random, node }) => {
+    const ms = random.between(10, 4000);
+    node.pause();
+    cluster.queue.after(ms, () => node.resume());
+    return `${node.name} stands still for ${ms} ms`;
+  },
+  wallClock: ({ random, node }) => {
+    const seconds = random.between(-3600, 3600);
+    node.clock.stepWall(1000 * seconds);
+    return `the wall clock of ${node.name} is set by ${seconds} s`;
+  },
+  handOver: ({ cluster, random, node }) => {
+    node.process?.handOver(cluster.knobs.tickMs * random.between(1, 10));
+    return `${node.name} is asked to let another server lead`;
+  },
+  retire: ({ cluster, random, node }) => {
+    const { process } = node;
+    const ms = random.between(1, 2 * cluster.knobs.syncLimitMs);
+    process?.handOver(Infinity);
+    cluster.queue.after(ms, () => {
+      if (node.process !== process) return;
+      node.kill();
+      node.start();
+    });
+    return `${node.name} is told to stop, and is restarted after ${ms} ms`;
+  },
+  wipe: ({ cluster, node }) => {
+    if (!canDoWithout(cluster, node)) return undefined;
+    node.wipe();
+    return `the disk of ${node.name} is replaced`;
+  },
+  oldData: ({ cluster, random, node }) => {
+    if (!canDoWithout(cluster, node) || !knowsItsHistory(cluster)) return undefined;
+    // Apache's servers cannot tell one history from another.
+    if (cluster.knobs.apache > 0) return undefined;
+    node.kill('its disk is replaced');
+    node.isExcused = true;
+    bringOldData(cluster, node, random.between(1, 9));
+    return `${node.name} gets the data of another ensemble`;
+  },
+  snapshot: ({ cluster, random, node }) => snapshotOnDemand(cluster, node, random.pick([30, 1000])),
+  readOnly: ({ cluster, random, node }) => serveReadOnly(cluster, cluster.leaders.at(0) ?? node, random),
+  moveSession: ({ cluster, random }) => moveSession(cluster, random),
+
+  // Disks.
+  loseFile: ({ cluster, random, node, packet }) =>
+    canDoWithout(cluster, node) ? loseFile(cluster, node, random, packet === 'snap') : undefined,
+  rot: ({ cluster, random, node }) => (canDoWithout(cluster, node) ? rotRecord(cluster, node, random) : undefined),
+  syncFails: ({ random, node }) => {
+    const mode = random.pick(syncFailures);
+    node.disk.inject({ kind: 'syncFails', skip: random.below(4), mode });
+    return `an fsync of ${node.name} will fail (${mode})`;
+  },
+  ioError: ({ random, node, packet }) => {
+    const known: readonly (Primitive | 'any')[] = (packet && answers[packet]) ?? primitives;
+    const primitive = random.pick(known.filter((each) => each !== 'any'));
+    node.disk.inject({ kind: 'fails', primitive, skip: packet === undefined ? random.below(4) : 0 });
+    return `a ${primitive} of ${node.name} will fail`;
+  },
+  full: ({ random, node }) => {
+    const bytesLeft = random.below(400);
+    node.disk.inject({ kind: 'full', bytesLeft });
+    return `the disk of ${node.name} is full after ${bytesLeft} bytes`;
+  },
+  stuckDisk: ({ cluster, random, node }) => {
+    node.process?.holdDisk();
+    const ms = random.between(10, 3000);
+    if (random.chance(70)) cluster.queue.after(ms, () => node.process?.releaseDisk());
+    return `the disk of ${node.name} does nothing for a while`;
+  },
+  slowDisk: ({ random, node }) => {
+    node.diskDelayMs = random.pick([20, 50, 150, 400]);
+    return `each operation of the disk of ${node.name} takes ${node.diskDelayMs} ms more`;
+  },
+
+  // Links.
+  garble: ({ cluster, random, other }) => {
+    if (cluster.auditor.ghost.apache.has(other)) return undefined;
+    cluster.network.garbling = new Garbling(other, random.chance(50));
+    return `${nameOf(other)} cannot read its next proposal`;
+  },
+  namesFail: ({ random, node }) => {
+    const ms = (node.process!.names.failsAfterMs = random.pick([1, 30_000]));
+    return `the name lookups of ${node.name} fail after ${ms} ms`;
+  },
+  cut: (blow) => {
+    blow.cluster.network.cut(blow.node.sid, blow.other);
+    blow.cluster.network.cut(blow.other, blow.node.sid);
+    return untilHealed(blow, `${blow.node.name} and ${nameOf(blow.other)} cannot reach each other`);
+  },
+  oneWay: (blow) => {
+    blow.cluster.network.cut(blow.node.sid, blow.other);
+    return untilHealed(blow, `nothing passes from ${blow.node.name} to ${nameOf(blow.other)}`);
+  },
+  isolate: (blow) => {
+    blow.cluster.network.isolate(blow.node.sid, blow.random.chance(30) ? 'atOnce' : 'later');
+    return untilHealed(blow, `${blow.node.name} is cut off from all others`);
+  },
+  reset: ({ cluster, node, other }) => {
+    cluster.network.reset(node.sid, other);
+    return `the connections of ${node.name} and ${nameOf(other)} break`;
+  },
+  stall: (blow) => {
+    blow.cluster.network.stall(blow.node.sid, blow.other);
+    return untilHealed(blow, `${nameOf(blow.other)} reads nothing from ${blow.node.name}`);
+  },
+  hold: (blow) => {
+    const name = blow.random.pick(interesting);
+    blow.cluster.network.hold(blow.node.sid, blow.other, name, blow.random.below(3));
+    return untilHealed(blow, `${name} from ${blow.node.name} to ${nameOf(blow.other)} waits`);
+  },
+  narrow: (blow) => {
+    const bytes = blow.random.pick([20, 100, 500]);
+    blow.cluster.network.narrow(blow.node.sid, blow.other, bytes);
+    return untilHealed(blow, `${blow.node.name} gets ${bytes} bytes at a time through to ${nameOf(blow.other)}`);
+  },
+  healNetwork: ({ cluster }) => {
+    cluster.network.release();
+    cluster.network.heal();
+    return 'the network is whole again';
+  },
+};

@@ -1,0 +1,68 @@
+// Invariant 61: after the loss of any one file, a server either has all that it promised and acknowledged, or has no vote.
+
+import { encodeText } from '@corral/protocol';
+import { dataDir } from '../base/addresses.ts';
+import { hex } from '../ghost/ghost.ts';
+import type { ServerView } from '../ghost/ghost.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import type { SimNode } from '../cluster/node.ts';
+import type { Random } from '../base/random.ts';
+
+type Loss = 'missing' | 'empty' | 'stale';
+
+const snapshots = /\/snapshot\.\w+$/;
+const kindsOfFiles = [/Epoch$/, /\/log\.\w+$/, snapshots, /(Epoch\.copy|newestLog|roster|historyId)$/];
+
+const factsOf = ({ history: { acceptedEpoch, currentEpoch, last } }: ServerView): string =>
+  `epochs ${acceptedEpoch}/${currentEpoch} and zxid ${hex(last)}`;
+
+/** Stops a server, takes one of its files, and starts it again. `isAfterSnap`: the file is the snapshot that it is receiving. */
+export function loseFile(cluster: Cluster, node: SimNode, random: Random, isAfterSnap: boolean): string | undefined {
+  const { auditor, network, nodes, knobs } = cluster;
+  const { ghost } = auditor;
+  const { sid, disk } = node;
+  const view = ghost.server(sid);
+  // An accepted epoch is at stake only until it is the current one, so some runs provoke a discovery.
+  const isInDiscovery = !isAfterSnap && random.chance(30);
+  if (isInDiscovery)
+    for (const leader of cluster.leaders) for (const other of nodes.keys()) network.reset(leader.sid, other);
+  const { base } = view.history;
+  if (isAfterSnap) cluster.runUntil(() => view.history.base !== base, knobs.initLimitMs);
+  const isDue = (): boolean => !isInDiscovery || view.history.acceptedEpoch > view.history.currentEpoch;
+  cluster.runUntil(() => node.process?.isDiskIdle !== false && isDue(), knobs.initLimitMs);
+  // With an idle disk, the server has acted on everything that the files hold.
+  if (node.process?.isDiskIdle !== true || disk.faultsStruck > 0 || ghost.apache.has(sid))
+    return `${node.name} keeps its files`;
+  disk.heal();
+  node.power();
+  const before = factsOf(view);
+  const pattern = isInDiscovery ? /acceptedEpoch$/ : isAfterSnap ? snapshots : random.pick(kindsOfFiles);
+  // A quorum without historyId draws a new one by design: that is how an operator restores a backup.
+  const othersHaveId = [...ghost.servers.values()].every(({ history }) => history.historyId > 0);
+  const paths = [...disk.names.keys()].filter(
+    (path) => pattern.test(path) && (othersHaveId || !path.endsWith('historyId')),
+  );
+  if (paths.length === 0) return `${node.name} loses its power`;
+  const path = random.pick(!isAfterSnap && random.chance(50) ? paths : paths.slice(-1));
+  const loss = random.pick<Loss>(['missing', 'empty', path.includes('Epoch') ? 'stale' : 'missing']);
+  const olderEpoch = Math.max(0, view.history.currentEpoch - random.below(2));
+
+  node.isExcused = true;
+  auditor.damaged(sid);
+  disk.remove(path);
+  if (loss !== 'missing') {
+    disk.create(path);
+    if (loss === 'stale') disk.write(path, 0, encodeText(`${olderEpoch}`));
+    disk.sync(path);
+  }
+  disk.syncDir(dataDir);
+
+  // An operator empties the directory of a server that refuses to start.
+  if (!node.start()) node.wipe();
+  const votes = node.process?.machine?.hasVote === true;
+  ghost.mark(votes ? 'a lost file is harmless' : 'a lost file costs the vote');
+  if (votes && factsOf(view) !== before)
+    ghost.fail(61, 'lost file', `${sid} had ${before}; ${path} is ${loss}, and it votes with ${factsOf(view)}`);
+  if (votes) view.isDamaged = false;
+  return `${node.name} restarts, and ${path} is ${loss}`;
+}

@@ -1,0 +1,262 @@
+// The part of a server's history that certainly survives a power failure, as recovery would replay it: the latest
+// durable snapshot and the transactions of all durable log files. It is updated with every record, and reads a file
+// again only after cuts and renames. It shares nothing with recovery except the checksum.
+
+import { adler32, decodeText } from '@corral/protocol';
+import type { SimDisk } from '../disk/disk.ts';
+import { hashBytes } from '../base/trace.ts';
+import type { SimFile } from '../disk/sim-file.ts';
+import { dataDir } from '../base/addresses.ts';
+
+export interface LoggedTxn {
+  readonly zxid: number;
+  readonly hash: number;
+}
+
+interface ParsedLog {
+  readonly txns: LoggedTxn[];
+  /** End of the last record. */
+  at: number;
+}
+
+/** The zxid in the name of a log or a snapshot. */
+interface ParsedName {
+  readonly log: number | undefined;
+  readonly snapshot: number | undefined;
+}
+
+const logPrefix = `${dataDir}/log.`;
+const snapshotPrefix = `${dataDir}/snapshot.`;
+const acceptedFile = `${dataDir}/acceptedEpoch`;
+const currentFile = `${dataDir}/currentEpoch`;
+const historyIdFile = `${dataDir}/historyId`;
+const rosterFile = `${dataDir}/roster`;
+const headerBytes = 16;
+const prefixBytes = 12;
+const twoTo32 = 4294967296;
+
+export class DurableHistory {
+  readonly #disk: SimDisk;
+  readonly #parsed = new Map<SimFile, ParsedLog>();
+  readonly #names = new Map<string, ParsedName>();
+  #isStale = true;
+  #txns: LoggedTxn[] = [];
+  readonly #byZxid = new Map<number, LoggedTxn>();
+  #base = 0;
+  #snapshots: number[] = [];
+  #epochs: { accepted: number; current: number } = { accepted: 0, current: 0 };
+  /** Called with what was there and is not any more, whenever something is gone. */
+  shrunk: ((removed: readonly LoggedTxn[]) => void) | undefined;
+  /** Called with what has become durable, in order. */
+  added: ((txn: LoggedTxn, previous: LoggedTxn | undefined) => void) | undefined;
+
+  constructor(disk: SimDisk) {
+    this.#disk = disk;
+  }
+
+  // Facts.
+
+  /** Zxid of the newest durable snapshot; 0 without. */
+  get base(): number {
+    this.#refresh();
+    return this.#base;
+  }
+
+  /** Durable snapshots, oldest first. */
+  get snapshots(): readonly number[] {
+    this.#refresh();
+    return this.#snapshots;
+  }
+
+  /** The last transaction that is certainly there. */
+  get last(): number {
+    this.#refresh();
+    return Math.max(this.#base, this.#txns.at(-1)?.zxid ?? 0);
+  }
+
+  get txns(): readonly LoggedTxn[] {
+    this.#refresh();
+    return this.#txns;
+  }
+
+  find(zxid: number): LoggedTxn | undefined {
+    this.#refresh();
+    return this.#byZxid.get(zxid);
+  }
+
+  get acceptedEpoch(): number {
+    this.#refresh();
+    return this.#epochs.accepted;
+  }
+
+  get currentEpoch(): number {
+    this.#refresh();
+    return this.#epochs.current;
+  }
+
+  /** Empty when there is none. */
+  get sessionKey(): string {
+    const file = this.#disk.durableNames.get(rosterFile);
+    return file === undefined ? '' : decodeText(file.durable, 0, file.safeSize).split(' ')[0];
+  }
+
+  /** 0: none. Negative: accepted. Positive: final. */
+  get historyId(): number {
+    const file = this.#disk.durableNames.get(historyIdFile);
+    return file === undefined ? 0 : Number(decodeText(file.durable, 0, file.safeSize)) || 0;
+  }
+
+  // Changes of the disk.
+
+  grown(path: string, file: SimFile): void {
+    if (this.#isStale || this.#nameOf(path).log === undefined) {
+      this.#isStale = true;
+      return;
+    }
+    if (this.#disk.durableNames.get(path) !== file || this.#disk.hasPendingNames) {
+      this.#isStale = true;
+      return;
+    }
+    const parsed = this.#parsed.get(file);
+    if (parsed === undefined) {
+      this.#isStale = true;
+      return;
+    }
+    const from = parsed.txns.length;
+    parse(file, parsed);
+    for (const txn of parsed.txns.slice(from)) {
+      if (txn.zxid <= this.last) {
+        this.#isStale = true;
+        return;
+      }
+      this.#append(txn);
+    }
+  }
+
+  changed(path: string): void {
+    this.#isStale = true;
+    const file = this.#disk.names.get(path);
+    if (path === '/') this.#parsed.clear();
+    else if (file !== undefined) this.#parsed.delete(file);
+  }
+
+  #append(txn: LoggedTxn): void {
+    const previous = this.#txns.at(-1);
+    this.#txns.push(txn);
+    this.#byZxid.set(txn.zxid, txn);
+    this.added?.(txn, previous);
+  }
+
+  #refresh(): void {
+    if (!this.#isStale) return;
+    this.#isStale = false;
+    const before = this.#txns;
+    const logs: { zxid: number; file: SimFile }[] = [];
+    const snapshots: number[] = [];
+    for (const [path, file] of this.#disk.durableNames) {
+      const { log, snapshot } = this.#nameOf(path);
+      if (log !== undefined && !this.#disk.mayVanish(path)) {
+        // While a shorter copy is about to replace a log, only the records in both are safe.
+        const copy = this.#disk.names.get(path)!;
+        const isCut = copy !== file && this.#read(copy).txns.length < this.#read(file).txns.length;
+        logs.push({ zxid: log, file: isCut ? copy : file });
+      }
+      // One that another of the same zxid is about to replace is there either way.
+      if (snapshot !== undefined && !this.#disk.mayVanish(path)) snapshots.push(snapshot);
+    }
+    this.#snapshots = snapshots.sort((a, b) => a - b);
+    this.#base = this.#snapshots.at(-1) ?? 0;
+    this.#epochs = { accepted: this.#number(acceptedFile), current: this.#number(currentFile) };
+    this.#replay(
+      logs.sort((a, b) => a.zxid - b.zxid).map(({ file }) => file),
+      before,
+    );
+  }
+
+  #nameOf(path: string): ParsedName {
+    let name = this.#names.get(path);
+    if (name === undefined)
+      this.#names.set(path, (name = { log: zxidIn(path, logPrefix), snapshot: zxidIn(path, snapshotPrefix) }));
+    return name;
+  }
+
+  #replay(files: readonly SimFile[], before: readonly LoggedTxn[]): void {
+    const txns: LoggedTxn[] = [];
+    for (const file of files) for (const txn of this.#read(file).txns) txns.push(txn);
+    // Most changes are of other files, or add to the end.
+    if (before.every(({ zxid, hash }, at) => at < txns.length && txns[at].zxid === zxid && txns[at].hash === hash)) {
+      for (const txn of txns.slice(before.length)) this.#append(txn);
+      return;
+    }
+    const known = new Map(before.map((txn) => [txn.zxid, txn.hash]));
+    this.#txns = [];
+    this.#byZxid.clear();
+    for (const txn of txns) {
+      const previous = this.#txns.at(-1);
+      this.#txns.push(txn);
+      this.#byZxid.set(txn.zxid, txn);
+      if (known.get(txn.zxid) !== txn.hash) this.added?.(txn, previous);
+    }
+    const removed = before.filter(({ zxid, hash }) => this.#byZxid.get(zxid)?.hash !== hash);
+    if (removed.length > 0) this.shrunk?.(removed);
+  }
+
+  #read(file: SimFile): ParsedLog {
+    let parsed = this.#parsed.get(file);
+    if (parsed === undefined) this.#parsed.set(file, (parsed = { txns: [], at: headerBytes }));
+    parse(file, parsed);
+    return parsed;
+  }
+
+  /** An epoch file: decimal digits. */
+  #number(path: string): number {
+    const file = this.#disk.durableNames.get(path);
+    if (file === undefined) return 0;
+    let value = 0;
+    for (let i = 0; i < file.safeSize; i++) {
+      const digit = file.durable[i] - 0x30;
+      if (digit < 0 || digit > 9) break;
+      value = value * 10 + digit;
+    }
+    return value;
+  }
+}
+
+/** The zxid that the name of a file ends with, if it begins like this. */
+function zxidIn(path: string, prefix: string): number | undefined {
+  if (!path.startsWith(prefix)) return undefined;
+  const zxid = Number(`0x${path.slice(prefix.length)}`);
+  return Number.isNaN(zxid) ? undefined : zxid;
+}
+
+/** Reads the records that have come behind those read before. */
+function parse(file: SimFile, parsed: ParsedLog): void {
+  const { durable: b, safeSize: end } = file;
+  for (;;) {
+    const { at } = parsed;
+    if (at + prefixBytes > end) return;
+    const length = int(b, at + 8);
+    const payloadEnd = at + prefixBytes + length;
+    if (length < 32 || payloadEnd >= end || b[payloadEnd] !== 0x42) return;
+    if (int(b, at) !== 0 || int(b, at + 4) >>> 0 !== adler32(b, at + prefixBytes, payloadEnd)) return;
+    parsed.txns.push(loggedTxn(b, at + prefixBytes, payloadEnd));
+    parsed.at = payloadEnd + 1;
+  }
+}
+
+export function loggedTxn(bytes: Uint8Array, start: number, end: number): LoggedTxn {
+  const zxid = int(bytes, start + 12) * twoTo32 + (int(bytes, start + 16) >>> 0);
+  return { zxid, hash: hashBytes(bytes, start, end) };
+}
+
+/** The records of an append, which are whole: [start, end) of each payload. */
+export function* payloadsIn(bytes: Uint8Array): Iterable<readonly [start: number, end: number]> {
+  for (let at = 0; at + prefixBytes < bytes.length;) {
+    const start = at + prefixBytes;
+    const end = start + int(bytes, at + 8);
+    yield [start, end];
+    at = end + 1;
+  }
+}
+
+const int = (b: Uint8Array, at: number): number => (b[at] << 24) | (b[at + 1] << 16) | (b[at + 2] << 8) | b[at + 3];

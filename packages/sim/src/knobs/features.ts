@@ -1,0 +1,77 @@
+// Optional features of ZooKeeper as knobs. Each is off in most runs, so that it hides nothing and costs little.
+
+import type { Random } from '../base/random.ts';
+
+export interface Features {
+  /** 1: sessions are local, and cannot have ephemerals. 2: they become global with their first ephemeral. */
+  readonly localSessions: number;
+  /** The voters are dealt into this many groups; 0 for a plain majority. */
+  readonly groups: number;
+  /** With groups: one decimal digit for each voter, the last for server 1. If all are 0, each weighs 1. */
+  readonly weights: number;
+  /** Longest time to live of a node; 0: there are no TTL nodes. */
+  readonly ttlMsMax: number;
+  /** Hard limits on the visitors' subtree; 0 for none. */
+  readonly quotaNodes: number;
+  readonly quotaBytes: number;
+  /** 1: visitors change access lists. */
+  readonly aclChanges: number;
+  /** 1: somebody keeps changing the access rules for visitors. */
+  readonly accessRules: number;
+  /** The tree begins with `wornPath`, whose sequence counter is this far from its end; 0: without that node. */
+  readonly sequencesLeft: number;
+  /** 1: a server without a quorum serves reads. */
+  readonly readOnly: number;
+  /** 1: clients count their xids from 1 on each connection, as kazoo does. */
+  readonly xidsRestart: number;
+  /** Longest request and longest transaction. Visitors probe these limits when they are small. */
+  readonly frameBytesMax: number;
+  readonly txnBytesMax: number;
+}
+
+export const noFeatures: Features = {
+  localSessions: 0,
+  groups: 0,
+  weights: 0,
+  ttlMsMax: 0,
+  quotaNodes: 0,
+  quotaBytes: 0,
+  aclChanges: 0,
+  accessRules: 0,
+  sequencesLeft: 0,
+  readOnly: 0,
+  xidsRestart: 0,
+  frameBytesMax: 1_048_575,
+  txnBytesMax: 2_097_150,
+};
+
+export const wornPath = '/worn';
+export const sequenceMax = 2 ** 31 - 1;
+/** Leaves room for every request that is not meant to probe the limits. */
+const smallLimitBytes = 2048;
+
+export const upgradesSessions = ({ localSessions }: Features): boolean => localSessions === 2;
+export const hasQuota = ({ quotaNodes, quotaBytes }: Features): boolean => quotaNodes + quotaBytes > 0;
+export const hasSmallLimits = ({ frameBytesMax }: Features): boolean => frameBytesMax <= smallLimitBytes;
+
+export function drawFeatures(random: Random): Features {
+  return {
+    ...noFeatures,
+    ...(random.chance(18) && { localSessions: random.pick([1, 2, 2]) }),
+    ...(random.chance(15) && drawHierarchy(random)),
+    ...(random.chance(25) && { ttlMsMax: random.pick([20, 200, 1000]) }),
+    ...(random.chance(12) && { quotaNodes: random.between(1, 3) }),
+    ...(random.chance(12) && { quotaBytes: random.between(4, 14) }),
+    ...(random.chance(30) && { aclChanges: 1 }),
+    ...(random.chance(12) && { sequencesLeft: random.between(1, 2) }),
+    ...(random.chance(15) && { frameBytesMax: smallLimitBytes, txnBytesMax: smallLimitBytes + random.pick([0, 1024]) }),
+    ...(random.chance(15) && { accessRules: 1 }),
+    ...(random.chance(12) && { readOnly: 1 }),
+    ...(random.chance(30) && { xidsRestart: 1 }),
+  };
+}
+
+export function drawHierarchy(random: Random): Pick<Features, 'groups' | 'weights'> {
+  const digits = Array.from({ length: 9 }, () => random.pick([0, 1, 1, 2, 3]));
+  return { groups: random.pick([1, 1, 2, 3]), weights: Number(digits.join('')) };
+}

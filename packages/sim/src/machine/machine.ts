@@ -1,0 +1,80 @@
+// A simulated server from outside: inputs, effects on the host, and a few facts for the checkers. member-machine.ts
+// implements it with the real core; tests use small fakes.
+
+import type {
+  CacheSource,
+  DiskOp,
+  EnsembleHost,
+  Input,
+  Moment,
+  Recovered,
+  RestoredState,
+  SnapshotSource,
+} from '@corral/core';
+import type { EnsembleConfig, Zxid } from '@corral/protocol';
+import type { Ghost } from '../ghost/ghost.ts';
+import type { Knobs } from '../knobs/knobs.ts';
+
+export type { DiskOp };
+export type Role = 'looking' | 'leading' | 'following' | 'observing';
+
+/** A live view of a client connection. */
+export interface ClientConnection {
+  readonly state: string;
+  readonly session: object | undefined;
+}
+
+export interface Machine {
+  start(moment: Moment): void;
+  step(input: Input): void;
+  /** Lets another server lead. */
+  handOver(moment: Moment, restMs: number): void;
+  readonly role: Role;
+  /** Epoch whose leader it follows or is. */
+  readonly epoch: number;
+  /** Whether clients are served. */
+  readonly isServing: boolean;
+  readonly isReadOnly?: boolean;
+  readonly hasVote?: boolean;
+  /** While it looks for a leader: the versions of the configurations whose quorums it needs. */
+  readonly electsBy: { readonly committed: number; readonly newest: number } | undefined;
+  /** Last transaction in memory. */
+  readonly applied: Zxid;
+  /** Last transaction that it has handed to its log, durable or not. */
+  readonly logged: Zxid;
+  /** Digest of the tree in memory. */
+  readonly digest: bigint;
+  /** The data of a node in memory; undefined: there is none. */
+  read(path: string): string | undefined;
+  /** Ephemeral nodes in memory. */
+  readonly ephemerals: number;
+  /** Sessions in memory that every server knows. */
+  readonly sessions: readonly bigint[];
+  readonly connections?: readonly ClientConnection[];
+  /** For client threads. */
+  readonly cacheSource?: CacheSource | undefined;
+  /** The state as a snapshot file. */
+  snapshotSource(): SnapshotSource;
+}
+
+export interface MachineSetup {
+  readonly sid: number;
+  readonly config: EnsembleConfig;
+  /** Proposed before the server stopped, newer than `config`. */
+  readonly nextConfig: EnsembleConfig | undefined;
+  readonly isObserver: boolean;
+  readonly knobs: Knobs;
+  readonly seed: number;
+  readonly startedAt: number;
+  readonly host: EnsembleHost;
+  /** For members that speak as Apache does: they report what they meet. */
+  readonly ghost: Ghost;
+  /** State that was found on the disk. */
+  readonly recovered: Recovered;
+}
+
+export interface MachineKind {
+  create(setup: MachineSetup): Machine;
+  /** An empty state to restore into. */
+  emptyState(sid: number, knobs: Knobs): RestoredState;
+}

@@ -1,0 +1,197 @@
+// The real core as the machine of a simulated server. Everything a simulation knows of it stands here.
+
+import { Member, RestoredState } from '@corral/core';
+import type { EnsembleOptions, ReplicaOptions, SnapshotSource } from '@corral/core';
+import { encodeText, openAcl, zxidZero } from '@corral/protocol';
+import type { SessionId, Zxid } from '@corral/protocol';
+import { dialectOf } from '../apache/dialects.ts';
+import { apacheRoles } from '../apache/roles.ts';
+import { hasQuota, sequenceMax, upgradesSessions, wornPath } from '../knobs/features.ts';
+import type { Knobs } from '../knobs/knobs.ts';
+import type { ClientConnection, Machine, MachineKind, MachineSetup, Role } from './machine.ts';
+import { digestOf, wardenId } from '../model/access.ts';
+
+/** Settings that a simulation may change; the rest is drawn or fixed. */
+export type MemberSettings = Partial<
+  Pick<EnsembleOptions, 'readOnlyEnabled' | 'forceSnapshotSync' | 'reconfigEnabled'>
+>;
+
+export const memberKindWith = (settings: MemberSettings): MachineKind => ({
+  create: (setup) => new MemberMachine(setup, settings),
+  emptyState: (sid, knobs) => new RestoredState(replicaOptions(sid, 1, 0, knobs), knobs.commitLogCount),
+});
+
+export const memberKind: MachineKind = memberKindWith({});
+
+/** For random runs, each process has its own seed. With one for all, every leader would draw the same history id. */
+export const reseededMemberKind: MachineKind = {
+  ...memberKind,
+  create: (setup) =>
+    new MemberMachine(setup, {}, Math.imul(setup.seed, 0x9e3779b1) ^ (setup.sid << 24) ^ setup.startedAt),
+};
+
+class MemberMachine implements Machine {
+  readonly #member: Member;
+
+  constructor(
+    { sid, seed, startedAt, knobs, host, recovered, ...setup }: MachineSetup,
+    settings: MemberSettings,
+    ownSeed = seed,
+  ) {
+    const { reconfigEnabled = knobs.reconfigs > 0 } = settings;
+    // The simulation does not cover permissions to reconfigure: everybody may.
+    const options = {
+      ...replicaOptions(sid, seed, startedAt, knobs),
+      seed: ownSeed,
+      reconfigEnabled,
+      skipAcl: reconfigEnabled,
+    };
+    const ensemble = { ...ensembleOptions({ sid, knobs, ...setup }), ...settings, reconfigEnabled };
+    if (knobs.sequencesLeft > 0) addWornNode(recovered.state, knobs.sequencesLeft);
+    const dialect = dialectOf(knobs, sid);
+    this.#member = new Member(options, ensemble, host, recovered, dialect && apacheRoles(dialect, setup.ghost));
+  }
+
+  start(moment: Parameters<Machine['start']>[0]): void {
+    this.#member.step({ kind: 'start', ...moment });
+  }
+  step(input: Parameters<Machine['step']>[0]): void {
+    this.#member.step(input);
+  }
+  handOver(moment: Parameters<Machine['start']>[0], restMs: number): void {
+    this.#member.step({ kind: 'handOver', restMs, ...moment });
+  }
+  get role(): Role {
+    const { state } = this.#member.zab;
+    return state === 'leaving' ? 'looking' : state;
+  }
+  get epoch(): number {
+    return this.#member.zab.known.epochs.current;
+  }
+  get isServing(): boolean {
+    return this.#member.zab.isServing;
+  }
+  get isReadOnly(): boolean {
+    return this.#member.zab.isReadOnly;
+  }
+  get hasVote(): boolean {
+    return !this.#member.zab.known.isUnknown;
+  }
+  get electsBy(): Machine['electsBy'] {
+    const { state, known } = this.#member.zab;
+    if (state !== 'looking') return undefined;
+    return { committed: known.quorums.committed.version, newest: known.quorums.newest.version };
+  }
+  get applied(): Zxid {
+    return this.#member.applied;
+  }
+  get logged(): Zxid {
+    return this.#member.zab.known.history.last;
+  }
+  get digest(): bigint {
+    return this.#member.inspect().tree.digest.value;
+  }
+  read(path: string): string | undefined {
+    const { tree } = this.#member.inspect();
+    const node = tree.find(path);
+    return node < 0 ? undefined : String.fromCharCode(...(tree.data(node) ?? []));
+  }
+  get ephemerals(): number {
+    return this.#member.inspect().tree.ephemeralCount;
+  }
+  get sessions(): readonly bigint[] {
+    return [...this.#member.inspect().sessions.values()].map(({ id }) => id);
+  }
+  get connections(): readonly ClientConnection[] {
+    return [...this.#member.inspect().connections.values()];
+  }
+  get cacheSource(): Machine['cacheSource'] {
+    return this.#member.cacheSource;
+  }
+  snapshotSource(): SnapshotSource {
+    return this.#member.snapshotSource();
+  }
+}
+
+/** No run can afford two billion creates, so every server begins with a node that has had them. */
+function addWornNode(state: RestoredState, sequencesLeft: number): void {
+  const { tree } = state;
+  if (tree.lastZxid > 0 || tree.find(wornPath) >= 0) return;
+  const header = { clientId: 0n as SessionId, cxid: 0, zxid: zxidZero, time: 0 };
+  const node = { path: wornPath, data: null, acl: openAcl, ephemeral: false, ttlMs: 0 };
+  state.apply(header, { kind: 'create', code: 1, parentCversion: -1, ...node });
+  tree.setCreates(tree.find('/'), 0, 0);
+  tree.setCreates(tree.find(wornPath), sequenceMax - sequencesLeft, 0);
+  tree.digest.settle();
+}
+
+function ensembleOptions(
+  setup: Pick<MachineSetup, 'sid' | 'config' | 'nextConfig' | 'isObserver' | 'knobs'>,
+): EnsembleOptions {
+  const { sid, config, nextConfig, isObserver, knobs } = setup;
+  return {
+    sid,
+    config,
+    ...(nextConfig && { nextConfig }),
+    peerType: isObserver ? 'observer' : 'participant',
+    tickMs: knobs.tickMs,
+    initLimitMs: knobs.initLimitMs,
+    syncLimitMs: knobs.syncLimitMs,
+    electionMinMs: 100,
+    electionMaxMs: 2000,
+    electionFinalizeMs: 50,
+    commitLogCount: knobs.commitLogCount,
+    commitLogBytes: 1 << 20,
+    counterMax: knobs.counterMax,
+    forceSnapshotSync: false,
+    leaderServes: true,
+    readOnlyEnabled: knobs.readOnly > 0,
+    reconfigEnabled: false,
+    standaloneEnabled: true,
+  };
+}
+
+/** The code is no secret, but it shows when two servers disagree on the key. */
+const passwordsOf = (seed: number): ReplicaOptions['passwords'] => ({
+  mode: 'keyed',
+  newKey: (seed >>> 0).toString(16).padEnd(64, '0'),
+  mac: (key) => encodeText(key),
+});
+
+function replicaOptions(sid: number, seed: number, startedAt: number, knobs: Knobs): ReplicaOptions {
+  return {
+    serverId: sid,
+    tickMs: knobs.tickMs,
+    minSessionTimeoutMs: 2 * knobs.tickMs,
+    maxSessionTimeoutMs: 100 * knobs.tickMs,
+    frameBytesMax: knobs.frameBytesMax,
+    fieldBytesMax: knobs.txnBytesMax,
+    extendedTypes: knobs.ttlMsMax > 0,
+    emulate353: false,
+    enforceQuota: hasQuota(knobs),
+    localSessionsEnabled: knobs.localSessions > 0,
+    localSessionsUpgradingEnabled: upgradesSessions(knobs),
+    skipAcl: false,
+    reconfigEnabled: false,
+    digestSchemeEnabled: true,
+    digest: (bytes) => bytes,
+    superDigest: digestOf(`visitor${wardenId}`),
+    passwords: dialectOf(knobs, sid) === undefined ? passwordsOf(seed) : undefined,
+    requiredSchemes: [],
+    outstandingMax: 1000,
+    outputBytesMax: 1 << 20,
+    sessionlessTimeoutMs: 10_000,
+    containerCheckMs: 2 * knobs.tickMs,
+    containersPerMinuteMax: 10_000,
+    containerNeverUsedMs: 0,
+    snapCount: knobs.snapCount,
+    snapBytes: 0,
+    logBytesMax: knobs.logBytesMax,
+    serializeLastZxid: true,
+    digestEnabled: true,
+    closeSessionPaths: true,
+    ...dialectOf(knobs, sid)?.formats,
+    seed,
+    startedAt,
+  };
+}

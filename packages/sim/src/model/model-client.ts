@@ -1,0 +1,180 @@
+// A client that does what real ones do and the simple clients of a scenario do not: it sends requests without waiting for
+// answers, watches nodes, sets its watches again at the next server, and keeps nodes to itself. It judges nothing and
+// remembers all it hears, in order; audit.ts holds that against the model.
+
+import { JuteWriter, encodeText, errorCodes, eventTypes, opcodes, records, xids } from '@corral/protocol';
+import type { JuteReader } from '@corral/protocol';
+import { hex } from '../ghost/ghost.ts';
+import { ClientSession, planMax } from '../clients/client-session.ts';
+import { bodyOf, opcodeOf, readReply } from './requests.ts';
+import type { Question, Reply, WatchLists } from './requests.ts';
+
+export interface Asked {
+  readonly session: bigint;
+  readonly xid: number;
+  readonly question: Question;
+  readonly at: number;
+  /** The last transaction that the leader had applied by then; 0 without a leader. */
+  readonly leaderAt: number;
+}
+
+export interface Answer {
+  readonly kind: 'answer';
+  readonly asked: Asked;
+  readonly at: number;
+  readonly zxid: number;
+  readonly error: number;
+  readonly reply: Reply;
+}
+
+export interface Event {
+  readonly kind: 'event';
+  readonly type: number;
+  readonly path: string;
+  /** Negative for what setWatches tells at once. */
+  readonly zxid: number;
+}
+
+/** Everything that arrived on one connection, in order. */
+export type Heard = readonly (Answer | Event)[];
+
+/** Requests that wait for an answer at the same time. */
+const windowMax = 8;
+
+/** The watches that a client has set, as far as it knows. */
+type Watches = { readonly [K in keyof WatchLists]: Set<string> };
+
+export class Visitor extends ClientSession {
+  readonly asked: Asked[] = [];
+  readonly connections: (Answer | Event)[][] = [];
+  /** Sessions that ended although their client had written a moment before: its last write, and when it was told. */
+  readonly lostSessions: { readonly session: bigint; readonly written: Answer | undefined; readonly toldAt: number }[] =
+    [];
+  readonly #plan: Question[] = [];
+  readonly #pending: Asked[] = [];
+  #watches = noWatches();
+  #nextXid = 1;
+  #known = 0n;
+  #written: Answer | undefined;
+
+  get user(): string {
+    return `visitor${this.id}`;
+  }
+
+  get isIdle(): boolean {
+    return this.isStopped || (this.#plan.length === 0 && this.#pending.length === 0);
+  }
+
+  get isBusy(): boolean {
+    return this.#plan.length >= planMax;
+  }
+
+  protected override get isWaiting(): boolean {
+    return this.#pending.length > 0;
+  }
+
+  ask(...questions: readonly Question[]): void {
+    this.#plan.push(...questions);
+    if (this.isConnected) this.#send();
+  }
+
+  protected override welcomed(): void {
+    this.connections.push([]);
+    if (this.#known !== this.session) this.#watches = noWatches();
+    this.#known = this.session;
+    const credential = new JuteWriter(64);
+    records.authPacket.write(credential, { type: 0, scheme: 'digest', auth: encodeText(`${this.user}:secret`) });
+    this.request(xids.auth, opcodes.auth, credential.toBytes());
+    const lists = this.#lists();
+    if (Object.values(lists).some(({ length }) => length > 0))
+      this.#ask({ kind: 'rewatch', since: this.lastZxid, lists }, xids.setWatches);
+    this.#send();
+  }
+
+  #lists(): WatchLists {
+    const { data, exist, child, persistent, recursive } = this.#watches;
+    const [a, b, c, d, e] = [data, exist, child, persistent, recursive].map((paths) => [...paths].sort());
+    return { data: a, exist: b, child: c, persistent: d, recursive: e };
+  }
+
+  #send(): void {
+    while (this.#plan.length > 0 && this.#pending.length < windowMax) this.#ask(this.#plan.shift()!, this.#nextXid++);
+  }
+
+  #ask(question: Question, xid: number): void {
+    const leader = [...this.world.auditor.ghost.servers.values()].find(({ leads }) => leads !== undefined);
+    const asked = { session: this.session, xid, question, at: this.world.queue.now, leaderAt: leader?.applied ?? 0 };
+    this.asked.push(asked);
+    this.#pending.push(asked);
+    this.request(xid, opcodeOf(question), bodyOf(question));
+    this.expectAnswer();
+  }
+
+  protected override lost(): void {
+    this.#pending.length = 0;
+    if (!this.isExpired) return;
+    this.isExpired = false;
+    this.lostSessions.push({ session: this.#known, written: this.#written, toldAt: this.world.queue.now });
+    this.#written = undefined;
+  }
+
+  protected override heard(frame: JuteReader): void {
+    const xid = frame.int();
+    const zxid = frame.longNumber();
+    const error = frame.int();
+    if (xid === xids.watchEvent) return this.#event(zxid, frame);
+    if (xid === xids.ping || xid === xids.auth) return;
+    const asked = this.#pending.shift();
+    if (asked?.xid !== xid) {
+      const facts = `${this.user} asked ${asked?.xid ?? 'nothing'} and is answered ${xid}`;
+      return this.world.auditor.ghost.fail(27, 'session order', facts);
+    }
+    if (this.isWaiting) this.expectAnswer();
+    else this.answerCame();
+    const reply = error === 0 ? readReply(asked.question, frame) : {};
+    const answer: Answer = { kind: 'answer', asked, at: this.world.queue.now, zxid, error, reply };
+    this.connections.at(-1)!.push(answer);
+    this.world.trace.number(zxid);
+    if (zxid < this.lastZxid) {
+      const facts = `${this.user} has seen ${hex(this.lastZxid)} and is answered from ${hex(zxid)}`;
+      return this.world.auditor.ghost.fail(28, 'monotonic reads', facts);
+    }
+    this.lastZxid = zxid;
+    this.#learn(answer);
+    if (asked.question.kind === 'close') this.stop();
+    else this.#send();
+  }
+
+  #event(zxid: number, frame: JuteReader): void {
+    const { type, path: at } = records.watcherEvent.read(frame);
+    const path = at ?? '';
+    this.connections.at(-1)!.push({ kind: 'event', type, path, zxid });
+    const { data, exist, child } = this.#watches;
+    if (type !== eventTypes.nodeChildrenChanged) for (const paths of [data, exist]) paths.delete(path);
+    if (type === eventTypes.nodeChildrenChanged || type === eventTypes.nodeDeleted) child.delete(path);
+  }
+
+  /** Notes what the next server has to be told. */
+  #learn(answer: Answer): void {
+    const { asked, error } = answer;
+    const { question } = asked;
+    const { data, exist, child, persistent, recursive } = this.#watches;
+    if (question.kind === 'watch' && error === 0) (question.isRecursive ? recursive : persistent).add(question.path);
+    else if ('watch' in question && question.watch) {
+      if (error === 0) (question.kind === 'children' ? child : data).add(question.path);
+      else if (question.kind === 'exists' && error === errorCodes.NoNode) exist.add(question.path);
+    } else if (isWrite(question) && error !== errorCodes.SessionExpired) this.#written = answer;
+  }
+}
+
+/** Whether the leader has to hear of it. */
+export const isWrite = ({ kind }: Question): boolean =>
+  kind === 'create' || kind === 'set' || kind === 'setAcl' || kind === 'delete' || kind === 'multi' || kind === 'close';
+
+const noWatches = (): Watches => ({
+  data: new Set(),
+  exist: new Set(),
+  child: new Set(),
+  persistent: new Set(),
+  recursive: new Set(),
+});

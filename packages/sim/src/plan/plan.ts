@@ -1,0 +1,185 @@
+// The plan of a random run, drawn before it begins: a list of steps, each with its moment and its own chance. So a run that
+// fails can be told, cut down step by step, and carried out again. Which kinds of steps a seed has at all is drawn first:
+// some runs have many of one kind and none of another.
+
+import type { PacketName } from '@corral/protocol';
+import type { Random } from '../base/random.ts';
+import type { RunKnobs } from './run-knobs.ts';
+
+/** Faults, and repairs. */
+export type FaultKind =
+  | (
+      | 'kill'
+      | 'power'
+      | 'crashPoint'
+      | 'killPoint'
+      | 'allDown'
+      | 'wipe'
+      | 'oldData'
+      | 'pause'
+      | 'wallClock'
+      | 'handOver'
+      | 'retire'
+    )
+  | ('cut' | 'oneWay' | 'isolate' | 'reset' | 'stall' | 'hold' | 'narrow')
+  | ('syncFails' | 'ioError' | 'full' | 'stuckDisk' | 'slowDisk' | 'rot')
+  | ('loseFile' | 'garble' | 'namesFail' | 'snapshot' | 'readOnly' | 'moveSession')
+  | ('start' | 'healNetwork');
+
+/** Requests of clients. */
+export type RequestKind =
+  | ('create' | 'set' | 'delete' | 'get' | 'sync' | 'ephemeral' | 'sequential' | 'multi')
+  | ('syncedGet' | 'close' | 'leave')
+  | ('visit' | 'roam' | 'depart' | 'strand' | 'upgrade')
+  | ('reconfigure' | 'reconfigureTwice');
+
+export interface Step {
+  /** Group and number: what it does is drawn from a stream of this name. */
+  readonly id: string;
+  readonly kind: FaultKind | RequestKind;
+  readonly trigger: Trigger;
+}
+
+/** Behind an event, or when a packet of that name has been sent for the n-th time, and some events later. */
+export type Trigger =
+  | { readonly kind: 'event'; readonly at: number }
+  | { readonly kind: 'packet'; readonly name: PacketName; readonly nth: number; readonly later: number };
+
+interface Group {
+  readonly name: string;
+  readonly kinds: readonly Step['kind'][];
+  /** Of 100 runs, how many have any of it; then each kind is there in every second run. */
+  readonly runs: number;
+  /** Packets behind which it happens, at once; without, at any packet or moment. */
+  readonly at?: readonly PacketName[];
+  /** Most steps in a thousand events. */
+  readonly most: number;
+  readonly least?: number;
+  /** Happens in the last quarter of the run, when there is some history. */
+  readonly isLate?: boolean;
+}
+
+const learning: readonly PacketName[] = ['trunc', 'trunc', 'snap', 'newLeader'];
+
+const faultGroups: readonly Group[] = [
+  { name: 'crash', kinds: ['kill', 'power', 'crashPoint', 'crashPoint', 'killPoint', 'allDown'], runs: 85, most: 5 },
+  // A server stops in the middle of being brought up to date.
+  { name: 'edge', kinds: ['crashPoint', 'killPoint', 'ioError'], runs: 40, most: 3, at: learning },
+  { name: 'net', kinds: ['cut', 'oneWay', 'isolate', 'isolate', 'reset', 'stall', 'hold'], runs: 85, most: 5 },
+  { name: 'narrow', kinds: ['narrow'], runs: 10, most: 2 },
+  { name: 'disk', kinds: ['syncFails', 'ioError', 'full', 'stuckDisk'], runs: 35, most: 3 },
+  { name: 'slow', kinds: ['slowDisk'], runs: 25, most: 3 },
+  { name: 'pause', kinds: ['pause', 'wallClock'], runs: 15, most: 2 },
+  { name: 'wipe', kinds: ['wipe', 'oldData'], runs: 10, most: 1 },
+  { name: 'rot', kinds: ['rot'], runs: 15, most: 2, least: 1, isLate: true },
+  { name: 'handOver', kinds: ['handOver'], runs: 15, most: 4 },
+  { name: 'retire', kinds: ['retire'], runs: 15, most: 3 },
+  { name: 'lose', kinds: ['loseFile'], runs: 20, most: 1, least: 1, isLate: true },
+  { name: 'loseSnap', kinds: ['loseFile'], runs: 25, most: 1, least: 1, at: ['snap'] },
+  { name: 'garble', kinds: ['garble'], runs: 6, most: 1, least: 1, isLate: true },
+  { name: 'names', kinds: ['namesFail'], runs: 10, most: 4, least: 1 },
+  { name: 'snapshot', kinds: ['snapshot'], runs: 10, most: 2, least: 1 },
+  { name: 'readOnly', kinds: ['readOnly'], runs: 50, most: 1, least: 1, at: ['proposal'] },
+  { name: 'move', kinds: ['moveSession'], runs: 8, most: 2, least: 1 },
+  { name: 'mend', kinds: ['start', 'healNetwork'], runs: 100, most: 8 },
+];
+
+const requestGroups: readonly Group[] = [
+  { name: 'write', kinds: ['create', 'create', 'set', 'set', 'delete', 'ephemeral'], runs: 100, most: 10, least: 2 },
+  { name: 'read', kinds: ['get', 'sync', 'syncedGet'], runs: 70, most: 6 },
+  { name: 'more', kinds: ['sequential', 'multi'], runs: 50, most: 6 },
+  { name: 'leave', kinds: ['close', 'leave'], runs: 15, most: 3 },
+];
+
+const visitGroups: readonly Group[] = [
+  { name: 'visit', kinds: ['visit'], runs: 100, most: 40, least: 4 },
+  { name: 'roam', kinds: ['roam'], runs: 50, most: 8 },
+  { name: 'upgrade', kinds: ['upgrade'], runs: 70, most: 4, least: 1 },
+  { name: 'depart', kinds: ['depart'], runs: 30, most: 2 },
+  { name: 'strand', kinds: ['strand'], runs: 50, most: 3, least: 1 },
+];
+
+/** Packets at which something may happen, or which are held back. */
+export const interesting: readonly PacketName[] = [
+  ...(['followerInfo', 'leaderInfo', 'ackEpoch', 'diff', 'trunc', 'trunc', 'snap', 'newLeader'] as const),
+  ...(['ack', 'ack', 'upToDate', 'proposal', 'proposal', 'commit', 'request', 'revalidate', 'sync'] as const),
+];
+
+const faultKinds = new Set<Step['kind']>(faultGroups.flatMap(({ kinds }) => kinds));
+export const isFault = (kind: Step['kind']): kind is FaultKind => faultKinds.has(kind);
+
+export function drawPlan(random: Random, knobs: RunKnobs): Step[] {
+  const groups = [...faultGroups, ...requestGroups, ...(knobs.visitors > 0 ? visitGroups : [])];
+  const steps = groups.flatMap((group) => drawGroup(random.stream(group.name), group, knobs.events));
+  const administrator = random.stream('admin');
+  for (let i = 0; i < knobs.reconfigs; i++) {
+    const kind = administrator.chance(40) ? 'reconfigureTwice' : 'reconfigure';
+    steps.push({ id: `admin${i}`, kind, trigger: { kind: 'event', at: administrator.below(knobs.events) } });
+  }
+  return steps;
+}
+
+function drawGroup(random: Random, group: Group, events: number): Step[] {
+  const { name, kinds, runs, most, least = 0, at: packets, isLate = false } = group;
+  const first = isLate ? Math.floor(0.75 * events) : 0;
+  if (!random.chance(runs)) return [];
+  const chosen = kinds.filter(() => random.chance(50));
+  const present = chosen.length === 0 ? [random.pick(kinds)] : chosen;
+  const count = random.between(least, Math.max(least, Math.ceil((most * events) / 1000)));
+  let at = 0;
+  return Array.from({ length: count }, (_, i) => {
+    // Some things happen right behind each other.
+    at = i > 0 && random.chance(25) ? at + random.below(8) : random.between(first, events - 1);
+    const isAtPacket = packets !== undefined || (isFault(kinds[0]) && !isLate && random.chance(50));
+    const trigger: Trigger = isAtPacket ? drawPacket(random, events, packets) : { kind: 'event', at };
+    return { id: `${name}${i}`, kind: random.pick(present), trigger };
+  });
+}
+
+function drawPacket(random: Random, events: number, packets?: readonly PacketName[]): Trigger {
+  const range = random.pick(packets === undefined ? [2, 6, 15] : [1, 2, 4]) * Math.ceil(events / 1500);
+  const later = packets !== undefined || random.chance(50) ? 0 : random.below(20);
+  return { kind: 'packet', name: random.pick(packets ?? interesting), nth: 1 + random.below(range), later };
+}
+
+/** A step whose moment has come; `near`: who has sent the packet that it waited for, and to whom. */
+export interface Due {
+  readonly step: Step;
+  readonly near: readonly number[];
+  readonly packet?: PacketName;
+}
+
+/** The steps of a run that are still to come. */
+export class Agenda {
+  /** The next one is the last. */
+  readonly #timed: { readonly at: number; readonly step: Step }[] = [];
+  readonly #waiting = new Map<PacketName, Step[]>();
+  readonly #soon: (Due & { readonly at: number })[] = [];
+  readonly #counts = new Map<PacketName, number>();
+
+  constructor(steps: readonly Step[]) {
+    for (const step of steps) {
+      const { trigger } = step;
+      if (trigger.kind === 'event') this.#timed.push({ at: trigger.at, step });
+      else this.#waiting.set(trigger.name, [...(this.#waiting.get(trigger.name) ?? []), step]);
+    }
+    this.#timed.sort((a, b) => b.at - a.at);
+  }
+
+  /** A packet was sent; `near`: by whom and to whom. */
+  sent(name: PacketName, event: number, near: readonly number[]): void {
+    const nth = (this.#counts.get(name) ?? 0) + 1;
+    this.#counts.set(name, nth);
+    for (const step of this.#waiting.get(name) ?? [])
+      if (step.trigger.kind === 'packet' && step.trigger.nth === nth)
+        this.#soon.push({ step, near, packet: name, at: event + step.trigger.later });
+  }
+
+  /** The next step that is due behind so many events; undefined when none is. */
+  next(event: number): Due | undefined {
+    if ((this.#timed.at(-1)?.at ?? Infinity) <= event) return { step: this.#timed.pop()!.step, near: [] };
+    if (this.#soon.length === 0) return undefined;
+    const index = this.#soon.findIndex(({ at }) => at <= event);
+    return index < 0 ? undefined : this.#soon.splice(index, 1)[0];
+  }
+}

@@ -1,0 +1,145 @@
+// The first draws of a random run: how long it is, how large the ensemble, who uses it, and which of all that may be there is
+// there at all. A feature that is always on hides the faults that show without it.
+
+import { drawMixed } from '../apache/dialects.ts';
+import { drawDrill } from '../drills/drills.ts';
+import { drawFeatures } from '../knobs/features.ts';
+import type { Features } from '../knobs/features.ts';
+import { plainKnobs } from '../knobs/knobs.ts';
+import type { Knobs, Perturbation } from '../knobs/knobs.ts';
+import type { Random } from '../base/random.ts';
+
+/** small: some hundred events, for thousands of runs. long: up to 200,000 events. */
+export type Tier = 'small' | 'long';
+
+export interface RunKnobs extends Knobs {
+  /** Events for which the steps of the run are drawn. */
+  readonly events: number;
+  /** Event behind which everything is healed; 0: behind the last one. */
+  readonly endAt: number;
+  /** 1: nothing is done to the ensemble before all clients have found a server. */
+  readonly calm: number;
+  /** The run begins with a drill. 1: first epochs; 2: handovers; 3: caches of client threads; 4: races; 0: none. */
+  readonly drill: number;
+  /** Clients with one request at a time. */
+  readonly clients: number;
+  /** Clients with many requests at once, watches, and nodes of their own. */
+  readonly visitors: number;
+  /** 1: somebody writes all the time, also while servers come back. */
+  readonly writer: number;
+  /** Of 100 writes, how many are followed at once by a sync and a read somewhere else. */
+  readonly echoes: number;
+  /** 1: clients ask new and old leaders where they are. */
+  readonly newsAsked: number;
+  /** Timeout of all sessions. */
+  readonly sessionTicks: number;
+  /** 1: before all is healed, a majority alone has to be enough. */
+  readonly core: number;
+  /** 1: in the end all clients go away, and their sessions have to end. */
+  readonly idle: number;
+  /** With `crashAt`: the server that loses its power right behind this operation of its disk; 0 for none. */
+  readonly crashServer: number;
+  readonly crashAt: number;
+}
+
+/** The least there can be: what a failing run is cut down to. */
+export const plainRunKnobs: RunKnobs = {
+  ...plainKnobs,
+  events: 300,
+  endAt: 0,
+  calm: 1,
+  drill: 0,
+  clients: 1,
+  visitors: 0,
+  writer: 0,
+  echoes: 0,
+  newsAsked: 0,
+  sessionTicks: 40,
+  core: 0,
+  idle: 0,
+  crashServer: 0,
+  crashAt: 0,
+};
+
+const sizes = [...Array<number>(66).fill(3), 5, 5, 5, 5, 5, 5, 5, 1, 1, 2, 2, 4, 4, 4, 6, 7];
+
+export function drawRunKnobs(random: Random, tier: Tier): RunKnobs {
+  const sometimes = (percent: number): number => (random.chance(percent) ? 1 : 0);
+  const voters = random.pick(sizes);
+  const reconfigs = random.chance(20) ? random.between(1, 4) : 0;
+  const mixed = drawMixed(random.stream('apache'), voters);
+  const spare = 7 - voters;
+  return {
+    ...drawLimits(random),
+    ...drawFeatures(random.stream('features')),
+    voters,
+    observers: Math.min(spare, random.chance(15) ? random.between(1, 2) : 0),
+    reconfigs,
+    joiners: reconfigs === 0 ? 0 : Math.min(spare, random.between(0, voters > 3 ? 1 : 2)),
+    ...drawPerturbations(random),
+    events: drawEvents(random, tier),
+    endAt: 0,
+    calm: sometimes(65),
+    clients: random.between(1, 2),
+    visitors: random.chance(50) ? random.between(1, 3) : 0,
+    writer: sometimes(15),
+    echoes: random.chance(40) ? random.pick([20, 100]) : 0,
+    newsAsked: sometimes(25),
+    // With a short timeout, a leader on its way out has begun to end some sessions.
+    sessionTicks: random.pick([40, 12, 12, 6]),
+    core: 1,
+    idle: sometimes(25),
+    crashServer: 0,
+    crashAt: 0,
+    ...mixed,
+    ...drawDrill(random.stream('drill'), mixed.apache > 0, tier === 'small'),
+  };
+}
+
+function drawEvents(random: Random, tier: Tier): number {
+  if (tier === 'long') return Math.min(200_000, random.between(1000, 2000) * 2 ** random.between(1, 7));
+  const [from, to] = random.pick([
+    [100, 300],
+    [100, 300],
+    [300, 600],
+    [300, 600],
+    [600, 1200],
+  ]);
+  return random.between(from, to);
+}
+
+function drawLimits(
+  random: Random,
+): Omit<
+  Knobs,
+  'voters' | 'threads' | 'observers' | 'joiners' | 'reconfigs' | `apache${string}` | Perturbation | keyof Features
+> {
+  const tickMs = random.pick([100, 200, 500]);
+  const delayMaxMs = random.pick([2, 5, 10, 30]);
+  return {
+    tickMs,
+    // The least duration of a phase, with some twenty delays one after the other, must fit into its limit.
+    initLimitMs: Math.max(tickMs * random.between(5, 10), 40 * delayMaxMs),
+    syncLimitMs: tickMs * random.between(4, 8),
+    commitLogCount: random.chance(35) ? random.below(4) : random.between(4, 40),
+    snapCount: random.chance(50) ? random.between(2, 8) : 100_000,
+    logBytesMax: random.pick([0, 0, 100, 200, 400, 1000]),
+    windowBytes: random.pick([100, 4096, 1 << 16]),
+    delayMaxMs,
+    dataBytes: random.pick([4, 4, 100, 700]),
+    keepSnapshots: random.pick([0, 1, 3]),
+    driftPermille: random.chance(30) ? random.between(1, 100) : 0,
+    counterMax: random.chance(10) ? random.between(3, 8) : 0xffff_ffff,
+  };
+}
+
+function drawPerturbations(random: Random): Pick<Knobs, Perturbation> {
+  const rate = (): number => random.pick([0, 0, 0, 2, 10, 50]);
+  return {
+    splitDelivery: random.pick([0, 25, 25, 90]),
+    lateTurn: rate(),
+    lateTimer: rate(),
+    newLogFile: rate(),
+    anyOrder: rate(),
+  };
+}

@@ -1,0 +1,130 @@
+// Invariant 44: once faults stop, a majority of intact servers serves within a bound. The minority stays down, or cut off from
+// all or all but one of the others. Clients of the majority must get a write or a sync through.
+
+import { isQuorumOf, votersIn } from '../ghost/ghost.ts';
+import type { ServerView } from '../ghost/ghost.ts';
+import type { ClientOp, SimClient } from '../clients/clients.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import type { Crowd } from './workload.ts';
+import type { Random } from '../base/random.ts';
+
+/** Simulated time a healthy majority gets to serve. */
+const patienceMs = 60_000;
+
+export function keepCore(cluster: Cluster, random: Random, crowd: Crowd): void {
+  const { network } = cluster;
+  const { ghost } = cluster.auditor;
+  const everyone = [...cluster.nodes.keys()];
+  const { config, pendingConfigs } = ghost;
+  const pending = [...pendingConfigs.keys()].at(-1);
+  // Pending requests may still change which servers are needed, even while disks and networks are being repaired.
+  const isCore = (): boolean => ghost.config === config && [...pendingConfigs.keys()].at(-1) === pending;
+  const core = drawCore(cluster, random);
+  if (core.length === 0) return;
+  cluster.note(`only ${core.join(', ')} are whole from here on`);
+  cluster.heal();
+  const staysDown = random.chance(80);
+  for (const sid of everyone.filter((each) => !core.includes(each))) {
+    if (staysDown) {
+      ghost.mark('a majority alone is enough while the minority is down');
+      cluster.node(sid).kill();
+      continue;
+    }
+    const bridge = random.chance(60) ? random.pick(core) : undefined;
+    ghost.mark(bridge === undefined ? 'a majority alone is enough' : 'a majority alone is enough beside a bridge');
+    for (const other of core) {
+      if (other === bridge) continue;
+      network.cut(sid, other);
+      network.cut(other, sid);
+    }
+  }
+  const isLeaving = ({ isStopped, plan }: SimClient): boolean => isStopped || plan.some(({ kind }) => kind === 'close');
+  if (crowd.everyClient.every(isLeaving)) crowd.addClient(crowd.clients.length + 1, core);
+  const clients = crowd.everyClient;
+  for (const client of clients) {
+    client.servers = core;
+    if (!client.isConnected || !core.includes(client.server)) client.reconnect();
+  }
+  // After a write in a new epoch the minority would get no TRUNC, so some runs only sync.
+  const op: ClientOp = random.chance(50) ? { kind: 'set', path: '/a', value: 'core' } : { kind: 'sync', path: '/a' };
+  waitForService(cluster, core, clients, isCore, op);
+  for (const client of clients) client.servers = everyone;
+}
+
+/**
+ * Just enough servers for a majority of the voters; while a configuration is on its way, of those to come as well, and of
+ * those whom some server still takes for the voters: nobody can know that others are, until somebody says so.
+ */
+function drawCore(cluster: Cluster, random: Random): number[] {
+  const { ghost } = cluster.auditor;
+  const servers = [...ghost.servers.values()];
+  const known = new Set(servers.map(({ sid, config }) => config ?? cluster.configFor(sid)));
+  const quorums = [ghost.config ?? cluster.config, ...ghost.configsToCome(Infinity), ...known];
+  const voters = [...ghost.servers.keys()].filter((sid) => quorums.some((each) => votersIn(each).has(sid)));
+  const core: number[] = [];
+  // Most often the minority is the servers that faults have stopped.
+  const prefersRunning = random.chance(75);
+  const rank = (sid: number): number => Number(prefersRunning && !ghost.server(sid).isUp);
+  const isEnough = (): boolean => quorums.every((each) => isQuorumOf(each, new Set(core)));
+  for (const sid of random.shuffle(voters).sort((a, b) => rank(a) - rank(b))) {
+    if (isEnough()) break;
+    if (hasVote(cluster, sid) && knowsItself(cluster, sid)) core.push(sid);
+  }
+  return isEnough() && knowTheirLeader(cluster, core) ? core : [];
+}
+
+/**
+ * Only the longest history can lead. While a configuration is on its way that may be a joining voter's, of which the others
+ * have not heard: they have to wait for somebody who tells them, or who needs not be told.
+ */
+function knowTheirLeader(cluster: Cluster, core: readonly number[]): boolean {
+  const views = core.map((sid) => cluster.auditor.ghost.server(sid));
+  const isLonger = (a: ServerView, b: ServerView): boolean =>
+    a.history.currentEpoch > b.history.currentEpoch ||
+    (a.history.currentEpoch === b.history.currentEpoch && a.history.last > b.history.last);
+  const longest = views.reduce((best, view) => (isLonger(view, best) ? view : best));
+  return views.every(({ sid, config }) => votersIn(config ?? cluster.configFor(sid)).has(longest.sid));
+}
+
+/** A removed server that has not heard that it votes again cannot report its address, so others cannot call it back. */
+function knowsItself(cluster: Cluster, sid: number): boolean {
+  const { ghost } = cluster.auditor;
+  const { config, history } = ghost.server(sid);
+  const toCome = [...ghost.pendingConfigs].filter(([at]) => history.find(at) !== undefined).map(([, next]) => next);
+  return [config ?? cluster.configFor(sid), ...toCome].some((known) => known.members.has(sid));
+}
+
+/** A server that has lost its disk has no vote until it is synchronised, so it must not complete a majority. */
+function hasVote(cluster: Cluster, sid: number): boolean {
+  const { isAmnesic, isDamaged } = cluster.auditor.ghost.server(sid);
+  return !isAmnesic && !isDamaged;
+}
+
+function waitForService(
+  cluster: Cluster,
+  core: readonly number[],
+  clients: readonly SimClient[],
+  isCore: () => boolean,
+  op: ClientOp,
+): void {
+  const deadline = cluster.queue.now + patienceMs;
+  // A lost connection ends a request too, and proves nothing.
+  const isServed = ({ history }: SimClient): boolean =>
+    history.some((done) => done.op === op && done.outcome !== 'unknown');
+  const isDone = (): boolean => clients.every((client) => client.isIdle && (client.isStopped || isServed(client)));
+  while (cluster.violation === undefined && isCore() && !isDone()) {
+    if (cluster.queue.now >= deadline) {
+      // A leader outside may have given a joining voter the longest history across a bridge, after the core was drawn.
+      if (!knowTheirLeader(cluster, core)) return;
+      const facts = `${core.join(', ')} are whole and connected, and after ${patienceMs} ms no ${op.kind} is answered`;
+      return cluster.auditor.ghost.fail(44, 'no unjustified unavailability', facts);
+    }
+    if (deadline - cluster.queue.now < patienceMs / 2) cluster.scheduler.endStalls?.();
+    for (const sid of core) {
+      cluster.node(sid).process?.releaseDisk();
+      cluster.node(sid).start();
+    }
+    for (const client of clients) if (client.isIdle && !client.isStopped && !isServed(client)) client.submit(op);
+    cluster.run(200);
+  }
+}

@@ -1,0 +1,43 @@
+// Attaches the checkers that only random runs have. Scenarios may replace a whole ensemble, which rule 54 would report.
+
+import { HandoverChecker } from '../checkers/handover.ts';
+import { HistoryIdChecker } from '../checkers/history-id.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+
+const patienceMs = 60_000;
+
+export class Monitors {
+  readonly #cluster: Cluster;
+  readonly #historyId: HistoryIdChecker;
+
+  constructor(cluster: Cluster) {
+    const { auditor, knobs, queue } = (this.#cluster = cluster);
+    const handover = new HandoverChecker(auditor.ghost);
+    this.#historyId = new HistoryIdChecker(auditor.ghost, knobs.reconfigs === 0);
+    auditor.wire.listeners.add((sent) => {
+      handover.sent(sent);
+      this.#historyId.sent(sent);
+    });
+    const epochs: number[] = [];
+    auditor.afterStep = (sid, machine) => {
+      handover.stepped(sid, machine, cluster.node(sid).clock.mono(queue.now));
+      if (machine.epoch === epochs[sid]) return;
+      epochs[sid] = machine.epoch;
+      // A server without a role has read its epoch at startup.
+      if (machine.role !== 'looking') this.#historyId.entered(auditor.ghost.server(sid), machine.epoch);
+    };
+  }
+
+  /** In a healed ensemble, every member comes to have the final history id on disk. */
+  finish(): void {
+    const { auditor, knobs, members, scheduler } = this.#cluster;
+    const views = members.map(({ sid }) => auditor.ghost.server(sid));
+    const lacking = (): number | undefined => views.find(({ isUp, history }) => isUp && history.historyId <= 0)?.sid;
+    // A leader makes the id final when a learner joins it and a quorum of Corral servers is there.
+    const isDue = knobs.apache === 0 && knobs.reconfigs === 0 && members.length > 1;
+    scheduler.endStalls?.();
+    if (isDue && !this.#cluster.runUntil(() => lacking() === undefined, patienceMs))
+      auditor.ghost.fail(54, 'history id', `${lacking()} has no final id on disk after ${patienceMs} ms`);
+    for (const view of views) this.#historyId.checkDisk(view);
+  }
+}

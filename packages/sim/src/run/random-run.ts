@@ -1,0 +1,198 @@
+// The small-scope random run: a tiny ensemble, a handful of writes, a handful of faults, a few hundred events in an order
+// that chance decides; then everything is healed and the ensemble has to come together, with nothing lost.
+
+import { Cluster } from '../cluster/cluster.ts';
+import { keepCore } from './liveness.ts';
+import { Crowd } from './workload.ts';
+import { Drills } from '../drills/drills.ts';
+import { strike } from '../faults/faults.ts';
+import { comeTogether, finalChecks } from './final-checks.ts';
+import type { MachineKind } from '../machine/machine.ts';
+import type { Mark } from '../ghost/coverage-points.ts';
+import { Monitors } from './monitors.ts';
+import type { SimNode } from '../cluster/node.ts';
+import { Agenda, drawPlan, isFault } from '../plan/plan.ts';
+import type { Due, FaultKind } from '../plan/plan.ts';
+import { Random } from '../base/random.ts';
+import { drawRunKnobs } from '../plan/run-knobs.ts';
+import type { RunKnobs, Tier } from '../plan/run-knobs.ts';
+import { drawScheduler } from '../base/scheduler.ts';
+
+export interface RunOptions {
+  readonly kind: MachineKind;
+  readonly seed: number;
+  /** @default small */
+  readonly tier?: Tier;
+  readonly knobs?: (drawn: RunKnobs) => RunKnobs;
+  /** Of the steps that the seed draws, only these; undefined: all. */
+  readonly only?: ReadonlySet<string>;
+  readonly note?: (line: string) => void;
+}
+
+/** A step as it was carried out. */
+export interface Told {
+  readonly id: string;
+  readonly at: number;
+  readonly what: string;
+}
+
+export interface RunReport {
+  readonly seed: number;
+  readonly tier: Tier;
+  readonly knobs: RunKnobs;
+  readonly scheduler: string;
+  readonly trace: string;
+  readonly events: number;
+  readonly simulatedMs: number;
+  readonly elections: number;
+  readonly syncs: { readonly DIFF: number; readonly TRUNC: number; readonly SNAP: number };
+  readonly txns: number;
+  /** Reads that client threads have answered. */
+  readonly cachedReads: number;
+  readonly faults: Readonly<Record<string, number>>;
+  readonly steps: readonly Told[];
+  /** Situations this run has come into. */
+  readonly marks: readonly Mark[];
+  /** Changes of each server's disk before everything was healed, in the order of their numbers. */
+  readonly diskOperations: readonly number[];
+  /** pass, invariant:n, or liveness. */
+  readonly verdict: string;
+  readonly message?: string;
+}
+
+/** Simulated time that a first leader and its clients get to begin undisturbed. */
+const calmMs = 5000;
+/** The client that writes all the time goes on for so long behind the last fault, while servers come back. */
+const writingMs = 500;
+
+export function randomRun(options: RunOptions): RunReport {
+  return new RandomRun(options).run();
+}
+
+class RandomRun {
+  readonly #tier: Tier;
+  readonly #cluster: Cluster;
+  readonly #knobs: RunKnobs;
+  readonly #random: Random;
+  readonly #agenda: Agenda;
+  readonly #crowd: Crowd;
+  readonly #monitors: Monitors;
+  readonly #steps: Told[] = [];
+  #diskOperations: readonly number[] = [];
+  readonly #struck = new Map<FaultKind, number>();
+
+  constructor({ kind, seed, tier = 'small', knobs = (drawn) => drawn, only, note }: RunOptions) {
+    const random = new Random(seed).stream('run');
+    this.#tier = tier;
+    this.#random = random;
+    this.#knobs = knobs(drawRunKnobs(random.stream('knobs'), tier));
+    const { delayMaxMs, events } = this.#knobs;
+    const drills = new Drills(this.#knobs.drill, random.stream('drill'));
+    this.#cluster = new Cluster({
+      kind,
+      seed,
+      knobs: this.#knobs,
+      scheduler: (stream) => drills.pace(drawScheduler(stream, delayMaxMs, events * 2)),
+      ...(note && { note }),
+    });
+    // In a long run, clients pile up more requests while there is no leader.
+    if (tier === 'long') this.#cluster.auditor.ghost.counterSlack *= 10;
+    const plan = drawPlan(random.stream('plan'), this.#knobs);
+    this.#agenda = new Agenda(only === undefined ? plan : plan.filter(({ id }) => only.has(id)));
+    this.#monitors = new Monitors(this.#cluster);
+    drills.run(this.#cluster);
+    this.#crowd = new Crowd(this.#cluster, this.#knobs, random.stream('crowd'));
+    this.#markEnsemble();
+  }
+
+  #markEnsemble(): void {
+    const { auditor, scheduler } = this.#cluster;
+    const { voters, observers, joiners } = this.#knobs;
+    auditor.ghost.markIfKnown(voters === 1 ? '1 voter' : `${voters} voters`);
+    auditor.ghost.mark('observers', observers > 0);
+    auditor.ghost.mark('joiners', joiners > 0);
+    auditor.ghost.markIfKnown(`${scheduler.name} order`);
+  }
+
+  run(): RunReport {
+    const cluster = this.#cluster;
+    const { core, crashServer, crashAt } = this.#knobs;
+    if (crashServer > 0) cluster.node(crashServer).disk.crashAt = crashAt;
+    for (const node of this.#random.shuffle([...cluster.nodes.values()])) if (this.#startsAtOnce(node)) node.start();
+    this.#follow(this.#agenda);
+    this.#diskOperations = [...cluster.nodes.values()].map(({ disk }) => disk.primitives);
+    const isBroken = (): boolean => cluster.violation !== undefined;
+    cluster.queue.after(writingMs, () => this.#crowd.rest());
+    if (!isBroken() && core > 0) keepCore(cluster, this.#random.stream('core'), this.#crowd);
+    if (!isBroken()) comeTogether(cluster, this.#crowd);
+    if (!isBroken()) finalChecks(cluster, this.#crowd, this.#knobs.idle > 0);
+    if (!isBroken()) this.#monitors.finish();
+    return this.#report();
+  }
+
+  /** Lets events happen, and does what was planned behind each. */
+  #follow(agenda: Agenda): void {
+    const { queue, auditor } = this.#cluster;
+    const { calm, events, endAt } = this.#knobs;
+    if (calm > 0) this.#cluster.runUntil(() => this.#crowd.isConnected, calmMs);
+    let begin = queue.count;
+    auditor.wire.sent = (name, near) => agenda.sent(name, queue.count - begin, near);
+    while (queue.count - begin < (endAt > 0 ? endAt : events)) {
+      const now = queue.count - begin;
+      for (let due = agenda.next(now); due !== undefined; due = agenda.next(now)) this.#act(due);
+      // Events that a step has waited for itself do not shorten the plan.
+      begin = queue.count - now;
+      this.#crowd.hearNews();
+      if (!this.#cluster.step()) return;
+    }
+  }
+
+  /** Servers that are no members yet may come later. */
+  #startsAtOnce({ sid }: SimNode): boolean {
+    return this.#cluster.config.members.has(sid) || this.#random.chance(50);
+  }
+
+  #act(due: Due): void {
+    const { id, kind } = due.step;
+    const random = this.#random.stream(id);
+    const at = this.#cluster.queue.now;
+    const what = isFault(kind) ? this.#strike(kind, due, random) : this.#crowd.act(kind, random);
+    if (what === undefined) return;
+    this.#steps.push({ id, at, what });
+    this.#cluster.note(`* ${what}`);
+  }
+
+  #strike(kind: FaultKind, due: Due, random: Random): string | undefined {
+    const what = strike(this.#cluster, random, kind, due);
+    if (what === undefined) return undefined;
+    this.#struck.set(kind, (this.#struck.get(kind) ?? 0) + 1);
+    this.#cluster.auditor.ghost.markIfKnown(`fault ${kind}`);
+    return what;
+  }
+
+  #report(): RunReport {
+    const { seed, scheduler, trace, queue, auditor, violation } = this.#cluster;
+    const count = (name: 'diff' | 'trunc' | 'snap'): number => auditor.wire.packets.get(name) ?? 0;
+    const invariant = violation?.invariant;
+    const failed = invariant === 43 ? 'liveness' : `invariant:${invariant}`;
+    return {
+      seed,
+      tier: this.#tier,
+      knobs: this.#knobs,
+      scheduler: scheduler.name,
+      trace: trace.value,
+      events: queue.count,
+      simulatedMs: queue.now,
+      cachedReads: auditor.ghost.cachedReads,
+      elections: auditor.ghost.established.size,
+      syncs: { DIFF: count('diff'), TRUNC: count('trunc'), SNAP: count('snap') },
+      txns: auditor.ghost.decided.length,
+      faults: Object.fromEntries([...this.#struck].sort(([a], [b]) => (a < b ? -1 : 1))),
+      steps: this.#steps,
+      marks: [...auditor.ghost.marks],
+      diskOperations: this.#diskOperations,
+      verdict: violation === undefined ? 'pass' : failed,
+      ...(violation && { message: violation.message }),
+    };
+  }
+}

@@ -1,0 +1,72 @@
+// One simulated run by its seed, told in one line, and how to run it again. The same seed always tells the same line.
+
+import { fitMixed } from '../apache/dialects.ts';
+import { formatKnobs, parseKnobs } from '../knobs/knobs.ts';
+import { reseededMemberKind } from '../machine/member-machine.ts';
+import { randomRun } from './random-run.ts';
+import type { RunReport } from './random-run.ts';
+import { Random } from '../base/random.ts';
+import { drawRunKnobs } from '../plan/run-knobs.ts';
+import type { RunKnobs, Tier } from '../plan/run-knobs.ts';
+
+/** Options of a run besides its seed. */
+export interface SeedOptions {
+  /** @default small */
+  readonly tier?: Tier;
+  /** `name=value,...`: instead of what the seed draws. */
+  readonly knobs?: string;
+  /** Steps of the run, by the names that its report gives them: all others are left out. */
+  readonly only?: readonly string[];
+  /** Hears what happens, in words. */
+  readonly note?: (line: string) => void;
+}
+
+export function runSeed(seed: number, { tier = 'small', knobs = '', only, note }: SeedOptions = {}): RunReport {
+  return randomRun({
+    kind: reseededMemberKind,
+    seed,
+    tier,
+    knobs: (drawn) => force(knobs, drawn),
+    ...(only && { only: new Set(only) }),
+    ...(note && { note }),
+  });
+}
+
+/** Checks `name=value,...` before a campaign begins. Throws a TypeError that says what is wrong. */
+export function checkKnobs(knobs: string): void {
+  force(knobs, drawRunKnobs(new Random(0), 'small'));
+}
+
+function force(knobs: string, drawn: RunKnobs): RunKnobs {
+  const names = knobs.split(',').map((part) => part.split('=')[0]);
+  return fitMixed(parseKnobs(knobs, drawn), names);
+}
+
+/** Everything about a run in one line. */
+export function seedLine(report: RunReport): string {
+  const { seed, tier, knobs, scheduler, trace, events, simulatedMs, elections, syncs, txns, faults, verdict } = report;
+  const struck = Object.entries(faults).map(([kind, count]) => `${kind}:${count}`);
+  return [
+    `seed=${seed}`,
+    `tier=${tier}`,
+    `verdict=${verdict}`,
+    `trace=${trace}`,
+    `events=${events}`,
+    `simulated=${(simulatedMs / 1000).toFixed(1)}s`,
+    `elections=${elections}`,
+    `syncs=DIFF:${syncs.DIFF},TRUNC:${syncs.TRUNC},SNAP:${syncs.SNAP}`,
+    `txns=${txns}`,
+    `faults=${struck.join(',') || 'none'}`,
+    `scheduler=${scheduler}`,
+    `knobs=${formatKnobs(knobs)}`,
+  ].join(' ');
+}
+
+/** The command line that runs a seed again. */
+export function reproduction(seed: number, { tier, knobs = '', only }: SeedOptions = {}): string {
+  const words = [`corral sim --seed ${seed}`];
+  if (tier === 'long') words.push('--long');
+  if (knobs !== '') words.push(`--knobs ${knobs}`);
+  if (only !== undefined) words.push(`--only ${only.join(',') || 'nothing'}`);
+  return [...words, '--verbose'].join(' ');
+}

@@ -1,0 +1,120 @@
+// Cuts a failing run down: fewer steps, fewer servers and clients, plainer settings, an earlier end; whatever can go while
+// the same rule is still broken. The rest is told like a scenario.
+
+import { plainRunKnobs } from '../plan/run-knobs.ts';
+import type { RunKnobs } from '../plan/run-knobs.ts';
+import type { RunReport } from './random-run.ts';
+import { reproduction, runSeed } from './seed.ts';
+import type { SeedOptions } from './seed.ts';
+
+export interface Shrunk {
+  readonly seed: number;
+  readonly options: SeedOptions;
+  readonly report: RunReport;
+  /** How many runs it took. */
+  readonly runs: number;
+}
+
+/** In the place of what the seed draws. */
+type Overrides = Partial<Record<keyof RunKnobs, number>>;
+
+const runsMax = 400;
+/** Never made plain: the steps are drawn for this length. */
+const fixed = new Set<string>(['events', 'endAt']);
+
+/** The smallest run that still breaks the rule this one breaks; undefined when it breaks none. Throws what the run throws. */
+export function shrink(seed: number, options: SeedOptions = {}): Shrunk | undefined {
+  const report = runSeed(seed, options);
+  return report.verdict === 'pass' ? undefined : new Shrinker(seed, options, report).shrink();
+}
+
+class Shrinker {
+  readonly #seed: number;
+  readonly #options: SeedOptions;
+  #report: RunReport;
+  #only: readonly string[];
+  #knobs: Overrides = {};
+  #runs = 1;
+
+  constructor(seed: number, options: SeedOptions, report: RunReport) {
+    this.#seed = seed;
+    this.#options = options;
+    this.#report = report;
+    this.#only = report.steps.map(({ id }) => id);
+  }
+
+  shrink(): Shrunk {
+    for (let before = ''; before !== this.#state && this.#runs < runsMax;) {
+      before = this.#state;
+      this.#dropSteps();
+      this.#makePlain();
+      this.#endEarlier();
+    }
+    const options = this.#with(this.#knobs, this.#only);
+    return { seed: this.#seed, options, report: this.#report, runs: this.#runs };
+  }
+
+  get #state(): string {
+    return reproduction(this.#seed, this.#with(this.#knobs, this.#only));
+  }
+
+  #with(knobs: Overrides, only: readonly string[]): SeedOptions {
+    const changed = Object.entries(knobs).map(([name, value]) => `${name}=${value}`);
+    const { tier, knobs: given = '' } = this.#options;
+    return { ...(tier && { tier }), only, knobs: [...(given === '' ? [] : [given]), ...changed].join(',') };
+  }
+
+  /** Keeps a smaller run when it breaks the same rule. */
+  #isEnough(knobs: Overrides, only: readonly string[]): boolean {
+    if (this.#runs >= runsMax) return false;
+    this.#runs++;
+    const report = runSeed(this.#seed, this.#with(knobs, only));
+    if (report.verdict !== this.#report.verdict) return false;
+    this.#report = report;
+    this.#knobs = knobs;
+    const happened = new Set(report.steps.map(({ id }) => id));
+    this.#only = only.filter((id) => happened.has(id));
+    return true;
+  }
+
+  /** Half of the steps at a time, then quarters, and in the end one by one. */
+  #dropSteps(): void {
+    for (let size = this.#only.length; size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2)) {
+      for (let at = 0; at < this.#only.length;) {
+        const rest = [...this.#only.slice(0, at), ...this.#only.slice(at + size)];
+        if (!this.#isEnough(this.#knobs, rest)) at += size;
+      }
+    }
+  }
+
+  #makePlain(): void {
+    for (const [name, plain] of Object.entries(plainRunKnobs) as [keyof RunKnobs, number][]) {
+      const value = this.#report.knobs[name];
+      // A small ensemble is not made larger.
+      if (value === plain || fixed.has(name) || (name === 'voters' && value < plain)) continue;
+      this.#isEnough({ ...this.#knobs, [name]: plain }, this.#only);
+    }
+  }
+
+  #endEarlier(): void {
+    for (;;) {
+      const { endAt, events } = this.#report.knobs;
+      const half = Math.floor((endAt > 0 ? endAt : Math.min(events, this.#report.events)) / 2);
+      if (half < 10 || !this.#isEnough({ ...this.#knobs, endAt: half }, this.#only)) return;
+    }
+  }
+}
+
+/** The steps that are left of a run, a line for each. */
+export function tellShrunk({ seed, options, report, runs }: Shrunk): string {
+  const { knobs, steps, scheduler, message } = report;
+  const special = (Object.keys(plainRunKnobs) as (keyof RunKnobs)[])
+    .filter((name) => !fixed.has(name) && name !== 'voters' && knobs[name] !== plainRunKnobs[name])
+    .map((name) => `${name}=${knobs[name]}`);
+  return [
+    `seed ${seed}, cut down in ${runs} runs: ${message}`,
+    `  ${knobs.voters} voters, ${scheduler} order${special.length === 0 ? '' : `, ${special.join(', ')}`}`,
+    ...steps.map(({ at, what }) => `  ${String(at).padStart(6)} ms  ${what}`),
+    `  ${reproduction(seed, options)}`,
+  ].join('\n');
+}

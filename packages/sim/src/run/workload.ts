@@ -1,0 +1,229 @@
+// Everybody who uses the ensemble of a random run: clients with one request at a time, visitors with many at once,
+// administrators who change the members, and somebody who writes all the time.
+
+import { SimClient } from '../clients/clients.ts';
+import type { ClientOp, Done } from '../clients/clients.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { Visits } from '../model/model-workload.ts';
+import type { RequestKind } from '../plan/plan.ts';
+import type { Random } from '../base/random.ts';
+import { drawReconfiguration } from '../clients/reconfigurations.ts';
+import type { RunKnobs } from '../plan/run-knobs.ts';
+
+const paths = ['/a', '/b', '/c'] as const;
+const writerId = 50;
+const administratorId = 90;
+/** So many clients are replaced when they leave. */
+const clientsMax = 6;
+const writes = new Set<ClientOp['kind']>(['create', 'set', 'delete', 'multi']);
+
+type Draw = (random: Random, value: string) => readonly ClientOp[];
+type VisitKind = 'visit' | 'roam' | 'depart' | 'strand' | 'upgrade';
+
+/** `value` is written by nothing else. */
+const requests: Readonly<Record<Exclude<RequestKind, VisitKind | 'leave' | 'reconfigure' | 'reconfigureTwice'>, Draw>> =
+  {
+    create: (random, value) => [{ kind: 'create', path: random.pick(paths), value }],
+    set: (random, value) => [{ kind: 'set', path: random.pick(paths), value }],
+    delete: (random) => [{ kind: 'delete', path: random.pick(paths) }],
+    get: (random) => [{ kind: 'get', path: random.pick(paths) }],
+    sync: (random) => [{ kind: 'sync', path: random.pick(paths) }],
+    syncedGet: (random) => readBehindSync(random.pick(paths)),
+    ephemeral: (_random, value) => [{ kind: 'create', path: `/e${value.replace(/^\.+/, '')}`, value, ephemeral: true }],
+    sequential: (_random, value) => [{ kind: 'create', path: '/s-', value, sequential: true }],
+    multi: (_random, value) => [{ kind: 'multi', path: `/m${value.replace(/^\.+/, '')}`, value }],
+    close: () => [{ kind: 'close', path: '/' }],
+  };
+
+const readBehindSync = (path: string): ClientOp[] => [
+  { kind: 'sync', path },
+  { kind: 'get', path },
+];
+
+export class Crowd {
+  readonly clients: SimClient[] = [];
+  readonly visits: Visits;
+  /** Timeout of every session of this run. */
+  readonly sessionMs: number;
+  readonly #cluster: Cluster;
+  readonly #knobs: RunKnobs;
+  readonly #random: Random;
+  readonly #administrators: SimClient[] = [];
+  readonly #writer: SimClient | undefined;
+  #isResting = false;
+  #written = 0;
+  /** Leaders that began so far. */
+  #leaders = 0;
+
+  constructor(cluster: Cluster, knobs: RunKnobs, random: Random) {
+    this.#cluster = cluster;
+    this.#knobs = knobs;
+    this.#random = random;
+    this.sessionMs = knobs.sessionTicks * knobs.tickMs;
+    this.visits = new Visits(cluster, random.stream('visits'), this.sessionMs, knobs.visitors);
+    for (let id = 1; id <= knobs.clients; id++) this.addClient(id);
+    if (knobs.writer > 0) this.#writer = this.#startWriter();
+  }
+
+  /** All clients with one request at a time. */
+  get everyClient(): SimClient[] {
+    return [...this.clients, ...this.#administrators, ...(this.#writer ? [this.#writer] : [])];
+  }
+
+  /** Whether all have found a server. */
+  get isConnected(): boolean {
+    return [...this.everyClient, ...this.visits.visitors].every((client) => client.isConnected);
+  }
+
+  get isIdle(): boolean {
+    return this.everyClient.every(({ isIdle }) => isIdle) && this.visits.areIdle;
+  }
+
+  addClient(id: number, servers = [...this.#cluster.nodes.keys()]): SimClient {
+    const client = this.#connect(id, servers);
+    this.clients.push(client);
+    return client;
+  }
+
+  #connect(id: number, servers = [...this.#cluster.nodes.keys()]): SimClient {
+    const client = new SimClient(this.#cluster, id, servers, this.sessionMs);
+    if (this.#knobs.echoes > 0) client.answered = (done) => this.#echo(client, done);
+    client.start();
+    return client;
+  }
+
+  // Requests.
+
+  /** Somebody does something; in words, what it is. Undefined: whoever it was has too much to do already. */
+  act(kind: RequestKind, random: Random): string | undefined {
+    switch (kind) {
+      case 'visit':
+      case 'roam':
+      case 'depart':
+      case 'strand':
+      case 'upgrade':
+        return this.visits[kind](random);
+      case 'reconfigure':
+        return this.#reconfigure(random, 1);
+      case 'reconfigureTwice':
+        return this.#reconfigure(random, 2);
+      case 'leave':
+        return this.#leave(random);
+      default: {
+        const client = this.#working(random.pick(this.clients));
+        if (client.isBusy) return undefined;
+        const value = `${++this.#written}`.padStart(this.#cluster.knobs.dataBytes, '.');
+        const asked = requests[kind](random, value);
+        for (const op of asked) client.submit(op);
+        return `client ${client.id}: ${asked.map(inWords).join(', ')}`;
+      }
+    }
+  }
+
+  /** A client that has left is replaced by a new one, unless there are many already. */
+  #working(client: SimClient): SimClient {
+    if (!client.isStopped) return client;
+    const working = this.clients.filter(({ isStopped }) => !isStopped);
+    return working.length < clientsMax ? this.addClient(this.clients.length + 1) : working[client.id % clientsMax];
+  }
+
+  /** Without a word: the session will expire. */
+  #leave(random: Random): string {
+    const client = random.pick(this.clients);
+    client.stop();
+    return `client ${client.id} leaves without a word`;
+  }
+
+  /** All servers are started that another configuration may name. Two administrators do not know of each other. */
+  #reconfigure(random: Random, count: number): string {
+    const cluster = this.#cluster;
+    for (const node of cluster.nodes.values()) if (node.starts === 0) node.start();
+    while (this.#administrators.length < count)
+      this.#administrators.push(this.#connect(administratorId + this.#administrators.length));
+    const asked = this.#administrators.slice(0, count).map((administrator) => {
+      const op = drawReconfiguration(cluster, random);
+      administrator.submit(op);
+      return inWords(op);
+    });
+    const [leader] = cluster.leaders;
+    // A proposal may be known to its leader alone.
+    if (leader !== undefined && random.chance(25)) {
+      cluster.queue.after(random.below(3 * cluster.knobs.delayMaxMs), () =>
+        cluster.network.isolate(leader.sid, 'atOnce'),
+      );
+      cluster.queue.after(random.between(300, 3000), () => cluster.network.heal());
+    }
+    return `an administrator: ${asked.join('; another: ')}`;
+  }
+
+  // Requests that no plan has.
+
+  /** A write was answered: others must see it behind a sync, wherever they ask, and best where it has not come yet. */
+  #echo(client: SimClient, { op, outcome, zxid }: Done): void {
+    if (outcome !== 'ok' || !writes.has(op.kind) || !this.#random.chance(this.#knobs.echoes)) return;
+    const { ghost } = this.#cluster.auditor;
+    const behind = [...ghost.servers.values()].filter((view) => view.servesOn !== undefined && view.applied < zxid);
+    if (behind.length > 0 && this.#random.chance(30)) return this.#goBack(client, behind[0].sid);
+    const others = this.clients.filter((each) => each !== client && each.isIdle && each.isConnected);
+    const other = others.find(({ server }) => ghost.server(server).applied < zxid) ?? others.at(0);
+    if (other === undefined && this.clients.length < 3) this.addClient(this.clients.length + 1);
+    this.#cluster.queue.after(this.#random.between(1, 5), () => {
+      for (const question of readBehindSync('/a')) other?.submit(question);
+    });
+  }
+
+  /** A client that knows of a write goes to a server that does not know of it yet, and reads there. */
+  #goBack(client: SimClient, server: number): void {
+    const { queue, nodes } = this.#cluster;
+    queue.after(0, () => {
+      if (client.isStopped) return;
+      client.moveTo(server);
+      client.submit({ kind: 'get', path: '/a' });
+    });
+    queue.after(200, () => (client.servers = [...nodes.keys()]));
+  }
+
+  /** A leader has just begun: somebody writes there, and all others ask where they are, maybe whoever led before. */
+  hearNews(): void {
+    const { established } = this.#cluster.auditor.ghost;
+    if (this.#knobs.newsAsked === 0 || established.size === this.#leaders) return;
+    this.#leaders = established.size;
+    if (established.size < 2 || this.clients.length > 3) return;
+    const readers = [...this.clients];
+    const writer = this.addClient(this.clients.length + 1, [[...established.values()].at(-1)!]);
+    writer.submit({ kind: 'create', path: `/w${++this.#written}`, value: 'new' });
+    const ask = (): void => {
+      for (const reader of readers) if (reader.isIdle) for (const op of readBehindSync('/a')) reader.submit(op);
+    };
+    for (const delay of [30, 60, 120, 240]) this.#cluster.queue.after(delay, ask);
+  }
+
+  #startWriter(): SimClient {
+    const writer = this.#connect(writerId);
+    const write = (): void => {
+      if (!this.#isResting) writer.submit({ kind: 'set', path: '/a', value: `written ${++this.#written}` });
+    };
+    writer.submit({ kind: 'create', path: '/a', value: 'written' });
+    const { answered } = writer;
+    writer.answered = (done) => {
+      answered?.(done);
+      write();
+    };
+    return writer;
+  }
+
+  /** The client that writes all the time has written enough. */
+  rest(): void {
+    this.#isResting = true;
+  }
+
+  /** Everybody goes without a word. */
+  stop(): void {
+    for (const client of this.everyClient) client.stop();
+  }
+}
+
+const inWords = (op: ClientOp): string =>
+  op.kind === 'reconfig'
+    ? `reconfig +[${op.joining}] -[${op.leaving}] =[${op.members}] of version ${op.version?.toString(16) ?? 'any'}`
+    : `${op.kind} ${op.path}`;
