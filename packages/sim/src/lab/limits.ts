@@ -1,5 +1,7 @@
 // Bounds of a run that is recorded. Its scenario may come from a stranger's link, so nothing in it may be endless or huge.
 
+import { plainKnobs } from '../knobs/knobs.ts';
+import { readBoot } from '../scenario/boot.ts';
 import { ScenarioError, statementsOf } from '../scenario/script.ts';
 
 export const labLimits = {
@@ -51,5 +53,28 @@ export function statementsIn(text: string): string[] {
       0,
       'only one ensemble can be shown; play loops and several boots from a file with corral sim --scenario',
     );
+  checkWrites(statements);
   return statements;
+}
+
+/** A write takes at least this many events on each server of its quorum. */
+export const eventsPerReplica = 5;
+
+/** Rejects writes that cannot fit into a run. Finding that out by running them would take many seconds. */
+function checkWrites(statements: readonly string[]): void {
+  const writes = statements.reduce((sum, text) => sum + Number(/^(?:puts|creates) (\d+)/.exec(text)?.[1] ?? 0), 0);
+  const writesMax = Math.floor(labLimits.moments / (eventsPerReplica * smallestQuorum(statements)));
+  if (writes > writesMax)
+    throw new ScenarioError(
+      0,
+      `the scenario has ${writes} writes, but a run has at most ${labLimits.moments} events; ` +
+        'play it from a file with corral sim --scenario',
+    );
+}
+
+function smallestQuorum(statements: readonly string[]): number {
+  const knobs = readBoot(statements[0] ?? '', 0, plainKnobs)?.knobs;
+  // With weights, or after a reconfiguration, a single server may be a quorum.
+  if (knobs === undefined || knobs.groups > 0 || statements.some((text) => /\breconfig /.test(text))) return 1;
+  return Math.floor(knobs.voters / 2) + 1;
 }

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { Random } from '../base/random.ts';
 import { runScenario } from '../scenario/run.ts';
-import { labLimits } from './limits.ts';
+import { eventsPerReplica, labLimits } from './limits.ts';
 import { linkOf, scenarioIn } from './link.ts';
 import { Player } from './player.ts';
 
@@ -165,6 +165,9 @@ describe('a hostile scenario', () => {
     ['boot A B C; clock A runs 0%', /10% to 1000%/],
     [`boot A B C; run ${labLimits.number + 1}s`, /a number is at most/],
     ['boot A B C; puts 1 of 999999 bytes', /writes at most/],
+    ['boot A B C; settle; puts 999999', /has 999999 writes/],
+    ['boot A B C; settle; puts 10001 @A', /has 10001 writes/],
+    ['boot A; puts 15000; creates 15000 of 0 bytes', /has 30000 writes/],
     ['cluster A B C; old A 999999', /at most 100 writes/],
     [`boot A B C; put x=${'1'.repeat(labLimits.statement)}`, /a statement has at most/],
     [`boot A B C${';mark'.repeat(labLimits.scenario / 5)}`, /is longer than/],
@@ -175,6 +178,16 @@ describe('a hostile scenario', () => {
     const before = player.view();
     expect(() => player.load(scenario)).toThrow(message);
     expect(player.view()).toEqual(before);
+  });
+
+  test.each([
+    ['boot A; settle', 'A', 1],
+    ['boot A B C; settle; kill B', 'C', 2],
+    ['boot A B C D E; settle; kill BC', 'E', 3],
+  ])('is never refused for writes that would fit: %s', (setup, leader, quorum) => {
+    const events = (writes: number): number => playerAt(`${setup}; puts ${writes} @${leader}`).view().head;
+    expect(events(30) - events(10)).toBeGreaterThanOrEqual(20 * eventsPerReplica * quorum);
+    playerAt(`${setup}; step 50 of puts 999999`);
   });
 
   test('that is endless stops at the limit, and can be rewound', () => {
