@@ -9,7 +9,7 @@ import { apacheRoles } from '../apache/roles.ts';
 import { hasQuota, sequenceMax, upgradesSessions, wornPath } from '../knobs/features.ts';
 import type { Knobs } from '../knobs/knobs.ts';
 import type { ClientConnection, Machine, MachineKind, MachineSetup, Role } from './machine.ts';
-import { digestOf, wardenId } from '../model/access.ts';
+import { digestOf, wardenId } from './credentials.ts';
 
 /** Settings that a simulation may change; the rest is drawn or fixed. */
 export type MemberSettings = Partial<

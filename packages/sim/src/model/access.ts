@@ -1,17 +1,11 @@
 // Access rules in random runs: the documents that the warden writes, and their meaning, worked out the slow way.
 
-import { base64 } from '@corral/core';
 import type { AccessDocument } from '@corral/core';
-import { encodeText } from '@corral/protocol';
 import type { Random } from '../base/random.ts';
+import { digestOf } from '../machine/credentials.ts';
 import type { Question } from './requests.ts';
 
 export const rulesPath = '/zookeeper/access';
-/** The visitor who writes the rules, and nothing else. It is the super user. */
-export const wardenId = 59;
-
-/** Simulated servers use a credential as its own hash. */
-export const digestOf = (user: string): string => `${user}:${base64(encodeText(`${user}:secret`))}`;
 
 const ruledPaths = ['/v', '/v/a', '/v/a', '/v/b', '/v/a/x'];
 const letters = ['', '', 'r', 'rw', 'cd', 'cdwa', 'cdrwa'];

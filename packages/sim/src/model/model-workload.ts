@@ -11,7 +11,8 @@ import { inWords } from './requests.ts';
 import type { TreeModel } from './tree-model.ts';
 import { Visitor } from './model-client.ts';
 import type { Answer } from './model-client.ts';
-import { drawRuling, wardenId } from './access.ts';
+import { wardenId } from '../machine/credentials.ts';
+import { drawRuling } from './access.ts';
 
 const firstId = 60;
 /** While nobody can close a session, no more than this many come. */
