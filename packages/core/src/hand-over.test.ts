@@ -50,6 +50,18 @@ describe('a hand-over', () => {
     expect(clients[0].children('/')).toEqual(['a', 'e0', 'e1', 'e2', 'e3', 'zookeeper']);
   });
 
+  test('is logged without a warning, unlike the loss of a leader', () => {
+    const world = started(1);
+    const nodes = [...world.cluster.nodes.values()];
+    const levels = ({ notes }: ClusterNode): string[] =>
+      notes.filter(({ message }) => message.includes(' ends: ')).map(({ level }) => level);
+    const next = handOver(world);
+    expect(nodes.map(levels)).toEqual([['info'], ['info'], ['info'], ['info']]);
+    world.cluster.drop(next.sid);
+    world.cluster.settle();
+    expect(levels(world.leader).slice(0, 2)).toEqual(['info', 'warn']);
+  });
+
   test('needs no election', () => {
     const world = started();
     const before = [...world.cluster.nodes.values()].map(({ zab }) => zab.known.stats.elections);

@@ -196,16 +196,16 @@ export class ZabNode implements Term {
     this.known.note('info', `${state}: established, clients are served`, { epoch, leader: this.leaderSid ?? -1 });
   }
 
-  leave(reason: string, designated?: number): void {
+  leave(reason: string, designated?: number, level: 'info' | 'warn' = 'warn'): void {
     const role = this.#role;
     if (role === undefined) return;
     const message = `${this.#state} ends: ${reason}`;
     if (role.isServing) {
       this.known.stats.servedUntil = this.known.now;
-      this.known.note('warn', message);
+      this.known.note(level, message);
     } else {
       this.#refusals.add(this.known.now);
-      this.known.repeated.try(this.known.now, 'warn', message, this.#refusals.count);
+      this.known.repeated.try(this.known.now, level, message, this.#refusals.count);
     }
     this.#role = undefined;
     this.#state = 'leaving';
@@ -222,7 +222,7 @@ export class ZabNode implements Term {
   /** Ends the role; takes no part in elections for a while, so that another server leads, or follows the successor. */
   resign(reason: string, restMs: number, successor?: number): void {
     this.#refusals.stayAway(this.known.now, successor === undefined || restMs === Infinity ? restMs : 0);
-    this.leave(reason, successor);
+    this.leave(reason, successor, 'info');
   }
 
   leaveFor(restMs: number, reason: string): void {

@@ -183,8 +183,8 @@ export interface Term {
   activate(config: EnsembleConfig): void;
   /** The role has a leader that a quorum follows: LOOKING servers are told of it. */
   established(state: Role['kind'], epoch: Epoch): void;
-  /** Ends the role and looks for a leader again, or follows the designated one. */
-  leave(reason: string, designated?: number): void;
+  /** Ends the role and looks for a leader again, or follows the designated one. A planned end is logged as `info`. */
+  leave(reason: string, designated?: number, level?: 'info' | 'warn'): void;
   /** The same, and looks for one only after `restMs`, or when others do. */
   leaveFor(restMs: number, reason: string): void;
   /** The elected leader could not be reached, or it was and did not get as far as to be followed. */

@@ -242,7 +242,7 @@ export class Broadcast implements Ordering {
     this.#term.activate(config);
     if (designated === this.#known.options.sid) return this.#proposeFrom(zxid);
     this.#isOver = true;
-    this.#term.leave(`server ${designated} leads from now on`);
+    this.#term.leave(`server ${designated} leads from now on`, undefined, 'info');
   }
 
   /** Sends the proposals that had to wait for a decision. */

@@ -61,6 +61,6 @@ export class Succession {
   leaveWhenDone(durable: Zxid): void {
     if (this.#next === undefined || durable < this.#next.zxid) return;
     const { designated } = this.#next;
-    this.#parts.term.leave(`server ${designated} leads from now on`, designated);
+    this.#parts.term.leave(`server ${designated} leads from now on`, designated, 'info');
   }
 }
