@@ -48,18 +48,18 @@ export type { Observer, ShellParts } from './hosting/shell.ts';
 export { run, wait } from './hosting/steps.ts';
 export type { Steps, Task } from './hosting/steps.ts';
 export type { LogFile, Net, NewFile, Storage, Time } from './hosting/storage.ts';
-export { writeSnapshot } from './hosting/whole-file.ts';
-export type { Compression, StoredFile } from './hosting/whole-file.ts';
+export { writeSnapshot } from './hosting/atomic-file.ts';
+export type { Compression, StoredFile } from './hosting/atomic-file.ts';
 // replica
-export type { Engine, EngineView } from './engine.ts';
-export { Replica } from './replica.ts';
-export { Member } from './member.ts';
-export type { Recovered } from './member.ts';
+export type { Engine, EngineView } from './engine/engine.ts';
+export { Replica } from './engine/replica.ts';
+export { Member } from './engine/member.ts';
+export type { Recovered } from './engine/member.ts';
 export type { EnsembleOptions, Epochs, IncomingSnapshot, LeaderAccess, Ordering, Role } from './zab/zab.ts';
 export type { RoleParts, Roles } from './zab/role-parts.ts';
 export type { ZabNode } from './zab/zab-node.ts';
 export type { Obstacle } from './zab/election/obstacles.ts';
-export { RepeatedNotes } from './zab/repeated-notes.ts';
+export { RepeatedNotes } from './zab/throttled-log.ts';
 export type { Decision } from './zab/decision-trace.ts';
 export { QuorumVerifier } from './zab/quorum.ts';
 export { nextConfig, votersOf } from './zab/leading/reconfiguration.ts';
@@ -84,8 +84,8 @@ export type {
   PeerLink,
   PeerPort,
   SnapshotSource,
-} from './effects.ts';
-export type { ReplicaOptions, Tuning } from './options.ts';
+} from './contract/effects.ts';
+export type { ReplicaOptions, Tuning } from './contract/options.ts';
 export { isKeyedId } from './sessions/session-id.ts';
 export { AccessError, accessPath, accessSeal, parseAccess } from './access/document.ts';
 export type { AccessDocument, AccessRole } from './access/document.ts';
@@ -93,8 +93,8 @@ export { AccessRules } from './access/rules.ts';
 export { base64 } from './acl/base64.ts';
 export { superIdentity } from './acl/schemes.ts';
 export type { Identity } from './acl/schemes.ts';
-export { Throttle } from './throttle.ts';
-export type { Budgets, HandshakeLimits } from './throttle.ts';
+export { Throttle } from './limits/throttle.ts';
+export type { Budgets, HandshakeLimits } from './limits/throttle.ts';
 export type {
   AnsweredRead,
   AppliedWrite,
@@ -104,12 +104,12 @@ export type {
   Closer,
   Probe,
   SessionProbe,
-} from './probe.ts';
-export { originOf, stamped } from './effects.ts';
-export type { ReplicaStats, Spread } from './stats.ts';
-export { shownIdentity } from './pipeline/audit.ts';
+} from './contract/probe.ts';
+export { originOf, stamped } from './contract/effects.ts';
+export type { ReplicaStats, Spread } from './contract/stats.ts';
+export { shownIdentity } from './pipeline/context/audit.ts';
 export { watchKinds } from './watches/watch-table.ts';
-export type { Connection } from './pipeline/connection.ts';
+export type { Connection } from './pipeline/connection/connection.ts';
 // threads
 export { ClientThread, Versions } from './threads/index.ts';
 export type { Served } from './threads/index.ts';

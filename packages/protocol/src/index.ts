@@ -6,8 +6,8 @@ export { JuteWriter } from './jute/writer.ts';
 export { decodeText, encodeText, isAscii } from './jute/text.ts';
 export { bool, bytes, empty, int, long, longNumber, record, text, vector } from './jute/record.ts';
 export type { Codec, Infer } from './jute/record.ts';
-export * as records from './records.ts';
-export type { Acl, Stat } from './records.ts';
+export * as records from './client/records.ts';
+export type { Acl, Stat } from './client/records.ts';
 export {
   addWatchModes,
   createModes,
@@ -21,13 +21,13 @@ export {
   syncConnected,
   watcherTypes,
   xids,
-} from './ops.ts';
-export type { Access, CreateMode, EventType, OpName, OpRequest, OpResponse, OpRow } from './ops.ts';
-export { ProtocolError, errorCodes, errorName, errorTable } from './errors.ts';
-export type { ErrorCode, ErrorName } from './errors.ts';
-export { digestVersion } from './digest.ts';
-export type { DigestHalves } from './digest.ts';
-export { limits } from './limits.ts';
+} from './client/ops.ts';
+export type { Access, CreateMode, EventType, OpName, OpRequest, OpResponse, OpRow } from './client/ops.ts';
+export { ProtocolError, errorCodes, errorName, errorTable } from './base/errors.ts';
+export type { ErrorCode, ErrorName } from './base/errors.ts';
+export { digestVersion } from './base/digest.ts';
+export type { DigestHalves } from './base/digest.ts';
+export { limits } from './base/limits.ts';
 export {
   baseName,
   isValidPath,
@@ -37,11 +37,11 @@ export {
   quotaStatsName,
   sequenceSuffix,
   systemPaths,
-} from './paths.ts';
-export { readExpectedCzxid, writeExpectedCzxid } from './expected-czxid.ts';
-export { parseTraceparent, traceContext } from './trace-context.ts';
-export type { SpanIds } from './trace-context.ts';
-export { PathSet } from './path-set.ts';
+} from './paths/paths.ts';
+export { readExpectedCzxid, writeExpectedCzxid } from './client/expected-czxid.ts';
+export { parseTraceparent, traceContext } from './client/trace-context.ts';
+export type { SpanIds } from './client/trace-context.ts';
+export { PathSet } from './paths/path-set.ts';
 export {
   counterOf,
   epochMax,
@@ -54,11 +54,11 @@ export {
   zxidNone,
   zxidOf,
   zxidZero,
-} from './zxid.ts';
-export type { Brand, Epoch, SessionId, Zxid } from './zxid.ts';
+} from './base/zxid.ts';
+export type { Brand, Epoch, SessionId, Zxid } from './base/zxid.ts';
 export { adler32 } from './checksums/adler32.ts';
 export { crc32, crc32OfView } from './checksums/crc32.ts';
-export { isOpenAcl, openAcl, permOfLetter, permText, readAcls, writeAcls } from './acl.ts';
+export { isOpenAcl, openAcl, permOfLetter, permText, readAcls, writeAcls } from './client/acl.ts';
 // The protocols between servers.
 export { PacketReader, beginPacket, endPacket, packetNames, packetTypes, writePacket } from './quorum/packet.ts';
 export type { Id, PacketName, QuorumPacket } from './quorum/packet.ts';
@@ -115,15 +115,15 @@ export { EnsembleConfigError, formatMember, parseMember } from './quorum/member.
 export type { Member, MemberAddress, MemberRole } from './quorum/member.ts';
 export { formatEnsembleConfig, parseEnsembleConfig, sameMembers } from './quorum/ensemble-config.ts';
 export type { EnsembleConfig } from './quorum/ensemble-config.ts';
-export type { AdminAnswers, AdminCommandName, AdminConnection, AdminSetting, AdminSettingChange } from './admin.ts';
+export type { AdminAnswers, AdminCommandName, AdminConnection, AdminSetting, AdminSettingChange } from './admin/responses.ts';
 export { authPacket, authStatus, isAuthPacket, parseAuthPacket } from './quorum/auth-packet.ts';
 export { digestAcceptor, digestInitiator, digestSecret, saslServices } from './sasl/digest-md5.ts';
 export type { DigestLogin, SaslAcceptor, SaslService } from './sasl/digest-md5.ts';
-export { sameSecret } from './same-secret.ts';
-export { tlsRefusalIn, tlsRefusals } from './tls-refusals.ts';
+export { sameSecret } from './base/same-secret.ts';
+export { tlsRefusalIn, tlsRefusals } from './client/tls-refusals.ts';
 export { emptyRoster, formatRoster, parseRoster, rosterBytesMax } from './quorum/roster.ts';
 export type { RosterRecord } from './quorum/roster.ts';
-export { byteText, counted } from './wording.ts';
+export { byteText, counted } from './base/format.ts';
 export { NameResolver } from './names/resolver.ts';
 export type { NameAnswer, NameCallback } from './names/resolver.ts';
 export { lookupProgram } from './names/lookup-process.ts';

@@ -1,7 +1,7 @@
 // How a server starts on its files: what they hold is restored, the core is made of it (by the host, which knows the
 // options), and before anything is served a new server writes the snapshot that its log is to be added to.
 
-import type { SnapshotSource } from '../effects.ts';
+import type { SnapshotSource } from '../contract/effects.ts';
 import { historyIdFile, readHistoryIdFile, removeEpochCopies, writeEpochFile } from '../log/epoch-files.ts';
 import type { Files } from '../log/files.ts';
 import { newestLogFile, recordHistory } from '../log/newest-log.ts';
@@ -11,11 +11,11 @@ import { RecoveryRefused } from '../log/recovery-refused.ts';
 import { restoreMember } from '../log/restore-member.ts';
 import type { MemberRecovery } from '../log/restore-member.ts';
 import { isSetAside } from '../log/set-aside.ts';
-import type { Recovered } from '../member.ts';
+import type { Recovered } from '../engine/member.ts';
 import type { RestoredState } from '../state/restored-state.ts';
 import type { Steps } from './steps.ts';
 import type { Storage } from './storage.ts';
-import { writeSnapshot } from './whole-file.ts';
+import { writeSnapshot } from './atomic-file.ts';
 import { restoreRoster, rosterFile } from '../log/roster-file.ts';
 
 /** The parts of a core. */

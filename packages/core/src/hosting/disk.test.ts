@@ -3,7 +3,7 @@
 import { JuteWriter, zxidOf } from '@corral/protocol';
 import type { SessionId, Zxid } from '@corral/protocol';
 import { expect, test, vi } from 'vitest';
-import type { SnapshotSource } from '../effects.ts';
+import type { SnapshotSource } from '../contract/effects.ts';
 import { appendRecord } from '../log/log-codec.ts';
 import { LogScanner } from '../log/log-scanner.ts';
 import { SnapshotWriter } from '../log/snapshot-writer.ts';

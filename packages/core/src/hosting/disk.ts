@@ -4,8 +4,8 @@
 
 import { encodeText } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
-import type { DiskOp, EpochFile, RecoveryTarget, SnapshotSource } from '../effects.ts';
-import { invariant } from '../invariant.ts';
+import type { DiskOp, EpochFile, RecoveryTarget, SnapshotSource } from '../contract/effects.ts';
+import { invariant } from '../base/invariant.ts';
 import { copyOf, epochFiles, historyIdFile } from '../log/epoch-files.ts';
 import { snapshotsIn } from '../log/file-names.ts';
 import type { HistoryDirs } from '../log/files.ts';
@@ -20,8 +20,8 @@ import type { PendingSnapshot } from './snapshot-fence.ts';
 import { run, wait } from './steps.ts';
 import type { Steps, Task } from './steps.ts';
 import type { Storage } from './storage.ts';
-import { writeSnapshot, writeWhole } from './whole-file.ts';
-import type { Compression, StoredFile } from './whole-file.ts';
+import { writeSnapshot, writeWhole } from './atomic-file.ts';
+import type { Compression, StoredFile } from './atomic-file.ts';
 import { rosterFile } from '../log/roster-file.ts';
 
 export type Done<T = void> = (error: Error | undefined, value?: T) => void;

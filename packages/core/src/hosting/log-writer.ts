@@ -2,14 +2,14 @@
 // that says what was durable before it (log/durable-mark.ts).
 
 import type { Zxid } from '@corral/protocol';
-import { invariant } from '../invariant.ts';
+import { invariant } from '../base/invariant.ts';
 import { durableMark } from '../log/durable-mark.ts';
 import { logFileName } from '../log/file-names.ts';
 import { logFileHeader } from '../log/log-codec.ts';
 import { wait } from './steps.ts';
 import type { Steps } from './steps.ts';
 import type { LogFile, Storage } from './storage.ts';
-import { writeWhole } from './whole-file.ts';
+import { writeWhole } from './atomic-file.ts';
 
 export class LogWriter {
   readonly #storage: Storage;

@@ -12,13 +12,13 @@ import type {
   PeerPort,
   RecoveryTarget,
   SnapshotSource,
-} from '../effects.ts';
-import { invariant } from '../invariant.ts';
-import type { ReplicaOptions } from '../options.ts';
-import type { Probe } from '../probe.ts';
+} from '../contract/effects.ts';
+import { invariant } from '../base/invariant.ts';
+import type { ReplicaOptions } from '../contract/options.ts';
+import type { Probe } from '../contract/probe.ts';
 import type { Disk, Done } from './disk.ts';
 import type { Net, Time } from './storage.ts';
-import type { StoredFile } from './whole-file.ts';
+import type { StoredFile } from './atomic-file.ts';
 
 /** Observes what becomes of the effects of a core, besides what the core itself tells a probe. For reports and checks. */
 export interface Observer extends Probe {

@@ -3,8 +3,8 @@
 
 import { formatZxid } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
-import { invariant } from '../invariant.ts';
-import type { SnapshotSource } from '../effects.ts';
+import { invariant } from '../base/invariant.ts';
+import type { SnapshotSource } from '../contract/effects.ts';
 
 /** The history changed under a snapshot. A new attempt can succeed. */
 export class SnapshotCancelled extends Error {

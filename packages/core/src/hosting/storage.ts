@@ -1,7 +1,7 @@
 // The interfaces between a server and its machine: files, time and other members. This folder has all code that uses
 // them; a host only implements these three.
 
-import type { Moment, PeerAddress, PeerPort } from '../effects.ts';
+import type { Moment, PeerAddress, PeerPort } from '../contract/effects.ts';
 import type { Files } from '../log/files.ts';
 import type { Task } from './steps.ts';
 

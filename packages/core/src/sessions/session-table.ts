@@ -6,7 +6,7 @@
 // chance to be heard before anything expires.
 
 import type { SessionId } from '@corral/protocol';
-import { invariant } from '../invariant.ts';
+import { invariant } from '../base/invariant.ts';
 
 /** local: known to one server only. upgrading: about to be known everywhere. */
 export type SessionScope = 'global' | 'local' | 'upgrading';

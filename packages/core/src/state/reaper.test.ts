@@ -1,6 +1,6 @@
 import { errorCodes } from '@corral/protocol';
 import { describe, expect, test } from 'vitest';
-import type { ReplicaOptions } from '../options.ts';
+import type { ReplicaOptions } from '../contract/options.ts';
 import { Reaper } from './reaper.ts';
 import { MemoryReplica, plainOptions } from '../testing/memory-replica.ts';
 import { open } from '../testing/test-client.ts';

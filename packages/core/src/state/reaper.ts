@@ -1,7 +1,7 @@
 // Finds the containers and TTL nodes that are due: containers that have lost their last child, TTL nodes that nobody has touched
 // for long enough. The leader deletes them by ordinary transactions.
 
-import type { ReplicaOptions } from '../options.ts';
+import type { ReplicaOptions } from '../contract/options.ts';
 import type { ReadView } from '../tree/read-view.ts';
 
 export class Reaper {

@@ -2,7 +2,7 @@
 
 import type { Zxid } from '@corral/protocol';
 import type { TxnDigest } from '../log/txn.ts';
-import type { ReplicaStats } from '../stats.ts';
+import type { ReplicaStats } from '../contract/stats.ts';
 import type { ReadView } from '../tree/read-view.ts';
 import { digestVersion } from '@corral/protocol';
 

@@ -2,7 +2,7 @@
 
 import { digestVersion, zxidZero } from '@corral/protocol';
 import type { Acl, SessionId, Zxid } from '@corral/protocol';
-import type { Entry } from '../effects.ts';
+import type { Entry } from '../contract/effects.ts';
 import type { RecoveryTarget } from '../log/recovery.ts';
 import type { SnapshotNode } from '../log/snapshot-node.ts';
 import type { Txn, TxnDigest, TxnHeader } from '../log/txn.ts';

@@ -3,11 +3,11 @@
 
 import type { Zxid } from '@corral/protocol';
 import { zxidZero } from '@corral/protocol';
-import type { Host, SnapshotSource } from '../effects.ts';
-import { invariant } from '../invariant.ts';
+import type { Host, SnapshotSource } from '../contract/effects.ts';
+import { invariant } from '../base/invariant.ts';
 import type { SnapshotForm } from '../log/snapshot-writer.ts';
 import { SnapshotWriter, nodeFixedBytes } from '../log/snapshot-writer.ts';
-import type { ReplicaOptions } from '../options.ts';
+import type { ReplicaOptions } from '../contract/options.ts';
 import type { State } from './state.ts';
 import { FrozenTree } from '../tree/frozen-tree.ts';
 

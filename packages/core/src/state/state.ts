@@ -13,7 +13,7 @@ import {
 import type { EnsembleConfig, SessionId, Zxid } from '@corral/protocol';
 import { reconfigType } from '../log/reconfig-txn.ts';
 import type { SingleTxn, Txn, TxnHeader } from '../log/txn.ts';
-import type { ReplicaOptions } from '../options.ts';
+import type { ReplicaOptions } from '../contract/options.ts';
 import { SessionTable } from '../sessions/session-table.ts';
 import { DataTree } from '../tree/data-tree.ts';
 import type { TreeObserver } from '../tree/data-tree.ts';

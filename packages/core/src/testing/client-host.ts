@@ -1,7 +1,7 @@
 // The client side that all in-memory servers share.
 
-import { originOf } from '../effects.ts';
-import type { DiskOp, InputBody } from '../effects.ts';
+import { originOf } from '../contract/effects.ts';
+import type { DiskOp, InputBody } from '../contract/effects.ts';
 import { TestClient } from './test-client.ts';
 import type { Greeting, World } from './test-client.ts';
 

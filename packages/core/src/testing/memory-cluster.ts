@@ -3,7 +3,7 @@
 
 import { parseMember, zxidZero } from '@corral/protocol';
 import type { EnsembleConfig, Member as MemberSpec } from '@corral/protocol';
-import type { DiskOp, EnsembleNote, InputBody, Moment, PeerAddress, PeerLink, PeerPort } from '../effects.ts';
+import type { DiskOp, EnsembleNote, InputBody, Moment, PeerAddress, PeerLink, PeerPort } from '../contract/effects.ts';
 import { bootMember, secureStart } from '../hosting/boot.ts';
 import { ConfigFiles } from '../hosting/config-files.ts';
 import { Disk } from '../hosting/disk.ts';
@@ -12,9 +12,9 @@ import { Shell } from '../hosting/shell.ts';
 import { run } from '../hosting/steps.ts';
 import type { Net, Time } from '../hosting/storage.ts';
 import { MemoryFiles } from '../log/testing/memory-files.ts';
-import { Member } from '../member.ts';
-import type { ReplicaOptions } from '../options.ts';
-import type { Probe } from '../probe.ts';
+import { Member } from '../engine/member.ts';
+import type { ReplicaOptions } from '../contract/options.ts';
+import type { Probe } from '../contract/probe.ts';
 import { RestoredState } from '../state/restored-state.ts';
 import type { EnsembleOptions } from '../zab/zab.ts';
 import { plainOptions } from './memory-replica.ts';

@@ -4,11 +4,11 @@
 
 import { JuteWriter, opcodes } from '@corral/protocol';
 import type { SessionId, Zxid } from '@corral/protocol';
-import type { Host, InputBody, Note } from '../effects.ts';
+import type { Host, InputBody, Note } from '../contract/effects.ts';
 import { appendRecord } from '../log/log-codec.ts';
 import { readTxnPayload } from '../log/txn-codec.ts';
-import type { ReplicaOptions } from '../options.ts';
-import type { LeaderAccess, Ordering } from '../pipeline/ordering.ts';
+import type { ReplicaOptions } from '../contract/options.ts';
+import type { LeaderAccess, Ordering } from '../pipeline/context/ordering.ts';
 import { Pipeline } from '../pipeline/pipeline.ts';
 import { RestoredState } from '../state/restored-state.ts';
 import { plainOptions } from './memory-replica.ts';

@@ -3,9 +3,9 @@
 // shows.
 
 import type { Zxid } from '@corral/protocol';
-import type { DiskOp, Host, InputBody, Note, SnapshotSource } from '../effects.ts';
-import type { ReplicaOptions } from '../options.ts';
-import { Replica } from '../replica.ts';
+import type { DiskOp, Host, InputBody, Note, SnapshotSource } from '../contract/effects.ts';
+import type { ReplicaOptions } from '../contract/options.ts';
+import { Replica } from '../engine/replica.ts';
 import { RestoredState } from '../state/restored-state.ts';
 import { ClientHost } from './client-host.ts';
 

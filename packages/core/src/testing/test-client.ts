@@ -3,7 +3,7 @@
 
 import { JuteReader, JuteWriter, eventTypes, opcodes, ops, records, xids } from '@corral/protocol';
 import type { Acl, OpName, OpRequest, OpResponse, OpRow, SessionId } from '@corral/protocol';
-import type { DiskOp, InputBody, Link } from '../effects.ts';
+import type { DiskOp, InputBody, Link } from '../contract/effects.ts';
 
 export const open: readonly Acl[] = [{ perms: 31, id: { scheme: 'world', id: 'anyone' } }];
 export const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text);

@@ -1,7 +1,7 @@
 // A memory replica with client threads, whose batches move when a test lets them.
 
-import { originOf } from '../effects.ts';
-import type { InputBody } from '../effects.ts';
+import { originOf } from '../contract/effects.ts';
+import type { InputBody } from '../contract/effects.ts';
 import type { Post } from '../threads/batches.ts';
 import { ClientThread } from '../threads/client-thread.ts';
 import type { Served } from '../threads/client-thread.ts';

@@ -1,7 +1,7 @@
 // The bytes that wait in one thread for clients to read them. The thread keeps its share of the limit itself: the main thread
 // does not see cached replies, and hears nothing while it writes a storm of events.
 
-import type { Link } from '../effects.ts';
+import type { Link } from '../contract/effects.ts';
 
 export class Backlogs<T extends { readonly link: Link }> {
   /** 0 means no limit. */

@@ -7,7 +7,7 @@
 //   the main thread can see to.
 
 import { JuteReader, records } from '@corral/protocol';
-import type { Link } from '../effects.ts';
+import type { Link } from '../contract/effects.ts';
 import { Backlogs } from './backlogs.ts';
 import { Outbox, cachedOpcodes, toMain, toThread, untakenBytesMin, windowBytes } from './batches.ts';
 import type { Post } from './batches.ts';

@@ -1,7 +1,7 @@
 // The main thread's side of all client threads: a channel to each, and the versions that guard their caches.
 
 import { JuteReader, JuteWriter } from '@corral/protocol';
-import { invariant } from '../invariant.ts';
+import { invariant } from '../base/invariant.ts';
 import type { ChangeGuard, DataTree } from '../tree/data-tree.ts';
 import { Outbox, toMain, toThread } from './batches.ts';
 import type { Post } from './batches.ts';

@@ -2,7 +2,7 @@
 
 import { JuteWriter } from '@corral/protocol';
 import type { JuteReader } from '@corral/protocol';
-import type { CachedAnswers, Link } from '../effects.ts';
+import type { CachedAnswers, Link } from '../contract/effects.ts';
 import { cachedOpcodes, toMain, toThread, untakenBytesMin, windowBytes } from './batches.ts';
 import type { Outbox } from './batches.ts';
 

@@ -5,7 +5,7 @@ import type { OpName } from '@corral/protocol';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { accessPath } from '../access/document.ts';
-import type { ReplicaOptions } from '../options.ts';
+import type { ReplicaOptions } from '../contract/options.ts';
 import { multiBody } from '../testing/multi.ts';
 import { bytesOf, encodeRequest, frameOf, open, textOf } from '../testing/test-client.ts';
 import type { Reply } from '../testing/test-client.ts';

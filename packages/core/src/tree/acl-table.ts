@@ -3,7 +3,7 @@
 
 import type { Acl } from '@corral/protocol';
 import { ProtocolError, isOpenAcl, openAcl } from '@corral/protocol';
-import { invariant } from '../invariant.ts';
+import { invariant } from '../base/invariant.ts';
 
 export const openAclId = -1;
 const idMax = 0x7fffffff;

@@ -2,7 +2,7 @@
 // cursor reaches it or right before it changes for the first time, whichever is earlier, and its ancestors before it,
 // since readers need parents first. So the result is exact, and nothing is copied up front but one byte a node.
 
-import { invariant } from '../invariant.ts';
+import { invariant } from '../base/invariant.ts';
 import { SnapshotNode } from '../log/snapshot-node.ts';
 import type { ChangeGuard, DataTree } from './data-tree.ts';
 

@@ -4,7 +4,7 @@
 //
 // The rows lie in pages, so a tree grows by one page and never copies what it has.
 
-import { invariant } from '../invariant.ts';
+import { invariant } from '../base/invariant.ts';
 import { PathIndex, hashPath } from './path-index.ts';
 import { Slab } from './slab.ts';
 

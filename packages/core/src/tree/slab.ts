@@ -5,7 +5,7 @@
 
 import { crc32OfView } from '@corral/protocol';
 import type { JuteWriter } from '@corral/protocol';
-import { invariant } from '../invariant.ts';
+import { invariant } from '../base/invariant.ts';
 
 const unitShift = 3;
 const chunkUnitShift = 17;

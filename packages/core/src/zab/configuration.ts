@@ -9,7 +9,7 @@
 
 import { epochOf } from '@corral/protocol';
 import type { EnsembleConfig, Epoch, Zxid } from '@corral/protocol';
-import { invariant } from '../invariant.ts';
+import { invariant } from '../base/invariant.ts';
 import { isEpochStart } from './history.ts';
 import type { History } from './history.ts';
 import { Quorums } from './quorum.ts';

@@ -3,7 +3,7 @@
 
 import { epochOf, zxidOf } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
-import type { Probe } from '../probe.ts';
+import type { Probe } from '../contract/probe.ts';
 
 export type Step = 'proposed' | 'accepted' | 'decided';
 

@@ -2,8 +2,8 @@
 // disk takes one operation after the other: the highest that is done stands for all before it. The result of an operation
 // is recorded in any role, but its continuation runs only while the role that asked for it lasts.
 
-import type { DiskOp } from '../effects.ts';
-import { invariant } from '../invariant.ts';
+import type { DiskOp } from '../contract/effects.ts';
+import { invariant } from '../base/invariant.ts';
 
 interface PendingOp {
   /** A fact that holds from now on, whatever the role. */

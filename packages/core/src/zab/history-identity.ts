@@ -9,8 +9,8 @@
 // ZooKeeper's servers keep none, and count neither for nor against it.
 
 import type { LearnerProgress } from './leading/learner-progress.ts';
-import { invariant } from '../invariant.ts';
-import type { Known } from './known.ts';
+import { invariant } from '../base/invariant.ts';
+import type { Known } from './member-state.ts';
 import type { ZabDisk } from './zab-disk.ts';
 import type { Term } from './zab.ts';
 

@@ -2,7 +2,7 @@ import { zxidOf } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
 import { expect, test } from 'vitest';
 import { History, follows, isEpochStart } from './history.ts';
-import { planSync } from './leading/synchronisation.ts';
+import { planSync } from './leading/sync-plan.ts';
 
 const payload = (): Uint8Array => new Uint8Array(10);
 

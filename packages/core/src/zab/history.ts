@@ -4,8 +4,8 @@
 
 import { counterOf, epochOf, zxidOf, zxidZero } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
-import type { Entry } from '../effects.ts';
-import { invariant } from '../invariant.ts';
+import type { Entry } from '../contract/effects.ts';
+import { invariant } from '../base/invariant.ts';
 
 export interface HistoryLimits {
   /** Decided transactions that are kept at least. */

@@ -4,8 +4,8 @@
 
 import { JuteWriter, zxidZero } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
-import type { DiskOp } from '../effects.ts';
-import { invariant } from '../invariant.ts';
+import type { DiskOp } from '../contract/effects.ts';
+import { invariant } from '../base/invariant.ts';
 
 /** Effects of logging. */
 export interface LogHost {

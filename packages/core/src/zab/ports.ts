@@ -1,7 +1,7 @@
 // Which part of a member a connection belongs to: the election, the present role, or, while there is none, the callers that
 // wait for one.
 
-import type { EnsembleInput, PeerLink, PeerPort } from '../effects.ts';
+import type { EnsembleInput, PeerLink, PeerPort } from '../contract/effects.ts';
 import { EarlyLearners } from './leading/early-learners.ts';
 import type { ElectionMesh } from './election/mesh.ts';
 import type { Role } from './zab.ts';

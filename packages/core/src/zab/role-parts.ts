@@ -1,8 +1,8 @@
 // The parts of a member that its roles share. Each part of a role gets only those that it uses.
 
-import type { Differences } from './differences.ts';
+import type { Differences } from './divergence.ts';
 import type { HistoryIdentity } from './history-identity.ts';
-import type { Known } from './known.ts';
+import type { Known } from './member-state.ts';
 import type { ZabDisk } from './zab-disk.ts';
 import type { Application, Role, Term } from './zab.ts';
 import type { Roster } from './roster.ts';

@@ -8,7 +8,7 @@
 
 import { emptyRoster, formatRoster } from '@corral/protocol';
 import type { RosterRecord } from '@corral/protocol';
-import type { Known } from './known.ts';
+import type { Known } from './member-state.ts';
 import type { LearnerProgress } from './leading/learner-progress.ts';
 import type { ZabDisk } from './zab-disk.ts';
 

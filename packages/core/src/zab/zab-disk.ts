@@ -3,11 +3,11 @@
 
 import { zxidHex } from '@corral/protocol';
 import type { EnsembleConfig, Epoch, JuteWriter, Zxid } from '@corral/protocol';
-import type { DiskOp, EnsembleHost, Entry, EpochFile } from '../effects.ts';
-import { invariant } from '../invariant.ts';
-import type { Differences } from './differences.ts';
+import type { DiskOp, EnsembleHost, Entry, EpochFile } from '../contract/effects.ts';
+import { invariant } from '../base/invariant.ts';
+import type { Differences } from './divergence.ts';
 import { DiskOps } from './disk-ops.ts';
-import type { Known } from './known.ts';
+import type { Known } from './member-state.ts';
 import { LogBatches } from './log-batches.ts';
 import type { Application, IncomingSnapshot } from './zab.ts';
 

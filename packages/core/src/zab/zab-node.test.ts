@@ -2,7 +2,7 @@ import type { SessionId } from '@corral/protocol';
 import { expect, test } from 'vitest';
 import { MemoryCluster } from '../testing/memory-cluster.ts';
 import { started } from '../testing/started-cluster.ts';
-import { Stranger } from './testing/stranger.ts';
+import { Stranger } from './testing/fake-peer.ts';
 
 test('a server has no role before it is started, however long its host listens before', () => {
   const cluster = new MemoryCluster(3);

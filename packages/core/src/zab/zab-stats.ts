@@ -1,7 +1,7 @@
 // Figures that a member keeps about its part in the ensemble: plain fields, read by whoever reports them. Names are those of
 // ZooKeeper's metrics.
 
-import type { Probe } from '../probe.ts';
+import type { Probe } from '../contract/probe.ts';
 
 type SyncKind = 'DIFF' | 'TRUNC' | 'SNAP';
 

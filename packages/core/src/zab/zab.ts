@@ -2,7 +2,7 @@
 // To Zab a transaction is bytes with a zxid.
 
 import type { EnsembleConfig, Epoch, ForwardedRequest, HandOver, JuteWriter, SessionId, Zxid } from '@corral/protocol';
-import type { Entry, PeerAddress, PeerLink, RecoveryTarget, SnapshotSource } from '../effects.ts';
+import type { Entry, PeerAddress, PeerLink, RecoveryTarget, SnapshotSource } from '../contract/effects.ts';
 import type { Election } from './election/election.ts';
 import type { ReconfigRequest } from './leading/reconfiguration.ts';
 

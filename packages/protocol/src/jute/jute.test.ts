@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { ProtocolError } from '../errors.ts';
-import { opNames, ops } from '../ops.ts';
-import type { OpRow } from '../ops.ts';
-import * as records from '../records.ts';
+import { ProtocolError } from '../base/errors.ts';
+import { opNames, ops } from '../client/ops.ts';
+import type { OpRow } from '../client/ops.ts';
+import * as records from '../client/records.ts';
 import { JuteReader } from './reader.ts';
 import type { Codec } from './record.ts';
 import { decodeText, encodeText, isAscii } from './text.ts';

@@ -2,8 +2,8 @@
 // frames (`reset`), so that the request path allocates nothing. A declared length is never trusted for an allocation: it
 // is checked against the bytes that are really there first.
 
-import { ProtocolError } from '../errors.ts';
-import { limits } from '../limits.ts';
+import { ProtocolError } from '../base/errors.ts';
+import { limits } from '../base/limits.ts';
 import { copyBytes } from './bytes.ts';
 import { decodeText } from './text.ts';
 

@@ -1,6 +1,6 @@
 // The packets of SASL between members: a magic number, a status and a token, without a frame around them.
 
-import { ProtocolError } from '../errors.ts';
+import { ProtocolError } from '../base/errors.ts';
 import { JuteReader } from '../jute/reader.ts';
 import { JuteWriter } from '../jute/writer.ts';
 import { saslTokenBytesMax } from '../sasl/digest-md5.ts';

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { ProtocolError } from '../errors.ts';
+import { ProtocolError } from '../base/errors.ts';
 import { JuteWriter } from '../jute/writer.ts';
-import { epochMax, zxidNone, zxidOf, zxidZero } from '../zxid.ts';
-import type { Epoch, SessionId } from '../zxid.ts';
+import { epochMax, zxidNone, zxidOf, zxidZero } from '../base/zxid.ts';
+import type { Epoch, SessionId } from '../base/zxid.ts';
 import * as bodies from './bodies.ts';
 import { fromHex, toHex } from './testing/hex.ts';
 

@@ -2,12 +2,12 @@
 // that is opaque here (a client's request, a transaction). Writers append to a packet begun with `beginPacket`. Bytes
 // after the last known field are ignored, as Apache's servers do: a later release may add fields.
 
-import { ProtocolError } from '../errors.ts';
+import { ProtocolError } from '../base/errors.ts';
 import { JuteReader } from '../jute/reader.ts';
 import { decodeText, encodeText } from '../jute/text.ts';
 import type { JuteWriter } from '../jute/writer.ts';
-import { epochMax, zxidZero } from '../zxid.ts';
-import type { Epoch, SessionId, Zxid } from '../zxid.ts';
+import { epochMax, zxidZero } from '../base/zxid.ts';
+import type { Epoch, SessionId, Zxid } from '../base/zxid.ts';
 import { readServerId, readZxid } from './numbers.ts';
 
 /** Version of the handshake with leaderInfo and ackEpoch; a peer that names a lower one is older than 3.4. */

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { epochMax, zxidOf, zxidZero } from '../zxid.ts';
+import { epochMax, zxidOf, zxidZero } from '../base/zxid.ts';
 import { formatEnsembleConfig, parseEnsembleConfig, sameMembers } from './ensemble-config.ts';
 import type { EnsembleConfig } from './ensemble-config.ts';
 import { EnsembleConfigError, formatMember, parseMember } from './member.ts';

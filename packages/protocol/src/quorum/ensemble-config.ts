@@ -1,8 +1,8 @@
 // The members of an ensemble, and their text form for the wire, /zookeeper/config and the dynamic configuration file.
 // Servers compare these texts, so there is exactly one way to write a configuration. Quorums are computed elsewhere.
 
-import { isSafeZxid, zxidHex, zxidZero } from '../zxid.ts';
-import type { Zxid } from '../zxid.ts';
+import { isSafeZxid, zxidHex, zxidZero } from '../base/zxid.ts';
+import type { Zxid } from '../base/zxid.ts';
 import { EnsembleConfigError, formatMember, parseMember, quoted, splitList } from './member.ts';
 import type { Member } from './member.ts';
 

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { ProtocolError } from '../errors.ts';
+import { ProtocolError } from '../base/errors.ts';
 import { encodeText } from '../jute/text.ts';
 import { JuteWriter } from '../jute/writer.ts';
-import { epochMax, zxidNone, zxidOf, zxidZero } from '../zxid.ts';
+import { epochMax, zxidNone, zxidOf, zxidZero } from '../base/zxid.ts';
 import type { HostPort } from './host-port.ts';
 import {
   ballotNone,

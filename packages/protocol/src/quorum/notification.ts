@@ -2,12 +2,12 @@
 // on. A notification is one vote with the state of its sender; who the sender is, the connection knows. Votes are
 // counted elsewhere: here they are only read and written.
 
-import { ProtocolError } from '../errors.ts';
+import { ProtocolError } from '../base/errors.ts';
 import { JuteReader } from '../jute/reader.ts';
 import { decodeText, encodeText } from '../jute/text.ts';
 import type { JuteWriter } from '../jute/writer.ts';
-import { epochMax, epochOf } from '../zxid.ts';
-import type { Zxid } from '../zxid.ts';
+import { epochMax, epochOf } from '../base/zxid.ts';
+import type { Zxid } from '../base/zxid.ts';
 import { bracketed, portOf, splitAtColons } from './host-port.ts';
 import type { HostPort } from './host-port.ts';
 import { readServerId, readUnlessNone, readZxid, writeUnlessNone } from './numbers.ts';

@@ -2,11 +2,11 @@
 // exactly are refused here, so that no comparison works with a rounded value. Used by packet.ts, bodies.ts and
 // notification.ts.
 
-import { ProtocolError } from '../errors.ts';
+import { ProtocolError } from '../base/errors.ts';
 import type { JuteReader } from '../jute/reader.ts';
 import type { JuteWriter } from '../jute/writer.ts';
-import { epochMax, isSafeZxid, zxidNone } from '../zxid.ts';
-import type { Zxid } from '../zxid.ts';
+import { epochMax, isSafeZxid, zxidNone } from '../base/zxid.ts';
+import type { Zxid } from '../base/zxid.ts';
 
 /** High half of Java's smallest long; the low half is zero. It stands for "no vote". */
 const smallestHigh = -0x80000000;

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { ProtocolError } from '../errors.ts';
+import { ProtocolError } from '../base/errors.ts';
 import { JuteWriter } from '../jute/writer.ts';
-import { epochMax, zxidNone, zxidOf, zxidZero } from '../zxid.ts';
+import { epochMax, zxidNone, zxidOf, zxidZero } from '../base/zxid.ts';
 import { PacketReader, beginPacket, endPacket, packetNames, packetTypes, writePacket } from './packet.ts';
 import type { QuorumPacket } from './packet.ts';
 import { fromHex, toHex } from './testing/hex.ts';

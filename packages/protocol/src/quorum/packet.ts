@@ -2,14 +2,14 @@
 // packet has no length in front: only the lengths inside of it tell where it ends. After a snap packet follows a raw
 // snapshot, which is not a packet.
 
-import { ProtocolError } from '../errors.ts';
+import { ProtocolError } from '../base/errors.ts';
 import { copyBytes } from '../jute/bytes.ts';
 import { JuteReader } from '../jute/reader.ts';
 import type { Infer } from '../jute/record.ts';
 import type { JuteWriter } from '../jute/writer.ts';
-import { limits } from '../limits.ts';
-import type { idRecord } from '../records.ts';
-import type { Zxid } from '../zxid.ts';
+import { limits } from '../base/limits.ts';
+import type { idRecord } from '../client/records.ts';
+import type { Zxid } from '../base/zxid.ts';
 import { isWireZxid } from './numbers.ts';
 
 export const packetTypes = {

@@ -2,7 +2,7 @@
 // that it knows the password, which does not travel. Nonces come from the caller.
 
 import { decodeText, encodeText } from '../jute/text.ts';
-import { sameSecret } from '../same-secret.ts';
+import { sameSecret } from '../base/same-secret.ts';
 import { md5 } from './md5.ts';
 
 export interface SaslService {

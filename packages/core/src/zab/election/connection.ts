@@ -3,7 +3,7 @@
 
 import { JuteWriter, notificationEnd, parseInitialMessage } from '@corral/protocol';
 import type { InitialMessage } from '@corral/protocol';
-import type { PeerLink } from '../../effects.ts';
+import type { PeerLink } from '../../contract/effects.ts';
 
 export const meshLimits = {
   /** For a greeting to arrive. */

@@ -10,14 +10,14 @@ import { ballotNone, sameMembers, zxidNone } from '@corral/protocol';
 import type { Notification } from '@corral/protocol';
 import { Candidacy } from './candidacy.ts';
 import { FailedCandidates } from './failed-candidates.ts';
-import { HeardConfigs } from './heard-configs.ts';
-import type { Proof } from './heard-configs.ts';
+import { HeardConfigs } from './received-configs.ts';
+import type { Proof } from './received-configs.ts';
 import { KnownLeader } from './known-leader.ts';
 import { EmptyVoters } from './new-ensemble.ts';
 import type { ElectionOptions } from './options.ts';
 import { Poll } from './poll.ts';
 import type { ElectionMemory } from './poll.ts';
-import { Scrutiny, roundMax } from './scrutiny.ts';
+import { Scrutiny, roundMax } from './vote-validation.ts';
 import { SplitVote } from './split-vote.ts';
 import type { Vote } from './vote.ts';
 

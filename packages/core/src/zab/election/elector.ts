@@ -2,8 +2,8 @@
 
 import { zxidNone, zxidZero } from '@corral/protocol';
 import type { EnsembleConfig, Notification } from '@corral/protocol';
-import type { DiskOp, EnsembleHost } from '../../effects.ts';
-import type { Known } from '../known.ts';
+import type { DiskOp, EnsembleHost } from '../../contract/effects.ts';
+import type { Known } from '../member-state.ts';
 import { Election } from './election.ts';
 import { Guards } from './guards.ts';
 import type { Progress } from './guards.ts';

@@ -3,12 +3,12 @@
 
 import { EnsembleConfigError, formatZxid, parseEnsembleConfig, zxidNone, zxidZero } from '@corral/protocol';
 import type { EnsembleConfig, Notification } from '@corral/protocol';
-import type { EnsembleInput } from '../../effects.ts';
-import type { Known } from '../known.ts';
+import type { EnsembleInput } from '../../contract/effects.ts';
+import type { Known } from '../member-state.ts';
 import { isEmpty, listsVoters } from './new-ensemble.ts';
 import { newEnsemble, newerConfig, noVote, othersHaveNoVote, serverList } from './obstacles.ts';
 import type { NoVoteCause, Obstacle } from './obstacles.ts';
-import { sendersMax } from './scrutiny.ts';
+import { sendersMax } from './vote-validation.ts';
 
 /** An ordinary election is over by then. */
 const firstLogMs = 3000;

@@ -8,7 +8,7 @@ import {
 } from '@corral/protocol';
 import type { EnsembleConfig, Notification, Zxid } from '@corral/protocol';
 import { expect, test } from 'vitest';
-import type { PeerAddress, PeerLink } from '../../effects.ts';
+import type { PeerAddress, PeerLink } from '../../contract/effects.ts';
 import { meshLimits } from './connection.ts';
 import { ElectionMesh } from './mesh.ts';
 import type { OwnNotification } from './options.ts';

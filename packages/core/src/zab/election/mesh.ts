@@ -15,11 +15,11 @@ import {
   writeNotification,
 } from '@corral/protocol';
 import type { InitialMessage, Notification } from '@corral/protocol';
-import type { DiskOp, EnsembleNote, PeerLink } from '../../effects.ts';
-import { Complaints, hostOf } from './complaints.ts';
+import type { DiskOp, EnsembleNote, PeerLink } from '../../contract/effects.ts';
+import { Complaints, hostOf } from './log-throttle.ts';
 import { Connection, meshLimits } from './connection.ts';
 import type { OwnNotification } from './options.ts';
-import type { Proof } from './heard-configs.ts';
+import type { Proof } from './received-configs.ts';
 import { Peers, electionAddresses } from './peers.ts';
 import type { DialOptions, Peer } from './peers.ts';
 

@@ -1,8 +1,8 @@
 // The options of an election: the other servers, the times to wait, and the callbacks for its outcome.
 
 import type { Ballot, EnsembleConfig, Zxid } from '@corral/protocol';
-import type { EnsembleNote } from '../../effects.ts';
-import type { Proof } from './heard-configs.ts';
+import type { EnsembleNote } from '../../contract/effects.ts';
+import type { Proof } from './received-configs.ts';
 import type { Quorums } from '../quorum.ts';
 import type { Vote } from './vote.ts';
 

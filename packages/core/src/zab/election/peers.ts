@@ -1,7 +1,7 @@
 // The servers that the election port (mesh.ts) knows of, and when it dials each: at once when an election begins, and then
 // after longer and longer pauses.
 
-import type { PeerAddress } from '../../effects.ts';
+import type { PeerAddress } from '../../contract/effects.ts';
 import type { Quorums } from '../quorum.ts';
 import { meshLimits } from './connection.ts';
 import type { Connection } from './connection.ts';

@@ -12,7 +12,7 @@ import {
   zxidNone,
 } from '@corral/protocol';
 import type { EnsembleConfig, JuteWriter, SessionId, Zxid } from '@corral/protocol';
-import { invariant } from '../../invariant.ts';
+import { invariant } from '../../base/invariant.ts';
 import { epochStart } from '../history.ts';
 import { Confirmations } from './confirmations.ts';
 import { isFollowed } from './learner-progress.ts';
@@ -20,7 +20,7 @@ import type { LearnerProgress } from './learner-progress.ts';
 import { PendingConfig } from './pending-config.ts';
 import type { ReconfigRequest } from './reconfiguration.ts';
 import { Streams } from './streams.ts';
-import type { Known } from '../known.ts';
+import type { Known } from '../member-state.ts';
 import type { RoleParts } from '../role-parts.ts';
 import type { ZabDisk } from '../zab-disk.ts';
 import type { Application, Ordering, Term } from '../zab.ts';

@@ -3,8 +3,8 @@
 // proposed before it is decided.
 
 import type { Zxid } from '@corral/protocol';
-import { invariant } from '../../invariant.ts';
-import type { Known } from '../known.ts';
+import { invariant } from '../../base/invariant.ts';
+import type { Known } from '../member-state.ts';
 import type { LearnerProgress } from './learner-progress.ts';
 
 interface Question {

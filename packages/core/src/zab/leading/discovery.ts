@@ -4,7 +4,7 @@
 
 import { epochMax } from '@corral/protocol';
 import type { Epoch, Zxid } from '@corral/protocol';
-import { invariant } from '../../invariant.ts';
+import { invariant } from '../../base/invariant.ts';
 
 /**
  * How far a claimed epoch may be ahead of what this server has promised, to be counted at once. A voter is a few failed

@@ -3,7 +3,7 @@
 // a caller that says nothing is kept for a short time only, and when too many call, the oldest of these goes first.
 
 import { copyBytes } from '@corral/protocol';
-import type { PeerLink } from '../../effects.ts';
+import type { PeerLink } from '../../contract/effects.ts';
 import { admissionLimits } from './admission.ts';
 import { greetingBytesMax } from './learner-progress.ts';
 import type { Role } from '../zab.ts';

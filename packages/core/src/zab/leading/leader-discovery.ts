@@ -17,13 +17,13 @@ import {
   zxidNone,
 } from '@corral/protocol';
 import type { Epoch, QuorumPacket, Zxid } from '@corral/protocol';
-import { invariant } from '../../invariant.ts';
+import { invariant } from '../../base/invariant.ts';
 import { Discovery, isAhead } from './discovery.ts';
 import { historySays } from '../history-identity.ts';
 import { epochStart } from '../history.ts';
 import type { Greeting, Leading } from './leading.ts';
 import type { LearnerProgress, LearnerState } from './learner-progress.ts';
-import type { Known } from '../known.ts';
+import type { Known } from '../member-state.ts';
 import type { RoleParts } from '../role-parts.ts';
 
 export interface DiscoveryNext {

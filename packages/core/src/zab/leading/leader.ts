@@ -4,20 +4,20 @@
 
 import { ProtocolError, counterOf, packetNames, packetTypes, zxidNone } from '@corral/protocol';
 import type { QuorumPacket, Zxid } from '@corral/protocol';
-import type { PeerLink } from '../../effects.ts';
-import { invariant } from '../../invariant.ts';
+import type { PeerLink } from '../../contract/effects.ts';
+import { invariant } from '../../base/invariant.ts';
 import { serverList } from '../election/obstacles.ts';
 import { Admission } from './admission.ts';
 import type { Broadcast } from './broadcast.ts';
-import { HandOver } from './hand-over.ts';
+import { HandOver } from './handover.ts';
 import { LeaderDiscovery } from './leader-discovery.ts';
 import type { Leading } from './leading.ts';
-import { tellLost } from './learner-notes.ts';
+import { tellLost } from './learner-log.ts';
 import { LearnerProgress } from './learner-progress.ts';
 import { LearnerRequests } from './learner-requests.ts';
-import { Pace } from './pace.ts';
-import { Synchroniser } from './synchroniser.ts';
-import type { Known } from '../known.ts';
+import { Pace } from './learner-rate-limit.ts';
+import { Synchroniser } from './synchronizer.ts';
+import type { Known } from '../member-state.ts';
 import type { RoleParts } from '../role-parts.ts';
 import type { Role } from '../zab.ts';
 

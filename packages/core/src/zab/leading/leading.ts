@@ -1,7 +1,7 @@
 // The leader as its own parts see it: admission, discovery and synchronisation.
 
 import type { LearnerProgress } from './learner-progress.ts';
-import type { Known } from '../known.ts';
+import type { Known } from '../member-state.ts';
 
 /** The leader as its own parts see it. */
 export interface Leading {

@@ -2,7 +2,7 @@
 
 import { JuteWriter, PacketReader, ProtocolError, limits, zxidZero } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
-import type { DiskOp, PeerLink, SnapshotSource } from '../../effects.ts';
+import type { DiskOp, PeerLink, SnapshotSource } from '../../contract/effects.ts';
 
 /** A greeting takes less than a hundred bytes, and nothing follows it before an answer. */
 export const greetingBytesMax = 4096;

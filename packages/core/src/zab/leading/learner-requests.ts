@@ -17,7 +17,7 @@ import {
 import type { QuorumPacket, Zxid } from '@corral/protocol';
 import type { RoleParts } from '../role-parts.ts';
 import type { Broadcast } from './broadcast.ts';
-import { tellOfLearner } from './learner-notes.ts';
+import { tellOfLearner } from './learner-log.ts';
 import type { LearnerProgress } from './learner-progress.ts';
 import type { Leading } from './leading.ts';
 

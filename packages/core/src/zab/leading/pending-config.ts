@@ -3,8 +3,8 @@
 
 import { EnsembleConfigError, errorCodes } from '@corral/protocol';
 import type { EnsembleConfig, Zxid } from '@corral/protocol';
-import { invariant } from '../../invariant.ts';
-import type { Known } from '../known.ts';
+import { invariant } from '../../base/invariant.ts';
+import type { Known } from '../member-state.ts';
 import { QuorumVerifier } from '../quorum.ts';
 import { isFollowed } from './learner-progress.ts';
 import type { LearnerProgress } from './learner-progress.ts';

@@ -11,7 +11,7 @@ import {
   writePacket,
 } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
-import type { Entry } from '../../effects.ts';
+import type { Entry } from '../../contract/effects.ts';
 import type { ZabDisk } from '../zab-disk.ts';
 import type { LearnerProgress } from './learner-progress.ts';
 

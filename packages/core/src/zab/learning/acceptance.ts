@@ -3,10 +3,10 @@
 
 import { ProtocolError, formatZxid } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
-import { invariant } from '../../invariant.ts';
+import { invariant } from '../../base/invariant.ts';
 import { newestConfigIn } from '../configuration.ts';
 import { follows } from '../history.ts';
-import type { Known } from '../known.ts';
+import type { Known } from '../member-state.ts';
 import type { RoleParts } from '../role-parts.ts';
 import type { LeaderChannel } from './leader-channel.ts';
 import { UnreadableTxn } from './learner-safety.ts';

@@ -3,7 +3,7 @@
 
 import { ProtocolError, epochOf, learnerProtocolVersion, readLeaderInfo, zxidNone } from '@corral/protocol';
 import type { Epoch, QuorumPacket } from '@corral/protocol';
-import { invariant } from '../../invariant.ts';
+import { invariant } from '../../base/invariant.ts';
 import { epochStart } from '../history.ts';
 import type { RoleParts } from '../role-parts.ts';
 import type { Intake } from './intake.ts';

@@ -3,7 +3,7 @@
 
 import { JuteWriter, PacketReader, limits } from '@corral/protocol';
 import type { QuorumPacket } from '@corral/protocol';
-import { invariant } from '../../invariant.ts';
+import { invariant } from '../../base/invariant.ts';
 import type { IncomingSnapshot } from '../zab.ts';
 import type { LeaderChannel } from './leader-channel.ts';
 

@@ -19,7 +19,7 @@ import {
   zxidNone,
 } from '@corral/protocol';
 import type { Epoch, ForwardedRequest, LearnerInfo, SessionId, Zxid } from '@corral/protocol';
-import type { DiskOp, PeerLink } from '../../effects.ts';
+import type { DiskOp, PeerLink } from '../../contract/effects.ts';
 import type { Identities, LeaderAccess } from '../zab.ts';
 
 const bytesMin = 1024;

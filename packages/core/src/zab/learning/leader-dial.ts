@@ -1,7 +1,7 @@
 // Connecting to the elected leader. It may not listen yet, having learnt of its election later: a few tries are normal. It
 // may also be heard without hearing: then no answer comes at all, and waiting as long as for a history would cost time.
 
-import type { Known } from '../known.ts';
+import type { Known } from '../member-state.ts';
 import type { Term } from '../zab.ts';
 
 const triesMax = 5;

@@ -5,7 +5,7 @@ import type { Epoch, Zxid } from '@corral/protocol';
 import { describe, expect, test } from 'vitest';
 import { Replacement } from '../history.ts';
 import { checkAnnounced, isOnlyProposed, keepDecided } from './learner-safety.ts';
-import type { Known } from '../known.ts';
+import type { Known } from '../member-state.ts';
 import type { RoleParts } from '../role-parts.ts';
 
 const at = (accepted: number, current: number): Known => ({ epochs: { accepted, current } }) as unknown as Known;

@@ -4,7 +4,7 @@
 import { EnsembleConfigError, ProtocolError, epochOf, formatZxid } from '@corral/protocol';
 import type { Epoch, Zxid } from '@corral/protocol';
 import { isEpochStart } from '../history.ts';
-import type { Known } from '../known.ts';
+import type { Known } from '../member-state.ts';
 import type { RoleParts } from '../role-parts.ts';
 import type { Term } from '../zab.ts';
 

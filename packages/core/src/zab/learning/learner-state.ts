@@ -7,9 +7,9 @@
 
 import { formatZxid } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
-import { invariant } from '../../invariant.ts';
-import type { Differences } from '../differences.ts';
-import type { Known } from '../known.ts';
+import { invariant } from '../../base/invariant.ts';
+import type { Differences } from '../divergence.ts';
+import type { Known } from '../member-state.ts';
 import type { RoleParts } from '../role-parts.ts';
 import type { Application } from '../zab.ts';
 

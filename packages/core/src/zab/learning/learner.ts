@@ -13,7 +13,7 @@ import {
   readRevalidateReply,
 } from '@corral/protocol';
 import type { QuorumPacket, Zxid } from '@corral/protocol';
-import type { PeerLink } from '../../effects.ts';
+import type { PeerLink } from '../../contract/effects.ts';
 import { epochStart } from '../history.ts';
 import { Acceptance } from './acceptance.ts';
 import { Discovery } from './discovery.ts';
@@ -23,8 +23,8 @@ import { LeaderChannel } from './leader-channel.ts';
 import { isOnlyProposed, leaveAfter, whyClosed } from './learner-safety.ts';
 import { LearnerState } from './learner-state.ts';
 import { Succession } from './succession.ts';
-import { Synchronisation } from './synchronisation.ts';
-import type { Known } from '../known.ts';
+import { Synchronisation } from './synchronization.ts';
+import type { Known } from '../member-state.ts';
 import type { RoleParts } from '../role-parts.ts';
 import type { Role } from '../zab.ts';
 

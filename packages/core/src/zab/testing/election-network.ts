@@ -1,6 +1,6 @@
 // A network in memory between servers that elect: bytes arrive late and in pieces, connections break, and dials get no answer.
 
-import type { PeerAddress, PeerLink } from '../../effects.ts';
+import type { PeerAddress, PeerLink } from '../../contract/effects.ts';
 import type { ElectionMesh } from '../election/mesh.ts';
 
 export interface End {

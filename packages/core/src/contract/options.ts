@@ -1,0 +1,106 @@
+// Configuration of a replica, with ZooKeeper's defaults.
+
+import type { SaslAcceptor } from '@corral/protocol';
+import type { Digester } from '../acl/schemes.ts';
+import type { ThrottleOptions } from '../limits/throttle.ts';
+import type { PasswordOptions } from '../sessions/passwords.ts';
+import type { NativeCrc32 } from '../tree/tree-digest.ts';
+
+interface SaslOptions {
+  /** Begins an exchange; the host supplies users and nonces. Undefined when this server knows no users. */
+  readonly accept: (() => SaslAcceptor) | undefined;
+  /** Users who pass every check. */
+  readonly superUsers: readonly string[];
+  /** An ACL entry with this id matches every user. */
+  readonly anyUser: string | undefined;
+  /** A client that fails stays connected, without the identity. */
+  readonly allowsFailed: boolean;
+}
+
+export interface ReplicaOptions {
+  readonly serverId: number;
+  readonly tickMs: number;
+  readonly minSessionTimeoutMs: number;
+  readonly maxSessionTimeoutMs: number;
+  /** jute.maxbuffer: largest frame of a client, inclusive. */
+  readonly frameBytesMax: number;
+  /** Longest string or buffer in a request. */
+  readonly fieldBytesMax: number;
+  readonly extendedTypes: boolean;
+  readonly emulate353: boolean;
+  readonly enforceQuota: boolean;
+  readonly skipAcl: boolean;
+  readonly reconfigEnabled: boolean;
+  readonly digestSchemeEnabled: boolean;
+  /** Hash behind the digest scheme. */
+  readonly digest: Digester;
+  readonly superDigest: string | undefined;
+  /** These two switch the schemes of their names on. */
+  readonly x509?: boolean;
+  readonly sasl?: SaslOptions | undefined;
+  /** Without these, session passwords are Apache's. */
+  readonly passwords?: PasswordOptions | undefined;
+  readonly throttle?: ThrottleOptions;
+  /** Writes in flight at which every client waits, also one that has none of them; 0 means no limit. */
+  readonly inFlightMax?: number;
+  /** A request that has waited longer for others to finish is refused; 0 means no limit. */
+  readonly waitMaxMs?: number;
+  /** A request of more than `thresholdBytes` ends its connection if the writes in flight would exceed `bytesMax` with it. */
+  readonly largeRequests?: { readonly thresholdBytes: number; readonly bytesMax: number } | undefined;
+  /** When not empty, a connection needs an identity of one of these schemes for every operation. */
+  readonly requiredSchemes: readonly string[];
+  /** Requests in flight, all clients together, before connections are no longer read. */
+  readonly outstandingMax: number;
+  /** Bytes of replies waiting for one client before its requests are no longer read. */
+  readonly outputBytesMax: number;
+  /** Limit in bytes for incomplete requests and unread answers of all clients together; 0 means no limit. */
+  readonly inputTotalBytesMax?: number;
+  readonly outputTotalBytesMax?: number;
+  /** Limits in bytes of memory for the watches of one connection, and of all; 0 means no limit. */
+  readonly watchBytesMax?: number;
+  readonly watchTotalBytesMax?: number;
+  readonly sessionlessTimeoutMs: number;
+  /** New sessions are known to the server that made them, and to no other. */
+  readonly localSessionsEnabled?: boolean;
+  /** They become known everywhere with their first ephemeral, which is refused otherwise. */
+  readonly localSessionsUpgradingEnabled?: boolean;
+  readonly containerCheckMs: number;
+  readonly containersPerMinuteMax: number;
+  /** 0: containers that never had a child stay. */
+  readonly containerNeverUsedMs: number;
+  /** Transactions between snapshots; undefined lets the size of the tree decide. */
+  readonly snapCount: number | undefined;
+  /** Log bytes between snapshots; 0 switches this off. */
+  readonly snapBytes: number;
+  /** Roll the log at this size; 0 is never. */
+  readonly logBytesMax: number;
+  /** Write the sections of 3.9 into snapshots. */
+  readonly serializeLastZxid: boolean;
+  readonly digestEnabled: boolean;
+  /** A faster CRC-32 for the digest of long values, if the host has one. */
+  readonly crc32?: NativeCrc32 | undefined;
+  readonly closeSessionPaths: boolean;
+  /** Any integer; keeps outsiders from building colliding paths and desynchronises snapshots. */
+  readonly seed: number;
+  /** Wall clock at start, ms: session ids begin there. */
+  readonly startedAt: number;
+}
+
+/** The options that an operator may change while the server runs, with the input `tune`. */
+export type Tuning = Pick<
+  ReplicaOptions,
+  | 'minSessionTimeoutMs'
+  | 'maxSessionTimeoutMs'
+  | 'throttle'
+  | 'inFlightMax'
+  | 'waitMaxMs'
+  | 'largeRequests'
+  | 'outstandingMax'
+  | 'inputTotalBytesMax'
+  | 'outputTotalBytesMax'
+  | 'watchBytesMax'
+  | 'watchTotalBytesMax'
+  | 'snapCount'
+  | 'snapBytes'
+  | 'logBytesMax'
+>;

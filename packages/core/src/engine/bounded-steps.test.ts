@@ -1,0 +1,192 @@
+// Nothing that a large tree asks of a server may hold its event loop. These tests count the work of a step instead of timing
+// it: rows that it looks at, and memory that it asks for. `npm run bench -- tree` has the milliseconds.
+
+import { opcodes, openAcl } from '@corral/protocol';
+import type { SessionId, Zxid } from '@corral/protocol';
+import { afterEach, expect, test, vi } from 'vitest';
+import { SnapshotReader } from '../log/snapshot-reader.ts';
+import { RestoredState } from '../state/restored-state.ts';
+import { snapshotOf } from '../state/snapshots.ts';
+import { MemoryCluster } from '../testing/memory-cluster.ts';
+import { MemoryReplica, plainOptions } from '../testing/memory-replica.ts';
+import { digests } from '../testing/started-cluster.ts';
+import { frameOf } from '../testing/test-client.ts';
+import { NodeStore } from '../tree/node-store.ts';
+
+/** Enough that a walk through all of them, or a copy of their rows, is far beyond every bound here. */
+const nodes = 50_000;
+const megabyte = 1 << 20;
+
+const { ints } = NodeStore.prototype as { ints: (this: NodeStore, node: number) => Int32Array };
+afterEach(() => {
+  NodeStore.prototype.ints = ints;
+  vi.unstubAllGlobals();
+});
+
+/** Keeps the most work that one step has done. */
+class Meter {
+  readonly most = { rows: 0, bytes: 0 };
+  #rows = 0;
+  #bytes = 0;
+
+  constructor() {
+    const count = (): number => this.#rows++;
+    NodeStore.prototype.ints = function (node) {
+      count();
+      return ints.call(this, node);
+    };
+    for (const type of [Uint8Array, Int32Array]) {
+      const construct = (_: unknown, args: unknown[]): object => {
+        if (typeof args[0] === 'number') this.#bytes += args[0] * type.BYTES_PER_ELEMENT;
+        return Reflect.construct(type, args) as object;
+      };
+      vi.stubGlobal(type.name, new Proxy(type, { construct }));
+    }
+  }
+
+  step<T>(work: () => T): T {
+    this.#rows = this.#bytes = 0;
+    const result = work();
+    this.most.rows = Math.max(this.most.rows, this.#rows);
+    this.most.bytes = Math.max(this.most.bytes, this.#bytes);
+    return result;
+  }
+}
+
+function create(state: RestoredState, path: string, data: Uint8Array | null, owner = 0n): void {
+  const header = { clientId: owner as SessionId, cxid: 0, zxid: (state.tree.lastZxid + 1) as Zxid, time: 1 };
+  const [acl, ephemeral] = [openAcl, owner !== 0n];
+  state.apply(header, { kind: 'create', code: 1, path, data, acl, ephemeral, parentCversion: -1, ttlMs: 0 });
+}
+
+function wideTree(count = nodes, dataBytes = 100): RestoredState {
+  const state = RestoredState.fresh(plainOptions);
+  const data = new Uint8Array(dataBytes);
+  create(state, '/wide', null);
+  for (let i = 0; i < count; i++) create(state, `/wide/${i}`, data);
+  return state;
+}
+
+test('a tree grows in small steps', () => {
+  const state = wideTree(0);
+  const data = new Uint8Array(100);
+  const meter = new Meter();
+  for (let i = 0; i < nodes; i++) meter.step(() => create(state, `/wide/${i}`, data));
+  expect(meter.most.rows).toBeLessThan(200);
+  expect(meter.most.bytes).toBeLessThan(4 * megabyte);
+});
+
+test('writes, their digest, ticks and the start of a snapshot do not go through the tree', () => {
+  const world = new MemoryReplica({}, wideTree());
+  const meter = new Meter();
+  meter.step(() => {
+    const client = world.connect();
+    expect(world.replica.startSnapshot()).toBe(true);
+    const replies = [
+      client.create('/wide/new', { flags: 1 }),
+      client.setData('/wide/7', 'x'),
+      client.delete('/wide/8'),
+    ];
+    expect(replies.map(({ err }) => err)).toEqual([0, 0, 0]);
+    world.pass(70_000);
+  });
+  expect(world.tree.childCount(world.tree.find('/wide'))).toBe(nodes - 1);
+  expect(meter.most.rows).toBeLessThan(2000);
+  expect(meter.most.bytes).toBeLessThan(megabyte);
+});
+
+test.each([
+  ['many nodes', nodes, 100],
+  ['large nodes', 100, 200_000],
+])('a snapshot of %s is written and read in small steps', (_, count, dataBytes) => {
+  const state = wideTree(count, dataBytes);
+  const copy = new RestoredState(plainOptions);
+  const reader = new SnapshotReader(copy);
+  const [source, meter] = [snapshotOf(state, plainOptions), new Meter()];
+  const next = (): Uint8Array | null => meter.step(() => source.next());
+  for (let chunk = next(); chunk !== null; chunk = next()) meter.step(reader.push.bind(reader, chunk));
+  meter.step(() => copy.snapshotDone({ zxid: source.zxid }));
+  expect([copy.tree.count, copy.tree.digest.value]).toEqual([state.tree.count, state.tree.digest.value]);
+  expect(meter.most.rows).toBeLessThan(nodes);
+  expect(meter.most.bytes).toBeLessThan(5 * megabyte);
+});
+
+test('a leader sends its tree over many turns, however fast the network is', () => {
+  const cluster = new MemoryCluster(3);
+  for (const node of cluster.nodes.values()) node.mayBegin = true;
+  cluster.start(1, 2);
+  const leader = cluster.elect();
+  const client = leader.connect();
+  for (let i = 0; i < 60; i++) client.create(`/${i}`, { data: 'x'.repeat(100_000) });
+  const queued = (): number =>
+    cluster.ends.flatMap(({ chunks }) => chunks).reduce((sum, { length }) => sum + length, 0);
+  const sentByTurn = [0];
+  const step = leader.now.bind(leader);
+  leader.now = (input) => {
+    if (input.kind === 'turn') sentByTurn.push(0);
+    const before = queued();
+    step(input);
+    sentByTurn[sentByTurn.length - 1] += queued() - before;
+  };
+  cluster.start(3);
+  cluster.pass(2000);
+  expect(digests(cluster).size).toBe(1);
+  expect(sentByTurn.reduce((sum, bytes) => sum + bytes)).toBeGreaterThan(6_000_000);
+  expect(Math.max(...sentByTurn)).toBeLessThan(megabyte);
+});
+
+/** The memory that a server asks for while it gets these requests, in the pieces of a network. */
+function bytesToReceive(count: number, dataBytes: number, pieceBytes: number): number {
+  const world = new MemoryReplica({ frameBytesMax: 2 * dataBytes, fieldBytesMax: 2 * dataBytes });
+  const client = world.connect();
+  // Nothing is made of its data, and so nothing is copied.
+  const frame = frameOf(1, opcodes.ping, new Uint8Array(dataBytes));
+  const meter = new Meter();
+  meter.step(() => {
+    for (let i = 0; i < count; i++)
+      for (let at = 0; at < frame.length; at += pieceBytes) {
+        const end = Math.min(at + pieceBytes, frame.length);
+        world.step({ kind: 'received', connection: client.id, bytes: frame, start: at, end });
+        world.settle();
+      }
+  });
+  expect(client.replies()).toHaveLength(count);
+  return meter.most.bytes;
+}
+
+test('requests that arrive in pieces use the same memory again', () => {
+  expect(bytesToReceive(200, 16_384, 10_000)).toBeLessThan(megabyte / 2);
+});
+
+test('a request of many megabytes is not copied for each of its pieces', () => {
+  expect(bytesToReceive(1, 8 * megabyte, 65_536)).toBeLessThan(24 * megabyte);
+});
+
+// These two are one step each, because nobody may see half of them.
+
+test('a list of children looks at each child twice, and its answer is allocated once', () => {
+  const world = new MemoryReplica({}, wideTree());
+  const client = world.connect();
+  const answerBytes = world.tree.childrenBytes(world.tree.find('/wide'));
+  client.link.flush = () => undefined;
+  const meter = new Meter();
+  meter.step(() => {
+    client.submit('getChildren2', { path: '/wide', watch: false });
+    world.settle();
+  });
+  expect(client.link.out.length).toBeGreaterThan(answerBytes);
+  expect(meter.most.rows).toBeLessThan(2.1 * nodes);
+  expect(meter.most.bytes).toBeLessThan(1.1 * answerBytes);
+});
+
+test('the end of a session takes a bounded amount of work for each of its nodes, and none for the others', () => {
+  const state = wideTree();
+  const owned = 1000;
+  for (let i = 0; i < owned; i++) create(state, `/wide/own-${i}`, null, 5n);
+  state.session(5n as SessionId, 4000);
+  const world = new MemoryReplica({}, state);
+  const meter = new Meter();
+  meter.step(() => world.pass(10_000));
+  expect(state.tree.ephemeralCount).toBe(0);
+  expect(meter.most.rows).toBeLessThan(40 * owned);
+});

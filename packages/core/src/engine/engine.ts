@@ -1,0 +1,195 @@
+// The core as a host drives it, for a standalone server and for a member of an ensemble: one method for inputs, one for
+// facts.
+
+import { reentered } from '../contract/effects.ts';
+import type { Host, Input, Moment, SnapshotSource } from '../contract/effects.ts';
+import type { ReplicaOptions, Tuning } from '../contract/options.ts';
+import type { Context } from '../pipeline/context/context.ts';
+import type { Pipeline } from '../pipeline/pipeline.ts';
+import type { Reaper } from '../state/reaper.ts';
+import type { RestoredState } from '../state/restored-state.ts';
+import { Snapshots, randomFrom, snapshotOf } from '../state/snapshots.ts';
+import type { CacheSource } from '../threads/thread-hub.ts';
+import type { ZabNode } from '../zab/zab-node.ts';
+
+/** The state of an engine. Read it between two inputs, and never change it. */
+export type EngineView = Pick<
+  Context,
+  | 'options'
+  | 'state'
+  | 'tree'
+  | 'sessions'
+  | 'locals'
+  | 'connections'
+  | 'watches'
+  | 'permissions'
+  | 'access'
+  | 'passwords'
+  | 'schemes'
+  | 'memory'
+  | 'throttle'
+  | 'stats'
+>;
+
+export abstract class Engine {
+  /** Requests of clients, in the present role. */
+  abstract readonly pipeline: Pipeline;
+  /** This server's part in its ensemble; undefined when it is alone. */
+  abstract readonly zab: ZabNode | undefined;
+  protected readonly options: ReplicaOptions;
+  protected readonly random: () => number;
+  protected readonly snapshots: Snapshots;
+  protected state: RestoredState;
+  /** There while this server decides which nodes are due. */
+  protected reaper: Reaper | undefined;
+  protected now = 0;
+  protected wall = 0;
+  readonly #host: Host;
+  #isHalted = false;
+  #isStepping = false;
+
+  /** `replayed`: transactions that came from the log at start; they count towards the next snapshot. */
+  constructor(options: ReplicaOptions, host: Host, state: RestoredState, replayed: number) {
+    this.options = options;
+    this.#host = host;
+    this.state = state;
+    this.random = randomFrom(options.seed);
+    this.snapshots = new Snapshots(options, host, this.random, replayed);
+  }
+
+  /**
+   * Handles one input to completion.
+   *
+   * @throws Error when an effect of this step calls it: the state is half way between two inputs then.
+   */
+  step(input: Input): void {
+    if (this.#isHalted) return;
+    if (this.#isStepping) throw new Error(reentered(input.kind));
+    this.#isStepping = true;
+    try {
+      this.setClock(input);
+      this.handle(input);
+      this.settle();
+    } catch (error) {
+      // After an unexpected error, the state in memory may be wrong. Only the data on disk can be trusted.
+      this.halt(`internal error: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`);
+    } finally {
+      this.#isStepping = false;
+    }
+  }
+
+  protected setClock({ now, wall }: Moment): void {
+    const { ctx } = this.pipeline;
+    this.now = ctx.now = now;
+    this.wall = ctx.wall = wall;
+    ctx.sessions.observe(now);
+  }
+
+  /** Inputs from clients and clocks are handled alike in every role. */
+  protected handle(input: Input): void {
+    switch (input.kind) {
+      case 'received':
+        return this.pipeline.connections.received(input);
+      case 'opened':
+        return this.pipeline.connections.opened(input);
+      case 'closed':
+        return this.pipeline.connections.closed(input);
+      case 'drained':
+        return this.pipeline.connections.drained(input);
+      case 'answered':
+        return this.pipeline.cachedReads.answered(input.connection, input.answers);
+      case 'tick':
+        return this.tick();
+      case 'tune':
+        return this.#tune(input.tuning);
+      case 'endSession':
+        return this.pipeline.sessions.end(input.session);
+      case 'diskFailed':
+        return this.halt(`the disk failed: ${input.reason}`);
+      case 'snapshotDone':
+        return this.snapshots.done(input.zxid, input.wall, input.error);
+      default:
+        throw new Error(`${input.kind} is for members of an ensemble`);
+    }
+  }
+
+  /** Most parts read the options each time they need them. The others are told. */
+  #tune(tuning: Tuning): void {
+    const { snapCount, snapBytes } = this.options;
+    Object.assign(this.options, tuning);
+    if (tuning.snapCount !== snapCount || tuning.snapBytes !== snapBytes) this.snapshots.drawMoment();
+    this.pipeline.ctx.throttle.configure(tuning.throttle);
+    this.pipeline.connections.resumeWaiting(); // there may be room for them now
+  }
+
+  protected tick(): void {
+    this.pipeline.expire();
+    for (const path of this.reaper?.due(this.now, this.wall) ?? []) this.pipeline.proposals?.reap(path);
+  }
+
+  /** Sends everything that the step has written so far. Clients may then continue, and cause more to be written. */
+  protected settle(): void {
+    this.pipeline.connections.resumeIfDue();
+    do this.flush();
+    while (this.pipeline.connections.resumeDrained());
+  }
+
+  protected abstract flush(): void;
+
+  protected halt(reason: string): void {
+    this.#isHalted = true;
+    this.#host.halt(reason);
+  }
+
+  /** The host stops: this server will not learn the outcome of the writes in flight. */
+  stopped(): void {
+    this.pipeline.ctx.audit?.abandon();
+  }
+
+  // Facts.
+
+  get isHalted(): boolean {
+    return this.#isHalted;
+  }
+
+  /** True when no write is in flight, and no hand-over under way. */
+  abstract readonly isIdle: boolean;
+
+  /** From a hand-over on until the role of this server has ended. */
+  abstract readonly isHandingOver: boolean;
+
+  /** Whether clients can write here. */
+  get isServing(): boolean {
+    return this.zab?.isServing ?? true;
+  }
+
+  /** Whether access rules are in force, which an Apache member would ignore. */
+  get hasAccessRules(): boolean {
+    return this.state.access.isEnabled;
+  }
+
+  /** For client threads; undefined while they have to pass every read on. */
+  get cacheSource(): CacheSource | undefined {
+    const { cachedReads } = this.pipeline;
+    return !this.#isHalted && cachedReads.areAllowed ? cachedReads : undefined;
+  }
+
+  /** Writes in flight. */
+  get outstandingCount(): number {
+    return this.pipeline.outstandingCount;
+  }
+
+  inspect(): EngineView {
+    return this.pipeline.ctx;
+  }
+
+  /** Snapshot that was written last. */
+  get lastSnapshot(): Snapshots['last'] {
+    return this.snapshots.last;
+  }
+
+  /** The state as of now, to be pulled at leisure. One at a time. */
+  snapshotSource(): SnapshotSource {
+    return snapshotOf(this.state, this.options);
+  }
+}

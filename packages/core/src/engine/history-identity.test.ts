@@ -1,0 +1,163 @@
+import { describe, expect, test } from 'vitest';
+import { MemoryCluster, tickMs } from '../testing/memory-cluster.ts';
+import type { ClusterNode } from '../testing/memory-cluster.ts';
+
+const errors = (node: ClusterNode): string[] =>
+  node.notes.filter(({ level }) => level === 'error').map(({ message }) => message);
+const numberOf = (node: ClusterNode): number => node.zab.known.epochs.historyId ?? 0;
+const write = (cluster: MemoryCluster, path: string): void => {
+  cluster.elect().connect().create(path);
+  cluster.pass(tickMs);
+};
+const childrenAt = (node: ClusterNode): string[] => node.connect().children('/').sort();
+
+/** Takes the disk of a server that is down. */
+function wipe(node: ClusterNode): void {
+  node.files.content.clear();
+}
+
+/** An ensemble of three that has been through several epochs, all of them down. */
+function used(): { cluster: MemoryCluster; nodes: ClusterNode[] } {
+  const cluster = new MemoryCluster(3);
+  cluster.start();
+  const nodes = [...cluster.nodes.values()];
+  for (const path of ['/old1', '/old2', '/old3']) {
+    write(cluster, path);
+    for (const node of nodes) node.stop();
+    if (path !== '/old3') for (const node of nodes) node.restart();
+  }
+  return { cluster, nodes };
+}
+
+describe('the number of a history', () => {
+  test('is one and the same for all members, through elections and restarts', () => {
+    const cluster = new MemoryCluster(3);
+    cluster.start();
+    write(cluster, '/a');
+    const nodes = [...cluster.nodes.values()];
+    const [number] = nodes.map(numberOf);
+    expect(number).toBeGreaterThan(0);
+    expect(nodes.map(numberOf)).toEqual([number, number, number]);
+    for (const node of nodes) {
+      node.restart();
+      write(cluster, `/n${node.sid}`);
+    }
+    cluster.pass(20 * tickMs);
+    expect(nodes.map(numberOf)).toEqual([number, number, number]);
+  });
+
+  test('is told to a member whose disk was replaced', () => {
+    const cluster = new MemoryCluster(3);
+    cluster.start();
+    write(cluster, '/a');
+    const [first, second] = [...cluster.nodes.values()];
+    first.stop();
+    wipe(first);
+    first.restart();
+    write(cluster, '/b');
+    cluster.pass(20 * tickMs);
+    expect(numberOf(first)).toBe(numberOf(second));
+  });
+});
+
+describe('an old member that returns to an ensemble begun anew by a majority', () => {
+  function begunAnew(): { cluster: MemoryCluster; old: ClusterNode; anew: ClusterNode[] } {
+    const { cluster, nodes } = used();
+    const [one, two, old] = nodes;
+    for (const node of [one, two]) {
+      wipe(node);
+      node.mayBegin = true;
+      node.restart();
+    }
+    write(cluster, '/new');
+    return { cluster, old, anew: [one, two] };
+  }
+
+  test('is kept out, keeps its data, and says why', () => {
+    const { cluster, old, anew } = begunAnew();
+    const files = new Map(old.files.content);
+    old.restart();
+    cluster.pass(200 * tickMs);
+    expect(anew.map((node) => node.zab.isServing)).toEqual([true, true]);
+    expect([old.zab.isServing, old.member.pipeline.ctx.tree.find('/old1') >= 0]).toEqual([false, true]);
+    expect(old.zab.known.isUnknown).toBe(true);
+    expect([...files.keys()].filter((name) => !old.files.content.has(name))).toEqual([]);
+    expect([...errors(old), ...anew.flatMap(errors)].join()).toMatch(/ANOTHER HISTORY|NOT THE ONE OF ITS ENSEMBLE/);
+    for (const node of anew) expect(childrenAt(node)).toEqual(['new', 'zookeeper']);
+  });
+
+  test('does not lead it either when all start together, though its epoch is higher', () => {
+    const { cluster, old, anew } = begunAnew();
+    for (const node of anew) node.stop();
+    for (const node of [...anew, old]) node.restart();
+    cluster.pass(200 * tickMs);
+    expect(anew).toContain(cluster.leader);
+    expect(old.zab.isServing).toBe(false);
+    for (const node of anew) expect(childrenAt(node)).toEqual(['new', 'zookeeper']);
+    expect(errors(old).join()).toMatch(/HAS ANOTHER HISTORY|NOT THE ONE OF ITS ENSEMBLE/);
+  });
+
+  test('with one of the others alone serves nobody: nobody can know which history is wanted', () => {
+    const { cluster, old, anew } = begunAnew();
+    anew[0].stop();
+    anew[1].stop();
+    anew[0].restart();
+    old.restart();
+    cluster.pass(200 * tickMs);
+    expect(cluster.leader).toBe(undefined);
+    anew[1].restart();
+    cluster.pass(300 * tickMs);
+    expect(anew).toContain(cluster.leader);
+  });
+
+  test('is a member again without its data', () => {
+    const { cluster, old } = begunAnew();
+    old.restart();
+    cluster.pass(20 * tickMs);
+    old.stop();
+    wipe(old);
+    old.restart();
+    cluster.pass(40 * tickMs);
+    expect(childrenAt(old)).toEqual(['new', 'zookeeper']);
+  });
+});
+
+describe('an old backup on one member, while another one was behind', () => {
+  /** Both lead epoch 2 a second time; the third member has what was written in the first. */
+  function ledTwice(first: number, second: number): { cluster: MemoryCluster; away: ClusterNode } {
+    const cluster = new MemoryCluster(3);
+    cluster.start();
+    const [one, away, behind] = [...cluster.nodes.values()];
+    const stop = (): void => [one, away, behind].forEach((node) => node.stop());
+    write(cluster, '/before');
+    stop();
+    const backup = new Map(one.files.content);
+    cluster.start(one.sid, away.sid);
+    for (let i = 0; i < first; i++) write(cluster, `/first${i}`);
+    stop();
+    one.files.content.clear();
+    for (const [name, bytes] of backup) one.files.content.set(name, bytes);
+    cluster.start(one.sid, behind.sid);
+    for (let i = 0; i < second; i++) write(cluster, `/second${i}`);
+    return { cluster, away };
+  }
+
+  for (const [what, first, second] of [
+    ['longer', 5, 2],
+    ['shorter', 2, 5],
+    ['equally long', 3, 3],
+  ] as const)
+    test(`never mixes both histories where the one that was replaced is ${what}`, () => {
+      const { cluster, away } = ledTwice(first, second);
+      const digestOf = (node: ClusterNode): bigint | number => node.member.pipeline.ctx.tree.digest.value;
+      away.start();
+      for (let i = 0; i < 40; i++) {
+        cluster.pass(tickMs);
+        // Nobody writes: no transaction shows that something is wrong.
+        if (away.zab.isServing) expect(digestOf(away)).toBe(digestOf(cluster.leader!));
+      }
+      expect(away.zab.isServing).toBe(true);
+      expect(errors(away)).toEqual([expect.stringMatching(/^THE HISTORY OF THIS SERVER IS NOT ITS LEADER'S/)]);
+      expect([...away.files.content.keys()].some((name) => name.includes('/differing-'))).toBe(true);
+    });
+});

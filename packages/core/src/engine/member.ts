@@ -1,0 +1,359 @@
+// A member of an ensemble: one pure state machine from inputs to effects, like the replica of a standalone server. It joins
+// the request pipeline, which knows sessions and trees, with Zab, which knows bytes with a zxid.
+
+import { counterOf, epochOf, formatZxid } from '@corral/protocol';
+import type {
+  EnsembleConfig,
+  Epoch,
+  ForwardedRequest,
+  HandOver,
+  RosterRecord,
+  SessionId,
+  Zxid,
+} from '@corral/protocol';
+import { Engine } from './engine.ts';
+import { isEnsembleInput } from '../contract/effects.ts';
+import type { EnsembleHost, Entry, Input, Moment, RecoveryTarget, SnapshotSource } from '../contract/effects.ts';
+import { appendRawRecord, appendRecord } from '../log/log-codec.ts';
+import { SnapshotReader } from '../log/snapshot-reader.ts';
+import { readTxnPayload } from '../log/txn-codec.ts';
+import type { ReplicaOptions } from '../contract/options.ts';
+import { reportSessionTxn } from '../pipeline/writes/apply.ts';
+import { Pipeline } from '../pipeline/pipeline.ts';
+import type { Ordering as PipelineOrdering } from '../pipeline/context/ordering.ts';
+import { Parting } from './step-down.ts';
+import { checkTxn, configOf } from './received-txn.ts';
+import { Reaper } from '../state/reaper.ts';
+import { RecordedDigests } from '../state/recorded-digests.ts';
+import { RestoredState } from '../state/restored-state.ts';
+import { Succession } from './pending-handover.ts';
+import { snapshotOf } from '../state/snapshots.ts';
+import { ZabNode, ownRoles } from '../zab/zab-node.ts';
+import type {
+  Application,
+  EnsembleOptions,
+  Epochs,
+  Identities,
+  IncomingSnapshot,
+  LeaderAccess,
+  Ordering,
+  RestoredHistory,
+} from '../zab/zab.ts';
+
+/** The state on a member's disk when it starts. */
+export interface Recovered {
+  readonly state: RestoredState;
+  readonly replayed: number;
+  readonly epochs: Epochs;
+  readonly roster?: RosterRecord;
+  /** The server may have lost what it promised: it has no vote until it is synchronised. */
+  readonly isUnknown: boolean;
+  /** The restored state may be wrong: it is not served, and a leader's snapshot replaces it. Implies `isUnknown`. */
+  readonly isSuspect?: boolean;
+  /** There is no snapshot on disk. */
+  readonly isEmpty: boolean;
+}
+
+/** A leader that told a wrong digest lets another lead for a moment. */
+const restAfterDoubtMs = 2000;
+
+export class Member extends Engine implements Application {
+  pipeline: Pipeline;
+  readonly zab: ZabNode;
+  readonly check = checkTxn;
+  readonly configOf = configOf;
+  readonly #host: EnsembleHost;
+  readonly #ensemble: EnsembleOptions;
+  readonly #digests: RecordedDigests;
+  #parting: Parting | undefined;
+  readonly #succession: Succession;
+  #wakeAt = Infinity;
+
+  constructor(
+    options: ReplicaOptions,
+    ensemble: EnsembleOptions,
+    host: EnsembleHost,
+    recovered: Recovered,
+    roles = ownRoles,
+  ) {
+    const { state, replayed } = recovered;
+    super(options, host, state, replayed);
+    this.#ensemble = ensemble;
+    this.#host = host;
+    this.#digests = new RecordedDigests(options.digestEnabled, state.comparableFrom);
+    this.#succession = new Succession(ensemble.syncLimitMs);
+    this.pipeline = new Pipeline(options, host, state, { kind: 'closed' });
+    this.zab = new ZabNode({
+      options: ensemble,
+      host,
+      app: this,
+      start: { history: historyOf(state), newKey: options.passwords?.newKey, ...recovered },
+      roles,
+      random: this.random,
+      frame: appendRawRecord,
+    });
+    // In the very first snapshot already: an Apache server that starts on it shows its clients what it finds there.
+    this.configured();
+  }
+
+  get isIdle(): boolean {
+    return this.#parting === undefined && this.zab.isSettled && this.pipeline.outstandingCount === 0;
+  }
+
+  get isHandingOver(): boolean {
+    return this.#parting !== undefined;
+  }
+
+  beginHandOver(reason: string, next: 'self' | 'another' = 'self', restMs = 0): void {
+    if (this.#parting !== undefined) return;
+    this.pipeline.connections.hold();
+    const plan = { reason, next, restMs, handOver: this.zab.handOver() };
+    this.#parting = new Parting(plan, this.now, this.#ensemble.syncLimitMs);
+  }
+
+  hold(): void {
+    this.pipeline.connections.hold();
+  }
+
+  /** The role ends when everything in flight was answered or has timed out. */
+  #part(): void {
+    if (this.#parting === undefined) return;
+    if (this.zab.isServing && this.#parting.mustWait(this.now, this.pipeline.outstandingCount)) return;
+    const { reason, next, restMs, handOver } = this.#parting.plan;
+    this.#parting = undefined;
+    const { owners } = this.pipeline;
+    const successor = handOver?.successor(next, restMs < Infinity ? 'stays' : 'stops');
+    if (successor === undefined || handOver?.finish(successor, owners) !== true) return this.zab.resign(reason, restMs);
+    // A server that stops keeps nothing.
+    if (restMs < Infinity) this.handedOver({ successor, owners }, this.zab.known.epochs.current as Epoch);
+    this.zab.resign(reason, restMs, successor);
+  }
+
+  handedOver(over: HandOver, epoch: Epoch): void {
+    this.#succession.announce(over, epoch, this.now);
+  }
+
+  // Inputs.
+
+  protected override handle(input: Input): void {
+    switch (input.kind) {
+      case 'start':
+        return this.zab.start();
+      case 'handOver':
+        return this.beginHandOver('handing over', 'another', input.restMs);
+      case 'turn':
+        this.zab.turn();
+        return this.pipeline.turn();
+      case 'appended':
+        return this.zab.appended(input.op);
+      default:
+        return isEnsembleInput(input) ? this.zab.step(input) : super.handle(input);
+    }
+  }
+
+  protected override tick(): void {
+    if (this.now >= this.#wakeAt) this.#wakeAt = Infinity;
+    super.tick();
+    this.zab.tick();
+  }
+
+  protected override setClock(moment: Moment): void {
+    this.zab.known.now = moment.now;
+    this.zab.known.wall = moment.wall;
+    super.setClock(moment);
+  }
+
+  protected override settle(): void {
+    this.#part();
+    // The clients find another server.
+    if (this.#succession.hasFailed(this.now) && this.pipeline.ordering.kind === 'closed')
+      this.pipeline.connections.closeAll();
+    super.settle();
+    this.#askToBeWoken();
+  }
+
+  protected flush(): void {
+    this.zab.flush();
+    this.pipeline.connections.flush(this.zab.disk.durable);
+  }
+
+  #askToBeWoken(): void {
+    const parting = this.#parting?.deadline(this.now) ?? Infinity;
+    const deadline = Math.min(this.zab.deadline, parting, this.#succession.deadline);
+    if (deadline === this.#wakeAt) return;
+    this.#wakeAt = deadline;
+    if (deadline < Infinity) this.#host.wakeAt(deadline);
+  }
+
+  // The state machine, as Zab drives it.
+
+  get applied(): Zxid {
+    return this.state.tree.lastZxid;
+  }
+
+  hasChangesBetween(after: Zxid, before: Zxid): boolean {
+    return this.state.hasChangesBetween(after, before);
+  }
+
+  deliver(entry: Entry): boolean | undefined {
+    const { header, txn, digest } = readTxnPayload(entry.payload, 0, entry.payload.length, 'inPlace');
+    this.pipeline.deliver(header, txn);
+    if (this.pipeline.ordering.kind === 'learning') {
+      this.#host.probe?.applied?.('learner', Math.max(0, this.wall - header.time), header.zxid);
+      this.snapshots.decided(1, this.zab.disk.batches.bytesAppended, this.state);
+    }
+    return this.#digests.agree(header.zxid, digest, this.pipeline.ctx);
+  }
+
+  doubt(): void {
+    this.pipeline.connections.isWithheld = true;
+    this.pipeline.learner.provoke();
+  }
+
+  trust(): void {
+    this.pipeline.connections.isWithheld = false;
+  }
+
+  assume(entry: Entry): void {
+    const { header, txn, digest } = readTxnPayload(entry.payload, 0, entry.payload.length, 'inPlace');
+    this.pipeline.connections.closeAll();
+    reportSessionTxn(this.pipeline.ctx, header, txn, false);
+    this.state.apply(header, txn);
+    if (this.#digests.agree(header.zxid, digest, this.pipeline.ctx) !== false) return;
+    const message = 'the data of this server differs from that of the leader whose history it goes on with';
+    this.zab.known.note('error', message, { zxid: formatZxid(header.zxid) });
+  }
+
+  decided(zxid: Zxid): void {
+    const before = this.applied;
+    this.pipeline.decided(zxid);
+    if (this.#digests.isInDoubt(this.pipeline.ctx, this.now))
+      this.beginHandOver('the tree here is not the one whose digest this leader told', 'another', restAfterDoubtMs);
+    const txns = counterOf(zxid) - (epochOf(before) === epochOf(zxid) ? counterOf(before) : 0);
+    this.snapshots.decided(txns, this.zab.disk.batches.bytesAppended, this.state);
+  }
+
+  lead(ordering: Ordering): void {
+    const owners = this.#succession.take(this.#ensemble.sid, epochOf(ordering.epochStart), this.now);
+    this.reaper = new Reaper(this.state.tree, this.options);
+    const leading: PipelineOrdering = {
+      kind: 'leading',
+      lastZxid: ordering.epochStart,
+      turnsClientsAway: !this.#ensemble.leaderServes,
+      propose: (header, txn, digest) => {
+        const out = ordering.begin(header.zxid);
+        const start = appendRecord(out, header, txn, digest);
+        return ordering.end(header.zxid, out.bytes.subarray(start, out.length - 1));
+      },
+      confirm: (done) => ordering.confirm(done),
+      moved: (session, from) => ordering.moved(session, from),
+      plan: (request, zxid) => ordering.plan(request, request.version, zxid),
+      reconfigure: (zxid, config) => ordering.reconfigure(zxid, config),
+    };
+    // When the new leader serves no clients, those of the follower that it was find another server.
+    this.#serve(leading, owners !== undefined && this.#ensemble.leaderServes, owners);
+  }
+
+  follow(leader: LeaderAccess, sid: number, epoch: Epoch): void {
+    this.#digests.caughtUp(this.zab.known.history.last);
+    this.#serve({ kind: 'learning', leader }, this.#succession.take(sid, epoch, this.now) !== undefined);
+  }
+
+  serveReadOnly(): void {
+    this.#serve({ kind: 'readOnly' });
+  }
+
+  stop(): void {
+    this.reaper = undefined;
+    this.#serve({ kind: 'closed' }, this.#succession.isPending);
+  }
+
+  /** Begins a role. It takes over the idle connections of the previous role if its state continues. */
+  #serve(ordering: PipelineOrdering, continues = false, owners?: ReadonlyMap<SessionId, number>): void {
+    const before = this.pipeline;
+    const among = { ...ordering, roster: this.zab.roster, epoch: this.zab.known.epochs.current };
+    this.#parting = undefined;
+    const kept = continues ? before.connections.releaseIdle() : [];
+    if (!continues) before.connections.closeAll();
+    before.connections.flush(this.zab.disk.durable);
+    this.pipeline = new Pipeline(this.options, this.#host, this.state, among, { pipeline: before, kept, owners });
+    this.setClock({ now: this.now, wall: this.wall });
+    this.#host.probe?.sessions?.roleChanged(ordering.kind === 'leading' || ordering.kind === 'learning', this.now);
+    const { connections } = this.pipeline;
+    if (ordering.kind !== 'closed') connections.resume();
+    else if (continues) connections.hold();
+  }
+
+  configured(): void {
+    const { committed, lastSeen } = this.zab.known.quorums;
+    this.state.configure(committed.config, lastSeen?.config, this.wall);
+  }
+
+  get appliedConfig(): EnsembleConfig | undefined {
+    return this.state.config;
+  }
+
+  request(learner: number, request: ForwardedRequest, identities: Identities): void {
+    if (this.#parting?.isAwaitingLearners(this.now) === false) return; // its client asks again
+    this.pipeline.proposals?.request(learner, request, identities?.filter(isIdentity) ?? null);
+  }
+
+  get sessionCount(): number {
+    return this.pipeline.ctx.sessions.size;
+  }
+
+  // The state as a whole.
+
+  snapshot(form: 'stream' | 'file'): SnapshotSource {
+    return snapshotOf(this.state, this.options, form);
+  }
+
+  receiveSnapshot(): IncomingSnapshot {
+    const state = new RestoredState(this.options);
+    const reader = new SnapshotReader(state, 'stream');
+    return {
+      push: (bytes, start, end) => {
+        reader.push(bytes.subarray(start, end));
+        return reader.done ? end - reader.leftover().length : end;
+      },
+      get isComplete() {
+        return reader.done;
+      },
+      get config() {
+        return state.config;
+      },
+      source: (zxid) => {
+        state.snapshotDone({ zxid });
+        return snapshotOf(state, this.options);
+      },
+      adopt: () => {
+        this.#adopt(state);
+        this.#digests.comparableFrom = Infinity;
+      },
+    };
+  }
+
+  reload(): { makeTarget(): RecoveryTarget; adopt(): RestoredHistory } {
+    let target: RestoredState | undefined;
+    return {
+      makeTarget: () => (target = new RestoredState(this.options, this.#ensemble.commitLogCount)),
+      adopt: () => {
+        if (target === undefined) throw new Error('the state was not restored');
+        this.#adopt(target);
+        return historyOf(target);
+      },
+    };
+  }
+
+  #adopt(state: RestoredState): void {
+    state.finish();
+    this.state = state;
+    this.#digests.comparableFrom = state.comparableFrom;
+    this.#serve({ kind: 'closed' });
+  }
+}
+
+const historyOf = ({ base, entries }: RestoredState): RestoredHistory => ({ base, entries });
+
+const isIdentity = (id: { scheme: string | null; id: string | null }): id is { scheme: string; id: string } =>
+  id.scheme !== null && id.id !== null;

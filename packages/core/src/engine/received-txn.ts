@@ -1,0 +1,34 @@
+// Checks a transaction that arrived as bytes, before a member logs or applies it.
+
+import { EnsembleConfigError, ProtocolError, formatZxid } from '@corral/protocol';
+import type { EnsembleConfig, Zxid } from '@corral/protocol';
+import type { Entry } from '../contract/effects.ts';
+import { configIn, reconfigType } from '../log/reconfig-txn.ts';
+import { peekType, readTxnPayload, txnHeaderBytes } from '../log/txn-codec.ts';
+import { UnreadableTxn } from '../zab/learning/learner-safety.ts';
+
+/**
+ * Returns the configuration in the transaction of a reconfiguration.
+ *
+ * @throws UnreadableTxn for a transaction that could not be applied.
+ */
+export function checkTxn(zxid: Zxid, payload: Uint8Array): EnsembleConfig | undefined {
+  try {
+    const { header, txn } = readTxnPayload(payload, 0, payload.length, 'inPlace');
+    if (header.zxid !== zxid) throw new ProtocolError(`its content says ${formatZxid(header.zxid)}`);
+    return configIn(txn);
+  } catch (error) {
+    if (!(error instanceof ProtocolError) && !(error instanceof EnsembleConfigError)) throw error;
+    const type = payload.length < txnHeaderBytes ? 'none' : peekType(payload, 0);
+    throw new UnreadableTxn(
+      `transaction ${formatZxid(zxid)} of type ${type} (${error.message}). It was not logged here. ` +
+        'If the leader runs a newer version, upgrade this server',
+    );
+  }
+}
+
+/** The configuration in a reconfiguration's transaction; undefined for any other. */
+export function configOf({ payload }: Entry): EnsembleConfig | undefined {
+  if (peekType(payload, 0) !== reconfigType) return undefined;
+  return configIn(readTxnPayload(payload, 0, payload.length).txn);
+}

@@ -1,0 +1,44 @@
+// The planned end of a role. The server takes no new requests, and gives up the role when those in flight are answered or
+// have timed out.
+
+import type { HandOver } from '../zab/leading/handover.ts';
+
+/** Longest wait for requests in flight, in milliseconds. */
+const flightMsMax = 2000;
+/** Time for learners to confirm that they hold back their clients. Apache learners never confirm. */
+const answerMsMax = 250;
+
+interface Plan {
+  readonly reason: string;
+  readonly next: 'self' | 'another';
+  /** How long this server takes no part in elections; Infinity when it stops. */
+  readonly restMs: number;
+  /** Present when this server leads. */
+  readonly handOver: HandOver | undefined;
+}
+
+export class Parting {
+  readonly plan: Plan;
+  readonly #until: number;
+  readonly #answersUntil: number;
+
+  constructor(plan: Plan, now: number, syncLimitMs: number) {
+    this.plan = plan;
+    this.#until = now + Math.min(flightMsMax, syncLimitMs);
+    this.#answersUntil = now + Math.min(answerMsMax, syncLimitMs / 4);
+  }
+
+  /** Whether learners may still forward requests that must be answered. */
+  isAwaitingLearners(now: number): boolean {
+    return this.plan.handOver?.isAnswered === false && now < this.#answersUntil;
+  }
+
+  mustWait(now: number, outstanding: number): boolean {
+    return now < this.#until && (outstanding > 0 || this.isAwaitingLearners(now));
+  }
+
+  /** Time of the next check. */
+  deadline(now: number): number {
+    return this.#answersUntil > now ? this.#answersUntil : this.#until;
+  }
+}

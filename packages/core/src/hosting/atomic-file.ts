@@ -1,0 +1,60 @@
+// Files that are written as a whole: epoch files and snapshots. One that has its name is complete and durable, whatever
+// happens meanwhile.
+
+import { snapshotFileName } from '../log/file-names.ts';
+import type { SnapshotSource } from '../contract/effects.ts';
+import { wait } from './steps.ts';
+import type { Steps } from './steps.ts';
+import type { Storage } from './storage.ts';
+
+export interface StoredFile {
+  readonly path: string;
+  readonly bytes: number;
+}
+
+export type Compression = 'none' | 'gz';
+
+/** Writes snapshot.<zxid>. A failure leaves no file. */
+export function* writeSnapshot(
+  storage: Storage,
+  dir: string,
+  source: SnapshotSource,
+  compression: Compression = 'none',
+): Steps<StoredFile> {
+  const path = `${dir}/${snapshotFileName(source.zxid, compression)}`;
+  try {
+    return yield* writeWhole(storage, path, sealed(source));
+  } catch (error) {
+    source.abandon();
+    throw error;
+  }
+}
+
+/** Content before name, and both before this is done. */
+export function* writeWhole(storage: Storage, path: string, chunks: Iterable<Uint8Array>): Steps<StoredFile> {
+  const file = yield* wait(storage.create(path));
+  let bytes: number;
+  try {
+    for (const chunk of chunks) yield file.write(chunk);
+    bytes = yield* wait(file.sync());
+    yield file.rename();
+  } catch (error) {
+    yield file.discard();
+    throw error;
+  }
+  yield storage.syncDir(path.slice(0, path.lastIndexOf('/')));
+  return { path, bytes };
+}
+
+/** Length and text of the string that ends the last seal. */
+const seal = [0, 0, 0, 1, 0x2f];
+
+/** Older data may be purged because of a snapshot, so a source that ends too early must not become one. */
+function* sealed(source: SnapshotSource): Iterable<Uint8Array> {
+  let end: number[] = [];
+  for (let chunk = source.next(); chunk !== null; chunk = source.next()) {
+    end = [...end, ...chunk.subarray(-seal.length)].slice(-seal.length);
+    yield chunk;
+  }
+  if (seal.some((byte, at) => end[at] !== byte)) throw new Error('a snapshot does not end with its seal');
+}

@@ -1,0 +1,140 @@
+// Limits on how often clients may do something: open sessions, send requests, and give wrong passwords. Each server counts
+// for itself.
+
+import type { Identity } from '../acl/schemes.ts';
+
+/** Requests per second; 0 means no limit. A client may use the budget of one second at once. */
+export interface Budgets {
+  readonly perAddress: number;
+  readonly perIdentity: number;
+}
+
+/** ZooKeeper's connection throttle: a token bucket, which sheds a growing share of the handshakes while it stays empty. */
+export interface HandshakeLimits {
+  readonly tokens: number;
+  readonly tokensPerMs: number;
+  /** Tokens that a handshake takes. */
+  readonly costs: Readonly<Record<'global' | 'local' | 'renewal', number>>;
+  /** Least time between two changes of the share; Infinity means that nothing is shed. */
+  readonly adjustMs: number;
+  readonly shareUp: number;
+  readonly shareDown: number;
+  /** The share shrinks while at most this part of the tokens is missing. */
+  readonly calmDeficit: number;
+}
+
+export interface ThrottleOptions {
+  readonly budgets?: Budgets;
+  readonly handshakes?: HandshakeLimits | undefined;
+  /** Wrong passwords per minute from one address; 0 means no limit. */
+  readonly failuresPerMinute?: number;
+}
+
+/** Token buckets by name. A full bucket is not stored, so memory grows only with recent use. */
+class Buckets {
+  readonly #used = new Map<string, { tokens: number; at: number }>();
+  readonly size: number;
+  readonly #perMs: number;
+
+  /** A size of 0 means no limit. */
+  constructor(size: number, perMs: number) {
+    this.size = size;
+    this.#perMs = perMs;
+  }
+
+  /** These buckets if nothing differs, otherwise full ones. */
+  resized(size: number, perMs: number): Buckets {
+    return size === this.size && perMs === this.#perMs ? this : new Buckets(size, perMs);
+  }
+
+  deficit(name: string, now: number): number {
+    const used = this.#used.get(name);
+    return used === undefined ? 0 : Math.max(0, used.tokens - (now - used.at) * this.#perMs);
+  }
+
+  has(name: string, now: number, tokens = 1): boolean {
+    return this.size === 0 || this.deficit(name, now) + tokens <= this.size;
+  }
+
+  take(name: string, now: number, tokens = 1): void {
+    if (this.size > 0) this.#used.set(name, { tokens: this.deficit(name, now) + tokens, at: now });
+  }
+
+  sweep(now: number): void {
+    for (const name of this.#used.keys()) if (this.deficit(name, now) === 0) this.#used.delete(name);
+  }
+}
+
+const noIdentities: readonly Identity[] = [];
+
+export class Throttle {
+  #limits: HandshakeLimits | undefined;
+  #handshakes = new Buckets(0, 0);
+  #failures = new Buckets(0, 0);
+  #addresses = new Buckets(0, 0);
+  #identities = new Buckets(0, 0);
+  #adjustedAt = 0;
+  /** The share adds up here, and each whole 1 sheds a handshake: that is as even as chance, and repeatable. */
+  #toShed = 0;
+  /** Share of the handshakes that is shed, from 0 to 1. */
+  shedShare = 0;
+  hasBudgets = false;
+
+  constructor(options?: ThrottleOptions) {
+    this.configure(options);
+  }
+
+  /** Sets all limits. Usage so far still counts against a limit that stays the same. */
+  configure({ budgets, handshakes, failuresPerMinute = 0 }: ThrottleOptions = {}): void {
+    const { perAddress = 0, perIdentity = 0 } = budgets ?? {};
+    this.#limits = handshakes;
+    // Nothing would ever lower the share again.
+    if (handshakes === undefined || handshakes.adjustMs === Infinity) this.shedShare = 0;
+    this.#handshakes = this.#handshakes.resized(handshakes?.tokens ?? 0, handshakes?.tokensPerMs ?? 0);
+    this.#failures = this.#failures.resized(failuresPerMinute, failuresPerMinute / 60_000);
+    this.#addresses = this.#addresses.resized(perAddress, perAddress / 1000);
+    this.#identities = this.#identities.resized(perIdentity, perIdentity / 1000);
+    this.hasBudgets = perAddress > 0 || perIdentity > 0;
+  }
+
+  /** Charges a request to the address and to every identity, or to none if one has nothing left. Superusers are exempt. */
+  admitsRequest(address: string, identities: readonly Identity[], now: number): boolean {
+    if (identities.some(({ scheme }) => scheme === 'super')) return true;
+    const charged = this.#identities.size === 0 ? noIdentities : identities.filter(({ scheme }) => scheme !== 'ip');
+    const names = charged.map(({ scheme, id }) => `${scheme}:${id}`);
+    if (!this.#addresses.has(address, now) || !names.every((name) => this.#identities.has(name, now))) return false;
+    this.#addresses.take(address, now);
+    for (const name of names) this.#identities.take(name, now);
+    return true;
+  }
+
+  admitsHandshake(kind: keyof HandshakeLimits['costs'], now: number): boolean {
+    const limits = this.#limits;
+    if (limits === undefined) return true;
+    const cost = limits.costs[kind];
+    const hasTokens = this.#handshakes.has('', now, cost);
+    if (now - this.#adjustedAt > limits.adjustMs) {
+      this.#adjustedAt = now;
+      const isCalm = this.#handshakes.deficit('', now) <= limits.tokens * limits.calmDeficit;
+      if (!hasTokens) this.shedShare = Math.min(1, this.shedShare + limits.shareUp);
+      else if (isCalm) this.shedShare = Math.max(0, this.shedShare - limits.shareDown);
+    }
+    this.#toShed = (this.#toShed % 1) + this.shedShare;
+    if (!hasTokens || this.#toShed >= 1) return false;
+    this.#handshakes.take('', now, cost);
+    return true;
+  }
+
+  /** Whether a password from this address is looked at. The kinds count apart, so that guessing one does not block the other. */
+  admitsAttempt(kind: 'session' | 'sasl', address: string, now: number): boolean {
+    return this.#failures.has(`${kind} ${address}`, now);
+  }
+
+  attemptFailed(kind: 'session' | 'sasl', address: string, now: number): void {
+    this.#failures.take(`${kind} ${address}`, now);
+  }
+
+  sweep(now: number): void {
+    for (const buckets of [this.#failures, this.#addresses, this.#identities]) buckets.sweep(now);
+  }
+}

@@ -1,0 +1,87 @@
+// The pipeline's rules for reads that client threads answer from their caches: when they may, what they may keep, and how
+// their answers are counted afterwards.
+
+import { opcodes, perms } from '@corral/protocol';
+import type { JuteReader, JuteWriter } from '@corral/protocol';
+import type { CachedAnswers } from '../../contract/effects.ts';
+import { cachedOpcodes } from '../../threads/batches.ts';
+import type { CacheSource } from '../../threads/thread-hub.ts';
+import type { DataTree } from '../../tree/data-tree.ts';
+import { isAdmitted } from '../requests/auth.ts';
+import type { Connections } from './connections.ts';
+import type { Context } from '../context/context.ts';
+
+export class CachedReads implements CacheSource {
+  readonly tree: DataTree;
+  readonly #ctx: Context;
+  readonly #connections: Connections;
+
+  constructor(ctx: Context, connections: Connections) {
+    this.tree = ctx.state.tree;
+    this.#ctx = ctx;
+    this.#connections = connections;
+  }
+
+  /** Access rules and budgets have to see every request. */
+  get areAllowed(): boolean {
+    return this.#connections.isAnswering && !this.#ctx.access.guardsReads && !this.#ctx.throttle.hasBudgets;
+  }
+
+  isQuiet(id: number): boolean {
+    const connection = this.#ctx.connections.get(id);
+    if (connection?.state !== 'open' || connection.isRevalidating || connection.sendsContext) return false;
+    const isIdle = connection.waiting.length === 0 && connection.stashLength === 0 && connection.stalled === 'no';
+    return isIdle && isAdmitted(this.#ctx, connection);
+  }
+
+  /** Only for a well-formed read without a watch, of a node that exists and that everybody may read. */
+  writeReply(request: JuteReader, to: JuteWriter, bytesMax: number): number {
+    const { tree } = this;
+    const opcode = request.int();
+    const length = request.int();
+    const { bytes, at, end } = request;
+    if (length !== end - at - 1 || bytes[end - 1] !== 0 || bytes.subarray(at, end - 1).includes(0)) return -1;
+    const node = tree.findBytes(bytes, at, end - 1);
+    if (node < 0 || !this.#ctx.permissions.allows(tree.acl(node), perms.read, [])) return -1;
+    if (opcode === opcodes.getData) {
+      if (tree.dataLength(node) > bytesMax) return -1;
+      tree.writeData(node, to);
+    } else if (opcode !== opcodes.exists) {
+      // The count comes first, because adding up a million names takes long.
+      if (5 * tree.childCount(node) > bytesMax || tree.childrenBytes(node) > bytesMax) return -1;
+      tree.writeChildren(node, to);
+    }
+    if (opcode !== opcodes.getChildren) tree.writeStat(node, to);
+    return node;
+  }
+
+  /** A thread has answered reads of a connection. */
+  answered(id: number, { counts, lastOpcode, lastXid, lastZxid, bytesReceived, bytesSent }: CachedAnswers): void {
+    const ctx = this.#ctx;
+    const { stats } = ctx;
+    let count = 0;
+    for (let i = 0; i < counts.length; i++) {
+      if (counts[i] === 0) continue;
+      count += counts[i];
+      stats.operation(cachedOpcodes[i], counts[i]);
+      ctx.host.probe?.cachedReads?.(cachedOpcodes[i], counts[i]);
+    }
+    stats.cachedReads += count;
+    stats.packetsReceived += count;
+    stats.packetsSent += count;
+    stats.bytesReceived += bytesReceived;
+    stats.bytesSent += bytesSent;
+    stats.latency.add(0, count);
+    const connection = ctx.connections.get(id);
+    if (connection?.session === undefined || connection.state === 'gone') return;
+    ctx.heard(connection.session);
+    ctx.host.probe?.sessions?.heard(id, lastOpcode, ctx, count);
+    connection.packetsReceived += count;
+    connection.packetsSent += count;
+    connection.lastOpcode = lastOpcode;
+    if (lastXid > 0) connection.lastXid = lastXid;
+    connection.lastZxid = lastZxid;
+    connection.lastReplyAt = ctx.now;
+    connection.lastLatency = connection.minLatency = 0;
+  }
+}

@@ -1,0 +1,169 @@
+// Sessions whose clients are connected to a learner: how they begin, live and end.
+
+import { errorCodes, opcodes } from '@corral/protocol';
+import { describe, expect, test } from 'vitest';
+import { MemoryPipelines } from '../../testing/memory-pipelines.ts';
+import { learning, node, order } from '../../testing/learning-pipelines.ts';
+
+const { Ok, NodeExists } = errorCodes;
+
+const intBody = (value: number): Uint8Array => {
+  const bytes = new Uint8Array(4);
+  new DataView(bytes.buffer).setInt32(0, value);
+  return bytes;
+};
+
+describe('closing a session through a learner', () => {
+  test('drops what is pipelined behind it, an ephemeral above all (A40)', () => {
+    const { world, leader, learner } = learning();
+    const client = learner.connect();
+    client.submit('closeSession', {}, 1);
+    client.submit('create', node('/after', 1), 2);
+    expect(order(client)).toEqual([1]);
+    expect(client.isClosed).toBe(true);
+    expect(world.nodes.map(({ tree }) => tree.find('/after'))).toEqual([-1, -1]);
+    expect(leader.state.sessions.get(client.session)).toBeUndefined();
+  });
+
+  test('takes along an ephemeral that is still in flight (A40)', () => {
+    const { world, learner } = learning();
+    const client = learner.connect();
+    world.isHeld = true;
+    client.submit('create', node('/before', 1), 1);
+    client.submit('closeSession', {}, 2);
+    world.settle();
+    world.isHeld = false;
+    expect(order(client)).toEqual([1, 2]);
+    expect(world.nodes.map(({ tree }) => tree.find('/before'))).toEqual([-1, -1]);
+    expect(world.nodes.map(({ state }) => state.sessions.size)).toEqual([0, 0]);
+  });
+
+  test('by the leader, because its time is up, hangs up and refuses what was on its way', () => {
+    const { world, leader, learner } = learning();
+    const client = learner.connect({ timeoutMs: 2000 });
+    client.create('/e', { flags: 1 });
+    learner.up.isHeld = true;
+    client.submit('create', node('/late', 1), 9);
+    client.submit('closeSession', {}, 0);
+    world.settle();
+    for (let i = 0; i < 5; i++) {
+      world.now += 1000;
+      leader.step({ kind: 'tick' });
+    }
+    expect(client.replies()).toEqual([]);
+    expect(client.isClosed).toBe(true);
+    learner.up.isHeld = false;
+    world.settle();
+    expect(world.nodes.map(({ tree }) => [tree.find('/e'), tree.find('/late')])).toEqual([
+      [-1, -1],
+      [-1, -1],
+    ]);
+    expect(learner.pipeline.outstandingCount).toBe(0);
+    expect(learner.digest).toBe(leader.digest);
+    expect(leader.notes).toEqual([{ kind: 'sessionExpired', session: client.session }]);
+  });
+});
+
+describe('a session at a learner', () => {
+  test('is greeted when its createSession is applied here, and not before', () => {
+    const { world, learner } = learning();
+    learner.down.isHeld = true;
+    const client = learner.open();
+    client.greet({});
+    client.submit('exists', { path: '/', watch: false }, 1);
+    expect(client.greeting()).toBeUndefined();
+    learner.down.isHeld = false;
+    expect(client.greeting()).toMatchObject({ timeoutMs: 10_000 });
+    expect(order(client)).toEqual([1]);
+    expect(world.nodes.map(({ state }) => state.sessions.get(client.session)?.persisted)).toEqual([true, true]);
+    expect(client.session >> 56n).toBe(2n);
+  });
+
+  test('whose client leaves before it is made stays until its time is up', () => {
+    const { world, leader, learner } = learning();
+    learner.down.isHeld = true;
+    const client = learner.open();
+    client.greet({ timeoutMs: 2000 });
+    world.settle();
+    client.drop();
+    learner.down.isHeld = false;
+    world.settle();
+    expect(leader.state.sessions.size).toBe(1);
+    world.pass(5000);
+    expect(world.nodes.map(({ state }) => state.sessions.size)).toEqual([0, 0]);
+  });
+
+  test('lives for as long as the learner reports that it was heard, and never ends by itself there', () => {
+    const { world, leader, learner } = learning();
+    const client = learner.connect({ timeoutMs: 2000 });
+    for (let i = 0; i < 10; i++) {
+      client.call('ping', {}, -2);
+      world.pass(1000);
+    }
+    expect(client.isClosed).toBe(false);
+    expect(leader.state.sessions.size).toBe(1);
+    world.isHeld = true;
+    world.pass(10_000);
+    expect(client.isClosed).toBe(false);
+    world.isHeld = false;
+    world.settle();
+    expect(client.isClosed).toBe(true);
+  });
+
+  test('is reported once by each server when it is made, then when it is heard', () => {
+    const world = new MemoryPipelines(2);
+    const [here, there] = world.learners;
+    const client = here.connect();
+    expect(here.pipeline.learner.takeTouched()).toEqual([[client.session, 10_000]]);
+    expect(there.pipeline.learner.takeTouched()).toEqual([[client.session, 10_000]]);
+    expect(here.pipeline.learner.takeTouched()).toEqual([]);
+    client.exists('/');
+    expect([here.pipeline.learner.takeTouched(), there.pipeline.learner.takeTouched()]).toEqual([
+      [[client.session, 10_000]],
+      [],
+    ]);
+    client.call('closeSession', {});
+    expect([here.pipeline.learner.takeTouched(), there.pipeline.learner.takeTouched()]).toEqual([[], []]);
+  });
+
+  test('whose id another server has given out already is not made: its client is hung up and asks again', () => {
+    const world = new MemoryPipelines(2);
+    const [one, two] = world.learners;
+    const first = one.connect();
+    Object.assign(two.pipeline.ctx.sessionIds, { take: () => first.session });
+    two.down.isHeld = true; // it has not heard of the first one
+    two.state.sessions.remove(first.session);
+    world.leader.pipeline.proposals!.request(
+      1,
+      { session: first.session, cxid: 0, opcode: opcodes.createSession, body: intBody(4000) },
+      null,
+    );
+    world.settle();
+    expect(world.leader.state.sessions.get(first.session)?.timeoutMs).toBe(10_000);
+    two.down.isHeld = false;
+    const second = two.open();
+    second.greet({});
+    expect(second.greeting()).toBeUndefined();
+    expect(second.isClosed).toBe(true);
+    expect(first.create('/y').err).toBe(Ok);
+    expect(first.create('/y').err).toBe(NodeExists);
+  });
+});
+
+test('an answer about a session changes nothing when the connection that asked is gone', () => {
+  const { world, learner } = learning();
+  const client = learner.connect();
+  learner.down.isHeld = true;
+  learner.reconnect(client).drop();
+  learner.down.isHeld = false;
+  world.settle();
+  learner.run(() => learner.pipeline.learner.revalidated(client.session, true));
+  expect(client.exists('/').err).toBe(Ok);
+});
+
+test('a create that cannot be read does not make a local session global', () => {
+  const world = new MemoryPipelines(1, { localSessionsEnabled: true, localSessionsUpgradingEnabled: true });
+  const client = world.learners[0].connect();
+  expect(client.callRaw(opcodes.create, intBody(100)).err).toBe(errorCodes.MarshallingError);
+  expect(world.leader.state.sessions.size).toBe(0);
+});

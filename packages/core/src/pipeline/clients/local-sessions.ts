@@ -1,0 +1,85 @@
+// Sessions of this server alone: no transaction makes or ends them, no other server knows them, and they end with the
+// role of this server. With the first ephemeral such a session becomes known everywhere, or the ephemeral is refused.
+// A server without a leader has no other sessions to give.
+
+import { ProtocolError, opcodes } from '@corral/protocol';
+import type { JuteReader, SessionId } from '@corral/protocol';
+import { invariant } from '../../base/invariant.ts';
+import type { Session } from '../../sessions/session-table.ts';
+import type { Admission } from '../requests/admit.ts';
+import type { Connection } from '../connection/connection.ts';
+import type { Context } from '../context/context.ts';
+import type { SessionOwners } from '../connection/session-owners.ts';
+import { createsEphemeral } from '../writes/prepare.ts';
+import { multiCreatesEphemeral } from '../writes/prepare-multi.ts';
+import { greet } from '../context/reply.ts';
+
+/** Whether a request creates an ephemeral; `body` stays where it is. */
+export function asksForEphemeral(opcode: number, body: JuteReader): boolean {
+  const at = body.at;
+  try {
+    if (opcode === opcodes.multi) return multiCreatesEphemeral(body);
+    return (opcode === opcodes.create || opcode === opcodes.create2) && createsEphemeral(body);
+  } catch (error) {
+    if (!(error instanceof ProtocolError)) throw error;
+    return false; // whoever prepares it will find the same
+  } finally {
+    body.at = at;
+  }
+}
+
+export class LocalSessions {
+  readonly #ctx: Context;
+  readonly #admission: Admission;
+  readonly #holders: SessionOwners;
+
+  constructor(ctx: Context, admission: Admission, holders: SessionOwners) {
+    this.#ctx = ctx;
+    this.#admission = admission;
+    this.#holders = holders;
+  }
+
+  open(connection: Connection, id: SessionId, timeoutMs: number): void {
+    invariant(connection.session === undefined, 'a connection has one session');
+    const { locals, now } = this.#ctx;
+    locals.observe(now);
+    const session = locals.add(id, timeoutMs);
+    session.persisted = true;
+    connection.session = session;
+    this.#holders.attach(id, connection);
+    greet(this.#ctx, connection, true);
+  }
+
+  /** The client says farewell: answered behind whatever is in flight. */
+  close(connection: Connection, xid: number): void {
+    this.#ctx.audit?.record(connection, 'closeSession', 0);
+    connection.state = 'ending';
+    this.#admission.endSession(connection, xid);
+  }
+
+  touch(session: Session): void {
+    const { locals, now } = this.#ctx;
+    locals.observe(now);
+    locals.touch(session);
+  }
+
+  expire(): void {
+    const { locals, now, stats, host } = this.#ctx;
+    locals.observe(now);
+    for (const session of locals.expire()) {
+      session.closing = false;
+      if (session.scope !== 'local') continue; // the leader decides from now on
+      host.probe?.sessions?.expired(session.id, session.touchedAt, this.#ctx.options.serverId, now);
+      stats.staleSessionsExpired++;
+      host.note({ kind: 'sessionExpired', session: session.id });
+      this.#ctx.audit?.expired(session.id);
+      this.end(session.id, 'expired');
+    }
+  }
+
+  end(id: SessionId, how: 'closed' | 'expired' | 'operator'): void {
+    this.#ctx.host.probe?.sessions?.closedLocal(id, how);
+    this.#ctx.locals.remove(id);
+    this.#holders.ended(id);
+  }
+}

@@ -1,0 +1,215 @@
+// Sessions at the server of their client: a greeting begins one or moves it here; its client, time or the leader ends it.
+
+import { errorCodes, formatZxid, opcodes, records, traceContext } from '@corral/protocol';
+import type { JuteReader, SessionId } from '@corral/protocol';
+import { invariant } from '../../base/invariant.ts';
+import type { Limit } from '../../contract/effects.ts';
+import { newSessionId } from '../../sessions/session-id.ts';
+import type { Session } from '../../sessions/session-table.ts';
+import type { Admission } from '../requests/admit.ts';
+import { operatorCxid } from '../writes/apply.ts';
+import type { Connection } from '../connection/connection.ts';
+import type { Context } from '../context/context.ts';
+import type { SessionOwners } from '../connection/session-owners.ts';
+import type { LearnerSide } from '../writes/learner-side.ts';
+import { LocalSessions, asksForEphemeral } from './local-sessions.ts';
+import type { Proposals } from '../writes/proposals.ts';
+import { greet, refuseClient, refuseSession } from '../context/reply.ts';
+
+/** The other parts of the pipeline, see pipeline.ts. */
+export interface SessionParts {
+  readonly ctx: Context;
+  readonly admission: Admission;
+  readonly holders: SessionOwners;
+  /** There when this server decides which sessions live. */
+  readonly proposals: Proposals | undefined;
+  readonly learner: LearnerSide;
+}
+
+/** Until the first commit of an epoch, Apache's servers tell clients its start, which is the zxid of no transaction. */
+const isAhead = ({ tree, epoch }: Context, seen: bigint): boolean =>
+  seen > BigInt(tree.lastZxid) && !(BigInt.asUintN(32, seen) === 0n && seen >> 32n <= epoch);
+
+export class Sessions {
+  readonly #parts: SessionParts;
+  readonly #ctx: Context;
+  readonly #locals: LocalSessions;
+
+  constructor(parts: SessionParts) {
+    this.#parts = parts;
+    this.#ctx = parts.ctx;
+    this.#locals = new LocalSessions(parts.ctx, parts.admission, parts.holders);
+  }
+
+  // Begin.
+
+  /** Handles a ConnectRequest, the first frame of a connection. Throws ProtocolError when it cannot be decoded. */
+  greeting(connection: Connection, body: JuteReader): void {
+    const ctx = this.#ctx;
+    const request = records.connectRequest.read(body);
+    connection.knowsReadOnly = body.remaining > 0;
+    const mayBeReadOnly = connection.knowsReadOnly && body.bool();
+    connection.sendsContext =
+      ctx.host.probe?.traceContext !== undefined && body.remaining >= 4 && body.int() === traceContext.mark;
+    connection.state = 'open';
+    ctx.stats.connectionRequests++;
+    if (ctx.isReadOnly && !mayBeReadOnly) return refuseClient(ctx, connection, 'readOnly');
+    // A client that has seen the future must not be served the past: it will find a server that is up to date.
+    if (isAhead(ctx, request.lastZxidSeen)) return this.#refuseAhead(connection, request.lastZxidSeen);
+    const scope = ctx.options.localSessionsEnabled === true ? 'local' : 'global';
+    if (!ctx.throttle.admitsHandshake(request.sessionId === 0n ? scope : 'renewal', ctx.now))
+      return this.#turnAway(connection, 'handshakes');
+    const { minSessionTimeoutMs, maxSessionTimeoutMs } = ctx.options;
+    const timeoutMs = Math.min(Math.max(request.timeOut, minSessionTimeoutMs), maxSessionTimeoutMs);
+    if (request.sessionId === 0n) this.#open(connection, timeoutMs);
+    else this.#reattach(connection, request.sessionId as SessionId, request.passwd, timeoutMs);
+  }
+
+  #refuseAhead(connection: Connection, seen: bigint): void {
+    const facts = { clientZxid: `0x${seen.toString(16)}`, serverZxid: formatZxid(this.#ctx.tree.lastZxid) };
+    refuseClient(this.#ctx, connection, 'laterZxid', facts);
+  }
+
+  /** The client gets no answer, so it keeps its session and tries again. */
+  #turnAway(connection: Connection, limit: Limit): void {
+    this.#ctx.throttled(connection, limit);
+    this.#ctx.hangUp(connection);
+  }
+
+  #open(connection: Connection, timeoutMs: number): void {
+    const ctx = this.#ctx;
+    const { holders, proposals, learner } = this.#parts;
+    const id = newSessionId(ctx);
+    if (ctx.isReadOnly || ctx.options.localSessionsEnabled === true)
+      return this.#locals.open(connection, id, timeoutMs);
+    connection.session = ctx.sessions.add(id, timeoutMs);
+    holders.attach(id, connection);
+    if (proposals === undefined) learner.open(connection, connection.session, 'new');
+    else proposals.openSession(connection, id, 0, timeoutMs);
+  }
+
+  #reattach(connection: Connection, id: SessionId, password: Uint8Array | null, timeoutMs: number): void {
+    const ctx = this.#ctx;
+    const { holders, learner } = this.#parts;
+    ctx.stats.revalidations++;
+    const isLocal = ctx.locals.get(id) !== undefined;
+    // Whether a session that others know is alive cannot be said without a leader.
+    if (ctx.isReadOnly && !isLocal) return refuseClient(ctx, connection, 'readOnlySession');
+    if (!ctx.throttle.admitsAttempt('session', connection.address, ctx.now))
+      return this.#turnAway(connection, 'failures');
+    // A stranger must not be able to cut the owner of a session off: nothing happens to its connection before this check.
+    const isOwner = password !== null && ctx.passwords.opens(id, password);
+    ctx.audit?.resuming(connection, id, isOwner);
+    if (!isOwner) {
+      ctx.throttle.attemptFailed('session', connection.address, ctx.now);
+      return refuseSession(ctx, connection, 'sessionPassword', id);
+    }
+    ctx.host.probe?.sessions?.resuming(id, ctx.now);
+    if (learner.isLearning && !isLocal) return learner.revalidate(connection, id, timeoutMs);
+    const table = isLocal ? ctx.locals : ctx.sessions;
+    const session = table.get(id);
+    if (session === undefined || session.closing) return refuseSession(ctx, connection, 'sessionExpired', id);
+    const holder = holders.get(id);
+    if (holder !== undefined && holder !== connection) ctx.hangUp(holder);
+    table.add(id, timeoutMs);
+    connection.session = session;
+    holders.attach(id, connection);
+    if (holder !== undefined) ctx.host.note({ kind: 'sessionMoved', session: id, address: connection.address });
+    greet(ctx, connection, true);
+  }
+
+  // Live.
+
+  /** The client was heard. */
+  heard(session: Session): void {
+    const { proposals, learner } = this.#parts;
+    if (session.scope === 'local') this.#locals.touch(session);
+    else if (proposals !== undefined) this.#ctx.sessions.touch(session);
+    else if (session.scope === 'global') learner.touch(session);
+  }
+
+  /** A learner has heard from the client of a session. */
+  touched(id: SessionId): void {
+    const { sessions } = this.#ctx;
+    const session = sessions.get(id);
+    if (session !== undefined) sessions.touch(session);
+  }
+
+  /** Handles the requests that differ for a local session; false when the request is an ordinary write. */
+  writeLocal(connection: Connection, session: Session, xid: number, opcode: number, body: JuteReader): boolean {
+    const { options, isReadOnly } = this.#ctx;
+    const { proposals, admission } = this.#parts;
+    if (opcode === opcodes.closeSession) {
+      this.#locals.close(connection, xid);
+      return true;
+    }
+    if (isReadOnly || !asksForEphemeral(opcode, body)) return false;
+    if (options.localSessionsUpgradingEnabled === true) this.#upgrade(connection, session);
+    // A leader finds out itself, and of a multi's parts the leader must say which.
+    else if (proposals === undefined && opcode !== opcodes.multi) {
+      admission.refuse(connection, xid, errorCodes.EphemeralOnLocalSession);
+      return true;
+    }
+    return false;
+  }
+
+  /** The session becomes known everywhere, ahead of the request that needs it. */
+  #upgrade(connection: Connection, session: Session): void {
+    const { sessions, locals } = this.#ctx;
+    const { proposals, learner } = this.#parts;
+    const { id, timeoutMs } = session;
+    invariant(session.scope === 'local', 'a session is upgraded once');
+    session.scope = 'upgrading';
+    if (proposals === undefined) return learner.open(connection, session, 'upgrade');
+    locals.remove(id);
+    connection.session = sessions.add(id, timeoutMs);
+    proposals.openSession(undefined, id, 0, timeoutMs);
+  }
+
+  // End.
+
+  /** Ends those whose time is up: local ones, and all others when this server decides. */
+  expire(): void {
+    const { sessions, locals, work } = this.#ctx;
+    const decides = this.#parts.proposals !== undefined;
+    if (decides) for (const session of sessions.expire()) this.#expired(session);
+    this.#locals.expire();
+    if ((decides && sessions.hasMore) || locals.hasMore) work.ask();
+  }
+
+  /** As if its time were up; false when there is none, or another server decides. */
+  expireNow(id: SessionId): boolean {
+    const session = this.#ctx.sessions.get(id);
+    if (session === undefined || session.closing || this.#parts.proposals === undefined) return false;
+    session.closing = true;
+    this.#expired(session);
+    return true;
+  }
+
+  /** An operator ends a session. Nothing happens when there is none, or nobody to decide. */
+  end(id: SessionId): void {
+    const { proposals, learner } = this.#parts;
+    if (this.#ctx.locals.get(id)?.scope === 'local') return this.#locals.end(id, 'operator');
+    const session = this.#ctx.sessions.get(id);
+    if (session?.persisted !== true) return;
+    if (proposals === undefined) return learner.end(session);
+    if (session.closing) return;
+    session.closing = true;
+    proposals.closeSession(undefined, operatorCxid, id);
+  }
+
+  #expired({ id, touchedAt }: Session): void {
+    const { stats, host, now } = this.#ctx;
+    host.probe?.sessions?.expired(id, touchedAt, this.#parts.holders.owners.get(id), now);
+    stats.staleSessionsExpired++;
+    host.note({ kind: 'sessionExpired', session: id });
+    this.#ctx.audit?.expired(id);
+    this.#parts.proposals!.closeSession(undefined, 0, id);
+  }
+
+  /** The client of a local session was told that it has ended. */
+  farewell(connection: Connection): void {
+    this.#locals.end(connection.session!.id, 'closed');
+    this.#ctx.hangUp(connection);
+  }
+}

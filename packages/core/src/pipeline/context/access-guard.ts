@@ -1,0 +1,73 @@
+// Holds requests against the access rules, and guards the node that contains them. The check comes before any look at the
+// tree, so that an answer does not reveal whether a forbidden node exists.
+
+import { errorCodes, perms } from '@corral/protocol';
+import { inRange } from '../../acl/ip-address.ts';
+import type { Permissions } from '../../acl/permissions.ts';
+import type { Identity } from '../../acl/schemes.ts';
+import type { Txn } from '../../log/txn.ts';
+import type { State } from '../../state/state.ts';
+import type { RosterView } from '../../sessions/passwords.ts';
+import { accessPath } from '../../access/document.ts';
+import { AccessRules } from '../../access/rules.ts';
+
+export class AccessGuard {
+  readonly #state: State;
+  readonly #permissions: Permissions;
+  readonly #roster: RosterView;
+  /** At a leader: the rules once every write in flight is applied. The next write is ordered behind those. */
+  #proposed: AccessRules | undefined;
+
+  constructor(state: State, permissions: Permissions, roster: RosterView) {
+    this.#state = state;
+    this.#permissions = permissions;
+    this.#roster = roster;
+    this.#proposed = state.access.rules;
+  }
+
+  /** False when no read can be refused, so that its path need not be decoded. */
+  get guardsReads(): boolean {
+    return this.#state.access.rules !== undefined;
+  }
+
+  mayRead(identities: readonly Identity[], path: string, mask: number = perms.read): boolean {
+    return !this.guardsReads || this.#allows(this.#state.access.rules, identities, mask, path);
+  }
+
+  mayWrite(identities: readonly Identity[], path: string, mask: number): boolean {
+    return this.#allows(this.#proposed, identities, mask, path);
+  }
+
+  #allows(rules: AccessRules | undefined, identities: readonly Identity[], mask: number, path: string): boolean {
+    if (path === accessPath) return this.#manages(rules, identities);
+    return rules?.document.enabled !== true || rules.grants(identities, mask, path);
+  }
+
+  /** Reading the rules needs as much as changing them, because they hold the hashes of passwords. */
+  #manages(rules: AccessRules | undefined, identities: readonly Identity[]): boolean {
+    if (rules?.grants(identities, perms.admin, accessPath) === true) return true;
+    if (rules?.document.enabled === true) return false;
+    // The ACL of the root is not enough. It is open on most ensembles, and a stranger could shut everybody else out.
+    return (
+      identities.some(isSuperOrLocal) && this.#permissions.allows(this.#state.tree.acl(0), perms.admin, identities)
+    );
+  }
+
+  /** The error code that refuses a new version of the document; 0 when it is accepted. */
+  refusalOf(identities: readonly Identity[], data: Uint8Array | null, isNew: boolean): number {
+    const next = AccessRules.from(data);
+    if (next === undefined || (!isNew && this.#proposed === undefined)) return errorCodes.BadArguments;
+    const isEnabling = next.document.enabled && this.#proposed?.document.enabled !== true;
+    if (isEnabling && !this.#roster.isAllCorral) return errorCodes.NewConfigNoQuorum;
+    return next.document.allowLockOut === true || this.#manages(next, identities) ? 0 : errorCodes.InvalidAcl;
+  }
+
+  /** A transaction is on its way. A multi cannot change the rules. */
+  proposed(txn: Txn): void {
+    if (txn.kind !== 'create' && txn.kind !== 'setData' && txn.kind !== 'delete') return;
+    if (txn.path === accessPath) this.#proposed = txn.kind === 'delete' ? undefined : AccessRules.from(txn.data);
+  }
+}
+
+const isSuperOrLocal = ({ scheme, id }: Identity): boolean =>
+  scheme === 'super' || (scheme === 'ip' && (inRange(id, '127.0.0.0/8') || inRange(id, '::1')));

@@ -1,0 +1,313 @@
+// The tree as it will be when every write in flight is applied: requests are checked against this view, since they will
+// be applied after those. Only paths with a change in flight are here; everything else is read from the tree.
+
+import type { Acl, DigestHalves, Zxid } from '@corral/protocol';
+import { parentPath } from '@corral/protocol';
+import { invariant } from '../../base/invariant.ts';
+import type { ReadView } from '../../tree/read-view.ts';
+import { PendingDigest } from './pending-digest.ts';
+import type { DigestedNode, Stamp, StoredOwner } from './pending-digest.ts';
+
+/**
+ * The facts about a node that checks need. Only the write that put them here changes them, so that a failed multi can
+ * be undone.
+ */
+export interface PendingNode extends DigestedNode {
+  /** The write in flight that changed it last; undefined when none did. */
+  stamp: Stamp | undefined;
+  exists: boolean;
+  version: number;
+  /** Creates so far: the next sequence number. */
+  cversion: number;
+  aversion: number;
+  children: number;
+  dataLength: number;
+  /** Session that owns an ephemeral, else 0. */
+  readonly owner: bigint;
+  acl: readonly Acl[];
+  content: number;
+  writtenBy: Stamp | undefined;
+  childrenBy: Stamp | undefined;
+  /** Contribution of the node to the digest of the tree; set when its write is complete. */
+  contributes: number;
+}
+
+/** The content of a new node. */
+export interface NewNode {
+  readonly data: Uint8Array | null;
+  /** Session that owns it as an ephemeral, else 0. */
+  readonly owner: bigint;
+  readonly acl: readonly Acl[];
+  /** Marks of sessions, containers and times to live, as they are stored. */
+  readonly storedOwner: StoredOwner | undefined;
+}
+
+/** The ephemerals that go with a session. */
+export interface EndOfSession {
+  readonly count: number;
+  /** Null when the list would be too long. */
+  readonly paths: readonly string[] | null;
+}
+
+/** Changes; far fewer than fill the young generation. */
+const copiedAfter = 1024;
+/** Lists of more changes are not used again: they would keep the nodes of a large multi alive. */
+const reusedMax = 64;
+
+export class Outstanding {
+  readonly #tree: ReadView;
+  #changed = new Map<string, PendingNode>();
+  #appliedSinceCopy = 0;
+  /**
+   * Sessions whose end is in flight. Their nodes in the tree count as deleted, and need not be among the changed ones.
+   */
+  readonly #ending = new Set<bigint>();
+  // Changes of the request that is being prepared: each path once, with its previous state. The other two lists are
+  // written over, and only valid as far as the paths go.
+  #paths: string[] = [];
+  #before: (PendingNode | undefined)[] = [];
+  /** Previous contribution of each of them to the digest. */
+  #contributed: number[] = [];
+  #stamp: Stamp = { zxid: 0 as Zxid, time: 0 };
+  /** The digest of the tree behind everything in flight, if one is kept. */
+  #digest: PendingDigest | undefined;
+
+  constructor(tree: ReadView, keepsDigest = false) {
+    this.#tree = tree;
+    this.#digest = keepsDigest ? new PendingDigest(tree) : undefined;
+  }
+
+  get size(): number {
+    return this.#changed.size;
+  }
+
+  /** It was wrong, so no more of it is told. */
+  distrustDigest(): void {
+    this.#digest = undefined;
+  }
+
+  /** Starts a request: its changes will belong to this zxid and have this time. */
+  begin(zxid: Zxid, time: number): void {
+    this.#stamp = { zxid, time };
+    this.#paths = [];
+    if (this.#before.length <= reusedMax) return;
+    this.#before = [];
+    this.#contributed = [];
+  }
+
+  /** Takes back everything since `begin`. */
+  rollBack(): void {
+    for (let i = 0; i < this.#paths.length; i++) {
+      const path = this.#paths[i];
+      const before = this.#before[i];
+      if (before === undefined) this.#changed.delete(path);
+      else this.#changed.set(path, before);
+    }
+    this.#paths = [];
+  }
+
+  /** The request is going to happen. Returns the paths that it changes. */
+  complete(): readonly string[] {
+    const digest = this.#digest;
+    if (digest === undefined) return this.#paths;
+    for (let i = 0; i < this.#paths.length; i++) {
+      const path = this.#paths[i];
+      const node = this.#changed.get(path)!;
+      node.contributes = digest.replace(path, this.#contributed[i], node);
+    }
+    return this.#paths;
+  }
+
+  /** Digest of the tree once everything that is complete is applied. */
+  get digest(): DigestHalves | undefined {
+    return this.#digest?.halves;
+  }
+
+  get(path: string): PendingNode | undefined {
+    const changed = this.#changed.get(path);
+    if (changed !== undefined) return changed.exists ? changed : undefined;
+    const node = this.#find(path);
+    return node < 0 ? undefined : this.#view(node);
+  }
+
+  /** A node of the tree without a change in flight; -1 when there is none. */
+  #find(path: string): number {
+    const node = this.#tree.find(path);
+    return node >= 0 && this.#ending.size > 0 && this.#ending.has(this.#tree.owner(node)) ? -1 : node;
+  }
+
+  /** A new node. */
+  add(path: string, { data, owner, acl, storedOwner }: NewNode): void {
+    const now = this.#stamp;
+    this.#put(path, {
+      stamp: now,
+      index: -1,
+      exists: true,
+      version: 0,
+      cversion: 0,
+      aversion: 0,
+      children: 0,
+      dataLength: data?.length ?? 0,
+      owner,
+      acl,
+      content: this.#digest?.contentOf(path, data) ?? 0,
+      createdBy: now,
+      writtenBy: now,
+      childrenBy: now,
+      storedOwner,
+      contributes: 0,
+    });
+  }
+
+  /** The node is gone. */
+  remove(path: string, node: PendingNode): void {
+    const changed = this.#change(path, node);
+    changed.exists = false;
+    changed.children = 0;
+  }
+
+  /** A child came or went; `creates` is the parent's counter after that. */
+  setChildren(path: string, node: PendingNode, children: number, creates: number): void {
+    invariant(children >= 0, 'no more children go than there are');
+    // After 2^31 creates the counter of the tree stands still, and this view of it does not.
+    if (creates < node.cversion) this.distrustDigest();
+    const changed = this.#change(path, node);
+    changed.children = children;
+    changed.cversion = creates;
+    changed.childrenBy = this.#stamp;
+  }
+
+  setData(path: string, node: PendingNode, version: number, data: Uint8Array | null): void {
+    const changed = this.#change(path, node);
+    changed.version = version;
+    changed.dataLength = data?.length ?? 0;
+    changed.content = this.#digest?.contentOf(path, data) ?? 0;
+    changed.writtenBy = this.#stamp;
+  }
+
+  setAcl(path: string, node: PendingNode, aversion: number, acl: readonly Acl[]): void {
+    const changed = this.#change(path, node);
+    changed.aversion = aversion;
+    changed.acl = acl;
+  }
+
+  /** The node as the request under way may change it. */
+  #change(path: string, node: PendingNode): PendingNode {
+    if (node.stamp === this.#stamp) return node;
+    // Nobody else has what was just read from the tree.
+    const own = node.stamp === undefined ? node : copyOf(node);
+    own.stamp = this.#stamp;
+    this.#put(path, own);
+    return own;
+  }
+
+  #put(path: string, node: PendingNode): void {
+    const before = this.#changed.get(path);
+    this.#changed.set(path, node);
+    if (before?.stamp === this.#stamp) return;
+    const at = this.#paths.length;
+    // The list lives as long as its write, and the first `push` would make room for seventeen.
+    if (at === 0) this.#paths = [path];
+    else this.#paths.push(path);
+    this.#before[at] = before;
+    this.#contributed[at] = before?.contributes ?? (node.index < 0 ? 0 : this.#tree.digest.of(node.index));
+  }
+
+  /** The write with this zxid was applied: what it changed last is in the tree now. */
+  applied(zxid: Zxid, touched: readonly string[]): void {
+    for (const path of touched) if (this.#changed.get(path)?.stamp?.zxid === zxid) this.#changed.delete(path);
+    this.#appliedSinceCopy += touched.length;
+    if (this.#appliedSinceCopy > copiedAfter + this.#changed.size) this.#copyChanged();
+  }
+
+  /**
+   * V8 links each discarded table of a Map to its successor. Once one of them is in the old generation, all later ones get
+   * there too, with every write that they ever held, and garbage collection takes three times as long. A copy ends the chain.
+   */
+  #copyChanged(): void {
+    this.#changed = new Map(this.#changed);
+    this.#appliedSinceCopy = 0;
+  }
+
+  /**
+   * Ends a session, and deletes everything that it will own once all writes in flight are applied. Cannot be rolled
+   * back. There may be a hundred thousand nodes: each parent changes once, and paths are built only when their list is
+   * short enough to be sent.
+   */
+  endSession(session: bigint, listBytesMax: number): EndOfSession {
+    const tree = this.#tree;
+    const inFlight = [...this.#changed].filter(([, node]) => node.exists && node.owner === session);
+    const staying = new Set([...this.#changed.keys()].map((path) => tree.find(path)));
+    const going = [...tree.ephemeralsOf(session)].filter((node) => !staying.has(node));
+    const leaving = new Map<number, number>();
+    let listBytes = 0;
+    for (const node of going) {
+      listBytes += tree.pathLength(node);
+      this.#digest?.remove(node);
+      const parent = tree.parent(node);
+      leaving.set(parent, (leaving.get(parent) ?? 0) + 1);
+    }
+    this.#ending.add(session);
+    for (const [node, count] of leaving) this.#leave(tree.path(node), count);
+    for (const [path, node] of inFlight) {
+      this.remove(path, node);
+      this.#leave(parentPath(path), 1);
+    }
+    const count = going.length + inFlight.length;
+    if (listBytes > listBytesMax) return { count, paths: null };
+    return { count, paths: [...going.map((node) => tree.path(node)), ...inFlight.map(([path]) => path)] };
+  }
+
+  #leave(path: string, count: number): void {
+    const parent = this.get(path)!;
+    this.setChildren(path, parent, parent.children - count, parent.cversion);
+  }
+
+  /** The end of a session was applied. */
+  sessionEnded(session: bigint): void {
+    this.#ending.delete(session);
+  }
+
+  /** A node without a change in flight. */
+  #view(index: number): PendingNode {
+    const tree = this.#tree;
+    return {
+      stamp: undefined,
+      index,
+      exists: true,
+      version: tree.version(index),
+      cversion: tree.cversion(index),
+      aversion: tree.aversion(index),
+      children: tree.childCount(index),
+      dataLength: Math.max(0, tree.dataLength(index)),
+      owner: tree.owner(index),
+      acl: tree.acl(index),
+      content: tree.digest.content(index),
+      createdBy: undefined,
+      writtenBy: undefined,
+      childrenBy: undefined,
+      storedOwner: undefined,
+      contributes: 0,
+    };
+  }
+}
+
+/** Field by field: a spread of this many fields takes a tenth of the time of a whole write. */
+const copyOf = (node: PendingNode): PendingNode => ({
+  stamp: node.stamp,
+  index: node.index,
+  exists: node.exists,
+  version: node.version,
+  cversion: node.cversion,
+  aversion: node.aversion,
+  children: node.children,
+  dataLength: node.dataLength,
+  owner: node.owner,
+  acl: node.acl,
+  content: node.content,
+  createdBy: node.createdBy,
+  writtenBy: node.writtenBy,
+  childrenBy: node.childrenBy,
+  storedOwner: node.storedOwner,
+  contributes: node.contributes,
+});

@@ -1,0 +1,105 @@
+// The digest of the tree as it will be when every write in flight is applied: a transaction carries the digest of the tree
+// behind it before it is applied anywhere, so that each replica can compare what it has come to. Kept like the tree's own,
+// by taking what a node contributed and adding what it will: once for each node that a transaction changes, however often.
+
+import { crc32, encodeText } from '@corral/protocol';
+import type { DigestHalves, Zxid } from '@corral/protocol';
+import { SnapshotNode } from '../../log/snapshot-node.ts';
+import type { ReadView } from '../../tree/read-view.ts';
+import { DigestSum, digestOfNode, isDigested } from '../../tree/tree-digest.ts';
+
+/** A write in flight: all that it changes shares this one object. */
+export interface Stamp {
+  readonly zxid: Zxid;
+  /** Time in the header of its transaction. */
+  readonly time: number;
+}
+
+/** The 64 bits a node stores as its owner. */
+export interface StoredOwner {
+  readonly high: number;
+  readonly low: number;
+}
+
+/** Inputs for the digest of a node with a change in flight. The tree has the values that no write in flight sets. */
+export interface DigestedNode {
+  /** Index in the tree; -1 for a node that a write in flight creates. */
+  readonly index: number;
+  readonly exists: boolean;
+  readonly version: number;
+  readonly cversion: number;
+  readonly aversion: number;
+  /** CRC-32 of path and data. */
+  readonly content: number;
+  /** The writes in flight that created it, wrote its data and changed its children last. */
+  readonly createdBy: Stamp | undefined;
+  readonly writtenBy: Stamp | undefined;
+  readonly childrenBy: Stamp | undefined;
+  /** Of a node that a write in flight creates; undefined for nobody. */
+  readonly storedOwner: StoredOwner | undefined;
+}
+
+export class PendingDigest {
+  readonly #tree: ReadView;
+  readonly #sum = new DigestSum();
+  readonly #node = new SnapshotNode();
+  #scratch = new Uint8Array(256);
+
+  constructor(tree: ReadView) {
+    this.#tree = tree;
+    this.#sum.copyFrom(tree.digest.sum);
+  }
+
+  get halves(): DigestHalves {
+    return this.#sum.halves;
+  }
+
+  /** Replaces what a node contributed; returns what it will. */
+  replace(path: string, before: number, node: DigestedNode): number {
+    const after = node.exists && isDigested(path) ? this.#of(node) : 0;
+    this.#sum.replace(before, after);
+    return after;
+  }
+
+  #of(node: DigestedNode): number {
+    const { index, createdBy, writtenBy, childrenBy, storedOwner } = node;
+    const was = this.#node;
+    if (index >= 0) this.#tree.copyTo(was, index);
+    return digestOfNode(
+      node.content,
+      createdBy === undefined ? was.czxid : createdBy.zxid,
+      writtenBy === undefined ? was.mzxid : writtenBy.zxid,
+      childrenBy === undefined ? was.pzxid : childrenBy.zxid,
+      createdBy === undefined ? was.ctime : createdBy.time,
+      writtenBy === undefined ? was.mtime : writtenBy.time,
+      node.version,
+      node.cversion,
+      node.aversion,
+      createdBy === undefined ? was.ownerHigh : (storedOwner?.high ?? 0),
+      createdBy === undefined ? was.ownerLow : (storedOwner?.low ?? 0),
+    );
+  }
+
+  /** A node of the tree goes. */
+  remove(index: number): void {
+    this.#sum.replace(this.#tree.digest.of(index), 0);
+  }
+
+  /** CRC-32 of path and data, as the tree will have it. */
+  contentOf(path: string, data: Uint8Array | null): number {
+    const crc = this.#crcOf(path);
+    return (data === null || data.length === 0 ? crc : this.#tree.digest.withData(crc, data)) | 0;
+  }
+
+  /** The root has the empty path. */
+  #crcOf(path: string): number {
+    const length = path === '/' ? 0 : path.length;
+    if (this.#scratch.length < length) this.#scratch = new Uint8Array(2 * length);
+    for (let i = 0; i < length; i++) {
+      const unit = path.charCodeAt(i);
+      if (unit >= 0x80) return crc32(encodeText(path));
+      this.#scratch[i] = unit;
+    }
+    return crc32(this.#scratch, 0, length);
+  }
+}

@@ -1,0 +1,91 @@
+// Writing answers: header, body, length, and the statistics for `cons` and the metrics.
+
+import { formatSessionId, limits, records, syncConnected, traceContext, xids } from '@corral/protocol';
+import type { SessionId, Zxid } from '@corral/protocol';
+import type { ClientRefusal, RefusalFacts } from '../../contract/probe.ts';
+import type { Connection } from '../connection/connection.ts';
+import type { Context } from './context.ts';
+import { bytesShift } from '../connection/work-budget.ts';
+
+/** Begins a reply frame; write the body to `connection.link.out`, then call `endReply` with the result. */
+export function beginReply(connection: Connection, xid: number, zxid: number, err: number): number {
+  const out = connection.link.out;
+  const frame = out.skip(4 + records.replyHeaderBytes);
+  connection.lastZxid = zxid;
+  out.setInt(frame + 4, xid);
+  out.setLongNumber(frame + 8, zxid);
+  out.setInt(frame + 16, err);
+  return frame;
+}
+
+/** Ends the frame. `latency` (ms) is 0 for what was answered in the step that received it. */
+export function endReply(ctx: Context, connection: Connection, frame: number, latency: number): void {
+  const out = connection.link.out;
+  out.endFrame(frame);
+  ctx.markDirty(connection);
+  connection.packetsSent++;
+  connection.lastReplyAt = ctx.now;
+  connection.lastLatency = latency;
+  connection.totalLatency += latency;
+  if (latency > 0) ctx.host.probe?.sessions?.answered(connection.id, latency);
+  if (latency < connection.minLatency) connection.minLatency = latency;
+  if (latency > connection.maxLatency) connection.maxLatency = latency;
+  ctx.stats.packetsSent++;
+  ctx.stats.latency.add(latency);
+  ctx.work.spend((out.length - frame) >> bytesShift);
+  ctx.stats.replySize(out.length - frame - 4);
+}
+
+/** A reply that is only a header. */
+export function replyHeader(ctx: Context, connection: Connection, xid: number, zxid: number, err: number): void {
+  endReply(ctx, connection, beginReply(connection, xid, zxid, err), 0);
+}
+
+/** Tells a connection of a change. */
+export function sendEvent(ctx: Context, connection: Connection, type: number, path: string, zxid: Zxid): void {
+  const out = connection.link.out;
+  const frame = out.length;
+  out.int(0);
+  out.int(xids.watchEvent);
+  out.longNumber(zxid);
+  out.int(0);
+  out.int(type);
+  out.int(syncConnected);
+  out.text(path);
+  out.endFrame(frame);
+  ctx.markDirty(connection);
+  connection.packetsSent++;
+  ctx.stats.packetsSent++;
+  ctx.stats.eventBytes += out.length - frame;
+}
+
+/** Answers a handshake: the session, or that there is none. */
+export function greet(ctx: Context, connection: Connection, accepted: boolean): void {
+  const { session } = connection;
+  const out = connection.link.out;
+  const isValid = accepted && session !== undefined;
+  ctx.audit?.greeted(connection, isValid);
+  const frame = out.beginFrame();
+  out.int(0);
+  out.int(isValid ? session.timeoutMs : 0);
+  out.long(isValid ? session.id : 0n);
+  out.buffer(isValid ? ctx.passwords.of(session.id) : new Uint8Array(limits.passwordBytes));
+  if (connection.knowsReadOnly) out.bool(ctx.isReadOnly);
+  if (connection.sendsContext) out.int(traceContext.mark);
+  out.endFrame(frame);
+  ctx.markDirty(connection);
+  if (isValid) ctx.host.probe?.sessions?.attached(connection.id, ctx.now);
+  else ctx.hangUp(connection);
+}
+
+/** Answers a handshake with "session expired", and reports the real reason. */
+export function refuseSession(ctx: Context, connection: Connection, reason: ClientRefusal, id: SessionId): void {
+  ctx.host.probe?.refused?.(connection.address, reason, { session: formatSessionId(id) });
+  greet(ctx, connection, false);
+}
+
+/** Closes the connection after what is written, and reports the reason. */
+export function refuseClient(ctx: Context, connection: Connection, reason: ClientRefusal, facts?: RefusalFacts): void {
+  if (connection.state !== 'gone') ctx.host.probe?.refused?.(connection.address, reason, facts);
+  ctx.hangUp(connection);
+}

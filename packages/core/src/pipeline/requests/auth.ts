@@ -1,0 +1,97 @@
+// Authentication packets: handled the moment they arrive, outside the order of replies.
+
+import { errorCodes, limits, records } from '@corral/protocol';
+import type { JuteReader } from '@corral/protocol';
+import { superIdentity } from '../../acl/schemes.ts';
+import type { Identity } from '../../acl/schemes.ts';
+import type { Connection } from '../connection/connection.ts';
+import type { Context } from '../context/context.ts';
+import { beginReply, endReply, refuseClient, replyHeader } from '../context/reply.ts';
+import { costs } from '../connection/work-budget.ts';
+
+/** Adds the identities a credential proves; one that proves nothing is refused and hung up on. Throws ProtocolError for an undecodable packet. */
+export function authenticate(ctx: Context, connection: Connection, xid: number, body: JuteReader): void {
+  const { scheme, auth } = records.authPacket.read(body);
+  const rules = scheme === null ? undefined : ctx.schemes.get(scheme);
+  const proven = rules?.authenticate(auth, connection);
+  const { proven: known } = connection;
+  ctx.work.spend(costs.credential);
+  const added = proven?.filter((identity) => !known.has(keyOf(identity)));
+  if (added === undefined || !isWithinLimits(connection, added)) {
+    ctx.stats.authFailures++;
+    // A client that keeps asking does not flood the log.
+    if (added === undefined || connection.identitiesRefused++ === 0) {
+      // With swapped arguments the scheme is the credential.
+      const shown = rules === undefined ? 'unknown' : scheme!;
+      ctx.host.note({ kind: 'authFailed', scheme: shown, address: connection.address });
+      ctx.audit?.record(connection, 'auth', errorCodes.AuthFailed);
+    }
+    replyHeader(ctx, connection, xid, 0, errorCodes.AuthFailed);
+    // One identity too many takes nothing from those that were proven before.
+    return added === undefined ? ctx.hangUp(connection) : undefined;
+  }
+  addIdentities(ctx, connection, added);
+  replyHeader(ctx, connection, xid, 0, 0);
+}
+
+function addIdentities(ctx: Context, connection: Connection, added: readonly Identity[]): void {
+  if (added.length === 0) return;
+  for (const identity of added) connection.proven.add(keyOf(identity));
+  connection.identityBytes += bytesOf(added);
+  connection.identities = [...connection.identities, ...added];
+  ctx.audit?.record(connection, 'auth', 0, { identities: added });
+}
+
+const keyOf = ({ scheme, id }: Identity): string => `${scheme}:${id}`;
+const bytesOf = (identities: readonly Identity[]): number =>
+  identities.reduce((sum, { scheme, id }) => sum + scheme.length + 3 * id.length, 0);
+
+/** Everything that a learner forwards for this connection carries them, and the leader has to read it. */
+const isWithinLimits = ({ identities, identityBytes }: Connection, added: readonly Identity[]): boolean =>
+  identities.length + added.length <= limits.identitiesMax && identityBytes + bytesOf(added) <= limits.identityBytesMax;
+
+/** One step of the connection's only SASL exchange. Throws ProtocolError for an undecodable packet. */
+export function saslStep(ctx: Context, connection: Connection, xid: number, body: JuteReader): void {
+  const { token } = records.saslToken.read(body);
+  const { sasl } = ctx.options;
+  if (token === null) return refuseClient(ctx, connection, 'malformed');
+  // A null token tells the client to continue without SASL.
+  if (sasl?.accept === undefined) return replyToken(ctx, connection, xid, 0, null);
+  if (!ctx.throttle.admitsAttempt('sasl', connection.address, ctx.now)) {
+    ctx.throttled(connection, 'failures');
+    return ctx.hangUp(connection); // no verdict, which would be final: a client with the right password tries again
+  }
+  ctx.work.spend(costs.credential);
+  const step = (connection.sasl ??= sasl.accept())(token);
+  if (step.kind === 'failed') return saslFailed(ctx, connection, xid);
+  if (step.kind === 'proven') {
+    const added = [{ scheme: 'sasl', id: step.user }, ...(sasl.superUsers.includes(step.user) ? [superIdentity] : [])];
+    if (!isWithinLimits(connection, added)) return saslFailed(ctx, connection, xid);
+    addIdentities(ctx, connection, added);
+  }
+  replyToken(ctx, connection, xid, 0, step.token);
+}
+
+function saslFailed(ctx: Context, connection: Connection, xid: number): void {
+  const { address } = connection;
+  ctx.stats.authFailures++;
+  ctx.throttle.attemptFailed('sasl', address, ctx.now);
+  ctx.host.note({ kind: 'authFailed', scheme: 'sasl', address });
+  ctx.audit?.record(connection, 'auth', errorCodes.AuthFailed);
+  const isRequired = ctx.options.requiredSchemes.includes('sasl');
+  if (!isRequired && ctx.options.sasl?.allowsFailed === true) return replyToken(ctx, connection, xid, 0, null);
+  replyToken(ctx, connection, xid, isRequired ? errorCodes.SessionClosedRequireAuth : errorCodes.AuthFailed, null);
+  ctx.hangUp(connection);
+}
+
+function replyToken(ctx: Context, connection: Connection, xid: number, code: number, token: Uint8Array | null): void {
+  const frame = beginReply(connection, xid, 0, code);
+  connection.link.out.buffer(token);
+  endReply(ctx, connection, frame, 0);
+}
+
+/** Whether the connection has proven one of the schemes the server insists on. */
+export function isAdmitted(ctx: Context, connection: Connection): boolean {
+  const { requiredSchemes } = ctx.options;
+  return requiredSchemes.length === 0 || connection.identities.some(({ scheme }) => requiredSchemes.includes(scheme));
+}

@@ -1,0 +1,47 @@
+// The limits that a request has to pass before it is admitted. Each function counts and reports its refusals.
+
+import { opcodes } from '@corral/protocol';
+import type { Connection } from '../connection/connection.ts';
+import type { Context } from '../context/context.ts';
+import { costs } from '../connection/work-budget.ts';
+
+/** A client has sent its identities and restored its watches within so many packets. */
+const openingPackets = 2000;
+
+/** Clients send these by themselves and do not retry them: a refusal would cost a session or its watches. */
+const isExempt = ({ packetsReceived }: Connection, opcode: number): boolean =>
+  opcode === opcodes.ping ||
+  opcode === opcodes.closeSession ||
+  ((opcode === opcodes.setWatches || opcode === opcodes.setWatches2) && packetsReceived <= openingPackets);
+
+/** Judges a frame by its length, before its bytes are there. */
+export function refusesFrame(
+  ctx: Context,
+  connection: Connection,
+  length: number,
+  load: { readonly bytesInFlight: number },
+): boolean {
+  const { frameBytesMax, largeRequests: large } = ctx.options;
+  if (length <= 0 || length > frameBytesMax) {
+    ctx.stats.tooLarge++;
+    ctx.host.probe?.tooLong?.(connection.address, length);
+    return true;
+  }
+  if (large === undefined || length <= large.thresholdBytes || load.bytesInFlight + length <= large.bytesMax)
+    return false;
+  ctx.throttled(connection, 'largeRequests');
+  return true;
+}
+
+/** Whether a request has waited too long, or its client has used up a budget. */
+export function refusesRequest(ctx: Context, connection: Connection, opcode: number): boolean {
+  const { throttle, now } = ctx;
+  const { stalledAt, address, identities } = connection;
+  const { waitMaxMs = 0 } = ctx.options;
+  const isLate = waitMaxMs > 0 && stalledAt !== undefined && now - stalledAt > waitMaxMs;
+  if ((!isLate && !throttle.hasBudgets) || isExempt(connection, opcode)) return false;
+  ctx.work.spend(identities.length * costs.aclEntry);
+  if (!isLate && throttle.admitsRequest(address, identities, now)) return false;
+  ctx.throttled(connection, isLate ? 'wait' : 'budget');
+  return true;
+}

@@ -1,0 +1,119 @@
+// Apply: a decided transaction changes the state, which fires watches, and its client is answered, in this order, so that
+// nobody sees new data before the event that announces it.
+
+import { opcodes } from '@corral/protocol';
+import type { JuteWriter } from '@corral/protocol';
+import type { SingleTxn, Txn, TxnHeader } from '../../log/txn.ts';
+import type { Connection, Write } from '../connection/connection.ts';
+import type { Context } from '../context/context.ts';
+import { beginReply, endReply, greet, refuseSession } from '../context/reply.ts';
+
+type DecidedWrite = Omit<Write, 'kind' | 'touched' | 'digest' | 'bytes' | 'preparedAt'>;
+
+/** The cxid of a closeSession that an operator asked for. That of an expiry is 0, and clients count up from 1. */
+export const operatorCxid = -99;
+
+/** Tells the probe of a decided transaction that begins or ends a session. `isAsked`: by a client of this server. */
+export function reportSessionTxn({ host }: Context, header: TxnHeader, txn: Txn, isAsked: boolean): void {
+  if (txn.kind === 'createSession') host.probe?.sessions?.created(header.clientId, txn.timeoutMs, header.time);
+  if (txn.kind !== 'closeSession') return;
+  const told = header.cxid === 0 ? 'expired' : header.cxid === operatorCxid ? 'operator' : 'closed';
+  const how = isAsked ? 'closed' : told; // a client may choose any xid
+  host.probe?.sessions?.closed(header.clientId, how, header.zxid, header.time);
+}
+
+/** Applies a write of one of our clients and answers it. */
+export function applyAndReply(ctx: Context, write: DecidedWrite): void {
+  ctx.host.probe?.applying?.(write.header);
+  applyWrite(ctx, write);
+  ctx.host.probe?.wrote?.(write);
+}
+
+/** Applies a transaction that no client of this learner waits for. */
+export function applyLearned(ctx: Context, header: TxnHeader, txn: Txn): void {
+  ctx.host.probe?.applying?.(header);
+  if (txn.kind === 'closeSession') ctx.audit?.deletesEphemerals(header.clientId, header.zxid);
+  ctx.state.apply(header, txn);
+  ctx.host.probe?.learned?.(header, txn);
+}
+
+function applyWrite(ctx: Context, write: DecidedWrite): void {
+  const { connection, header, txn } = write;
+  const latency = Math.max(0, Math.round(ctx.now - write.receivedAt));
+  ctx.audit?.decided(connection, write.opcode, header, txn);
+  if (connection === undefined || connection.state === 'gone') {
+    ctx.host.probe?.applied?.('leader', latency, header.zxid);
+    ctx.state.apply(header, txn);
+    return;
+  }
+  ctx.host.probe?.replied?.(latency, header.clientId, write.xid);
+  if (txn.kind === 'multi') return applyMulti(ctx, connection, write, txn.parts, latency);
+  const node = ctx.state.apply(header, txn);
+  if (write.opcode === opcodes.createSession)
+    return txn.kind === 'createSession'
+      ? greet(ctx, connection, true)
+      : refuseSession(ctx, connection, 'sessionNotCreated', header.clientId);
+  const frame = beginReply(connection, write.xid, header.zxid, txn.kind === 'error' ? txn.code : 0);
+  writeResult(ctx, connection, write.opcode, txn, node);
+  endReply(ctx, connection, frame, latency);
+}
+
+/** Body of the reply to one successful write, right after it was applied. */
+function writeResult(ctx: Context, connection: Connection, opcode: number, txn: Txn, node: number): void {
+  const out = connection.link.out;
+  switch (txn.kind) {
+    case 'create':
+      out.text(txn.path);
+      if (opcode !== opcodes.create) ctx.tree.writeStat(node, out);
+      return;
+    case 'setData':
+      if (opcode === opcodes.reconfig) out.buffer(txn.data);
+      ctx.tree.writeStat(node, out);
+      return;
+    case 'setAcl':
+      ctx.tree.writeStat(node, out);
+      return;
+    default:
+  }
+}
+
+/** Type of the result that a part announces: every create with a Stat in its answer looks like create2. */
+function resultType(opcode: number): number {
+  return opcode === opcodes.createContainer || opcode === opcodes.createTTL ? opcodes.create2 : opcode;
+}
+
+function applyMulti(
+  ctx: Context,
+  connection: Connection,
+  write: DecidedWrite,
+  parts: readonly SingleTxn[],
+  latency: number,
+): void {
+  // The results go to a buffer of their own: events of the parts have to leave before them.
+  const results = ctx.scratch;
+  results.clear();
+  ctx.state.apply(write.header, write.txn, (part, node, i) => {
+    const opcode = write.partOpcodes![i];
+    results.int(resultType(opcode));
+    results.bool(false);
+    results.int(0);
+    if (part.kind === 'create') results.text(part.path);
+    const hasStat = part.kind === 'setData' || (part.kind === 'create' && opcode !== opcodes.create);
+    if (hasStat) ctx.tree.writeStat(node, results);
+  });
+  // Nothing was applied if any part failed: each part is answered by an error then, and 0 is that of one that did not.
+  if (results.length === 0) for (const part of parts) writeError(results, part.kind === 'error' ? part.code : 0);
+  results.int(-1);
+  results.bool(true);
+  results.int(-1);
+  const frame = beginReply(connection, write.xid, write.header.zxid, 0);
+  connection.link.out.raw(results.view());
+  endReply(ctx, connection, frame, latency);
+}
+
+function writeError(results: JuteWriter, code: number): void {
+  results.int(-1);
+  results.bool(false);
+  results.int(code);
+  results.int(code);
+}

@@ -1,0 +1,52 @@
+// Matches committed transactions with the requests that a learner has forwarded. A transaction carries only session and xid,
+// and a session may use one xid on several connections. Three rules keep a reply with its request:
+//
+// - The first write of a connection that was resumed, or kept across a handover, follows a sync. Transactions before its
+//   answer are from other connections.
+// - The leader reports when a session moves away. Later transactions are from the new connection.
+// - An Apache leader reports no moves, so in a mixed ensemble paths and data are compared too.
+
+import { JuteReader, ProtocolError, errorCodes, limits, opcodes } from '@corral/protocol';
+import { txnKinds } from '../../log/txn-kinds.ts';
+import type { Txn } from '../../log/txn.ts';
+import type { Forwarded } from '../connection/connection.ts';
+import { findParts } from './prepare-multi.ts';
+
+const canBecome = (opcode: number, { kind }: Txn): boolean => kind === 'error' || kind === txnKinds.get(opcode);
+const partsOf = (txn: Txn): readonly Txn[] => (txn.kind === 'multi' ? txn.parts : [txn]);
+
+/** Whether the transaction has the shape of this request's result. The servers' own transactions have a cxid too. */
+export function suits({ connection, opcode, partOpcodes, body }: Forwarded, txn: Txn): boolean {
+  // An early release of Corral, which counts as a mixed ensemble, may commit a write before it answers the barrier.
+  if ((connection.barrier === 'sent' && body === undefined) || !canBecome(opcode, txn)) return false;
+  if (txn.kind !== 'multi') return true;
+  return txn.parts.length === partOpcodes?.length && txn.parts.every((part, i) => canBecome(partOpcodes[i], part));
+}
+
+/** Whether a suitable transaction may come from another connection of the session. Then the client must get no reply. */
+export function mayBeForeign({ connection, body }: Forwarded, txn: Txn): boolean {
+  if (connection.hasMoved || connection.barrier === 'sent') return true;
+  if (txn.kind === 'error') return txn.code === errorCodes.SessionMoved;
+  if (body === undefined) return false;
+  const errors = partsOf(txn).filter((part) => part.kind === 'error');
+  if (errors.length > 0) return errors.some(({ code }) => code === errorCodes.SessionMoved);
+  try {
+    const reader = new JuteReader(body, 0, body.length, limits.learnerFieldBytesMax);
+    const starts = txn.kind === 'multi' ? findParts(reader).starts : [0];
+    return !partsOf(txn).every((part, i) => hasContent(reader.reset(body, starts[i], body.length), part));
+  } catch (error) {
+    if (error instanceof ProtocolError) return true;
+    throw error;
+  }
+}
+
+function hasContent(request: JuteReader, txn: Txn): boolean {
+  if (!('path' in txn) || (txn.kind === 'setData' && txn.code === opcodes.reconfig)) return true;
+  const path = request.text() ?? '';
+  const isSequential =
+    txn.kind === 'create' && txn.path.startsWith(path) && /^-?\d{9,10}$/.test(txn.path.slice(path.length));
+  if (txn.path !== path && !isSequential) return false;
+  if (!('data' in txn)) return true;
+  const [sent, logged] = [request.view() ?? [], txn.data ?? []];
+  return sent.length === logged.length && sent.every((byte, i) => byte === logged[i]);
+}

@@ -1,0 +1,276 @@
+// A learner's clients: their writes go to the leader and are answered when they come back as transactions. Whether a
+// session may move here is the leader's decision as well, and a sync is answered when the leader has been asked.
+
+import { JuteWriter, copyBytes, errorCodes, opcodes } from '@corral/protocol';
+import type { JuteReader, SessionId } from '@corral/protocol';
+import { invariant } from '../../base/invariant.ts';
+import type { Txn, TxnHeader } from '../../log/txn.ts';
+import { newSessionId } from '../../sessions/session-id.ts';
+import type { RosterView } from '../../sessions/passwords.ts';
+import type { Session } from '../../sessions/session-table.ts';
+import type { Admission } from '../requests/admit.ts';
+import { applyAndReply, applyLearned, operatorCxid, reportSessionTxn } from './apply.ts';
+import type { Connection, DeferredFrame, Forwarded, WaitingSync } from '../connection/connection.ts';
+import type { Context } from '../context/context.ts';
+import { mayBeForeign, suits } from './forwarded.ts';
+import type { SessionOwners } from '../connection/session-owners.ts';
+import type { LeaderAccess, Ordering } from '../context/ordering.ts';
+import { isClientsDeleteContainer } from './prepare.ts';
+import { multiOpcodes } from './prepare-multi.ts';
+import { greet, refuseSession } from '../context/reply.ts';
+
+interface Revalidation {
+  /** Undefined when this server claims the session in order to end it. */
+  readonly connection: Connection | undefined;
+  readonly timeoutMs: number;
+}
+
+const noBytes = new Uint8Array(0);
+
+/** The body of a sync for the path `/`. */
+const rootPath = Uint8Array.of(0, 0, 0, 1, 0x2f);
+
+export class LearnerSide {
+  readonly #ctx: Context;
+  readonly #admission: Admission;
+  readonly #holders: SessionOwners;
+  readonly #leader: LeaderAccess | undefined;
+  readonly #roster: RosterView | undefined;
+  readonly #unstall: () => void;
+  /**
+   * Requests at the leader, oldest first, those of connections that are gone included: a client that comes back may use
+   * the same xids again.
+   */
+  readonly #forwarded = new Map<SessionId, Forwarded[]>();
+  readonly #revalidations = new Map<SessionId, Revalidation[]>();
+  /** In the order in which the leader answers them. One without `sync` is a barrier. */
+  readonly #syncs: { readonly connection: Connection; readonly sync?: WaitingSync }[] = [];
+  readonly #touched = new Set<Session>();
+  readonly #body = new JuteWriter(4);
+  /** Requests that the leader has not answered. */
+  count = 0;
+  /** Size of these requests. */
+  bytes = 0;
+
+  /** Elsewhere than at a learner nothing is asked, and nothing comes. `unstall` takes requests again that had to wait. */
+  constructor(ctx: Context, admission: Admission, holders: SessionOwners, ordering: Ordering, unstall: () => void) {
+    this.#ctx = ctx;
+    this.#admission = admission;
+    this.#holders = holders;
+    this.#leader = ordering.kind === 'learning' ? ordering.leader : undefined;
+    this.#roster = ordering.roster;
+    this.#unstall = unstall;
+  }
+
+  get isLearning(): boolean {
+    return this.#leader !== undefined;
+  }
+
+  // Sessions.
+
+  touch(session: Session): void {
+    this.#touched.add(session);
+  }
+
+  takeTouched(): (readonly [SessionId, number])[] {
+    const touched = [...this.#touched].map(({ id, timeoutMs }) => [id, timeoutMs] as const);
+    this.#touched.clear();
+    return touched;
+  }
+
+  /**
+   * Registers the session of a connection with the whole ensemble. `upgrade`: the client has the session already and
+   * waits for nothing.
+   */
+  open(connection: Connection, { id, timeoutMs }: Session, reason: 'new' | 'upgrade'): void {
+    this.#body.clear();
+    this.#body.int(timeoutMs);
+    const asked = this.#ask(connection, id, 0, opcodes.createSession, { isUpgrade: reason === 'upgrade' });
+    if (reason === 'new') connection.waiting.push(asked);
+    this.#leader?.forward({ session: id, cxid: 0, opcode: opcodes.createSession, body: this.#body.view() }, null);
+  }
+
+  /**
+   * A client wants to continue its session here. No request is accepted before the leader has confirmed the session.
+   */
+  revalidate(connection: Connection, id: SessionId, timeoutMs: number): void {
+    invariant(!connection.isRevalidating, 'a connection has one handshake');
+    connection.isRevalidating = true;
+    connection.barrier = 'needed';
+    this.#claim(connection, id, timeoutMs);
+  }
+
+  #claim(connection: Connection | undefined, id: SessionId, timeoutMs: number): void {
+    const asked = this.#revalidations.get(id);
+    if (asked === undefined) this.#revalidations.set(id, [{ connection, timeoutMs }]);
+    else asked.push({ connection, timeoutMs });
+    this.#leader?.revalidate(id, timeoutMs);
+  }
+
+  /** The leader's answer to the oldest question about this session. */
+  revalidated(id: SessionId, isValid: boolean): void {
+    const asked = this.#revalidations.get(id);
+    const oldest = asked?.shift();
+    if (asked?.length === 0) this.#revalidations.delete(id);
+    if (oldest?.connection === undefined || oldest.connection.state === 'gone') return;
+    const { connection, timeoutMs } = oldest;
+    invariant(connection.isRevalidating && connection.session === undefined, 'a handshake is answered once');
+    connection.isRevalidating = false;
+    if (!isValid) return refuseSession(this.#ctx, connection, 'sessionExpired', id);
+    const before = this.#holders.get(id);
+    if (before !== undefined) this.#ctx.hangUp(before);
+    connection.session = this.#ctx.sessions.add(id, timeoutMs);
+    this.touch(connection.session);
+    this.#holders.attach(id, connection);
+    greet(this.#ctx, connection, true);
+    this.#unstall();
+  }
+
+  /** The leader has given the session to another server. */
+  moved(id: SessionId): void {
+    const holder = this.#holders.get(id);
+    if (holder !== undefined) holder.hasMoved = true;
+  }
+
+  /** Has the leader end a session. It takes that only from the session's owner, so this server claims the session first. */
+  end({ id, timeoutMs }: Session): void {
+    this.#claim(undefined, id, timeoutMs);
+    this.#leader?.forward({ session: id, cxid: operatorCxid, opcode: opcodes.closeSession, body: noBytes }, []);
+  }
+
+  // Requests.
+
+  /** Throws ProtocolError when the leader need not be asked. */
+  write(connection: Connection, xid: number, opcode: number, body: JuteReader): void {
+    const at = body.at;
+    if (opcode === opcodes.deleteContainer && isClientsDeleteContainer(body))
+      return this.#admission.refuse(connection, xid, errorCodes.Unimplemented);
+    const partOpcodes = opcode === opcodes.multi ? multiOpcodes(body) : undefined;
+    if (opcode === opcodes.closeSession) connection.state = 'ending';
+    const { id } = connection.session!;
+    if (connection.barrier === 'needed') this.#sendBarrier(connection, id);
+    const copy = this.#roster?.isAllCorral === false ? copyBytes(body.bytes, at, body.end) : undefined;
+    connection.waiting.push(this.#ask(connection, id, xid, opcode, { partOpcodes, bytes: body.end - at, body: copy }));
+    const request = { session: id, cxid: xid, opcode, body: body.bytes.subarray(at, body.end) };
+    this.#leader?.forward(request, connection.identities);
+  }
+
+  #sendBarrier(connection: Connection, session: SessionId): void {
+    connection.barrier = 'sent';
+    this.#syncs.push({ connection });
+    this.#leader?.forward({ session, cxid: 0, opcode: opcodes.sync, body: rootPath }, connection.identities);
+  }
+
+  #ask(
+    connection: Connection,
+    session: SessionId,
+    xid: number,
+    opcode: number,
+    more: Partial<Pick<Forwarded, 'isUpgrade' | 'partOpcodes' | 'bytes' | 'body'>>,
+  ): Forwarded {
+    const { isUpgrade = false, partOpcodes, bytes = 0, body } = more;
+    const receivedAt = this.#ctx.now;
+    const admittedAt = this.#ctx.host.probe?.stamp?.('admitted') ?? 0;
+    const asked: Forwarded = {
+      kind: 'forwarded',
+      connection,
+      xid,
+      opcode,
+      partOpcodes,
+      receivedAt,
+      admittedAt,
+      isUpgrade,
+      body,
+      bytes,
+    };
+    const queue = this.#forwarded.get(session);
+    if (queue === undefined) this.#forwarded.set(session, [asked]);
+    else queue.push(asked);
+    this.count++;
+    this.bytes += bytes;
+    return asked;
+  }
+
+  sync(connection: Connection, xid: number, body: JuteReader, frame: DeferredFrame): void {
+    const sync = this.#admission.enqueueSync(connection, frame);
+    this.#syncs.push({ connection, sync });
+    const { id: session } = connection.session!;
+    const request = { session, cxid: xid, opcode: opcodes.sync, body: body.bytes.subarray(body.at, body.end) };
+    this.#leader?.forward(request, connection.identities);
+  }
+
+  /** The leader has answered the oldest sync. */
+  synced(): void {
+    const oldest = this.#syncs.shift();
+    if (oldest === undefined) return;
+    if (oldest.sync === undefined) return void (oldest.connection.barrier = 'none');
+    this.#admission.arrived(oldest.connection, oldest.sync);
+    this.#unstall();
+  }
+
+  /** Has two transactions made that change nothing: a session begins and ends. */
+  provoke(): void {
+    const id = newSessionId(this.#ctx);
+    this.#body.clear();
+    this.#body.int(2 * this.#ctx.options.tickMs);
+    this.#leader?.forward({ session: id, cxid: 0, opcode: opcodes.createSession, body: this.#body.view() }, null);
+    this.#leader?.forward({ session: id, cxid: 1, opcode: opcodes.closeSession, body: noBytes }, []);
+  }
+
+  // Transactions.
+
+  /** A decided transaction, next in order: applied for everyone, and the answer for who asked for it here. */
+  deliver(header: TxnHeader, txn: Txn): void {
+    const { sessions } = this.#ctx;
+    const id = header.clientId;
+    const asked = this.#take(header, txn);
+    reportSessionTxn(this.#ctx, header, txn, asked !== undefined);
+    if (asked === undefined) applyLearned(this.#ctx, header, txn);
+    else if (asked.isUpgrade) this.#upgraded(asked.connection, header, txn);
+    else this.#answer(asked, header, txn);
+    if (txn.kind === 'createSession') this.touch(sessions.get(id)!);
+    // A session that the leader did not create is not one.
+    else if (asked?.opcode === opcodes.createSession && sessions.get(id)?.persisted === false) sessions.remove(id);
+  }
+
+  /** The oldest request of the session, when this is what has become of it. */
+  #take(header: TxnHeader, txn: Txn): Forwarded | undefined {
+    const queue = this.#forwarded.get(header.clientId);
+    const oldest = queue?.[0];
+    if (oldest?.xid !== header.cxid || !suits(oldest, txn)) return undefined;
+    queue!.shift();
+    if (queue!.length === 0) this.#forwarded.delete(header.clientId);
+    this.count--;
+    this.bytes -= oldest.bytes;
+    invariant(this.count >= 0 && this.bytes >= 0, 'a forwarded request is answered once');
+    invariant(this.count > 0 || this.#forwarded.size === 0, 'every forwarded request is counted');
+    return oldest;
+  }
+
+  #answer(asked: Forwarded, header: TxnHeader, txn: Txn): void {
+    const ctx = this.#ctx;
+    const { connection, xid, opcode, partOpcodes, receivedAt, admittedAt } = asked;
+    if (mayBeForeign(asked, txn)) ctx.hangUp(connection);
+    this.#admission.completeSyncsBefore(connection, asked);
+    applyAndReply(ctx, { connection, xid, opcode, header, txn, partOpcodes, receivedAt, admittedAt });
+    if (opcode === opcodes.closeSession) ctx.hangUp(connection);
+    if (connection.state === 'gone') return;
+    invariant(connection.waiting[0] === asked, 'a connection is answered in the order of its requests');
+    connection.waiting.shift();
+    if (connection.waiting.length > 0) this.#admission.release(connection);
+  }
+
+  #upgraded(connection: Connection, header: TxnHeader, txn: Txn): void {
+    const ctx = this.#ctx;
+    const id = header.clientId;
+    ctx.state.apply(header, txn);
+    ctx.locals.remove(id);
+    const holder = this.#holders.get(id) ?? connection;
+    if (txn.kind !== 'createSession') ctx.hangUp(holder);
+    else holder.session = ctx.sessions.get(id);
+  }
+
+  ended(session: Session): void {
+    this.#touched.delete(session);
+  }
+}

@@ -1,0 +1,86 @@
+// Turns changes of the state into events for those who watch and may read, and into notes for the host.
+
+import { eventTypes, perms } from '@corral/protocol';
+import type { Acl, Zxid } from '@corral/protocol';
+import type { TxnHeader } from '../../log/txn.ts';
+import type { StateObserver } from '../../state/state.ts';
+import type { Context } from '../context/context.ts';
+import { sendEvent } from '../context/reply.ts';
+
+/** Events that may gather in one step, in bytes. */
+const eventBytesMax = 16 << 20;
+
+export class WatchNotifier implements StateObserver {
+  readonly #ctx: Context;
+  /** Events of the change that is being announced. */
+  #fired = 0;
+  /** Bytes of all events when they were last sent in the middle of a step. */
+  #sentBytes = 0;
+
+  constructor(ctx: Context) {
+    this.#ctx = ctx;
+  }
+
+  created(path: string, node: number, { zxid }: TxnHeader): void {
+    const { watches, tree } = this.#ctx;
+    if (watches.size === 0) return;
+    watches.fireData(path, this.#deliver(eventTypes.nodeCreated, path, tree.acl(node), zxid));
+    this.#report(eventTypes.nodeCreated);
+    this.#childrenChanged(tree.parent(node), zxid);
+  }
+
+  dataChanged(path: string, node: number, _bytes: number, { zxid }: TxnHeader): void {
+    const { watches, tree } = this.#ctx;
+    if (watches.size === 0) return;
+    watches.fireData(path, this.#deliver(eventTypes.nodeDataChanged, path, tree.acl(node), zxid));
+    this.#report(eventTypes.nodeDataChanged);
+  }
+
+  deleting(node: number, { zxid }: TxnHeader): void {
+    const { watches, tree } = this.#ctx;
+    if (watches.size === 0) return;
+    const path = tree.path(node);
+    watches.fireDeleted(path, this.#deliver(eventTypes.nodeDeleted, path, tree.acl(node), zxid));
+    this.#report(eventTypes.nodeDeleted);
+    this.#childrenChanged(tree.parent(node), zxid);
+  }
+
+  #childrenChanged(parent: number, zxid: Zxid): void {
+    const { watches, tree } = this.#ctx;
+    if (!watches.hasChildWatches) return;
+    const path = tree.path(parent);
+    watches.fireChildren(path, this.#deliver(eventTypes.nodeChildrenChanged, path, tree.acl(parent), zxid));
+    this.#report(eventTypes.nodeChildrenChanged);
+  }
+
+  accessChanged(isEnabled: boolean): void {
+    const message = `the access rules have changed, and are ${isEnabled ? 'enforced' : 'NOT enforced'}`;
+    this.#ctx.host.note({ kind: 'ensemble', level: 'info', message });
+  }
+
+  softQuotaExceeded(path: string): void {
+    this.#ctx.host.note({ kind: 'softQuotaExceeded', path });
+  }
+
+  #report(type: number): void {
+    if (this.#fired > 0) this.#ctx.host.probe?.fired?.(type, this.#fired);
+    this.#fired = 0;
+  }
+
+  #deliver(type: number, path: string, acl: readonly Acl[], zxid: Zxid): (connection: number) => void {
+    return (id) => {
+      const connection = this.#ctx.connections.get(id);
+      if (connection === undefined || !this.#ctx.permissions.allows(acl, perms.read, connection.identities)) return;
+      if (!this.#ctx.access.mayRead(connection.identities, path)) return;
+      this.#ctx.stats.events[type - 1]++;
+      this.#fired++;
+      sendEvent(this.#ctx, connection, type, path, zxid);
+      // One step may apply thousands of changes, each with an event for thousands of watchers. The network takes them, or
+      // their connections are cut, before they fill the memory.
+      const { eventBytes } = this.#ctx.stats;
+      if (eventBytes - this.#sentBytes < eventBytesMax) return;
+      this.#sentBytes = eventBytes;
+      this.#ctx.sendNow();
+    };
+  }
+}

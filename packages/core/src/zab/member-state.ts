@@ -1,0 +1,92 @@
+// The facts that a member knows: the time, its configuration, its history, its promises. Every phase of Zab reads them. The
+// history and the epochs change with what is on the disk (zab-disk.ts).
+
+import type { RosterRecord, Zxid } from '@corral/protocol';
+import type { EnsembleNote, Host } from '../contract/effects.ts';
+import { invariant } from '../base/invariant.ts';
+import type { Configuration } from './configuration.ts';
+import { DecisionTrace } from './decision-trace.ts';
+import type { Step } from './decision-trace.ts';
+import { History, Replacement } from './history.ts';
+import { EpochClaims } from './leading/epoch-claims.ts';
+import type { Quorums } from './quorum.ts';
+import { RepeatedNotes } from './throttled-log.ts';
+import { ZabStats } from './zab-stats.ts';
+import type { EnsembleOptions, Epochs, RestoredHistory } from './zab.ts';
+
+/** How a member starts: what its disk holds. */
+export interface ZabStart {
+  readonly history: RestoredHistory;
+  readonly epochs: Epochs;
+  /** For roster.ts. */
+  readonly roster?: RosterRecord;
+  readonly newKey?: string | undefined;
+  readonly isUnknown: boolean;
+  readonly isSuspect?: boolean;
+  /** There is no snapshot on disk yet. */
+  readonly isEmpty: boolean;
+}
+
+type Facts = EnsembleNote['facts'];
+
+export class Known {
+  readonly options: EnsembleOptions;
+  readonly history: History;
+  readonly epochs: Epochs;
+  readonly #configuration: Configuration;
+  readonly #host: Host;
+  /** Moment of the input that is being handled. */
+  now = 0;
+  wall = 0;
+  /** This server cannot say what it has promised: it counts nowhere until it is synchronised. */
+  isUnknown: boolean;
+  /** Whether the whole state has to come from a leader. */
+  readonly replacement = new Replacement();
+  readonly claims: EpochClaims;
+  readonly trace: DecisionTrace;
+  readonly stats: ZabStats;
+  /** Lines that strangers could cause in any number. */
+  readonly repeated = new RepeatedNotes((level, message, facts) => this.note(level, message, facts));
+
+  constructor(options: EnsembleOptions, configuration: Configuration, start: ZabStart, host: Host) {
+    this.options = options;
+    this.#configuration = configuration;
+    this.#host = host;
+    this.trace = new DecisionTrace(host.probe);
+    this.stats = new ZabStats(host.probe);
+    this.epochs = { ...start.epochs };
+    invariant(start.isUnknown || start.isSuspect !== true, 'a server with a suspect state has no vote');
+    this.isUnknown = start.isUnknown;
+    this.claims = new EpochClaims(options.initLimitMs);
+    this.history = new History({ entries: options.commitLogCount, bytes: options.commitLogBytes });
+    this.restoreHistory(start.history);
+  }
+
+  /** Nothing on disk is known to be decided: even a snapshot may come from a leader that was never established. */
+  restoreHistory({ base, entries }: RestoredHistory): void {
+    this.history.reset(base);
+    for (const entry of entries) this.history.append(entry);
+  }
+
+  get quorums(): Quorums {
+    return this.#configuration.quorums;
+  }
+
+  /** This server has begun to serve clients in this epoch. */
+  established(state: 'leading' | 'following' | 'observing', epoch: number): void {
+    const { current } = this.epochs;
+    invariant(epoch === current, 'clients are served in the epoch that is on disk', { epoch, current });
+    invariant(current === this.epochs.accepted, 'a server that has accepted a later epoch does not serve this one');
+    this.replacement.established();
+    this.stats.established(state, this.now);
+  }
+
+  /** Notes that transactions in (after, to] took a step. */
+  traced(step: Step, sid: number, after: Zxid, to: Zxid): void {
+    this.trace.add(step, sid, after, to, this.now, this.wall);
+  }
+
+  note(level: EnsembleNote['level'], message: string, facts?: Facts): void {
+    this.#host.note({ kind: 'ensemble', level, message, ...(facts && { facts }) });
+  }
+}

@@ -1,0 +1,22 @@
+// Corral's extension of setData, setACL and delete: the czxid that the node must have. A version alone cannot tell a node
+// from one that was deleted and created again.
+//
+// It follows the request's record. Learners forward those bytes, ZooKeeper ignores them, and no transaction contains them.
+
+import type { JuteReader } from '../jute/reader.ts';
+import type { JuteWriter } from '../jute/writer.ts';
+
+/** "czx1" */
+const mark = 0x637a7831;
+const trailerBytes = 12;
+
+/** Appends the condition to a request. */
+export function writeExpectedCzxid(to: JuteWriter, czxid: number): void {
+  to.int(mark);
+  to.longNumber(czxid);
+}
+
+/** Reads what follows the record of a request; undefined if that is not the condition. */
+export function readExpectedCzxid(from: JuteReader): number | undefined {
+  return from.remaining === trailerBytes && from.int() === mark ? from.longNumber() : undefined;
+}

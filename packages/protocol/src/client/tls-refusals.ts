@@ -1,0 +1,14 @@
+// Corral's last words to a client that it refuses for reasons of TLS. Read as the length of a frame, their first four bytes
+// are too large for any client, so none mistakes them for an answer.
+
+import { decodeText } from '../jute/text.ts';
+
+export const tlsRefusals = {
+  needsTls: 'This port requires TLS.\n',
+  noTls: 'This port does not use TLS.\n',
+  certificate: (reason: string): string => `This client is refused: ${reason}.\n`,
+} as const;
+
+/** The refusal, if the first bytes from a server are one. */
+export const tlsRefusalIn = (bytes: Uint8Array): string | undefined =>
+  /^This (port|client) [^\p{Cc}]*/u.exec(decodeText(bytes, 0, Math.min(bytes.length, 500)))?.[0];
