@@ -1,5 +1,7 @@
 // Java replaces `${name}` with a system property, in the location of a JAAS file and in its values.
 
+import { EOL, homedir, release, type, userInfo } from 'node:os';
+import { delimiter, sep } from 'node:path';
 import type { Draft } from './draft.ts';
 import { Secret } from './kinds.ts';
 import type { RawEntry } from './raw-entry.ts';
@@ -7,34 +9,62 @@ import type { LoadInput } from './sources.ts';
 
 export type JaasProperties = Readonly<Record<string, Secret>>;
 
-/** Undefined if a property is not set. */
+/** Java reads the password database, not $HOME. A container's user may have no entry there. */
+function account(): { username: string; homedir: string } {
+  try {
+    return userInfo();
+  } catch {
+    return { username: '?', homedir: process.env['HOME'] ? homedir() : '?' };
+  }
+}
+
+/** The properties that a JVM on Linux predefines, except those that describe the JVM itself, such as java.home. */
+const predefined = new Map<string, () => string>([
+  ['/', () => sep],
+  ['file.separator', () => sep],
+  ['path.separator', () => delimiter],
+  ['line.separator', () => EOL],
+  ['user.home', () => account().homedir],
+  ['user.name', () => account().username],
+  ['user.dir', () => process.cwd()],
+  ['java.io.tmpdir', () => '/tmp'],
+  ['os.name', type],
+  ['os.version', release],
+  ['os.arch', () => process.arch.replace('x64', 'amd64').replace('arm64', 'aarch64')],
+]);
+
+/** Returns undefined if a property is not set. As in Java, `${{...}}` and an unclosed `${` are literal text. */
 export function expand(text: string, properties: JaasProperties = {}): string | undefined {
-  const parts = text.split(/\$\{([^{}]*)\}/).map((part, at) => {
-    if (at % 2 === 0 || part === '/') return part;
-    return Object.hasOwn(properties, part) ? properties[part].reveal() : undefined;
+  const parts = text.split(/(\$\{\{[^]*?(?:\}\}|$)|\$\{[^}]*\})/).map((part, at) => {
+    if (at % 2 === 0 || part.startsWith('${{')) return part;
+    const name = part.slice(2, -1);
+    return Object.hasOwn(properties, name) ? properties[name].reveal() : predefined.get(name)?.();
   });
   return parts.includes(undefined) ? undefined : parts.join('');
 }
 
-/** Expands the location, and returns the properties that are no settings and that it or the file names. */
+/** ZooKeeper turns the extra keys of zoo.cfg into system properties with this prefix. */
+const propertyName = ({ naming, key }: RawEntry): string => (naming === 'cfg' ? `zookeeper.${key}` : key);
+
+const propertiesOf = (entries: readonly RawEntry[]): JaasProperties =>
+  Object.fromEntries(entries.map((entry) => [propertyName(entry), new Secret(entry.value)]));
+
+/** Expands the location of the JAAS file, and returns the configured properties that the location or the file refers to. */
 export function takeJaasProperties(
   { values, ignored }: Draft,
   entries: readonly RawEntry[],
   readFile: LoadInput['readFile'],
 ): JaasProperties | undefined {
   const location = values.jaasFile;
-  const given = entries
-    .filter(({ naming, key }) => naming !== 'cfg' && ignored.some((one) => one.key === key))
-    .map(({ key, value }) => [key, new Secret(value)] as const);
-  if (location === undefined || given.length === 0) return undefined;
-  values.jaasFile = expand(location, Object.fromEntries(given)) ?? location;
+  if (location === undefined) return undefined;
+  values.jaasFile = expand(location, propertiesOf(entries)) ?? location;
   let text = location;
   try {
     text += readFile(values.jaasFile) ?? '';
   } catch {
     // A server reports this when it reads its users. Other commands do not need the file.
   }
-  const used = given.filter(([key]) => text.includes(`\${${key}}`));
-  ignored.splice(0, Infinity, ...ignored.filter((one) => !used.some(([key]) => key === one.key)));
-  return used.length === 0 ? undefined : Object.fromEntries(used);
+  const used = entries.filter((entry) => text.includes(`\${${propertyName(entry)}}`));
+  ignored.splice(0, Infinity, ...ignored.filter((one) => !used.some(({ key }) => key === one.key)));
+  return used.length === 0 ? undefined : propertiesOf(used);
 }
