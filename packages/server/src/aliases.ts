@@ -4,7 +4,7 @@ import { basename } from 'node:path';
 import { loadConfig as loadCurrent } from './config/load.ts';
 import type { Config as CurrentConfig, LoadedConfig as CurrentLoadedConfig } from './config/load.ts';
 import type { SettingName } from './config/settings.ts';
-import { dataDirHolder } from './data-lock.ts';
+import { dataDirHolder } from './storage/data-lock.ts';
 import { Purger as CurrentPurger } from './storage/purge.ts';
 
 const renamedSettings = {

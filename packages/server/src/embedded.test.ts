@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { DynamicConfig } from './config/dynamic-files.ts';
+import { DynamicConfig } from './storage/dynamic-config-files.ts';
 import { loadSettings } from './embedded.ts';
 
 it('keeps the files of a reconfiguration in the data directory', () => {

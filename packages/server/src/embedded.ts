@@ -7,7 +7,7 @@ import { hasClientTls, hasMemberTls } from './config/check-security.ts';
 import { ConfigError, loadConfig, readTextFile } from './config/load.ts';
 import type { LoadedConfig } from './config/load.ts';
 import { rows } from './config/sources.ts';
-import { ensembleOptions, replicaOptions } from './replica-options.ts';
+import { ensembleOptions, replicaOptions } from './host/replica-options.ts';
 import { clientAcceptor, loadClientUsers } from './security/users.ts';
 
 /** Keys of zoo.cfg; jute.maxbuffer and its like, which are system properties, may stand here too. */

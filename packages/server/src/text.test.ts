@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseEnsembleConfig } from '@corral/protocol';
 import { afterAll, describe, expect, it } from 'vitest';
-import { DynamicConfig } from './config/dynamic-files.ts';
+import { DynamicConfig } from './storage/dynamic-config-files.ts';
 import { loadConfig } from './config/load.ts';
 import { ownCredentials } from './security/tls-context.ts';
 import { loadClientUsers, readUsersFile, usersFileLine } from './security/users.ts';

@@ -19,11 +19,11 @@ import { join } from 'node:path';
 import { QuorumVerifier, RecoveryRefused } from '@corral/core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { ConfigError, loadConfig } from '../../../packages/server/src/config/load.ts';
-import { agreedPlace, restoreAsMember } from '../../../packages/server/src/member-parts.ts';
-import { replicaOptions } from '../../../packages/server/src/replica-options.ts';
-import { restore } from '../../../packages/server/src/restore.ts';
-import { startServer } from '../../../packages/server/src/start-server.ts';
-import { Logger } from '../../../packages/server/src/log.ts';
+import { agreedPlace, restoreAsMember } from '../../../packages/server/src/host/member-parts.ts';
+import { replicaOptions } from '../../../packages/server/src/host/replica-options.ts';
+import { restore } from '../../../packages/server/src/storage/restore.ts';
+import { startServer } from '../../../packages/server/src/lifecycle/start-server.ts';
+import { Logger } from '../../../packages/server/src/logging/logger.ts';
 import { TestEnsemble } from './serving-ensemble.ts';
 import { WireClient } from './wire.ts';
 

@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { startServer } from '../../../packages/server/src/start-server.ts';
-import type { RunningServer } from '../../../packages/server/src/start-server.ts';
+import { startServer } from '../../../packages/server/src/lifecycle/start-server.ts';
+import type { RunningServer } from '../../../packages/server/src/lifecycle/start-server.ts';
 import { freePorts } from '../../harness/ports.ts';
 import { WireClient } from './wire.ts';
 

@@ -8,10 +8,10 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { errorCodes } from '@corral/protocol';
 import { loadSettings } from '../../../packages/server/src/embedded.ts';
 import type { FlatSettings } from '../../../packages/server/src/embedded.ts';
-import { Logger } from '../../../packages/server/src/log.ts';
-import { CorralServer } from '../../../packages/server/src/server.ts';
-import { startServer } from '../../../packages/server/src/start-server.ts';
-import type { RunningServer } from '../../../packages/server/src/start-server.ts';
+import { Logger } from '../../../packages/server/src/logging/logger.ts';
+import { CorralServer } from '../../../packages/server/src/lifecycle/server.ts';
+import { startServer } from '../../../packages/server/src/lifecycle/start-server.ts';
+import type { RunningServer } from '../../../packages/server/src/lifecycle/start-server.ts';
 import { WireClient, openAcl } from './wire.ts';
 
 let dataDir: string;

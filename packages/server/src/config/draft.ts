@@ -1,6 +1,6 @@
 // A configuration while it is put together: the values so far, where each came from, and what an operator has to hear.
 
-import { escapeControls } from './escape.ts';
+import { escapeControls } from '../util/escape.ts';
 import type { SettingName, SettingValues } from './settings.ts';
 
 export interface IgnoredSetting {

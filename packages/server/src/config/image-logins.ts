@@ -1,7 +1,7 @@
 // The users and passwords that Bitnami's image takes from variables. Its entry script writes them to a JAAS file; here they
 // stay in memory, so the file system may be read-only.
 
-import { Secret } from './kinds.ts';
+import { Secret } from './value-types.ts';
 
 export interface ImageLogin {
   readonly username: string;

@@ -3,7 +3,7 @@
 import { EOL, homedir, release, type, userInfo } from 'node:os';
 import { delimiter, sep } from 'node:path';
 import type { Draft } from './draft.ts';
-import { Secret } from './kinds.ts';
+import { Secret } from './value-types.ts';
 import type { RawEntry } from './raw-entry.ts';
 import type { LoadInput } from './sources.ts';
 

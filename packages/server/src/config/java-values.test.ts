@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { reviewSetting } from './review.ts';
+import { reviewSetting } from '../config-tools/review.ts';
 import { rows } from './sources.ts';
 import { load, loadFile } from './testing/loading.ts';
 

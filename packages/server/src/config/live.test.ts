@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest';
 import { loadSettings } from '../embedded.ts';
-import { tuningOf } from '../replica-options.ts';
+import { tuningOf } from '../host/replica-options.ts';
 import { LiveSettings } from './live.ts';
 
 const live = (more = {}): LiveSettings =>

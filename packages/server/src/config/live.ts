@@ -10,7 +10,7 @@ import { byKey, nearestKey } from './names.ts';
 import type { Setting } from './setting.ts';
 import { chapters, settings } from './settings.ts';
 import type { SettingName } from './settings.ts';
-import { fallbackOf, valueText } from './shown.ts';
+import { fallbackOf, valueText } from './format-value.ts';
 
 export interface ChangedSettings {
   /** One for each setting that was named, also if it had that value already. */

@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
 import { inspect } from 'node:util';
 import { describe, expect, it } from 'vitest';
-import { serverHelp } from './help.ts';
+import { serverHelp } from './server-help.ts';
 import { load, loadFile, minimal, problemsOf } from './testing/loading.ts';
-import { metricsReference, settingsReference } from './reference.ts';
+import { metricsReference, settingsReference } from '../config-tools/reference.ts';
 import { ignoredKeys } from './settings-ignored.ts';
-import { valueText } from './shown.ts';
+import { valueText } from './format-value.ts';
 import { rows } from './sources.ts';
 
 const tls = '\nsecureClientPort=2281\nssl.keyStore.location=k\nssl.trustStore.location=t';

@@ -10,7 +10,7 @@ import type { Member } from '@corral/protocol';
 import { checkSecurity } from './check-security.ts';
 import { quote } from './draft.ts';
 import type { Draft, IgnoredSetting, Values } from './draft.ts';
-import { explainFileError } from '../file-errors.ts';
+import { explainFileError } from '../util/file-errors.ts';
 import { EncodingError, decodeText } from '../text.ts';
 import type { ImageLogins } from './image-logins.ts';
 import { takeJaasProperties } from './jaas-properties.ts';
@@ -22,7 +22,7 @@ import {
   overlookedByApache,
   reasonForDefault,
 } from './java-values.ts';
-import { secretPlaceholder } from './kinds.ts';
+import { secretPlaceholder } from './value-types.ts';
 import { bareKey, isSecretKey, meaningOf } from './names.ts';
 import type { EnsemblePlace } from './members.ts';
 import { assumedMember, membersOf, placeOf, readMyId, takeServer } from './membership.ts';
@@ -30,7 +30,7 @@ import { checkLostProtections, lessSafe, reasonToIgnore } from './protections.ts
 import type { Setting } from './setting.ts';
 import { derived, settings } from './settings.ts';
 import type { SettingName, SettingValues } from './settings.ts';
-import { fallbackOf } from './shown.ts';
+import { fallbackOf } from './format-value.ts';
 import { collect, rows } from './sources.ts';
 import type { RawEntry } from './raw-entry.ts';
 import type { Collected, LoadInput } from './sources.ts';

@@ -8,7 +8,7 @@ import { quote } from './draft.ts';
 import type { Draft } from './draft.ts';
 import { listedIn, readMembers, readNextMembers } from './members.ts';
 import type { EnsemblePlace, MemberLines } from './members.ts';
-import { decidePlace } from './place.ts';
+import { decidePlace } from './startup-mode.ts';
 import type { RawEntry } from './raw-entry.ts';
 import { settings } from './settings.ts';
 import type { Collected, LoadInput } from './sources.ts';

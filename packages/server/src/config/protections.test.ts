@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { reviewProperties } from './review.ts';
+import { reviewProperties } from '../config-tools/review.ts';
 import { load, loadFile, minimal, problemsOf } from './testing/loading.ts';
 
 const withEnv = (env: Record<string, string>, lines = '') => load(['/zoo.cfg'], { '/zoo.cfg': minimal + lines }, env);

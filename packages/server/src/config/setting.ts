@@ -1,6 +1,6 @@
 // The columns of the settings table, and helpers to write its rows. The rows themselves: settings.ts.
 
-import type { Kind } from './kinds.ts';
+import type { Kind } from './value-types.ts';
 
 /**
  * Where a setting may come from. `cfg`: a key of zoo.cfg. `property`: a system property `zookeeper.<key>`, which in

@@ -1,7 +1,7 @@
 // Settings of the HTTP API and the console: a part of the table in settings.ts.
 
-import { Secret, boolean, list, word } from './kinds.ts';
-import type { Kind } from './kinds.ts';
+import { Secret, boolean, list, word } from './value-types.ts';
+import type { Kind } from './value-types.ts';
 import { property } from './setting.ts';
 
 /** Each level includes those before it. */

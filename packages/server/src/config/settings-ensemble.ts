@@ -1,7 +1,7 @@
 // Settings of members of an ensemble: read and checked now, so that an existing zoo.cfg starts; used when the server
 // has company. A chapter of the table in settings.ts.
 
-import { boolean, integer, path, peers, port, word, yesNo } from './kinds.ts';
+import { boolean, integer, path, peers, port, word, yesNo } from './value-types.ts';
 import { cfg, ensemble, later, property } from './setting.ts';
 
 /** A million proposals before the end: no batch is larger. */

@@ -1,8 +1,8 @@
 // Settings of TLS, SASL and the audit log: three chapters of the table in settings.ts.
 
 import { unescape } from 'node:querystring';
-import { boolean, integer, list, path, secret, text, word } from './kinds.ts';
-import type { Kind } from './kinds.ts';
+import { boolean, integer, list, path, secret, text, word } from './value-types.ts';
+import type { Kind } from './value-types.ts';
 import { cfg, ensemble, family, later, plain, property, refused } from './setting.ts';
 import type { Setting } from './setting.ts';
 

@@ -1,7 +1,7 @@
 // Settings of traces and of the slow-request log: a part of the table in settings.ts.
 
-import { Secret, boolean, decimal, integer, secretPlaceholder, text } from './kinds.ts';
-import type { Kind } from './kinds.ts';
+import { Secret, boolean, decimal, integer, secretPlaceholder, text } from './value-types.ts';
+import type { Kind } from './value-types.ts';
 import { hot, property } from './setting.ts';
 
 const tracesPath = '/v1/traces';

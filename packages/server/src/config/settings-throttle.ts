@@ -1,6 +1,6 @@
 // Settings that limit the rate of handshakes and requests: a part of the table in settings.ts.
 
-import { boolean, decimal, integer } from './kinds.ts';
+import { boolean, decimal, integer } from './value-types.ts';
 import { hot, later, property } from './setting.ts';
 
 const ms = { unit: 'milliseconds' } as const;

@@ -3,7 +3,7 @@
 //
 // Where a default differs from Apache's, its row says so. An object below is a chapter of the reference.
 
-import { address, boolean, hash, integer, list, path, port, secret, text, threadCount, word, yesNo } from './kinds.ts';
+import { address, boolean, hash, integer, list, path, port, secret, text, threadCount, word, yesNo } from './value-types.ts';
 import { cfg, ensemble, hot, plain, property, start } from './setting.ts';
 import type { Setting } from './setting.ts';
 import { consoleSettings } from './settings-console.ts';

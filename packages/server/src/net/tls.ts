@@ -7,7 +7,7 @@ import type { Socket } from 'node:net';
 import { TLSSocket, connect } from 'node:tls';
 import type { PeerCertificate, SecureContext, SecureContextOptions } from 'node:tls';
 import { hostsOf, namesHost, namesOf, subjectOf } from '../security/x509.ts';
-import { isAddressOf, isLoopback } from './known-peers.ts';
+import { isAddressOf, isLoopback } from './peer-allowlist.ts';
 import type { Pacer } from './pacer.ts';
 
 export interface Tls {

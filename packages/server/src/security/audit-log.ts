@@ -7,10 +7,10 @@ import { RepeatedNotes } from '@corral/core';
 import type { AuditEvent, Identity } from '@corral/core';
 import { errorName, formatSessionId, formatZxid, permText } from '@corral/protocol';
 import type { Acl } from '@corral/protocol';
-import { escapeControls } from '../config/escape.ts';
+import { escapeControls } from '../util/escape.ts';
 import type { Config } from '../config/load.ts';
-import type { Logger } from '../log.ts';
-import { unusable } from './watched.ts';
+import type { Logger } from '../logging/logger.ts';
+import { unusable } from './watched-files.ts';
 
 /** A client chooses its paths, ACLs and digest names, and must not make one request fill the log. */
 const textMax = 1024;

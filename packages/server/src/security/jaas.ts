@@ -2,7 +2,7 @@
 // text, which may be a password.
 
 import { splitLines } from '../text.ts';
-import { unusable } from './watched.ts';
+import { unusable } from './watched-files.ts';
 
 export interface LoginModule {
   readonly name: string;

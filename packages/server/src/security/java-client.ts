@@ -2,7 +2,7 @@
 
 import type { ConnectionOptions } from 'node:tls';
 import { quote } from '../config/draft.ts';
-import { boolean } from '../config/kinds.ts';
+import { boolean } from '../config/value-types.ts';
 import { ConfigError, parseSettings } from '../config/load.ts';
 import { bareKey, meaningOf } from '../config/names.ts';
 import { PropertySyntaxError, parseProperties } from '../config/properties.ts';

@@ -3,7 +3,7 @@
 import type { KeyObject, X509Certificate } from 'node:crypto';
 import { PasswordError, readJks, readPem, readPkcs12 } from './store-formats.ts';
 import type { Store } from './store-formats.ts';
-import { readSecurityFile, readSecurityText, unusable } from './watched.ts';
+import { readSecurityFile, readSecurityText, unusable } from './watched-files.ts';
 
 export interface StoreFile {
   readonly file: string;

@@ -11,7 +11,7 @@ import { chooseKey } from './key-choice.ts';
 import { pemBlocks } from './store-formats.ts';
 import { readKeyPairs, readTrusted } from './stores.ts';
 import type { KeyPair, StoreFile } from './stores.ts';
-import { readSecurityFile, readSecurityText, unusable } from './watched.ts';
+import { readSecurityFile, readSecurityText, unusable } from './watched-files.ts';
 import { canDial, canServe, isListOf, nextUpdateOf, subjectOf } from './x509.ts';
 
 export interface Expiry {

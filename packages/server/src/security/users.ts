@@ -9,7 +9,7 @@ import { expand } from '../config/jaas-properties.ts';
 import type { Config } from '../config/load.ts';
 import { isGarbled, notUtf8, splitLines } from '../text.ts';
 import { parseJaas } from './jaas.ts';
-import { readSecurityText, unusable } from './watched.ts';
+import { readSecurityText, unusable } from './watched-files.ts';
 
 /** Secrets by user name. */
 export type Users = ReadonlyMap<string, Uint8Array>;

@@ -8,7 +8,7 @@ import type { SessionId, Zxid } from '@corral/protocol';
 import { Outages } from './outages.ts';
 import type { OwnOutage } from './outages.ts';
 import { SerialList } from './serial-list.ts';
-import { OwnVisit } from './visit.ts';
+import { OwnVisit } from './connection-record.ts';
 
 export const endedMax = 10_000;
 /** Visits, and moves, that are kept of one session. */

@@ -5,8 +5,8 @@ import type { RouteOutput, RouteRequest, SessionSummary, SessionView } from '@co
 import type { InputBody } from '@corral/core';
 import { formatSessionId } from '@corral/protocol';
 import type { SessionId } from '@corral/protocol';
-import type { Pace, Steps } from '../api/scans.ts';
-import { modeOf } from '../mode.ts';
+import type { Pace, Steps } from '../util/scans.ts';
+import { modeOf } from '../util/server-mode.ts';
 import type { SessionHistory, SessionRecord } from './history.ts';
 
 /** Records that a filter looks at before it may pause, and the work for each in the units of `Pace`. */

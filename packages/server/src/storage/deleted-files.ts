@@ -4,7 +4,7 @@
 
 import { SnapshotCancelled } from '@corral/core';
 import type { Disk } from '@corral/core';
-import type { Logger } from '../log.ts';
+import type { Logger } from '../logging/logger.ts';
 
 const checkEveryMs = 1000;
 

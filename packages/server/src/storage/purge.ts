@@ -3,8 +3,8 @@
 import { goodSnapshots, obsoleteFiles, purge, run } from '@corral/core';
 import type { Disk, HistoryDirs } from '@corral/core';
 import type { LiveSettings } from '../config/live.ts';
-import type { Logger } from '../log.ts';
-import { timerMs } from '../timers.ts';
+import type { Logger } from '../logging/logger.ts';
+import { timerMs } from '../util/timers.ts';
 import { NodeStorage } from './node-storage.ts';
 import { promised } from './task.ts';
 

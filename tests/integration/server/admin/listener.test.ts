@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
-import { fakeFacts } from '../../../../packages/server/src/admin/testing/fake-facts.ts';
-import { startAdminServer, startMetricsServer } from '../../../../packages/server/src/admin/http.ts';
+import { fakeFacts } from '../../../../packages/server/src/status/testing/fake-status.ts';
+import { startAdminServer, startMetricsServer } from '../../../../packages/server/src/http/admin/admin-server.ts';
 
 const opened: { close(): unknown }[] = [];
 afterEach(async () => {

@@ -1,7 +1,7 @@
 // Single nodes over HTTP, and requests that are malformed or too large.
 
 import { afterAll, describe, expect, it, vi } from 'vitest';
-import { Pace } from '../../../../packages/server/src/api/scans.ts';
+import { Pace } from '../../../../packages/server/src/util/scans.ts';
 import { openAcl } from '../wire.ts';
 import { apiServer, problemIn } from './http.ts';
 import { superDigest } from './operations.ts';

@@ -3,10 +3,10 @@
 import { createHash } from 'node:crypto';
 import { originOf } from '@corral/core';
 import { afterAll, describe, expect, it } from 'vitest';
-import type { Call } from '../../../../packages/server/src/api/call.ts';
-import { EventStream } from '../../../../packages/server/src/api/events/stream.ts';
-import { ChangeLog, changeLimits } from '../../../../packages/server/src/api/session/change-log.ts';
-import { Session } from '../../../../packages/server/src/api/session/session.ts';
+import type { Call } from '../../../../packages/server/src/http/api/context/call.ts';
+import { EventStream } from '../../../../packages/server/src/http/api/events/stream.ts';
+import { ChangeLog, changeLimits } from '../../../../packages/server/src/http/api/session/change-log.ts';
+import { Session } from '../../../../packages/server/src/http/api/session/session.ts';
 import { TestEnsemble } from '../serving-ensemble.ts';
 import { HttpClient, apiServer, apiSettings, createAll, problemIn } from './http.ts';
 import type { Events, ServerEvent } from './http.ts';

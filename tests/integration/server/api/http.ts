@@ -13,8 +13,8 @@ import { routes } from '@corral/api';
 import type { Problem, Route, RouteInput, RouteName, RouteOutput } from '@corral/api';
 import { opcodes, openAcl, records } from '@corral/protocol';
 import type { FlatSettings } from '../../../../packages/server/src/embedded.ts';
-import { startServer } from '../../../../packages/server/src/start-server.ts';
-import type { RunningServer } from '../../../../packages/server/src/start-server.ts';
+import { startServer } from '../../../../packages/server/src/lifecycle/start-server.ts';
+import type { RunningServer } from '../../../../packages/server/src/lifecycle/start-server.ts';
 import { WireClient } from '../wire.ts';
 
 type Headers = Readonly<Record<string, string>>;

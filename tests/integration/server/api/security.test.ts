@@ -7,7 +7,7 @@ import type { Route, RouteName } from '@corral/api';
 import { accessPath } from '@corral/core';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { FastifyRequest } from 'fastify';
-import { channelOf } from '../../../../packages/server/src/api/web/channel.ts';
+import { channelOf } from '../../../../packages/server/src/http/api/web/channel.ts';
 import { loadSettings } from '../../../../packages/server/src/embedded.ts';
 import { usersFileLine } from '../../../../packages/server/src/security/users.ts';
 import { alice, fileWith, newDir, stores } from '../security/fixtures.ts';

@@ -3,9 +3,9 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { afterEach, expect, it, vi } from 'vitest';
-import { pipelinedMax } from '../../../../packages/server/src/admin/make-room.ts';
-import { sessionsMax } from '../../../../packages/server/src/api/session/pool.ts';
-import { sessionLimits } from '../../../../packages/server/src/api/session/session.ts';
+import { pipelinedMax } from '../../../../packages/server/src/http/common/connection-limit.ts';
+import { sessionsMax } from '../../../../packages/server/src/http/api/session/pool.ts';
+import { sessionLimits } from '../../../../packages/server/src/http/api/session/session.ts';
 import { apiServer } from './http.ts';
 import type { ApiServer } from './http.ts';
 import { eventually, until } from '../../../harness/wait.ts';

@@ -2,13 +2,13 @@
 
 import type { RouteInput, RouteOutput } from '@corral/api';
 import { afterAll, describe, expect, it } from 'vitest';
-import { Pace, Scans, scanLimits } from '../../../../packages/server/src/api/scans.ts';
-import type { Steps } from '../../../../packages/server/src/api/scans.ts';
-import { Listing } from '../../../../packages/server/src/api/tree/listings.ts';
-import { TreeReader } from '../../../../packages/server/src/api/tree/reader.ts';
-import { searchOf } from '../../../../packages/server/src/api/tree/search.ts';
-import { space } from '../../../../packages/server/src/api/tree/space.ts';
-import type { Caller } from '../../../../packages/server/src/api/web/callers.ts';
+import { Pace, Scans, scanLimits } from '../../../../packages/server/src/util/scans.ts';
+import type { Steps } from '../../../../packages/server/src/util/scans.ts';
+import { Listing } from '../../../../packages/server/src/http/api/tree/listings.ts';
+import { TreeReader } from '../../../../packages/server/src/http/api/tree/reader.ts';
+import { searchOf } from '../../../../packages/server/src/http/api/tree/search.ts';
+import { space } from '../../../../packages/server/src/http/api/tree/space.ts';
+import type { Caller } from '../../../../packages/server/src/http/api/web/callers.ts';
 import { apiServer, createAll } from './http.ts';
 
 const server = await apiServer();

@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, expect, it } from 'vitest';
-import { buildAdminApp } from '../../../../packages/server/src/admin/http.ts';
-import { fakeFacts } from '../../../../packages/server/src/admin/testing/fake-facts.ts';
-import { serveUi } from '../../../../packages/server/src/api/web/ui.ts';
+import { buildAdminApp } from '../../../../packages/server/src/http/admin/admin-server.ts';
+import { fakeFacts } from '../../../../packages/server/src/status/testing/fake-status.ts';
+import { serveUi } from '../../../../packages/server/src/http/api/web/ui.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'corral-ui-'));
 afterAll(() => rmSync(dir, { recursive: true }));

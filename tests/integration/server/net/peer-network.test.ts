@@ -6,7 +6,7 @@ import type { Socket } from 'node:net';
 import { afterEach, expect, it } from 'vitest';
 import { NameResolver } from '@corral/protocol';
 import type { NameCallback } from '@corral/protocol';
-import { KnownPeers } from '../../../../packages/server/src/net/known-peers.ts';
+import { KnownPeers } from '../../../../packages/server/src/net/peer-allowlist.ts';
 import { PeerNetwork } from '../../../../packages/server/src/net/peer-network.ts';
 import type { HeldPorts, PeerEvents } from '../../../../packages/server/src/net/peer-network.ts';
 import { freePorts } from '../../../harness/ports.ts';

@@ -14,7 +14,7 @@ import type { ConnectionOptions } from 'node:tls';
 import { fileURLToPath } from 'node:url';
 import { loadSettings } from '../../../../packages/server/src/embedded.ts';
 import type { FlatSettings } from '../../../../packages/server/src/embedded.ts';
-import { Logger } from '../../../../packages/server/src/log.ts';
+import { Logger } from '../../../../packages/server/src/logging/logger.ts';
 import {
   createAuthority,
   issue,
@@ -22,7 +22,7 @@ import {
   revocationList,
 } from '../../../../packages/server/src/security/authority.ts';
 import type { Credentials } from '../../../../packages/server/src/security/authority.ts';
-import { CorralServer } from '../../../../packages/server/src/server.ts';
+import { CorralServer } from '../../../../packages/server/src/lifecycle/server.ts';
 import { WireClient } from '../wire.ts';
 import { atExit } from '../../../harness/process.ts';
 

@@ -4,7 +4,7 @@ import type { PeerPort } from '@corral/core';
 import { JuteWriter, writeInitialMessage } from '@corral/protocol';
 import { loadSettings } from '../../../../packages/server/src/embedded.ts';
 import type { FlatSettings } from '../../../../packages/server/src/embedded.ts';
-import { memberParts } from '../../../../packages/server/src/member-parts.ts';
+import { memberParts } from '../../../../packages/server/src/host/member-parts.ts';
 import type { PeerConnection } from '../../../../packages/server/src/net/peer-connection.ts';
 import { PeerNetwork } from '../../../../packages/server/src/net/peer-network.ts';
 import { Security } from '../../../../packages/server/src/security/security.ts';

@@ -9,7 +9,7 @@ import { errorCodes } from '@corral/protocol';
 import fc from 'fast-check';
 import { assert, describe, expect, it, vi } from 'vitest';
 import { ConfigError } from '../../../../packages/server/src/config/load.ts';
-import { reviewConfig } from '../../../../packages/server/src/config/review.ts';
+import { reviewConfig } from '../../../../packages/server/src/config-tools/review.ts';
 import { loadSettings } from '../../../../packages/server/src/embedded.ts';
 import type { FlatSettings } from '../../../../packages/server/src/embedded.ts';
 import { keyStoreOf, revocationList } from '../../../../packages/server/src/security/authority.ts';

@@ -10,7 +10,7 @@ import type { TestClient } from '../../../../packages/core/src/testing/test-clie
 import { LiveSettings } from '../../../../packages/server/src/config/live.ts';
 import { coreOptions, loadSettings } from '../../../../packages/server/src/embedded.ts';
 import type { FlatSettings } from '../../../../packages/server/src/embedded.ts';
-import { tuningOf } from '../../../../packages/server/src/replica-options.ts';
+import { tuningOf } from '../../../../packages/server/src/host/replica-options.ts';
 import { laterChanges, proof } from './proof.ts';
 import type { Proofs } from './proof.ts';
 

@@ -5,10 +5,10 @@ import { createServer, request } from 'node:http';
 import type { ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import { Counter } from '../../../../packages/server/src/admin/metrics.ts';
-import { Collector, collectorLimits } from '../../../../packages/server/src/telemetry/collector.ts';
-import { otlpCodec } from '../../../../packages/server/src/telemetry/otlp.ts';
-import { childOf, sharedIds } from '../../../../packages/server/src/telemetry/span.ts';
+import { Counter } from '../../../../packages/server/src/metrics/registry.ts';
+import { Collector, collectorLimits } from '../../../../packages/server/src/tracing/collector.ts';
+import { otlpCodec } from '../../../../packages/server/src/tracing/otlp.ts';
+import { childOf, sharedIds } from '../../../../packages/server/src/tracing/span.ts';
 import { until } from '../../../harness/wait.ts';
 
 const spans = (length: number) => Array.from({ length }, () => childOf(sharedIds(1), 'apply', 1, 2));

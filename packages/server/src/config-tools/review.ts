@@ -1,0 +1,127 @@
+// Explains the effect of a configuration key by key, without starting a server: for users who come from ZooKeeper.
+
+import { Security } from '../security/security.ts';
+import { hasMemberTls } from '../config/check-security.ts';
+import { ConfigError, loadConfig } from '../config/load.ts';
+import type { LoadedConfig } from '../config/load.ts';
+import { javaSpelling, reasonForDefault } from '../config/java-values.ts';
+import { secretPlaceholder } from '../config/value-types.ts';
+import { bareKey, isSecretKey, meaningOf } from '../config/names.ts';
+import { PropertySyntaxError, parseProperties } from '../config/properties.ts';
+import { classifyReported, lessSafe } from '../config/protections.ts';
+import { valueText } from '../config/format-value.ts';
+import { rows } from '../config/sources.ts';
+
+export interface Reviewed {
+  /** `ok` is used as written, `note` is not used or used differently, with a `problem` a server cannot serve. */
+  readonly level: 'ok' | 'note' | 'problem';
+  readonly text: string;
+}
+
+export function reviewConfig(input: Parameters<typeof loadConfig>[0]): Reviewed[] {
+  try {
+    return reviewed(loadConfig(input));
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+    return error.problems.map((text) => ({ level: 'problem', text }));
+  }
+}
+
+/** Call it before `reviewConfig`, which otherwise cannot match the address in a certificate with a member's name. */
+export async function lookUpOwnHost(input: Parameters<typeof loadConfig>[0]): Promise<void> {
+  try {
+    const loaded = loadConfig(input);
+    if (hasMemberTls(loaded.config)) await new Security(loaded).lookUpOwnHost();
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error; // the review reports it
+  }
+}
+
+function reviewed({ config, sources, ignored, notices, ensemble }: LoadedConfig): Reviewed[] {
+  const security = new Security({ config, ensemble });
+  const problems = security.joinProblems();
+  const used = rows
+    .filter(([name]) => sources[name] !== 'default')
+    .map(([name, row]) => `${sources[name]}: ${row.key}=${valueText(row, config[name])}`);
+  const members =
+    ensemble === undefined
+      ? []
+      : [`server.N: this is server ${ensemble.sid}, of servers ${[...ensemble.config.members.keys()].join(', ')}`];
+  return [
+    ...[...used, ...members].map((text): Reviewed => ({ level: 'ok', text })),
+    ...ignored.map(({ key, reason }): Reviewed => ({ level: 'note', text: `${key} has no effect: ${reason}` })),
+    ...[...notices, ...security.warnings(), ...security.refusedPeers()].map((text): Reviewed => ({
+      level: problems.includes(text) ? 'problem' : 'note',
+      text,
+    })),
+  ];
+}
+
+/** One setting of a ZooKeeper, judged by itself. */
+export interface ReviewedSetting {
+  /** As in zoo.cfg. */
+  readonly key: string;
+  /** In one spelling, so that two can be compared. A secret is masked. */
+  readonly value: string;
+  /** The default in the same spelling; null where there is none to go by. */
+  readonly fallback: string | null;
+  readonly level: Reviewed['level'];
+  /** Why it is a note or a problem. */
+  readonly reason: string | null;
+}
+
+/** Judges a key of zoo.cfg or a system property. It opens no file, so it also works for the settings of another machine. */
+export function reviewSetting(naming: 'cfg' | 'property', written: string, text: string): ReviewedSetting {
+  const meaning = meaningOf({ naming, key: written, value: text, where: '' });
+  const key = bareKey(written);
+  const given = { key, value: isSecretKey(key) ? secretPlaceholder : text, fallback: null };
+  if (meaning.kind === 'server') return { ...given, level: 'ok', reason: null };
+  if (meaning.kind !== 'row')
+    return { ...given, level: meaning.kind === 'refused' ? 'problem' : 'note', reason: meaning.reason };
+  const { row } = meaning;
+  const fallback = row.fallback === undefined || row.kind.secret ? 'none' : valueText(row, row.fallback);
+  const spelled = javaSpelling(meaning.name, text);
+  if (reasonForDefault(meaning.name, spelled) !== undefined)
+    return { key, value: fallback, fallback, level: 'ok', reason: null };
+  const parsed = row.kind.parse(spelled);
+  if (parsed === undefined) {
+    const value = row.kind.redact?.(text) ?? given.value;
+    return { ...given, value, level: 'problem', reason: `expected ${row.kind.expects}` };
+  }
+  const found = { key, value: valueText(row, parsed.value), fallback };
+  const isLacking = (row.status === 'refused' || row.status === 'later') && found.value !== fallback;
+  if (!isLacking) return { ...found, level: 'ok', reason: null };
+  return { ...found, level: row.status === 'refused' ? 'problem' : 'note', reason: 'not supported by this version' };
+}
+
+/** The same for every line of a zoo.cfg. Null if the text is none. */
+export function reviewLines(text: string): ReviewedSetting[] | null {
+  try {
+    return parseProperties(text).map(({ key, value }) => reviewSetting('cfg', key, value));
+  } catch (error) {
+    if (error instanceof PropertySyntaxError) return null;
+    throw error;
+  }
+}
+
+/** The system properties of a running ZooKeeper. It adds the lines of zoo.cfg that it does not read itself, with a prefix. */
+export function reviewProperties(properties: Readonly<Record<string, string>>): ReviewedSetting[] {
+  const entries = Object.entries(properties).map(([key, value]) =>
+    key.startsWith('zookeeper.zookeeper.')
+      ? ({ naming: 'cfg', key: bareKey(key), value, where: 'zoo.cfg' } as const)
+      : ({ naming: 'property', key, value, where: 'system property' } as const),
+  );
+  const { lost, unused } = classifyReported(entries);
+  return entries.flatMap((entry): ReviewedSetting[] => {
+    const { naming, key, value } = entry;
+    const one = reviewSetting(naming, key, value);
+    if (lost.includes(entry))
+      return [{ ...one, key, level: 'problem', reason: `it has no effect (${one.reason}), ${lessSafe}` }];
+    const reason = unused.get(entry);
+    if (one.level === 'problem' && reason !== undefined) return [{ ...one, level: 'note', reason }];
+    if (one.level !== 'note' || naming === 'cfg') return [one];
+    // The others describe Java itself, or the members.
+    if (!/^zookeeper\.(?!server\.|group\.|weight\.)/.test(key)) return [];
+    return [{ ...reviewSetting('cfg', one.key, value), fallback: null }];
+  });
+}

@@ -1,0 +1,110 @@
+// Whether a member would have a vote on its data directory, and why not. restore-vote.ts is the repair.
+
+import * as path from 'node:path';
+import { crc32 } from 'node:zlib';
+import {
+  RecoveryRefused,
+  RestoredState,
+  bootMember,
+  isSetAside,
+  logFilesIn,
+  restoreEpochs,
+  snapshotsIn,
+  votersOf,
+} from '@corral/core';
+import type { Files, Restored } from '@corral/core';
+import { formatZxid, zxidZero } from '@corral/protocol';
+import type { LoadedConfig } from '../config/load.ts';
+import { directoriesOf } from './doctor.ts';
+import type { DataDirectories, Finding } from './doctor.ts';
+import { NodeFiles } from '../storage/node-files.ts';
+import { PlannedFiles } from '../storage/planned-files.ts';
+
+export const epochFileNames = ['acceptedEpoch', 'currentEpoch'] as const;
+
+/** With their copies. */
+export const epochFilesIn = (files: Files, snapDir: string): string[] =>
+  files.list(snapDir).filter((name) => /^(accepted|current)Epoch(\.copy)?$/.test(name));
+
+export const initializeFileOf = ({ dataDir, dataLogDir }: DataDirectories): string =>
+  path.resolve(dataLogDir ?? dataDir, 'initialize');
+
+/** The settings of the server are unknown here. With extended types, the owner of a TTL node is kept as it is. */
+export const newState = (): RestoredState =>
+  new RestoredState({ tickMs: 2000, seed: 1, crc32, extendedTypes: true, emulate353: false });
+
+export function isEmpty(files: Files, directories: DataDirectories): boolean {
+  const { snapDir, logDir } = directoriesOf(directories);
+  return snapshotsIn(files.list(snapDir)).length + logFilesIn(files.list(logDir)).length === 0;
+}
+
+/** A standalone server may have a `myid` too, so that counts only in an empty directory. */
+export function isMember(files: Files, directories: DataDirectories): boolean {
+  if (epochFilesIn(files, directoriesOf(directories).snapDir).length > 0) return true;
+  return isEmpty(files, directories) && files.list(directories.dataDir).includes('myid');
+}
+
+/** Runs the startup of a member without changing the disk. Undefined if it is refused. */
+export function tryStartup(directories: DataDirectories): Restored | undefined {
+  const aside = { maySetAside: false, asideName: 'damaged', settingAside: (): void => undefined };
+  const options = { ...directoriesOf(directories), ...aside, initializeFile: initializeFileOf(directories) };
+  try {
+    return bootMember(new PlannedFiles(new NodeFiles()), options, newState);
+  } catch (error) {
+    if (error instanceof RecoveryRefused) return undefined;
+    throw error;
+  }
+}
+
+const lostEpoch = 'its file acceptedEpoch or currentEpoch is or was missing or stale';
+
+/** The causes that show without reading the data. */
+function evidentCause(files: Files, directories: DataDirectories): string | undefined {
+  const { snapDir } = directoriesOf(directories);
+  if (isSetAside(files, snapDir)) return 'its data was set aside';
+  const isDeclaredNew = files.list(path.dirname(initializeFileOf(directories))).includes('initialize');
+  if (isEmpty(files, directories) && !isDeclaredNew)
+    return (
+      'its data directory is empty. A new ensemble starts once all voters are up, or with a majority after ' +
+      '`corral cluster initialize`'
+    );
+  try {
+    const { isUnknown } = restoreEpochs(new PlannedFiles(new NodeFiles()), snapDir, zxidZero, false);
+    return isUnknown ? lostEpoch : undefined;
+  } catch (error) {
+    if (error instanceof RecoveryRefused) return `${error.facts.file} is damaged`;
+    throw error;
+  }
+}
+
+const noVoteText = (cause: string, { dataDir, dataLogDir }: DataDirectories): string =>
+  `this member has no vote until a leader has synchronized it: ${cause}. If the intact members of an existing ensemble ` +
+  `are no quorum, stop it and run \`corral doctor --data-dir ${dataDir} --data-log-dir ${dataLogDir ?? '<dataLogDir>'} --restore-vote\``;
+
+/** For the directory of a stopped server. Loads the tree, to compare its digests. */
+export function voteFindings(directories: DataDirectories): Finding[] {
+  const files = new NodeFiles();
+  const started = isMember(files, directories) ? tryStartup(directories) : undefined;
+  if (started?.isUnknown !== true) return [];
+  const { missingFile } = started.result;
+  const cause = started.state.hasDiverged
+    ? 'the digests in its log do not match its tree'
+    : (evidentCause(files, directories) ?? (missingFile === undefined ? lostEpoch : `${missingFile} is missing`));
+  return [{ level: 'note', file: directoriesOf(directories).snapDir, text: noVoteText(cause, directories) }];
+}
+
+/** For a configuration, whose server may be running: only file names and epochs are read. */
+export function voteNotes({ config, ensemble }: LoadedConfig): string[] {
+  if (ensemble === undefined) return [];
+  const { sid, config: active, nextConfig: next } = ensemble;
+  const isVoter = [active, next ?? active].some((one) => votersOf(one).includes(sid));
+  const cause = isVoter ? evidentCause(new NodeFiles(), config) : undefined;
+  const notes = cause === undefined ? [] : [noVoteText(cause, config)];
+  if (next === undefined) return notes;
+  return [
+    ...notes,
+    `the reconfiguration ${formatZxid(next.version)} is unfinished: a leader needs a quorum of the old voters ` +
+      `(${votersOf(active).join(', ')}) and of the new ones (${votersOf(next).join(', ')}). An empty server counts in ` +
+      'neither until `corral doctor --restore-vote` has run on its data directory',
+  ];
+}

@@ -1,0 +1,94 @@
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import * as path from 'node:path';
+import { appendRecord, bootMember, logFileHeader, snapshotOf } from '@corral/core';
+import { JuteWriter, zxidOf } from '@corral/protocol';
+import type { SessionId } from '@corral/protocol';
+import { expect, onTestFinished, test } from 'vitest';
+import { newState, tryStartup, voteFindings } from './doctor-vote.ts';
+import { directoriesOf } from './doctor.ts';
+import { NodeFiles } from '../storage/node-files.ts';
+import { restoreVote } from './restore-vote.ts';
+
+const last = zxidOf(3, 1);
+
+/** A member with one transaction, and a directory of its own for logs. */
+function member(digestError = 0) {
+  const root = fs.mkdtempSync(path.join(tmpdir(), 'corral-vote-'));
+  onTestFinished(() => fs.rmSync(root, { recursive: true }));
+  const directories = { dataDir: path.join(root, 'data'), dataLogDir: path.join(root, 'logs') };
+  const dirs = directoriesOf(directories);
+  for (const dir of Object.values(dirs)) fs.mkdirSync(dir, { recursive: true });
+  const at = (name: string): string => path.join(name.startsWith('log.') ? dirs.logDir : dirs.snapDir, name);
+  const state = newState();
+  state.finish();
+  const source = snapshotOf(state, { digestEnabled: true, serializeLastZxid: true });
+  for (let chunk = source.next(); chunk !== null; chunk = source.next()) fs.appendFileSync(at('snapshot.0'), chunk);
+  const out = new JuteWriter(256);
+  const header = { clientId: 1n as SessionId, cxid: 0, zxid: last, time: 0 };
+  const { high, low } = state.tree.digest.halves;
+  const digest = { high, low: low + digestError };
+  appendRecord(out, header, { kind: 'createSession', timeoutMs: 4000 }, digest);
+  fs.writeFileSync(at('log.300000001'), Buffer.concat([logFileHeader(), out.view()]));
+  const small = { acceptedEpoch: '5', currentEpoch: '4', historyId: '7', newestLog: at('log.300000001') };
+  for (const [name, text] of Object.entries(small)) fs.writeFileSync(at(name), text);
+  const aside = { maySetAside: true, asideName: 'damaged-1', settingAside: (): void => undefined };
+  const boot = () => bootMember(new NodeFiles(), { ...dirs, ...aside, initializeFile: at('initialize') }, newState);
+  const contents = () =>
+    fs
+      .readdirSync(root, { recursive: true, withFileTypes: true })
+      .filter((entry) => entry.isFile() && entry.parentPath.includes('version-2'))
+      .map(({ parentPath, name }) => [parentPath, name, fs.readFileSync(path.join(parentPath, name), 'hex')]);
+  return { directories, at, boot, contents };
+}
+
+test.each([
+  { remove: ['log.300000001'], zxid: 0, accepted: 5 },
+  { remove: ['currentEpoch'], zxid: last, accepted: 5 },
+  { remove: ['acceptedEpoch'], zxid: last, accepted: 4 },
+  { garble: 'currentEpoch', zxid: last, accepted: 5 },
+  { garble: 'acceptedEpoch', zxid: last, accepted: 4 },
+])('the vote returns with the data that is left: %j', async ({ remove = [], garble, zxid, accepted }) => {
+  const { directories, at, boot, contents } = member();
+  for (const name of remove) fs.rmSync(at(name));
+  if (garble !== undefined) fs.writeFileSync(at(garble), 'x');
+  expect(boot().isUnknown).toBe(true);
+  const before = contents();
+  expect(voteFindings(directories)[0].text).toContain('--restore-vote');
+  expect((await restoreVote(directories, 'now', { dryRun: true })).diagnosis.lastZxid).toBe(zxid);
+  expect(contents()).toEqual(before);
+  await restoreVote(directories, 'now');
+  const { isUnknown, result, epochs } = boot();
+  expect([isUnknown, result.snapshotFile, result.lastZxid]).toEqual([false, 'snapshot.0', zxid]);
+  expect(epochs).toMatchObject({ accepted, historyId: 7 });
+  expect((await restoreVote(directories, 'now')).actions).toEqual([]);
+});
+
+test('a tree that does not match its digests is accepted, and that is reported', async () => {
+  const { directories, boot } = member(1);
+  expect(boot().isUnknown).toBe(true);
+  expect(voteFindings(directories)[0].text).toContain('digests');
+  expect((await restoreVote(directories, 'now')).losses.join()).toContain('digests');
+  const { isUnknown, state, epochs } = boot();
+  expect(epochs.current, 'below that of every intact member with this transaction').toBe(2);
+  expect([isUnknown, state.digestMismatches, state.tree.lastZxid]).toEqual([false, 0, last]);
+});
+
+test('logs in a directory that was not named are not given up', async () => {
+  const { directories, at, boot, contents } = member();
+  const { dataDir } = directories;
+  fs.writeFileSync(at('currentEpoch'), 'x');
+  boot();
+  const before = contents();
+  await expect(restoreVote({ dataDir }, 'now')).rejects.toThrow('--data-log-dir');
+  await expect(restoreVote({ dataDir, dataLogDir: path.dirname(dataDir) }, 'now')).rejects.toThrow('--data-log-dir');
+  expect(contents()).toEqual(before);
+  expect(tryStartup(directories)?.isUnknown).toBe(true);
+});
+
+test('a standalone server gets no epoch files', async () => {
+  const { directories, at } = member();
+  for (const name of ['acceptedEpoch', 'currentEpoch', 'historyId']) fs.rmSync(at(name));
+  expect(voteFindings(directories)).toEqual([]);
+  await expect(restoreVote(directories, 'now')).rejects.toThrow('standalone');
+});

@@ -1,0 +1,158 @@
+// Gives a stopped member its vote back on whatever data it has left, for an ensemble whose intact members are no quorum.
+// The current epoch is written last, so an interrupted run can be repeated.
+
+import { existsSync, readdirSync } from 'node:fs';
+import * as path from 'node:path';
+import {
+  isSetAside,
+  logFilesIn,
+  recover,
+  snapshotFileName,
+  snapshotOf,
+  snapshotsIn,
+  writeEpochFile,
+} from '@corral/core';
+import { epochMax, epochOf, formatZxid } from '@corral/protocol';
+import type { Zxid } from '@corral/protocol';
+import { lockDataDirs } from '../storage/data-lock.ts';
+import { planRepair } from './doctor-repair.ts';
+import type { Repair, RepairOptions } from './doctor-repair.ts';
+import {
+  epochFileNames,
+  epochFilesIn,
+  initializeFileOf,
+  isEmpty,
+  isMember,
+  newState,
+  tryStartup,
+} from './doctor-vote.ts';
+import { diagnose, directoriesOf, readEpoch } from './doctor.ts';
+import type { DataDirectories } from './doctor.ts';
+import { NodeFiles } from '../storage/node-files.ts';
+import { PlannedFiles } from '../storage/planned-files.ts';
+
+/** Rejects while a server runs on the directory. Changes nothing if the member has its vote, or could not start afterwards. */
+export async function restoreVote(
+  directories: DataDirectories,
+  stamp: string,
+  { dryRun = false }: RepairOptions = {},
+): Promise<Repair> {
+  const { dataDir, dataLogDir = dataDir } = directories;
+  const files = new PlannedFiles(new NodeFiles());
+  if (!isMember(files, directories))
+    throw new Error(`${dataDir} is not the dataDir of an ensemble member; a standalone server needs only --repair`);
+  const unlock = dryRun ? undefined : await lockDataDirs([dataDir, dataLogDir]);
+  try {
+    if (tryStartup(directories)?.isUnknown === false)
+      return { actions: [], losses: [], diagnosis: diagnose(directories) };
+    const plan = new VotePlan(directories, files, dryRun).make(stamp);
+    if (!dryRun && plan.diagnosis.starts) files.carryOut();
+    return plan;
+  } finally {
+    unlock?.();
+  }
+}
+
+class VotePlan {
+  readonly #directories: DataDirectories;
+  readonly #dirs: ReturnType<typeof directoriesOf>;
+  readonly #files: PlannedFiles;
+  readonly #dryRun: boolean;
+  readonly #actions: string[] = [];
+  readonly #losses: string[] = [];
+
+  constructor(directories: DataDirectories, files: PlannedFiles, dryRun: boolean) {
+    this.#directories = directories;
+    this.#dirs = directoriesOf(directories);
+    this.#files = files;
+    this.#dryRun = dryRun;
+  }
+
+  make(stamp: string): Repair {
+    const [files, directories] = [this.#files, this.#directories];
+    if (isSetAside(files, this.#dirs.snapDir)) this.#moveBack();
+    if (directories.dataLogDir === undefined && logFilesIn(files.list(this.#dirs.logDir)).length === 0)
+      throw new Error(
+        `${directories.dataDir} has no transaction logs: name the dataLogDir with --data-log-dir, even if it is the same directory`,
+      );
+    if (isSetAside(files, this.#dirs.snapDir) && isEmpty(files, directories))
+      this.#losses.push('all data of this member: no damaged-* directory has a snapshot');
+    const { actions, losses, diagnosis } = planRepair(directories, files, stamp, this.#dryRun);
+    const { lastZxid } = diagnosis;
+    if (lastZxid === undefined) return { actions: [], losses: [], diagnosis };
+    this.#actions.push(...actions);
+    this.#losses.push(...losses, `any transaction after ${formatZxid(lastZxid)} that no member of the next quorum has`);
+    const hasData = !isEmpty(files, directories);
+    if (!hasData) this.#write(initializeFileOf(directories), new Uint8Array());
+    this.#writeEpochs(lastZxid, hasData && this.#acceptDigests());
+    return { actions: this.#actions, losses: this.#losses, diagnosis: diagnose(directories, files) };
+  }
+
+  #moveBack(): void {
+    const { snapDir, logDir } = this.#dirs;
+    const files = this.#files;
+    const names = readdirSync(snapDir);
+    // Once everything was set aside (-1), a snapshot here has come from a leader, or from an interrupted run of this repair.
+    if (this.#epoch('currentEpoch') === -1 && snapshotsIn(names).length > 0) return;
+    const all = names.filter((name) => name.startsWith('damaged-')).sort();
+    // An interrupted startup continues in another directory, which has no copy of the epochs.
+    const first = all.findLastIndex((name) =>
+      files.list(path.join(snapDir, name)).some((file) => file.endsWith('Epoch')),
+    );
+    if (all.length > 0 && !existsSync(path.join(logDir, all.at(-1)!)))
+      throw new Error(`${logDir} has no ${all.at(-1)}: check --data-log-dir, or create it empty if the logs are lost`);
+    for (const [dir, filesIn] of [
+      [logDir, logFilesIn],
+      [snapDir, snapshotsIn],
+    ] as const)
+      for (const aside of all.slice(first).reverse())
+        for (const { name } of [...filesIn(files.list(path.join(dir, aside)))].reverse()) {
+          const from = path.join(dir, aside, name);
+          if (files.list(dir).includes(name)) throw new Error(`${from} cannot be moved back: ${dir} has a ${name} too`);
+          files.rename(from, path.join(dir, name));
+          this.#actions.push(`${this.#dryRun ? 'would move' : 'moved'} ${from} back to ${dir}`);
+        }
+  }
+
+  /** After a snapshot of the replayed tree, no startup replays the records whose digests differ. Returns whether any do. */
+  #acceptDigests(): boolean {
+    const { target: state, lastZxid } = recover(this.#files, { ...this.#dirs, readOnly: true }, newState);
+    if (!state.hasDiverged) return false;
+    const source = snapshotOf(state, { digestEnabled: true, serializeLastZxid: true });
+    const chunks: Uint8Array[] = [];
+    for (let chunk = source.next(); chunk !== null; chunk = source.next()) chunks.push(Buffer.from(chunk));
+    this.#write(path.join(this.#dirs.snapDir, snapshotFileName(lastZxid)), Buffer.concat(chunks));
+    this.#losses.push('unknown changes: the tree does not match the digests in the log, and is accepted as it is');
+    return true;
+  }
+
+  /** The accepted epoch never goes down. The current one claims no more than the data shows, so a longer history wins. */
+  #writeEpochs(lastZxid: Zxid, hasDiverged: boolean): void {
+    const present = epochFilesIn(this.#files, this.#dirs.snapDir);
+    if (present.length === 0 && isEmpty(this.#files, this.#directories)) return;
+    // A diverged tree must lose the election against an intact member of the same epoch.
+    const currentEpoch = Math.max(0, epochOf(lastZxid) - Number(hasDiverged));
+    const values = {
+      currentEpoch,
+      acceptedEpoch: Math.max(epochOf(lastZxid), ...present.map((name) => this.#epoch(name) ?? 0)),
+    };
+    for (const name of epochFileNames) {
+      writeEpochFile(this.#files, this.#dirs.snapDir, name, values[name]);
+      this.#actions.push(
+        `${this.#dryRun ? 'would set' : 'set'} ${path.join(this.#dirs.snapDir, name)} to ${values[name]}`,
+      );
+    }
+  }
+
+  /** Undefined if the file is missing or holds no epoch. */
+  #epoch(name: string): number | undefined {
+    const { snapDir } = this.#dirs;
+    const epoch = this.#files.list(snapDir).includes(name) ? readEpoch(this.#files, path.join(snapDir, name)) : NaN;
+    return epoch <= epochMax ? epoch : undefined;
+  }
+
+  #write(file: string, bytes: Uint8Array): void {
+    this.#files.writeDurably(file, bytes);
+    this.#actions.push(`${this.#dryRun ? 'would write' : 'wrote'} ${file}`);
+  }
+}

@@ -1,0 +1,283 @@
+// Drives one engine: feeds it what sockets, disk and clock have to say, one input at a time, and carries out its
+// effects. Holds no rules of its own about requests or transactions.
+
+import { createHash } from 'node:crypto';
+// The global of the same name is a getter, which would run in every step.
+import { performance } from 'node:perf_hooks';
+import { Disk, Member, Replica, Shell, readHistoryIdFile, stamped } from '@corral/core';
+import type {
+  CachedAnswers,
+  ClientOrigin,
+  Compression,
+  Engine,
+  HistoryDirs,
+  Input,
+  InputBody,
+  Link,
+  Moment,
+  Probe,
+  ReplicaOptions,
+  Restored,
+  RestoredState,
+  Storage,
+  StoredFile,
+  Time,
+} from '@corral/core';
+import type { Zxid } from '@corral/protocol';
+import { formatZxid, nextZxid } from '@corral/protocol';
+import type { Logger } from '../logging/logger.ts';
+import { MemberPorts } from './member-ports.ts';
+import type { MemberParts } from './member-ports.ts';
+import { reporterOf } from '../logging/core-notes.ts';
+import { keepLastRestore, readLastRestore } from '../storage/last-restore.ts';
+import { NodeFiles } from '../storage/node-files.ts';
+import { promised } from '../storage/task.ts';
+import { timerMs } from '../util/timers.ts';
+
+export interface HostParts {
+  readonly options: ReplicaOptions;
+  /** Undefined for a standalone server. */
+  readonly member: MemberParts | undefined;
+  readonly storage: Storage;
+  readonly dirs: HistoryDirs;
+  readonly compression: Compression;
+  readonly logger: Logger;
+  /** Outlives an engine that is replaced. */
+  readonly probe: Probe;
+  /** Called after each step of the core, with the time at which it began. */
+  readonly stepped: (began: number) => void;
+  /** Called once, when the replica has halted. */
+  readonly halted: (reason: string) => void;
+  readonly snapshotWritten: (ms: number) => void;
+  /** So many transactions go to the log together. */
+  readonly appending: (count: number) => void;
+  readonly appended: (ms: number) => void;
+  /** A tick came so late: the event loop was busy. */
+  readonly tickLate: (ms: number) => void;
+}
+
+/** A client's connection, through a socket or from inside this process. */
+type ClientLink = Link & { readonly id: number };
+
+const unwanted = (): never => {
+  throw new Error('this is for members of an ensemble');
+};
+
+/** Number of recent tree digests to remember. There is one at regular intervals of transactions. */
+const digestsKept = 64;
+const digestEvery = 128;
+
+export const moment = (): Moment => ({ now: performance.now(), wall: Date.now() });
+
+/**
+ * Data that the sockets hold is read before any client counts as late, because setImmediate runs after the poll for
+ * input.
+ */
+const systemTime: Time = {
+  moment,
+  at(now, task) {
+    let immediate: NodeJS.Immediate | undefined;
+    const timer = setTimeout(() => (immediate = setImmediate(task)), timerMs(now - performance.now()));
+    return () => {
+      clearTimeout(timer);
+      clearImmediate(immediate);
+    };
+  },
+  soon: (task) => void setImmediate(task),
+};
+
+export class EngineHost {
+  /** Replaced only when the whole tree is. */
+  engine: Engine;
+  /** The zxid at which that happened last; 0 if it never has. Earlier transactions belong to another tree. */
+  restoredAt: number;
+  readonly disk: Disk;
+  readonly options: ReplicaOptions;
+  /** There when this server is a member of an ensemble. */
+  readonly ports: MemberPorts | undefined;
+  readonly #shell: Shell;
+  readonly #snapDir: string;
+  readonly #stepped: HostParts['stepped'];
+  readonly #snapshotWritten: HostParts['snapshotWritten'];
+  /** The secret behind the session passwords of a standalone server. */
+  readonly #key: string | undefined;
+  #isReplacing = false;
+  #idle: (() => void) | undefined;
+  /** Zxid and tree digest at intervals, oldest first. */
+  readonly digests: { zxid: number; digest: bigint }[] = [];
+
+  /** The core owns the restored state. Nothing here may keep a reference, because the core may replace it. */
+  constructor(parts: HostParts, restored: Restored) {
+    const { options, logger, member } = parts;
+    const ports = member && new MemberPorts(member, logger, (input) => this.step(input));
+    this.options = options;
+    this.ports = ports;
+    this.#snapDir = parts.dirs.snapDir;
+    this.restoredAt = readLastRestore(this.#snapDir, restored.state.tree.lastZxid);
+    this.#stepped = parts.stepped;
+    this.#snapshotWritten = parts.snapshotWritten;
+    this.#key = restored.roster?.key;
+    this.disk = new Disk(parts.storage, parts.dirs, parts.compression);
+    this.#shell = new Shell({
+      disk: this.disk,
+      time: systemTime,
+      net: ports?.network ?? { dial: unwanted },
+      keepConfig: (which, config) => member?.dynamicConfig?.write(which, config),
+      options,
+      feed: (input) => this.step(input),
+      halted: (reason) => {
+        this.#shell.stop();
+        parts.halted(reason);
+      },
+      noted: reporterOf(logger),
+      observer: {
+        ...parts.probe,
+        appending: (_records, count) => parts.appending(count),
+        appended: (ms, first, count) => {
+          parts.appended(ms);
+          parts.probe.appended?.(ms, first, count);
+        },
+        tickLate: parts.tickLate,
+        stored: (kind, { path: file, bytes }, ms) => {
+          logger.info(
+            { file, bytes, ms: Math.round(ms) },
+            kind === 'snapshot' ? 'snapshot written' : 'snapshot installed',
+          );
+          if (kind === 'snapshot') parts.snapshotWritten(Math.round(ms));
+        },
+        // The log still holds everything, so this is an alarm and no reason to stop.
+        snapshotFailed: (zxid, error) =>
+          logger.error({ zxid: formatZxid(zxid), error }, 'the snapshot could not be written; the log grows'),
+        configured: (which, config) => ports?.configured(which, config),
+      },
+    });
+    this.engine =
+      member === undefined
+        ? new Replica(options, this.#shell, restored.state, restored.replayed, this.#key)
+        : new Member(options, member.ensemble, this.#shell, restored);
+  }
+
+  /** Clients can come from now on: until then no time passes, or the sessions of a server that takes long would be over. */
+  start(): void {
+    this.#shell.start();
+    this.step({ kind: 'start' });
+  }
+
+  // Inputs.
+
+  step(input: InputBody): void {
+    // Nothing may be proposed while the tree is being replaced.
+    if (this.#isReplacing && input.kind === 'tick') return;
+    this.#feed(stamped(input, moment()));
+    if (input.kind === 'appended') this.#rememberDigest();
+    this.#checkIdle();
+  }
+
+  opened(link: ClientLink, origin: ClientOrigin): void {
+    if (this.#isReplacing) {
+      this.#shell.probe.refused?.(origin.address, 'restoring');
+      return link.cut();
+    }
+    const { id: connection } = link;
+    this.#feed({
+      kind: 'opened',
+      connection,
+      link,
+      ...origin,
+      now: performance.now(),
+      wall: Date.now(),
+    });
+  }
+
+  received({ id: connection }: ClientLink, bytes: Uint8Array, start: number, end: number): void {
+    this.#feed({ kind: 'received', connection, bytes, start, end, now: performance.now(), wall: Date.now() });
+  }
+
+  drained({ id: connection }: ClientLink, hadToWait: boolean): void {
+    this.#feed({ kind: 'drained', connection, hadToWait, now: performance.now(), wall: Date.now() });
+  }
+
+  answered({ id: connection }: ClientLink, answers: CachedAnswers): void {
+    this.#feed({ kind: 'answered', connection, answers, now: performance.now(), wall: Date.now() });
+  }
+
+  closed({ id: connection }: ClientLink, wasCutOff = false): void {
+    this.#feed({ kind: 'closed', connection, wasCutOff, now: performance.now(), wall: Date.now() });
+  }
+
+  #feed(input: Input): void {
+    this.engine.step(input);
+    this.#stepped(input.now);
+  }
+
+  #rememberDigest(): void {
+    const { tree } = this.engine.inspect();
+    const last = this.digests.at(-1)?.zxid ?? 0;
+    if (tree.lastZxid - last < digestEvery) return;
+    this.digests.push({ zxid: tree.lastZxid, digest: tree.digest.value });
+    if (this.digests.length > digestsKept) this.digests.shift();
+  }
+
+  /**
+   * Serves another state instead, under a zxid beyond everything so far: the snapshot that is written of it is the newest,
+   * so a restart finds it, and no client is taken back in time. Rejects, with everything as it was, when that snapshot
+   * cannot be written.
+   */
+  async replaceState(state: RestoredState, cutClients: () => void): Promise<Zxid> {
+    if (this.engine.zab !== undefined)
+      throw new Error('a member of an ensemble takes its state from the leader: restore on a standalone server');
+    if (this.#isReplacing) throw new Error('the tree is being replaced already');
+    this.#isReplacing = true;
+    try {
+      cutClients();
+      await this.settle();
+      state.tree.lastZxid = nextZxid(Math.max(state.tree.lastZxid, this.engine.inspect().tree.lastZxid) as Zxid);
+      const engine = new Replica(this.options, this.#shell, state, 0, this.#key);
+      keepLastRestore(this.#snapDir, state.tree.lastZxid);
+      await this.storeSnapshot(engine);
+      this.engine = engine;
+      this.restoredAt = state.tree.lastZxid;
+      this.digests.length = 0;
+      this.disk.roll();
+      return state.tree.lastZxid;
+    } finally {
+      this.#isReplacing = false;
+    }
+  }
+
+  /** A name for this history. A standalone server has no number for it, but its key lives as long as its data. */
+  historyName(): string {
+    const number = Math.abs(readHistoryIdFile(new NodeFiles(), this.#snapDir));
+    const facts = this.ports === undefined ? `alone ${this.#key} ${this.restoredAt}` : `member ${number}`;
+    return createHash('sha256').update(facts).digest('hex').slice(0, 16);
+  }
+
+  /** Writes the state as of now. */
+  async storeSnapshot(engine: Engine = this.engine): Promise<StoredFile & { readonly zxid: Zxid }> {
+    const began = performance.now();
+    const source = engine.snapshotSource();
+    const file = await promised<StoredFile>((done) => this.disk.snapshot(source, done, 'none'));
+    this.#snapshotWritten(Math.round(performance.now() - began));
+    return { ...file, zxid: source.zxid };
+  }
+
+  // Stopping.
+
+  /** Resolves when every write in flight is durable and answered, and the snapshot under way is written. */
+  async settle(): Promise<void> {
+    if (!this.engine.isIdle && !this.engine.isHalted) await new Promise<void>((resolve) => (this.#idle = resolve));
+    await promised((done) => this.disk.settle(done));
+  }
+
+  #checkIdle(): void {
+    if (this.#idle === undefined || (!this.engine.isIdle && !this.engine.isHalted)) return;
+    this.#idle();
+    this.#idle = undefined;
+  }
+
+  stop(): void {
+    this.engine.stopped();
+    this.#shell.stop();
+    this.ports?.close();
+  }
+}

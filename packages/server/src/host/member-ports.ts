@@ -1,0 +1,171 @@
+// Where a member of an ensemble listens, and whom it hears. The ports for the other members and for clients move when a
+// configuration says so.
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { EnsembleOptions, InputBody } from '@corral/core';
+import type { EnsembleConfig, HostPort, Member as MemberSpec } from '@corral/protocol';
+import type { DynamicConfig } from '../storage/dynamic-config-files.ts';
+import type { Logger } from '../logging/logger.ts';
+import type { MoveOptions } from '../net/client-listener.ts';
+import type { ListenAddress, PeerEvents } from '../net/peer-network.ts';
+import { PeerNetwork } from '../net/peer-network.ts';
+import type { PeerNetworkOptions } from '../net/peer-network.ts';
+import { handshakeReporter } from '../logging/core-notes.ts';
+
+export interface MemberParts {
+  readonly ensemble: EnsembleOptions;
+  readonly network: PeerNetworkOptions;
+  /** Listen on every interface and not only on the address in the configuration. */
+  readonly listenOnAll: boolean;
+  /** Where configurations are kept; undefined while reconfiguration is switched off. */
+  readonly dynamicConfig: DynamicConfig | undefined;
+  /** Moves the client port to where a later configuration has it. */
+  readonly moveClients: (client: HostPort, options: MoveOptions) => Promise<void>;
+}
+
+const retryMs = 250;
+/** Retries between two log lines. The first failure is not logged: ports that are swapped are free a moment later. */
+const retriesPerLog = 120;
+/** Keeps the last known addresses current while no connection is opened. */
+const refreshMs = 30_000;
+
+export class MemberPorts {
+  readonly network: PeerNetwork;
+  readonly #parts: MemberParts;
+  readonly #logger: Logger;
+  #isClosed = false;
+  #isCutOff = false;
+  /** Cancels the move to the previous configuration. */
+  #moving = new AbortController();
+  #refreshing: NodeJS.Timeout | undefined;
+  #activeConfig: EnsembleConfig;
+  /** The last configuration whose client address was bound. */
+  #clientConfig: EnsembleConfig;
+  #isClientMoving = false;
+
+  constructor(parts: MemberParts, logger: Logger, feed: (input: InputBody) => void) {
+    const { config, nextConfig } = parts.ensemble;
+    this.#parts = parts;
+    this.#logger = logger;
+    this.#activeConfig = config;
+    this.#clientConfig = config;
+    const events = eventsOf(feed, logger);
+    this.network = new PeerNetwork(parts.network, {
+      ...events,
+      opened: (link, port, dial) => {
+        if (this.#isCutOff) link.socket.destroy();
+        events.opened(link, port, dial);
+      },
+    });
+    this.#knowMembers(config, nextConfig);
+  }
+
+  /** Those of both configurations may speak here while one takes the place of the other. */
+  #knowMembers(...configs: readonly (EnsembleConfig | undefined)[]): void {
+    const members = configs.flatMap((config) => [...(config?.members.values() ?? [])]);
+    this.#parts.network.known.setMembers(members.flatMap(({ addresses }) => addresses.map(({ host }) => host)));
+  }
+
+  /** Opens the ports for the other members. A server that no configuration names yet is only called back, so it needs none. */
+  async listen(): Promise<void> {
+    const { config, nextConfig, sid } = this.#parts.ensemble;
+    const own = config.members.get(sid) ?? nextConfig?.members.get(sid);
+    for (const { port, host, number } of this.#addressesOf(own)) await this.network.listen(port, host, number);
+    if (this.#isClosed) return;
+    const { known } = this.#parts.network;
+    known.refresh();
+    this.#refreshing = setInterval(() => known.refresh(), refreshMs).unref();
+  }
+
+  #addressesOf(own: MemberSpec | undefined): ListenAddress[] {
+    const hostOf = (host: string): string | undefined => (this.#parts.listenOnAll ? undefined : host);
+    return (own?.addresses ?? []).flatMap(({ host, quorumPort, electionPort }) => [
+      { port: 'election' as const, host: hostOf(host), number: electionPort },
+      { port: 'quorum' as const, host: hostOf(host), number: quorumPort },
+    ]);
+  }
+
+  /** Listens where a new configuration has this server; one that it does not name any more stays where it is. */
+  #move(config: EnsembleConfig): void {
+    const own = config.members.get(this.#parts.ensemble.sid);
+    this.#moving.abort();
+    if (own === undefined || this.#isClosed) return;
+    const { signal } = (this.#moving = new AbortController());
+    void this.#retry('quorum or election address', signal, () => this.network.moveTo(this.#addressesOf(own), signal));
+    void this.#retry('client address', signal, () => this.#moveClients(config, own, signal));
+  }
+
+  async #moveClients(config: EnsembleConfig, { sid, client }: MemberSpec, signal: AbortSignal): Promise<void> {
+    if (client === undefined) return;
+    const before = this.#clientConfig.members;
+    const bound = before.get(sid)?.client;
+    if (this.#isClientMoving || client.host !== bound?.host || client.port !== bound.port) {
+      const isReassigned = (port: number): boolean =>
+        [...config.members.values()].some(
+          (member) => uses(member, port) && (member.sid === sid || !uses(before.get(member.sid), port)),
+        );
+      this.#isClientMoving = true;
+      await this.#parts.moveClients(client, { signal, isReassigned });
+      this.#isClientMoving = false;
+    }
+    this.#clientConfig = config;
+  }
+
+  /** The configuration is committed and the others use it, so the server never gives up. */
+  async #retry(what: string, signal: AbortSignal, bind: () => Promise<void>): Promise<void> {
+    for (let retries = 0; !signal.aborted; retries++) {
+      try {
+        await bind();
+        if (retries > 1) this.#logger.info({ retries }, `the new ${what} is bound`);
+        return;
+      } catch (error) {
+        if (error !== signal.reason && retries % retriesPerLog === 1)
+          this.#logger.error(
+            { error: (error as Error).message },
+            `the new ${what} cannot be bound; retrying every ${retryMs} ms`,
+          );
+      }
+      await sleep(retryMs, undefined, { ref: false });
+    }
+  }
+
+  configured(which: 'next' | 'active', config: EnsembleConfig): void {
+    if (which === 'active') {
+      this.#activeConfig = config;
+      this.#move(config);
+    }
+    this.#knowMembers(this.#activeConfig, config);
+    this.#parts.network.known.refresh();
+  }
+
+  /** While this is on, every connection to another member breaks. `corral dev` shows a partition in this way. */
+  cutOff(isCutOff: boolean): void {
+    this.#isCutOff = isCutOff;
+    if (isCutOff) for (const { socket } of this.network.connections.values()) socket.destroy();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#moving.abort();
+    clearInterval(this.#refreshing);
+    this.network.close();
+  }
+}
+
+const uses = (member: MemberSpec | undefined, port: number): boolean =>
+  member !== undefined &&
+  (member.client?.port === port ||
+    member.addresses.some(({ quorumPort, electionPort }) => port === quorumPort || port === electionPort));
+
+function eventsOf(feed: (input: InputBody) => void, logger: Logger): PeerEvents {
+  return {
+    opened: (link, port, dial) => feed({ kind: 'peerOpened', connection: link.id, link, port, dial }),
+    received: ({ id: connection }, bytes) =>
+      feed({ kind: 'peerReceived', connection, bytes, start: 0, end: bytes.length }),
+    drained: ({ id: connection }) => feed({ kind: 'peerDrained', connection }),
+    closed: ({ id: connection }) => feed({ kind: 'peerClosed', connection }),
+    dialFailed: (dial, reason) => feed({ kind: 'dialFailed', dial, reason }),
+    refused: (port, reason) => logger.warn({ port }, `${port} port: ${reason}`),
+    handshakeFailed: handshakeReporter(logger, 'between members'),
+  };
+}

@@ -1,0 +1,146 @@
+// From configuration to what the core has to know.
+
+import { createHash, createHmac, randomBytes } from 'node:crypto';
+import { crc32 } from 'node:zlib';
+import { limits } from '@corral/protocol';
+import type { SaslAcceptor } from '@corral/protocol';
+import type { EnsembleOptions, HandshakeLimits, ReplicaOptions, Tuning } from '@corral/core';
+import { hasClientTls, requiredSchemes } from '../config/check-security.ts';
+import type { Config } from '../config/load.ts';
+import type { EnsemblePlace } from '../config/members.ts';
+
+/** Apache gives a standalone server the number 1 in its session ids. */
+const standaloneSessionServerId = 1;
+const outputBytesMax = 1 << 20;
+/** How long a server that has a quorum for its vote waits for a better one. */
+const finalizeMs = 200;
+/** Memory for transactions that learners may still need. */
+const commitLogBytes = 32 << 20;
+
+/** Additional options for a member of an ensemble. */
+export function ensembleOptions(
+  config: Config,
+  { sid, config: members, nextConfig, overruledVersion }: EnsemblePlace,
+): EnsembleOptions {
+  return {
+    sid,
+    config: members,
+    ...(nextConfig === undefined ? {} : { nextConfig }),
+    overruledVersion,
+    peerType: config.peerType === 'observer' ? 'observer' : 'participant',
+    tickMs: config.tickTimeMs,
+    initLimitMs: config.initLimitTicks * config.tickTimeMs,
+    syncLimitMs: config.syncLimitTicks * config.tickTimeMs,
+    electionMinMs: config.notificationIntervalMinMs,
+    electionMaxMs: config.notificationIntervalMaxMs,
+    electionFinalizeMs: finalizeMs,
+    commitLogCount: config.commitLogCount,
+    commitLogBytes,
+    forceSnapshotSync: config.forceSnapshotSync,
+    counterMax: config.epochTxnsMax,
+    leaderServes: config.leaderServes,
+    readOnlyEnabled: config.readOnlyModeEnabled,
+    reconfigEnabled: config.reconfigEnabled,
+    standaloneEnabled: config.standaloneEnabled,
+  };
+}
+
+/** A server on its own knows every session there is: none of them is local. */
+export function replicaOptions(
+  config: Config,
+  startedAt: number,
+  isMember: boolean,
+  acceptSasl?: () => SaslAcceptor,
+): ReplicaOptions {
+  return {
+    ...schemeOptions(config, acceptSasl),
+    ...tuningOf(config),
+    serverId: isMember ? config.serverId : standaloneSessionServerId,
+    tickMs: config.tickTimeMs,
+    frameBytesMax: Math.min(config.juteMaxBuffer, limits.frameBytesCeiling),
+    fieldBytesMax: Math.min(config.juteMaxBuffer + config.juteMaxBufferExtra, limits.leaderFieldBytesMax),
+    extendedTypes: config.extendedTypesEnabled,
+    emulate353: config.emulate353TtlNodes,
+    enforceQuota: config.enforceQuota,
+    skipAcl: config.skipAcl,
+    reconfigEnabled: config.reconfigEnabled,
+    digestSchemeEnabled: config.digestAuthEnabled,
+    digest: (bytes) => createHash(config.digestAlgorithm).update(bytes).digest(),
+    superDigest: config.superDigest?.reveal(),
+    passwords: {
+      mode: config.sessionPasswords,
+      newKey: randomBytes(32).toString('hex'),
+      mac: (key, id) => createHmac('sha256', key).update(id.toString()).digest(),
+    },
+    localSessionsEnabled: isMember && config.localSessionsEnabled,
+    localSessionsUpgradingEnabled: config.localSessionsUpgradingEnabled,
+    requiredSchemes: requiredSchemes(config),
+    outputBytesMax,
+    sessionlessTimeoutMs: config.sessionlessCnxnTimeoutMs,
+    containerCheckMs: config.containerCheckIntervalMs,
+    containersPerMinuteMax: config.containerMaxPerMinute,
+    containerNeverUsedMs: config.containerMaxNeverUsedMs,
+    serializeLastZxid: config.serializeLastProcessedZxid,
+    digestEnabled: config.digestEnabled,
+    crc32,
+    closeSessionPaths: config.closeSessionTxnEnabled,
+    seed: randomBytes(4).readInt32BE(),
+    startedAt,
+  };
+}
+
+function schemeOptions(
+  config: Config,
+  accept: (() => SaslAcceptor) | undefined,
+): Pick<ReplicaOptions, 'x509' | 'sasl'> {
+  const { saslSuperUsers: superUsers, saslAnyUser: anyUser, allowSaslFailedClients: allowsFailed } = config;
+  const hasSasl = accept !== undefined || config.authProviders.includes('sasl');
+  return {
+    x509: hasClientTls(config) || config.adminNeedClientAuth || config.authProviders.includes('x509'),
+    sasl: hasSasl ? { accept, superUsers, anyUser, allowsFailed } : undefined,
+  };
+}
+
+/** The options that come from hot settings. */
+export function tuningOf(config: Config): Tuning {
+  const { largeRequestThreshold: thresholdBytes, largeRequestMaxBytes: bytesMax } = config;
+  return {
+    minSessionTimeoutMs: config.minSessionTimeoutMs,
+    maxSessionTimeoutMs: config.maxSessionTimeoutMs,
+    outstandingMax: config.globalOutstandingLimit,
+    inputTotalBytesMax: config.clientInputBytesMax,
+    outputTotalBytesMax: config.clientOutputBytesMax,
+    watchBytesMax: config.watchBytesMax,
+    watchTotalBytesMax: config.watchTotalBytesMax,
+    snapCount: config.snapCount,
+    snapBytes: Math.max(0, config.snapSizeLimitKb) * 1024,
+    logBytesMax: Math.max(0, config.txnLogSizeLimitKb) * 1024,
+    throttle: {
+      budgets: { perAddress: config.budgetPerAddress, perIdentity: config.budgetPerIdentity },
+      handshakes: config.connectionTokens > 0 ? handshakeLimits(config) : undefined,
+      failuresPerMinute: config.authFailuresPerMinute,
+    },
+    inFlightMax: config.requestThrottleMaxRequests,
+    waitMaxMs: config.throttledOpWaitTimeMs,
+    largeRequests: thresholdBytes < 0 ? undefined : { thresholdBytes, bytesMax },
+  };
+}
+
+function handshakeLimits(config: Config): HandshakeLimits {
+  const costs = config.connectionWeighted
+    ? {
+        global: config.connectionGlobalWeight,
+        local: config.connectionLocalWeight,
+        renewal: config.connectionRenewWeight,
+      }
+    : { global: 1, local: 1, renewal: 1 };
+  return {
+    costs,
+    tokens: config.connectionTokens * costs.global,
+    tokensPerMs: (config.connectionFillCount * costs.global) / config.connectionFillMs,
+    adjustMs: config.connectionFreezeMs < 0 ? Infinity : config.connectionFreezeMs,
+    shareUp: config.connectionDropIncrease,
+    shareDown: config.connectionDropDecrease,
+    calmDeficit: config.connectionDecreaseRatio,
+  };
+}

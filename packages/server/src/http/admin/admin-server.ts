@@ -1,0 +1,352 @@
+// The AdminServer: commands, metrics and probes over HTTP. The HTTP library is loaded only when this is opened, which
+// holds the event loop: before the first client can come. Nothing here is on the path of a client's request.
+//
+// It answers on loopback unless told otherwise, and takes care of what reaches a loopback port all the same: web pages
+// the operator has open (Host and Origin are checked, no CORS headers), large bodies, slow callers.
+
+import type { AddressInfo } from 'node:net';
+import { Readable } from 'node:stream';
+
+import type { AuditEvent } from '@corral/core';
+import { errorCodes } from '@corral/protocol';
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+
+import { callerAddressOf } from '../common/caller-address.ts';
+import { commands } from './commands.ts';
+import type { Command } from './commands.ts';
+import { crossSiteRefusal, isFromBrowser } from '../common/cross-site.ts';
+import { serveHttps, subjectAt } from '../common/https.ts';
+import type { HttpsOptions } from '../common/https.ts';
+import { KnownHosts } from '../common/known-hosts.ts';
+import { consolePath, linkPage, linkTo } from '../common/links.ts';
+import { makeRoom } from '../common/connection-limit.ts';
+import type { ServerFacts } from '../../status/server-status.ts';
+import { addressesToBind } from '../../net/listeners.ts';
+import { isLoopbackAddress } from '../../util/addresses.ts';
+import { inSteps } from '../../net/write-in-steps.ts';
+import { LongMap, jsonPieces, renderJson } from './json.ts';
+import type { Fields } from './json.ts';
+import { prefersProtobuf, prometheusProtobuf, protobufContentType } from '../../metrics/protobuf-format.ts';
+import { isPrometheusProvider, prometheusContentType, prometheusText } from '../../metrics/text-format.ts';
+import { Refusal } from '../common/refusal.ts';
+import { RateLimiter, checkIdentity, privileged, runPrivileged } from './snapshot-commands.ts';
+import type { Caller, Outcome } from './snapshot-commands.ts';
+
+export interface AdminOptions {
+  /** Told about failures that the caller only hears of in general words. */
+  readonly onError?: (error: unknown) => void;
+  readonly https?: Pick<HttpsOptions, 'tls' | 'failed'> | undefined;
+  /** Told about every command that needs an identity. */
+  readonly audit?: ((event: AuditEvent) => void) | undefined;
+  /** Adds routes, such as the console, under the same checks. */
+  readonly extend?: (app: FastifyInstance) => void | Promise<void>;
+  /** Answers a request whose address cannot be decoded. */
+  readonly badAddress?: (reply: FastifyReply) => void;
+}
+
+export interface AdminServer {
+  /** Where it listens, with the real port. */
+  readonly url: string;
+  close(): Promise<void>;
+}
+
+type CommandCaller = Caller & { readonly method: string };
+
+type Purpose = 'admin' | 'metrics';
+
+const limits = {
+  bodyBytesMax: 16384,
+  headerBytesMax: 16384,
+  connectionsMax: 128,
+  /** Until the head of a request is there. */
+  headMsMax: 5000,
+  checkMs: 1000,
+  /** For a whole request: a restore is the longest. */
+  requestMsMax: 600_000,
+  keepAliveMs: 5000,
+  /** An event loop that turns more slowly than this is not alive. */
+  loopLagMsMax: 2000,
+} as const;
+
+/** Opens the AdminServer; rejects when the address cannot be bound. Undefined when it is switched off. */
+export async function startAdminServer(
+  facts: ServerFacts,
+  options: AdminOptions = {},
+): Promise<AdminServer | undefined> {
+  const { adminEnabled, adminAddress, adminPort } = facts.config;
+  if (!adminEnabled) return undefined;
+  const app = await buildAdminApp(facts, options);
+  if (options.https === undefined) return listen(app, adminAddress, adminPort);
+  const handshakes = serveHttps(app.server, {
+    ...options.https,
+    isUnified: !facts.config.adminForceHttps,
+    max: limits.connectionsMax,
+    timeoutMs: limits.headMsMax,
+    plainAccepted: () => facts.metrics.counter('insecure_admin_count').add(1),
+  });
+  app.addHook('preClose', (done) => {
+    handshakes.abortAll();
+    done();
+  });
+  // For the name localhost, the library would open a second server on the other address, without TLS.
+  return listen(app, (await addressesToBind(adminAddress))[0] ?? adminAddress, adminPort, 'https');
+}
+
+/** Opens the port of the Prometheus provider, if the configuration names that provider. */
+export async function startMetricsServer(
+  facts: ServerFacts,
+  options: AdminOptions = {},
+): Promise<AdminServer | undefined> {
+  const { metricsProvider, metricsAddress, metricsPort } = facts.config;
+  if (!isPrometheusProvider(metricsProvider)) return undefined;
+  return listen(await buildMetricsApp(facts, options), metricsAddress, metricsPort);
+}
+
+async function listen(app: FastifyInstance, host: string, port: number, scheme = 'http'): Promise<AdminServer> {
+  await app.listen({ host, port });
+  const bound = app.server.address() as AddressInfo;
+  const shownHost = bound.family === 'IPv6' ? `[${bound.address}]` : bound.address;
+  return { url: `${scheme}://${shownHost}:${bound.port}`, close: () => app.close() };
+}
+
+/** The AdminServer without a port, as tests want it. */
+export async function buildAdminApp(facts: ServerFacts, options: AdminOptions = {}): Promise<FastifyInstance> {
+  const app = await buildApp(facts, 'admin', options);
+  const limiter = new RateLimiter(facts.config.adminRateLimitMs);
+  const base = facts.config.adminCommandUrl;
+  const names = [...commands, ...privileged].map(({ name }) => name).sort();
+  const serveIndex = (request: FastifyRequest, reply: FastifyReply): FastifyReply =>
+    reply.type('text/html; charset=utf-8').send(linkPage(`${base}/`, names, request));
+  app.get(base, serveIndex);
+  app.get(`${base}/`, serveIndex);
+  app.route({
+    method: ['GET', 'POST'],
+    url: `${base}/:name`,
+    handler: (request, reply) => serveCommand(facts, options, limiter, request, reply),
+  });
+  serveMetrics(app, facts);
+  app.get('/livez', serveLiveness);
+  for (const path of ['/readyz', '/health'])
+    app.get(path, (request, reply) => {
+      const { serving, reason } = facts.serving();
+      const warnings = 'verbose' in queryOf(request) ? facts.security.warnings() : [];
+      return reply
+        .code(serving ? 200 : 503)
+        .type('text/plain; charset=utf-8')
+        .send([serving ? 'ok' : reason, ...warnings.map((text) => `warning: ${text}`), ''].join('\n'));
+    });
+  const hasConsole = facts.config.consoleMode !== 'off';
+  const pages = [...(hasConsole ? [consolePath] : []), base, '/metrics', '/livez', '/readyz'];
+  app.get('/', (request, reply) =>
+    hasConsole && request.headers.accept?.includes('text/html') === true
+      ? reply.redirect(linkTo(consolePath, request))
+      : reply.type('text/html; charset=utf-8').send(linkPage('', pages, request)),
+  );
+  await options.extend?.(app);
+  return app;
+}
+
+export async function buildMetricsApp(facts: ServerFacts, options: AdminOptions = {}): Promise<FastifyInstance> {
+  const app = await buildApp(facts, 'metrics', options);
+  serveMetrics(app, facts);
+  return app;
+}
+
+function serveMetrics(app: FastifyInstance, facts: ServerFacts): void {
+  app.get('/metrics', ({ headers }, reply) => {
+    void reply.header('vary', 'accept');
+    if (prefersProtobuf(headers.accept)) return reply.type(protobufContentType).send(prometheusProtobuf(facts));
+    return reply.type(prometheusContentType).send(prometheusText(facts));
+  });
+}
+
+async function buildApp(facts: ServerFacts, purpose: Purpose, options: AdminOptions): Promise<FastifyInstance> {
+  const { fastify } = await import('fastify');
+  const { badAddress } = options;
+  const app = fastify({
+    logger: false,
+    bodyLimit: limits.bodyBytesMax,
+    requestTimeout: limits.requestMsMax,
+    keepAliveTimeout: limits.keepAliveMs,
+    forceCloseConnections: true,
+    exposeHeadRoutes: false,
+    ...(badAddress && {
+      frameworkErrors: (_error: Error, _request: unknown, reply: FastifyReply) => badAddress(reply),
+    }),
+    http: {
+      maxHeaderSize: limits.headerBytesMax,
+      headersTimeout: limits.headMsMax,
+      connectionsCheckingInterval: limits.checkMs,
+    },
+  });
+  makeRoom(app.server, limits.connectionsMax);
+  // Prometheus may scrape the metrics port under any service name.
+  const hosts = purpose === 'admin' ? new KnownHosts(facts, facts.config.adminAddress) : undefined;
+  app.addHook('onRequest', async (request, reply) => {
+    reply.header('x-content-type-options', 'nosniff').header('cache-control', 'no-store');
+    const refusal = refusalOf(request, hosts);
+    if (refusal !== undefined) throw refusal;
+  });
+  app.removeAllContentTypeParsers();
+  // The body of a restore is handed on as a stream; the limit of bodies does not apply to it.
+  app.addContentTypeParser('*', (_, payload, done) => {
+    done(null, payload);
+  });
+  app.setNotFoundHandler((_, reply) => reply.code(404).type('text/plain').send('Not found\n'));
+  app.setErrorHandler((error, _, reply) => {
+    if (error instanceof Refusal) return reply.code(error.status).type('text/plain').send(`${error.message}\n`);
+    const status = statusOf(error);
+    if (status >= 500) options.onError?.(error);
+    return reply
+      .code(status)
+      .type('text/plain')
+      .send(status >= 500 ? 'Internal error\n' : 'Bad request\n');
+  });
+  return app;
+}
+
+function statusOf(error: unknown): number {
+  const status = error instanceof Error && 'statusCode' in error ? error.statusCode : undefined;
+  return typeof status === 'number' && status >= 400 && status < 600 ? status : 500;
+}
+
+function refusalOf(request: FastifyRequest, hosts: KnownHosts | undefined): Refusal | undefined {
+  const { method, is404 } = request;
+  if (is404 && method === 'TRACE') return new Refusal(403, 'TRACE is not allowed');
+  if (is404 && method !== 'GET' && method !== 'POST') return new Refusal(405, 'Only GET and POST');
+  return crossSiteRefusal(request, hosts);
+}
+
+/** curl and Java label every body as a form by default, so the type of a snapshot is not checked for them. */
+function checkBody(name: string, { method, headers }: FastifyRequest): void {
+  const { 'content-length': length = '0', 'transfer-encoding': chunked, 'content-type': type = '' } = headers;
+  const isEmpty = method === 'GET' || (length === '0' && chunked === undefined);
+  if (isEmpty || /^application\/octet-stream *(;|$)/i.test(type)) return;
+  if (name !== 'restore') throw new Refusal(415, `${name} takes no body: put its parameters in the query string`);
+  if (isFromBrowser(headers) || /^multipart\//i.test(type))
+    throw new Refusal(415, 'restore takes the snapshot as the whole body, with Content-Type: application/octet-stream');
+}
+
+async function serveLiveness(_: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
+  const asked = performance.now();
+  await new Promise((resolve) => setTimeout(resolve, 0));
+  const lagMs = Math.round(performance.now() - asked);
+  const alive = lagMs <= limits.loopLagMsMax;
+  reply.code(alive ? 200 : 503).type('text/plain; charset=utf-8');
+  return reply.send(alive ? 'ok\n' : `the event loop lags ${lagMs} ms\n`);
+}
+
+async function serveCommand(
+  facts: ServerFacts,
+  options: AdminOptions,
+  limiter: RateLimiter,
+  request: FastifyRequest,
+  reply: FastifyReply,
+): Promise<FastifyReply> {
+  const { name } = request.params as { name: string };
+  const isNamed = (row: { name: string; aliases: readonly string[] }): boolean =>
+    row.name === name || row.aliases.includes(name);
+  const guarded = privileged.find(isNamed);
+  const command = guarded === undefined ? commands.find(isNamed) : undefined;
+  if (guarded === undefined && command === undefined) return sendFields(reply, name, {}, `Unknown command: ${name}`);
+  const primary = guarded?.name ?? command?.name ?? name;
+  checkBody(primary, request);
+  if (command?.always !== true && !facts.serving().serving) {
+    return sendFields(reply, primary, {}, 'This ZooKeeper instance is not currently serving requests');
+  }
+  const query = queryOf(request);
+  const { authorization } = request.headers;
+  const callerAddress = callerAddressOf(request, facts.config);
+  const caller = { authorization, callerAddress, subject: subjectAt(request.socket) };
+  if (guarded !== undefined) {
+    const outcome = await runPrivileged(
+      facts,
+      {
+        name: guarded.name,
+        method: request.method,
+        ...caller,
+        query,
+        body: request.body instanceof Readable ? (request.body as AsyncIterable<Uint8Array>) : undefined,
+      },
+      limiter,
+      options.onError ?? (() => undefined),
+    );
+    options.audit?.(auditEventOf(primary, caller, outcome));
+    return sendOutcome(reply, guarded.name, outcome);
+  }
+  const method = command?.guard === 'changes' ? 'POST' : 'GET';
+  const isChangeByGet = request.method === 'GET' && command?.allowsGet === true;
+  // Any page can make a browser send a GET.
+  if (isChangeByGet && isFromBrowser(request.headers))
+    return sendFields(reply.code(403), primary, {}, `${primary} needs the method POST when a browser calls it`);
+  if (request.method !== method && !isChangeByGet) {
+    return sendFields(reply.code(500), primary, {}, `${primary} needs the method ${method}`);
+  }
+  return sendOutcome(
+    reply,
+    primary,
+    await runCommand(facts, options, command!, { ...caller, method: request.method }, query),
+  );
+}
+
+/** A command that needs an identity or changes the server is audited with its outcome, and with what it says that it has changed. */
+async function runCommand(
+  facts: ServerFacts,
+  { audit }: AdminOptions,
+  command: Command,
+  caller: CommandCaller,
+  query: Readonly<Record<string, string>>,
+): Promise<Outcome> {
+  const isGuarded = needsIdentity(command, caller, facts);
+  const denied = isGuarded ? checkIdentity(facts, caller) : undefined;
+  let event = auditEventOf(command.name, caller, denied);
+  const describe = (detail: string): void => void (event = { ...event, detail });
+  const fields: Fields = denied === undefined ? await command.run(facts, query, describe) : {};
+  if (isGuarded || command.guard === 'changes')
+    audit?.(fields['error'] === undefined ? event : { ...event, code: errorCodes.BadArguments });
+  return denied ?? { kind: 'fields', fields };
+}
+
+function auditEventOf(name: string, { authorization, callerAddress, subject }: Caller, outcome?: Outcome): AuditEvent {
+  const ids = { ip: callerAddress, x509: subject, digest: /^\s*digest +([^:]*):/.exec(authorization ?? '')?.[1] };
+  const identities = Object.entries(ids).flatMap(([scheme, id]) => (id === undefined ? [] : [{ scheme, id }]));
+  const status = outcome?.kind === 'refused' ? outcome.status : 200;
+  const failure = status === 401 || status === 403 ? errorCodes.NoAuth : errorCodes.SystemError;
+  return { operation: `admin.${name}`, address: callerAddress, identities, code: status === 200 ? 0 : failure };
+}
+
+/** As with the four-letter words, a local caller may list clients and reset statistics, unless there are access rules. */
+const needsIdentity = ({ guard }: Command, { callerAddress, method }: CommandCaller, facts: ServerFacts): boolean =>
+  guard !== undefined && (method === 'POST' || !isLoopbackAddress(callerAddress) || facts.hasAccessRules());
+
+/** Of a name given twice the last counts; no name is special. */
+function queryOf(request: FastifyRequest): Record<string, string> {
+  const search = request.url.indexOf('?');
+  const parameters = new URLSearchParams(search < 0 ? '' : request.url.slice(search + 1));
+  return Object.assign(Object.create(null) as Record<string, string>, Object.fromEntries(parameters));
+}
+
+function sendOutcome(reply: FastifyReply, name: string, outcome: Outcome): FastifyReply {
+  switch (outcome.kind) {
+    case 'refused':
+      // A body that is still on its way is not waited for.
+      return sendFields(reply.code(outcome.status).header('connection', 'close'), name, {}, outcome.error);
+    case 'fields':
+      return sendFields(reply.headers(outcome.headers ?? {}), name, outcome.fields);
+    case 'bytes':
+      return reply.headers(outcome.headers).type('application/octet-stream').send(outcome.bytes);
+    case 'stream':
+      return reply
+        .headers(outcome.headers)
+        .type('application/octet-stream')
+        .send(Readable.from(outcome.snapshot.read(), { objectMode: false }));
+  }
+}
+
+function sendFields(reply: FastifyReply, command: string, fields: Fields, error: string | null = null): FastifyReply {
+  const { error: own, ...others } = fields;
+  const body = own === undefined ? { ...others, command, error } : { error: own, ...others, command };
+  const isLong = Object.values(fields).some((value) => value instanceof LongMap);
+  const text = isLong ? Readable.from(inSteps(jsonPieces(body)), { objectMode: false }) : renderJson(body);
+  return reply.type('application/json; charset=utf-8').send(text);
+}

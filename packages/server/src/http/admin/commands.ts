@@ -1,0 +1,395 @@
+// The commands of the AdminServer: name, aliases and what each answers. One row per command; http.ts serves them.
+// Rows that only look are plain functions of the facts; snapshot and restore are in snapshot-commands.ts.
+
+import { zxidHex } from '@corral/protocol';
+import type { AdminAnswers, AdminCommandName, AdminConnection } from '@corral/protocol';
+
+import * as ensemble from './ensemble-commands.ts';
+import { environment, systemProperties } from '../../status/environment.ts';
+import type { ConnectionFacts, ServerFacts } from '../../status/server-status.ts';
+import { versionDirectory } from '../../four-letter/format.ts';
+import { LongMap, repeating } from './json.ts';
+import type { Answer, Call } from './json.ts';
+import { monitorEntries } from '../../metrics/text-format.ts';
+import * as session from './session-commands.ts';
+import * as settings from './settings-commands.ts';
+import type { PrivilegedName } from './snapshot-commands.ts';
+import { voteCommands } from './vote-commands.ts';
+
+/** Those that need an identity always are in snapshot-commands.ts. */
+type CommandName = Exclude<AdminCommandName, PrivilegedName>;
+
+export interface Command<Name extends CommandName = CommandName> {
+  readonly name: Name;
+  /** For the reference. */
+  readonly meaning: string;
+  readonly aliases: readonly string[];
+  /** Whether it works while the server does not serve. */
+  readonly always?: boolean;
+  /** `changes`: something of the server, so it needs POST. Both need an identity, except that this machine may look. */
+  readonly guard?: 'changes' | 'showsClients';
+  /** A change that also works with GET, as in Apache. A local caller then needs no identity. */
+  readonly allowsGet?: true;
+  /** Fields before `command` and `error`; a field `error` takes the place of the latter and comes first. */
+  readonly run: (
+    facts: ServerFacts,
+    query: Call['query'],
+    describe: Call['describe'],
+  ) => Answer<Name> | Promise<Answer<Name>>;
+}
+
+const nothing = (): Answer<'ruok'> => ({});
+
+export const commands: readonly { [Name in CommandName]: Command<Name> }[CommandName][] = [
+  {
+    name: 'configuration',
+    meaning: 'Settings that are in force: ports, directories, limits, timeouts.',
+    aliases: ['conf', 'config'],
+    run: configuration,
+  },
+  {
+    name: 'connection_stat_reset',
+    meaning: 'Starts the statistics of every connection again.',
+    aliases: ['crst'],
+    allowsGet: true,
+    guard: 'changes',
+    run: resetConnections,
+  },
+  {
+    name: 'connections',
+    meaning: 'Every client connection, with its session and statistics.',
+    aliases: ['cons'],
+    guard: 'showsClients',
+    run: (facts) => connectionLists(facts, connectionFields),
+  },
+  {
+    name: 'decision',
+    meaning:
+      'How a write was decided: which server proposed it, and when each one accepted it. Takes `zxid=0x...`. Not in Apache.',
+    aliases: [],
+    always: true,
+    run: ensemble.decision,
+  },
+  { name: 'dirs', meaning: 'Bytes in the data directory and in that of the logs.', aliases: [], run: directories },
+  {
+    name: 'dump',
+    meaning: 'Sessions by the time at which they expire, and their ephemeral nodes.',
+    aliases: [],
+    guard: 'showsClients',
+    run: dump,
+  },
+  {
+    name: 'end_session',
+    meaning: 'Ends the session `id=0x...`, wherever its client is connected. Not in Apache.',
+    aliases: [],
+    always: true,
+    guard: 'changes',
+    run: session.end,
+  },
+  {
+    name: 'environment',
+    meaning: 'Versions, user, directories and machine of the process.',
+    aliases: ['env', 'envi'],
+    always: true,
+    run: (facts) => Object.fromEntries(environment(facts)),
+  },
+  {
+    name: 'get_trace_mask',
+    meaning: 'The mask that `set_trace_mask` has set.',
+    aliases: ['gtmk'],
+    always: true,
+    run: (facts) => ({ tracemask: facts.traceMask() }),
+  },
+  { name: 'hash', meaning: 'Digests of the tree after recent transactions.', aliases: [], run: hash },
+  {
+    name: 'initial_configuration',
+    meaning: 'The configuration file as it was read at the start, without secrets.',
+    aliases: ['icfg'],
+    run: (facts) => ({ initial_configuration: facts.initialConfiguration }),
+  },
+  {
+    name: 'is_read_only',
+    meaning: 'Whether the server only answers reads, as it has no majority.',
+    aliases: ['isro'],
+    run: (facts) => ({ read_only: facts.mode() === 'read-only' }),
+  },
+  { name: 'last_snapshot', meaning: 'Zxid and time of the last snapshot.', aliases: ['lsnp'], run: lastSnapshot },
+  { name: 'leader', meaning: 'Which server leads.', aliases: ['lead'], run: ensemble.leader },
+  {
+    name: 'learners',
+    meaning:
+      'On a leader: followers and observers, how each was brought up to date, and how far it has come. Not in Apache.',
+    aliases: [],
+    run: ensemble.learners,
+  },
+  { name: 'monitor', meaning: 'All metrics, as `mntr` shows them.', aliases: ['mntr'], run: monitor },
+  {
+    name: 'observer_connection_stat_reset',
+    meaning: 'Does nothing: there are no such statistics.',
+    aliases: ['orst'],
+    allowsGet: true,
+    guard: 'changes',
+    run: nothing,
+  },
+  { name: 'observers', meaning: 'On a leader: the observers.', aliases: ['obsr'], run: ensemble.observers },
+  { name: 'ruok', meaning: 'Nothing but an answer, without an error if the server serves.', aliases: [], run: nothing },
+  {
+    name: 'server_stats',
+    meaning: 'Role, load, latencies and last transaction of the server.',
+    aliases: ['srvr'],
+    run: serverStats,
+  },
+  {
+    name: 'session',
+    meaning: 'What this server knows about the session `id=0x...`, alive or ended. Not in Apache.',
+    aliases: [],
+    always: true,
+    guard: 'showsClients',
+    run: session.view,
+  },
+  {
+    name: 'set_budgets',
+    meaning:
+      'Sets `perAddress=N` and `perIdentity=N`, the settings `budget.*`, until this server restarts. Not in Apache.',
+    aliases: [],
+    always: true,
+    guard: 'changes',
+    run: settings.setBudgets,
+  },
+  {
+    name: 'set_settings',
+    meaning:
+      'Changes hot settings, given as `key=value`, until this server restarts: all of them or none. Not in Apache.',
+    aliases: [],
+    always: true,
+    guard: 'changes',
+    run: settings.change,
+  },
+  {
+    name: 'set_trace_mask',
+    meaning: 'Keeps `traceMask=N`, which has no further effect.',
+    aliases: ['stmk'],
+    allowsGet: true,
+    always: true,
+    guard: 'changes',
+    run: setTraceMask,
+  },
+  {
+    name: 'settings',
+    meaning: 'Every setting: its value now and at the start, and whether it is hot. Without secrets. Not in Apache.',
+    aliases: [],
+    always: true,
+    guard: 'showsClients',
+    run: settings.list,
+  },
+  {
+    name: 'stat_reset',
+    meaning: 'Starts all counters, summaries and latencies again.',
+    aliases: ['srst'],
+    allowsGet: true,
+    guard: 'changes',
+    run: resetStatistics,
+  },
+  {
+    name: 'stats',
+    meaning: '`server_stats`, and the connections in brief.',
+    aliases: ['stat'],
+    guard: 'showsClients',
+    run: (facts) => ({ ...serverStats(facts), ...connectionLists(facts, briefFields) }),
+  },
+  {
+    name: 'system_properties',
+    meaning: 'Settings under the names of the system properties of the Java server.',
+    aliases: ['sysp'],
+    always: true,
+    run: (facts) => Object.fromEntries(systemProperties(facts)),
+  },
+  ...voteCommands,
+  { name: 'voting_view', meaning: 'The members that vote.', aliases: [], run: ensemble.votingView },
+  {
+    name: 'watch_summary',
+    meaning: 'Numbers of watches, of watched paths and of connections that watch.',
+    aliases: ['wchs'],
+    run: watchSummary,
+  },
+  { name: 'watches', meaning: 'Watched paths by session.', aliases: ['wchc'], guard: 'showsClients', run: watches },
+  {
+    name: 'watches_by_path',
+    meaning: 'Sessions by watched path.',
+    aliases: ['wchp'],
+    guard: 'showsClients',
+    run: watchesByPath,
+  },
+  {
+    name: 'zabstate',
+    meaning: 'Phase of the protocol between servers, epochs and addresses of this member.',
+    aliases: [],
+    always: true,
+    run: ensemble.zabState,
+  },
+];
+
+function configuration(facts: ServerFacts): Answer<'configuration'> & { secure_client_port?: number } {
+  const { config } = facts;
+  return {
+    client_port: config.clientPort ?? -1,
+    // Not in Apache. The command line compares it, to tell this server from another one on the same host.
+    ...(config.secureClientPort !== undefined && { secure_client_port: config.secureClientPort }),
+    data_dir: versionDirectory(config.dataDir),
+    data_log_dir: versionDirectory(config.dataLogDir),
+    tick_time: config.tickTimeMs,
+    max_client_cnxns: config.maxClientCnxns,
+    min_session_timeout: config.minSessionTimeoutMs,
+    max_session_timeout: config.maxSessionTimeoutMs,
+    server_id: config.serverId,
+    client_port_listen_backlog: config.clientPortListenBacklog,
+  };
+}
+
+function resetConnections(facts: ServerFacts): Answer<'connection_stat_reset'> {
+  facts.resetConnectionStats();
+  return {};
+}
+
+function resetStatistics(facts: ServerFacts): Answer<'stat_reset'> {
+  facts.resetServerStats();
+  facts.metrics.reset();
+  return {};
+}
+
+function briefFields(connection: ConnectionFacts): AdminConnection {
+  return {
+    remote_socket_address: connection.address,
+    interest_ops: connection.interestOps,
+    outstanding_requests: connection.outstanding,
+    packets_received: connection.received,
+    packets_sent: connection.sent,
+  };
+}
+
+function connectionFields(connection: ConnectionFacts): AdminConnection {
+  if (connection.sessionId === 0n) return briefFields(connection);
+  return {
+    ...briefFields(connection),
+    session_id: signed(connection.sessionId),
+    last_operation: connection.lastOperation,
+    established: connection.establishedAt,
+    session_timeout: connection.sessionTimeoutMs,
+    last_cxid: connection.lastCxid,
+    last_zxid: connection.lastZxid,
+    last_response_time: connection.lastResponseAt,
+    last_latency: connection.lastLatency,
+    min_latency: connection.minLatency,
+    avg_latency: connection.avgLatency,
+    max_latency: connection.maxLatency,
+  };
+}
+
+function connectionLists(
+  facts: ServerFacts,
+  fieldsOf: (connection: ConnectionFacts) => AdminConnection,
+): AdminAnswers['connections'] {
+  const plain: AdminConnection[] = [];
+  const secure: AdminConnection[] = [];
+  for (const connection of facts.connections()) (connection.secure ? secure : plain).push(fieldsOf(connection));
+  return { connections: plain, secure_connections: secure };
+}
+
+function directories(facts: ServerFacts): Answer<'dirs'> {
+  const bytes = facts.directoryBytes();
+  return { datadir_size: bytes.dataDir, logdir_size: bytes.dataLogDir };
+}
+
+/** Java's long is signed, and ids of servers from 128 on are negative. */
+const signed = (session: bigint): bigint => BigInt.asIntN(64, session);
+
+const quoted = (text: string): string => JSON.stringify(text);
+const quotedNumber = (value: number): string => `"${value}"`;
+const sessionNumber = (session: bigint): string => signed(session).toString();
+const sessionKey = (session: bigint): string => `"${signed(session)}"`;
+
+function dump(facts: ServerFacts): Answer<'dump'> {
+  const expiries = facts.sessionBuckets().map((bucket) => [bucket.expiresAt, bucket.sessions] as const);
+  return {
+    expiry_time_to_session_ids: LongMap.of(expiries, quotedNumber, sessionNumber),
+    session_id_to_ephemeral_paths: LongMap.of(facts.ephemeralsBySession(), sessionKey, quoted),
+  };
+}
+
+function hash(facts: ServerFacts): Answer<'hash'> {
+  return {
+    digests: facts.digests().map(({ zxid, digest, version }) => ({ zxid, digest, digest_version: version })),
+  };
+}
+
+function lastSnapshot(facts: ServerFacts): Answer<'last_snapshot'> {
+  const snapshot = facts.lastSnapshot();
+  return {
+    zxid: zxidHex(snapshot?.zxid ?? -1),
+    timestamp: snapshot === undefined ? -1 : Math.floor(snapshot.takenAt / 1000),
+  };
+}
+
+function monitor(facts: ServerFacts): Answer<'monitor'> {
+  const fields: Record<string, string | number> = { version: facts.version, server_state: facts.mode() };
+  const member = facts.ensemble();
+  if (member !== undefined) fields['peer_state'] = `${member.state} - ${member.phase}`;
+  for (const { name, value } of monitorEntries(facts)) fields[name] = value;
+  return fields;
+}
+
+function serverStats(facts: ServerFacts): AdminAnswers['server_stats'] {
+  const gauges = facts.gauges();
+  const bytes = facts.directoryBytes();
+  const responses = {
+    last_buffer_size: gauges.last_client_response_size,
+    min_buffer_size: gauges.min_client_response_size,
+    max_buffer_size: gauges.max_client_response_size,
+  };
+  return {
+    version: facts.version,
+    read_only: facts.mode() === 'read-only',
+    server_stats: {
+      packets_sent: gauges.packets_sent,
+      packets_received: gauges.packets_received,
+      fsync_threshold_exceed_count: facts.slowFsyncs(),
+      client_response_stats: responses,
+      data_dir_size: bytes.dataDir,
+      log_dir_size: bytes.dataLogDir,
+      provider_null: false,
+      last_processed_zxid: facts.lastZxid(),
+      server_state: facts.mode(),
+      outstanding_requests: gauges.outstanding_requests,
+      avg_latency: gauges.avg_latency,
+      max_latency: gauges.max_latency,
+      min_latency: gauges.min_latency,
+      num_alive_client_connections: gauges.num_alive_connections,
+      auth_failed_count: gauges.auth_failed_count,
+      non_mtlsremote_conn_count: gauges.non_mtls_remote_conn_count,
+      non_mtlslocal_conn_count: gauges.non_mtls_local_conn_count,
+      uptime: gauges.uptime,
+    },
+    client_response: responses,
+    node_count: gauges.znode_count,
+  };
+}
+
+function setTraceMask(facts: ServerFacts, query: Readonly<Record<string, string>>): Answer<'set_trace_mask'> {
+  const mask = query['traceMask'];
+  if (mask === undefined || !/^-?\d{1,19}$/.test(mask)) return { error: 'traceMask: expected a number' };
+  facts.setTraceMask(BigInt.asIntN(64, BigInt(mask)));
+  return { tracemask: facts.traceMask() };
+}
+
+function watchSummary(facts: ServerFacts): Answer<'watch_summary'> {
+  const { connections, paths, watches: total } = facts.watchCounts();
+  return { num_connections: connections, num_paths: paths, num_total_watches: total };
+}
+
+function watches(facts: ServerFacts): Answer<'watches'> {
+  return { session_id_to_watched_paths: LongMap.of(facts.watchesBySession(), sessionKey, quoted) };
+}
+
+function watchesByPath(facts: ServerFacts): Answer<'watches_by_path'> {
+  return { path_to_session_ids: LongMap.of(facts.watchesByPath(), quoted, repeating(sessionNumber)) };
+}

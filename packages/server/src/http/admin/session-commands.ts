@@ -1,0 +1,26 @@
+// Admin commands about one session, for `corral session`. sessions/reports.ts does the work.
+
+import { endRefusals, sessionIdOf } from '../../sessions/reports.ts';
+import type { ServerFacts } from '../../status/server-status.ts';
+import type { Answer, Call } from './json.ts';
+
+const badId = { error: 'id: expected a session such as 0x100000a2b3c0001' };
+
+export function view({ sessions }: ServerFacts, query: Call['query']): Answer<'session'> {
+  const id = sessionIdOf(query['id'] ?? '');
+  return id === undefined ? badId : { view: sessions.view(id) };
+}
+
+export async function end(
+  { sessions }: ServerFacts,
+  query: Call['query'],
+  describe: Call['describe'],
+): Promise<Answer<'end_session'>> {
+  const id = sessionIdOf(query['id'] ?? '');
+  if (id === undefined) return badId;
+  describe(`session ${query['id']}`);
+  const ended = await sessions.end(id);
+  return typeof ended === 'string'
+    ? { error: endRefusals[ended] }
+    : { session: ended.id, ephemerals: ended.ephemerals };
+}

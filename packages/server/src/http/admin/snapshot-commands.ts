@@ -1,0 +1,187 @@
+// The commands of the AdminServer that need an identity: snapshot sends the whole tree, txn_log what has changed it,
+// restore replaces it, hand_over lets another server lead. Each is checked in the same order as in Apache: identity, method,
+// switched on, rate. Anything unexpected is a refusal.
+
+import { ProtocolError, formatZxid, isSafeZxid } from '@corral/protocol';
+
+import type { Authorization, Credential, ServerFacts, TakenSnapshot } from '../../status/server-status.ts';
+import { tooManyGuesses } from '../../security/login-throttle.ts';
+import type { Fields } from './json.ts';
+
+export const privileged = [
+  { name: 'hand_over', meaning: 'Lets another server lead. Not in Apache.', aliases: [], method: 'POST' },
+  {
+    name: 'restore',
+    meaning: 'Replaces the tree of a standalone server by the snapshot in the body.',
+    aliases: ['rest'],
+    method: 'POST',
+  },
+  {
+    name: 'snapshot',
+    meaning: 'Takes a snapshot and sends it; with `streaming=false` it stays in the data directory.',
+    aliases: ['snap'],
+    method: 'GET',
+  },
+  {
+    name: 'txn_log',
+    meaning: 'Sends decided transactions from the zxid `after` on, as a log file, for `corral backup`. Not in Apache.',
+    aliases: [],
+    method: 'GET',
+  },
+] as const;
+
+export type PrivilegedName = (typeof privileged)[number]['name'];
+
+export interface Caller {
+  readonly authorization: string | undefined;
+  readonly callerAddress: string;
+  /** Of its certificate. */
+  readonly subject: string | undefined;
+}
+
+export interface PrivilegedCall extends Caller {
+  readonly name: PrivilegedName;
+  readonly method: string;
+  readonly query: Readonly<Record<string, string>>;
+  /** The snapshot to restore. */
+  readonly body: AsyncIterable<Uint8Array> | undefined;
+}
+
+export type Outcome =
+  | { readonly kind: 'fields'; readonly fields: Fields; readonly headers?: Readonly<Record<string, string>> }
+  | { readonly kind: 'refused'; readonly status: number; readonly error: string }
+  | { readonly kind: 'bytes'; readonly bytes: Uint8Array; readonly headers: Readonly<Record<string, string>> }
+  | { readonly kind: 'stream'; readonly snapshot: TakenSnapshot; readonly headers: Readonly<Record<string, string>> };
+
+/** Two changes of leader on purpose are no closer than this. */
+const handOverPauseMs = 10_000;
+const notOnMembers =
+  'a member of an ensemble takes its state from the leader; restore a backup into the data directories of all members ' +
+  'while they are stopped';
+
+const refused = (status: number, error: string): Outcome => ({ kind: 'refused', status, error });
+
+/** Remembers when each command last ran. One per AdminServer. */
+export class RateLimiter {
+  readonly #lastAt = new Map<string, number>();
+  readonly #intervalMs: number;
+  constructor(intervalMs: number) {
+    this.#intervalMs = intervalMs;
+  }
+  allow(name: string, now: number, atMostMs = Infinity): boolean {
+    const last = this.#lastAt.get(name);
+    if (last !== undefined && now - last < Math.min(this.#intervalMs, atMostMs)) return false;
+    this.#lastAt.set(name, now);
+    return true;
+  }
+}
+
+export async function runPrivileged(
+  facts: ServerFacts,
+  call: PrivilegedCall,
+  limiter: RateLimiter,
+  onError: (error: unknown) => void,
+): Promise<Outcome> {
+  const verdict = identify(facts, call);
+  // A caller who may read every node could copy the tree without this command.
+  const isReader = verdict === 'reader' && call.name === 'snapshot';
+  if (verdict !== 'granted' && !isReader) return refusals[verdict];
+  const row = privileged.find((candidate) => candidate.name === call.name);
+  if (row?.method !== call.method) return refused(500, `${call.name} needs the method ${row?.method ?? 'of its kind'}`);
+  if (call.name === 'hand_over') return handOver(facts, limiter);
+  if (call.name === 'txn_log') return txnLog(facts, call.query['after']);
+  const { config, metrics } = facts;
+  const enabled = call.name === 'snapshot' ? config.adminSnapshotEnabled : config.adminRestoreEnabled;
+  if (!enabled) return refused(503, `${call.name} command is disabled`);
+  if (!config.serializeLastProcessedZxid) return refused(500, 'serializeLastProcessedZxid.enabled is false');
+  if (call.name === 'restore' && facts.ensemble() !== undefined) return refused(409, notOnMembers);
+  if (call.name === 'restore' && call.body === undefined) {
+    return refused(400, 'expected a snapshot as application/octet-stream');
+  }
+  // Others must not use up the snapshots of the operator.
+  if (!limiter.allow(isReader ? 'snapshot of a reader' : call.name, performance.now())) {
+    metrics.counter(`${call.name}_rate_limited_count`).add(1);
+    return refused(429, 'Rate limit exceeded');
+  }
+  try {
+    return call.name === 'snapshot' ? await snapshot(facts, call, isReader) : await restore(facts, call.body);
+  } catch (error) {
+    metrics.counter(`${call.name}_error_count`).add(1);
+    onError(error);
+    // Invalid data is reported to the sender, a problem of this machine to its log.
+    const reason = error instanceof ProtocolError ? `: ${error.message}` : '; the server log has the reason';
+    return refused(500, `${call.name} failed${reason}`);
+  }
+}
+
+export function checkIdentity(facts: ServerFacts, call: Caller): Outcome | undefined {
+  const verdict = identify(facts, call);
+  return verdict === 'granted' ? undefined : refusals[verdict];
+}
+
+const refusals = {
+  missing: refused(401, 'Auth info is missing for the command'),
+  unknown: refused(401, 'Not authenticated'),
+  denied: refused(403, 'Not authorized'),
+  reader: refused(403, 'Not authorized'),
+  throttled: refused(429, tooManyGuesses),
+} as const;
+
+function credentialOf({ authorization = '', callerAddress: address, subject }: Caller): Credential {
+  const [, scheme, credential] = /^([^ ]*)(.*)$/s.exec(authorization.trim())!;
+  return { scheme, credential: credential.trim(), address, subject };
+}
+
+function identify(facts: ServerFacts, call: Caller): Authorization | 'missing' | 'throttled' {
+  const credential = credentialOf(call);
+  const { scheme, address } = credential;
+  if (scheme === '') return 'missing';
+  if (scheme === 'digest' && !facts.guesses.admits(scheme, address)) return 'throttled';
+  const verdict = facts.authorize(credential);
+  if (scheme === 'digest' && verdict !== 'granted') facts.guesses.count(scheme, address);
+  return verdict;
+}
+
+/** Answers when this server has stopped to lead; who leads next is not known then. */
+async function handOver(facts: ServerFacts, limiter: RateLimiter): Promise<Outcome> {
+  if (facts.mode() !== 'leader') return refused(409, 'this server does not lead');
+  if (!limiter.allow('hand_over', performance.now(), handOverPauseMs)) {
+    return refused(429, 'this server has handed over a moment ago');
+  }
+  await facts.handOver();
+  return { kind: 'fields', fields: { handed_over_by: facts.config.serverId } };
+}
+
+/** The logs show what the ACLs of today no longer protect, so being able to read the tree is not enough for them. */
+async function txnLog(facts: ServerFacts, after: string | undefined): Promise<Outcome> {
+  const { adminSnapshotEnabled, extendedTypesEnabled, emulate353TtlNodes } = facts.config;
+  if (!adminSnapshotEnabled) return refused(503, 'admin.snapshot.enabled is false');
+  if (after !== undefined && !(/^0x[0-9a-f]{1,16}$/.test(after) && isSafeZxid(Number(after))))
+    return refused(400, 'after must be a zxid, such as 0x1f');
+  const log = await facts.decidedLog(after === undefined ? undefined : Number(after));
+  if (log === undefined) return refused(503, 'this server cannot tell now what is decided');
+  const headers = {
+    history: log.history,
+    reach: log.reach,
+    mode: facts.mode(),
+    last_zxid: formatZxid(log.lastZxid),
+    server_time: String(log.time),
+    ttl_nodes: !extendedTypesEnabled ? 'off' : emulate353TtlNodes ? '3.5.3' : 'on',
+  };
+  return { kind: 'bytes', bytes: log.bytes, headers };
+}
+
+async function snapshot(facts: ServerFacts, call: PrivilegedCall, isReader: boolean): Promise<Outcome> {
+  const taken = await facts.takeSnapshot();
+  // Writing takes a while, and a node may have been closed meanwhile.
+  if (isReader && facts.authorize(credentialOf(call)) === 'denied') return refusals.denied;
+  const headers = { last_zxid: formatZxid(taken.zxid), snapshot_size: String(taken.bytes) };
+  const streaming = (call.query['streaming'] ?? 'true').toLowerCase() === 'true';
+  return streaming ? { kind: 'stream', snapshot: taken, headers } : { kind: 'fields', fields: {}, headers };
+}
+
+async function restore(facts: ServerFacts, body: PrivilegedCall['body']): Promise<Outcome> {
+  if (body === undefined) throw new Error('a restore without a body was let through');
+  const { lastZxid } = await facts.restore(body);
+  return { kind: 'fields', fields: { last_zxid: lastZxid } };
+}

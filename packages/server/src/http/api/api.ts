@@ -1,0 +1,171 @@
+// The HTTP API of one server: serves the route table on the admin server. Every request passes the same steps here: who
+// calls, whether the caller may, whether the request fits its schema, and then the handler.
+
+import { once } from 'node:events';
+import { ProblemError, apiBase, checkRequest, problemOf, routes, splitKey } from '@corral/api';
+import type { Problem, Route, RouteName } from '@corral/api';
+import { errorCodes } from '@corral/protocol';
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import type { AdminOptions } from '../admin/admin-server.ts';
+import { Refusal } from '../common/refusal.ts';
+import type { ApiParts, Call, Handlers } from './context/call.ts';
+import { handlersOf } from './handlers/index.ts';
+import { MetricsHistory, readingOf } from '../../metrics/history.ts';
+import { maskOf } from './common/patterns.ts';
+import { Scans } from '../../util/scans.ts';
+import { SessionPool } from './session/pool.ts';
+import { sendJson, sendProblem } from './web/response.ts';
+import { readJson } from './web/body.ts';
+import { Callers, refusalFor } from './web/callers.ts';
+import type { Caller } from './web/callers.ts';
+import { csrfParameter } from './web/logins.ts';
+import { serveUi } from './web/ui.ts';
+
+/** For a body that holds no data of a node, and for what a body holds besides. */
+const smallBodyBytes = 16384;
+
+export class Api {
+  readonly #parts: ApiParts;
+  readonly #callers: Callers;
+  readonly #sessions: SessionPool;
+  readonly #scans = new Scans();
+  readonly #handlers: Handlers;
+  readonly #isMasked: Call['isMasked'];
+  readonly #history: MetricsHistory;
+  readonly #sampling: NodeJS.Timeout;
+
+  constructor(parts: ApiParts) {
+    this.#parts = parts;
+    this.#callers = new Callers(parts);
+    this.#sessions = new SessionPool(parts);
+    this.#handlers = handlersOf(this.#callers);
+    this.#isMasked = maskOf(parts.facts.config.consoleMask);
+    this.#history = new MetricsHistory(parts.facts.metrics, () => readingOf(parts.host), performance.now());
+    this.#sampling = setInterval(() => this.#history.sample(performance.now(), Date.now()), 1000).unref();
+  }
+
+  /** Given to the admin server, these add the API and the console to it. */
+  get adminOptions(): Pick<AdminOptions, 'extend' | 'badAddress'> {
+    return {
+      extend: (app) => this.#mount(app),
+      badAddress: (reply) => void sendProblem(reply, problemOf('BadRequest', 'the address is malformed or too long')),
+    };
+  }
+
+  async #mount(app: FastifyInstance): Promise<void> {
+    serveUi(app, this.#parts.facts.config);
+    await app.register(async (scope) => {
+      // A body is read only when its caller is known.
+      scope.removeAllContentTypeParsers();
+      scope.addContentTypeParser('*', (_request, _payload, done) => done(null));
+      scope.setErrorHandler((error, _, reply) => sendProblem(reply, this.#problemOf(error)));
+      for (const name of Object.keys(routes) as RouteName[]) {
+        const { method, path } = splitKey(name);
+        const url = apiBase + path.replace(/\{(\w+)\}/g, ':$1');
+        scope.route({ method, url, handler: (request, reply) => this.#serve(name, request, reply) });
+      }
+      // As a hook, it comes before the HTTP library's own complaints about the body.
+      scope.all('/api/*', { onRequest: refuseUnknown }, refuseUnknown);
+    });
+  }
+
+  /** A token that is good for one login with the level admin. */
+  oneTimeToken(): string {
+    return this.#callers.credentials.oneTimeToken();
+  }
+
+  /** Closes the sessions, so that they need not expire. */
+  close(): void {
+    clearInterval(this.#sampling);
+    this.#sessions.close();
+  }
+
+  async #serve(name: RouteName, request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
+    // Pipelined requests take turns, or one packet could ask for a thousand large answers and read none of them.
+    if (reply.raw.socket === null) await once(reply.raw, 'socket');
+    const route: Route = routes[name];
+    let detail: string | undefined;
+    const call = this.#callOf(
+      this.#callers.identify(request, name === 'POST /login'),
+      reply,
+      (text) => (detail = text),
+    );
+    const refusal = refusalFor(call.caller, route.needs);
+    if (refusal !== undefined) {
+      if (request.method !== 'GET') this.#audit(route, call.caller, errorCodes.NoAuth);
+      throw refusal;
+    }
+    // Base64 and JSON's escapes make data longer.
+    const dataBytes = route.needs === 'write' ? 2 * call.host.options.frameBytesMax : 0;
+    const checked = checkRequest(route, {
+      params: Object.entries(request.params as Record<string, string>),
+      query: [...new URLSearchParams(/\?.*/s.exec(request.url)?.[0])].filter(([key]) => key !== csrfParameter),
+      ifMatch: request.headers['if-match'],
+      ifNoneMatch: request.headers['if-none-match'],
+      body: await readJson(request.raw, smallBodyBytes + dataBytes),
+    });
+    const handler = this.#handlers[name] as (request: unknown, call: Call) => unknown;
+    let code: number = errorCodes.SystemError;
+    try {
+      const answer = await handler(checked, call);
+      code = 0;
+      if (route.status !== undefined) reply.code(route.status);
+      if (reply.statusCode === 304) reply.send();
+      else if (typeof route.response === 'string') reply.type(route.response).send(answer);
+      else sendJson(reply, answer);
+    } finally {
+      // The pipeline reports the writes of nodes.
+      if (route.needs === 'administer') this.#audit(route, call.caller, code, detail);
+    }
+    return reply;
+  }
+
+  #callOf(caller: Caller, reply: FastifyReply, describe: Call['describe']): Call {
+    const sessions = this.#sessions;
+    const ended = new AbortController();
+    reply.raw.once('close', () => ended.abort(callerGone));
+    reply.header('cross-origin-resource-policy', 'same-origin');
+    return {
+      ...this.#parts,
+      caller,
+      get session() {
+        return sessions.of(caller);
+      },
+      scans: this.#scans,
+      history: this.#history,
+      isMasked: this.#isMasked,
+      signal: ended.signal,
+      describe,
+      reply,
+    };
+  }
+
+  #audit({ id }: Route, { address, names }: Caller, code: number, detail?: string): void {
+    this.#parts.audit?.({ operation: `api.${id}`, address, identities: names, code, ...(detail && { detail }) });
+  }
+
+  #problemOf(error: unknown): Problem {
+    if (error instanceof ProblemError) return error.problem;
+    if (error instanceof Refusal) return problemOf('Forbidden', error.message);
+    // The HTTP library refuses a malformed Content-Type by itself.
+    const { statusCode = 500 } = error as { statusCode?: number };
+    if (statusCode < 500) return problemOf(statusCode === 415 ? 'UnsupportedMediaType' : 'BadRequest');
+    this.#parts.onError(error);
+    return problemOf('Internal');
+  }
+}
+
+const callerGone = new ProblemError('Unavailable', 'the caller has gone');
+
+function refuseUnknown(request: FastifyRequest, reply: FastifyReply): never {
+  const asked = request.url.split('?')[0].split('/');
+  const fits = (path: string): boolean => {
+    const elements = (apiBase + path).split('/');
+    return elements.length === asked.length && elements.every((one, i) => one === asked[i] || one.startsWith('{'));
+  };
+  const rows = (Object.keys(routes) as RouteName[]).map(splitKey).filter(({ path }) => fits(path));
+  if (rows.length === 0) throw new ProblemError('NotFound', `no such route; ${apiBase}/openapi.json lists them`);
+  const allowed = rows.map(({ method }) => method).join(', ');
+  reply.header('allow', allowed);
+  throw new ProblemError('MethodNotAllowed', `this route takes ${allowed}`);
+}

@@ -1,0 +1,52 @@
+// The arguments and results of the HTTP API's handlers. The routes themselves are a table in @corral/api.
+
+import type { Readable } from 'node:stream';
+import type { RouteName, RouteOutput, RouteRequest, Routes } from '@corral/api';
+import type { AuditEvent } from '@corral/core';
+import type { FastifyReply } from 'fastify';
+import type { ServerFacts } from '../../../status/server-status.ts';
+import type { EngineHost } from '../../../host/host.ts';
+import type { ClientListener } from '../../../net/client-listener.ts';
+import type { RecentEvent } from '../../../security/audit-log.ts';
+import type { MetricsHistory } from '../../../metrics/history.ts';
+import type { Scans } from '../../../util/scans.ts';
+import type { Session } from '../session/session.ts';
+import type { Caller } from '../web/callers.ts';
+
+/** The parts of a server that its API works with. */
+export interface ApiParts {
+  readonly facts: ServerFacts;
+  readonly host: EngineHost;
+  readonly listener: Pick<ClientListener, 'adopt'>;
+  readonly audit: ((event: AuditEvent) => void) | undefined;
+  /** The last events of the audit log, in no order. */
+  readonly recentAudit: readonly RecentEvent[];
+  readonly saslUsers: () => Iterable<string>;
+  /** Told about failures that the caller only hears of in general words. */
+  readonly onError: (error: unknown) => void;
+}
+
+/** One request. Its caller has the capability that the route needs. */
+export interface Call extends ApiParts {
+  readonly caller: Caller;
+  /** The session that the caller's identities share. It connects with its first request. */
+  readonly session: Session;
+  /** For work that may take longer than a millisecond. */
+  readonly scans: Scans;
+  readonly history: MetricsHistory;
+  /** Whether `console.mask` hides the data of this node. */
+  readonly isMasked: (path: string) => boolean;
+  /** Aborted when the answer is complete or the caller has gone. */
+  readonly signal: AbortSignal;
+  /** Says for the audit log what a route that needs `administer` changes. */
+  readonly describe: (detail: string) => void;
+  /** For headers. */
+  readonly reply: FastifyReply;
+}
+
+type Answer<N extends RouteName> = Routes[N]['response'] extends string ? Readable : RouteOutput<N>;
+
+/** Throws ProblemError to answer with a problem. */
+export type Handler<N extends RouteName> = (request: RouteRequest<N>, call: Call) => Answer<N> | Promise<Answer<N>>;
+
+export type Handlers = { readonly [N in RouteName]: Handler<N> };

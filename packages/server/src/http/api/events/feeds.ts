@@ -1,0 +1,13 @@
+// THE table of feeds. A topic without a feed does not compile.
+
+import { metricsFeed } from '../../../metrics/history.ts';
+import { txnFeed } from '../operations/txns.ts';
+import type { FeedSources } from '../context/feed.ts';
+import { watchFeed } from './watch-feed.ts';
+
+export const feeds: FeedSources = {
+  tree: (path, call) => watchFeed(path, 'persistent', call),
+  subtree: (path, call) => watchFeed(path, 'persistentRecursive', call),
+  txn: txnFeed,
+  metrics: (_, { history }) => metricsFeed(history),
+};

@@ -1,0 +1,156 @@
+// Handlers that read and write single nodes: each sends one request through the caller's session.
+
+import { ProblemError } from '@corral/api';
+import type { Encoding, Node, NodeAcl, Operation, RouteOutput } from '@corral/api';
+import { createModes, errorCodes, formatZxid, opcodes, openAcl, ops, pathProblem, records } from '@corral/protocol';
+import type { JuteReader, JuteWriter, OpRequest, OpRow, Stat } from '@corral/protocol';
+import type { Call, Handlers } from '../context/call.ts';
+import { bytesPerValue, pauseIfLarge } from '../common/large-buffers.ts';
+import { checkRead, setTag, writeIf } from './preconditions.ts';
+import type { VersionField } from './preconditions.ts';
+import { problemOfCode } from '../session/session.ts';
+import { TreeReader } from '../tree/reader.ts';
+import { aclOf, bytesOf, contentJson, statJson } from '../common/values.ts';
+
+export const dataHandlers = {
+  'GET /node': async ({ query, ...conditions }, call) => {
+    const node = await readNode(call, query.path, query.encoding);
+    checkRead(call, conditions, node.stat, 'version', { path: query.path, current: node });
+    return node;
+  },
+  'POST /node': async ({ query, body }, call) => {
+    const { name, request } = creationOf({ ...query, ...body }, call);
+    const { response, zxid } = await call.session.call(name, request);
+    return written(call, response.path!, response.stat, zxid);
+  },
+  'PUT /node': async ({ query: { path }, body, ...conditions }, call) => {
+    const data = bytesOf(body);
+    const { response, zxid } = await writeIf(call, conditions, path, 'version', ({ version, czxid }) =>
+      call.session.call('setData', { path, data, version }, czxid),
+    ).catch(withCurrent(call));
+    return written(call, path, response.stat, zxid);
+  },
+  'DELETE /node': async ({ query: { path }, ...conditions }, call) => {
+    const { zxid } = await writeIf(call, conditions, path, 'version', ({ version, czxid }) =>
+      call.session.call('delete', { path, version }, czxid),
+    ).catch(withCurrent(call));
+    return { path, zxid: formatZxid(zxid) };
+  },
+  'GET /acl': async ({ query, ...conditions }, call) => {
+    const acl = await readAcl(call, query.path);
+    checkRead(call, conditions, acl.stat, 'aversion', { path: query.path, currentAcl: acl });
+    return acl;
+  },
+  'PUT /acl': async ({ query: { path }, body, ...conditions }, call) => {
+    const acl = aclOf(body.acl);
+    const { response, zxid } = await writeIf(call, conditions, path, 'aversion', ({ version, czxid }) =>
+      call.session.call('setACL', { path, acl, version }, czxid),
+    ).catch(withCurrent(call, 'currentAcl'));
+    return written(call, path, response.stat, zxid, 'aversion');
+  },
+  'POST /multi': ({ body }, call) => multi(call, body.ops).catch(withCurrent(call)),
+  'POST /sync': async (_, { session }) => ({ zxid: formatZxid((await session.call('sync', { path: '/' })).zxid) }),
+} satisfies Partial<Handlers>;
+
+function written(
+  call: Call,
+  path: string,
+  stat: Stat,
+  zxid: number,
+  field: VersionField = 'version',
+): RouteOutput<'PUT /node'> {
+  const json = statJson(stat);
+  setTag(call, json, field);
+  return { path, stat: json, zxid: formatZxid(zxid) };
+}
+
+async function readNode({ session, host, isMasked }: Call, path: string, encoding?: Encoding): Promise<Node> {
+  const { data, stat } = (await session.call('getData', { path, watch: false })).response;
+  // The client protocol does not tell containers and TTL nodes from others.
+  const { tree } = host.engine.inspect();
+  const node = tree.find(path);
+  const kind = node >= 0 ? tree.kind(node) : stat.ephemeralOwner === 0n ? 'persistent' : 'ephemeral';
+  const ttl = kind === 'ttl' && { ttlMs: tree.ttlMs(node) };
+  await pauseIfLarge(data?.length ?? 0);
+  const content = contentJson(data, isMasked(path), encoding);
+  await pauseIfLarge(data?.length ?? 0);
+  return { path, ...content, stat: statJson(stat), kind, ...ttl };
+}
+
+/** Over the client port, a node can be given tens of thousands of entries, which getACL would encode in one step. */
+async function readAcl(call: Call, path: string): Promise<NodeAcl> {
+  // This keeps the order of the session and passes the throttles. The permission admin is enough for an ACL, but not for exists.
+  await call.session.call('exists', { path, watch: false }).catch((error: unknown) => {
+    if (!(error instanceof ProblemError && ['NoAuth', 'NoNode'].includes(error.problem.code))) throw error;
+  });
+  return call.scans.run((pace) => new TreeReader(call).acl(path, pace), call.signal);
+}
+
+/** Adds the present value to a BadVersion, if the caller may read it. */
+function withCurrent(call: Call, field: 'current' | 'currentAcl' = 'current') {
+  return async (error: unknown): Promise<never> => {
+    if (error instanceof ProblemError && error.problem.code === 'BadVersion') {
+      const read = field === 'current' ? readNode : readAcl;
+      Object.assign(error.problem, { [field]: await read(call, error.problem.path!).catch(() => undefined) });
+    }
+    throw error;
+  };
+}
+
+type Creation = Omit<Extract<Operation, { op: 'create' }>, 'op'>;
+
+function creationOf(creation: Creation, { host }: Call) {
+  const { path, mode, ttlMs, acl } = creation;
+  const hasTtl = mode === 'ttl' || mode === 'sequentialTtl';
+  const isSequential = mode === 'persistentSequential' || mode === 'sequentialTtl';
+  const problem = pathProblem(isSequential ? `${path}0` : path);
+  if (problem !== undefined) throw new ProblemError('BadRequest', `path: ${problem}`);
+  if (hasTtl !== (ttlMs !== undefined))
+    throw new ProblemError('BadRequest', 'ttlMs: the modes ttl and sequentialTtl need it, and no other mode takes it');
+  if (hasTtl && !host.options.extendedTypes)
+    throw new ProblemError('Unimplemented', 'TTL nodes need the setting extendedTypesEnabled=true', { path });
+  const request: OpRequest<'createTTL'> = {
+    path,
+    data: bytesOf(creation),
+    acl: acl === undefined ? openAcl : aclOf(acl),
+    flags: createModes[mode],
+    ttl: ttlMs ?? 0,
+  };
+  return { name: hasTtl ? 'createTTL' : mode === 'container' ? 'createContainer' : 'create2', request } as const;
+}
+
+function partOf(operation: Operation, call: Call): { readonly row: OpRow; readonly request: unknown } {
+  if (operation.op === 'set') return { row: ops.setData, request: { ...operation, data: bytesOf(operation) } };
+  if (operation.op !== 'create') return { row: ops[operation.op], request: operation };
+  const { name, request } = creationOf(operation, call);
+  return { row: ops[name], request };
+}
+
+const valuesPerOperation = 4;
+
+async function multi(call: Call, operations: readonly Operation[]): Promise<RouteOutput<'POST /multi'>> {
+  const weight = operations.length * valuesPerOperation * bytesPerValue;
+  await pauseIfLarge(weight);
+  const parts = operations.map((operation) => partOf(operation, call));
+  const write = (to: JuteWriter): void => {
+    for (const { row, request } of parts) {
+      records.multiHeader.write(to, { type: row.code, done: false, err: -1 });
+      row.request.write(to, request);
+    }
+    records.multiHeader.write(to, { type: -1, done: true, err: -1 });
+  };
+  const { response, zxid } = await call.session.send(opcodes.multi, write, { weight });
+  const results = operations.map(({ op, path }, index) => {
+    const result = resultOf(response, parts[index].row);
+    // The operations before the one that failed have the code 0.
+    if (result.code !== errorCodes.Ok) throw problemOfCode(result.code, path, index);
+    return { op, path: result.path ?? path, ...(result.stat && { stat: statJson(result.stat) }) };
+  });
+  await pauseIfLarge(weight);
+  return { results, zxid: formatZxid(zxid) };
+}
+
+function resultOf(from: JuteReader, row: OpRow): { code: number; path?: string; stat?: Stat } {
+  const isError = records.multiHeader.read(from).type === -1;
+  return isError ? { code: from.int() } : { code: errorCodes.Ok, ...(row.response.read(from) as object) };
+}

@@ -1,0 +1,97 @@
+// Handlers for the health of the ensemble and for changes of its members. The judgements are those of the command line,
+// in ../../cluster.
+
+import { ProblemError } from '@corral/api';
+import type { RouteOutput, RouteRequest } from '@corral/api';
+import { EnsembleConfigError, decodeText, formatZxid, parseEnsembleConfig } from '@corral/protocol';
+import {
+  askServer,
+  findingsByCheck,
+  preview,
+  previewJson,
+  reconfigAdvice,
+  withSilentJoiners,
+} from '../../../cluster/index.ts';
+import type { ClusterStatus, Preview } from '../../../cluster/index.ts';
+import type { Call, Handlers } from '../context/call.ts';
+import { Survey, askMsMax, ensembleJson } from '../operations/survey.ts';
+import { treeFacts } from '../operations/tree-checks.ts';
+import { TreeReader } from '../tree/reader.ts';
+
+export function ensembleHandlers() {
+  const survey = new Survey();
+  return {
+    'GET /overview': async (_, call) => overview(await survey.status(call), call),
+    'GET /servers': async (_, call) => ensembleJson(await survey.status(call), call),
+    'GET /metrics': ({ query }, { history }) => history.samples(query.range),
+    'POST /reconfig/preview': async ({ body }, call) => {
+      let planned = plan(body, call);
+      // Any other caller could make this server probe the ports of its network.
+      if (call.caller.can().administer) planned = await withSilentJoiners(planned, (at) => askServer(at, askMsMax));
+      return { version: formatZxid(planned.before.version), ...previewJson(planned) };
+    },
+    'POST /reconfig': ({ body }, call) => reconfigure(body, call),
+  } satisfies Partial<Handlers>;
+}
+
+async function overview(status: ClusterStatus, call: Call): Promise<RouteOutput<'GET /overview'>> {
+  const { facts, host, scans, signal, history } = call;
+  const ensemble = ensembleJson(status, call);
+  const { tree, sessions, locals, watches, passwords } = host.engine.inspect();
+  const own = {
+    certificate_days_left: facts.security.daysLeft(),
+    session_passwords_keyed: Number(passwords.areKeyed),
+    members_unauthenticated: facts.roleGauges().members_unauthenticated,
+    access_rules_enabled: Number(facts.hasAccessRules()),
+  };
+  const found = findingsByCheck({
+    status,
+    tree: await scans.run((pace) => treeFacts(new TreeReader(call), pace), signal),
+    clockAheadMs: null,
+    metrics: new Map([[ensemble.members.find(({ isSelf }) => isSelf)?.address ?? 'this server', own]]),
+  });
+  return {
+    ensemble,
+    alerts: found.flatMap(([check, findings]) => findings.map((finding) => ({ check, ...finding }))),
+    zxid: formatZxid(facts.lastZxid()),
+    uptimeMs: history.uptimeMs,
+    nodes: tree.count,
+    dataBytes: tree.dataBytes,
+    sessions: sessions.size + locals.size,
+    watches: watches.count,
+  };
+}
+
+function plan({ joining, leaving }: RouteRequest<'POST /reconfig/preview'>['body'], { facts }: Call): Preview {
+  const ensemble = facts.ensemble();
+  if (ensemble === undefined)
+    throw new ProblemError('Conflict', 'this server is standalone: it has no members to change');
+  try {
+    return preview(ensemble.config, { kind: 'incremental', joining, leaving });
+  } catch (error) {
+    throw error instanceof EnsembleConfigError ? new ProblemError('BadArguments', error.message) : error;
+  }
+}
+
+async function reconfigure(change: RouteRequest<'POST /reconfig'>['body'], call: Call): Promise<{ version: string }> {
+  const planned = plan(change, call);
+  try {
+    // Also refuses 0xffffffffffffffff, which the leader would take for "any version".
+    if (Number(change.version) !== planned.before.version) throw new ProblemError('BadVersion');
+    if (planned.changesNothing) return { version: formatZxid(planned.before.version) };
+    const { response } = await call.session.call('reconfig', {
+      joiningServers: change.joining.map((line) => line.trim()).join() || null,
+      leavingServers: change.leaving.join() || null,
+      newMembers: null,
+      curConfigId: BigInt(change.version),
+    });
+    return { version: formatZxid(parseEnsembleConfig(decodeText(response.data!, 0, response.data!.length)).version) };
+  } catch (error) {
+    if (!(error instanceof ProblemError)) throw error;
+    const { code } = error.problem;
+    const advice = code === 'ConnectionLoss' ? unknownOutcome : reconfigAdvice[code]?.replace(`${code}: `, '');
+    throw advice === undefined ? error : new ProblemError(code, advice);
+  }
+}
+
+const unknownOutcome = 'the leader has changed, perhaps because the change was made; GET /servers tells';

@@ -1,0 +1,82 @@
+// Handlers for what has been written: transactions, their decisions, and the files that hold them.
+
+import { Readable } from 'node:stream';
+import { ProblemError } from '@corral/api';
+import { errorCodes, formatZxid } from '@corral/protocol';
+import { snapshotFileName } from '@corral/core';
+import type { Zxid } from '@corral/protocol';
+import { snapshotRefusal } from '../../../status/authorization.ts';
+import type { Call, Handlers } from '../context/call.ts';
+import { listFiles, verifyFile } from '../operations/storage.ts';
+import { txnsPage } from '../operations/txns.ts';
+import { refusalFor } from '../web/callers.ts';
+
+export function historyHandlers() {
+  let verifying: Promise<unknown> | undefined;
+  let backupAt = -Infinity;
+  return {
+    'GET /txns': ({ query }, call) => {
+      // A server that demands a scheme of all clients may let others inspect it, but shows them no data.
+      const refusal = refusalFor(call.caller, 'read');
+      if (refusal !== undefined) throw refusal;
+      return txnsPage(query, call);
+    },
+    'GET /decisions/{zxid}': ({ params }, { facts }) => {
+      const ensemble = facts.ensemble();
+      if (ensemble === undefined) throw new ProblemError('NotFound', 'a standalone server decides alone');
+      const found = ensemble.decision(Number(params.zxid));
+      if (found === undefined)
+        throw new ProblemError('NotFound', 'this server remembers nothing of it; the leader of that time may');
+      return { ...found, accepted: [...found.accepted], zxid: formatZxid(found.zxid), seenBy: ensemble.sid };
+    },
+    'GET /storage': async ({ query }, call) => ({
+      ...(await listFiles(query, call)),
+      backupRefusal: backupRefusal(call, backupAt)?.message ?? null,
+    }),
+    'GET /storage/verify': ({ query }, call) => {
+      // The disk belongs to the log first.
+      if (verifying !== undefined) throw new ProblemError('TooManyRequests', 'another file is being verified');
+      const result = verifyFile(query.name, call).finally(() => (verifying = undefined));
+      verifying = result;
+      return result;
+    },
+    'GET /storage/backup': async (_, call) => {
+      const { facts, caller, reply } = call;
+      const audit = (code: number): void =>
+        call.audit?.({ operation: 'api.downloadBackup', address: caller.address, identities: caller.names, code });
+      const demand = (refusal: ProblemError | undefined): void => {
+        if (refusal === undefined) return;
+        audit(errorCodes.NoAuth);
+        throw refusal;
+      };
+      demand(backupRefusal(call, backupAt));
+      backupAt = performance.now();
+      const taken = await facts.takeSnapshot();
+      // Writing takes a while, and a node may have been closed or the login ended meanwhile.
+      demand(backupRefusal(call, -Infinity));
+      audit(0);
+      reply.header('content-disposition', `attachment; filename="${snapshotFileName(taken.zxid as Zxid)}"`);
+      reply.header('content-length', taken.bytes);
+      return Readable.from(taken.read(), { objectMode: false });
+    },
+  } satisfies Partial<Handlers>;
+}
+
+/** A snapshot holds every node, so it is only for a caller who may read them all. */
+function backupRefusal({ facts, host, caller }: Call, lastAt: number): ProblemError | undefined {
+  const { config } = facts;
+  const forbidden = (why: string): ProblemError => new ProblemError('Forbidden', why);
+  if (!config.adminSnapshotEnabled) return forbidden('admin.snapshot.enabled is false');
+  if (!config.serializeLastProcessedZxid) return forbidden('serializeLastProcessedZxid.enabled is false');
+  if (!caller.can().read) return forbidden('this caller may not read nodes; log in first');
+  const secrets = snapshotRefusal(host.engine.inspect(), caller.identities, config);
+  if (secrets !== undefined) return forbidden(secrets);
+  const { serving, reason } = facts.serving();
+  if (!serving) return new ProblemError('Unavailable', reason);
+  const seconds = Math.ceil((lastAt + config.adminRateLimitMs - performance.now()) / 1000);
+  if (seconds <= 0) return undefined;
+  return new ProblemError(
+    'TooManyRequests',
+    `the next backup is possible in ${seconds} s (admin.rateLimiterIntervalInMS)`,
+  );
+}

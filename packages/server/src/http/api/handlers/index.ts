@@ -1,0 +1,28 @@
+// THE table of handlers, joined from one file per area. A route without a handler does not compile.
+
+import type { Handlers } from '../context/call.ts';
+import { clientHandlers } from './clients.ts';
+import { dataHandlers } from './data.ts';
+import { ensembleHandlers } from './ensemble.ts';
+import { eventHandlers } from './events.ts';
+import { historyHandlers } from './history.ts';
+import { loginHandlers } from './login.ts';
+import { metaHandlers } from './meta.ts';
+import { sessionHandlers } from './sessions.ts';
+import { settingHandlers } from './settings.ts';
+import { treeHandlers } from './tree.ts';
+import type { Callers } from '../web/callers.ts';
+
+/** An area with state of its own is a function, which is called once for each server. */
+export const handlersOf = (callers: Callers): Handlers => ({
+  ...loginHandlers(callers),
+  ...dataHandlers,
+  ...treeHandlers(),
+  ...ensembleHandlers(),
+  ...historyHandlers(),
+  ...clientHandlers(callers),
+  ...eventHandlers(),
+  ...metaHandlers(),
+  ...sessionHandlers,
+  ...settingHandlers,
+});

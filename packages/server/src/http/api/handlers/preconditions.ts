@@ -1,0 +1,102 @@
+// ETags and conditional requests (RFC 9110, section 13). A tag includes czxid, because the version of a node starts
+// at 0 again when it is deleted and created again.
+
+import { ProblemError } from '@corral/api';
+import type { Preconditions, ProblemExtras, Stat } from '@corral/api';
+import type { Call } from '../context/call.ts';
+import { TreeReader } from '../tree/reader.ts';
+
+/** Whether the tag is that of the data or of the ACL. */
+export type VersionField = 'version' | 'aversion';
+
+const anyVersion = -1;
+const farVersion = 2 ** 30;
+const attemptsMax = 10;
+
+const tagOf = (stat: Stat, field: VersionField): string => `${stat[field]}-${stat.czxid}`;
+
+export function setTag({ reply }: Call, stat: Stat, field: VersionField): void {
+  void reply.header('etag', `"${tagOf(stat, field)}"`);
+}
+
+/** Undefined unless the tag is a plain version. */
+const versionIn = (tag: string): number | undefined =>
+  /^-?\d+$/.test(tag) && Number(tag) === (Number(tag) | 0) ? Number(tag) : undefined;
+
+function matches(tags: NonNullable<Preconditions['ifMatch']>, stat: Stat, field: VersionField): boolean {
+  const current = tagOf(stat, field);
+  return (
+    tags === '*' ||
+    tags.some((tag) => tag === current || versionIn(tag) === stat[field] || versionIn(tag) === anyVersion)
+  );
+}
+
+/** Sets the ETag of a read, and status 304 if the caller has that state. Throws BadVersion, with `extras`, if If-Match fails. */
+export function checkRead(
+  call: Call,
+  { ifMatch = '*', ifNoneMatch = [] }: Preconditions,
+  stat: Stat,
+  field: VersionField,
+  extras: ProblemExtras,
+): void {
+  if (!matches(ifMatch, stat, field)) throw new ProblemError('BadVersion', undefined, extras);
+  setTag(call, stat, field);
+  // A plain version does not prove that the caller's copy is of this node.
+  if (ifNoneMatch === '*' || ifNoneMatch.includes(tagOf(stat, field))) void call.reply.code(304);
+}
+
+/** The leader compares both with the node as part of the write. An Apache leader compares only the version. */
+interface Expected {
+  readonly version: number;
+  /** Present if the preconditions held for the node as this server had it. */
+  readonly czxid?: number;
+}
+
+/** Runs a write under its preconditions. */
+export async function writeIf<T>(
+  call: Call,
+  conditions: Preconditions,
+  path: string,
+  field: VersionField,
+  write: (expected: Expected) => Promise<T>,
+): Promise<T> {
+  let expected = await expectedOf(call, conditions, path, field);
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await write(expected);
+    } catch (error) {
+      const isConflict = error instanceof ProblemError && error.problem.code === 'BadVersion';
+      if (!isConflict || expected.czxid === undefined || attempt === attemptsMax) throw error;
+      // Another write came first. A list of tags, or If-None-Match, may hold for the new state too.
+      expected = await expectedOf(call, conditions, path, field);
+      if (expected.czxid === undefined) throw error;
+    }
+  }
+}
+
+/**
+ * If a precondition fails, the version is one that the node cannot have: the pipeline then reports NoAuth or NoNode
+ * before BadVersion, and audits the attempt.
+ */
+async function expectedOf(
+  call: Call,
+  { ifMatch = '*', ifNoneMatch }: Preconditions,
+  path: string,
+  field: VersionField,
+): Promise<Expected> {
+  if (ifNoneMatch === undefined) {
+    if (ifMatch === '*') return { version: anyVersion };
+    const version = ifMatch.length === 1 ? versionIn(ifMatch[0]) : undefined;
+    if (version !== undefined) return { version };
+  }
+  // A follower may lag behind the server that issued the tag.
+  await call.session.call('sync', { path: '/' });
+  // Not by exists, which needs the read permission.
+  const reader = new TreeReader(call);
+  const node = reader.tree.find(path);
+  if (node < 0) return { version: -farVersion };
+  const stat = reader.stat(node);
+  if (matches(ifMatch, stat, field) && !matches(ifNoneMatch ?? [], stat, field))
+    return { version: stat[field], czxid: reader.tree.czxid(node) };
+  return { version: stat[field] < 0 ? farVersion : -farVersion };
+}

@@ -1,0 +1,107 @@
+// The files of the data directories as a running server shows them: a list with the purge plan, and a check of one file.
+
+import { open, readdir, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { ProblemError } from '@corral/api';
+import type { RouteOutput } from '@corral/api';
+import { decidePurge, logFilesIn, logHeaderBytes, markBytes, snapshotsIn } from '@corral/core';
+import { ProtocolError, counted, formatZxid } from '@corral/protocol';
+import { dataDirs } from '../../../storage/restore.ts';
+import { errorCode } from '../../../storage/node-files.ts';
+import { snapshotsKeptMin } from '../../../storage/purge.ts';
+import { checkSnapshot } from '../../../storage/snapshot-files.ts';
+import type { Call } from '../context/call.ts';
+import { DamagedLog, LogReader, recordsOf } from '../../../storage/log-reader.ts';
+import { Ranking } from './ranking.ts';
+import type { Paging } from './ranking.ts';
+
+type Listing = RouteOutput<'GET /storage'>;
+
+async function filesOf({ facts }: Call) {
+  const dirs = dataDirs(facts.config);
+  return { ...dirs, snapshots: snapshotsIn(await readdir(dirs.snapDir)), logs: logFilesIn(await readdir(dirs.logDir)) };
+}
+
+export async function listFiles(paging: Paging, call: Call): Promise<Omit<Listing, 'backupRefusal'>> {
+  const { config } = call.facts;
+  const ranking = new Ranking<Listing['files'][number]>(paging);
+  const { snapDir, logDir, snapshots, logs } = await filesOf(call);
+  const keep = Math.max(snapshotsKeptMin, config.snapRetainCount);
+  // A purge first reads the snapshots that it keeps, which is too much for a list.
+  const plan = decidePurge({ snapshots: snapshots.map((file) => ({ ...file, valid: true })), logs, keep });
+  const obsolete = new Set([...plan.snapshots, ...plan.logs]);
+  const sums = { snapshot: { files: 0, bytes: 0 }, log: { files: 0, bytes: 0 }, purge: { files: 0, bytes: 0 } };
+  for (const [kind, dir, files] of [['snapshot', snapDir, snapshots] as const, ['log', logDir, logs] as const]) {
+    for (const { name, zxid } of files) {
+      const found = await stat(join(dir, name)).catch(unlessGone);
+      if (found === undefined) continue;
+      const file = { name, kind, zxid: formatZxid(zxid), bytes: found.size, modified: Math.round(found.mtimeMs) };
+      ranking.offer(zxid, name, { ...file, purgeable: obsolete.has(name) });
+      for (const sum of obsolete.has(name) ? [sums[kind], sums.purge] : [sums[kind]]) {
+        sum.files++;
+        sum.bytes += found.size;
+      }
+    }
+  }
+  const { items: files, ...extent } = ranking.page();
+  const purge = { ...sums.purge, keep, intervalHours: config.purgeIntervalHours };
+  const slowFsyncs = call.facts.slowFsyncs();
+  return { snapDir, logDir, snapshots: sums.snapshot, logs: sums.log, purge, slowFsyncs, files, ...extent };
+}
+
+function unlessGone(error: unknown): undefined {
+  if (errorCode(error) !== 'ENOENT') throw error;
+  return undefined;
+}
+
+/** Only a name from the listing is opened, so a caller cannot name any other file. */
+export async function verifyFile(name: string, call: Call): Promise<RouteOutput<'GET /storage/verify'>> {
+  const { snapDir, logDir, snapshots, logs } = await filesOf(call);
+  const isSnapshot = snapshots.some((file) => file.name === name);
+  const isLog = logs.some((file) => file.name === name);
+  try {
+    const checking = isSnapshot
+      ? checkSnapshot(join(snapDir, name)).then(
+          ({ nodes, sessions }) => `${counted(nodes, 'node')}, ${counted(sessions, 'session')}`,
+        )
+      : isLog && checkLog(logDir, name, name === logs.at(-1)?.name, call);
+    const content = checking && (await checking.catch(unlessGone));
+    if (!content) throw new ProblemError('NotFound', 'there is no such file; GET /storage lists them');
+    return { name, sound: true, detail: `${content}, checksums fit` };
+  } catch (error) {
+    if (error instanceof DamagedLog) return { name, sound: false, detail: error.message };
+    if (!(error instanceof ProtocolError)) throw error;
+    // The message may quote the path of a node.
+    return { name, sound: false, detail: `${name} is damaged: corral snapshot inspect tells where` };
+  }
+}
+
+async function checkLog(dir: string, name: string, isNewest: boolean, call: Call): Promise<string> {
+  const upTo = call.host.engine.inspect().tree.lastZxid;
+  let [count, end, last] = [0, logHeaderBytes, 0];
+  // A reader of its own, because the shared one remembers where the records were when it first saw them.
+  for await (const slice of new LogReader(dir).slicesOf(name, { after: -1, upTo }, 'oldest')) {
+    call.signal.throwIfAborted();
+    count += recordsOf(slice).length;
+    ({ end, last } = slice);
+  }
+  // Behind the last applied transaction, the file is being written.
+  const isGrowing = last === upTo || (isNewest && Number(`0x${name.slice(4)}`) > upTo);
+  if (!isGrowing && !(await isBlank(join(dir, name), end + markBytes))) throw new DamagedLog(name, end);
+  return counted(count, 'transaction');
+}
+
+/** Whether only reserved space follows an offset. */
+async function isBlank(file: string, from: number): Promise<boolean> {
+  const [zeros, bytes] = [Buffer.alloc(1 << 20), Buffer.allocUnsafe(1 << 20)];
+  const handle = await open(file);
+  try {
+    for (let offset = from; ; offset += bytes.length) {
+      const { bytesRead } = await handle.read(bytes, 0, bytes.length, offset);
+      if (bytesRead === 0) return true;
+      if (bytes.compare(zeros, 0, bytesRead, 0, bytesRead) !== 0) return false;
+    }
+  } finally {
+    await handle.close();
+  }
+}

@@ -1,0 +1,103 @@
+// The ensemble as one of its members sees it. It asks the others with `srvr`, as `corral cluster status` does, and adds what
+// it knows from its own connections to them.
+
+import type { Ensemble } from '@corral/api';
+import { formatMember, formatZxid } from '@corral/protocol';
+import type { HostPort, Member } from '@corral/protocol';
+import type { EnsembleFacts } from '../../../status/server-status.ts';
+import { askServer, clientEndpoint, clusterStatus, shortVersion } from '../../../cluster/index.ts';
+import type { ClusterStatus, Seen, ServerFacts } from '../../../cluster/index.ts';
+import type { ApiParts } from '../context/call.ts';
+
+type Parts = Pick<ApiParts, 'facts' | 'host'>;
+
+/** A server that has not answered by then counts as down. */
+export const askMsMax = 1000;
+/** However many tabs are open, the others are asked no more often. */
+const freshMs = 1000;
+
+const addressText = ({ host, port }: HostPort): string => `${host.includes(':') ? `[${host}]` : host}:${port}`;
+
+export class Survey {
+  #last: { readonly status: Promise<ClusterStatus>; readonly version: unknown; endedAt: number } | undefined;
+
+  /** Never rejects: a member that does not answer is a result. */
+  status(parts: Parts): Promise<ClusterStatus> {
+    const version = parts.facts.ensemble()?.config.version;
+    const last = this.#last;
+    if (last !== undefined && last.version === version && performance.now() - last.endedAt < freshMs)
+      return last.status;
+    const started = (this.#last = { status: survey(parts), version, endedAt: Infinity });
+    return started.status.finally(() => (started.endedAt = performance.now()));
+  }
+}
+
+async function survey(parts: Parts): Promise<ClusterStatus> {
+  const { config } = parts.facts;
+  const ensemble = parts.facts.ensemble();
+  if (ensemble === undefined) {
+    const port = config.clientPort ?? config.secureClientPort ?? 0;
+    const address = addressText({ host: config.clientPortAddress ?? '0.0.0.0', port });
+    return clusterStatus([{ id: null, address, type: null, facts: ownFacts(parts) }], 'standalone');
+  }
+  const members = [...ensemble.config.members.values()].sort((a, b) => a.sid - b.sid);
+  const before = ownFacts(parts);
+  const seen = await Promise.all(
+    members.map(async (member): Promise<Seen> => {
+      const endpoint = clientEndpoint(member, members, config.clientPort === undefined ? [] : [config.clientPort]);
+      const address = endpoint === null ? member.addresses[0].host : addressText(endpoint);
+      const isAsked = endpoint !== null && config.clientPort !== undefined && member.sid !== ensemble.sid;
+      const said = isAsked ? await askServer(endpoint, askMsMax) : notAsked;
+      const facts = said.kind === 'serving' ? said : (fromZab(member, parts) ?? said);
+      return { id: member.sid, address, type: member.role, facts };
+    }),
+  );
+  // A leader looks at itself first and a follower last, so that the time between the looks does not count as lag.
+  const own = ensemble.state === 'leading' ? before : ownFacts(parts);
+  const withSelf = seen.map((one) => (one.id === ensemble.sid ? { ...one, facts: own } : one));
+  return clusterStatus(withSelf, ensemble.config);
+}
+
+const notAsked: ServerFacts = {
+  kind: 'not asked',
+  reason: 'this server knows no client port of it without TLS; the console of the leader shows all members',
+};
+
+function ownFacts({ facts, host }: Parts): ServerFacts {
+  const { serving, reason } = facts.serving();
+  if (!serving) return { kind: 'not serving', reason };
+  const { stats, connections } = host.engine.inspect();
+  const { count, min, sum, max } = stats.latency;
+  return {
+    kind: 'serving',
+    mode: facts.mode(),
+    zxid: BigInt(facts.lastZxid()),
+    clients: connections.size,
+    latencyMs: count === 0 ? null : { min, avg: sum / count, max },
+    version: shortVersion(facts.version),
+  };
+}
+
+/** A firewall or TLS may keep `srvr` from a member with which this server has a working connection. */
+function fromZab({ sid }: Member, { facts }: Parts): ServerFacts | undefined {
+  const { leader, learners }: EnsembleFacts = facts.ensemble()!;
+  const unknown = { kind: 'serving', clients: null, latencyMs: null, version: null } as const;
+  if (sid === leader) return { ...unknown, mode: 'leader', zxid: BigInt(facts.lastZxid()) };
+  const learner = learners.find((one) => one.sid === sid && one.isSynced);
+  return learner && { ...unknown, mode: learner.isObserver ? 'observer' : 'follower', zxid: BigInt(learner.lastZxid) };
+}
+
+export function ensembleJson({ members, leader, quorum }: ClusterStatus, { facts }: Parts): Ensemble {
+  const ensemble = facts.ensemble();
+  return {
+    members: members.map(({ latencyMs: _, ...member }) => {
+      const configured = ensemble?.config.members.get(member.id ?? -1);
+      const line = configured === undefined ? null : formatMember(configured);
+      return { ...member, line, isSelf: member.id === (ensemble?.sid ?? null) };
+    }),
+    leader,
+    quorum: quorum && { voters: quorum.voters, up: quorum.up, size: quorum.size, survives: quorum.survives },
+    version: ensemble === undefined ? null : formatZxid(ensemble.config.version),
+    reconfigEnabled: ensemble !== undefined && facts.config.reconfigEnabled,
+  };
+}

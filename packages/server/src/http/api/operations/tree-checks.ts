@@ -1,0 +1,73 @@
+// Two looks at the tree for trouble: nodes that are too large, for the alerts, and nodes that everyone may change.
+
+import type { RouteOutput } from '@corral/api';
+import { permText, perms } from '@corral/protocol';
+import type { Acl } from '@corral/protocol';
+import { treeLimits } from '../../../cluster/index.ts';
+import type { TreeFacts } from '../../../cluster/index.ts';
+import type { Pace, Steps } from '../../../util/scans.ts';
+import { Column } from '../tree/column.ts';
+import type { TreeReader } from '../tree/reader.ts';
+import { Ranking } from './ranking.ts';
+import type { Paging } from './ranking.ts';
+import { shownPath } from './visibility.ts';
+
+type OpenNodes = Omit<RouteOutput<'GET /access/open-nodes'>, 'rulesEnabled'>;
+
+const root = 0;
+
+const worldPermsOf = (acl: readonly Acl[]): number =>
+  acl.reduce((bits, entry) => (entry.id.scheme === 'world' ? bits | entry.perms : bits), 0);
+
+/** The facts that `corral doctor` finds by walking the tree as a client. */
+export function* treeFacts(reader: TreeReader, pace: Pace): Steps<TreeFacts> {
+  const { tree } = reader;
+  const crowded: { path: string; children: number }[] = [];
+  const heavy: { path: string; bytes: number }[] = [];
+  let [nodes, denied] = [0, 0];
+  const stoppedAt = yield* reader.walk(root, 0, pace, (node, _, mayRead) => {
+    if (nodes + denied >= treeLimits.nodes) return 'stop';
+    if (!mayRead) return Math.sign(++denied);
+    const [children, bytes] = [tree.childCount(node), tree.dataLength(node)];
+    if (children >= treeLimits.children) crowded.push({ path: shownPath(tree.path(node)), children });
+    if (bytes >= treeLimits.bytes) heavy.push({ path: shownPath(tree.path(node)), bytes });
+    return Math.sign(++nodes);
+  });
+  const worldWritable = reader.mayRead(root) && (worldPermsOf(tree.acl(root)) & perms.create) !== 0;
+  return { nodes, complete: stoppedAt === undefined && denied === 0, crowded, heavy, worldWritable };
+}
+
+/** The tops of the subtrees in which everyone has the same permissions beyond reading, the largest first. */
+export function* openNodes(reader: TreeReader, paging: Paging, pace: Pace): Steps<OpenNodes> {
+  const { tree } = reader;
+  const ranking = new Ranking<OpenNodes['items'][number]>(paging);
+  const { indexEnd, lastZxid } = tree;
+  const known = new WeakMap<readonly Acl[], number>();
+  const permsAt = (node: number): number => {
+    if (tree.isOpen(node)) return perms.all;
+    const acl = tree.acl(node);
+    if (!known.has(acl)) known.set(acl, worldPermsOf(acl));
+    return known.get(acl)!;
+  };
+  /** For each top, the nodes of its subtree. */
+  const sizes = new Column();
+  let open = 0;
+  yield* reader.walk(root, 0, pace, (node, _, mayRead) => {
+    const bits = permsAt(node);
+    if (!mayRead || (bits & ~perms.read) === 0) return 1;
+    let [top, depth] = [node, 1];
+    for (; top !== root && permsAt(tree.parent(top)) === bits; depth++) top = tree.parent(top);
+    sizes.add(top, 1);
+    open++;
+    return depth;
+  });
+  for (let top = 0; top < indexEnd; top++) {
+    const size = sizes.get(top);
+    if (pace.isDue(size === 0 ? 1 : 30 + tree.pathLength(top))) yield;
+    // The index may belong to another node by now, which the caller may not see.
+    if (size === 0 || !tree.isLive(top) || tree.czxid(top) > lastZxid) continue;
+    const path = shownPath(tree.path(top));
+    ranking.offer(size, path, { path, perms: permText(permsAt(top)), below: size - 1 });
+  }
+  return { ...ranking.page(), open };
+}

@@ -1,0 +1,102 @@
+// Reads a transaction of the log part by part. The core decodes a transaction whole, but one may have tens of thousands of
+// parts or ACL entries, and the API shows twenty parts. A test compares the two.
+
+import { txnKinds } from '@corral/core';
+import type { CreateTxn, LogRecord, SetDataTxn, Txn } from '@corral/core';
+import { JuteReader, ProtocolError, errorCodes, errorTxnType, opcodes, records } from '@corral/protocol';
+import type { Acl } from '@corral/protocol';
+import type { Pace, Steps } from '../../../util/scans.ts';
+
+/** Of a longer ACL, only the beginning is read. That may hide a value, and never shows one: entries only give permissions. */
+export const aclEntriesMax = 1000;
+
+/** Between the session and the time of a header. */
+const cxidAndZxidBytes = 12;
+const digestBytes = 12;
+
+const kinds = new Map<number, Txn['kind']>([...txnKinds, [errorTxnType, 'error']]);
+
+/** A part that is not decoded yet. Unless it is an error, its body begins with a path. */
+interface RawPart {
+  readonly type: number;
+  readonly body: JuteReader;
+}
+
+/** A part that writes a value. The data lies in the bytes of the record. */
+export type Written =
+  Pick<CreateTxn, 'kind' | 'path' | 'data' | 'acl'> | Pick<SetDataTxn, 'kind' | 'path' | 'data' | 'version'>;
+export type Part = Written | { readonly kind: 'delete' | 'setAcl' | 'check'; readonly path: string };
+
+export interface Outline {
+  readonly zxid: number;
+  readonly clientId: bigint;
+  readonly time: number;
+  readonly kind: Txn['kind'];
+  /** From the first part on, with each call. The end of a session has a delete for each ephemeral node. */
+  parts(): Iterable<RawPart>;
+}
+
+/** Reads only the header. Throws ProtocolError for a type that this version does not know. */
+export function outlineOf({ zxid, bytes, start, payloadEnd }: LogRecord): Outline {
+  const from = new JuteReader(bytes, start, payloadEnd);
+  const clientId = from.long();
+  from.at += cxidAndZxidBytes;
+  const time = from.longNumber();
+  const type = from.int();
+  const kind = kinds.get(type);
+  if (kind === undefined) throw new ProtocolError(`unknown transaction type ${type}`);
+  return { zxid, clientId, time, kind, parts: () => partsIn(type, readerAt(from, from.at, payloadEnd)) };
+}
+
+const readerAt = ({ bytes }: JuteReader, start: number, end: number): JuteReader =>
+  new JuteReader(bytes, start, end, bytes.length);
+
+function* partsIn(type: number, from: JuteReader): Generator<RawPart> {
+  if (type === opcodes.multi) {
+    for (let left = from.count(); left > 0; left--) {
+      const partType = from.int();
+      const length = Math.max(0, from.skipField());
+      yield { type: partType, body: readerAt(from, from.at - length, from.at) };
+    }
+  } else if (type === opcodes.closeSession) {
+    // Apache may leave the list out. Only a list of one path is as long as the digest that follows then.
+    const { remaining } = from;
+    const count = remaining === 0 ? 0 : from.int();
+    for (let left = remaining === digestBytes && count !== 1 ? 0 : count; left > 0; left--) {
+      const { at } = from;
+      from.skipField();
+      yield { type: opcodes.delete, body: readerAt(from, at, from.at) };
+    }
+  } else if (type === errorTxnType) yield { type, body: readerAt(from, from.at, from.at + 4) };
+  else if (type !== opcodes.createSession) yield { type, body: from };
+}
+
+/** How many changes a transaction made, or its error code. If it failed, its other parts may not be readable. */
+export function* outcomeOf(txn: Outline, pace: Pace): Steps<{ count: number; error?: number }> {
+  let count = 0;
+  let hasFailed = false;
+  for (const { type, body } of txn.parts()) {
+    // Apache turns the parts before the failure into errors, too, and may leave their bodies in place.
+    const error = type === errorTxnType && body.remaining === 4 ? body.int() : 0;
+    if (error !== 0) return { count: 0, error };
+    hasFailed ||= type === errorTxnType;
+    count++;
+    if (pace.isDue(10)) yield;
+  }
+  return hasFailed ? { count: 0, error: errorCodes.RuntimeInconsistency } : { count };
+}
+
+/** Reads the first field of a part of a transaction that has not failed. */
+export const pathOf = ({ body }: RawPart): string => body.text() ?? '';
+
+/** Reads the rest, after `pathOf`. Throws ProtocolError. */
+export function partOf({ type, body }: RawPart, path: string): Part {
+  const kind = kinds.get(type);
+  if (kind === 'setData') return { kind, path, data: body.view(), version: body.int() };
+  if (kind === 'create') return { kind, path, data: body.view(), acl: aclIn(body) };
+  if (kind === 'delete' || kind === 'setAcl' || kind === 'check') return { kind, path };
+  throw new ProtocolError(`unknown type ${type} in a multi`);
+}
+
+const aclIn = (from: JuteReader): Acl[] =>
+  Array.from({ length: Math.min(from.count(), aclEntriesMax) }, () => records.aclRecord.read(from));

@@ -1,0 +1,150 @@
+// Finds transactions in the logs and shows each as far as the caller may see it: pages for `GET /txns`, and the feed of the
+// topic `txn`.
+
+import type { Change, RouteOutput, RouteRequest, Txn as TxnJson } from '@corral/api';
+import { ProblemError } from '@corral/api';
+import { counterOf, errorName, formatSessionId, formatZxid } from '@corral/protocol';
+import type { Zxid } from '@corral/protocol';
+import { dataDirs } from '../../../storage/restore.ts';
+import type { Call } from '../context/call.ts';
+import type { Feed } from '../context/feed.ts';
+import type { Pace, Steps } from '../../../util/scans.ts';
+import { contentJson } from '../common/values.ts';
+import { DamagedLog, readerOf, recordsOf } from '../../../storage/log-reader.ts';
+import type { LogReader, Slice, Span } from '../../../storage/log-reader.ts';
+import { Sight, isWithin, shownPath } from './visibility.ts';
+import { outcomeOf, outlineOf, partOf, pathOf } from './txn-outline.ts';
+import type { Outline, Part } from './txn-outline.ts';
+
+type Query = RouteRequest<'GET /txns'>['query'];
+type Filter = Partial<Pick<Query, 'path' | 'exact' | 'session' | 'kind'>>;
+
+interface Search extends Span, Filter, Pick<Query, 'order' | 'limit'> {
+  /** Of the logs. */
+  readonly bytesMax: number;
+}
+
+export const txnLimits = {
+  pageBytesMax: 32 << 20,
+  /** A stream shows the newest transactions, and names what it leaves out. Its cost does not grow with the load. */
+  event: { limit: 100, bytesMax: 1 << 20 },
+  changesMax: 20,
+  dataBytesMax: 1024,
+  /** An answer ends early when its paths and values are this long. */
+  charactersMax: 128 << 10,
+} as const;
+
+const logsOf = ({ host, facts }: Pick<Call, 'host' | 'facts'>): LogReader =>
+  readerOf(host.engine.inspect().tree, dataDirs(facts.config).logDir);
+
+export async function txnsPage({ from, ...query }: Query, call: Call): Promise<RouteOutput<'GET /txns'>> {
+  // A member that has just started has replayed its whole log, including proposals that may never be decided.
+  const { serving, reason } = call.facts.serving();
+  if (!serving) throw new ProblemError('Unavailable', reason);
+  const { lastZxid } = call.host.engine.inspect().tree;
+  const span =
+    query.order === 'oldest'
+      ? { after: Number(from ?? 0) - 1, upTo: lastZxid }
+      : { after: 0, upTo: Math.min(lastZxid, Number(from ?? lastZxid)) };
+  const oldest = (await logsOf(call).files()).at(0)?.zxid;
+  const { txns, next } = await find({ ...query, ...span, bytesMax: txnLimits.pageBytesMax }, call);
+  const hex = (zxid: number | undefined): string | null => (zxid === undefined ? null : formatZxid(zxid));
+  return { txns, next: hex(next), oldest: hex(oldest), newest: formatZxid(lastZxid) };
+}
+
+export const txnFeed = (path: string, call: Call): Feed<'txn'> => ({
+  async poll(after, upTo) {
+    this.isFlooded = false;
+    if (after === upTo) return undefined;
+    if (!call.facts.serving().serving) return 'lost';
+    const filter = path === '/' ? {} : { path };
+    const { txns, next } = await find({ after, upTo, order: 'newest', ...filter, ...txnLimits.event }, call);
+    // The reader may come back after a purge, or after this server has got a snapshot in place of a part of the log.
+    if (next === undefined && ((await logsOf(call).files()).at(0)?.zxid ?? Infinity) > firstAfter(after, upTo))
+      return 'lost';
+    this.isFlooded = next !== undefined;
+    const skipped = next !== undefined && { skipped: { after: formatZxid(after), before: formatZxid(next + 1) } };
+    return txns.length === 0 && !skipped ? undefined : { path, txns: txns.reverse(), ...skipped };
+  },
+});
+
+/** An empty history is continued by the first transaction of whichever epoch. */
+const firstAfter = (after: number, upTo: number): number => (counterOf(after as Zxid) === 0 ? upTo : after + 1);
+
+/** `next`: the zxid at which to go on, if the search has stopped before the end of its span. */
+async function find(search: Search, call: Call): Promise<{ txns: TxnJson[]; next: number | undefined }> {
+  const { after, upTo, order, limit } = search;
+  const sight = new Sight(call.host, call.caller.identities);
+  const txns: TxnJson[] = [];
+  let [bytes, characters] = [0, 0];
+  const isFull = (): boolean => txns.length >= limit || characters >= txnLimits.charactersMax;
+  try {
+    for await (const slice of logsOf(call).slices(search, order)) {
+      if (bytes >= search.bytesMax) return { txns, next: order === 'oldest' ? slice.first : slice.last };
+      bytes += slice.bytes.length;
+      call.signal.throwIfAborted();
+      if (search.path !== undefined && maySkip(slice, search.path, sight, call)) continue;
+      const next = await call.scans.run(function* (pace) {
+        const records = recordsOf(slice).filter(({ zxid }) => zxid > after && zxid <= upTo);
+        for (const record of order === 'oldest' ? records : records.reverse()) {
+          if (isFull()) return record.zxid;
+          // Its checksum has just been computed.
+          if (pace.isDue(100 + record.payloadEnd)) yield;
+          const txn = yield* txnJson(outlineOf(record), search, sight, call, pace);
+          if (txn !== undefined) txns.push(txn);
+          for (const { path, value } of txn?.changes ?? [])
+            characters += (path?.length ?? 0) + (value?.data?.length ?? 0);
+        }
+        return undefined;
+      }, call.signal);
+      if (next !== undefined) return { txns, next };
+    }
+  } catch (error) {
+    throw error instanceof DamagedLog ? new ProblemError('Conflict', error.message) : error;
+  }
+  return { txns, next: undefined };
+}
+
+/** The time of an answer and its `next` tell whether a slice was skipped, so that must not depend on hidden bytes. */
+const maySkip = ({ bytes, first }: Slice, path: string, sight: Sight, { facts }: Call): boolean =>
+  facts.config.consoleMask.length === 0 && sight.seesAllOf(bytes, first) && !bytes.includes(path);
+
+/** Undefined when it does not pass the filter. A hidden path matches none, or a filter could be used to guess it. */
+function* txnJson(txn: Outline, filter: Filter, sight: Sight, call: Call, pace: Pace): Steps<TxnJson | undefined> {
+  const { zxid, clientId, time, kind } = txn;
+  if (filter.kind !== undefined && kind !== filter.kind) return undefined;
+  if (filter.session !== undefined && BigInt(filter.session) !== BigInt.asUintN(64, clientId)) return undefined;
+  const { count, error } = yield* outcomeOf(txn, pace);
+  const changes: Change[] = [];
+  for (const raw of error === undefined ? txn.parts() : []) {
+    if (pace.isDue(50 + raw.body.remaining)) yield;
+    const path = pathOf(raw);
+    if (!isWithin(path, filter)) continue;
+    const change = changeJson(partOf(raw, path), zxid, sight, call);
+    if (change.path !== null || filter.path === undefined) changes.push(change);
+    if (changes.length === txnLimits.changesMax) break;
+  }
+  if (filter.path !== undefined && changes.length === 0) return undefined;
+  const failure = error !== undefined && { error: errorName(error) ?? String(error) };
+  const session = formatSessionId(clientId);
+  return { zxid: formatZxid(zxid), time, session, kind, ...failure, changes, changesTotal: count };
+}
+
+function changeJson(part: Part, zxid: number, sight: Sight, { isMasked }: Call): Change {
+  if (!sight.seesName(part.path, zxid)) return { op: part.kind, path: null };
+  const change = { op: part.kind, path: shownPath(part.path) };
+  if ((part.kind !== 'create' && part.kind !== 'setData') || !sight.seesData(part, zxid)) return change;
+  const { data } = part;
+  const version = part.kind === 'create' ? 0 : part.version;
+  return {
+    ...change,
+    value: { ...contentJson(data && headOf(data), isMasked(part.path)), bytes: data?.length ?? 0, version },
+  };
+}
+
+/** Cuts between two characters, so that text stays text. */
+function headOf(data: Uint8Array): Uint8Array {
+  let end: number = txnLimits.dataBytesMax;
+  while (end > txnLimits.dataBytesMax - 3 && (data[end] & 0xc0) === 0x80) end--;
+  return data.subarray(0, end);
+}

@@ -1,0 +1,130 @@
+// Limits one caller's view of facts that do not pass the pipeline: transactions in the log, watches of other clients,
+// audit events. The log does not say which ACLs and access rules were in force, so the past is shown only where the tree of today
+// proves that the caller could have read it (docs/decisions/0026).
+
+import { RestoredState, accessPath } from '@corral/core';
+import type { EngineView, Identity } from '@corral/core';
+import { parentPath, perms } from '@corral/protocol';
+import type { Acl } from '@corral/protocol';
+import { closedAcl, listsMax } from '../../../status/authorization.ts';
+import type { EngineHost } from '../../../host/host.ts';
+import type { Written } from './txn-outline.ts';
+
+const parentsKept = 1000;
+/** Longer paths are shown up to here, and only that part is held against the access rules. */
+const pathLengthMax = 1024;
+
+/** A client may choose a path of a megabyte, and a page has a hundred of them. */
+export const shownPath = (path: string): string =>
+  path.length > pathLengthMax ? `${path.slice(0, pathLengthMax)}…` : path;
+
+/** Whether a path passes a filter: it is that node, or, unless `exact`, below it. */
+export const isWithin = (path: string, filter: { path?: string | undefined; exact?: boolean }): boolean =>
+  filter.path === undefined ||
+  path === filter.path ||
+  (filter.exact !== true &&
+    (filter.path === '/' || (path.startsWith(filter.path) && path[filter.path.length] === '/')));
+
+/** For one request: it remembers what it has looked up. */
+export class Sight {
+  readonly #view: EngineView;
+  readonly #identities: readonly Identity[];
+  /** No ACL has hidden anything from this caller after this zxid. */
+  readonly #openAfter: number;
+  /** The table of ACLs has held every list since this zxid, and none of them refuses the caller. */
+  readonly #listsKnownAfter: number;
+  readonly #restoredAt: number;
+  readonly #listable = new Map<string, boolean>();
+
+  constructor({ engine, restoredAt }: EngineHost, identities: readonly Identity[]) {
+    this.#view = engine.inspect();
+    this.#identities = identities;
+    this.#restoredAt = restoredAt;
+    this.#listsKnownAfter = this.#lastSecret();
+    this.#openAfter = this.#allows(closedAcl) ? -1 : this.#listsKnownAfter;
+  }
+
+  /** Whether other access rules may have been in force at a zxid, or another tree. No rule binds the super user. */
+  #isOfFormerTimes(at: number): boolean {
+    const { tree } = this.#view;
+    if (at >= tree.lastZxid || this.#identities.some(({ scheme }) => scheme === 'super')) return false;
+    if (at < this.#restoredAt) return true;
+    const rules = tree.find(accessPath);
+    if (rules >= 0) return at < tree.mzxid(rules);
+    // Deleted rules leave two traces: in the Stat of their parent, and in the table of ACLs, which has dropped theirs.
+    return at < Math.min(tree.pzxid(tree.find(parentPath(accessPath))), this.#listsKnownAfter);
+  }
+
+  /** The table of ACLs knows every list since the snapshot that was loaded, unless it has dropped one. */
+  #lastSecret(): number {
+    const { state, tree } = this.#view;
+    if (!(state instanceof RestoredState) || tree.acls.added > listsMax) return Infinity;
+    const lists = tree.acls.entries();
+    const isOpen = lists.length === tree.acls.added && lists.every(([, acl]) => this.#allows(acl));
+    return isOpen ? state.snapshotZxid : Infinity;
+  }
+
+  /** Whether the caller could have found this path by listing children from the root, at a zxid or now. */
+  seesName(path: string, at = Number.MAX_SAFE_INTEGER): boolean {
+    if (path === '/') return true;
+    if (!this.#rulesAllowWayTo(path)) return false;
+    const isFormer = this.#isOfFormerTimes(at);
+    if (at > this.#openAfter && !isFormer) return true;
+    const { tree } = this.#view;
+    const parent = tree.find(parentPath(path));
+    if (parent < 0 || !this.#isListable(parent)) return false;
+    // The parent is the one of that time, and has had this ACL ever since.
+    if (!isFormer && tree.czxid(parent) < at && tree.aversion(parent) <= 0) return true;
+    const node = tree.find(path);
+    return node >= 0 && tree.czxid(node) <= at;
+  }
+
+  /** Whether the caller could have read what a transaction wrote. It says nothing about the name. */
+  seesData(txn: Written, at: number): boolean {
+    const { tree, access } = this.#view;
+    // Former rules hold hashes of passwords, and nothing guards their path once they are deleted.
+    if (txn.path === accessPath || !access.mayRead(this.#identities, txn.path)) return false;
+    const isFormer = this.#isOfFormerTimes(at);
+    if (at > this.#openAfter && !isFormer) return true;
+    const node = tree.find(txn.path);
+    if (node < 0 || !this.#allows(tree.acl(node))) return false;
+    const isPresent = tree.mzxid(node) === at && tree.version(node) === (txn.kind === 'create' ? 0 : txn.version);
+    if (isFormer) return isPresent && (txn.kind !== 'create' || this.#allows(txn.acl));
+    if (txn.kind === 'create') return tree.czxid(node) === at && this.#allows(txn.acl);
+    // A write that is newer than the node was undone by a restore.
+    if (tree.czxid(node) >= at || tree.mzxid(node) < at) return false;
+    return tree.aversion(node) <= 0 || isPresent;
+  }
+
+  /** Whether ACLs and access rules hide nothing in this part of a log, which begins at `first`. */
+  seesAllOf(bytes: Buffer, first: number): boolean {
+    const isOpen = first > this.#openAfter && !this.#isOfFormerTimes(first);
+    return isOpen && !this.#view.access.guardsReads && !bytes.includes(accessPath);
+  }
+
+  #allows(acl: readonly Acl[]): boolean {
+    return this.#view.permissions.allows(acl, perms.read, this.#identities);
+  }
+
+  #rulesAllowWayTo(path: string): boolean {
+    const { access } = this.#view;
+    if (!access.guardsReads) return true;
+    for (let slash = 0; slash >= 0 && slash < pathLengthMax; slash = path.indexOf('/', slash + 1))
+      if (!access.mayRead(this.#identities, path.slice(0, slash || 1))) return false;
+    return true;
+  }
+
+  /** Whether the ACLs of a node and of all above it let the caller list their children. */
+  #isListable(node: number): boolean {
+    const { tree } = this.#view;
+    // An index is used again after a delete, so the time of creation belongs to the key.
+    const key = `${node} ${tree.czxid(node)}`;
+    let isListable = this.#listable.get(key);
+    if (isListable !== undefined) return isListable;
+    isListable = true;
+    for (let at = node; isListable && at >= 0; at = tree.parent(at)) isListable = this.#allows(tree.acl(at));
+    if (this.#listable.size >= parentsKept) this.#listable.clear();
+    this.#listable.set(key, isListable);
+    return isListable;
+  }
+}

@@ -1,0 +1,145 @@
+// A client connection without a socket: frames go straight into the core, which cannot tell it from any other.
+//
+// The core calls the methods of `Link` in the middle of a step. They only keep what they are given; whatever leads to
+// another input waits until the step is over.
+
+import { ProblemError } from '@corral/api';
+import type { ClientOrigin, Link } from '@corral/core';
+import { JuteReader, JuteWriter, decodeText, xids } from '@corral/protocol';
+import type { EngineHost } from '../../../host/host.ts';
+import type { ClientListener } from '../../../net/client-listener.ts';
+import { pauseIfLarge } from '../common/large-buffers.ts';
+
+const outputBytes = 1024;
+
+export interface ConnectionParts {
+  readonly host: EngineHost;
+  readonly listener: Pick<ClientListener, 'adopt'>;
+}
+
+interface Waiting {
+  readonly sentAt: number;
+  readonly resolve: (frame: JuteReader) => void;
+  readonly reject: (error: Error) => void;
+}
+
+export type WatchListener = (type: number, path: string, zxid: number) => void;
+
+const lost = (): ProblemError =>
+  new ProblemError('ConnectionLoss', 'the server lost its leader or is stopping; a write may or may not have happened');
+
+export class LocalConnection implements Link {
+  readonly id: number;
+  readonly out = new JuteWriter(outputBytes);
+  readonly backlog = 0;
+  readonly #host: EngineHost;
+  readonly #release: () => void;
+  readonly #onEvent: WatchListener;
+  /** Replies come in the order of requests. */
+  readonly #waiting: Waiting[] = [];
+  readonly #unsent: Uint8Array[] = [];
+  #isPaused = false;
+  isOpen = true;
+
+  constructor({ host, listener }: ConnectionParts, origin: ClientOrigin, onEvent: WatchListener) {
+    this.#host = host;
+    this.#onEvent = onEvent;
+    ({ id: this.id, release: this.#release } = listener.adopt(this));
+    host.opened(this, origin);
+  }
+
+  /** Requests that have no reply yet. */
+  get inFlight(): number {
+    return this.#waiting.length;
+  }
+
+  /** How long the oldest of them has waited. */
+  get waitedMs(): number {
+    return this.#waiting.length === 0 ? 0 : performance.now() - this.#waiting[0].sentAt;
+  }
+
+  /**
+   * Sends a frame, and resolves to the frame that answers it. Rejects with ConnectionLoss or TooLarge. `weight` is the
+   * work that the frame causes apart from its length, in bytes.
+   */
+  async exchange(write: (to: JuteWriter) => void, weight = 0): Promise<JuteReader> {
+    const writer = new JuteWriter();
+    const start = writer.beginFrame();
+    write(writer);
+    writer.endFrame(start);
+    // The core would hang up, and with that on everybody who shares the session.
+    const { frameBytesMax } = this.#host.options;
+    if (writer.length - 4 > frameBytesMax)
+      throw new ProblemError(
+        'TooLarge',
+        `a request has at most ${frameBytesMax} bytes (jute.maxbuffer), paths included`,
+      );
+    const pause = pauseIfLarge(writer.length + weight);
+    if (pause !== undefined) await pause;
+    if (!this.isOpen) throw lost();
+    return new Promise((resolve, reject) => {
+      this.#waiting.push({ sentAt: performance.now(), resolve, reject });
+      this.#unsent.push(writer.view());
+      this.#send();
+    });
+  }
+
+  #send(): void {
+    while (this.isOpen && !this.#isPaused && this.#unsent.length > 0) {
+      const frame = this.#unsent.shift()!;
+      this.#host.received(this, frame, 0, frame.length);
+    }
+  }
+
+  flush(): void {
+    const { out } = this;
+    const all = new JuteReader(out.bytes, 0, out.length);
+    // A buffer that has grown is not used again, so the replies in it need no copy.
+    const isGrown = out.bytes.length > 64 * outputBytes;
+    while (this.isOpen && all.remaining > 0) {
+      const end = all.int() + all.at;
+      const start = all.at;
+      if (all.int() === xids.watchEvent) this.#event(all);
+      else
+        this.#waiting
+          .shift()
+          ?.resolve(new JuteReader(out.bytes[isGrown ? 'subarray' : 'slice'](start, end), 0, end - start, end - start));
+      all.at = end;
+    }
+    if (isGrown) out.detach(outputBytes);
+    else out.clear();
+  }
+
+  #event(frame: JuteReader): void {
+    const zxid = frame.longNumber();
+    frame.int(); // error
+    const type = frame.int();
+    frame.int(); // state
+    const length = frame.int();
+    this.#onEvent(type, decodeText(frame.bytes, frame.at, frame.at + length), zxid);
+  }
+
+  close(): void {
+    this.flush();
+    this.cut();
+  }
+
+  cut(): void {
+    if (!this.isOpen) return;
+    this.isOpen = false;
+    for (const { reject } of this.#waiting.splice(0)) reject(lost());
+    queueMicrotask(() => {
+      this.#host.closed(this);
+      this.#release();
+    });
+  }
+
+  pause(): void {
+    this.#isPaused = true;
+  }
+
+  resume(): void {
+    this.#isPaused = false;
+    queueMicrotask(() => this.#send());
+  }
+}

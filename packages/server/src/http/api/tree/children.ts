@@ -1,0 +1,99 @@
+// One page of a listing.
+
+import { ProblemError } from '@corral/api';
+import type { Child, RouteOutput, RouteRequest } from '@corral/api';
+import { baseName, formatZxid } from '@corral/protocol';
+import type { Pace, Steps } from '../../../util/scans.ts';
+import { contentJson, cursorOf, partsOfCursor } from '../common/values.ts';
+import type { Listing } from './listings.ts';
+import type { TreeReader } from './reader.ts';
+
+type Query = RouteRequest<'GET /tree'>['query'];
+
+/** A page ends early when its names and data are longer than this. */
+export const pageCharactersMax = 256 << 10;
+const previewBytes = 1024;
+/** A cursor has to fit into an address. */
+const cursorNameMax = 1000;
+
+export function* childrenPage(
+  reader: TreeReader,
+  listing: Listing,
+  query: Query,
+  pace: Pace,
+): Steps<RouteOutput<'GET /tree'>> {
+  const { path, limit, order, include } = query;
+  const { tree, nodes } = listing;
+  // Time has passed since the listing was asked for.
+  if (reader.open(path) !== listing.parent)
+    throw new ProblemError('NoNode', 'the node was deleted meanwhile', { path });
+  const stat = reader.stat(listing.parent);
+  const offset = startOf(query, listing);
+  const children: Child[] = [];
+  let [at, characters] = [offset, 0];
+  let last: (string | number)[] | undefined;
+  while (at < nodes.length && children.length < limit && characters < pageCharactersMax) {
+    const node = nodes[at++];
+    const child = listing.has(node) ? childOf(reader, node, include) : undefined;
+    if (child !== undefined) {
+      children.push(child);
+      characters += child.name.length + (child.content?.data?.length ?? 0);
+      last = [order, node, tree.czxid(node), child.name.slice(0, cursorNameMax)];
+    }
+    if (pace.isDue(child === undefined ? 2 : 200 + reader.costOf(node) + (tree.dataLength(node) >> 6))) yield;
+  }
+  const next = at < nodes.length && last !== undefined ? cursorOf(last) : null;
+  return { path, stat, children, offset, total: nodes.length, next, zxid: formatZxid(listing.zxid) };
+}
+
+function childOf(reader: TreeReader, node: number, include: Query['include']): Child {
+  const { tree } = reader;
+  const path = tree.path(node);
+  const name = baseName(path);
+  if (include === 'name' || !reader.mayRead(node)) return { name };
+  const child = { name, stat: reader.stat(node), kind: tree.kind(node) };
+  if (include === 'stat') return child;
+  const data = tree.data(node);
+  let end = Math.min(previewBytes, data?.length ?? 0);
+  // Text stays text: the cut does not go through a character.
+  while (end > previewBytes - 3 && (data![end] & 0xc0) === 0x80) end--;
+  const content = contentJson(data?.subarray(0, end) ?? null, reader.isMasked(path));
+  return { ...child, content: { ...content, truncated: !content.masked && end < (data?.length ?? 0) } };
+}
+
+/** The position of the first child of the page. */
+function startOf({ cursor, offset, from, order }: Query, listing: Listing): number {
+  if ([cursor, offset, from].filter((one) => one !== undefined).length > 1)
+    throw new ProblemError('BadRequest', 'query.offset: give either a cursor or an offset or `from`');
+  if (from !== undefined && order !== 'name')
+    throw new ProblemError('BadRequest', 'query.from: only in the order `name`');
+  if (from !== undefined) return firstPosition(listing, (node) => baseName(listing.tree.path(node)) >= from);
+  return cursor === undefined ? Math.min(offset ?? 0, listing.nodes.length) : positionAfter(cursor, listing, order);
+}
+
+/** The cursor names the last child of a page, so it stays valid when children come and go. */
+function positionAfter(cursor: string, listing: Listing, order: Query['order']): number {
+  const { tree } = listing;
+  const [itsOrder, last, czxid, start] = partsOfCursor<[string, number, number, string]>(cursor, ['', 0, 0, '']);
+  if (itsOrder !== order) throw new ProblemError('BadRequest', 'query.cursor: it belongs to another order');
+  const nameOf = (node: number): string => baseName(tree.path(node));
+  const isCut = start.length === cursorNameMax && listing.has(last) && nameOf(last).startsWith(start);
+  const name = isCut && tree.czxid(last) === czxid ? nameOf(last) : start;
+  const isAfter = (node: number): boolean =>
+    order === 'created' && tree.czxid(node) !== czxid ? tree.czxid(node) > czxid : nameOf(node) > name;
+  return firstPosition(listing, isAfter);
+}
+
+/** A binary search that steps over the children that were deleted since. */
+function firstPosition(listing: Listing, isAfter: (node: number) => boolean): number {
+  const { nodes } = listing;
+  let [low, high] = [0, nodes.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    let probe = middle;
+    while (probe < high && !listing.has(nodes[probe])) probe++;
+    if (probe === high || isAfter(nodes[probe])) high = middle;
+    else low = probe + 1;
+  }
+  return low;
+}

@@ -1,0 +1,153 @@
+// The children of a node in sorted order. The tree keeps them unsorted, and sorting a million takes seconds, so a listing
+// is made in slices, kept for a while, and brought up to date by merging.
+
+import { baseName } from '@corral/protocol';
+import type { Pace, Scans, Steps } from '../../../util/scans.ts';
+import type { Tree } from './reader.ts';
+
+const listingLimits = {
+  /** Fewer children are sorted anew for each page. */
+  keptFrom: 1000,
+  /** So many siblings are followed without a pause. */
+  siblingsMax: 10_000,
+  keptMax: 8,
+  keptMs: 60_000,
+} as const;
+
+export interface ListingOptions {
+  readonly order: 'name' | 'created';
+  readonly filter?: string | undefined;
+}
+
+/** Stands where the sort has dropped a node. */
+const hole = -1;
+
+/** The children of one node as of one zxid. */
+export class Listing {
+  readonly tree: Tree;
+  readonly parent: number;
+  readonly zxid: number;
+  readonly #options: ListingOptions;
+  /** Indexes of nodes. Those that were deleted since fail `has`. */
+  nodes = new Int32Array(0);
+
+  constructor(tree: Tree, parent: number, options: ListingOptions) {
+    this.tree = tree;
+    this.parent = parent;
+    this.zxid = tree.lastZxid;
+    this.#options = options;
+  }
+
+  /** Whether the index still stands for the child that it stood for. */
+  has(node: number): boolean {
+    return node !== hole && this.tree.parent(node) === this.parent && this.tree.czxid(node) <= this.zxid;
+  }
+
+  /** Fills the listing. Of an earlier one it takes over the children that are still there. */
+  *build(earlier: Listing | undefined, pace: Pace): Steps<this> {
+    const kept = earlier?.nodes ?? this.nodes;
+    const all = new Int32Array(kept.length + this.tree.childCount(this.parent));
+    let count = 0;
+    const candidates = this.#candidates();
+    for (const node of kept) {
+      if (earlier!.has(node)) all[count++] = node;
+      if (pace.isDue(2)) yield;
+    }
+    const sorted = count;
+    for (let i = 0, end = candidates?.length ?? this.tree.indexEnd; i < end; i++) {
+      const node = candidates?.[i] ?? i;
+      const isNew = this.has(node) && earlier?.has(node) !== true;
+      if (isNew && this.#passes(node)) all[count++] = node;
+      if (pace.isDue(isNew ? 10 + (this.tree.pathLength(node) >> 4) : 1)) yield;
+    }
+    const spare = new Int32Array(count);
+    yield* this.#sort(all, spare, sorted, count, pace);
+    this.nodes = spare.subarray(0, yield* this.#merge(all, spare, 0, sorted, count, pace));
+    return this;
+  }
+
+  /** A short list of siblings is followed at once. In a long one, a pause could lose its place: all indexes are tried then. */
+  #candidates(): number[] | undefined {
+    const { tree, parent } = this;
+    if (tree.childCount(parent) > listingLimits.siblingsMax) return undefined;
+    const children: number[] = [];
+    for (let child = tree.firstChild(parent); child >= 0; child = tree.nextSibling(child)) children.push(child);
+    return children.reverse();
+  }
+
+  #passes(node: number): boolean {
+    const { filter } = this.#options;
+    return filter === undefined || baseName(this.tree.path(node)).includes(filter);
+  }
+
+  #compare(a: number, b: number): number {
+    const { tree } = this;
+    const byAge = this.#options.order === 'created' ? tree.czxid(a) - tree.czxid(b) : 0;
+    return byAge || tree.comparePaths(a, b, tree.pathLength(this.parent));
+  }
+
+  /** A merge sort, which can pause anywhere. */
+  *#sort(nodes: Int32Array, spare: Int32Array, start: number, end: number, pace: Pace): Steps<void> {
+    if (end - start < 2) return;
+    const middle = (start + end) >>> 1;
+    if (middle - start > 1) yield* this.#sort(nodes, spare, start, middle, pace);
+    if (end - middle > 1) yield* this.#sort(nodes, spare, middle, end, pace);
+    const [last, first] = [nodes[middle - 1], nodes[middle]];
+    if (pace.isDue(10 + (this.has(last) ? this.tree.pathLength(last) >> 3 : 0))) yield;
+    if (this.has(last) && this.has(first) && this.#compare(last, first) < 0) return;
+    const filled = yield* this.#merge(nodes, spare, start, middle, end, pace);
+    nodes.set(spare.subarray(start, filled), start);
+    nodes.fill(hole, filled, end);
+  }
+
+  /** Merges two sorted ranges into `to`, without the nodes that have gone. Returns where the result ends. */
+  *#merge(from: Int32Array, to: Int32Array, start: number, middle: number, end: number, pace: Pace): Steps<number> {
+    let [left, right, filled] = [start, middle, start];
+    while (left < middle || right < end) {
+      let units = 4;
+      if (left < middle && !this.has(from[left])) left++;
+      else if (right < end && !this.has(from[right])) right++;
+      else {
+        const isLeft = right === end || (left < middle && this.#compare(from[left], from[right]) < 0);
+        to[filled] = isLeft ? from[left++] : from[right++];
+        units += this.tree.pathLength(to[filled++]) >> 3;
+      }
+      if (pace.isDue(units)) yield;
+    }
+    return filled;
+  }
+}
+
+interface Kept {
+  readonly listing: Promise<Listing | undefined>;
+  readonly timer: NodeJS.Timeout;
+}
+
+/** Callers share listings: whoever may read a node may see the names of all its children. */
+export class Listings {
+  readonly #kept = new Map<string, Kept>();
+
+  /** A listing that has every change of the children up to now. */
+  of(tree: Tree, parent: number, options: ListingOptions, scans: Scans): Promise<Listing> {
+    const build = (earlier?: Listing): Promise<Listing> =>
+      scans.run((pace) => new Listing(tree, parent, options).build(earlier, pace));
+    if (tree.childCount(parent) < listingLimits.keptFrom) return build();
+    const key = JSON.stringify([parent, tree.czxid(parent), options.order, options.filter]);
+    const changedAt = tree.pzxid(parent);
+    // Requests that arrive during a sort wait for it, instead of sorting too.
+    const listing = Promise.resolve(this.#kept.get(key)?.listing).then((earlier) => {
+      if (earlier?.tree !== tree) return build();
+      return earlier.zxid >= changedAt ? earlier : build(earlier);
+    });
+    this.#drop(key);
+    if (this.#kept.size >= listingLimits.keptMax) this.#drop(this.#kept.keys().next().value!);
+    const timer = setTimeout(() => this.#drop(key), listingLimits.keptMs).unref();
+    this.#kept.set(key, { listing: listing.catch(() => undefined), timer });
+    return listing;
+  }
+
+  #drop(key: string): void {
+    clearTimeout(this.#kept.get(key)?.timer);
+    this.#kept.delete(key);
+  }
+}

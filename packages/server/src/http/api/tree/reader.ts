@@ -1,0 +1,123 @@
+// The tree as one caller may see it. Everything in the API that reads the tree past the pipeline asks here, and gets the
+// same answers as the pipeline's reads would give: ACLs and access rules both apply.
+
+import { ProblemError } from '@corral/api';
+import type { NodeAcl, Stat } from '@corral/api';
+import type { EngineView, Identity } from '@corral/core';
+import { JuteReader, JuteWriter, perms, records } from '@corral/protocol';
+import type { Call } from '../context/call.ts';
+import type { Pace, Steps } from '../../../util/scans.ts';
+import { aclEntryJson, statJson } from '../common/values.ts';
+import { Column } from './column.ts';
+
+export type Tree = EngineView['tree'];
+
+/** Returns the units of work that it took, or `stop` to end the walk before this node. */
+export type Visitor = (node: number, branch: number, mayRead: boolean) => number | 'stop';
+
+/** Marks of a walk. Any other mark is the index of a branch, which is never that of the root of the tree. */
+const unknown = 0;
+const unreachable = -1;
+
+export class TreeReader {
+  readonly tree: Tree;
+  readonly isMasked: Call['isMasked'];
+  readonly #view: EngineView;
+  readonly #identities: readonly Identity[];
+  readonly #scratch = new JuteWriter(records.statBytes);
+
+  constructor({ host, caller, isMasked }: Pick<Call, 'host' | 'caller' | 'isMasked'>) {
+    this.#view = host.engine.inspect();
+    this.tree = this.#view.tree;
+    this.#identities = caller.identities;
+    this.isMasked = isMasked;
+  }
+
+  /** Whether the caller may read the data, the Stat and the names of the children. */
+  mayRead(node: number, mask: number = perms.read): boolean {
+    const { tree, access, permissions } = this.#view;
+    if (access.guardsReads && !access.mayRead(this.#identities, tree.path(node), mask)) return false;
+    return tree.isOpen(node) || permissions.allows(tree.acl(node), mask, this.#identities);
+  }
+
+  /** The units of work for a look at a node and its path. */
+  costOf(node: number): number {
+    return 20 + (this.tree.pathLength(node) >> 4) + (this.tree.isOpen(node) ? 0 : this.tree.acl(node).length);
+  }
+
+  /** The index of a node on which the caller has a permission of the mask. Throws ProblemError. */
+  open(path: string, mask: number = perms.read): number {
+    const node = this.tree.find(path);
+    // The rules come first, so that the answer does not reveal whether a forbidden node exists.
+    if (!this.#view.access.mayRead(this.#identities, path, mask) || (node >= 0 && !this.mayRead(node, mask)))
+      throw new ProblemError('NoAuth', undefined, { path });
+    if (node < 0) throw new ProblemError('NoNode', undefined, { path });
+    return node;
+  }
+
+  stat(node: number): Stat {
+    this.#scratch.clear();
+    this.tree.writeStat(node, this.#scratch);
+    return statJson(records.statRecord.read(new JuteReader(this.#scratch.view())));
+  }
+
+  /** The same answer as getACL gives. A stored list never changes, so a pause does no harm. Throws ProblemError. */
+  *acl(path: string, pace: Pace): Steps<NodeAcl> {
+    const { permissions } = this.#view;
+    const node = this.open(path, perms.read | perms.admin);
+    const [stored, stat] = [this.tree.acl(node), this.stat(node)];
+    const seesHashes = permissions.allows(stored, perms.admin, this.#identities);
+    const acl: NodeAcl['acl'] = [];
+    for (const entry of stored) {
+      acl.push(aclEntryJson(seesHashes ? entry : permissions.redact([entry], [])[0]));
+      if (pace.isDue(10)) yield;
+    }
+    return { path, acl, stat };
+  }
+
+  /** The data of a node, until the next call of `data` or `stat`. A copy for each node would keep the garbage collector busy. */
+  data(node: number): Buffer {
+    this.#scratch.clear();
+    this.tree.writeData(node, this.#scratch);
+    const { bytes, length } = this.#scratch;
+    return Buffer.from(bytes.buffer, bytes.byteOffset + 4, length - 4);
+  }
+
+  /**
+   * Visits the nodes whose names the caller could find from `root` down, in the order of their indexes and starting at
+   * `from`. `branch` is the child of the root that leads to the node, or the root itself. Returns the index at which
+   * the visitor stopped, or undefined.
+   *
+   * The order of indexes needs no place in the tree that a deletion could take away. Nodes that are created during the
+   * walk are left out, because their indexes may be those of nodes that it has marked.
+   */
+  *walk(root: number, from: number, pace: Pace, visit: Visitor): Steps<number | undefined> {
+    const { tree } = this;
+    const { lastZxid, indexEnd } = tree;
+    const isThere = (node: number): boolean => tree.isLive(node) && tree.czxid(node) <= lastZxid;
+    /** For each node with children: their branch. */
+    const marks = new Column();
+    const branchOf = (node: number): number => {
+      const parent = tree.parent(node);
+      return node === root || parent === root ? node : parent < 0 ? unreachable : marks.get(parent);
+    };
+    const unmarked: number[] = [];
+    for (let node = from; node < indexEnd; node++) {
+      if (pace.isDue(2)) yield;
+      if (!isThere(node)) continue;
+      for (let at = node; at !== root && branchOf(at) === unknown; at = tree.parent(at)) unmarked.push(tree.parent(at));
+      while (unmarked.length > 0 && isThere(node)) {
+        const above = unmarked.pop()!;
+        const branch = branchOf(above);
+        marks.set(above, branch !== unreachable && this.mayRead(above) ? branch : unreachable);
+        if (pace.isDue(this.costOf(above))) yield;
+      }
+      if (unmarked.length > 0) unmarked.length = 0;
+      if (!isThere(node) || branchOf(node) === unreachable) continue;
+      const units = visit(node, branchOf(node), this.mayRead(node));
+      if (units === 'stop') return node;
+      if (pace.isDue(units + this.costOf(node))) yield;
+    }
+    return undefined;
+  }
+}

@@ -1,0 +1,90 @@
+// One page of a search. The cursor is an index of the tree, so the server keeps nothing between two pages.
+
+import { randomUUID } from 'node:crypto';
+import { ProblemError } from '@corral/api';
+import type { Match, RouteOutput, RouteRequest } from '@corral/api';
+import { formatZxid } from '@corral/protocol';
+import { globOf, pathLengthMaxFor, regexOf } from '../common/patterns.ts';
+import type { Pace, Steps } from '../../../util/scans.ts';
+import { cursorOf, partsOfCursor } from '../common/values.ts';
+import { pageCharactersMax } from './children.ts';
+import type { Tree, TreeReader } from './reader.ts';
+
+type Query = RouteRequest<'GET /search'>['query'];
+type Page = RouteOutput<'GET /search'>;
+
+/** A page ends after so many nodes, so that the caller sees progress. */
+const nodesPerPage = 50_000;
+const excerptBytes = 40;
+
+/** Indexes mean nothing in the tree of another server, or after this one has loaded a snapshot. */
+const treeNames = new WeakMap<Tree, string>();
+
+function nameOf(tree: Tree): string {
+  if (!treeNames.has(tree)) treeNames.set(tree, randomUUID());
+  return treeNames.get(tree)!;
+}
+
+function startOf(tree: Tree, cursor: string | undefined): number {
+  if (cursor === undefined) return 0;
+  const [name, index] = partsOfCursor<[string, number]>(cursor, ['', 0]);
+  if (name === nameOf(tree)) return index;
+  throw new ProblemError('Conflict', 'the cursor is from another server, or from before a restart; search again');
+}
+
+/** The conditions on the Stat of a node that the query has. */
+function conditionsOf(query: Query, tree: Tree): ((node: number) => boolean)[] {
+  const { kind, minBytes, modifiedAfter, modifiedBefore } = query;
+  const owner = query.owner === undefined ? undefined : BigInt.asIntN(64, BigInt(query.owner));
+  return [
+    owner !== undefined && ((node: number) => tree.kind(node) === 'ephemeral' && tree.owner(node) === owner),
+    kind !== undefined && ((node: number) => tree.kind(node) === kind),
+    minBytes !== undefined && ((node: number) => Math.max(0, tree.dataLength(node)) >= minBytes),
+    modifiedAfter !== undefined && ((node: number) => tree.mtime(node) > modifiedAfter),
+    modifiedBefore !== undefined && ((node: number) => tree.mtime(node) < modifiedBefore),
+  ].filter((condition) => condition !== false);
+}
+
+function excerptOf(data: Buffer, wanted: Buffer): string | undefined {
+  const at = data.indexOf(wanted);
+  if (at < 0) return undefined;
+  const text = data.toString('utf8', Math.max(0, at - excerptBytes), at + wanted.length + excerptBytes);
+  return text.replace(/^\ufffd+|\ufffd+$/g, '');
+}
+
+/** Compiles the query. Throws ProblemError. */
+export function searchOf(query: Query): (reader: TreeReader, pace: Pace) => Steps<Page> {
+  const { glob, regex, contains, limit } = query;
+  const patterns = [...(glob === undefined ? [] : [globOf(glob)]), ...(regex === undefined ? [] : [regexOf(regex)])];
+  const instructions = patterns.reduce((sum, pattern) => sum + pattern.instructions, 0);
+  const pathLengthMax = pathLengthMaxFor(instructions);
+  const wanted = contains === undefined ? undefined : Buffer.from(contains);
+  return function* search(reader, pace) {
+    const { tree } = reader;
+    const conditions = conditionsOf(query, tree);
+    const matches: Match[] = [];
+    let [visited, closed, tooLong, characters] = [0, 0, 0, 0];
+    const matchOf = (node: number, mayRead: boolean): Match | undefined => {
+      if (!mayRead && (conditions.length > 0 || wanted !== undefined)) return undefined;
+      if (!conditions.every((holds) => holds(node))) return undefined;
+      const path = tree.path(node);
+      if (patterns.length > 0 && path.length > pathLengthMax) return void tooLong++;
+      if (!patterns.every((pattern) => pattern.matches(path))) return undefined;
+      if (wanted === undefined) return { path, ...(mayRead && { stat: reader.stat(node) }) };
+      const excerpt = reader.isMasked(path) ? undefined : excerptOf(reader.data(node), wanted);
+      return excerpt === undefined ? undefined : { path, stat: reader.stat(node), excerpt };
+    };
+    const end = yield* reader.walk(reader.open(query.path), startOf(tree, query.cursor), pace, (node, _, mayRead) => {
+      if (visited++ === nodesPerPage || matches.length === limit || characters > pageCharactersMax) return 'stop';
+      if (!mayRead) closed++;
+      const match = matchOf(node, mayRead);
+      if (match !== undefined) matches.push(match);
+      characters += match?.path.length ?? 0;
+      return instructions * tree.pathLength(node) + (wanted === undefined ? 50 : 100 + (tree.dataLength(node) >> 4));
+    });
+    const total = tree.count;
+    const scanned = end === undefined ? total : Math.floor((total * end) / tree.indexEnd);
+    const next = end === undefined ? null : cursorOf([nameOf(tree), end]);
+    return { matches, scanned, total, closed, tooLong, next, zxid: formatZxid(tree.lastZxid) };
+  };
+}

@@ -1,0 +1,74 @@
+// Adds up what the subtrees below a node take, and picks the largest.
+
+import type { RouteOutput, RouteRequest } from '@corral/api';
+import { baseName, formatZxid } from '@corral/protocol';
+import type { Pace, Steps } from '../../../util/scans.ts';
+import { pageCharactersMax } from './children.ts';
+import { Column } from './column.ts';
+import type { TreeReader } from './reader.ts';
+
+type Space = RouteOutput<'GET /space'>;
+type Usage = Space['total'];
+
+const measures = ['nodes', 'bytes', 'watches'] as const;
+
+/** `watches`: one entry for each watch. Those on nodes that do not exist are not counted. */
+export function* space(
+  reader: TreeReader,
+  watches: Iterable<{ readonly path: string }>,
+  { path, by, limit }: RouteRequest<'GET /space'>['query'],
+  pace: Pace,
+): Steps<Space> {
+  const { tree } = reader;
+  const { lastZxid, indexEnd } = tree;
+  const watchesOn = new Column();
+  for (const watch of watches) {
+    const node = tree.find(watch.path);
+    if (node >= 0 && node < indexEnd) watchesOn.add(node, 1);
+    if (pace.isDue(20 + (watch.path.length >> 2))) yield;
+  }
+  // By the index of the branch.
+  const sums = { nodes: new Column(), bytes: new Column(Float64Array), watches: new Column() };
+  const total: Usage = { nodes: 0, bytes: 0, watches: 0 };
+  const root = reader.open(path);
+  let closed = 0;
+  yield* reader.walk(root, 0, pace, (node, branch, mayRead) => {
+    if (tree.czxid(node) > lastZxid) return 0;
+    if (!mayRead) closed++;
+    sums.nodes.add(branch, 1);
+    sums.bytes.add(branch, tree.pathLength(node) + (mayRead ? Math.max(0, tree.dataLength(node)) : 0));
+    sums.watches.add(branch, watchesOn.get(node));
+    return 0;
+  });
+  const others = { children: 0, nodes: 0, bytes: 0, watches: 0 };
+  const largest: number[] = [];
+  for (let node = 0; node < indexEnd; node++) {
+    if (pace.isDue(1)) yield;
+    if (sums.nodes.get(node) === 0) continue;
+    for (const measure of measures) total[measure] += sums[measure].get(node);
+    if (node === root) continue;
+    others.children++;
+    for (const measure of measures) others[measure] += sums[measure].get(node);
+    if (pace.isDue(10 + rank(largest, node, sums[by], limit))) yield;
+  }
+  const children: Space['children'] = [];
+  let characters = 0;
+  for (const node of largest) {
+    if (characters > pageCharactersMax || tree.parent(node) !== root || tree.czxid(node) > lastZxid) continue;
+    const name = baseName(tree.path(node));
+    children.push({ name, nodes: sums.nodes.get(node), bytes: sums.bytes.get(node), watches: sums.watches.get(node) });
+    characters += name.length;
+    others.children--;
+    for (const measure of measures) others[measure] -= sums[measure].get(node);
+  }
+  return { path, total, children, others, closed, zxid: formatZxid(lastZxid) };
+}
+
+/** Puts a node among the `limit` largest, if it belongs there. Returns the number of nodes that it has passed. */
+function rank(largest: number[], node: number, size: Column, limit: number): number {
+  const place = largest.findLastIndex((other) => size.get(other) >= size.get(node)) + 1;
+  const passed = largest.length - place;
+  if (place < limit) largest.splice(place, 0, node);
+  if (largest.length > limit) largest.pop();
+  return passed;
+}

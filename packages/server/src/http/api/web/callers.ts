@@ -1,0 +1,168 @@
+// Finds out who calls: from the socket, the certificate, the header Authorization or the cookie of a login.
+
+import { createHash } from 'node:crypto';
+import { ProblemError, capabilities } from '@corral/api';
+import type { Credentials, Route } from '@corral/api';
+import type { AuditEvent, Identity } from '@corral/core';
+import { errorCodes } from '@corral/protocol';
+import type { FastifyReply, FastifyRequest } from 'fastify';
+import { isFromBrowser } from '../../common/cross-site.ts';
+import type { ServerFacts } from '../../../status/server-status.ts';
+import { tooManyGuesses } from '../../../security/login-throttle.ts';
+import type { EngineHost } from '../../../host/host.ts';
+import { identitiesOf } from '../../../security/x509.ts';
+import { channelOf } from './channel.ts';
+import type { Channel } from './channel.ts';
+import { CredentialCheck } from './credentials.ts';
+import { Logins } from './logins.ts';
+import type { Login } from './logins.ts';
+import { Policy, nameOf, noCapabilities } from './policy.ts';
+import type { Capabilities } from './policy.ts';
+
+const identitiesMax = 16;
+/** An Authorization header with any other scheme may be meant for a proxy, which has passed it on. */
+const zooKeeperSchemes = /^(ip|x509|sasl|digest(?! +username="))( |$)/i;
+
+export interface Caller extends Channel {
+  readonly identities: readonly Identity[];
+  /** The identities as they may be shown: without the hashes of passwords. */
+  readonly names: readonly Identity[];
+  readonly login: Login | undefined;
+  /** As of now: a stream that is open asks again. */
+  can(): Capabilities;
+  /** Whether it is an administrator, even if `console.mode` keeps it from changing anything. */
+  isAdministrator(): boolean;
+  /** Its first identity that counts as a login, as `scheme:id`. Undefined for the callers on this machine who have none. */
+  account(): string | undefined;
+}
+
+interface CallerParts {
+  readonly facts: ServerFacts;
+  readonly host: EngineHost;
+  readonly audit: ((event: AuditEvent) => void) | undefined;
+}
+
+export const isLoggedIn = ({ identities }: Caller): boolean => identities.some(({ scheme }) => scheme !== 'ip');
+
+/** The problem that a caller gets for a route or topic; undefined when it has the capability. */
+export function refusalFor(caller: Caller, needs: Route['needs']): ProblemError | undefined {
+  if (needs === 'nothing') return undefined;
+  const can = caller.can();
+  if (can[needs]) return undefined;
+  if (!can.read && !isLoggedIn(caller))
+    return new ProblemError('LoginRequired', 'log in with POST /api/v1/login, or send the header Authorization');
+  const advice = needs === 'write' ? 'set console.mode=write, or name it in console.users' : 'see console.users';
+  return new ProblemError('Forbidden', `this caller may not ${capabilities[needs]}; ${advice}`);
+}
+
+const hashOf = (credentials: Credentials): string =>
+  createHash('sha256').update(JSON.stringify(credentials)).digest('base64');
+
+export class Callers {
+  readonly credentials: CredentialCheck;
+  readonly logins = new Logins();
+  readonly #parts: CallerParts;
+  readonly #policy: Policy;
+
+  constructor(parts: CallerParts) {
+    this.#parts = parts;
+    this.#policy = new Policy(parts.facts.config);
+    this.credentials = new CredentialCheck(parts.facts.config, parts.host);
+  }
+
+  /** Throws when the request came by an unsafe way, has wrong credentials, or may be forged. */
+  identify(request: FastifyRequest, isLoggingIn: boolean): Caller {
+    const channel = channelOf(request, this.#parts.facts.config);
+    const { authorization, 'sec-fetch-site': site } = request.headers;
+    // An image or a link on a page of another port sends no Origin, and does send the cookie.
+    if (site === 'same-site') throw new ProblemError('Forbidden', 'requests from other sites are not allowed');
+    const login = this.logins.of(request);
+    const withoutHeader = this.#callerOf(channel, login?.identities ?? [], login);
+    if (authorization === undefined) return withoutHeader;
+    if (zooKeeperSchemes.test(authorization)) return this.#byHeader(channel, authorization, false);
+    if (login !== undefined) return withoutHeader;
+    const mayBeForProxy = isLoggingIn || isFromBrowser(request.headers);
+    try {
+      return this.#byHeader(channel, authorization, mayBeForProxy);
+    } catch (error) {
+      if (mayBeForProxy && error instanceof ProblemError) return withoutHeader;
+      throw error;
+    }
+  }
+
+  #byHeader(channel: Channel, authorization: string, mayBeForProxy: boolean): Caller {
+    const credentials = this.credentials.inHeader(authorization);
+    const proven =
+      credentials === undefined ? [] : this.#prove(this.#callerOf(channel, []), credentials, mayBeForProxy);
+    return this.#callerOf(channel, proven, undefined, true);
+  }
+
+  /** Adds what the credentials prove to the caller's login, and sets the cookie. */
+  logIn(caller: Caller, credentials: Credentials, reply: FastifyReply): Caller {
+    const all = [...(caller.login?.identities ?? []), ...this.#prove(caller, credentials)];
+    const identities = [...new Map(all.map((one) => [nameOf(one), one])).values()];
+    if (identities.length > identitiesMax)
+      throw new ProblemError('TooManyRequests', `a login has at most ${identitiesMax} identities; log out first`);
+    const after = this.#callerOf(
+      caller,
+      identities,
+      this.logins.begin(identities, caller.login, reply, caller.isSecure),
+    );
+    this.#audit(after, 0);
+    return after;
+  }
+
+  logOut(caller: Caller, reply: FastifyReply): Caller {
+    if (caller.login !== undefined) this.logins.end(caller.login, reply);
+    return this.#callerOf(caller, []);
+  }
+
+  #prove(caller: Caller, credentials: Credentials, mayBeForProxy = false): readonly Identity[] {
+    const { guesses } = this.#parts.facts;
+    // A proxy may issue a new token for every request, which must not use up the attempts of the login form.
+    const scheme = mayBeForProxy && credentials.scheme === 'token' ? 'proxy-token' : credentials.scheme;
+    if (!guesses.admits(scheme, caller.address)) throw new ProblemError('TooManyRequests', tooManyGuesses);
+    const proven = this.credentials.prove(credentials);
+    const view = this.#parts.host.engine.inspect();
+    const isKnown = (identity: Identity): boolean => this.#policy.knows(view, identity);
+    if (proven?.some(isKnown) === true) return proven;
+    // Only the ACLs of nodes can tell whether this digest password is right, so it may be a guess.
+    if (proven !== undefined && (caller.isLocal || caller.identities.some(isKnown))) {
+      guesses.countOnce(scheme, proven[0].id, caller.address);
+      return proven;
+    }
+    if (!mayBeForProxy) guesses.count(scheme, caller.address);
+    const isRepeat = mayBeForProxy && !guesses.countOnce(scheme, hashOf(credentials), caller.address);
+    if (!isRepeat) this.#audit(caller, errorCodes.AuthFailed);
+    const what = credentials.scheme === 'token' ? 'the token is wrong or used up' : 'the user or the password is wrong';
+    throw new ProblemError('AuthFailed', what);
+  }
+
+  #audit({ address, names }: Caller, code: number): void {
+    this.#parts.audit?.({ operation: 'api.login', address, identities: names, code });
+  }
+
+  #callerOf(channel: Channel, proven: readonly Identity[], login?: Login, isScript = false): Caller {
+    const { facts, host } = this.#parts;
+    const { address, isLocal, isSecure, subject } = channel;
+    const identities = [
+      ...(address === '' ? [] : [{ scheme: 'ip', id: address }]),
+      ...identitiesOf(subject, facts.config.x509SuperUser),
+      ...proven,
+    ];
+    const { schemes } = host.engine.inspect();
+    const names = identities.map(({ scheme, id }) => ({ scheme, id: schemes.get(scheme)?.userName(id) ?? id }));
+    const applicant = { identities, isLocal, isScript };
+    const can = (): Capabilities =>
+      login === undefined || this.logins.isAlive(login)
+        ? this.#policy.capabilitiesOf(host.engine.inspect(), applicant)
+        : noCapabilities;
+    const isAdministrator = (): boolean => can().inspect && this.#policy.trusts(host.engine.inspect(), applicant);
+    const account = (): string | undefined =>
+      identities
+        .filter((one) => this.#policy.knows(host.engine.inspect(), one))
+        .map(nameOf)
+        .at(0);
+    return { address, isLocal, isSecure, subject, identities, names, login, can, isAdministrator, account };
+  }
+}

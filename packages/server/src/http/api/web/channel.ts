@@ -1,0 +1,47 @@
+// The way by which a request came: from this machine, through TLS, or by a way that the API does not accept.
+
+import { TLSSocket } from 'node:tls';
+import type { FastifyRequest } from 'fastify';
+import { callerAddressOf, isProxied, lastEntryOf, peerOf } from '../../common/caller-address.ts';
+import { isLocalCaller, isLoopbackAddress } from '../../../util/addresses.ts';
+import { subjectAt } from '../../common/https.ts';
+import { hostNameOf } from '../../common/known-hosts.ts';
+import { Refusal } from '../../common/refusal.ts';
+import type { Config } from '../../../config/load.ts';
+
+export interface Channel {
+  /** Empty when a proxy hides it. */
+  readonly address: string;
+  /** The caller is on this machine, and no proxy stands in between. */
+  readonly isLocal: boolean;
+  /** The caller uses HTTPS. */
+  readonly isSecure: boolean;
+  /** Of the caller's certificate. */
+  readonly subject: string | undefined;
+}
+
+const needsTls =
+  'The console and the API answer other machines only over HTTPS and with a login: set admin.forceHttps=true, or use an ' +
+  'SSH tunnel. A proxy that ends TLS has to send X-Forwarded-Proto. See docs/guide/http-api.md. The admin commands are at /commands';
+
+/** Throws Refusal when the request came from another machine without TLS. */
+export function channelOf(request: FastifyRequest, config: Config): Channel {
+  const isPeerLocal = isLoopbackAddress(peerOf(request));
+  const hasTls = request.socket instanceof TLSSocket;
+  const host = hostNameOf(request.headers.host ?? 'localhost');
+  // A proxy that adds no header still passes on the name by which it was called.
+  const isDirect = !isProxied(request);
+  const isLocal =
+    isLocalCaller(peerOf(request), config) && isDirect && (host === 'localhost' || isLoopbackAddress(host));
+  const protocol = lastEntryOf(request.headers['x-forwarded-proto']);
+  const isSecure = protocol === '' ? hasTls : protocol === 'https' && (hasTls || isPeerLocal || config.useForwardedFor);
+  if (!isLocal && !isSecure) throw new Refusal(403, needsTls);
+  const address = callerAddressOf(request, config);
+  return {
+    address: !isLocal && isLoopbackAddress(address) ? '' : address,
+    isLocal,
+    isSecure,
+    // The certificate of a proxy says nothing about its callers.
+    subject: isDirect ? subjectAt(request.socket) : undefined,
+  };
+}

@@ -1,0 +1,93 @@
+// Checks passwords and tokens, with the same users and schemes as the client port.
+
+import { randomBytes } from 'node:crypto';
+import { ProblemError } from '@corral/api';
+import type { Credentials } from '@corral/api';
+import { superIdentity } from '@corral/core';
+import type { Identity } from '@corral/core';
+import { digestInitiator, encodeText, sameSecret, saslServices } from '@corral/protocol';
+import type { Config } from '../../../config/load.ts';
+import type { EngineHost } from '../../../host/host.ts';
+import { newNonce } from '../../../security/users.ts';
+
+/** No ACL can name this scheme: a token gives capabilities, and its identity shows in the audit log. */
+export const tokenScheme = 'token';
+
+/**
+ * An identity as the pipeline gets it. In a scheme that it does not know, the core shows only a name that stands before a colon,
+ * because anything else may be a password.
+ */
+export const forPipeline = (identity: Identity): Identity =>
+  identity.scheme === tokenScheme ? { ...identity, id: `${identity.id}:` } : identity;
+
+export const newSecret = (): string => randomBytes(24).toString('base64url');
+
+export class CredentialCheck {
+  readonly #config: Config;
+  readonly #host: EngineHost;
+  #oneTimeToken: string | undefined;
+
+  constructor(config: Config, host: EngineHost) {
+    this.#config = config;
+    this.#host = host;
+  }
+
+  /** The tokens that would be accepted now, by the names of their identities. */
+  get tokenKinds(): ('admin' | 'one-time')[] {
+    const tokens = [['admin', this.#config.consoleToken] as const, ['one-time', this.#oneTimeToken] as const];
+    return tokens.filter(([, token]) => token !== undefined).map(([kind]) => kind);
+  }
+
+  /** Replaces the one before. */
+  oneTimeToken(): string {
+    return (this.#oneTimeToken = newSecret());
+  }
+
+  /** The identities that the credentials prove; undefined when they are wrong. Every digest password proves one. */
+  prove(credentials: Credentials): readonly Identity[] | undefined {
+    if (credentials.scheme === 'token') return this.#token(credentials.token);
+    const { scheme, user, password } = credentials;
+    if (scheme === 'sasl') return this.#sasl(user, password);
+    const digest = this.#host.engine.inspect().schemes.get('digest');
+    return digest?.authenticate(encodeText(`${user}:${password}`), { address: '', identities: [] });
+  }
+
+  #token(given: string): readonly Identity[] | undefined {
+    const is = (token: string | undefined): boolean =>
+      token !== undefined && sameSecret(encodeText(token), encodeText(given));
+    if (is(this.#config.consoleToken?.reveal())) return [{ scheme: tokenScheme, id: 'admin' }];
+    if (!is(this.#oneTimeToken)) return undefined;
+    this.#oneTimeToken = undefined;
+    return [{ scheme: tokenScheme, id: 'one-time' }];
+  }
+
+  /** Plays the client's part of the exchange. */
+  #sasl(username: string, password: string): readonly Identity[] | undefined {
+    const { sasl } = this.#host.options;
+    const accept = sasl?.accept?.();
+    const challenge = accept?.(new Uint8Array(0));
+    if (accept === undefined || challenge?.kind !== 'challenge') return undefined;
+    const respond = digestInitiator({ username, password }, saslServices.clients.uri, newNonce());
+    const step = accept(respond(challenge.token)!);
+    if (step.kind !== 'proven') return undefined;
+    return [{ scheme: 'sasl', id: step.user }, ...(sasl!.superUsers.includes(step.user) ? [superIdentity] : [])];
+  }
+
+  /**
+   * Reads the header Authorization. Undefined for `ip` and `x509`, by which the admin commands are told to look at the
+   * connection. Throws ProblemError.
+   */
+  inHeader(header: string): Credentials | undefined {
+    const [, word = '', rest = ''] = /^(\S+) *(.{0,2048})$/.exec(header) ?? [];
+    const scheme = word.toLowerCase();
+    if (scheme === 'ip' || scheme === 'x509') return undefined;
+    if (scheme === 'bearer') return { scheme: 'token', token: rest };
+    const pair = Buffer.from(rest, scheme === 'basic' ? 'base64' : 'latin1').toString();
+    const [, user, password] = /^([^:]+):(.*)$/s.exec(pair) ?? [];
+    const basic = this.#host.options.sasl?.accept === undefined ? 'digest' : 'sasl';
+    const meant = scheme === 'basic' ? basic : scheme;
+    if (user !== undefined && (meant === 'digest' || meant === 'sasl')) return { scheme: meant, user, password };
+    const forms = '"Bearer TOKEN", "Basic …", "digest USER:PASSWORD" or "sasl USER:PASSWORD"';
+    throw new ProblemError('AuthFailed', `Authorization: expected ${forms}`);
+  }
+}

@@ -1,0 +1,72 @@
+// Which capabilities a caller has. They decide which routes it may call; the ACLs of the nodes apply in addition.
+
+import type { Capability } from '@corral/api';
+import type { EngineView, Identity } from '@corral/core';
+import { perms } from '@corral/protocol';
+import { isAdministrator, isAdmitted } from '../../../status/authorization.ts';
+import type { Config } from '../../../config/load.ts';
+import { consoleLevels, parseConsoleUsers } from '../../../config/settings-console.ts';
+import type { ConsoleLevel } from '../../../config/settings-console.ts';
+import { tokenScheme } from './credentials.ts';
+
+export type Capabilities = Readonly<Record<Capability, boolean>>;
+
+export const noCapabilities: Capabilities = { read: false, write: false, inspect: false, administer: false };
+
+export interface Applicant {
+  readonly identities: readonly Identity[];
+  readonly isLocal: boolean;
+  /** It sent the header Authorization, as a caller of the admin commands does. */
+  readonly isScript: boolean;
+}
+
+export const nameOf = ({ scheme, id }: Identity): string => `${scheme}:${id}`;
+
+export class Policy {
+  readonly #mode: ConsoleLevel;
+  readonly #users: ReadonlyMap<string, ConsoleLevel>;
+
+  constructor({ consoleMode, consoleUsers }: Config) {
+    this.#mode = consoleMode === 'off' ? 'none' : consoleMode;
+    this.#users = parseConsoleUsers(consoleUsers?.reveal() ?? '')!;
+  }
+
+  /**
+   * Whether the identity counts as a login. Anybody can invent a digest user, so such a user counts only if
+   * `console.users`, the ACL of the root or the access rules name it.
+   */
+  knows({ permissions, tree, state }: EngineView, identity: Identity): boolean {
+    if (identity.scheme !== 'digest') return identity.scheme !== 'ip';
+    const name = nameOf(identity);
+    if (this.#users.has(name) || permissions.names(tree.acl(0), perms.all, [identity])) return true;
+    return Object.values(state.access.rules?.document.roles ?? {}).some(({ members }) => members.includes(name));
+  }
+
+  capabilitiesOf(view: EngineView, applicant: Applicant): Capabilities {
+    const { identities, isLocal, isScript } = applicant;
+    const rank = this.#rankOf(identities);
+    const has = (level: ConsoleLevel): boolean => rank >= consoleLevels.indexOf(level);
+    if (!has('read') || !(isLocal || identities.some((one) => this.knows(view, one)))) return noCapabilities;
+    const read = isAdmitted(view, identities);
+    const isTrusted = this.trusts(view, applicant);
+    return {
+      read,
+      write: read && has('write'),
+      inspect: isTrusted || (isLocal && !view.state.access.isEnabled),
+      administer: isTrusted && (has('write') || isScript),
+    };
+  }
+
+  /** Whether the caller is an administrator. Beyond the level admin, these are the rules of the admin commands. */
+  trusts(view: EngineView, { identities, isLocal }: Applicant): boolean {
+    return consoleLevels[this.#rankOf(identities)] === 'admin' || isAdministrator(view, identities, isLocal);
+  }
+
+  /** The highest level that is set for one of the identities, or else the mode. */
+  #rankOf(identities: readonly Identity[]): number {
+    const own = identities.flatMap((one) =>
+      one.scheme === tokenScheme ? 'admin' : (this.#users.get(nameOf(one)) ?? []),
+    );
+    return Math.max(...(own.length > 0 ? own : [this.#mode]).map((level) => consoleLevels.indexOf(level)));
+  }
+}

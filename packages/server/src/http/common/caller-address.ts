@@ -1,0 +1,31 @@
+// Where a caller of the admin server is, as far as the socket and the headers of a proxy tell.
+
+import { isIP } from 'node:net';
+import type { FastifyRequest } from 'fastify';
+import type { Config } from '../../config/load.ts';
+import { isLocalCaller, isLoopbackAddress } from '../../util/addresses.ts';
+
+const proxyHeaders = ['forwarded', 'via', 'x-forwarded-for', 'x-forwarded-host', 'x-forwarded-proto', 'x-real-ip'];
+
+export const isProxied = ({ headers }: FastifyRequest): boolean =>
+  proxyHeaders.some((name) => headers[name] !== undefined);
+
+export const peerOf = ({ socket }: FastifyRequest): string => (socket.remoteAddress ?? '').replace(/^::ffff:/, '');
+
+/** The last entry of a header that proxies append to: the nearest proxy wrote it. */
+export function lastEntryOf(header: string | string[] | undefined): string {
+  return (Array.isArray(header) ? header.join(',') : (header ?? '')).split(',').at(-1)?.trim() ?? '';
+}
+
+/**
+ * The peer of the socket; empty for a caller that a proxy on this machine speaks for. A header counts only when the
+ * configuration says that a proxy stands before this server. The result is a loopback address only for a local caller.
+ */
+export function callerAddressOf(request: FastifyRequest, config: Config): string {
+  const peer = peerOf(request);
+  const last = lastEntryOf(request.headers['x-forwarded-for']);
+  const isForwarded = config.useForwardedFor && isIP(last) !== 0;
+  const address = isForwarded ? last : peer;
+  const isLocal = isLocalCaller(peer, config) && (isForwarded ? isLocalCaller(last, config) : !isProxied(request));
+  return isLoopbackAddress(address) && !isLocal ? '' : address;
+}

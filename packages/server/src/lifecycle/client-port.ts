@@ -1,0 +1,101 @@
+// Joins the client ports to the rest of a server: its settings, the threads that serve the sockets, and the engine.
+
+import { isMainThread } from 'node:worker_threads';
+import { RepeatedNotes, originOf } from '@corral/core';
+import { answerFourLetterWord, argumentBytesOf, matchFourLetterWord } from '../four-letter/words.ts';
+import { ConfigError } from '../config/load.ts';
+import type { Config } from '../config/load.ts';
+import type { EngineHost } from '../host/host.ts';
+import type { HostFacts } from '../status/host-status.ts';
+import type { Logger } from '../logging/logger.ts';
+import { endpointOf } from '../net/client.ts';
+import type { Client } from '../net/client.ts';
+import { ClientListener } from '../net/client-listener.ts';
+import { MainSockets } from '../net/main-sockets.ts';
+import type { Tls } from '../net/tls.ts';
+import { handshakeReporter } from '../logging/core-notes.ts';
+import { clientsMax } from '../metrics/process-gauges.ts';
+import { identitiesOf } from '../security/x509.ts';
+import { ClientThreads } from '../threads/client-threads.ts';
+
+interface Server {
+  readonly config: Config;
+  readonly host: EngineHost;
+  /** Not needed before the first client. */
+  readonly facts: HostFacts;
+}
+
+/** Undefined when the main thread serves the sockets. Throws ConfigError where sockets cannot move between threads. */
+export function clientThreads(
+  config: Config,
+  tls: Tls | undefined,
+  failed: (reason: string) => void,
+): ClientThreads | undefined {
+  if (config.threads === 0) return undefined;
+  // Windows shows no descriptors. A worker that ends closes its old handles, and with them files of the whole process.
+  if (process.platform === 'win32' || !isMainThread)
+    throw new ConfigError(['threads: not available on Windows or inside a worker thread; set threads=0']);
+  return new ClientThreads({ count: config.threads, tickMs: config.tickTimeMs, tls, failed });
+}
+
+export function clientPort(
+  server: Server,
+  threads: ClientThreads | undefined,
+  tls: Tls | undefined,
+  logger: Logger,
+): ClientListener {
+  const { config, host } = server;
+  return new ClientListener(
+    {
+      host: config.clientPortAddress,
+      port: config.clientPort,
+      secure: tls && {
+        host: config.secureClientPortAddress,
+        port: config.secureClientPort,
+        isUnified: config.clientPortUnification,
+      },
+      handshakes: {
+        max: config.handshakesMax,
+        timeoutMs: config.sessionlessCnxnTimeoutMs,
+        failed: handshakeReporter(logger, 'client port'),
+      },
+      backlog: config.clientPortListenBacklog,
+      perAddressMax: config.maxClientCnxns,
+      totalMax: clientsMax(config.maxCnxns),
+      keepAlive: config.clientTcpKeepAlive,
+      sockets: threads ?? new MainSockets(tls),
+    },
+    {
+      opened: ({ link, address }, { isSecure, subject }) => {
+        const origin = originOf(address, isSecure);
+        host.opened(link, {
+          ...origin,
+          identities: [...origin.identities, ...identitiesOf(subject, config.x509SuperUser)],
+        });
+      },
+      received: ({ link }, bytes, start, end) => host.received(link, bytes, start, end),
+      drained: ({ link }, hadToWait) => host.drained(link, hadToWait),
+      answered: ({ link }, answers) => host.answered(link, answers),
+      closed: ({ link }, wasCutOff) => host.closed(link, wasCutOff),
+      refused: refusalReporter(logger),
+      word: (client, bytes) => answerWord(server.facts, client, bytes),
+    },
+  );
+}
+
+/** Logs one line a minute for each address and reason. A failed accept has no address. */
+function refusalReporter(logger: Logger): (address: string, reason: string) => void {
+  const notes = new RepeatedNotes((level, message, facts) => logger[level](facts, message));
+  return (address, reason) =>
+    notes.tell(performance.now(), `${address} ${reason}`, 'warn', 'connection refused', { address, reason });
+}
+
+/** Answers a four-letter word and closes; false when the bytes are none. */
+function answerWord(facts: HostFacts, client: Client, bytes: Uint8Array): boolean {
+  const word = matchFourLetterWord(bytes, 0);
+  if (word === undefined) return false;
+  const argument = bytes.slice(4, 4 + argumentBytesOf(word));
+  facts.wordAnswered();
+  void client.say(answerFourLetterWord(word, facts, { callerAddress: endpointOf(client), argument }));
+  return true;
+}

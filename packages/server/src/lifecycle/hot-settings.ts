@@ -1,0 +1,28 @@
+// Carries changes of hot settings to the parts of a server that keep a copy of them. Parts that read `settings.config` each
+// time need nothing here.
+
+import { changesText } from '../config/live.ts';
+import type { LiveSettings } from '../config/live.ts';
+import type { EngineHost } from '../host/host.ts';
+import type { Logger } from '../logging/logger.ts';
+import type { ClientListener } from '../net/client-listener.ts';
+import { clientsMax } from '../metrics/process-gauges.ts';
+import { tuningOf } from '../host/replica-options.ts';
+
+interface Parts {
+  readonly host: EngineHost;
+  readonly listener: ClientListener;
+  readonly logger: Logger;
+}
+
+export function applyHotSettings(settings: LiveSettings, { host, listener, logger }: Parts): void {
+  // First, so that a change to a quieter level is still logged.
+  settings.follow('all', (_, changes) =>
+    logger.warn({ changes: changesText(changes) }, 'settings changed until the next restart'),
+  );
+  settings.follow(['logLevel'], ({ logLevel }) => logger.setLevel(logLevel));
+  settings.follow(['maxClientCnxns', 'maxCnxns'], ({ maxClientCnxns, maxCnxns }) =>
+    listener.limit({ perAddressMax: maxClientCnxns, totalMax: clientsMax(maxCnxns) }),
+  );
+  settings.follow('all', (config) => host.step({ kind: 'tune', tuning: tuningOf(config) }));
+}

@@ -1,0 +1,353 @@
+// A Corral server: storage, replica, admin port and client port. `startServer` starts it; `stop` ends it, and it ends
+// itself when it must not continue.
+
+import { run, secureStart } from '@corral/core';
+import { formatHostPort, formatZxid } from '@corral/protocol';
+import type { HostPort } from '@corral/protocol';
+import type { AdminServer } from '../http/admin/admin-server.ts';
+import type { Api } from '../http/api/api.ts';
+import { Metrics } from '../metrics/registry.ts';
+import { clientPort, clientThreads } from './client-port.ts';
+import { LiveSettings } from '../config/live.ts';
+import type { Config, LoadedConfig } from '../config/load.ts';
+import { lockDataDirs } from '../storage/data-lock.ts';
+import { applyHotSettings } from './hot-settings.ts';
+import { EngineHost, moment } from '../host/host.ts';
+import type { HostParts } from '../host/host.ts';
+import { memberProbe } from '../status/member-status.ts';
+import { agreedPlace, initializeFile, memberParts, restoreAsMember } from '../host/member-parts.ts';
+import type { Logger } from '../logging/logger.ts';
+import { endpointOf } from '../net/client.ts';
+import type { ClientListener, MoveOptions } from '../net/client-listener.ts';
+import { checkPortsAreFree } from '../net/check-port.ts';
+import type { HeldPorts } from '../net/peer-network.ts';
+import { handshakeReporter } from '../logging/core-notes.ts';
+import { AuditLog } from '../security/audit-log.ts';
+import { Security } from '../security/security.ts';
+import { SessionHistory } from '../sessions/history.ts';
+import { requestProbe } from '../metrics/replica-metrics.ts';
+import { replicaOptions } from '../host/replica-options.ts';
+import { dataDirs, ensureDirs, keepId, keepMemberConfig, readState, restore } from '../storage/restore.ts';
+import { HostFacts } from '../status/host-status.ts';
+import { keepPurging } from '../storage/purge.ts';
+import { guardFiles } from '../storage/deleted-files.ts';
+import { NodeStorage } from '../storage/node-storage.ts';
+import { promised } from '../storage/task.ts';
+import { Telemetry } from '../tracing/telemetry.ts';
+import type { ClientThreads } from '../threads/client-threads.ts';
+import { refusalProbe } from '../logging/refusal-log.ts';
+
+const drainMs = 10_000;
+/** In a configuration: every interface. */
+const anyAddress = '0.0.0.0';
+
+const noPorts: HeldPorts = new Map();
+
+/** `env` supplies the OTEL_* variables. */
+type Setup = LoadedConfig & { readonly env?: NodeJS.ProcessEnv };
+
+export interface StartOptions {
+  /** Ports of its server.N lines that the caller has taken for it. */
+  readonly held?: HeldPorts;
+  /** Done when the state is restored and no port is open yet. */
+  readonly beforeServing?: (server: CorralServer) => Promise<void>;
+}
+
+export class CorralServer {
+  readonly settings: LiveSettings;
+  readonly facts: HostFacts;
+  readonly host: EngineHost;
+  /** Resolves when the server has stopped, with the reason when that was not asked for. */
+  readonly ended: Promise<string | undefined>;
+  readonly #logger: Logger;
+  readonly #listener: ClientListener;
+  readonly #threads: ClientThreads | undefined;
+  readonly #unlock: () => void;
+  readonly #stopPurging: () => void;
+  #stopGuarding: (() => void) | undefined;
+  readonly #security: Security;
+  readonly #telemetry: Telemetry;
+  readonly #audit: AuditLog | undefined;
+  readonly #history: SessionHistory;
+  #stopWatching: (() => void) | undefined;
+  #admin: AdminServer[] = [];
+  #api: Api | undefined;
+  #end: (reason: string | undefined) => void = () => undefined;
+  #stopping: Promise<void> | undefined;
+  #failure: string | undefined;
+  port = 0;
+
+  /** Recovers and opens the client port. Rejects when the data is damaged or in use, or the port is taken. */
+  static async start(loaded: Setup, logger: Logger, options: StartOptions = {}): Promise<CorralServer> {
+    const { config } = loaded;
+    const { held = noPorts, beforeServing } = options;
+    const security = new Security(loaded);
+    await checkPortsAreFree(loaded); // before anything is written
+    ensureDirs(config);
+    const unlock = await lockDataDirs([config.dataDir, config.dataLogDir], (dir) =>
+      logger.warn({ dir }, 'this file system has no sockets: nothing keeps a second server from this directory'),
+    );
+    let server: CorralServer | undefined;
+    try {
+      server = new CorralServer(loaded, logger, unlock, held, security);
+      if (loaded.isNewId) keepId(config);
+      await server.#open(beforeServing);
+      return server;
+    } catch (error) {
+      if (server !== undefined) {
+        server.#listener.stopAccepting();
+        server.host.stop();
+        server.#stopPurging();
+        await server.#threads?.stop();
+        await server.#telemetry.stop();
+        await Promise.all(server.#admin.map((admin) => admin.close()));
+      }
+      unlock();
+      throw error;
+    }
+  }
+
+  private constructor(loaded: Setup, logger: Logger, unlock: () => void, held: HeldPorts, security: Security) {
+    const { config, env } = loaded;
+    const audit = (this.#audit = config.auditEnabled ? new AuditLog(config, logger) : undefined);
+    this.#security = security;
+    const settings = (this.settings = new LiveSettings(loaded));
+    this.#logger = logger;
+    this.#unlock = unlock;
+    this.ended = new Promise((resolve) => (this.#end = resolve));
+    const options = replicaOptions(config, Date.now(), loaded.ensemble !== undefined, security.acceptSasl);
+    const { ensemble } = loaded;
+    const began = performance.now();
+    const restored =
+      ensemble === undefined ? restore(config, options, logger) : restoreAsMember(config, ensemble, options, logger);
+    const restoredMs = performance.now() - began;
+    this.#isNew = restored.isNew;
+    const place = ensemble && agreedPlace(ensemble, config, restored.state, logger);
+    if (place !== undefined) keepMemberConfig(loaded);
+    // The file `initialize` has been used: the data says by now what it said.
+    if (place !== undefined && place.isLeftAlone !== true) this.#used = initializeFile(config.dataLogDir);
+    const metrics = new Metrics();
+    const telemetry = (this.#telemetry = new Telemetry(settings, metrics, logger, () => this.host.engine.zab, env));
+    const history = (this.#history = historyOf(this, () => this.#listener));
+    const threads = (this.#threads = clientThreads(config, security.clientTls, (reason) => this.#halt(reason)));
+    const parts: HostParts = {
+      options,
+      member: place && {
+        ...memberParts(loaded, place, held, security),
+        moveClients: (client, move) => this.#moveClients(client, move),
+      },
+      ...filesOf(settings, logger, (ms) => this.facts.log.fsynced(ms)),
+      logger,
+      probe: {
+        sessions: history,
+        ...requestProbe(metrics),
+        ...telemetry.probe,
+        ...(audit && { audited: audit.record }),
+        ...refusalProbe(logger, options.frameBytesMax),
+        ...(place && memberProbe(metrics, options.serverId)),
+      },
+      stepped: (began) => {
+        threads?.hub.stepped(this.host.engine.cacheSource, options.outputTotalBytesMax);
+        telemetry.stepped(began);
+      },
+      halted: (reason) => this.#halt(reason),
+      tickLate: (ms) => this.facts.tickLate(ms),
+      appending: (count) => this.facts.log.appending(count),
+      appended: (ms) => this.facts.log.appended(ms),
+      snapshotWritten: (ms) => metrics.summary('snapshottime').record(ms),
+    };
+    this.host = new EngineHost(parts, restored);
+    this.#listener = clientPort(this, threads, security.clientTls, logger);
+    this.facts = new HostFacts(
+      loaded,
+      { settings, history, metrics, host: this.host, listener: this.#listener, security, audit },
+      (snapshot) => this.#restore(snapshot),
+    );
+    this.facts.restored(restored.result, restoredMs);
+    this.#stopPurging = keepPurging(settings, this.host.disk, logger);
+    applyHotSettings(settings, { host: this.host, listener: this.#listener, logger });
+  }
+
+  /** The values in force now. */
+  get config(): Config {
+    return this.settings.config;
+  }
+
+  readonly #isNew: boolean;
+  /** A file that has said all it had to say. */
+  readonly #used: string | undefined;
+
+  async #open(beforeServing: StartOptions['beforeServing']): Promise<void> {
+    const { host } = this;
+    const { storage, dirs } = host.disk;
+    await promised((done) => run(secureStart(storage, dirs.snapDir, this.#isNew, host.engine, this.#used), done));
+    this.#stopGuarding = guardFiles(host.disk, () => host.storeSnapshot(), this.#logger);
+    await Promise.all([this.#threads?.start(), this.#telemetry.start()]);
+    await host.ports?.listen();
+    await beforeServing?.(this);
+    this.port = await this.#listener.listen();
+    this.#history.start();
+    host.start();
+    this.facts.startedServing();
+    this.#stopWatching = this.#security.start(this.#logger);
+    this.#audit?.record({ operation: 'serverStart', code: 0 });
+  }
+
+  get securePort(): number | undefined {
+    return this.#listener.securePort;
+  }
+
+  /** A reconfiguration may say where clients are served from now on; those that are connected stay. */
+  async #moveClients(client: HostPort, move: MoveOptions): Promise<void> {
+    if (this.#stopping !== undefined || client.port === this.config.secureClientPort) return;
+    const host = client.host === anyAddress ? this.config.clientPortAddress : client.host;
+    this.port = await this.#listener.moveTo(host, client.port, move);
+    if (this.config.clientPort === undefined)
+      this.#logger.warn(
+        { port: client.port },
+        'the new configuration opens a port WITHOUT TLS: it does not name secureClientPort',
+      );
+    this.#logger.info(
+      { clients: formatHostPort({ host: host ?? anyAddress, port: this.port }) },
+      'clients are served at another address',
+    );
+  }
+
+  /** Opens the admin and metrics ports, for which the HTTP library is loaded now. Rejects when one cannot be had. */
+  async openAdmin(): Promise<readonly string[]> {
+    if (this.#stopping !== undefined) return [];
+    if (!this.config.adminEnabled && !this.config.metricsProvider.endsWith('PrometheusMetricsProvider')) return [];
+    const { startAdminServer, startMetricsServer } = await import('../http/admin/admin-server.ts');
+    const onError = (error: unknown): void => this.#logger.error({ error: String(error) }, 'admin request failed');
+    const tls = this.#security.adminTls;
+    const https = tls && { tls, failed: handshakeReporter(this.#logger, 'admin port') };
+    const audit = this.#audit?.record;
+    if (this.config.adminEnabled && this.config.consoleMode !== 'off') {
+      const { Api } = await import('../http/api/api.ts');
+      this.#api = new Api({
+        facts: this.facts,
+        host: this.host,
+        listener: this.#listener,
+        audit,
+        recentAudit: this.#audit?.recent ?? [],
+        saslUsers: this.#security.userNames,
+        onError,
+      });
+    }
+    const options = { onError, https, audit, ...this.#api?.adminOptions };
+    const opening = [startAdminServer, startMetricsServer].map((open) => open(this.facts, options));
+    const opened = await Promise.allSettled(opening); // neither keeps the other from being opened
+    for (const one of opened) if (one.status === 'fulfilled' && one.value !== undefined) this.#admin.push(one.value);
+    const failed = opened.find(({ status }) => status === 'rejected');
+    if (failed?.status === 'rejected') throw failed.reason;
+    return this.#admin.map(({ url }) => url);
+  }
+
+  /** A token for one login to the console with the level admin; undefined when the console is off. */
+  oneTimeToken(): string | undefined {
+    return this.#api?.oneTimeToken();
+  }
+
+  /** Replaces the tree by that of a snapshot; every client has to connect again. */
+  async #restore(snapshot: AsyncIterable<Uint8Array>): Promise<number> {
+    const began = performance.now();
+    const state = await readState(snapshot, this.host.options);
+    const zxid = await this.host.replaceState(state, () => this.#listener.destroyAll());
+    this.#history.reconcile();
+    this.facts.metrics.summary('restore_time').record(Math.round(performance.now() - began));
+    this.#logger.warn({ zxid: formatZxid(zxid) }, 'the tree was replaced by a snapshot');
+    return zxid;
+  }
+
+  #halt(reason: string): void {
+    if (this.#failure !== undefined) return;
+    this.#failure = reason;
+    this.facts.metrics.counter('unrecoverable_error_count').add(1);
+    this.#logger.fatal({ reason: `${reason}${adviceFor(reason)}` }, 'the server stops: nothing more is acknowledged');
+    void this.stop();
+  }
+
+  /** Lets writes in flight finish, answers them, and closes everything. */
+  stop(): Promise<void> {
+    this.#stopping ??= this.#stop();
+    return this.#stopping;
+  }
+
+  async #stop(): Promise<void> {
+    this.facts.stoppedServing();
+    this.#listener.stopAccepting();
+    this.#stopPurging();
+    this.#stopGuarding?.();
+    this.#stopWatching?.();
+    this.#api?.close();
+    this.#history.stop();
+    // A member takes no more requests and leaves its role when those in flight are answered: the others look for a leader
+    // while this one is still closing its files.
+    if (this.host.engine.zab !== undefined) this.host.step({ kind: 'handOver', restMs: Infinity });
+    else for (const { link } of this.#listener.connections.values()) link.pause();
+    if (this.#failure === undefined) await within(drainMs, this.host.settle());
+    this.host.stop();
+    this.#listener.destroyAll();
+    await Promise.all(this.#admin.map((server) => server.close()));
+    if (this.#failure === undefined) await this.#closeLog();
+    this.#audit?.record({ operation: 'serverStop', code: undefined });
+    this.#audit?.flush();
+    await this.#threads?.stop();
+    this.#unlock();
+    await this.#telemetry.stop();
+    const zxid = formatZxid(this.host.engine.inspect().tree.lastZxid);
+    this.#logger.info({ zxid }, 'stopped');
+    this.#end(this.#failure);
+  }
+
+  async #closeLog(): Promise<void> {
+    try {
+      await promised((done) => this.host.disk.close(done));
+    } catch (error) {
+      this.#failure = `the transaction log could not be closed: ${String(error)}`;
+    }
+  }
+}
+
+function historyOf(server: CorralServer, listener: () => ClientListener): SessionHistory {
+  return new SessionHistory({
+    server: server.config.serverId,
+    engine: () => server.host.engine,
+    moment,
+    endpointOf(id) {
+      const client = listener().connections.get(id);
+      return client && endpointOf(client);
+    },
+  });
+}
+
+function filesOf(
+  settings: LiveSettings,
+  logger: Logger,
+  onSync: (ms: number) => void,
+): Pick<HostParts, 'storage' | 'dirs' | 'compression'> {
+  const { config } = settings;
+  const storage = new NodeStorage({
+    forceSync: config.forceSync,
+    preallocBytes: config.preAllocSizeKb * 1024,
+    warn: (message) => logger.warn({}, message),
+    get syncWarningMs() {
+      return settings.config.fsyncWarningThresholdMs;
+    },
+    onSync,
+  });
+  return { storage, dirs: dataDirs(config), compression: config.snapshotCompression === 'GZ' ? 'gz' : 'none' };
+}
+
+/** Advice for the operator. */
+function adviceFor(reason: string): string {
+  if (/ENOSPC|EDQUOT/.test(reason)) return '; free some space and start again, everything acknowledged is on the disk';
+  if (/EIO|EROFS/.test(reason)) return '; check the disk, then `corral doctor --data-dir`, before starting again';
+  return '';
+}
+
+async function within(ms: number, work: Promise<void>): Promise<void> {
+  let timer: NodeJS.Timeout | undefined;
+  await Promise.race([work, new Promise<void>((resolve) => (timer = setTimeout(resolve, ms)))]);
+  clearTimeout(timer);
+}

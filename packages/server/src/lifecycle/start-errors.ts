@@ -1,0 +1,77 @@
+// Why a server did not start, in one sentence that says what to do. Only what nobody has foreseen keeps its stack.
+
+import { RecoveryRefused } from '@corral/core';
+import { ConfigError } from '../config/load.ts';
+import type { LoadedConfig } from '../config/load.ts';
+import { DataDirInUse } from '../storage/data-lock.ts';
+import { explainFileError } from '../util/file-errors.ts';
+
+/** Fields of a failed system call that Node may set. */
+interface Failure extends NodeJS.ErrnoException {
+  readonly address?: string;
+  readonly port?: number;
+  readonly hostname?: string;
+}
+
+export function explainStartError(error: unknown, loaded: Pick<LoadedConfig, 'config' | 'ensemble'>): string {
+  if (error instanceof RecoveryRefused || error instanceof DataDirInUse || error instanceof ConfigError)
+    return error.message;
+  if (!(error instanceof Error)) return String(error);
+  const failure: Failure = error;
+  const text =
+    failure.syscall === 'listen' || failure.syscall === 'getaddrinfo'
+      ? network(failure, loaded)
+      : explainFileError(failure);
+  return text ?? failure.stack ?? failure.message;
+}
+
+function network(
+  failure: Failure,
+  { config, ensemble }: Pick<LoadedConfig, 'config' | 'ensemble'>,
+): string | undefined {
+  const { code, port } = failure;
+  const host = failure.hostname ?? failure.address ?? '';
+  const own = ensemble?.config.members.get(ensemble.sid);
+  const isOwn = own?.addresses.some((address) => address.host === host) === true;
+  const where = isOwn
+    ? `the line server.${own.sid}`
+    : host === config.clientPortAddress
+      ? 'clientPortAddress'
+      : 'the configuration';
+  const wrongId = isOwn
+    ? `; if server.${own.sid} is another machine, change ${config.dataDir}/myid, otherwise correct the line or set quorumListenOnAllIPs=true`
+    : `; name an address of this machine, or none for all of them`;
+  switch (code) {
+    case 'EADDRINUSE':
+      if (port !== undefined && port === config.secureClientPort)
+        return `port ${port} is in use by another program; stop it or choose another secureClientPort`;
+      return port === config.clientPort || port === undefined
+        ? `port ${config.clientPort} is in use by another program; stop it or choose another clientPort`
+        : `port ${port} of ${host} is in use by another program; stop it or choose another port in ${where}`;
+    case 'EADDRNOTAVAIL':
+      return `${host}, which ${where} names, is not an address of this machine${wrongId}`;
+    case 'EACCES':
+      return `no permission to listen on port ${port}; ports below 1024 are for root, choose a higher one`;
+    default:
+      return failure.syscall === 'getaddrinfo'
+        ? `the name ${host}, which ${where} gives, cannot be resolved (${code})${wrongId}`
+        : undefined;
+  }
+}
+
+/** Why the AdminServer or the port of the metrics could not be opened. */
+export function explainAdminError(failure: Failure, config: LoadedConfig['config']): string {
+  const { code, address, hostname, port: taken } = failure;
+  const isMetrics =
+    taken === undefined
+      ? hostname === config.metricsAddress && hostname !== config.adminAddress
+      : taken === config.metricsPort && taken !== config.adminPort;
+  const [host, port] = isMetrics
+    ? ['metricsProvider.httpHost', 'metricsProvider.httpPort']
+    : ['admin.serverAddress', 'admin.serverPort'];
+  if (code === 'EADDRINUSE') return `port ${taken} is in use by another program; choose another ${port}`;
+  if (code === 'EACCES') return `no permission to listen on port ${taken}; choose another ${port}, above 1023`;
+  if (code === 'EADDRNOTAVAIL' || failure.syscall === 'getaddrinfo')
+    return `${hostname ?? address} is not an address of this machine; correct ${host}`;
+  return failure.message;
+}

@@ -1,0 +1,55 @@
+// Notes of the core for the log.
+
+import { RepeatedNotes } from '@corral/core';
+import type { Limit, Note } from '@corral/core';
+import { formatSessionId } from '@corral/protocol';
+import type { Logger } from './logger.ts';
+
+const limitTexts: Readonly<Record<Limit, string>> = {
+  handshakes: 'a client was disconnected: sessions begin faster than connection_throttle_tokens allows',
+  failures: 'a client was disconnected: its address has sent more wrong passwords than auth.failuresPerMinute allows',
+  budget: 'a request was refused: its client has used up budget.perAddress or budget.perIdentity',
+  wait: 'a request was refused: it waited longer than throttled_op_wait_time',
+  largeRequests: 'a client was disconnected: its request would exceed largeRequestMaxBytes',
+};
+
+/** Logs the failed handshakes of a port: a few a minute for each address, since anybody can cause them. */
+export function handshakeReporter(logger: Logger, port: string): (address: string, reason: string) => void {
+  const notes = new RepeatedNotes((level, message, facts) => logger[level](facts, message));
+  return (address, reason) =>
+    notes.tell(
+      performance.now(),
+      address,
+      'warn',
+      `${port}: handshake with ${address} failed: ${reason.slice(0, 500)}`,
+      {},
+      5,
+    );
+}
+
+export function reporterOf(logger: Logger): (note: Note) => void {
+  const repeated = (): RepeatedNotes => new RepeatedNotes((level, message, facts) => logger[level](facts, message));
+  // Warnings that any client can cause, as often as it likes. One who fills the one list hides nothing of the other.
+  const [refusals, exceeded, throttled] = [repeated(), repeated(), repeated()];
+  return (note) => {
+    switch (note.kind) {
+      case 'sessionExpired':
+        return logger.info({ session: formatSessionId(note.session) }, 'session expired');
+      case 'sessionMoved':
+        return logger.debug({ session: formatSessionId(note.session), address: note.address }, 'session moved here');
+      case 'authFailed':
+        return refusals.tell(performance.now(), note.address, 'warn', 'authentication failed', {
+          scheme: note.scheme,
+          address: note.address,
+        });
+      case 'throttled':
+        return throttled.tell(performance.now(), `${note.limit} ${note.address}`, 'warn', limitTexts[note.limit], {
+          address: note.address,
+        });
+      case 'softQuotaExceeded':
+        return exceeded.tell(performance.now(), note.path, 'warn', 'soft quota exceeded', { path: note.path });
+      case 'ensemble':
+        return logger[note.level](note.facts ?? {}, note.message);
+    }
+  };
+}

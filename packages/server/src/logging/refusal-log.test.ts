@@ -1,0 +1,23 @@
+import { expect, it, onTestFinished, vi } from 'vitest';
+import type { Logger } from './logger.ts';
+import { refusalProbe } from './refusal-log.ts';
+
+it('logs each address and reason once a minute, also during a flood of another reason', () => {
+  const clock = vi.spyOn(performance, 'now').mockReturnValue(0);
+  onTestFinished(() => clock.mockRestore());
+  const [info, warn] = [vi.fn(), vi.fn()];
+  const probe = refusalProbe({ info, warn } as unknown as Logger, 1000);
+  for (let host = 0; host < 1000; host++) probe.refused(`fd00::${host}`, 'noLeader');
+  for (const address of ['a', 'a', 'b']) probe.tooLong(address, 2000);
+  for (const session of ['0x1', '0x2']) probe.refused('a', 'sessionPassword', { session });
+  clock.mockReturnValue(60_000);
+  probe.tooLong('a', -5);
+  const tooLong = 'a client sent a request of 2000 bytes, and its connection was closed: jute.maxbuffer allows 1000';
+  expect(info).toHaveBeenCalledTimes(256);
+  expect(warn.mock.calls).toEqual([
+    [{ address: 'a' }, tooLong],
+    [{ address: 'b' }, tooLong],
+    [{ address: 'a', reason: 'the session password is wrong', session: '0x1' }, 'connection refused'],
+    [{ address: 'a', alsoBefore: 1 }, expect.stringContaining('no request of this protocol')],
+  ]);
+});

@@ -1,0 +1,47 @@
+// A refused client often sees only a closed connection, so the log says why: one line a minute for each address and reason.
+
+import { RepeatedNotes } from '@corral/core';
+import type { ClientRefusal, Probe } from '@corral/core';
+import type { Logger } from './logger.ts';
+
+/** Refusals that also occur in a healthy ensemble are not warnings. */
+const refusals: Readonly<Record<ClientRefusal, readonly [level: 'info' | 'warn', reason: string]>> = {
+  noLeader: ['info', 'this server is not part of a quorum'],
+  restoring: ['info', 'this server is restoring a snapshot'],
+  leaderServes: ['info', 'this server is the leader, and leaderServes=no'],
+  readOnly: ['info', 'this server is in read-only mode, which the client does not accept'],
+  readOnlySession: ['info', 'this server is in read-only mode, and cannot validate the session'],
+  laterZxid: [
+    'info',
+    'the client has seen a later zxid than this server; if the data was restored or wiped, restart the client',
+  ],
+  sessionExpired: ['info', 'the session has expired or was closed'],
+  handshakeTimeout: ['info', 'the client sent no connect request within the timeout'],
+  sessionPassword: ['warn', 'the session password is wrong'],
+  sessionNotCreated: ['warn', 'the leader did not create the session'],
+  authRequired: ['warn', 'the client has not authenticated with a required scheme'],
+  malformed: ['warn', 'the client sent a packet that cannot be decoded'],
+  unimplemented: ['warn', 'the client sent an unknown or disabled operation; TTL nodes need extendedTypesEnabled=true'],
+  memory: ['warn', 'the unread replies or incomplete requests of the client use too much memory'],
+};
+
+export function refusalProbe(logger: Logger, requestBytesMax: number): Required<Pick<Probe, 'refused' | 'tooLong'>> {
+  // One table for each reason, so that the many clients of an election cannot hide a rare refusal.
+  const tables = new Map<string, RepeatedNotes>();
+  const notesOf = (kind: string): RepeatedNotes => {
+    if (!tables.has(kind))
+      tables.set(kind, new RepeatedNotes((level, message, facts) => logger[level](facts, message)));
+    return tables.get(kind)!;
+  };
+  return {
+    refused(address, kind, facts) {
+      const [level, reason] = refusals[kind];
+      notesOf(kind).tell(performance.now(), address, level, 'connection refused', { address, reason, ...facts });
+    },
+    tooLong(address, bytes) {
+      const announced = bytes > 0 ? `a request of ${bytes} bytes` : 'no request of this protocol';
+      const message = `a client sent ${announced}, and its connection was closed: jute.maxbuffer allows ${requestBytesMax}`;
+      notesOf('tooLong').tell(performance.now(), address, 'warn', message, { address });
+    },
+  };
+}

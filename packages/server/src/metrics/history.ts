@@ -1,0 +1,155 @@
+// The recent past of a few metrics, for charts: 15 minutes by the second and 24 hours by the minute, in arrays of a fixed
+// size. One sample a second is all that the console costs while nobody has it open.
+
+import type { Samples } from '@corral/api';
+import { opNames, opcodes } from '@corral/protocol';
+import { Summary } from './registry.ts';
+import type { Metrics } from './registry.ts';
+import type { EngineHost } from '../host/host.ts';
+
+/** Upper bounds of the classes in which fsyncs are counted, in ms. One more class holds the slower ones. */
+const fsyncBoundsMs = [1, 3, 7, 15, 31, 127, 1023];
+
+const ranges = {
+  '15m': { stepMs: 1000, samples: 900 },
+  '24h': { stepMs: 60_000, samples: 1440 },
+} as const;
+
+export type Range = keyof typeof ranges;
+
+/** The server's counters since its start, and its current gauges. */
+export interface Reading {
+  readonly requests: number;
+  readonly outstanding: number;
+  readonly connections: number;
+}
+
+/** Cheap, unlike the gauges of `mntr`, some of which go through all connections. */
+export function readingOf({ engine }: EngineHost): Reading {
+  const { stats, connections } = engine.inspect();
+  const requests = opNames.reduce((sum, name) => sum + (name === 'ping' ? 0 : stats.operations(opcodes[name])), 0);
+  return { requests, outstanding: engine.outstandingCount, connections: connections.size };
+}
+
+/** A row of a ring has the fields of `Samples` in their order, from `time` on. */
+const fsyncsAt = 6;
+const rowLength = fsyncsAt + fsyncBoundsMs.length + 1;
+
+/** One range: the step that is being collected, and a ring of those that are finished. */
+class Ring {
+  readonly #size: (typeof ranges)[Range];
+  readonly #rows: Float64Array;
+  #written = 0;
+  #step = { seconds: 0, ms: 0, requests: 0, outstanding: 0, connections: 0 };
+  readonly latency = new Summary();
+  readonly fsyncs = new Summary();
+
+  constructor(range: Range) {
+    this.#size = ranges[range];
+    this.#rows = new Float64Array(this.#size.samples * rowLength);
+  }
+
+  /** Adds one second, which took `ms` on a busy server. `requests` are those of that second. */
+  add(wall: number, ms: number, { requests, outstanding, connections }: Reading): void {
+    const step = this.#step;
+    step.ms += ms;
+    step.requests += requests;
+    step.outstanding = Math.max(step.outstanding, outstanding);
+    step.connections = Math.max(step.connections, connections);
+    if (++step.seconds * 1000 < this.#size.stepMs) return;
+    const { latency, fsyncs } = this;
+    const percentiles = [0.5, 0.99].map((fraction) => (latency.count === 0 ? NaN : latency.percentile(fraction)));
+    const upTo = [...fsyncBoundsMs.map((bound) => fsyncs.countUpTo(bound)), fsyncs.count];
+    const rate = Math.round((step.requests * 10_000) / Math.max(1, step.ms)) / 10;
+    this.#rows.set(
+      [wall, rate, ...percentiles, step.outstanding, step.connections, ...upTo.map((n, i) => n - (upTo[i - 1] ?? 0))],
+      (this.#written++ % this.#size.samples) * rowLength,
+    );
+    this.#step = { seconds: 0, ms: 0, requests: 0, outstanding: 0, connections: 0 };
+    latency.reset();
+    fsyncs.reset();
+  }
+
+  /** The newest samples, at most so many. */
+  last(count: number): Samples {
+    const { samples, stepMs } = this.#size;
+    const length = Math.min(count, samples, this.#written);
+    const starts = Array.from({ length }, (_, i) => ((this.#written - length + i) % samples) * rowLength);
+    const column = (at: number): number[] => starts.map((start) => this.#rows[start + at]);
+    const withGaps = (at: number): (number | null)[] => column(at).map((ms) => (Number.isNaN(ms) ? null : ms));
+    return {
+      stepMs,
+      fsyncBoundsMs,
+      time: column(0),
+      opsPerSecond: column(1),
+      p50Ms: withGaps(2),
+      p99Ms: withGaps(3),
+      outstanding: column(4),
+      connections: column(5),
+      fsyncs: starts.map((start) => Array.from(this.#rows.subarray(start + fsyncsAt, start + rowLength))),
+    };
+  }
+}
+
+export class MetricsHistory {
+  readonly #rings = { '15m': new Ring('15m'), '24h': new Ring('24h') };
+  /** The server's summaries, each with a copy as of the last sample and the part of a ring that it feeds. */
+  readonly #summaries: readonly { now: Summary; before: Summary; part: 'latency' | 'fsyncs' }[];
+  readonly #read: () => Reading;
+  readonly #began: number;
+  /** Samples so far. */
+  count = 0;
+  #last: { readonly now: number; readonly requests: number };
+
+  /** `now`: ms on a clock that never jumps. */
+  constructor(metrics: Metrics, read: () => Reading, now: number) {
+    const followed = (summary: Summary, part: 'latency' | 'fsyncs') => ({ now: summary, before: new Summary(), part });
+    this.#summaries = [
+      followed(metrics.advanced('readlatency'), 'latency'),
+      followed(metrics.advanced('updatelatency'), 'latency'),
+      followed(metrics.summary('fsynctime'), 'fsyncs'),
+    ];
+    this.#read = read;
+    this.#began = now;
+    this.#last = { now, requests: read().requests };
+  }
+
+  /** To be called once a second. */
+  sample(now: number, wall: number): void {
+    const reading = this.#read();
+    const rings = Object.values(this.#rings);
+    for (const { now: summary, before, part } of this.#summaries) {
+      // The word srst starts summaries again.
+      if (summary.count < before.count) before.reset();
+      if (summary.count === before.count) continue;
+      for (const ring of rings) ring[part].addDifference(summary, before);
+      before.addDifference(summary, before);
+    }
+    // So do counters when the tree is replaced.
+    const requests = reading.requests - (reading.requests < this.#last.requests ? 0 : this.#last.requests);
+    for (const ring of rings) ring.add(wall, now - this.#last.now, { ...reading, requests });
+    this.#last = { now, requests: reading.requests };
+    this.count++;
+  }
+
+  /** Up to the last sample. */
+  get uptimeMs(): number {
+    return Math.round(this.#last.now - this.#began);
+  }
+
+  samples(range: Range, count = Infinity): Samples {
+    return this.#rings[range].last(count);
+  }
+}
+
+/** The feed of the topic `metrics`: the seconds that the reader has not had. */
+export function metricsFeed(history: MetricsHistory): { poll(): Samples | undefined } {
+  let sent = history.count;
+  return {
+    poll() {
+      const fresh = history.count - sent;
+      sent = history.count;
+      return fresh === 0 ? undefined : history.samples('15m', fresh);
+    },
+  };
+}

@@ -1,0 +1,230 @@
+// Counters and summaries of a running server. The request path holds on to the few it moves (`metrics.counter('…')`
+// once, at construction) so that recording is a handful of additions without a look-up or an allocation. Reading:
+// metrics-text.ts.
+
+import { opNames } from '@corral/protocol';
+
+import { Histogram } from './histogram.ts';
+import * as table from './table.ts';
+import type {
+  AdvancedSummaryName,
+  AdvancedSummarySetName,
+  CounterName,
+  CounterSetName,
+  HistogramSetName,
+  SummaryName,
+  SummarySetName,
+} from './table.ts';
+
+export class Counter {
+  value = 0;
+  add(amount: number): void {
+    this.value += amount;
+  }
+  reset(): void {
+    this.value = 0;
+  }
+}
+
+// Values below 32 have a bucket of their own; above, each power of two is cut into 16, so a percentile is at most
+// 1/16 too large. Values are cut at 2^31.
+const exactValues = 32;
+const stepsPerOctave = 16;
+const bucketCount = exactValues + (31 - 5) * stepsPerOctave;
+
+function bucketOf(value: number): number {
+  if (!(value >= 0)) return 0;
+  if (value >= 2147483648) return bucketCount - 1;
+  const whole = value | 0;
+  if (whole < exactValues) return whole;
+  const octave = 31 - Math.clz32(whole);
+  return exactValues + (octave - 5) * stepsPerOctave + ((whole >>> (octave - 4)) & (stepsPerOctave - 1));
+}
+
+/** The largest whole number that falls into a bucket. */
+function bucketTop(bucket: number): number {
+  if (bucket < exactValues) return bucket;
+  const octave = Math.floor((bucket - exactValues) / stepsPerOctave) + 5;
+  const step = (bucket - exactValues) % stepsPerOctave;
+  return (stepsPerOctave + step + 1) * 2 ** (octave - 4) - 1;
+}
+
+/** Prometheus quantiles cover the last eight to ten minutes. */
+export const quantileWindow = { steps: 5, stepMs: 120_000 } as const;
+
+/**
+ * Count, sum, least, largest and percentiles of whole numbers. The buckets are allocated with the first value, as most
+ * summaries never get one.
+ */
+export class Summary {
+  count = 0;
+  sum = 0;
+  #min = Infinity;
+  #max = -Infinity;
+  #buckets: Uint32Array | undefined;
+  /** Copies of the buckets at the last steps of the window, oldest first. */
+  readonly #earlier: Uint32Array[] = [];
+
+  record(value: number, times = 1): void {
+    this.count += times;
+    this.sum += value * times;
+    if (value < this.#min) this.#min = value;
+    if (value > this.#max) this.#max = value;
+    this.#buckets ??= new Uint32Array(bucketCount);
+    const bucket = bucketOf(value);
+    this.#buckets[bucket] = (this.#buckets[bucket] ?? 0) + times;
+  }
+  get min(): number {
+    return this.count === 0 ? 0 : this.#min;
+  }
+  get max(): number {
+    return this.count === 0 ? 0 : this.#max;
+  }
+  get average(): number {
+    return this.count === 0 ? 0 : this.sum / this.count;
+  }
+  /** The value that `fraction` of all recorded values do not exceed. */
+  percentile(fraction: number): number {
+    if (this.#buckets === undefined || this.count === 0) return 0;
+    return this.#valueAt(Math.ceil(fraction * this.count), this.#buckets);
+  }
+  /** The same for the values within `quantileWindow`; NaN if there are none. */
+  recentPercentile(fraction: number): number {
+    if (this.#buckets === undefined) return NaN;
+    const expired = this.#earlier.at(-quantileWindow.steps);
+    const recent = expired === undefined ? this.#buckets : this.#buckets.map((count, at) => count - expired[at]);
+    const total = recent.reduce((sum, count) => sum + count, 0);
+    return total === 0 ? NaN : this.#valueAt(Math.ceil(fraction * total), recent);
+  }
+  advanceWindow(): void {
+    if (this.#buckets !== undefined) this.#earlier.push(this.#buckets.slice());
+    if (this.#earlier.length > quantileWindow.steps) this.#earlier.shift();
+  }
+  #valueAt(rank: number, buckets: Uint32Array): number {
+    let left = rank;
+    for (let bucket = 0; bucket < bucketCount; bucket++) {
+      left -= buckets[bucket];
+      if (left <= 0) return Math.min(bucketTop(bucket), this.max);
+    }
+    return this.max;
+  }
+  /** Number of values that do not exceed `bound`. Exact for a bound below 32, or one less than a power of two. */
+  countUpTo(bound: number): number {
+    return this.#buckets?.subarray(0, bucketOf(bound) + 1).reduce((sum, count) => sum + count, 0) ?? 0;
+  }
+  /** Adds the values that `now` has and its earlier copy `before` has not. The extremes are those of all of `now`. */
+  addDifference(now: Summary, before: Summary): void {
+    if (now.#buckets === undefined) return;
+    this.#buckets ??= new Uint32Array(bucketCount);
+    for (let bucket = 0; bucket < bucketCount; bucket++)
+      this.#buckets[bucket] += now.#buckets[bucket] - (before.#buckets?.[bucket] ?? 0);
+    this.count += now.count - before.count;
+    this.sum += now.sum - before.sum;
+    this.#min = Math.min(this.#min, now.#min);
+    this.#max = Math.max(this.#max, now.#max);
+  }
+  reset(): void {
+    this.count = 0;
+    this.sum = 0;
+    this.#min = Infinity;
+    this.#max = -Infinity;
+    this.#buckets?.fill(0);
+    this.#earlier.length = 0;
+  }
+}
+
+/** Keys beyond this share the key `other`, so that clients cannot make a server keep a counter per path. */
+const keysPerSetMax = 1000;
+const overflowKey = 'other';
+
+/** Metrics with the same name and different keys. */
+export class MetricSet<M> {
+  readonly #members = new Map<string, M>();
+  readonly #make: () => M;
+  constructor(make: () => M) {
+    this.#make = make;
+  }
+  of(key: string): M {
+    const known = this.#members.get(key);
+    if (known !== undefined) return known;
+    if (this.#members.size >= keysPerSetMax && key !== overflowKey) return this.of(overflowKey);
+    const made = this.#make();
+    this.#members.set(key, made);
+    return made;
+  }
+  entries(): IterableIterator<[string, M]> {
+    return this.#members.entries();
+  }
+  reset(): void {
+    this.#members.clear();
+  }
+}
+
+const mapOf = <M>(names: object, make: () => M): ReadonlyMap<string, M> =>
+  new Map(Object.keys(names).map((name) => [name, make()]));
+
+function known<M>(map: ReadonlyMap<string, M>, name: string): M {
+  const metric = map.get(name);
+  if (metric === undefined) throw new Error(`no such metric: ${name}`);
+  return metric;
+}
+
+export class Metrics {
+  readonly counters = mapOf(
+    { ...table.counters, ...Object.fromEntries(opNames.map((name) => [table.operationCounter(name), ''])) },
+    () => new Counter(),
+  );
+  readonly counterSets = mapOf(table.counterSets, () => new MetricSet(() => new Counter()));
+  readonly summaries = mapOf(table.summaries, () => new Summary());
+  readonly summarySets = mapOf(table.summarySets, () => new MetricSet(() => new Summary()));
+  readonly advancedSummaries = mapOf(table.advancedSummaries, () => new Summary());
+  readonly advancedSummarySets = mapOf(table.advancedSummarySets, () => new MetricSet(() => new Summary()));
+  readonly histogramSets = mapOf(table.histogramSets, () => new MetricSet(() => new Histogram()));
+
+  counter(name: CounterName): Counter {
+    return known(this.counters, name);
+  }
+  /** The counter of one operation; the names are those of the operation table. */
+  operation(name: (typeof opNames)[number]): Counter {
+    return known(this.counters, table.operationCounter(name));
+  }
+  counterSet(name: CounterSetName): MetricSet<Counter> {
+    return known(this.counterSets, name);
+  }
+  summary(name: SummaryName): Summary {
+    return known(this.summaries, name);
+  }
+  summarySet(name: SummarySetName): MetricSet<Summary> {
+    return known(this.summarySets, name);
+  }
+  advanced(name: AdvancedSummaryName): Summary {
+    return known(this.advancedSummaries, name);
+  }
+  advancedSet(name: AdvancedSummarySetName): MetricSet<Summary> {
+    return known(this.advancedSummarySets, name);
+  }
+  histogramSet(name: HistogramSetName): MetricSet<Histogram> {
+    return known(this.histogramSets, name);
+  }
+
+  /** Call this every `quantileWindow.stepMs`, so that recording needs no clock. */
+  advanceWindow(): void {
+    const sets = [...this.summarySets.values(), ...this.advancedSummarySets.values()];
+    for (const group of [this.summaries, this.advancedSummaries, ...sets])
+      for (const [, summary] of group.entries()) summary.advanceWindow();
+  }
+
+  /** Resets all counters and summaries, as the word srst does. */
+  reset(): void {
+    const all = [
+      this.counters,
+      this.counterSets,
+      this.summaries,
+      this.summarySets,
+      this.advancedSummaries,
+      this.advancedSummarySets,
+      this.histogramSets,
+    ];
+    for (const map of all) for (const metric of map.values()) metric.reset();
+  }
+}

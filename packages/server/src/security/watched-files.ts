@@ -1,0 +1,90 @@
+// Keys, certificates and users come from files that an operator replaces while the server runs.
+
+import { readFileSync, statSync } from 'node:fs';
+import { ConfigError } from '../config/load.ts';
+import type { Logger } from '../logging/logger.ts';
+import { EncodingError, decodeText } from '../text.ts';
+import type { InvalidText } from '../text.ts';
+
+/** A file that was refused may become valid with time alone, and the operator needs a reminder. */
+const retryMs = 60_000;
+const fileBytesMax = 64 << 20;
+
+/** A problem with a setting or a file. The text must not quote a secret. */
+export const unusable = (where: string, problem: string): ConfigError => new ConfigError([`${where}: ${problem}`]);
+
+/** Throws ConfigError. */
+export function readSecurityFile(file: string): Buffer {
+  try {
+    const stat = statSync(file);
+    // Reading a pipe would stop the server for good.
+    if (stat.isFile() && stat.size <= fileBytesMax) return readFileSync(file);
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === 'ENOENT') throw unusable(file, 'no such file');
+    throw unusable(file, code === 'EACCES' ? 'the user of this process may not read it' : `cannot be read (${code})`);
+  }
+  throw unusable(file, 'expected a regular file of at most 64 MiB');
+}
+
+/** Throws ConfigError. */
+export function readSecurityText(file: string, invalid: InvalidText, bytes = readSecurityFile(file)): string {
+  try {
+    return decodeText(file, bytes, invalid);
+  } catch (error) {
+    throw error instanceof EncodingError ? new ConfigError([error.message]) : error;
+  }
+}
+
+/** The last good value of some files. They are polled, because events miss the swapped links of a Kubernetes secret. */
+export class Watched<T> {
+  value: T;
+  /** Why the present files are not in use. */
+  problem: string | undefined;
+  readonly #what: string;
+  readonly #files: readonly string[];
+  readonly #load: (previous?: T) => T;
+  #loaded: string;
+  #seen: string;
+  #retryAt = Infinity;
+
+  /** Throws what `load` throws. `what` is a plural, for the log. */
+  constructor(what: string, files: readonly (string | undefined)[], load: (previous?: T) => T) {
+    this.#what = what;
+    this.#files = files.filter((file) => file !== undefined);
+    this.#load = load;
+    this.#loaded = this.#seen = this.#versions();
+    this.value = load();
+  }
+
+  /** Loads files that have changed and then stayed the same since the last call, so that none is half written. */
+  poll(logger: Logger, now: number): void {
+    const before = this.#seen;
+    this.#seen = this.#versions();
+    if (this.#seen !== before || (this.#seen === this.#loaded && now < this.#retryAt)) return;
+    this.#loaded = this.#seen;
+    try {
+      this.value = this.#load(this.value);
+      this.problem = undefined;
+      this.#retryAt = Infinity;
+      logger.info({ files: this.#files }, `${this.#what} reloaded`);
+    } catch (error) {
+      this.problem = `the new ${this.#what} cannot be used, so the old ones stay: ${(error as Error).message}`;
+      this.#retryAt = now + retryMs;
+      logger.error({}, this.problem);
+    }
+  }
+
+  #versions(): string {
+    return this.#files.map(versionOf).join();
+  }
+}
+
+function versionOf(file: string): string {
+  try {
+    const { ino, size, ctimeMs } = statSync(file);
+    return `${ino} ${size} ${ctimeMs}`;
+  } catch {
+    return 'missing'; // loading it tells why
+  }
+}

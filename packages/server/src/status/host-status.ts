@@ -1,0 +1,398 @@
+// Facts about a running server: the host's part of ServerFacts.
+
+import { readdirSync, statSync } from 'node:fs';
+import * as path from 'node:path';
+import type { Connection, Engine, EngineView, RecoveryResult, RestoredState } from '@corral/core';
+import { digestVersion } from '@corral/protocol';
+import { opName, ops, zxidOf } from '@corral/protocol';
+import { authorizationOf } from './authorization.ts';
+import type {
+  Authorization,
+  ConnectionBucket,
+  ConnectionFacts,
+  Credential,
+  DigestFact,
+  EnsembleFacts,
+  QuotaFact,
+  ServerFacts,
+  SessionBucket,
+  TakenSnapshot,
+  WatchCounts,
+} from './server-status.ts';
+import { Guesses } from '../security/login-throttle.ts';
+import type { GaugeName, RoleGaugeName } from '../metrics/table.ts';
+import { MetricSet } from '../metrics/registry.ts';
+import type { Metrics } from '../metrics/registry.ts';
+import type { LiveSettings } from '../config/live.ts';
+import type { Config, LoadedConfig } from '../config/load.ts';
+import { readDecidedLog } from './committed-log.ts';
+import type { EngineHost } from '../host/host.ts';
+import { endpointOf } from '../net/client.ts';
+import type { ClientListener } from '../net/client-listener.ts';
+import { LogFacts } from '../metrics/txn-log-metrics.ts';
+import { copyMemberCounters, memberFacts, memberGauges } from './member-status.ts';
+import { modeOf } from '../util/server-mode.ts';
+import type { ServerMode } from '../util/server-mode.ts';
+import { copyRequestCounters } from '../metrics/replica-metrics.ts';
+import { processGauges } from '../metrics/process-gauges.ts';
+import { dataDirs } from '../storage/restore.ts';
+import type { AuditLog } from '../security/audit-log.ts';
+import type { Security } from '../security/security.ts';
+import type { SessionHistory } from '../sessions/history.ts';
+import { SessionReports } from '../sessions/reports.ts';
+import { takeSnapshotFile } from './snapshot-on-demand.ts';
+import { compatibleVersion } from '../util/version.ts';
+
+/** How long a server that hands over keeps out of elections: time for the others to agree on one of them. */
+const restMs = 1000;
+
+interface FactSources {
+  readonly history: SessionHistory;
+  readonly settings: LiveSettings;
+  readonly metrics: Metrics;
+  readonly host: EngineHost;
+  readonly listener: ClientListener;
+  readonly security: Security;
+  readonly audit: AuditLog | undefined;
+}
+
+export class HostFacts implements ServerFacts {
+  readonly settings: LiveSettings;
+  readonly sessions: SessionReports;
+  readonly initialConfiguration: string;
+  readonly version = compatibleVersion;
+  readonly metrics: Metrics;
+  readonly log: LogFacts;
+  readonly security: Security;
+  readonly guesses = new Guesses();
+  readonly decidedLog: ServerFacts['decidedLog'] = (after) => readDecidedLog(this.#host, this, after);
+  readonly #audit: AuditLog | undefined;
+  readonly #host: EngineHost;
+  readonly #listener: ClientListener;
+  #state: 'starting' | 'serving' | 'stopping' = 'starting';
+  #servingSince = 0;
+  #traceMask = 306n;
+  #words = 0;
+  readonly #restore: (snapshot: AsyncIterable<Uint8Array>) => Promise<number>;
+
+  /** `restore` replaces the tree by a snapshot and resolves to the zxid it then stands for. */
+  constructor(
+    loaded: LoadedConfig,
+    { settings, history, metrics, host, listener, security, audit }: FactSources,
+    restore: (snapshot: AsyncIterable<Uint8Array>) => Promise<number>,
+  ) {
+    this.#restore = restore;
+    this.settings = settings;
+    this.sessions = new SessionReports(history, (input) => host.step(input));
+    this.initialConfiguration = loaded.initialText;
+    this.#host = host;
+    this.#listener = listener;
+    this.security = security;
+    this.#audit = audit;
+    this.metrics = metrics;
+    this.log = new LogFacts(metrics, host, () => settings.config.fsyncWarningThresholdMs);
+  }
+
+  get config(): Config {
+    return this.settings.config;
+  }
+
+  get #view(): EngineView {
+    return this.#host.engine.inspect();
+  }
+
+  /** Undefined for a standalone server. */
+  get #zab(): Engine['zab'] {
+    return this.#host.engine.zab;
+  }
+
+  startedServing(): void {
+    this.#state = 'serving';
+    this.#servingSince = performance.now();
+  }
+
+  stoppedServing(): void {
+    this.#state = 'stopping';
+  }
+
+  wordAnswered(): void {
+    this.#words++;
+  }
+
+  /** The restored state at the start, and the duration of the recovery. */
+  restored({ replayed, target }: RecoveryResult<RestoredState>, ms: number): void {
+    const { metrics } = this;
+    metrics.summary('dbinittime').record(Math.round(ms));
+    metrics.summary('startup_txns_loaded').record(replayed);
+    this.#view.stats.digestMismatches += target.digestMismatches;
+  }
+
+  /** The event loop was busy for so long when a tick was due. */
+  tickLate(ms: number): void {
+    this.metrics.advanced('jvm_pause_time_ms').record(Math.max(0, Math.round(ms)));
+  }
+
+  now(): number {
+    return Date.now();
+  }
+
+  mode(): ServerMode {
+    return this.#zab === undefined ? 'standalone' : modeOf(this.#zab);
+  }
+
+  serving(): { readonly serving: boolean; readonly reason: string } {
+    if (this.#host.engine.isHalted) return { serving: false, reason: 'the server has halted' };
+    if (this.#state !== 'serving') return { serving: false, reason: `the server is ${this.#state}` };
+    const isServing = this.#host.engine.isServing || this.#zab?.isReadOnly === true;
+    return { serving: isServing, reason: isServing ? '' : 'the server looks for a leader' };
+  }
+
+  /** Of a member in step: at least where the epoch began, to which the history before it is complete. */
+  lastZxid(): number {
+    const { lastZxid } = this.#view.tree;
+    return this.#zab?.isServing === true ? Math.max(lastZxid, zxidOf(this.#zab.known.epochs.current, 0)) : lastZxid;
+  }
+
+  ensemble(): EnsembleFacts | undefined {
+    return this.#zab && memberFacts(this.#zab, (input) => this.#host.step(input));
+  }
+
+  async handOver(): Promise<void> {
+    if (this.mode() !== 'leader') throw new Error('this server does not lead');
+    this.#host.step({ kind: 'handOver', restMs });
+    while (this.#host.engine.isHandingOver) await new Promise((resolve) => setTimeout(resolve, 5));
+  }
+
+  gauges(): Readonly<Record<GaugeName, number>> {
+    const { passwords, state, tree, sessions, locals, stats, watches, memory } = this.#view;
+    const { latency } = stats;
+    this.#copyCounters();
+    return {
+      ...processGauges(),
+      avg_latency: latency.count === 0 ? 0 : latency.sum / latency.count,
+      max_latency: latency.max,
+      min_latency: latency.count === 0 ? 0 : latency.min,
+      packets_received: stats.packetsReceived + this.#words,
+      packets_sent: stats.packetsSent + this.#words,
+      num_alive_connections: this.#listener.connections.size,
+      outstanding_requests: this.#host.engine.outstandingCount,
+      uptime: Math.round(performance.now() - this.#servingSince),
+      znode_count: tree.count + 1, // the root counts twice, as in ZooKeeper
+      session_passwords_keyed: Number(passwords.areKeyed),
+      access_rules_enabled: Number(state.access.isEnabled),
+      watch_count: watches.count,
+      watch_memory_bytes: watches.bytes,
+      client_input_bytes: memory.inputBytes,
+      client_output_bytes: memory.outputBytes,
+      ephemerals_count: tree.ephemeralCount,
+      approximate_data_size: tree.dataBytes,
+      global_sessions: sessions.size,
+      local_sessions: locals.size,
+      connection_drop_probability: this.#view.throttle.shedShare,
+      last_client_response_size: stats.lastReplyBytes,
+      max_client_response_size: stats.maxReplyBytes,
+      min_client_response_size: stats.minReplyBytes,
+      outstanding_tls_handshake: this.#listener.handshakes.size,
+      auth_failed_count: stats.authFailures,
+      txns_too_long_count: stats.txnsTooLong,
+      ...withoutCertificate(this.#view.connections.values()),
+    };
+  }
+
+  /** Counters that the core keeps as fields appear under their names when somebody looks. */
+  #copyCounters(): void {
+    const { metrics } = this;
+    copyRequestCounters(this.#view.stats, metrics);
+    const refused = metrics.counterSet('quota_exceeded_error_per_namespace');
+    refused.reset();
+    for (const { path: limited, refusals } of this.#view.state.quotas.all())
+      if (refusals > 0) refused.of(namespaceOf(limited)).add(refusals);
+    const { rejected, handshakes } = this.#listener;
+    const { ports } = this.#host;
+    metrics.counter('connection_rejected').value = rejected + this.#view.stats.throttled.handshakes;
+    metrics.counter('unsuccessful_handshake').value = handshakes.failures + (ports?.network.handshakes.failures ?? 0);
+    metrics.counter('tls_handshake_exceeded').value = handshakes.displaced;
+    metrics.counter('audit_events_lost').value = this.#audit?.lost ?? 0;
+    if (this.#zab !== undefined) copyMemberCounters(this.#zab, metrics);
+    if (ports !== undefined) metrics.counter('strangers_refused').value = ports.network.strangersRefused;
+  }
+
+  roleGauges(): Readonly<Partial<Record<RoleGaugeName, number>>> {
+    return this.#zab === undefined
+      ? {}
+      : { ...memberGauges(this.#zab), members_unauthenticated: Number(this.security.isOpenEnsemble) };
+  }
+
+  quotas(): readonly QuotaFact[] {
+    const sums = new MetricSet(() => ({ countLimit: 0, bytesLimit: 0, count: 0, bytes: 0 }));
+    for (const quota of this.#view.state.quotas.all()) {
+      if (quota.limits === undefined || quota.limits === 'malformed') continue;
+      const { count, bytes, countHard, bytesHard } = quota.limits;
+      const sum = sums.of(namespaceOf(quota.path));
+      sum.countLimit += countHard > -1 ? countHard : count;
+      sum.bytesLimit += bytesHard > -1 ? bytesHard : bytes;
+      sum.count += quota.count;
+      sum.bytes += quota.bytes;
+    }
+    return [...sums.entries()].map(([namespace, sum]) => ({ namespace, ...sum }));
+  }
+
+  *connections(): Iterable<ConnectionFacts> {
+    const known = this.#view.connections;
+    for (const [id, client] of this.#listener.connections) {
+      const connection = known.get(id);
+      if (connection !== undefined) yield connectionFacts(connection, endpointOf(client));
+    }
+  }
+
+  sessionBuckets(): readonly SessionBucket[] {
+    const { sessions } = this.#view;
+    const offset = Date.now() - sessions.clock;
+    return sessions.buckets().map(({ at, sessions: ids }) => ({ expiresAt: Math.round(at + offset), sessions: ids }));
+  }
+
+  connectionBuckets(): readonly ConnectionBucket[] {
+    const { sessions, connections, options } = this.#view;
+    const offset = Date.now() - sessions.clock;
+    const buckets = new Map<number, { address: string; sessionId: bigint }[]>();
+    for (const [id, client] of this.#listener.connections) {
+      const connection = connections.get(id);
+      if (connection === undefined) continue;
+      const { session } = connection;
+      const at = session?.deadline ?? sessions.clock + options.sessionlessTimeoutMs;
+      const expiresAt = Math.round((at + offset) / 1000) * 1000;
+      const entry = { address: endpointOf(client), sessionId: session?.id ?? 0n };
+      const bucket = buckets.get(expiresAt);
+      if (bucket === undefined) buckets.set(expiresAt, [entry]);
+      else bucket.push(entry);
+    }
+    return [...buckets].sort((a, b) => a[0] - b[0]).map(([expiresAt, list]) => ({ expiresAt, connections: list }));
+  }
+
+  *ephemeralsBySession(): Iterable<readonly [bigint, Iterable<string>]> {
+    const { tree } = this.#view;
+    for (const [session, nodes] of tree.ephemeralOwners()) yield [session, this.#pathsOf(nodes)];
+  }
+
+  /** The tree may change during the walk: a deleted node is no longer in the set. */
+  *#pathsOf(nodes: Iterable<number>): Generator<string> {
+    for (const node of nodes) yield this.#view.tree.path(node);
+  }
+
+  watchCounts(): WatchCounts {
+    const { dataConnections: connections, dataPaths: paths, dataCount: watches } = this.#view.watches;
+    return { connections, paths, watches };
+  }
+
+  *watchesByPath(): Iterable<readonly [string, Iterable<bigint>]> {
+    for (const { path: watched, connections } of this.#view.watches.dataWatches())
+      yield [watched, connections.map((id) => this.#sessionOf(id))];
+  }
+
+  *watchesBySession(): Iterable<readonly [bigint, Iterable<string>]> {
+    for (const { connection, paths } of this.#view.watches.dataWatchesByConnection())
+      yield [this.#sessionOf(connection), paths];
+  }
+
+  #sessionOf(connection: number): bigint {
+    return this.#view.connections.get(connection)?.session?.id ?? 0n;
+  }
+
+  digests(): readonly DigestFact[] {
+    return this.#host.digests.map(({ zxid, digest }) => ({ zxid, digest, version: digestVersion }));
+  }
+
+  directoryBytes(): { readonly dataDir: number; readonly dataLogDir: number } {
+    const { snapDir, logDir } = dataDirs(this.config);
+    const dataDir = bytesIn(snapDir);
+    return { dataDir, dataLogDir: logDir === snapDir ? dataDir : bytesIn(logDir) };
+  }
+
+  lastSnapshot(): { readonly zxid: number; readonly takenAt: number } | undefined {
+    const { zxid, wall } = this.#host.engine.lastSnapshot;
+    return wall === 0 ? undefined : { zxid, takenAt: wall };
+  }
+
+  traceMask(): bigint {
+    return this.#traceMask;
+  }
+
+  setTraceMask(mask: bigint): void {
+    this.#traceMask = mask;
+  }
+
+  resetConnectionStats(): void {
+    for (const connection of this.#view.connections.values()) connection.resetStats();
+  }
+
+  resetServerStats(): void {
+    this.#view.stats.reset();
+    this.#zab?.known.stats.reset();
+    this.#words = 0;
+  }
+
+  hasAccessRules(): boolean {
+    return this.#view.state.access.isEnabled;
+  }
+
+  authorize(credential: Credential): Authorization {
+    return authorizationOf(this.#view, credential, this.config);
+  }
+
+  slowFsyncs(): number {
+    return this.log.slowFsyncs;
+  }
+
+  takeSnapshot(): Promise<TakenSnapshot> {
+    return takeSnapshotFile(this.#host);
+  }
+
+  async restore(snapshot: AsyncIterable<Uint8Array>): Promise<{ readonly lastZxid: number }> {
+    return { lastZxid: await this.#restore(snapshot) };
+  }
+}
+
+function withoutCertificate(
+  connections: Iterable<Connection>,
+): Record<`non_mtls_${'remote' | 'local'}_conn_count`, number> {
+  const all = [...connections].filter(({ identities }) => !identities.some(({ scheme }) => scheme === 'x509'));
+  const local = all.filter(({ address }) => address.startsWith('127.') || address === '::1').length;
+  return { non_mtls_remote_conn_count: all.length - local, non_mtls_local_conn_count: local };
+}
+
+/** The first element of a path. */
+function namespaceOf(of: string): string {
+  const end = of.indexOf('/', 1);
+  return end < 0 ? of.slice(1) : of.slice(1, end);
+}
+
+function connectionFacts(connection: Connection, address: string): ConnectionFacts {
+  const { session } = connection;
+  const name = opName(connection.lastOpcode);
+  const sent = Math.max(1, connection.packetsSent);
+  return {
+    address,
+    secure: connection.isSecure,
+    interestOps: connection.stalled === 'no' ? 1 : 0,
+    outstanding: connection.waiting.length,
+    received: connection.packetsReceived,
+    sent: connection.packetsSent,
+    sessionId: session?.id ?? 0n,
+    lastOperation: name === undefined ? (session === undefined ? 'NA' : 'SESS') : ops[name].short,
+    establishedAt: connection.openedWall,
+    sessionTimeoutMs: session?.timeoutMs ?? 0,
+    lastCxid: connection.lastXid,
+    lastZxid: connection.lastZxid,
+    lastResponseAt: Math.round(connection.lastReplyAt),
+    lastLatency: connection.lastLatency,
+    minLatency: connection.minLatency === Infinity ? 0 : connection.minLatency,
+    avgLatency: Math.round(connection.totalLatency / sent),
+    maxLatency: connection.maxLatency,
+  };
+}
+
+function bytesIn(dir: string): number {
+  let bytes = 0;
+  for (const name of readdirSync(dir)) bytes += statSync(path.join(dir, name), { throwIfNoEntry: false })?.size ?? 0;
+  return bytes;
+}

@@ -1,0 +1,77 @@
+// The files in which an ensemble that may be reconfigured keeps its configuration: `<zoo.cfg>.dynamic.next` while one is
+// proposed, `<zoo.cfg>.dynamic.<version>` once it is in force. The static file then names the latter and has no server lines
+// of its own. Each file is replaced as a whole and durably, in an order that leaves a usable set after a crash at any point.
+
+import * as path from 'node:path';
+import { formatEnsembleConfig, zxidHex } from '@corral/protocol';
+import type { EnsembleConfig } from '@corral/protocol';
+import { NodeFiles, errorCode } from './node-files.ts';
+import { splitLines, toUtf8 } from '../text.ts';
+import { nextFileOf } from '../config/members.ts';
+
+/** Keys that move from the static file to the dynamic one. */
+const movedKeys = /^\s*(server\.|(group|weight)\w*\.|dynamicConfigFile\b|peerType\b)/;
+
+export class DynamicConfig {
+  readonly #files = new NodeFiles();
+  readonly #staticFile: string;
+  readonly #sid: number;
+
+  /** `staticFile`: absolute path of zoo.cfg. */
+  constructor(staticFile: string, sid: number) {
+    this.#staticFile = staticFile;
+    this.#sid = sid;
+  }
+
+  write(which: 'next' | 'active', config: EnsembleConfig): void {
+    if (which === 'next') this.#write(nextFileOf(this.#staticFile), formatEnsembleConfig(config));
+    else this.#activate(config);
+  }
+
+  #activate(config: EnsembleConfig): void {
+    const dynamicFile = `${this.#staticFile}.dynamic.${zxidHex(config.version)}`;
+    const lines = formatEnsembleConfig(config)
+      .split('\n')
+      .filter((line) => !line.startsWith('version='))
+      .sort();
+    this.#write(dynamicFile, lines.join('\n'));
+    this.#rewriteStatic(dynamicFile, config);
+    const next = nextFileOf(this.#staticFile);
+    if (
+      this.#read(next)
+        ?.toString()
+        .endsWith(`version=${zxidHex(config.version)}`) === true
+    )
+      this.#files.remove(next);
+  }
+
+  /** The user's lines stay as they are; only what the dynamic file says now goes. */
+  #rewriteStatic(dynamicFile: string, config: EnsembleConfig): void {
+    const original = this.#read(this.#staticFile) ?? Buffer.alloc(0);
+    // One character for each byte, so that lines in any 8-bit encoding are written back unchanged.
+    const before = toUtf8(this.#staticFile, original).toString('latin1');
+    const ownPort = config.members.get(this.#sid)?.client;
+    const kept = splitLines(before).filter(
+      (line) => !movedKeys.test(line) && (ownPort === undefined || !/^\s*clientPort(Address)?\s*[=:]/.test(line)),
+    );
+    while (kept.at(-1)?.trim() === '') kept.pop();
+    const added = Buffer.from(`dynamicConfigFile=${path.resolve(dynamicFile)}`).toString('latin1');
+    const after = [...kept, added, ''].join('\n');
+    if (after === before) return;
+    if (/^\s*server\./m.test(before)) this.#write(`${this.#staticFile}.bak`, original);
+    this.#write(this.#staticFile, Buffer.from(after, 'latin1'));
+  }
+
+  #write(file: string, content: string | Buffer): void {
+    this.#files.writeDurably(file, Buffer.from(content));
+  }
+
+  #read(file: string): Buffer | undefined {
+    try {
+      return Buffer.from(this.#files.read(file, 0, this.#files.size(file)));
+    } catch (error) {
+      if (errorCode(error) === 'ENOENT') return undefined;
+      throw error;
+    }
+  }
+}

@@ -1,0 +1,153 @@
+// Reads the transaction logs of a running server, for the live log and the history of a path. Reads are asynchronous and
+// small, so a log of gigabytes never holds the event loop. Nothing is read or remembered until somebody asks.
+
+import { open, readdir } from 'node:fs/promises';
+import type { FileHandle } from 'node:fs/promises';
+import * as path from 'node:path';
+import { LogScanner, logFileHeader, logFilesIn, logHeaderBytes, recordPrefixBytes, txnHeaderBytes } from '@corral/core';
+import type { LogRecord, NamedFile } from '@corral/core';
+import { zxidOf } from '@corral/protocol';
+import { errorCode } from './node-files.ts';
+
+/** Records that are read and decoded in one turn of the event loop. A single record may be larger. */
+const sliceBytes = 64 << 10;
+/** The index only hops from length to length, so it takes more at a time. */
+const indexReadBytes = 512 << 10;
+/** Where the zxid stands in a record. */
+const zxidAt = recordPrefixBytes + 12;
+
+/** Whole records of one file: the bytes [offset, end) hold the zxids `first` to `last`. */
+interface Extent {
+  readonly offset: number;
+  readonly first: number;
+  end: number;
+  last: number;
+}
+
+/** An extent that was read. */
+export interface Slice extends Readonly<Extent> {
+  readonly file: string;
+  /** A log header and the records, which is a small log of its own. */
+  readonly bytes: Buffer;
+}
+
+/** The part of the history that a walk covers: after < zxid <= upTo. */
+export interface Span {
+  readonly after: number;
+  readonly upTo: number;
+}
+
+export class DamagedLog extends Error {
+  constructor(file: string, offset: number) {
+    super(`${file} cannot be read at offset ${offset}: stop the server and run corral doctor --data-dir`);
+  }
+}
+
+/** The records of a slice, checked as at recovery. Throws DamagedLog. */
+export function recordsOf({ file, offset, bytes }: Slice): LogRecord[] {
+  const scanner = new LogScanner({ size: bytes.length, read: (at, length) => bytes.subarray(at, at + length) });
+  const records: LogRecord[] = [];
+  for (let record = scanner.next(); record !== undefined; record = scanner.next()) records.push(record);
+  if (scanner.ending.kind !== 'clean') throw new DamagedLog(file, offset + scanner.ending.offset - logHeaderBytes);
+  return records;
+}
+
+/** Where the records of one file are. It grows with the file. */
+class FileIndex {
+  readonly extents: Extent[] = [];
+  #growing: Promise<unknown> = Promise.resolve();
+
+  /** Covers the file up to a zxid that is durable: what follows it may be half written. One caller at a time does so. */
+  extend(handle: FileHandle, upTo: number): Promise<void> {
+    const done = this.#growing.then(() => this.#extend(handle, upTo));
+    this.#growing = done.catch(() => undefined);
+    return done;
+  }
+
+  async #extend(handle: FileHandle, upTo: number): Promise<void> {
+    const buffer = Buffer.allocUnsafe(indexReadBytes);
+    const { size } = await handle.stat();
+    while ((this.extents.at(-1)?.last ?? 0) < upTo) {
+      const offset = this.extents.at(-1)?.end ?? logHeaderBytes;
+      const { bytesRead } = await handle.read(buffer, 0, buffer.length, offset);
+      if (!this.#add(buffer.subarray(0, bytesRead), offset, size, upTo)) return;
+    }
+  }
+
+  /** False when the records have ended. Only the head of a record has to be among the bytes. */
+  #add(bytes: Buffer, offset: number, size: number, upTo: number): boolean {
+    let extent = this.extents.at(-1);
+    let at = 0;
+    while (at + recordPrefixBytes + txnHeaderBytes <= bytes.length) {
+      const length = bytes.readInt32BE(at + recordPrefixBytes - 4);
+      const zxid = zxidOf(bytes.readInt32BE(at + zxidAt), bytes.readUInt32BE(at + zxidAt + 4));
+      const end = offset + at + recordPrefixBytes + length + 1;
+      if (length < txnHeaderBytes || end > size || zxid > upTo || zxid < (extent?.last ?? 0)) return false;
+      if (extent === undefined || end - extent.offset > sliceBytes)
+        this.extents.push((extent = { offset: offset + at, first: zxid, end, last: zxid }));
+      extent.end = end;
+      extent.last = zxid;
+      at = end - offset;
+    }
+    return at > 0;
+  }
+}
+
+/** Valid as long as no log is cut short; the caller makes a new one when the server has replaced its state. */
+export class LogReader {
+  readonly #dir: string;
+  readonly #indexes = new Map<string, FileIndex>();
+
+  constructor(dir: string) {
+    this.#dir = dir;
+  }
+
+  /** Oldest first. */
+  async files(): Promise<NamedFile[]> {
+    const files = logFilesIn(await readdir(this.#dir));
+    const names = new Set(files.map(({ name }) => name));
+    for (const name of this.#indexes.keys()) if (!names.has(name)) this.#indexes.delete(name);
+    return files;
+  }
+
+  /** The slices that overlap a span. `upTo` must be applied already. A file that is purged meanwhile is left out. */
+  async *slices(span: Span, order: 'oldest' | 'newest'): AsyncGenerator<Slice> {
+    const files = (await this.files()).filter(
+      ({ zxid }, i, all) => zxid <= span.upTo && (all.at(i + 1)?.zxid ?? Infinity) > span.after + 1,
+    );
+    for (const { name } of order === 'newest' ? files.reverse() : files) yield* this.slicesOf(name, span, order);
+  }
+
+  async *slicesOf(file: string, { after, upTo }: Span, order: 'oldest' | 'newest'): AsyncGenerator<Slice> {
+    const handle = await open(path.join(this.#dir, file)).catch((error: unknown) => {
+      if (errorCode(error) !== 'ENOENT') throw error;
+    });
+    if (handle === undefined) return;
+    try {
+      const index = this.#indexes.get(file) ?? new FileIndex();
+      this.#indexes.set(file, index);
+      await index.extend(handle, upTo);
+      const extents = index.extents.filter(({ first, last }) => last > after && first <= upTo);
+      for (const extent of order === 'newest' ? extents.reverse() : extents) yield await read(handle, file, extent);
+    } finally {
+      await handle.close();
+    }
+  }
+}
+
+const readers = new WeakMap<object, LogReader>();
+
+/** A server cuts its log short only together with replacing its tree, so a reader lives as long as a tree. */
+export function readerOf(tree: object, dir: string): LogReader {
+  if (!readers.has(tree)) readers.set(tree, new LogReader(dir));
+  return readers.get(tree)!;
+}
+
+async function read(handle: FileHandle, file: string, { ...extent }: Extent): Promise<Slice> {
+  const length = extent.end - extent.offset;
+  const bytes = Buffer.allocUnsafe(logHeaderBytes + length);
+  bytes.set(logFileHeader());
+  const { bytesRead } = await handle.read(bytes, logHeaderBytes, length, extent.offset);
+  if (bytesRead < length) throw new DamagedLog(file, extent.offset + bytesRead);
+  return { ...extent, file, bytes };
+}

@@ -1,0 +1,115 @@
+// Start-up: directories, lock, and the state that the disk holds.
+
+import { randomInt } from 'node:crypto';
+import * as path from 'node:path';
+import { RestoredState, SnapshotReader, bootStandalone } from '@corral/core';
+import type { RecoveryOptions, RecoveryResult, ReplicaOptions, Restored } from '@corral/core';
+import { ProtocolError, encodeText, formatZxid, zxidZero } from '@corral/protocol';
+import type { Config, LoadedConfig } from '../config/load.ts';
+import { memberConfigFile } from '../config/membership.ts';
+import type { Logger } from '../logging/logger.ts';
+import { NodeFiles } from './node-files.ts';
+
+export interface DataDirs {
+  readonly snapDir: string;
+  readonly logDir: string;
+}
+
+const versionDir = 'version-2';
+const progressEvery = 250_000;
+
+export const dataDirs = (config: Pick<Config, 'dataDir' | 'dataLogDir'>): DataDirs => ({
+  snapDir: path.join(config.dataDir, versionDir),
+  logDir: path.join(config.dataLogDir, versionDir),
+});
+
+/** Creates the directories, unless that is switched off. */
+export function ensureDirs(config: Config): void {
+  const files = new NodeFiles();
+  for (const dir of Object.values(dataDirs(config)) as string[]) {
+    if (!config.dataDirAutocreate) files.list(dir);
+    else files.makeDir(dir);
+  }
+}
+
+/** The number stays, whatever the variables say at the next start, because promises and votes were given under it. */
+export function keepId({ dataDir, myId }: Config): void {
+  new NodeFiles().writeDurably(path.join(dataDir, 'myid'), encodeText(`${myId}\n`));
+}
+
+/** Notes the file that lists the members, so that a start can tell whether it has lost them. */
+export function keepMemberConfig({ config, configFile }: LoadedConfig): void {
+  if (configFile === undefined) return;
+  new NodeFiles().writeDurably(memberConfigFile(config.dataDir), encodeText(`${path.resolve(configFile)}\n`));
+}
+
+/** Input of the recovery, and a callback for its progress. */
+export function recoveryOptions(config: Config, logger: Logger): RecoveryOptions {
+  let shown = 0;
+  return {
+    ...dataDirs(config),
+    trustEmptySnapshot: config.snapshotTrustEmpty,
+    progress: ({ file, replayed }) => {
+      if (replayed - shown < progressEvery) return;
+      shown = replayed;
+      logger.info({ file, replayed }, 'replaying the transaction log');
+    },
+  };
+}
+
+/** Restores the state of a server on its own. Throws RecoveryRefused when the data is damaged. */
+export function restore(config: Config, options: ReplicaOptions, logger: Logger): Restored {
+  const leftEnsemble = (): number => {
+    logger.warn(
+      { directory: dataDirs(config).snapDir },
+      'THIS DATA IS THAT OF A MEMBER of an ensemble, and the server is standalone now: its history is another one from ' +
+        'here on. The ensemble will not take this server back with this data; to go back, move the directory away first',
+    );
+    return randomInt(1, 2 ** 40);
+  };
+  const boot = { ...recoveryOptions(config, logger), leftEnsemble, newKey: options.passwords?.newKey };
+  const restored = bootStandalone(new NodeFiles(), boot, () => new RestoredState(options));
+  reportRestored(restored.result, logger);
+  return restored;
+}
+
+/** Tells what there is. */
+export function reportRestored(result: RecoveryResult<RestoredState>, logger: Logger): void {
+  const { target: state } = result;
+  for (const note of result.notes) logger.warn({}, note);
+  const { tree, sessions } = state;
+  if (state.digestMismatches > 0)
+    logger.error({ mismatches: state.digestMismatches }, 'tree digests in the log do not match the replayed tree');
+  if (tree.acls.missing > 0)
+    logger.warn(
+      { znodes: tree.acls.missing },
+      'nodes have permissions that neither the snapshot nor the log holds: only the super user can read them or set their ACL',
+    );
+  if (state.keptTtlNodes > 0)
+    logger.warn(
+      { znodes: state.keptTtlNodes },
+      'nodes with a time to live are kept but never expire: set extendedTypesEnabled=true (and emulate353TTLNodes=true for those of 3.5.3), as the server had that wrote them',
+    );
+  logger.info(
+    {
+      snapshot: result.snapshotFile ?? 'none',
+      replayed: result.replayed,
+      zxid: formatZxid(tree.lastZxid),
+      znodes: tree.count,
+      sessions: sessions.size,
+    },
+    'state restored',
+  );
+}
+
+/** The state that a snapshot holds, seals checked. Throws ProtocolError when it is damaged. */
+export async function readState(snapshot: AsyncIterable<Uint8Array>, options: ReplicaOptions): Promise<RestoredState> {
+  const state = new RestoredState(options);
+  const reader = new SnapshotReader(state);
+  for await (const chunk of snapshot) reader.push(chunk);
+  const { lastZxid, digest } = reader.finish();
+  if (state.tree.count === 0) throw new ProtocolError('the snapshot holds no tree');
+  state.snapshotDone({ zxid: lastZxid ?? digest?.zxid ?? zxidZero, ...(digest === undefined ? {} : { digest }) });
+  state.finish();
+  return state;
+}

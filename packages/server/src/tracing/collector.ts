@@ -1,0 +1,165 @@
+// Sends spans to a collector by OTLP over HTTP. The server never waits for it: spans go into a bounded queue, one request is
+// under way at a time, and every request can be cut off.
+
+import type { ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
+import { systemNames } from '@corral/protocol';
+import type { Counter } from '../metrics/registry.ts';
+import type { Logger } from '../logging/logger.ts';
+import type { Span } from './span.ts';
+
+export interface Codec {
+  encode(spans: readonly Span[]): Uint8Array;
+  /** How many spans the body of a successful response says were not taken. */
+  rejected(response: Uint8Array): number;
+}
+
+export interface CollectorParts {
+  /** The URL to post to. */
+  readonly url: string;
+  /** Secret: they are never logged. */
+  readonly headers: Readonly<Record<string, string>>;
+  readonly codec: Codec;
+  readonly request: (url: string, options: RequestOptions) => ClientRequest;
+  readonly logger: Pick<Logger, 'warn'>;
+  readonly exported: Counter;
+  readonly dropped: Counter;
+}
+
+/** Times are milliseconds. */
+export const collectorLimits = {
+  queuedSpans: 16_384,
+  /** Encoding a batch holds the event loop. */
+  batchSpans: 256,
+  interval: 1000,
+  intervalMax: 30_000,
+  retryAfterMax: 3_600_000,
+  request: 10_000,
+  stop: 5000,
+  responseBytes: 65_536,
+  quiet: 60_000,
+};
+
+/** The statuses after which OTLP allows another attempt. */
+const passing = new Set([429, 502, 503, 504]);
+
+interface Response {
+  readonly status: number;
+  readonly retryAfter: string;
+  readonly body: Buffer;
+}
+
+/** Retry-After holds seconds or a date. Anything else asks for no delay. */
+const delayMsOf = (header: string): number =>
+  /^\d+$/.test(header) ? Number(header) * 1000 : Date.parse(header) - Date.now() || 0;
+
+export class Collector {
+  readonly #parts: CollectorParts;
+  readonly #limits: typeof collectorLimits;
+  readonly #queue: Span[] = [];
+  #timer: NodeJS.Timeout | undefined;
+  #sending: Promise<boolean> | undefined;
+  #request: ClientRequest | undefined;
+  #state: 'running' | 'stopping' | 'stopped' = 'running';
+  #quietUntil = 0;
+  #throttledUntil = 0;
+
+  constructor(parts: CollectorParts, limits = collectorLimits) {
+    this.#parts = parts;
+    this.#limits = limits;
+    this.#sendAfter(limits.interval);
+  }
+
+  /** Takes all of these spans or none. */
+  add(spans: readonly Span[]): void {
+    if (this.#queue.length + spans.length <= this.#limits.queuedSpans) return void this.#queue.push(...spans);
+    this.#parts.dropped.add(spans.length);
+    this.#warn('it takes them more slowly than they come');
+  }
+
+  /** Sends what is left, but gives up after the limit. Never rejects. */
+  async stop(): Promise<void> {
+    this.#state = 'stopping';
+    clearTimeout(this.#timer);
+    const deadline = setTimeout(() => {
+      this.#state = 'stopped';
+      this.#request?.destroy(new Error('the server stops'));
+    }, this.#limits.stop);
+    await this.#sending;
+    if (performance.now() >= this.#throttledUntil) await this.#sendAll();
+    clearTimeout(deadline);
+    this.#parts.dropped.add(this.#queue.splice(0).length);
+  }
+
+  #sendAfter(ms: number): void {
+    const { interval, intervalMax } = this.#limits;
+    this.#timer = setTimeout(() => {
+      this.#sending = this.#sendAll();
+      void this.#sending.then((isWell) => {
+        const backoff = Math.max(Math.min(2 * ms, intervalMax), this.#throttledUntil - performance.now());
+        if (this.#state === 'running') this.#sendAfter(isWell ? interval : backoff);
+      });
+    }, ms).unref();
+  }
+
+  /** Returns false if a batch has to be sent again later. */
+  async #sendAll(): Promise<boolean> {
+    const { batchSpans, retryAfterMax } = this.#limits;
+    const { codec, exported, dropped } = this.#parts;
+    while (this.#queue.length > 0 && this.#state !== 'stopped') {
+      const batch = this.#queue.slice(0, batchSpans);
+      try {
+        const { status, retryAfter, body } = await this.#post(codec.encode(batch));
+        const isTaken = status >= 200 && status < 300;
+        const lost = isTaken ? Math.max(0, Math.min(codec.rejected(body), batch.length)) : batch.length;
+        if (lost > 0) this.#warn(isTaken ? `it rejected ${lost} spans` : `it answered with HTTP status ${status}`);
+        if (passing.has(status)) {
+          this.#throttledUntil = performance.now() + Math.min(delayMsOf(retryAfter), retryAfterMax);
+          return false;
+        }
+        exported.add(batch.length - lost);
+        dropped.add(lost);
+      } catch (error) {
+        this.#warn((error as NodeJS.ErrnoException).code ?? (error as Error).message);
+        return false;
+      }
+      this.#queue.splice(0, batch.length);
+      if (batch.length < batchSpans) break;
+    }
+    return true;
+  }
+
+  #post(bytes: Uint8Array): Promise<Response> {
+    const { url, request: begin } = this.#parts;
+    const headers = { ...this.#parts.headers, 'content-type': 'application/x-protobuf' };
+    return new Promise((resolve, reject) => {
+      const request = (this.#request = begin(url, { method: 'POST', headers, lookup: systemNames(process).lookup }));
+      const deadline = setTimeout(() => request.destroy(new Error('it did not answer in time')), this.#limits.request);
+      request.on('close', () => {
+        clearTimeout(deadline);
+        reject(new Error('it closed the connection')); // too late if there was an answer
+      });
+      request.on('error', reject);
+      request.on('response', (response: IncomingMessage) => {
+        const head = { status: response.statusCode ?? 0, retryAfter: response.headers['retry-after'] ?? '' };
+        let body = Buffer.alloc(0);
+        response.on('error', reject);
+        response.on('end', () => resolve({ ...head, body }));
+        response.on('data', (chunk: Buffer) => {
+          body = Buffer.concat([body, chunk]);
+          if (body.length <= this.#limits.responseBytes) return;
+          resolve({ ...head, body: Buffer.alloc(0) });
+          request.destroy();
+        });
+      });
+      request.end(bytes);
+    });
+  }
+
+  /** `reason` never quotes the collector, which might repeat a header. */
+  #warn(reason: string): void {
+    if (performance.now() < this.#quietUntil) return;
+    this.#quietUntil = performance.now() + this.#limits.quiet;
+    const fields = { endpoint: this.#parts.url, reason };
+    this.#parts.logger.warn(fields, 'spans do not reach the collector; clients are served as usual');
+  }
+}

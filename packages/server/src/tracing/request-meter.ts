@@ -1,0 +1,222 @@
+// Measures every request, from the step of the core that took it to the end of the step that answered it. During a step it
+// only takes notes; afterwards one reading of the clock serves for all of them.
+
+import { performance } from 'node:perf_hooks';
+import type { AnsweredRead, AppliedWrite, Caller, Probe } from '@corral/core';
+import { decodeText, opName, opcodes, ops, records } from '@corral/protocol';
+import type { SpanIds } from '@corral/protocol';
+import type { Histogram } from '../metrics/histogram.ts';
+import type { MetricSet } from '../metrics/registry.ts';
+import type { Finished, Reason, ReplicationHistory } from './finished.ts';
+import type { Sampler } from './sampling.ts';
+import type { SlowLog } from './slow-log.ts';
+
+export interface MeterParts {
+  readonly durations: MetricSet<Histogram>;
+  /** So many reads were answered, each after it had waited so many whole milliseconds. */
+  readonly readsAnswered: (ms: number, count: number) => void;
+  readonly slowLog: SlowLog;
+  readonly history: ReplicationHistory;
+  /** Undefined when tracing is off. */
+  readonly tracing: Tracing | undefined;
+}
+
+interface Tracing {
+  readonly sampler: Sampler;
+  readonly trace: (request: Finished, reason: Reason) => void;
+}
+
+/**
+ * A request of the current step, or `count` reads that were alike. A class, because V8 gave up the shape of a literal at
+ * the first `waited` with a fraction, and then converted the note of every write: an eighth of the cost of that write.
+ */
+class Note {
+  readonly opcode: number;
+  readonly caller: Caller | undefined;
+  readonly xid: number;
+  readonly sample: Sample | undefined;
+  readonly context: SpanIds | undefined;
+  code = 0;
+  waited = 0;
+  path: string | undefined;
+  write: AppliedWrite | undefined;
+  count = 1;
+
+  constructor(opcode: number, caller: Caller | undefined, xid: number, sample?: Sample, context?: SpanIds) {
+    this.opcode = opcode;
+    this.caller = caller;
+    this.xid = xid;
+    this.sample = sample;
+    this.context = context;
+  }
+}
+
+/** A request that was chosen before it ran. */
+interface Sample {
+  readonly reason: Reason;
+  readonly beganAt: number;
+  endedAt: number;
+}
+
+/** A read that costs this much, about 0.2 ms, may turn out to be slow; only then is its path worth decoding. */
+const costlyUnits = 10_000;
+const pathLengthMax = 256;
+
+export class RequestMeter {
+  readonly #parts: MeterParts;
+  #notes: Note[] = [];
+  /** The note that the next read is counted in if it is alike: pipelined reads are cheap, and must stay so. */
+  #lastRead: Note | undefined;
+  /** The request that is running, if it is traced. */
+  #sample: Sample | undefined;
+  /** Transactions are applied oldest first: after one that was not slow, none of this step is. */
+  #mayBeSlow = true;
+
+  constructor(parts: MeterParts) {
+    this.#parts = parts;
+  }
+
+  /** The probe that the core reports to. Without tracing it asks for less, and costs less. */
+  probe(): Probe {
+    const sampler = this.#parts.tracing?.sampler;
+    return {
+      stamp: (point) => (point === 'prepared' || sampler !== undefined ? performance.now() : 0),
+      read: (read, waited, bodyAt, cost) => {
+        const last = this.#lastRead;
+        const isAlike = last?.opcode === read.opcode && last.caller === read.connection && last.waited === waited;
+        if (isAlike && cost < costlyUnits) last.count++;
+        else this.#read(read, waited, bodyAt, cost);
+      },
+      // Their thread does not time them, and none of them waits.
+      cachedReads: (opcode, count) => {
+        this.#parts.readsAnswered(0, count);
+        this.#parts.durations.of(opName(opcode)!).record(0, count);
+      },
+      wrote: (write) => this.#wrote(write, this.#ran()),
+      ...(sampler && {
+        reading: (xid) => {
+          if (sampler.passesOver(xid)) return;
+          this.#lastRead = undefined; // it gets a note of its own
+          this.#runs(sampler.read(xid));
+        },
+        applying: (header) => this.#runs(sampler.write(header)),
+        learned: (header, txn) => this.#learned(header, txn, sampler),
+      }),
+    };
+  }
+
+  #runs(reason: Reason | undefined): void {
+    this.#sample = reason && { reason, beganAt: performance.now(), endedAt: 0 };
+  }
+
+  #ran(): Sample | undefined {
+    const sample = this.#sample;
+    if (sample === undefined) return undefined;
+    this.#sample = undefined;
+    sample.endedAt = performance.now();
+    return sample;
+  }
+
+  #read(read: AnsweredRead, waited: number, bodyAt: number, cost: number): void {
+    const { connection: caller, xid, opcode, code } = read;
+    const sample = this.#ran();
+    const context = this.#parts.tracing?.sampler.takeContext(caller, xid);
+    const standsOut = sample !== undefined || cost >= costlyUnits || this.#parts.slowLog.isSlow(waited);
+    const note = (this.#lastRead = new Note(opcode, caller, xid, sample, context));
+    note.code = code;
+    note.waited = waited;
+    if (standsOut) note.path = pathOfRead(read, bodyAt);
+    this.#notes.push(note);
+  }
+
+  #wrote(write: AppliedWrite, sample: Sample | undefined): void {
+    const { connection: caller, opcode, header } = write;
+    const { tracing } = this.#parts;
+    if (caller === undefined && (tracing === undefined || isUnasked(write))) return;
+    const xid = header.cxid;
+    const note = new Note(opcode, caller, xid, sample, tracing?.sampler.takeContext(caller, xid));
+    note.write = write;
+    this.#notes.push(note);
+  }
+
+  /** Here a write of another server's client begins when its proposal arrives. */
+  #learned(header: AppliedWrite['header'], txn: AppliedWrite['txn'], sampler: Sampler): void {
+    let sample = this.#ran();
+    if (sample === undefined && !this.#mayBeSlow) return;
+    const now = performance.now();
+    const receivedAt = this.#parts.history.of(header.zxid).proposedAt ?? now;
+    if (sample === undefined && this.#parts.slowLog.isSlow(now - receivedAt) && sampler.slow(now) !== undefined)
+      sample = { reason: 'slow', beganAt: now, endedAt: now };
+    if (sample === undefined) this.#mayBeSlow = false;
+    else this.#wrote({ connection: undefined, opcode: 0, header, txn, receivedAt, admittedAt: 0 }, sample);
+  }
+
+  /** The step that began at `stepAt` is over, and its replies are with the sockets. */
+  stepped(stepAt: number): void {
+    this.#mayBeSlow = true;
+    this.#sample = undefined; // of a read that could not be decoded
+    if (this.#notes.length === 0) return;
+    const notes = this.#notes;
+    this.#notes = [];
+    this.#lastRead = undefined;
+    const { durations, readsAnswered, slowLog } = this.#parts;
+    const now = performance.now();
+    for (const note of notes) {
+      const ms = now - (note.write?.receivedAt ?? stepAt - note.waited);
+      const isSlow = slowLog.isSlow(ms) && note.opcode !== opcodes.ping;
+      if (note.write === undefined) readsAnswered(Math.round(note.waited), note.count);
+      if (note.caller !== undefined) durations.of(opName(note.opcode)!).record(ms / 1000, note.count);
+      if (isSlow || note.sample !== undefined) this.#report(note, isSlow, stepAt, now);
+    }
+  }
+
+  /** Apart from `stepped`, where the closure would make every note allocate. */
+  #report(note: Note, isSlow: boolean, stepAt: number, now: number): void {
+    const { slowLog, tracing } = this.#parts;
+    if (isSlow && note.caller !== undefined) slowLog.report(note.count, now, () => finished(note, stepAt, now));
+    const reason = note.sample?.reason ?? tracing?.sampler.slow(now);
+    if (reason !== undefined) tracing?.trace(finished(note, stepAt, now), reason);
+  }
+}
+
+/** An expiry, an operator's end of a session or the deletion of a container is no request: no server would supply the root of its trace. */
+const isUnasked = ({ header, txn }: AppliedWrite): boolean =>
+  header.clientId === 0n || (header.cxid <= 0 && txn.kind === 'closeSession');
+
+function finished(note: Note, stepAt: number, repliedAt: number): Finished {
+  const { opcode, caller, xid, write, sample, context } = note;
+  const parts = write === undefined ? [] : write.txn.kind === 'multi' ? write.txn.parts : [write.txn];
+  const path = parts.find((part) => 'path' in part)?.path;
+  const failure = parts.find((part) => part.kind === 'error' && part.code !== 0);
+  return {
+    opcode,
+    client: caller && { address: caller.address, session: caller.session?.id },
+    xid,
+    // A copy, because a slice would keep the whole string alive.
+    path: path === undefined ? note.path : Buffer.from(path.slice(0, pathLengthMax)).toString(),
+    code: failure?.kind === 'error' ? failure.code : note.code,
+    header: write?.header,
+    context,
+    receivedAt: write?.receivedAt ?? stepAt - note.waited,
+    admittedAt: write?.admittedAt ?? 0,
+    preparedAt: write?.preparedAt ?? 0,
+    beganAt: sample?.beganAt ?? stepAt,
+    endedAt: sample?.endedAt ?? repliedAt,
+    repliedAt,
+  };
+}
+
+const beginWithPath = new Set<unknown>([
+  records.pathRequest,
+  records.pathWatchRequest,
+  records.watchTypeRequest,
+  records.addWatchRequest,
+  records.ephemeralsRequest,
+]);
+
+/** The read has decoded these bytes already, so the field is known to be whole. */
+function pathOfRead({ opcode, body: { bytes, end } }: AnsweredRead, at: number): string | undefined {
+  if (!beginWithPath.has(ops[opName(opcode)!].request) || end - at < 4) return undefined;
+  const length = (bytes[at] << 24) | (bytes[at + 1] << 16) | (bytes[at + 2] << 8) | bytes[at + 3];
+  return length < 0 ? undefined : decodeText(bytes, at + 4, Math.min(end, at + 4 + Math.min(length, pathLengthMax)));
+}

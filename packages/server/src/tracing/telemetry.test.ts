@@ -1,0 +1,77 @@
+// Moments that are hard to bring about in real servers.
+
+import type { ZabNode } from '@corral/core';
+import { opcodes } from '@corral/protocol';
+import type { SessionId, Zxid } from '@corral/protocol';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { Metrics } from '../metrics/registry.ts';
+import { prometheusText } from '../metrics/text-format.ts';
+import { fakeFacts } from '../status/testing/fake-status.ts';
+import { LiveSettings } from '../config/live.ts';
+import { loadSettings } from '../embedded.ts';
+import { Logger } from '../logging/logger.ts';
+import { Collector } from './collector.ts';
+import { RoleSpans } from './role-spans.ts';
+import { Telemetry } from './telemetry.ts';
+
+it('an attempt to join that fails is a trace of its own, and the next one starts afresh', () => {
+  const roles = new RoleSpans();
+  const step = (now: number, state: string, phase?: string) =>
+    roles.stepped({ state, isServing: false, role: phase && { phase } } as unknown as ZabNode, now);
+  expect([step(1, 'looking'), step(2, 'looking'), step(5, 'following', 'connecting')].filter(Boolean)).toEqual([]);
+  expect(step(9, 'looking')).toMatchObject([
+    { name: 'join', start: 1, end: 9, parentId: undefined, error: 'the role ended during discovery' },
+    { name: 'election', start: 1, end: 5 },
+    { name: 'discovery', start: 5, end: 9 },
+  ]);
+  expect(step(12, 'leaving')).toMatchObject([{ name: 'join', start: 9 }, { name: 'election' }]);
+});
+
+it('a write that is applied before the disk here is done is reported when it is, with that append', async () => {
+  const added = vi.spyOn(Collector.prototype, 'add').mockReturnValue();
+  onTestFinished(() => added.mockRestore());
+  const loaded = loadSettings({ dataDir: '/d', clientPort: 1, 'otel.endpoint': 'http://unused', 'otel.sampleRate': 1 });
+  const logger = new Logger({ level: 'fatal', format: 'json', destination: process.stderr, now: Date.now });
+  const telemetry = new Telemetry(new LiveSettings(loaded), new Metrics(), logger, () => undefined);
+  await telemetry.start();
+  const { probe } = telemetry;
+  const now = performance.now();
+  const header = { clientId: 1n as SessionId, cxid: 1, zxid: 7 as Zxid, time: 0 };
+  const times = { receivedAt: now, admittedAt: now, preparedAt: now };
+  probe.applying!(header);
+  probe.wrote!({ connection: undefined, opcode: opcodes.delete, header, txn: { kind: 'error', code: -101 }, ...times });
+  probe.appended!(1, 5 as Zxid, 2);
+  telemetry.stepped(now);
+  expect(added).not.toHaveBeenCalled();
+  probe.appended!(1, 7 as Zxid, 3);
+  telemetry.stepped(now);
+  expect(added.mock.calls.map(([spans]) => spans.map(({ name }) => name))).toEqual([['prepare', 'append', 'apply']]);
+  await telemetry.stop();
+});
+
+it('quantiles forget values after ten minutes, and the count does not', async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const facts = fakeFacts();
+  const logger = new Logger({ level: 'fatal', format: 'json', destination: process.stderr, now: Date.now });
+  const telemetry = new Telemetry(
+    new LiveSettings(loadSettings({ dataDir: '/d', clientPort: 1 })),
+    facts.metrics,
+    logger,
+    () => undefined,
+  );
+  await telemetry.start();
+  const latency = facts.metrics.advanced('updatelatency');
+  const p99After = (minutes: number): string => {
+    vi.advanceTimersByTime(minutes * 60_000);
+    return /^updatelatency\{quantile="0.99"\} (.*)/m.exec(prometheusText(facts))![1];
+  };
+  latency.record(2, 5000);
+  expect(p99After(9)).toBe('2');
+  latency.record(1000, 20);
+  expect([p99After(1), p99After(9), latency.count]).toEqual(['1000', 'NaN', 5020]);
+  facts.metrics.reset();
+  latency.record(7);
+  expect(p99After(0)).toBe('7');
+  await telemetry.stop();
+});
