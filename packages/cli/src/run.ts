@@ -9,6 +9,7 @@ import type { Context } from './context.ts';
 import { exitCodeOf, exitCodes, fileProblem } from './exit-codes.ts';
 import { outputFormats } from './output.ts';
 import { resolveTarget } from './target.ts';
+import type { Target } from './target.ts';
 import { parseDuration } from './values.ts';
 import { colorsFor } from './verb.ts';
 import { printable } from './terminal.ts';
@@ -42,10 +43,17 @@ export async function run(argv: readonly string[], process: Context): Promise<nu
     if (error instanceof ChildEnded) return error.exitCode;
     const colors = colorsFor(context.stderr, context, program.opts<{ color: boolean }>().color);
     context.stderr.write(`${colors.red('corral:')} ${messageOf(error)}\n`);
-    const advice = adviceOn(error);
-    if (advice !== undefined) context.stderr.write(`${colors.dim(`        ${advice}`)}\n`);
+    for (const hint of [adviceOn(error), serverHint(error, program)])
+      if (hint !== undefined) context.stderr.write(`${colors.dim(`        ${hint}`)}\n`);
     return error instanceof NotStarted ? error.exitCode : exitCodeOf(error);
   }
+}
+
+/** After a connection error, names the source of an address that is not on the command line. */
+function serverHint(error: unknown, program: Command): string | undefined {
+  const source = program.opts<{ target?: Target }>().target?.serverSource;
+  if (source === undefined || exitCodeOf(error) !== exitCodes.connect) return undefined;
+  return `--server is set by ${source}`;
 }
 
 /** First commands that users of zkCli type. */

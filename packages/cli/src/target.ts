@@ -16,6 +16,8 @@ export interface Target {
   readonly tls: ClientOptions['tls'];
   /** The name of the context that has given the identity and the certificates. */
   readonly context?: string | undefined;
+  /** The context or variable that chose `server`; undefined for --server and for the default. */
+  readonly serverSource?: string | undefined;
 }
 
 interface Asked {
@@ -45,7 +47,13 @@ export async function resolveTarget(asked: Asked, context: Context, fallback = d
     sasl: loginOf(auth.find(({ scheme }) => scheme === 'sasl')?.id),
     tls: saved === undefined ? undefined : await savedTls(saved, context),
     context: saved?.name,
+    serverSource: asked.server === undefined ? serverSource(saved?.name, context) : undefined,
   };
+}
+
+function serverSource(contextName: string | undefined, context: Context): string | undefined {
+  if (contextName !== undefined) return `the context "${contextName}" (see corral context ls)`;
+  return given(context, 'CORRAL_SERVER') === undefined ? undefined : 'CORRAL_SERVER';
 }
 
 function loginOf(id: string | undefined): DigestMd5Options | undefined {

@@ -7,6 +7,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { cliReference } from '../../../packages/cli/src/reference.ts';
 import { corralBesideServer } from './corral.ts';
 import { corral as bin } from '../../harness/places.ts';
+import { freePort } from '../../harness/ports.ts';
 
 const corral = corralBesideServer();
 
@@ -50,6 +51,18 @@ describe('corral', () => {
       expect(txn).toMatchObject({ code: 2, err: expect.stringContaining('is not an operation') });
     },
   );
+
+  it('names the context or variable that chose an unreachable server', async () => {
+    const server = `127.0.0.1:${await freePort()}`;
+    await corral(['context', 'add', 'stopped', server]);
+    onTestFinished(async () => void (await corral(['context', 'rm', 'stopped'])));
+    const errorOf = async (line: string, CORRAL_SERVER = ''): Promise<string> =>
+      (await corral(line.split(' '), { env: { CORRAL_SERVER } })).err;
+    for (const line of ['get /a', 'get /a --context stopped', 'srvr', 'cluster status', 'ping -c 1'])
+      expect.soft(await errorOf(line), line).toContain('--server is set by the context "stopped"');
+    expect(await errorOf('get /a', server)).toContain('--server is set by CORRAL_SERVER');
+    expect(await errorOf(`get /a --context stopped -s ${server}`)).not.toContain('is set by');
+  });
 
   it('prints JSON with hex zxids, and base64 for what is not text', async () => {
     await corral(['create', '/j', 'text']);
