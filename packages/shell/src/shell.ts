@@ -17,6 +17,8 @@ const shownHistory = 10;
 export interface ShellHost<L extends Link = Link> {
   /** Corral's version. */
   readonly version: string;
+  /** zkCli prints its whole usage and then "Command not found" twice, also for `help`. The default is one line. */
+  readonly unknownCommands?: 'as zkCli';
   /** Gets lines with their ends as text, and the data of nodes as bytes. */
   readonly stdout: { write(data: string | Uint8Array): unknown };
   readonly stderr: { write(text: string): unknown };
@@ -84,6 +86,9 @@ export class Shell<L extends Link = Link> {
     const [name, ...args] = words;
     const command = commandNamed(name);
     if (command === undefined) {
+      const isBrief = this.#host.unknownCommands !== 'as zkCli';
+      if (isBrief && name === 'help') return helpLines.forEach((line) => this.#out(line));
+      if (isBrief) throw new ShellError(`Command not found: ${name}. Type help for a list.`, unknownCommandCode);
       helpLines.forEach((line) => this.#err(line));
       throw new ShellError(`Command not found: Command not found ${name}`, unknownCommandCode);
     }

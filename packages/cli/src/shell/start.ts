@@ -35,6 +35,7 @@ export async function zkCli(argv: readonly string[], context: Context): Promise<
     {
       ...context,
       version,
+      unknownCommands: 'as zkCli',
       readMembersFile,
       connect: (server, announce) => new ClientLink({ ...start.link, server }, announce),
     },

@@ -111,7 +111,8 @@ describe('corral cli', () => {
     expect(await shell(['create', '/one', 'first'])).toMatchObject({ code: 0, err: ['Created /one'] });
     expect((await shell(['get', '/one'])).out.at(-1)).toBe('first');
     expect(await shell(['get', '/none'])).toMatchObject({ code: 1, err: ['Node does not exist: /none'] });
-    expect((await shell(['nonsense'])).code).toBe(127);
+    const unknown = await shell(['nonsense']);
+    expect([unknown.code, unknown.err.at(-1)]).toEqual([127, 'Command not found: Command not found nonsense']);
   });
 
   it('reads commands until there are none, or quit; the last one decides the code', async () => {
