@@ -2,7 +2,7 @@
 
 /** Runs a command line; resolves to its exit code. Knows every command but `server`. */
 export { run } from './run.ts';
-export type { Context } from './context.ts';
+export type { Context } from './lib/context.ts';
 /** Meanings of the exit codes. */
-export { exitCodes } from './exit-codes.ts';
-export type { ExitCode } from './exit-codes.ts';
+export { exitCodes } from './lib/exit-codes.ts';
+export type { ExitCode } from './lib/exit-codes.ts';

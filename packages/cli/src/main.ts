@@ -2,10 +2,10 @@
 // prints tables. Everything else goes through run.ts. Only this file reads the environment and sets the exit code.
 
 import { basename } from 'node:path';
-import type { Context } from './context.ts';
-import { exitCodes } from './exit-codes.ts';
-import { withNameLookups } from './name-lookups.ts';
-import { ownCommand } from './own-command.ts';
+import type { Context } from './lib/context.ts';
+import { exitCodes } from './lib/exit-codes.ts';
+import { withNameLookups } from './connection/name-lookups.ts';
+import { ownCommand } from './lib/own-command.ts';
 
 const scriptOf = (path = ''): string | undefined => /^(zkCli|zkServer)(?:\.(?:sh|js))?$/.exec(basename(path))?.[1];
 
@@ -47,7 +47,7 @@ function processContext(): Context {
 }
 
 async function serve(): Promise<number> {
-  const { server, zkServer } = await import('./commands/server.ts');
+  const { server, zkServer } = await import('./commands/server/server.ts');
   const service = { command: ownCommand(), cwd: process.cwd(), context: processContext() };
   return calledAs === 'zkServer' ? zkServer({ ...service, argv }) : server({ ...service, argv: argv.slice(1) });
 }

@@ -2,7 +2,7 @@
 
 import type { Command } from 'commander';
 import { explanations } from '@corral/shell/explanations';
-import type { Context } from './context.ts';
+import type { Context } from './lib/context.ts';
 import { makeProgram } from './run.ts';
 
 const nowhere: Context = {

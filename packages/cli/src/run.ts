@@ -3,17 +3,17 @@
 
 import { Command, CommanderError, InvalidArgumentError, Option } from 'commander';
 import { adviceOn } from '@corral/shell/explanations';
-import { ChildEnded, NotStarted } from './child.ts';
-import { commands } from './commands.ts';
-import type { Context } from './context.ts';
-import { exitCodeOf, exitCodes, fileProblem } from './exit-codes.ts';
-import { outputFormats } from './output.ts';
-import { resolveTarget } from './target.ts';
-import type { Target } from './target.ts';
-import { parseDuration } from './values.ts';
-import { colorsFor } from './verb.ts';
-import { printable } from './terminal.ts';
-import { version } from './version.ts';
+import { ChildEnded, NotStarted } from './lib/child.ts';
+import { commands } from './commands/index.ts';
+import type { Context } from './lib/context.ts';
+import { exitCodeOf, exitCodes, fileProblem } from './lib/exit-codes.ts';
+import { outputFormats } from './lib/output.ts';
+import { resolveTarget } from './connection/target.ts';
+import type { Target } from './connection/target.ts';
+import { parseDuration } from './lib/values.ts';
+import { colorsFor } from './lib/verb.ts';
+import { printable } from './lib/terminal.ts';
+import { version } from './lib/version.ts';
 
 const defaultTimeoutMs = 10_000;
 
@@ -25,7 +25,7 @@ export async function run(argv: readonly string[], process: Context): Promise<nu
   }
   // The compatible shell reads its own options.
   if (argv[0] === 'cli') {
-    return (await import('./shell/start.ts')).zkCli(argv.slice(1), context).catch((error: unknown) => {
+    return (await import('./commands/zkcli/start.ts')).zkCli(argv.slice(1), context).catch((error: unknown) => {
       context.stderr.write(`corral: ${messageOf(error)}\n`);
       return exitCodeOf(error);
     });

@@ -1,10 +1,10 @@
 // The shell package: the shell itself, what a host has to supply, and the parts that other commands use as well.
 
-export { fromBase64, textOf, toBase64, utf8 } from './bytes.ts';
-export { helpLines, shellCommands } from './commands.ts';
-export { complete } from './completion.ts';
-export type { Announce, Link, ShellClient } from './link.ts';
-export { parseOptions } from './options.ts';
+export { fromBase64, textOf, toBase64, utf8 } from './text/bytes.ts';
+export { helpLines, shellCommands } from './commands/index.ts';
+export { complete } from './interpreter/completion.ts';
+export type { Announce, Link, ShellClient } from './session/link.ts';
+export { parseOptions } from './text/options.ts';
 export {
   changeQuota,
   conflictingQuota,
@@ -14,11 +14,11 @@ export {
   readQuota,
   removeQuota,
   statsPath,
-} from './quota.ts';
-export type { Quota } from './quota.ts';
-export { ShellError, errorLine } from './shell-error.ts';
-export { Shell } from './shell.ts';
-export type { ShellHost } from './shell.ts';
-export { dateText, hexDump, parseAcl, pathComplaint } from './texts.ts';
-export { tokens } from './tokens.ts';
-export { WatchBook } from './watch-book.ts';
+} from './session/quota.ts';
+export type { Quota } from './session/quota.ts';
+export { ShellError, errorLine } from './text/shell-error.ts';
+export { Shell } from './interpreter/shell.ts';
+export type { ShellHost } from './interpreter/shell.ts';
+export { dateText, hexDump, parseAcl, pathComplaint } from './text/formats.ts';
+export { tokens } from './text/tokens.ts';
+export { WatchBook } from './session/watch-registry.ts';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { startServer } from '@corral/server';
 import type { RunningServer } from '@corral/server';
 import { afterAll, beforeAll } from 'vitest';
-import type { Terminal } from '../../../packages/cli/src/context.ts';
+import type { Terminal } from '../../../packages/cli/src/lib/context.ts';
 import { run } from '../../../packages/cli/src/run.ts';
 
 export interface Ran {

@@ -8,12 +8,12 @@ import type { ConnectionOptions } from 'node:tls';
 import type { Address, Endpoint } from '@corral/client';
 import type { AdminAnswers, AdminCommandName } from '@corral/protocol';
 import type { Port } from '@corral/server/cluster';
-import { shown } from '../host-port.ts';
-import { UsageError } from '../exit-codes.ts';
-import { hex } from '../output.ts';
-import type { Target } from '../target.ts';
-import { timeLimit } from '../time.ts';
-import type { Servers } from '../cluster/connection.ts';
+import { shown } from '../lib/host-port.ts';
+import { UsageError } from '../lib/exit-codes.ts';
+import { hex } from '../lib/output.ts';
+import type { Target } from '../connection/target.ts';
+import { timeLimit } from '../lib/time.ts';
+import type { Servers } from '../connection/servers.ts';
 
 /** An answer of another server: its fields are known, their contents are not. */
 export type Unread<T> = { readonly [Field in keyof T]?: unknown };

@@ -3,12 +3,12 @@
 import type { Address, Endpoint } from '@corral/client';
 import type { AdminCommandName } from '@corral/protocol';
 import type { Port } from '@corral/server/cluster';
-import { CodedError, UsageError } from '../exit-codes.ts';
-import type { GlobalOptions } from '../with-client.ts';
+import { CodedError, UsageError } from '../lib/exit-codes.ts';
+import type { GlobalOptions } from '../connection/with-client.ts';
 import { adminAddresses, askCommand, authorizationOf } from './http.ts';
 import type { Heard } from './http.ts';
-import { serversOf, withSession } from '../cluster/connection.ts';
-import { askMsMax } from '../cluster/survey.ts';
+import { serversOf, withSession } from '../connection/servers.ts';
+import { askMsMax } from '../ensemble/status.ts';
 
 type Globals = Pick<GlobalOptions, 'target' | 'timeout'>;
 

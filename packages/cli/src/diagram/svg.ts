@@ -1,6 +1,6 @@
 // Draws a diagram as SVG. Time runs downwards, one row for each step, so labels never overlap however dense the traffic is.
 
-import { harmless, oneLine } from '../terminal.ts';
+import { harmless, oneLine } from '../lib/terminal.ts';
 import { phaseName } from './diagram.ts';
 import type { Arrow, Diagram, Say, Step } from './diagram.ts';
 

@@ -1,8 +1,8 @@
 // Commands on the ensemble: config and reconfig.
 
-import type { Call, ShellCommand } from '../command.ts';
-import { ShellError } from '../shell-error.ts';
-import { statLines } from '../texts.ts';
+import type { Call, ShellCommand } from './command.ts';
+import { ShellError } from '../text/shell-error.ts';
+import { statLines } from '../text/formats.ts';
 
 const configPath = '/zookeeper/config';
 

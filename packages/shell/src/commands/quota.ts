@@ -10,12 +10,12 @@ import {
   quotaText,
   readQuota,
   removeQuota,
-} from '../quota.ts';
-import type { Quota } from '../quota.ts';
-import { checkedPath } from '../command.ts';
-import type { Call, ShellCommand } from '../command.ts';
-import type { OptionGroup, OptionTable } from '../options.ts';
-import { ShellError } from '../shell-error.ts';
+} from '../session/quota.ts';
+import type { Quota } from '../session/quota.ts';
+import { checkedPath } from './command.ts';
+import type { Call, ShellCommand } from './command.ts';
+import type { OptionGroup, OptionTable } from '../text/options.ts';
+import { ShellError } from '../text/shell-error.ts';
 
 /** Options, and the field that each sets. */
 const fields = { n: 'count', b: 'bytes', N: 'countHardLimit', B: 'byteHardLimit' } as const;

@@ -1,12 +1,12 @@
 // Commands that read nodes: get, ls, stat, getAcl, getAllChildrenNumber, getEphemerals, sync, whoami, version.
 
 import type { CallOptions, Stat } from '@corral/client/core';
-import { textOf, toBase64, utf8 } from '../bytes.ts';
-import { checkedPath, deprecated } from '../command.ts';
-import type { Call, ShellCommand } from '../command.ts';
-import { ShellError, errorLine } from '../shell-error.ts';
-import { aclLines, hexDump, statLines } from '../texts.ts';
-import type { ShellClient } from '../link.ts';
+import { textOf, toBase64, utf8 } from '../text/bytes.ts';
+import { checkedPath, deprecated } from './command.ts';
+import type { Call, ShellCommand } from './command.ts';
+import { ShellError, errorLine } from '../text/shell-error.ts';
+import { aclLines, hexDump, statLines } from '../text/formats.ts';
+import type { ShellClient } from '../session/link.ts';
 
 /** The path of `[-w] path`, or of the old form `path watch`. */
 function watchedPath(call: Call, name: string, now: string): { path: string; watch: boolean } {

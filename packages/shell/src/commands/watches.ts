@@ -2,10 +2,10 @@
 
 import type { RemoveKind } from '@corral/client/core';
 import { ZkError } from '@corral/client/core';
-import { checkedPath } from '../command.ts';
-import type { ShellCommand } from '../command.ts';
-import { ShellError, errorLine } from '../shell-error.ts';
-import type { BookedKind } from '../watch-book.ts';
+import { checkedPath } from './command.ts';
+import type { ShellCommand } from './command.ts';
+import { ShellError, errorLine } from '../text/shell-error.ts';
+import type { BookedKind } from '../session/watch-registry.ts';
 
 const modes = new Map([
   ['PERSISTENT', 'persistent'],

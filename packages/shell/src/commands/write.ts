@@ -3,12 +3,12 @@
 import { ZkError } from '@corral/client/core';
 import type { CallOptions, CreateOptions } from '@corral/client/core';
 import { encodeText } from '@corral/protocol';
-import { fromBase64 } from '../bytes.ts';
-import { checkedPath, deprecated, versionOf } from '../command.ts';
-import type { Call, ShellCommand } from '../command.ts';
-import { ShellError, errorLine } from '../shell-error.ts';
-import { parseAcl, statLines } from '../texts.ts';
-import type { ShellClient } from '../link.ts';
+import { fromBase64 } from '../text/bytes.ts';
+import { checkedPath, deprecated, versionOf } from './command.ts';
+import type { Call, ShellCommand } from './command.ts';
+import { ShellError, errorLine } from '../text/shell-error.ts';
+import { parseAcl, statLines } from '../text/formats.ts';
+import type { ShellClient } from '../session/link.ts';
 
 const invalidAcl = (): ShellError => new ShellError(errorLine('InvalidAcl', 'null'));
 

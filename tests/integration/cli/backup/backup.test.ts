@@ -6,9 +6,9 @@ import { basename, dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it, vi } from 'vitest';
 import { Scene, failing, moment } from '../backups.ts';
-import { readCatalogue } from '../../../../packages/cli/src/backup/catalogue.ts';
-import { openStore } from '../../../../packages/cli/src/backup/place.ts';
-import { prune } from '../../../../packages/cli/src/backup/prune.ts';
+import { readCatalogue } from '../../../../packages/cli/src/commands/backup/catalog.ts';
+import { openStore } from '../../../../packages/cli/src/commands/backup/location.ts';
+import { prune } from '../../../../packages/cli/src/commands/backup/prune.ts';
 import { eventually } from '../../../harness/wait.ts';
 
 describe('a restore', () => {

@@ -10,9 +10,9 @@ import { appendRecord, logFileHeader } from '@corral/core';
 import { JuteWriter } from '@corral/protocol';
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Scene, failing, moment } from '../backups.ts';
-import { hashOf, recordsIn } from '../../../../packages/cli/src/backup/objects.ts';
-import { txnOf } from '../../../../packages/cli/src/backup/source.ts';
-import { objectBytesMax } from '../../../../packages/cli/src/backup/store.ts';
+import { hashOf, recordsIn } from '../../../../packages/cli/src/commands/backup/objects.ts';
+import { txnOf } from '../../../../packages/cli/src/commands/backup/source.ts';
+import { objectBytesMax } from '../../../../packages/cli/src/commands/backup/store.ts';
 
 /** One chain with three segments, of which the second has two transactions. */
 async function shipped(): Promise<{ scene: Scene; first: string }> {

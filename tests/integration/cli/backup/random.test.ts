@@ -6,12 +6,12 @@ import { ZkError } from '@corral/client';
 import { formatZxid } from '@corral/protocol';
 import { expect, it } from 'vitest';
 import { Scene } from '../backups.ts';
-import { endOf, readCatalogue } from '../../../../packages/cli/src/backup/catalogue.ts';
-import { openStore } from '../../../../packages/cli/src/backup/place.ts';
-import { ship } from '../../../../packages/cli/src/backup/ship.ts';
-import { readPage } from '../../../../packages/cli/src/backup/source.ts';
-import type { Source } from '../../../../packages/cli/src/backup/source.ts';
-import type { Store } from '../../../../packages/cli/src/backup/store.ts';
+import { endOf, readCatalogue } from '../../../../packages/cli/src/commands/backup/catalog.ts';
+import { openStore } from '../../../../packages/cli/src/commands/backup/location.ts';
+import { ship } from '../../../../packages/cli/src/commands/backup/ship.ts';
+import { readPage } from '../../../../packages/cli/src/commands/backup/source.ts';
+import type { Source } from '../../../../packages/cli/src/commands/backup/source.ts';
+import type { Store } from '../../../../packages/cli/src/commands/backup/store.ts';
 
 const settings = { snapCount: 25, 'znode.container.checkIntervalMs': 3_600_000, 'autopurge.purgeInterval': 0 };
 const paths = ['/a', '/b', '/a/x', '/a/y', '/b/x', '/a/x/z'];

@@ -7,8 +7,8 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { askServer, clusterStatus, readSrvr } from '@corral/server/cluster';
 import type { ServerFacts } from '@corral/server/cluster';
 import { readAdmin } from '../../../../packages/cli/src/admin-client/server-stats.ts';
-import { collect } from '../../../../packages/cli/src/cluster/collect.ts';
-import { statusText } from '../../../../packages/cli/src/cluster/status-text.ts';
+import { collect } from '../../../../packages/cli/src/ensemble/discovery.ts';
+import { statusText } from '../../../../packages/cli/src/commands/cluster/status-text.ts';
 
 const srvr = (mode: string, zxid: string): string =>
   `Zookeeper version: 3.9.5-b9a5f2ef1ee0e4ea4ae7ef9d1a2f9b8f5c9c1fd5, built on 2025-11-05 09:10 UTC\n` +

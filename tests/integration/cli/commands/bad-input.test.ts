@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { connect } from '@corral/client';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { parsePlace } from '../../../../packages/cli/src/move/place.ts';
+import { parsePlace } from '../../../../packages/cli/src/transfer/tree-source.ts';
 import { corralBesideServer } from '../corral.ts';
 
 const corral = corralBesideServer({ enforceQuota: true, extendedTypesEnabled: false });

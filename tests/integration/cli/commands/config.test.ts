@@ -14,7 +14,7 @@ import { connect } from '@corral/client';
 import type { Port } from '@corral/server/cluster';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { refuseStranger } from '../../../../packages/cli/src/admin-client/servers.ts';
-import { hex } from '../../../../packages/cli/src/output.ts';
+import { hex } from '../../../../packages/cli/src/lib/output.ts';
 import { corralBesideServer } from '../corral.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'corral-config-'));

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { connect } from '@corral/client';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { corralBesideServer } from '../corral.ts';
-import { writeWhole } from '../../../../packages/cli/src/whole-file.ts';
+import { writeWhole } from '../../../../packages/cli/src/lib/atomic-file.ts';
 
 const corral = corralBesideServer({
   'admin.enableServer': true,

@@ -2,7 +2,7 @@
 
 import { startServer } from '@corral/testing';
 import { describe, expect, it } from 'vitest';
-import { parsePlace } from '../../../../packages/cli/src/move/place.ts';
+import { parsePlace } from '../../../../packages/cli/src/transfer/tree-source.ts';
 import { corralBesideServer } from '../corral.ts';
 
 const corral = corralBesideServer();

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { startServer } from '@corral/server';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
-import { startPlayground } from '../../../../packages/cli/src/dev/playground.ts';
+import { startPlayground } from '../../../../packages/cli/src/commands/dev/playground.ts';
 import { corralBesideServer } from '../corral.ts';
 import type { Ran } from '../corral.ts';
 

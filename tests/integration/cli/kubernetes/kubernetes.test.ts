@@ -8,9 +8,9 @@ import { connect, digestMd5 } from '@corral/client';
 import { loadConfig, startServer } from '@corral/server';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { corralBesideServer } from '../corral.ts';
-import { membersIn } from '../../../../packages/cli/src/kubernetes/mounted.ts';
-import { askPeer, serveState } from '../../../../packages/cli/src/kubernetes/peers.ts';
-import { prepare } from '../../../../packages/cli/src/kubernetes/start.ts';
+import { membersIn } from '../../../../packages/cli/src/commands/kubernetes/mounted.ts';
+import { askPeer, serveState } from '../../../../packages/cli/src/commands/kubernetes/peers.ts';
+import { prepare } from '../../../../packages/cli/src/commands/kubernetes/start.ts';
 
 const corral = corralBesideServer();
 const lines = (count: number, first = 1): string[] =>

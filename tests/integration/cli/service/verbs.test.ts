@@ -9,7 +9,7 @@ import { hostname, tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { startServer } from '@corral/server';
-import { parseZkServer } from '../../../../packages/cli/src/service/zk-server.ts';
+import { parseZkServer } from '../../../../packages/cli/src/commands/server/zk-server.ts';
 import { freePort } from '../../../harness/ports.ts';
 import { corral as bin } from '../../../harness/places.ts';
 import { until } from '../../../harness/wait.ts';

@@ -10,7 +10,7 @@ import type { RunningServer } from '@corral/server';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { complete, dateText, hexDump, parseAcl, parseOptions, pathComplaint, tokens } from '@corral/shell';
 import { run } from '../../../../packages/cli/src/run.ts';
-import { ClientLink } from '../../../../packages/cli/src/shell/link.ts';
+import { ClientLink } from '../../../../packages/cli/src/commands/zkcli/link.ts';
 import { until } from '../../../harness/wait.ts';
 
 let dataDir = '';

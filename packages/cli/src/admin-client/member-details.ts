@@ -1,0 +1,103 @@
+// Asks one member for its settings and its clients. A ZooKeeper may allow the four-letter words, its AdminServer, both or
+// neither, so each fact may be missing.
+
+import { reviewProperties, reviewSetting } from '@corral/server';
+import type { ReviewedSetting } from '@corral/server';
+import { fourLetterWord } from '@corral/server/cluster';
+import type { Port } from '@corral/server/cluster';
+import { askByWord, textOf } from './http.ts';
+import type { Answer } from './http.ts';
+import { connectionsOf } from './connections.ts';
+import type { Connection } from './connections.ts';
+import { shown } from '../lib/host-port.ts';
+import { fieldsOf } from './four-letter.ts';
+
+type Fields = Readonly<Record<string, unknown>>;
+
+export interface Details {
+  readonly settings: readonly ReviewedSetting[];
+  /** Its system properties were read, so one that is not among `settings` has its `fallback`. */
+  readonly hasProperties: boolean;
+  /** Null when it does not tell. */
+  readonly connections: readonly Connection[] | null;
+  /** By their names without `zk_`; null when it does not tell. */
+  readonly metrics: Fields | null;
+}
+
+export interface Asked {
+  readonly id: number;
+  readonly endpoint: Port;
+  /** AdminServers of which one may be this member's. */
+  readonly admins: readonly Port[];
+  readonly askMs: number;
+  readonly adminMs: number;
+}
+
+/** Keys of the word `conf`, with their names in the AdminServer's `configuration`. */
+const inForce = {
+  tickTime: 'tick_time',
+  maxClientCnxns: 'max_client_cnxns',
+  minSessionTimeout: 'min_session_timeout',
+  maxSessionTimeout: 'max_session_timeout',
+  initLimit: null,
+  syncLimit: null,
+} as const;
+
+export async function askDetails(asked: Asked): Promise<Details> {
+  const [conf, cons, mntr, admin] = await Promise.all([
+    word('conf', asked),
+    word('cons', asked),
+    word('mntr', asked),
+    askAdmin(asked),
+  ]);
+  const told = fieldsOf(conf ?? '');
+  const running = Object.entries(inForce).flatMap(([key, name]) => {
+    const value = textOf(told[key] ?? (name === null ? null : admin?.configuration[name]));
+    return value === null ? [] : [{ ...reviewSetting('cfg', key, value), fallback: null }];
+  });
+  const written = admin?.properties ? propertiesOf(admin.properties) : null;
+  const server = shown(asked.endpoint);
+  const json = admin?.connections ?? null;
+  return {
+    settings: [...running, ...(written ?? [])],
+    hasProperties: written !== null,
+    connections: json === null && cons === null ? null : connectionsOf({ server, text: cons, json }),
+    metrics: mntr === null ? (admin?.monitor ?? null) : fieldsOf(mntr.replaceAll(/^zk_/gm, '')),
+  };
+}
+
+/** Null when the word is not allowed or not answered. */
+async function word(name: string, { endpoint, askMs }: Asked): Promise<string | null> {
+  const text = await fourLetterWord(name, endpoint, askMs).catch(() => null);
+  return text === null || /not in the whitelist|not currently serving/.test(text) ? null : text;
+}
+
+interface AdminFacts {
+  readonly configuration: Fields;
+  readonly properties: Fields | null;
+  readonly connections: Answer | null;
+  readonly monitor: Fields | null;
+}
+
+/** No credentials are sent: the port may be a guess, and anything may listen there. */
+async function askAdmin({ id, endpoint, admins, adminMs }: Asked): Promise<AdminFacts | null> {
+  const ask = async (admin: Port, command: string): Promise<(Answer & Fields) | null> => {
+    const { answer } = await askByWord(admin, command, adminMs);
+    return answer?.error === null ? answer : null;
+  };
+  const all = await Promise.all(admins.map((admin) => ask(admin, 'configuration')));
+  // Several servers may share a machine, and so may several ensembles. A port for TLS is not in the answer.
+  const at = all.findIndex(
+    (one) =>
+      textOf(one?.['server_id']) === String(id) &&
+      (endpoint.tls !== undefined || one?.['client_port'] === endpoint.port),
+  );
+  if (at < 0) return null;
+  const [properties, connections, monitor] = await Promise.all(
+    ['system_properties', 'connections', 'monitor'].map((name) => ask(admins[at], name)),
+  );
+  return { configuration: all[at]!, properties, connections, monitor };
+}
+
+const propertiesOf = (properties: Fields): ReviewedSetting[] =>
+  reviewProperties(Object.fromEntries(Object.entries(properties).map(([key, value]) => [key, textOf(value) ?? ''])));

@@ -1,0 +1,83 @@
+// Asks members whether they have a vote and why they wait. The client port is tried first, since an AdminServer usually
+// listens on loopback only.
+
+import { fourLetterWord, reasonOf } from '@corral/server/cluster';
+import type { Port } from '@corral/server/cluster';
+import { askCommand, defaultPort, objectsIn, readAnswer, textOf } from './http.ts';
+import type { Answer } from './http.ts';
+import { failureOf } from './servers.ts';
+import { shown } from '../lib/host-port.ts';
+
+export interface Vote {
+  readonly id: number;
+  /** The address at which it has answered. */
+  readonly at: string;
+  /** Undefined if it is disabled, or its port is unknown. */
+  readonly admin: Port | undefined;
+  readonly clientPorts: readonly unknown[];
+  readonly isVoter: boolean;
+  readonly hasVote: boolean;
+  readonly hasData: boolean;
+  readonly historyId: string | null;
+  readonly leader: number | undefined;
+  readonly obstacles: readonly { readonly kind: string; readonly reason: string; readonly repair: string }[];
+}
+
+export interface NoAnswer {
+  readonly at: string;
+  readonly failure: string;
+  /** It runs Corral, and its whitelist forbids the question. */
+  readonly isForbidden?: boolean;
+}
+
+export const isVote = (told: Vote | NoAnswer): told is Vote => 'id' in told;
+
+export async function voteAtAdminPort(admin: Port, timeoutMs: number): Promise<Vote | NoAnswer> {
+  const heard = await askCommand(admin, 'vote', timeoutMs);
+  return readVote(heard.answer ?? {}, heard.at, admin) ?? { at: heard.at, failure: failureOf(heard) };
+}
+
+export async function voteAtClientPort(endpoint: Port, timeoutMs: number): Promise<Vote | NoAnswer> {
+  const at = shown(endpoint);
+  try {
+    const text = await fourLetterWord('vote', endpoint, timeoutMs);
+    if (text.startsWith('vote is not executed')) return await voteAtUsualAdminPort(endpoint, timeoutMs);
+    const answer: Answer<'vote'> = await readAnswer(new Response(text)).catch(() => ({}));
+    const port = Number(answer.admin_port);
+    const tls = answer.admin_https === true ? (endpoint.tls ?? {}) : undefined;
+    const admin = port > 0 ? { host: endpoint.host, port, tls } : undefined;
+    return readVote(answer, at, admin) ?? { at, failure: answer.error ?? 'it is not Corral, or an older release' };
+  } catch (error) {
+    return { at, failure: reasonOf(error, timeoutMs) };
+  }
+}
+
+async function voteAtUsualAdminPort(endpoint: Port, timeoutMs: number): Promise<Vote | NoAnswer> {
+  const at = shown(endpoint);
+  const told = await voteAtAdminPort({ host: endpoint.host, port: defaultPort }, timeoutMs);
+  if (isVote(told) && told.clientPorts.includes(endpoint.port)) return { ...told, at };
+  const failure = 'vote is not in its 4lw.commands.whitelist; name its AdminServer with --admin';
+  return { at, failure, isForbidden: true };
+}
+
+function readVote(answer: Answer<'vote'>, at: string, admin: Port | undefined): Vote | undefined {
+  const { server_id: id, leader_id: leader, client_ports: ports } = answer;
+  if (typeof id !== 'number' || typeof answer.has_data !== 'boolean') return undefined;
+  const line = (value: unknown): string => (textOf(value) ?? '').replaceAll(/\p{Cc}/gu, ' ');
+  return {
+    id,
+    at,
+    admin,
+    clientPorts: Array.isArray(ports) ? ports : [],
+    isVoter: answer.is_voter === true,
+    hasVote: answer.has_vote === true,
+    hasData: answer.has_data,
+    historyId: line(answer.history_id) || null,
+    leader: typeof leader === 'number' && leader >= 0 ? leader : undefined,
+    obstacles: objectsIn<'kind' | 'reason' | 'repair'>(answer.obstacles).map(({ kind, reason, repair }) => ({
+      kind: line(kind),
+      reason: line(reason),
+      repair: line(repair),
+    })),
+  };
+}

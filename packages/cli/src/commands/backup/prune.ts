@@ -1,0 +1,55 @@
+// Retention. A chain needs no other one, so only whole chains are removed, and never the last one of a history.
+
+import { chainsOf, endOf, endTimeOf } from './catalog.ts';
+import type { Catalogue, Chain, Folder } from './catalog.ts';
+import { contentsOf, partKeysOf } from './replay.ts';
+import { Damaged } from './store.ts';
+import type { Store } from './store.ts';
+
+/** No upload of a snapshot takes this long. */
+const abandonedMs = 24 * 3_600_000;
+const removedAtOnce = 16;
+
+/**
+ * Removes the chains that no moment since `now - keepMs` needs, and interrupted uploads. Returns their names.
+ * Throws Damaged, and removes nothing, when a chain that would take their place is damaged.
+ */
+export async function prune(
+  store: Store,
+  { chains, others }: Catalogue,
+  keepMs: number,
+  now: number,
+): Promise<string[]> {
+  const cutoff = now - keepMs;
+  const obsolete: Folder[] = others.filter(({ problem, time }) => problem === undefined && time < now - abandonedMs);
+  for (const history of new Set(chains.map((chain) => chain.history))) {
+    const before = chainsOf(chains, history).filter(({ time }) => time <= cutoff);
+    const heir = before.pop();
+    if (heir === undefined) continue;
+    const replaced = before.filter((chain) => endTimeOf(chain) < cutoff && endOf(chain).zxid <= endOf(heir).zxid);
+    if (replaced.length > 0) await demandSound(store, heir);
+    obsolete.push(...replaced);
+  }
+  for (const folder of obsolete) await removeFolder(store, folder);
+  return obsolete.map(({ id }) => id);
+}
+
+async function demandSound(store: Store, chain: Chain): Promise<void> {
+  try {
+    if (chain.problem !== undefined) throw new Damaged(chain.problem);
+    const contents = contentsOf({ store }, [...partKeysOf(chain), ...chain.segments.map(({ key }) => key)]);
+    while ((await contents.next()).done !== true);
+  } catch (error) {
+    if (!(error instanceof Damaged)) throw error;
+    throw new Damaged(`${error.message}, so no older chain was removed; run corral backup verify`);
+  }
+}
+
+/** Segments from the newest on, then the manifest, then the snapshot: an interruption leaves a shorter chain, or none. */
+export async function removeFolder(store: Store, { keys }: Folder): Promise<void> {
+  const isSegment = (key: string): boolean => key.includes('/log.');
+  const segments = keys.filter(isSegment).reverse();
+  for (let at = 0; at < segments.length; at += removedAtOnce)
+    await Promise.all(segments.slice(at, at + removedAtOnce).map((key) => store.remove(key)));
+  for (const key of keys) if (!isSegment(key)) await store.remove(key);
+}

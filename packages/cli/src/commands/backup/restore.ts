@@ -1,0 +1,138 @@
+// From a backup to a data directory: one snapshot of the chosen moment, without sessions and members, in an epoch of its own.
+// The same backup and moment give the same state on every machine. Decision 31 has the reasons.
+
+import { existsSync } from 'node:fs';
+import { mkdir, readdir } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { snapshotFileName, snapshotOf } from '@corral/core';
+import type { RestoredState } from '@corral/core';
+import { epochMax, epochOf, formatZxid, systemPaths, zxidOf, zxidZero } from '@corral/protocol';
+import type { SessionId, Zxid } from '@corral/protocol';
+import { UsageError } from '../../lib/exit-codes.ts';
+import { chainsOf, endOf, readCatalogue } from './catalog.ts';
+import type { Chain } from './catalog.ts';
+import { chainFor, leadsTo, onwardsFrom } from './restore-point.ts';
+import type { Point } from './restore-point.ts';
+import { hashOf } from './objects.ts';
+import { digestProblem, loadSnapshot, replay } from './replay.ts';
+import type { Reading } from './replay.ts';
+import { Damaged, makeFolder, partialPrefix, writePrivately } from './store.ts';
+
+export interface RestoreOptions extends Point {
+  readonly dataDir: string;
+  readonly epoch?: number | undefined;
+  readonly ignoreDigests?: boolean | undefined;
+}
+
+interface Restoring extends Reading {
+  readonly say: (text: string) => void;
+}
+
+/** The old ensemble may have held elections that the backup has not seen. */
+const epochMargin = 1000;
+
+/** Nothing is written unless the whole state was read and found sound. */
+export async function restore(restoring: Restoring, options: RestoreOptions) {
+  if (options.dataDir === '') throw new UsageError('--data-dir is empty: name the dataDir of the server');
+  const folder = join(options.dataDir, 'version-2');
+  await refuseUsed(folder);
+  const catalogue = await readCatalogue(restoring.store);
+  const chain = chainFor(catalogue, options);
+  const epoch = epochFor(catalogue.chains, chain.history, options.epoch);
+  const { state, time } = await stateAt(restoring, chainsOf(catalogue.chains, chain.history), chain, options);
+  const problem = digestProblem(state);
+  if (problem !== undefined && options.ignoreDigests !== true)
+    throw new Error(`${problem}: restore an earlier moment, or accept this tree with --ignore-digests`);
+  const reached = formatZxid(state.tree.lastZxid);
+  // Members that were restored to different moments by mistake must not look alike to their leader.
+  const zxid = zxidOf(epoch, 1 + Number.parseInt(hashOf(`${chain.history} ${reached}`, 6), 16));
+  const sessionsEnded = beginAnew(state, zxid, time);
+  const file = join(folder, snapshotFileName(zxid));
+  // The parents are not private: the server may run as another user.
+  await mkdir(dirname(options.dataDir), { recursive: true });
+  for (const path of [options.dataDir, folder]) await makeFolder(path);
+  await writePrivately(file, chunksOf(state, zxid));
+  const moment = { history: chain.history, zxid: reached, time: new Date(time).toISOString() };
+  return { file, ...moment, nodes: state.tree.count, sessionsEnded, newZxid: formatZxid(zxid) };
+}
+
+async function refuseUsed(folder: string): Promise<void> {
+  if (existsSync(folder) && (await readdir(folder)).some((name) => !name.startsWith(partialPrefix)))
+    throw new UsageError(`${folder} holds data: stop the server, and move that folder away first`);
+}
+
+/** A server refuses clients that have seen a higher zxid than its own, and fencing tokens must go on growing. */
+function epochFor(chains: readonly Chain[], history: string, given: number | undefined): number {
+  const highestOf = (some: readonly Chain[]): number => Math.max(...some.map((chain) => epochOf(endOf(chain).zxid)));
+  const [own, highest] = [highestOf(chainsOf(chains, history)), highestOf(chains)];
+  const epoch = given ?? own + epochMargin;
+  if (epoch <= own || epoch > epochMax - epochMargin)
+    throw new UsageError(`--epoch must lie between ${own + 1} and ${epochMax - epochMargin}`);
+  // Going higher unasked would let a member that is restored late overrule an ensemble that runs again.
+  if (given === undefined && epoch <= highest)
+    throw new UsageError(
+      `another history here has reached epoch ${highest}. To restore all members once more, give each ` +
+        `--epoch ${highest + epochMargin}. A member that joins a running ensemble needs no restore: start it empty`,
+    );
+  return epoch;
+}
+
+/** The time is that of the last transaction, or of the snapshot. */
+async function stateAt(restoring: Restoring, chains: readonly Chain[], chain: Chain, point: Point) {
+  const { zxid = Infinity, time: until = Infinity } = point;
+  // The time of a snapshot is that of any member's clock, so the moment may lie in a later chain.
+  const ahead = until === Infinity ? [chain] : onwardsFrom(chains, chain);
+  const { state, route } = await soundSnapshot(restoring, chains, ahead);
+  let { time } = chain;
+  const segments = route.flatMap((one) => one.segments).filter(({ from }) => from.zxid < zxid);
+  await replay(restoring, state, segments, (header) => {
+    if (header.zxid <= chain.from.zxid) return true;
+    if (header.zxid > zxid || header.time > until) return false;
+    ({ time } = header);
+    return true;
+  }).catch((error: unknown) => {
+    if (!(error instanceof Damaged)) throw error;
+    throw new Damaged(`${error.message}; --zxid ${formatZxid(state.tree.lastZxid)} restores what came before`);
+  });
+  const reached = formatZxid(state.tree.lastZxid);
+  if (zxid !== Infinity && state.tree.lastZxid !== zxid)
+    throw new Error(`this history has no transaction ${formatZxid(zxid)}; the last one before it is ${reached}`);
+  if (until !== Infinity && segments.some((later) => later.to.zxid > state.tree.lastZxid && later.time <= until))
+    throw new Error(`the leader's clock went back, so that moment came twice, first after ${reached}: name a --zxid`);
+  return { state, time };
+}
+
+/** An older snapshot stands in for a damaged one if its transactions lead there. `route`: the chains from that one on. */
+async function soundSnapshot(
+  restoring: Restoring,
+  chains: readonly Chain[],
+  route: readonly Chain[],
+): Promise<{ state: RestoredState; route: readonly Chain[] }> {
+  try {
+    return { state: await loadSnapshot(restoring, route[0]), route };
+  } catch (error) {
+    const older = chains.slice(0, chains.indexOf(route[0])).findLast((chain) => leadsTo(chain, route[0]));
+    if (!(error instanceof Damaged) || older === undefined) throw error;
+    restoring.say(`${error.message}; trying the snapshot before`);
+    return soundSnapshot(restoring, chains, [older, ...route]);
+  }
+}
+
+/**
+ * Ends all sessions, because a client that kept its own would not notice that the tree has gone back. Forgets the members,
+ * because restored servers would otherwise call the old machines. Returns the number of sessions.
+ */
+function beginAnew(state: RestoredState, zxid: Zxid, time: number): number {
+  state.finish();
+  const forget = { kind: 'setData', code: 5, path: systemPaths.config, data: new Uint8Array(), version: -1 } as const;
+  state.apply({ clientId: 0n as SessionId, cxid: 0, zxid: zxidZero, time: 0 }, forget);
+  const sessions = [...state.sessions.values()].map(({ id }) => id);
+  for (const clientId of sessions)
+    state.apply({ clientId, cxid: 0, zxid, time }, { kind: 'closeSession', paths: null });
+  return sessions.length;
+}
+
+function* chunksOf(state: RestoredState, zxid: Zxid): Generator<Uint8Array> {
+  const source = snapshotOf(state, { digestEnabled: true, serializeLastZxid: true }, 'file', zxid);
+  for (let chunk = source.next(); chunk !== null; chunk = source.next()) yield chunk;
+}

@@ -1,0 +1,97 @@
+// The configuration of the S3 client, from the standard AWS variables and the profile.
+
+import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { S3Client } from '@aws-sdk/client-s3';
+import type { S3ClientConfig } from '@aws-sdk/client-s3';
+import { loadConfig } from '@smithy/core/config';
+import type { Context } from '../../lib/context.ts';
+import { UsageError } from '../../lib/exit-codes.ts';
+import { decodeFile } from '../../lib/user-input.ts';
+
+type Env = Context['env'];
+
+/** A secret that was made from a file often ends in a line break. */
+const given = (env: Env, name: string): string | undefined =>
+  env[name]?.trim() === '' ? undefined : env[name]?.trim();
+
+/** The first of the variables that is set, or else the key of the profile. */
+const setting = (env: Env, variables: readonly string[], key: string): Promise<string | undefined> =>
+  loadConfig<string | undefined>({
+    environmentVariableSelector: () => variables.map((name) => given(env, name)).find((value) => value !== undefined),
+    configFileSelector: (profile) => profile[key],
+    default: undefined,
+  })();
+
+/** Throws UsageError when a variable is invalid. No message repeats a value that may hold a secret. */
+export async function s3Config(env: Env): Promise<S3ClientConfig> {
+  const region = (await setting(env, ['AWS_REGION', 'AWS_DEFAULT_REGION'], 'region')) ?? 'us-east-1';
+  if (!/^[\w-]+$/.test(region))
+    throw new UsageError('AWS_REGION or AWS_DEFAULT_REGION is not a region such as eu-west-1');
+  const style = (await setting(env, ['AWS_S3_ADDRESSING_STYLE'], 's3.addressing_style')) ?? 'auto';
+  if (!['auto', 'path', 'virtual'].includes(style))
+    throw new UsageError(`AWS_S3_ADDRESSING_STYLE must be auto, path or virtual, not "${style}"`);
+  const [endpoint, credentials] = [endpointOf(env), keysOf(env)];
+  // Alibaba OSS and Tencent COS refuse path style.
+  const needsVirtual = endpoint !== undefined && /\.(aliyuncs|myqcloud)\.com$/.test(new URL(endpoint).hostname);
+  const ca = await authorities(await setting(env, ['AWS_CA_BUNDLE'], 'ca_bundle'));
+  const agent = given(env, 'NODE_USE_ENV_PROXY') === '1' ? { proxyEnv: env } : {};
+  return {
+    ...(endpoint !== undefined && region.includes('_') ? signingOnly(region) : { region }),
+    ...(endpoint !== undefined && { endpoint }),
+    ...(credentials !== undefined && { credentials }),
+    forcePathStyle: style === 'auto' ? !needsVirtual : style === 'path',
+    followRegionRedirects: true,
+    // Many compatible stores lack these features. Uploads carry Content-MD5 instead.
+    requestChecksumCalculation: 'WHEN_REQUIRED',
+    responseChecksumValidation: 'WHEN_REQUIRED',
+    expectContinueHeader: false,
+    requestHandler: {
+      connectionTimeout: 10_000,
+      socketTimeout: 60_000,
+      httpAgent: agent,
+      httpsAgent: { ...agent, ca },
+    },
+  };
+}
+
+/** The SDK accepts only host labels as regions, but a private store may have a name such as my_region. */
+function signingOnly(signingRegion: string): S3ClientConfig {
+  const { config } = new S3Client({ region: 'us-east-1' });
+  const authSchemes = [
+    { name: 'sigv4', signingName: 's3', signingRegion, disableDoubleEncoding: true, properties: {} },
+  ];
+  return {
+    region: 'us-east-1',
+    endpointProvider: (parameters) => ({ ...config.endpointProvider(parameters), properties: { authSchemes } }),
+  };
+}
+
+function endpointOf(env: Env): string | undefined {
+  if (given(env, 'AWS_IGNORE_CONFIGURED_ENDPOINT_URLS') === 'true') return undefined;
+  const name = given(env, 'AWS_ENDPOINT_URL_S3') === undefined ? 'AWS_ENDPOINT_URL' : 'AWS_ENDPOINT_URL_S3';
+  const url = given(env, name);
+  if (url === undefined || (/^https?:\/\/[^/@?#]+\/?$/.test(url) && URL.canParse(url))) return url;
+  throw new UsageError(`${name} must be https://host[:port] or http://host[:port], and nothing more`);
+}
+
+/** Without keys, the SDK looks for a profile, a web identity, and the role of the container or instance. */
+function keysOf(env: Env): S3ClientConfig['credentials'] {
+  const [accessKeyId, secretAccessKey] = [given(env, 'AWS_ACCESS_KEY_ID'), given(env, 'AWS_SECRET_ACCESS_KEY')];
+  if (accessKeyId === undefined && secretAccessKey === undefined) return undefined;
+  if (accessKeyId === undefined || secretAccessKey === undefined)
+    throw new UsageError('only one of AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY is set');
+  const sessionToken = given(env, 'AWS_SESSION_TOKEN');
+  if (!/^[!-~]+$/.test(accessKeyId + (sessionToken ?? '')))
+    throw new UsageError('AWS_ACCESS_KEY_ID or AWS_SESSION_TOKEN contains white space or a character beyond ASCII');
+  return { accessKeyId, secretAccessKey, ...(sessionToken !== undefined && { sessionToken }) };
+}
+
+async function authorities(file: string | undefined): Promise<string | undefined> {
+  if (file === undefined) return undefined;
+  if (!existsSync(file)) throw new UsageError(`AWS_CA_BUNDLE: there is no file ${file}`);
+  const pem = decodeFile(file, await readFile(file));
+  if (!pem.includes('-----BEGIN CERTIFICATE'))
+    throw new UsageError(`AWS_CA_BUNDLE: ${file} holds no certificate in PEM`);
+  return pem;
+}

@@ -1,0 +1,160 @@
+// A bucket as the place of a backup. This file and the AWS SDK are loaded only for a place that begins with s3://.
+
+import { createHash } from 'node:crypto';
+import { Readable } from 'node:stream';
+import {
+  DeleteObjectCommand,
+  GetObjectCommand,
+  ListObjectsV2Command,
+  PutObjectCommand,
+  S3Client,
+} from '@aws-sdk/client-s3';
+import { onAbort } from '@corral/client';
+import type { Context } from '../../lib/context.ts';
+import { CodedError, UsageError } from '../../lib/exit-codes.ts';
+import { timeLimit } from '../../lib/time.ts';
+import { s3Config } from './s3-config.ts';
+import { Damaged, bounded, chainPrefix } from './store.ts';
+import type { Store } from './store.ts';
+
+/** For one object, or for all pages of a listing. */
+const operationMsMax = 300_000;
+const keysMax = 2_000_000;
+
+type Operation<T> = (client: S3Client, options: { readonly abortSignal: AbortSignal }) => Promise<T>;
+type SdkError = Error & { readonly code?: string; readonly $metadata?: { readonly httpStatusCode?: number } };
+
+/** Throws UsageError when the place is invalid. No message repeats it: it may hold a secret. */
+export function s3Store(place: string, env: Context['env'], interrupted?: AbortSignal): Store {
+  const [, Bucket, path] = /^s3:\/\/([a-z0-9][a-z0-9.-]*)((?:\/[\w.=-]+)*)\/?$/.exec(place) ?? [];
+  if (Bucket === undefined || /\/\.\.?(\/|$)/.test(path))
+    throw new UsageError('expected s3://bucket/prefix, in letters, digits and . _ - =; keys go into the environment');
+  const prefix = `${path}/`.slice(1);
+  let opened: Promise<S3Client> | undefined;
+  const send = async <T>(key: string, operation: Operation<T>): Promise<T> => {
+    const client = await (opened ??= openClient(env));
+    const abortSignal = AbortSignal.any([timeLimit(operationMsMax), ...(interrupted ? [interrupted] : [])]);
+    try {
+      await authenticate(client, abortSignal);
+      return await operation(client, { abortSignal });
+    } catch (error) {
+      throw explained((abortSignal.aborted ? abortSignal.reason : error) as SdkError, Bucket, prefix + key);
+    }
+  };
+  return {
+    list: () => send('', listing(Bucket, prefix)),
+    get: (key) =>
+      send(key, async (client, options) => {
+        const object = await client
+          .send(new GetObjectCommand({ Bucket, Key: prefix + key }), options)
+          .catch(unlessMissing);
+        return await object?.Body?.transformToByteArray();
+      }),
+    put: (key, Body) =>
+      send(key, async (client, options) => {
+        const ContentMD5 = createHash('md5').update(Body).digest('base64');
+        await client.send(new PutObjectCommand({ Bucket, Key: prefix + key, Body, ContentMD5 }), options);
+      }),
+    remove: (key) =>
+      send(key, async (client, options) => {
+        await client.send(new DeleteObjectCommand({ Bucket, Key: prefix + key }), options).catch(unlessMissing);
+      }),
+  };
+}
+
+async function openClient(env: Context['env']): Promise<S3Client> {
+  // On Node 20 the SDK warns about its future releases, and cron would mail that after every run.
+  // oxlint-disable-next-line no-restricted-properties -- the SDK has no option for it
+  process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true';
+  const client = new S3Client(await s3Config(env));
+  // Reading the body here bounds it, and lets the SDK retry a download that breaks off.
+  client.middlewareStack.add(
+    (next, { commandName }) =>
+      async (args) => {
+        const result = await next(args);
+        const response = result.response as { readonly statusCode: number; body: Readable };
+        const bytes = await bounded(response.body);
+        if (bytes === undefined) throw new Damaged('the response is too large');
+        // The SDK takes any other page for an empty bucket.
+        if (
+          commandName === 'ListObjectsV2Command' &&
+          response.statusCode < 300 &&
+          !bytes.includes('</ListBucketResult>')
+        )
+          throw new Error('the response is not a list of objects');
+        response.body = Readable.from([bytes]);
+        return result;
+      },
+    { step: 'deserialize', priority: 'low' },
+  );
+  return client;
+}
+
+/** A step of its own, so that a failure of STS is not blamed on the bucket. The SDK caches and renews the credentials. */
+async function authenticate(client: S3Client, signal: AbortSignal): Promise<void> {
+  signal.throwIfAborted();
+  let forget = (): void => undefined;
+  const aborted = new Promise<void>((resolve) => (forget = onAbort(signal, resolve)));
+  try {
+    await Promise.race([client.config.credentials(), aborted]);
+  } catch (error) {
+    const advice = 'set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or check the profile or role';
+    const message = `no credentials for S3: ${described(error as SdkError)}; ${advice}`;
+    throw (error as SdkError).$metadata === undefined ? new UsageError(message) : new CodedError('NoAuth', message);
+  } finally {
+    forget();
+  }
+  signal.throwIfAborted();
+}
+
+const listing =
+  (Bucket: string, prefix: string): Operation<string[]> =>
+  async (client, options) => {
+    const keys: string[] = [];
+    for (let token: string | undefined; ;) {
+      const command = new ListObjectsV2Command({ Bucket, Prefix: prefix + chainPrefix, ContinuationToken: token });
+      const page = await client.send(command, options).catch(unlessMissing);
+      if (page === undefined) throw noBucket(Bucket);
+      for (const { Key } of page.Contents ?? []) if (Key !== undefined) keys.push(Key.slice(prefix.length));
+      if (keys.length >= keysMax) throw new Damaged(`there are more than ${keysMax} objects: delete old chains`);
+      if (page.IsTruncated !== true) return keys;
+      if ([undefined, '', token].includes(page.NextContinuationToken))
+        throw new Error('the list of objects is truncated and has no new continuation token');
+      token = page.NextContinuationToken;
+    }
+  };
+
+const noBucket = (bucket: string): Error => new UsageError(`there is no bucket ${bucket}: create it first`);
+
+function unlessMissing(error: SdkError): undefined {
+  if (error.$metadata?.httpStatusCode !== 404 || error.name === 'NoSuchBucket') throw error;
+  return undefined;
+}
+
+/** Further lines of the SDK's messages are for programmers. */
+function described({ name, message, code, $metadata }: SdkError): string {
+  const text = message === '' ? (code ?? name) : message.split('\n')[0].replace(/\.$/, '');
+  return $metadata?.httpStatusCode === undefined ? text : `${$metadata.httpStatusCode} ${name}: ${text}`;
+}
+
+const adviceByMessage: readonly (readonly [RegExp, string])[] = [
+  [/virtual.host|DomainForbidden/i, 'set AWS_S3_ADDRESSING_STYLE=virtual'],
+  [/self.signed|unable to (get|verify)/, 'name the certificate authority in AWS_CA_BUNDLE'],
+  [/ExpiredToken|InvalidToken/, 'renew the keys and AWS_SESSION_TOKEN'],
+  [/^30\d |AuthorizationHeaderMalformed/, 'check AWS_REGION and AWS_ENDPOINT_URL'],
+  [/^403 /, 'check the keys, their permissions, and the clock of this machine'],
+  [/^(?!\d{3} )/, 'check AWS_ENDPOINT_URL'],
+];
+
+function explained(error: SdkError, bucket: string, key: string): Error {
+  if (error instanceof UsageError || error instanceof CodedError) return error;
+  if (error.name === 'NoSuchBucket') return noBucket(bucket);
+  const problem = described(error);
+  const message = `s3://${bucket}/${key}: ${problem}`;
+  if (error instanceof Damaged) return new Damaged(message);
+  const advice = adviceByMessage.find(([pattern]) => pattern.test(problem))?.[1];
+  const advised = advice === undefined ? message : `${message}; ${advice}`;
+  const status = error.$metadata?.httpStatusCode;
+  if (status === undefined) return new CodedError('ConnectFailed', advised);
+  return status === 403 ? new CodedError('NoAuth', advised) : new Error(advised);
+}

@@ -1,0 +1,240 @@
+// Brings a backup up to date: the newest chain gets the transactions that it lacks, and a new chain begins when that one is old
+// or cannot be continued. Every step leaves a valid backup, so the program may be killed at any time.
+
+import { SnapshotReader, logFileHeader } from '@corral/core';
+import type { LogRecord, SnapshotSummary } from '@corral/core';
+import { byteText, counted, formatZxid } from '@corral/protocol';
+import type { Zxid } from '@corral/protocol';
+import { pause } from '../../lib/time.ts';
+import { chainsOf, endOf, readCatalogue } from './catalog.ts';
+import type { Chain } from './catalog.ts';
+import {
+  getChecked,
+  hashOf,
+  isTime,
+  newChainId,
+  positionOf,
+  positionText,
+  putManifest,
+  putPacked,
+  unmarked,
+} from './objects.ts';
+import type { Position } from './objects.ts';
+import { SourceFailed, failure, openSnapshot, orFailure, readPage, txnOf } from './source.ts';
+import type { Page, Source } from './source.ts';
+import { Damaged } from './store.ts';
+import type { Store } from './store.ts';
+
+export interface Shipping {
+  readonly store: Store;
+  readonly servers: readonly Source[];
+  readonly snapshotEveryMs: number;
+  readonly say: (text: string) => void;
+}
+
+/** Before compression. A part is held in memory, so the program needs no disk of its own. */
+const partBytes = 8 << 20;
+/** Any member may apply a transaction a moment after another one, the leader too. */
+const lag = { attempts: 10, pauseMs: 200 };
+
+type Outcome = 'current' | 'lost' | 'foreign';
+
+/** Returns the chain to go on with. Given as `known`, it saves the next call a listing of the place. */
+export async function ship(shipping: Shipping, known?: Chain): Promise<Chain> {
+  const { store, say } = shipping;
+  const { servers, source, time } = await survey(shipping.servers);
+  const chain =
+    known?.source === source && (await store.get(known.manifestKey)) !== undefined
+      ? known
+      : await newestChain(shipping, source);
+  const catchUp = (behind: Chain): Promise<Outcome> => bestOutcome(servers, (one) => extend(shipping, one, behind));
+  const outcome = chain && (await catchUp(chain));
+  // A snapshot that a wrong clock has dated in the future must not put off the next one.
+  if (chain && outcome === 'current' && Math.abs(time - chain.time) < shipping.snapshotEveryMs) return chain;
+  let history = chain?.history ?? source.slice(0, 8);
+  if (chain && outcome === 'foreign') {
+    history = historyAfter(chain);
+    say(`the servers were set back, or are a copy: they do not continue history ${chain.history}; ${history} begins`);
+  } else if (chain && outcome === 'lost') {
+    say(`no server has the log after ${formatZxid(endOf(chain).zxid)} any more: the backup has a gap from there on`);
+  }
+  // The old chain reaches the snapshot before the new one exists, so no moment ever lies between them.
+  const overlap = async () => chain && outcome === 'current' && catchUp(chain);
+  const begun = await firstSuccess(servers, (one) => begin(shipping, one, { source, history }, overlap));
+  if ((await catchUp(begun)) !== 'current')
+    throw new Error('the servers do not continue their own snapshot; try again');
+  return begun;
+}
+
+/** It is derived, so that two shippers agree on it, and so that the order of histories needs no clock. */
+const historyAfter = ({ id }: Chain): string => hashOf(id, 8);
+
+async function newestChain({ store, say }: Shipping, source: string): Promise<Chain | undefined> {
+  const { chains } = await readCatalogue(store);
+  const histories = new Set(chains.map(({ history }) => history));
+  const ended = new Set(chains.filter((chain) => histories.has(historyAfter(chain))).map(({ history }) => history));
+  const latest = chains.findLast((chain) => chain.source === source && !ended.has(chain.history));
+  const own = latest && chainsOf(chains, latest.history).at(-1);
+  if (own === undefined && chains.length > 0)
+    say(`these servers are new to this backup, restored or replaced: history ${source.slice(0, 8)} begins`);
+  // Missing segments are shipped again, but a part of a snapshot cannot be.
+  const isWhole = own?.parts.every((name) => own.keys.includes(`${own.id}/${name}`));
+  return own && isWhole === false ? { ...own, time: 0 } : own;
+}
+
+/** The servers that answer, the most advanced first. */
+async function survey(all: readonly Source[]): Promise<{ servers: Source[] } & Pick<Page, 'source' | 'time'>> {
+  const failures: SourceFailed[] = [];
+  const ask = (server: Source) => readPage(server).then((page) => ({ server, ...page }), noteIn(failures));
+  const heard = (await Promise.all(all.map(ask))).filter((one) => one !== undefined);
+  if (heard.length === 0) throw together(failures);
+  const [{ source, time }] = heard.sort((a, b) => b.lastZxid - a.lastZxid);
+  if (heard.some((one) => one.source !== source))
+    throw new Error('the servers have different histories: name the members of one ensemble with --admin');
+  return { servers: heard.map(({ server }) => server), source, time };
+}
+
+const noteIn =
+  (failures: SourceFailed[]) =>
+  (error: unknown): undefined => {
+    if (!(error instanceof SourceFailed)) throw error;
+    failures.push(error);
+    return undefined;
+  };
+
+function together(failures: readonly SourceFailed[]): SourceFailed {
+  const code = failures.find((one) => one.code !== 'ConnectFailed')?.code ?? 'ConnectFailed';
+  const advice = 'name the AdminServers with --admin; other machines reach them only where admin.serverAddress says so';
+  const lines = [...failures.map(({ message }) => message), ...(code === 'ConnectFailed' ? [advice] : [])];
+  return new SourceFailed(lines.join('\n'), code);
+}
+
+async function firstSuccess(servers: readonly Source[], work: (server: Source) => Promise<Chain>): Promise<Chain> {
+  const failures: SourceFailed[] = [];
+  for (const server of servers) {
+    const chain = await work(server).catch(noteIn(failures));
+    if (chain !== undefined) return chain;
+  }
+  throw together(failures);
+}
+
+/** One member may have the logs that another one has purged. */
+async function bestOutcome(servers: readonly Source[], work: (server: Source) => Promise<Outcome>): Promise<Outcome> {
+  const failures: SourceFailed[] = [];
+  let verdict: Outcome | undefined;
+  for (const server of servers) {
+    const outcome = await work(server).catch(noteIn(failures));
+    if (outcome === 'current') return outcome;
+    if (verdict !== 'foreign') verdict = outcome ?? verdict;
+  }
+  if (verdict === undefined) throw together(failures);
+  return verdict;
+}
+
+/** Waits a little for a server that has not come so far. */
+async function pageAfter(server: Source, zxid: Zxid, source: string): Promise<Page> {
+  for (let attempt = 1; ; attempt++) {
+    const page = await readPage(server, zxid);
+    if (page.source !== source) throw failure(server, 'its history has just been replaced');
+    if (page.reach !== 'behind' || (attempt === lag.attempts && page.decides)) return page;
+    if (attempt === lag.attempts) throw failure(server, `it has not reached ${formatZxid(zxid)}; name the leader too`);
+    await pause(lag.pauseMs, server.signal);
+  }
+}
+
+/** The same zxid can stand for another transaction after a restore, so the transaction itself is compared. */
+function outcomeOf({ reach, anchor }: Page, { mark }: Position): Outcome {
+  if (reach !== 'follows') return reach === 'lost' ? 'lost' : 'foreign';
+  if (mark === unmarked) return 'current';
+  if (anchor === undefined) return 'lost';
+  return positionOf(anchor).mark === mark ? 'current' : 'foreign';
+}
+
+function timeOf(server: Source, record: LogRecord): number {
+  const { time } = orFailure(server, () => txnOf(record)).header;
+  return isTime(time) ? time : 0;
+}
+
+/** Ships what the server had decided when it was first asked, so that it ends under any load. */
+async function extend({ store }: Shipping, server: Source, chain: Chain): Promise<Outcome> {
+  for (let goal: Zxid | undefined; goal === undefined || endOf(chain).zxid < goal;) {
+    const from = endOf(chain);
+    const page = await pageAfter(server, from.zxid, chain.source);
+    const [outcome, last] = [outcomeOf(page, from), page.records.at(-1)];
+    if (outcome !== 'current' || last === undefined) return outcome;
+    goal ??= page.lastZxid;
+    const [to, time] = [positionOf(last), timeOf(server, last)];
+    const log = Buffer.concat([logFileHeader(), page.bytes.subarray(page.records[0].offset)]);
+    const key = await putPacked(store, `${chain.id}/log.${positionText(from)}.${positionText(to)}.${time}`, log);
+    if ((await store.get(chain.manifestKey)) === undefined) {
+      await store.remove(key);
+      throw new Error(`${chain.id} was removed while it was being continued; the next run begins anew`);
+    }
+    chain.segments.push({ key, from, to, time });
+  }
+  return 'current';
+}
+
+async function begin(
+  { store, say }: Shipping,
+  given: Source,
+  { source, history }: Pick<Chain, 'source' | 'history'>,
+  beforeManifest: () => Promise<unknown>,
+): Promise<Chain> {
+  const ended = new AbortController();
+  const server = { ...given, signal: AbortSignal.any([given.signal, ended.signal]) };
+  const keys: string[] = [];
+  try {
+    const { zxid, body } = await openSnapshot(server);
+    // A member without a quorum gives snapshots too, and they may hold transactions that will be undone.
+    const { reach, anchor, time: now, ttlNodes } = await pageAfter(server, zxid, source);
+    if (reach !== 'follows') throw failure(server, `its log does not continue its snapshot at ${formatZxid(zxid)}`);
+    // This member's clock may be behind the leader's, but a snapshot is never older than its content.
+    const time = Math.max(now, anchor ? timeOf(server, anchor) : 0);
+    const id = newChainId(history, time);
+    const summary = await inParts(server, body, async (part) => {
+      keys.push(await putPacked(store, `${id}/snapshot.${String(keys.length).padStart(6, '0')}`, part));
+    });
+    // Apache's snapshots are fuzzy, and so is the tree of a member that has just got one from such a leader.
+    const recorded = anchor && orFailure(server, () => txnOf(anchor)).digest;
+    const { digest, lastZxid } = summary;
+    if (lastZxid !== zxid || (digest && recorded?.version === digest.version && recorded.value !== digest.value))
+      throw failure(server, `its snapshot is not the tree that its log records at ${formatZxid(zxid)}`);
+    const from = anchor === undefined ? { zxid, mark: unmarked } : positionOf(anchor);
+    const manifest = { source, from, time, ttlNodes, parts: keys.map((key) => key.slice(id.length + 1)) };
+    await beforeManifest();
+    // From here on the parts stay: a manifest whose upload fails may have arrived all the same.
+    const written = keys.splice(0);
+    const manifestKey = await putManifest(store, id, manifest);
+    await getChecked(store, manifestKey).catch((error: unknown) => {
+      throw error instanceof Damaged ? new Error('the place does not keep what it is given') : error;
+    });
+    say(`snapshot at ${formatZxid(zxid)}: ${counted(summary.nodes, 'node')}, ${byteText(summary.bytes)}`);
+    return { id, history, ...manifest, manifestKey, keys: [...written, manifestKey], segments: [], spare: [] };
+  } finally {
+    ended.abort();
+    // Retention removes what is left here.
+    await Promise.allSettled(keys.map((key) => store.remove(key)));
+  }
+}
+
+/** Checks a snapshot while it is being passed on. */
+async function inParts(
+  server: Source,
+  body: AsyncIterable<Uint8Array>,
+  put: (part: Uint8Array) => Promise<void>,
+): Promise<SnapshotSummary> {
+  const reader = new SnapshotReader({ session: () => undefined, acl: () => undefined, node: () => undefined });
+  const chunks: Uint8Array[] = [];
+  let bytes = 0;
+  for await (const chunk of body) {
+    orFailure(server, () => reader.push(chunk));
+    chunks.push(chunk);
+    if ((bytes += chunk.length) < partBytes) continue;
+    await put(Buffer.concat(chunks.splice(0)));
+    bytes = 0;
+  }
+  const summary = orFailure(server, () => reader.finish());
+  if (bytes > 0) await put(Buffer.concat(chunks));
+  return summary;
+}

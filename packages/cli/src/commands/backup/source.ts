@@ -1,0 +1,149 @@
+// A server as the source of a backup: the admin commands `txn_log` and `snapshot`. Nothing that it answers is believed unchecked.
+
+import { systemClock } from '@corral/client';
+import { readTxnPayload } from '@corral/core';
+import type { LogRecord, TxnRecord } from '@corral/core';
+import { counterOf, formatZxid, isSafeZxid } from '@corral/protocol';
+import type { Zxid } from '@corral/protocol';
+import type { Port } from '@corral/server/cluster';
+import { readAnswer, reasonOf, sendCommand } from '../../admin-client/http.ts';
+import { shown } from '../../lib/host-port.ts';
+import { isTime, recordsIn, ttlModes } from './objects.ts';
+import type { Manifest } from './objects.ts';
+import { bounded } from './store.ts';
+
+export interface Source {
+  readonly endpoint: Port;
+  /** Scheme and credential, as the Authorization header has them. */
+  readonly authorization: string;
+  /** The longest silence. */
+  readonly timeoutMs: number;
+  readonly signal: AbortSignal;
+}
+
+/** This server is of no use now; another one may be. The code decides how the program ends. */
+export class SourceFailed extends Error {
+  override readonly name = 'SourceFailed';
+  readonly code: 'ConnectFailed' | 'NoAuth' | 'Refused';
+  constructor(message: string, code: SourceFailed['code'] = 'Refused') {
+    super(message);
+    this.code = code;
+  }
+}
+
+export const failure = ({ endpoint }: Source, why: string, code?: SourceFailed['code']): SourceFailed =>
+  new SourceFailed(`${shown(endpoint)}: ${why}`, code);
+
+const reaches = ['follows', 'behind', 'lost', 'foreign'] as const;
+/** A server writes a snapshot to its disk before it sends the first byte. */
+const snapshotMsMax = 300_000;
+
+export interface Page extends Pick<Manifest, 'source' | 'time' | 'ttlNodes'> {
+  readonly reach: (typeof reaches)[number];
+  /** It leads, or is alone. */
+  readonly decides: boolean;
+  readonly lastZxid: Zxid;
+  /** The transaction that was asked for, if the server has it. */
+  readonly anchor: LogRecord | undefined;
+  /** The later ones, all decided. */
+  readonly records: readonly LogRecord[];
+  readonly bytes: Uint8Array;
+}
+
+export const txnOf = ({ bytes, start, payloadEnd }: LogRecord): TxnRecord => readTxnPayload(bytes, start, payloadEnd);
+
+/** Zxids are dense inside an epoch, and an epoch starts at 1. */
+export const follows = (zxid: Zxid, last: Zxid): boolean => zxid === last + 1 || (zxid > last && counterOf(zxid) === 1);
+
+/** Without `after`, the page has no transactions. Throws SourceFailed. */
+export async function readPage(server: Source, after?: Zxid): Promise<Page> {
+  const query = after === undefined ? '' : `?after=${formatZxid(after)}`;
+  const { headers, body } = await request(server, `txn_log${query}`, server.timeoutMs);
+  const bytes = await bounded(body);
+  const [source, time] = [headers.get('history') ?? '', Number(headers.get('server_time') ?? NaN)];
+  const reach = reaches.find((one) => one === headers.get('reach'));
+  const ttlNodes = ttlModes.find((one) => one === headers.get('ttl_nodes'));
+  if (!bytes || !reach || !ttlNodes || !isTime(time) || !/^[0-9a-f]{16}$/.test(source))
+    throw failure(server, 'its answer is not that of a Corral server');
+  const all = orFailure(server, () => recordsIn(bytes));
+  const anchor = all.at(0)?.zxid === after ? all.at(0) : undefined;
+  const records = anchor === undefined ? all : all.slice(1);
+  if (records.some(({ zxid }, at) => after === undefined || !follows(zxid, at === 0 ? after : records[at - 1].zxid)))
+    throw failure(server, 'its transactions are not in order');
+  const decides = ['leader', 'standalone'].includes(headers.get('mode') ?? '');
+  return { source, time, ttlNodes, reach, decides, lastZxid: zxidIn(headers, server), anchor, records, bytes };
+}
+
+/** The caller reads the body to its end, or aborts the signal of the source. Throws SourceFailed. */
+export async function openSnapshot(server: Source): Promise<{ zxid: Zxid; body: AsyncIterable<Uint8Array> }> {
+  const { headers, body } = await request(server, 'snapshot?streaming=true', Math.max(server.timeoutMs, snapshotMsMax));
+  return { zxid: zxidIn(headers, server), body };
+}
+
+/** Blames the server for bytes that cannot be decoded. */
+export function orFailure<T>(server: Source, decode: () => T): T {
+  try {
+    return decode();
+  } catch (error) {
+    throw failure(server, `its answer is damaged: ${error instanceof Error ? error.message : String(error)}`);
+  }
+}
+
+function zxidIn(headers: Headers, server: Source): Zxid {
+  const zxid = Number(/^0x[0-9a-f]+$/.exec(headers.get('last_zxid') ?? '')?.[0]);
+  if (isSafeZxid(zxid)) return zxid;
+  throw failure(server, 'its answer names no zxid');
+}
+
+async function request(server: Source, command: string, firstByteMs: number) {
+  const { endpoint, authorization, timeoutMs } = server;
+  const late = new AbortController();
+  const within = async <T>(ms: number, step: Promise<T>): Promise<T> => {
+    const cancel = systemClock.after(ms, () => late.abort());
+    try {
+      return await step;
+    } catch (error) {
+      server.signal.throwIfAborted();
+      const why = late.signal.aborted ? `no answer within ${ms / 1000} s` : reasonOf(error, ms);
+      throw failure(server, why, 'ConnectFailed');
+    } finally {
+      cancel();
+    }
+  };
+  const signal = AbortSignal.any([server.signal, late.signal]);
+  const response = await within(firstByteMs, sendCommand(endpoint, command, { headers: { authorization }, signal }));
+  if (!response.ok || response.body === null || response.headers.get('content-type') !== 'application/octet-stream') {
+    const answer = readAnswer(response).catch(() => undefined);
+    throw refusal(server, response.status, (await within(timeoutMs, answer))?.error);
+  }
+  const reader = (response.body as ReadableStream<Uint8Array>).getReader();
+  async function* body(): AsyncGenerator<Uint8Array> {
+    try {
+      for (;;) {
+        const { done, value } = await within(timeoutMs, reader.read());
+        if (done) return;
+        yield value;
+      }
+    } finally {
+      await reader.cancel().catch(() => undefined);
+    }
+  }
+  return { headers: response.headers, body: body() };
+}
+
+function refusal(server: Source, status: number, error: string | null | undefined): SourceFailed {
+  if (typeof error !== 'string') {
+    const advice = status === 403 ? 'add this name to its admin.allowedHosts' : 'is this the AdminServer?';
+    return failure(server, `status ${status}; ${advice}`);
+  }
+  if (status === 401 || status === 403) {
+    const advice = server.authorization.startsWith('x509')
+      ? 'x509 needs --admin https://HOST:PORT, admin.needClientAuth=true, and a certificate with all permissions on /'
+      : 'put an identity with all permissions on / into CORRAL_AUTH, such as digest:super:PASSWORD (docs/guide/production.md)';
+    return failure(server, `${error}; ${advice}`, 'NoAuth');
+  }
+  if (error.startsWith('Unknown command'))
+    return failure(server, 'it cannot send its log: it is not Corral, or an older release; use corral snapshot save');
+  const isEarly = error.startsWith('Rate limit');
+  return failure(server, isEarly ? 'it gives one snapshot in five minutes (admin.rateLimiterIntervalInMS)' : error);
+}

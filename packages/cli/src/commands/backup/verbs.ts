@@ -1,0 +1,190 @@
+// The work and the output of the verbs of `corral backup`.
+
+import { counted, formatZxid } from '@corral/protocol';
+import { authorizationOf } from '../../admin-client/http.ts';
+import { adminServers } from '../../admin-client/servers.ts';
+import { serversOf } from '../../connection/servers.ts';
+import { ProblemsFound } from '../../lib/data-files.ts';
+import type { Context } from '../../lib/context.ts';
+import { UsageError } from '../../lib/exit-codes.ts';
+import { progress } from '../../lib/progress.ts';
+import { report } from '../../lib/output.ts';
+import { pause } from '../../lib/time.ts';
+import { confirmed, line, lines } from '../../lib/verb.ts';
+import type { GlobalOptions } from '../../connection/with-client.ts';
+import { endOf, endTimeOf, readCatalogue } from './catalog.ts';
+import type { Catalogue, Chain } from './catalog.ts';
+import { openStore } from './location.ts';
+import { prune as pruneChains, removeFolder } from './prune.ts';
+import { verify as verifyChain } from './replay.ts';
+import type { Reading } from './replay.ts';
+import { restore as restoreTo } from './restore.ts';
+import type { RestoreOptions } from './restore.ts';
+import { ship } from './ship.ts';
+import type { Store } from './store.ts';
+
+export interface Call {
+  readonly place: string;
+  readonly globals: GlobalOptions;
+  readonly context: Context;
+}
+
+/** Times are in ms. */
+interface RunFlags {
+  readonly admin?: string;
+  readonly follow?: boolean;
+  readonly interval?: number;
+  readonly snapshotEvery: number;
+  readonly keep?: number;
+}
+
+const defaultIntervalMs = 10_000;
+/** A shipper that fails for so long ends, so that whoever supervises it notices. */
+const failingMsMax = 600_000;
+const pruneEveryMs = 3_600_000;
+
+const iso = (time: number): string => new Date(time).toISOString();
+const sayTo = (context: Context) => (text: string) => void context.stderr.write(lines(text.split('\n')));
+const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+
+export async function run({ place, globals, context }: Call, flags: RunFlags): Promise<void> {
+  const { follow = false, interval = defaultIntervalMs, keep } = flags;
+  if (!follow && flags.interval !== undefined) throw new UsageError('--interval needs --follow');
+  const authorization = authorizationOf(globals, serversOf(globals.target)).trim();
+  // The error of the HTTP client would quote it.
+  if (!/^[ -~\xa0-\xff]+$/.test(authorization))
+    throw new UsageError('the identity has a character that HTTP cannot carry, such as a line break');
+  const endpoints = await adminServers(flags.admin, globals, 'named');
+  const signal = context.interrupted();
+  const store = await openStore(place, context.env, { create: true, signal });
+  const servers = endpoints.map((endpoint) => ({ endpoint, authorization, timeoutMs: globals.timeout, signal }));
+  const say = sayTo(context);
+  const shipping = { store, servers, snapshotEveryMs: flags.snapshotEvery, say };
+  let prunedAt = -Infinity;
+  const round = async (known?: Chain): Promise<Chain> => {
+    const chain = await ship(shipping, known);
+    if (known === undefined) {
+      const value = rowOf(chain);
+      await report(context, globals.output, {
+        value,
+        text: () => `history ${value.history} is kept up to ${value.to}\n`,
+      });
+    }
+    if (keep !== undefined && performance.now() - prunedAt >= pruneEveryMs) {
+      prunedAt = performance.now();
+      const pruning = removeOld(store, keep).then((ids) => ids.forEach((id) => say(`removed ${id}`)));
+      // New transactions matter more than free space.
+      await (follow ? pruning.catch((error: unknown) => say(messageOf(error))) : pruning);
+    }
+    return chain;
+  };
+  try {
+    // The first round shows mistakes in the set-up, so it is not repeated.
+    const chain = await round();
+    if (follow) await repeat(round, chain, { interval, signal, say });
+  } catch (error) {
+    if (!signal.aborted) throw error;
+    if (!follow) throw new Error('interrupted; the next run goes on from here', { cause: error });
+  }
+}
+
+/** Ends only by throwing: the reason of the signal, or an error that has lasted. */
+async function repeat(
+  round: (known?: Chain) => Promise<Chain>,
+  first: Chain,
+  { interval, signal, say }: { interval: number; signal: AbortSignal; say: (text: string) => void },
+): Promise<never> {
+  let chain: Chain | undefined = first;
+  let failingSince: number | undefined;
+  for (;;) {
+    await pause(interval, signal);
+    signal.throwIfAborted();
+    try {
+      chain = await round(chain);
+      failingSince = undefined;
+    } catch (error) {
+      failingSince ??= performance.now();
+      if (signal.aborted || performance.now() - failingSince > failingMsMax) throw error;
+      say(`${messageOf(error)}; trying again`);
+      chain = undefined;
+    }
+  }
+}
+
+const removeOld = async (store: Store, keepMs: number): Promise<string[]> =>
+  pruneChains(store, await readCatalogue(store), keepMs, Date.now());
+
+const rowOf = (chain: Chain) => ({
+  chain: chain.id,
+  history: chain.history,
+  from: formatZxid(chain.from.zxid),
+  fromTime: iso(chain.time),
+  to: formatZxid(endOf(chain).zxid),
+  toTime: iso(endTimeOf(chain)),
+  segments: chain.segments.length,
+  problem: chain.problem ?? null,
+});
+
+/** Returns the number of problems. */
+async function show({ place, globals, context }: Call, { chains, others }: Catalogue): Promise<number> {
+  const unreadable = others.flatMap(({ id, history, problem }) => (problem ? [{ chain: id, history, problem }] : []));
+  const rows = [...chains.map(rowOf), ...unreadable];
+  if (rows.length === 0) throw new Error(`there is no backup in ${place}`);
+  const spans = chains.map(rowOf).map((row) => {
+    return `history ${row.history}  ${row.fromTime} to ${row.toTime}  ${row.from} to ${row.to}`;
+  });
+  const problems = rows.flatMap(({ problem }) => (problem === null ? [] : [`DAMAGED  ${problem}`]));
+  await report(context, globals.output, { value: rows, rows, text: () => lines([...spans, ...problems]) });
+  return problems.length;
+}
+
+export async function list(call: Call): Promise<void> {
+  await show(call, await readCatalogue(await openStore(call.place, call.context.env)));
+}
+
+async function reading<T>({ place, context }: Call, work: (reading: Reading) => Promise<T>): Promise<T> {
+  const store = await openStore(place, context.env);
+  const shown = progress(context, 'objects');
+  let count = 0;
+  return work({ store, onObject: () => shown.count(++count) }).finally(shown.end);
+}
+
+export async function verify(call: Call): Promise<void> {
+  const verified = await reading(call, async (from) => {
+    const { chains, others } = await readCatalogue(from.store);
+    const judged: Chain[] = [];
+    for (const chain of chains) judged.push({ ...chain, problem: await verifyChain(from, chain) });
+    return { chains: judged, others };
+  });
+  const problems = await show(call, verified);
+  if (problems > 0) throw new ProblemsFound(`${counted(problems, 'chain')} cannot be restored to the end`);
+  call.context.stderr.write(line(`${counted(verified.chains.length, 'chain')} restored in memory; all is sound`));
+}
+
+export async function restore(call: Call, options: RestoreOptions): Promise<void> {
+  const { context, globals } = call;
+  const value = await reading(call, (from) => restoreTo({ ...from, say: sayTo(context) }, options));
+  await report(context, globals.output, { value, text: () => line(value.file) });
+  const content = `${counted(value.nodes, 'node')}, ${counted(value.sessionsEnded, 'session')} ended`;
+  context.stderr.write(line(`history ${value.history} as of ${value.zxid} (${value.time}): ${content}`));
+}
+
+export async function prune(call: Call, { keep, history }: { keep?: number; history?: string }): Promise<void> {
+  const { place, context, globals } = call;
+  if ((keep === undefined) === (history === undefined)) throw new UsageError('give either --keep or --history');
+  const store = await openStore(place, context.env);
+  const removed = keep === undefined ? await removeHistory(call, store, history!) : await removeOld(store, keep);
+  await report(context, globals.output, {
+    value: { removed },
+    text: () => lines(removed.map((id) => `removed ${id}`)),
+  });
+}
+
+async function removeHistory({ context, globals }: Call, store: Store, history: string): Promise<string[]> {
+  const { chains, others } = await readCatalogue(store);
+  const folders = [...chains, ...others].filter((folder) => folder.history === history);
+  if (folders.length === 0) throw new UsageError(`there is no history ${history} here; corral backup list shows them`);
+  if (!(await confirmed(context, globals, `Remove all backups of history ${history}`))) return [];
+  for (const folder of folders) await removeFolder(store, folder);
+  return folders.map(({ id }) => id);
+}

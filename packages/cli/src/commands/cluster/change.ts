@@ -1,0 +1,41 @@
+// A change of the members, as the command line reads and prints it. The server package computes what follows from it.
+
+import { EnsembleConfigError, parseEnsembleConfig } from '@corral/protocol';
+import { count, listed, observersOf, quorumFacts, survivesWords } from '@corral/server/cluster';
+import type { Preview } from '@corral/server/cluster';
+import { tableText } from '../../lib/text-table.ts';
+import { entriesOfMembersFile } from '../../ensemble/members-file.ts';
+
+/** Ids as people list them: `2`, `2,3`, `server.2`. */
+export function parseLeaving(texts: readonly string[]): number[] {
+  const pieces = texts.flatMap((text) => text.split(',')).filter((text) => text.trim() !== '');
+  return pieces.map((piece) => {
+    const match = /^(?:server\.)?(\d{1,3})$/.exec(piece.trim());
+    if (match === null) throw new EnsembleConfigError(`"${piece}" is not the id of a server: give its number`);
+    return Number(match[1]);
+  });
+}
+
+/** The lines of a file with a whole configuration, without comments and version. */
+export function parseMembersFile(name: string, bytes: Uint8Array): string[] {
+  const kept = entriesOfMembersFile(name, bytes);
+  parseEnsembleConfig(kept.join('\n'));
+  return kept;
+}
+
+export function previewText({ before, after, steps, warnings }: Preview): string {
+  const [now, then] = [quorumFacts(before), quorumFacts(after)];
+  const table = tableText([
+    ['', 'NOW', 'AFTERWARDS'],
+    ['voters', listed(now.voters), listed(then.voters)],
+    ['observers', listed(observersOf(before)), listed(observersOf(after))],
+    [
+      'quorum',
+      `${now.size} of ${count(now.voters.length, 'voter')}`,
+      `${then.size} of ${count(then.voters.length, 'voter')}`,
+    ],
+    ['', survivesWords(now.survives), survivesWords(then.survives)],
+  ]);
+  const shownSteps = steps.length === 0 ? ['nothing changes'] : steps;
+  return [table.trimEnd(), '', ...shownSteps, ...warnings.map((warning) => `! ${warning}`), ''].join('\n');
+}

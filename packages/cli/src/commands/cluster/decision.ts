@@ -1,0 +1,60 @@
+// One write, and how the ensemble came to agree on it: prepare, accept, decide. Every server remembers what it saw; the one
+// that led then has seen all of it.
+
+import type { AdminAnswers } from '@corral/protocol';
+import type { GlobalOptions } from '../../connection/with-client.ts';
+import { askCommand, objectsIn } from '../../admin-client/http.ts';
+import type { Answer, Heard } from '../../admin-client/http.ts';
+import { adminServers } from '../../admin-client/servers.ts';
+import { askMsMax } from '../../ensemble/status.ts';
+import { tableText } from '../../lib/text-table.ts';
+
+export type DecisionAnswer = AdminAnswers['decision'];
+
+/** Asks every AdminServer about one write. */
+export async function askDecision(
+  zxid: string,
+  admin: string | undefined,
+  globals: Pick<GlobalOptions, 'target' | 'timeout'>,
+): Promise<{ heard: Heard<'decision'>[]; best: DecisionAnswer | null }> {
+  const askMs = Math.min(globals.timeout, askMsMax);
+  const endpoints = await adminServers(admin, globals, 'all members');
+  const heard = await Promise.all(endpoints.map((one) => askCommand(one, `decision?zxid=${zxid}`, askMs)));
+  return { heard, best: bestAnswer(heard) };
+}
+
+/** The answer that knows most; null when nobody remembers anything. */
+export function bestAnswer(heard: readonly Heard<'decision'>[]): DecisionAnswer | null {
+  const answers = heard.flatMap(({ answer }) => (answer !== null && isDecision(answer) ? [answer] : []));
+  const known = ({ prepare, accept, decide }: DecisionAnswer): number =>
+    accept.length + (prepare?.proposed_by === undefined ? 0 : 1) + (decide === null ? 0 : 1);
+  return answers.reduce<DecisionAnswer | null>(
+    (best, one) => (best === null || known(one) > known(best) ? one : best),
+    null,
+  );
+}
+
+/** The answer may contain anything; an entry without a time cannot be shown. */
+function isDecision(answer: Answer<'decision'>): answer is Answer<'decision'> & DecisionAnswer {
+  const { error, zxid, accept, prepare, decide } = answer;
+  const steps = [...objectsIn([prepare, decide]), ...objectsIn(accept)];
+  const isTimed = steps.every(({ at }) => typeof at === 'number' && !Number.isNaN(new Date(at).getTime()));
+  const isKnown = [prepare, decide].every((step) => typeof step === 'object');
+  return (error ?? null) === null && typeof zxid === 'string' && Array.isArray(accept) && isKnown && isTimed;
+}
+
+const clock = (at: number): string => new Date(at).toISOString();
+const later = (ms: number | null): string => (ms === null ? '' : `+${ms} ms`);
+
+export function decisionText({ zxid, asked_server: asked, prepare, accept, decide }: DecisionAnswer): string {
+  const rows = [
+    prepare === null
+      ? ['prepare', 'not remembered', '', '']
+      : ['prepare', `proposed by server ${prepare.proposed_by}`, clock(prepare.at), ''],
+    ...accept.map((one) => ['accept', `durable on server ${one.accepted_by}`, clock(one.at), later(one.after_ms)]),
+    decide === null
+      ? ['decide', 'not decided, as far as this server knows', '', '']
+      : ['decide', 'a quorum has accepted it', clock(decide.at), later(decide.after_ms)],
+  ];
+  return `${zxid}, as server ${asked} saw it\n${tableText(rows)}`;
+}

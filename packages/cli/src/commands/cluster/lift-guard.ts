@@ -1,0 +1,107 @@
+// corral cluster initialize | accept-config: an operator lifts the guard that keeps running servers from a quorum.
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Port } from '@corral/server/cluster';
+import { adminAddresses } from '../../admin-client/http.ts';
+import { askAsAdmin, nobodyAnswered } from '../../admin-client/servers.ts';
+import { CodedError } from '../../lib/exit-codes.ts';
+import type { GlobalOptions } from '../../connection/with-client.ts';
+import { serversOf } from '../../connection/servers.ts';
+import { askMsMax } from '../../ensemble/status.ts';
+import { isVote, voteAtAdminPort, voteAtClientPort } from '../../admin-client/votes.ts';
+import type { Vote } from '../../admin-client/votes.ts';
+
+type Globals = Pick<GlobalOptions, 'target' | 'timeout'>;
+
+export interface Lifted {
+  /** The servers that the command was for. */
+  readonly servers: readonly number[];
+  /** Null if no quorum has formed yet. */
+  readonly leader: number | null;
+  /** The named servers that did not answer, each with the reason. */
+  readonly skipped: readonly string[];
+}
+
+const electionMsMax = 5000;
+const pollMs = 100;
+
+/** Every server checks its own view of the others. None is changed unless all of them agree. */
+export async function initialize(admin: string | undefined, dryRun: boolean, globals: Globals): Promise<Lifted> {
+  const { votes, skipped } = await askAll(admin, globals);
+  const used = votes.find(({ hasData }) => hasData);
+  if (used !== undefined)
+    throw new Error(`the ensemble is not new: there is data on server ${used.id} (${used.at}); run corral doctor`);
+  const voters = votes.filter(({ isVoter }) => isVoter);
+  if (voters.length === 0) throw new Error('none of these servers is a voter');
+  const observers = votes.filter(({ isVoter }) => !isVoter).map(({ id }) => id);
+  const command = `initialize?empty_observers=${observers.join()}` as const;
+  const ports = await Promise.all(voters.map((vote) => adminOf(vote, globals)));
+  await post(ports, `${command}&dry_run=true`, globals);
+  const servers = voters.map(({ id }) => id);
+  if (dryRun) return { servers, leader: null, skipped };
+  try {
+    await post(ports, command, globals);
+  } catch (error) {
+    // The first ones may be a quorum, whose leader the last ones have found already.
+    if ((await leaderAt(ports, globals)) === null) throw error;
+  }
+  return { servers, leader: await leaderAt(ports, globals), skipped };
+}
+
+export async function acceptConfig(version: string, admin: string | undefined, globals: Globals): Promise<Lifted> {
+  const { votes, skipped } = await askAll(admin, globals);
+  const waiting = votes.filter(({ obstacles }) => obstacles.some(({ kind }) => kind === 'newerConfig'));
+  if (waiting.length === 0)
+    throw new Error('none of these servers is ignoring a newer configuration; run corral doctor');
+  const ports = await Promise.all(waiting.map((vote) => adminOf(vote, globals)));
+  await post(ports, `accept_config?version=${version}`, globals);
+  return { servers: waiting.map(({ id }) => id), leader: await leaderAt(ports, globals), skipped };
+}
+
+async function askAll(admin: string | undefined, globals: Globals): Promise<{ votes: Vote[]; skipped: string[] }> {
+  const servers = serversOf(globals.target);
+  const askMs = Math.min(globals.timeout, askMsMax);
+  const told = await Promise.all(
+    admin === undefined
+      ? servers.endpoints.map((endpoint) => voteAtClientPort(endpoint, askMs))
+      : adminAddresses(admin, servers).map((endpoint) => voteAtAdminPort(endpoint, askMs)),
+  );
+  const skipped = told.flatMap((one) => (isVote(one) ? [] : [`${one.at}: ${one.failure}`]));
+  if (skipped.length === told.length) throw new CodedError('ConnectFailed', skipped.join('\n'));
+  return { votes: told.filter(isVote), skipped };
+}
+
+/** Behind a port mapping, the port that a server reports may lead to another server, which must not get the credentials. */
+async function adminOf({ id, admin, clientPorts }: Vote, { timeout }: Globals): Promise<Port> {
+  if (admin === undefined)
+    throw new Error(`server ${id} reports no AdminServer: set admin.enableServer=true, or name it with --admin`);
+  const told = await voteAtAdminPort(admin, timeout);
+  if (isVote(told) && told.id === id && told.clientPorts.join() === clientPorts.join()) return admin;
+  throw new CodedError(
+    'ConnectFailed',
+    `the AdminServer of server ${id} is not at ${told.at}: ${isVote(told) ? 'another server answers' : told.failure}. ` +
+      'Run this command on the machine of each server with --server localhost:<clientPort>, or use --admin',
+  );
+}
+
+async function post(
+  ports: readonly Port[],
+  command: `${'initialize' | 'accept_config'}?${string}`,
+  globals: Globals,
+): Promise<void> {
+  const heard = await Promise.all(
+    ports.map((port) => askAsAdmin<'initialize' | 'accept_config'>(port, 'POST', command, globals)),
+  );
+  const refused = heard.filter(({ answer }) => typeof answer?.server_id !== 'number');
+  if (refused.length > 0) throw nobodyAnswered(refused);
+}
+
+async function leaderAt(ports: readonly Port[], { timeout }: Globals): Promise<number | null> {
+  const deadline = performance.now() + Math.min(timeout, electionMsMax);
+  for (; performance.now() < deadline; await sleep(pollMs)) {
+    const told = await Promise.all(ports.map((port) => voteAtAdminPort(port, timeout)));
+    const leader = told.filter(isVote).find((vote) => vote.leader !== undefined)?.leader;
+    if (leader !== undefined) return leader;
+  }
+  return null;
+}

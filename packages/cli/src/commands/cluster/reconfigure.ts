@@ -1,0 +1,141 @@
+// corral cluster add, remove, reconfig: reads the configuration, shows what the change would do to the quorum, asks where
+// that is for the worse, and changes it only if it is still the one that was shown.
+
+import { EnsembleConfigError, parseEnsembleConfig, sameMembers, zxidHex } from '@corral/protocol';
+import type { EnsembleConfig } from '@corral/protocol';
+import type { CallOptions, Client, ZkErrorCode } from '@corral/client';
+import { askMember, preview, previewJson, reconfigAdvice, withSilentJoiners } from '@corral/server/cluster';
+import type { Change, Preview } from '@corral/server/cluster';
+import type { Context } from '../../lib/context.ts';
+import { UsageError } from '../../lib/exit-codes.ts';
+import { printJson } from '../../lib/output.ts';
+import { withClient } from '../../connection/with-client.ts';
+import type { GlobalOptions } from '../../connection/with-client.ts';
+import { serversOf } from '../../connection/servers.ts';
+import { previewText } from './change.ts';
+
+export interface ReconfigureFlags {
+  readonly dryRun?: boolean;
+  readonly yes?: boolean;
+}
+
+/** A server that joins runs next to others: it answers soon or not at all. */
+const askMsMax = 3000;
+
+/** A refusal, with what to do about it. Keeps the code, which decides the exit code. */
+class ReconfigRefused extends Error {
+  override readonly name = 'ReconfigRefused';
+  readonly code: string;
+  constructor(code: string, message: string, cause: unknown) {
+    super(message, { cause });
+    this.code = code;
+  }
+}
+
+export async function reconfigure(
+  change: Change,
+  flags: ReconfigureFlags,
+  globals: GlobalOptions,
+  context: Context,
+): Promise<void> {
+  await withClient(globals, 'one command', async ({ client, call }) => {
+    const before = await currentConfig(client, call);
+    const askMs = Math.min(globals.timeout, askMsMax);
+    const planned = await withSilentJoiners(plan(before, change), (at) =>
+      askMember(at, serversOf(globals.target), askMs),
+    );
+    const isText = globals.output === 'text';
+    if (flags.dryRun === true) {
+      if (isText) context.stdout.write(previewText(planned));
+      else await printJson(context, globals.output, { dryRun: true, ...previewJson(planned) });
+      return;
+    }
+    if (isText) context.stderr.write(previewText(planned));
+    if (planned.changesNothing) {
+      if (!isText)
+        await printJson(context, globals.output, {
+          dryRun: false,
+          ...previewJson(planned),
+          version: zxidHex(before.version),
+        });
+      return;
+    }
+    if (planned.lowersTolerance && flags.yes !== true && !(await confirmed(context))) return;
+    const config = await submit(client, change, planned, globals);
+    const version = zxidHex(config.version);
+    if (isText) context.stderr.write(`done: the configuration has version ${version} now\n`);
+    else await printJson(context, globals.output, { dryRun: false, ...previewJson(planned), version });
+  });
+}
+
+/** Mistakes in what was written are mistakes of the command line. */
+function plan(before: EnsembleConfig, change: Change): Preview {
+  try {
+    return preview(before, change);
+  } catch (error) {
+    if (error instanceof EnsembleConfigError) throw new UsageError(error.message, { cause: error });
+    throw error;
+  }
+}
+
+async function currentConfig(client: Client, call: CallOptions): Promise<EnsembleConfig> {
+  // A follower may be behind. After a sync, its answer is at least as new as this command.
+  await client.sync('/zookeeper/config', call);
+  const { config } = await client.getConfig(call);
+  if (config === '') {
+    throw new ReconfigRefused('Unimplemented', 'this server stands alone: it is not part of an ensemble', undefined);
+  }
+  return parseEnsembleConfig(config);
+}
+
+async function confirmed(context: Context): Promise<boolean> {
+  if (context.stdin.isTTY !== true) throw new UsageError('the change lowers the tolerance: confirm with --yes');
+  context.stderr.write('Do it anyway? [y/N] ');
+  for await (const line of context.stdin) return /^y(es)?\s*$/i.test(line.toString());
+  return false;
+}
+
+async function submit(
+  client: Client,
+  change: Change,
+  planned: Preview,
+  globals: GlobalOptions,
+): Promise<EnsembleConfig> {
+  const wanted =
+    change.kind === 'bulk'
+      ? { members: change.members }
+      : {
+          ...(change.joining.length > 0 ? { joining: change.joining } : {}),
+          ...(change.leaving.length > 0 ? { leaving: change.leaving.map(String) } : {}),
+        };
+  try {
+    const fromConfig = BigInt(planned.before.version);
+    const { config } = await client.reconfig({ ...wanted, fromConfig }, { timeout: globals.timeout });
+    return parseEnsembleConfig(config);
+  } catch (error) {
+    const code = error instanceof Error && 'code' in error ? (error.code as ZkErrorCode) : undefined;
+    if (code === undefined) throw error;
+    if (isAmbiguous(error)) return outcomeOf(planned, globals, error);
+    const advice = reconfigAdvice[code];
+    if (advice === undefined) throw error;
+    throw new ReconfigRefused(code, advice, error);
+  }
+}
+
+const isAmbiguous = (error: unknown): boolean => (error as { readonly ambiguous?: boolean }).ambiguous === true;
+
+/** A change of the leader breaks connections, also that of whoever asked for it: the configuration tells how it went. */
+async function outcomeOf(planned: Preview, globals: GlobalOptions, error: unknown): Promise<EnsembleConfig> {
+  const deadline = Date.now() + globals.timeout;
+  for (;;) {
+    try {
+      const now = await withClient(globals, 'one command', ({ client, call }) => currentConfig(client, call));
+      if (sameMembers(now, planned.after)) return now;
+      const message = `the connection broke, and the configuration has not changed (version ${zxidHex(now.version)}); try again`;
+      throw new ReconfigRefused('ConnectionLoss', message, error);
+    } catch (failure) {
+      if (failure instanceof ReconfigRefused || Date.now() > deadline) throw failure;
+      await new Promise((resolve) => setTimeout(resolve, 500));
+    }
+  }
+}

@@ -1,0 +1,49 @@
+// corral trace <path>: the last write to a node, and how the ensemble came to agree on it.
+
+import type { Command } from 'commander';
+import { askDecision, decisionText } from './decision.ts';
+import type { Context } from '../../lib/context.ts';
+import { decisionDiagram } from './decision-diagram.ts';
+import { diagramPage } from '../../diagram/page.ts';
+import { hex, report, statJson } from '../../lib/output.ts';
+import { examples, lines } from '../../lib/verb.ts';
+import { writeWhole } from '../../lib/atomic-file.ts';
+import { ProblemsFound } from '../../lib/data-files.ts';
+import { globalsOf, withClient } from '../../connection/with-client.ts';
+
+export function registerTrace(program: Command, context: Context): void {
+  const command = program
+    .command('trace')
+    .argument('<path>')
+    .option('--admin <host:port,...>', 'AdminServers to ask (default: port 8080 of each --server)')
+    .option('--html <file>', 'also draw the decision, as a page with a slider')
+    .description('when a node was written last, who proposed that, who accepted it, when it was decided')
+    .action(async (path: string, { admin, html }: { admin?: string; html?: string }, command: Command) => {
+      const globals = globalsOf(command);
+      const { stat } = await withClient(globals, 'one command', ({ client, call }) => client.children(path, call));
+      const zxid = hex(stat.mzxid);
+      const { best, heard } = await askDecision(zxid, admin, globals);
+      const facts = [
+        path,
+        `  created  ${hex(stat.czxid)}  ${stat.ctime.toISOString()}`,
+        `  changed  ${zxid}  ${stat.mtime.toISOString()}  version ${stat.version}`,
+        `  children ${hex(stat.pzxid)}  cversion ${stat.cversion}`,
+      ];
+      const silent = heard.map(
+        ({ at, answer, reason }) => `  ${at}: ${reason ?? answer?.error ?? 'does not remember'}`,
+      );
+      const text = () =>
+        `${lines(facts)}\n${best === null ? lines(['nobody remembers how it was decided:', ...silent]) : decisionText(best)}`;
+      await report(context, globals.output, { value: { path, stat: statJson(stat), decision: best }, text });
+      if (heard.every(({ answer }) => answer === null))
+        throw new ProblemsFound('no AdminServer was heard: name them with --admin host:port,...');
+      if (html === undefined) return;
+      if (best === null)
+        throw new ProblemsFound(`nothing to draw, so ${html} was not written: trace a more recent write`);
+      await writeWhole(
+        html,
+        diagramPage((say) => decisionDiagram(path, best, say)),
+      );
+    });
+  examples(command, 'trace /config', 'trace /config --admin zk1:8080,zk2:8080', 'trace /config --html write.html');
+}

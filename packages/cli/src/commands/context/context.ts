@@ -1,0 +1,141 @@
+// corral context add | ls | use | rm: connections by name, so that nobody types hosts and passwords.
+
+import { resolve } from 'node:path';
+import type { Command } from 'commander';
+import type { Context } from '../../lib/context.ts';
+import { checkedContext, contextsFile, readContexts, writeContexts } from '../../connection/contexts.ts';
+import type { SavedContext } from '../../connection/contexts.ts';
+import { UsageError } from '../../lib/exit-codes.ts';
+import { report } from '../../lib/output.ts';
+import { savedTls } from '../../connection/target.ts';
+import { examples, lines } from '../../lib/verb.ts';
+import { globalsOf } from '../../connection/with-client.ts';
+
+interface AddFlags {
+  readonly user?: string;
+  readonly sasl?: boolean;
+  readonly passwordEnv?: string;
+  readonly passwordCommand?: string;
+  readonly ca?: string;
+  readonly cert?: string;
+  readonly key?: string;
+  readonly clientConfiguration?: string;
+}
+
+export function registerContext(program: Command, context: Context): void {
+  const saved = program.command('context').description('connections by name');
+  registerAdd(saved, context);
+  saved
+    .command('ls')
+    .description('the saved connections')
+    .action(async (_options: unknown, command: Command) => {
+      const { current, contexts } = await readContexts(context);
+      const rows = Object.entries(contexts).map(([name, entry]) => ({
+        name,
+        current: name === current,
+        ...checkedContext(name, entry, context),
+      }));
+      const text = () =>
+        lines(
+          rows.map(
+            (row) =>
+              `${row.current ? '*' : ' '} ${row.name}  ${row.server}${row.user === undefined ? '' : `  as ${row.user}`}`,
+          ),
+        );
+      await report(context, globalsOf(command).output, { value: rows, rows, text });
+    });
+  saved
+    .command('use')
+    .argument('<name>')
+    .description('connect there when nothing else is said')
+    .action(async (name: string) => {
+      const { contexts, ...others } = await readContexts(context);
+      if (!Object.hasOwn(contexts, name)) throw unknown(name);
+      await writeContexts(context, { ...others, current: name, contexts });
+    });
+  saved
+    .command('rm')
+    .argument('<name>')
+    .description('forget a connection')
+    .action(async (name: string) => {
+      const { current, contexts, ...others } = await readContexts(context);
+      if (!Object.hasOwn(contexts, name)) throw unknown(name);
+      const rest = Object.fromEntries(Object.entries(contexts).filter(([other]) => other !== name));
+      await writeContexts(context, {
+        ...others,
+        ...(current === name || current === undefined ? {} : { current }),
+        contexts: rest,
+      });
+    });
+  examples(
+    saved,
+    'context add prod zk1,zk2,zk3:2181/app --user app --password-command "pass show zk"',
+    'context ls',
+    'context use prod',
+    'context rm prod',
+    'ls / --context prod',
+  );
+}
+
+function registerAdd(saved: Command, context: Context): void {
+  saved
+    .command('add')
+    .argument('<name>')
+    .argument('<hosts>', 'h1,h2:2181/chroot')
+    .option('--user <name>', 'of the digest scheme')
+    .option('--sasl', 'the user logs in by SASL instead')
+    .option('--password-env <variable>', 'where its password is')
+    .option('--password-command <command>', 'prints its password: pass show zk')
+    .option('--ca <file>', 'PEM file that signs the servers; switches TLS on')
+    .option('--cert <file>', 'PEM file of our certificate')
+    .option('--key <file>', 'PEM file of its key, unless that is in the same file')
+    .option(
+      '--client-configuration <file>',
+      'instead of these three: the TLS properties of a Java client, with any key store',
+    )
+    .description('save a connection and use it; passwords are not saved, only where they are')
+    .action((name: string, hosts: string, flags: AddFlags) => add(name, entryOf(hosts, flags), context));
+}
+
+const unknown = (name: string): UsageError =>
+  new UsageError(`there is no context "${name}"; corral context ls shows those there are`);
+
+function entryOf(server: string, flags: AddFlags): SavedContext {
+  const { user, sasl, passwordEnv, passwordCommand, ca, cert, key, clientConfiguration } = flags;
+  // An unset shell variable must not replace a working context.
+  if (server.trim() === '') throw new UsageError('the list of hosts is empty');
+  if ((ca ?? cert) !== undefined && `${ca ?? ''}${cert ?? ''}` === '')
+    throw new UsageError(
+      `${ca === '' ? '--ca' : '--cert'} is empty: name a PEM file, or omit the option to connect without TLS`,
+    );
+  // A password in the address would be saved in the clear.
+  if (server.includes('@'))
+    throw new UsageError('give the user with --user and its password with --password-env or --password-command');
+  if (user !== undefined && passwordEnv === undefined && passwordCommand === undefined) {
+    throw new UsageError('--user needs --password-env or --password-command');
+  }
+  if (sasl === true && user === undefined) throw new UsageError('--sasl needs --user');
+  if (key !== undefined && cert === undefined) throw new UsageError('--key needs --cert');
+  // The context is used from other directories too.
+  const tls = {
+    ...(ca && { ca: resolve(ca) }),
+    ...(cert && { cert: resolve(cert) }),
+    ...(key && { key: resolve(key) }),
+    ...(clientConfiguration !== undefined && { properties: resolve(clientConfiguration) }),
+  };
+  return {
+    server,
+    ...(user && { user }),
+    ...(sasl && { sasl }),
+    ...(passwordEnv && { passwordEnv }),
+    ...(passwordCommand && { passwordCommand }),
+    ...(Object.keys(tls).length === 0 ? {} : { tls }),
+  };
+}
+
+async function add(name: string, entry: SavedContext, context: Context): Promise<void> {
+  await savedTls(entry, context);
+  const { contexts, ...others } = await readContexts(context);
+  await writeContexts(context, { ...others, current: name, contexts: { ...contexts, [name]: entry } });
+  context.stderr.write(`saved in ${contextsFile(context)} and in use\n`);
+}

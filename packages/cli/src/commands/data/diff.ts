@@ -1,0 +1,28 @@
+// corral diff <a> <b>: what differs between two trees, on one server, on two, or in a file.
+
+import type { Command } from 'commander';
+import type { Context } from '../../lib/context.ts';
+import { showDifferences } from '../../transfer/differences.ts';
+import type { DiffFlags } from '../../transfer/differences.ts';
+import { parsePlace, placeHelp } from '../../transfer/tree-source.ts';
+import { examples } from '../../lib/verb.ts';
+import { globalsOf } from '../../connection/with-client.ts';
+
+export function registerDiff(program: Command, context: Context): void {
+  const command = program
+    .command('diff')
+    .argument('<a>', placeHelp)
+    .argument('<b>', 'the same')
+    .option('--acl', 'compare access lists, too')
+    .description('compare two parts of trees; ends with 1 when they differ')
+    .action((a: string, b: string, flags: DiffFlags, command: Command) =>
+      showDifferences(parsePlace(a), parsePlace(b), flags, globalsOf(command), context),
+    );
+  examples(
+    command,
+    'diff /blue /green',
+    'diff /config config.json',
+    'diff zk1:2181/app zk2:2181/app',
+    'diff snapshot.1f#/app /app',
+  );
+}

@@ -1,0 +1,73 @@
+// corral export <path>: a part of the tree as text that `corral import` reads.
+
+import { Option } from 'commander';
+import type { Command } from 'commander';
+import type { Context } from '../../lib/context.ts';
+import type { Copied } from '../../nodes/subtree.ts';
+import { CodedError } from '../../lib/exit-codes.ts';
+import { writable } from '../../nodes/masked-acl.ts';
+import { documentFormats, documentText } from '../../transfer/export-format.ts';
+import type { DocumentFormat } from '../../transfer/export-format.ts';
+import { atTree, parsePlace, placeHelp, readPlace, readTree } from '../../transfer/tree-source.ts';
+import type { Place } from '../../transfer/tree-source.ts';
+import { examples, line } from '../../lib/verb.ts';
+import { writeWhole } from '../../lib/atomic-file.ts';
+import { globalsOf } from '../../connection/with-client.ts';
+import type { GlobalOptions } from '../../connection/with-client.ts';
+
+interface ExportFlags {
+  readonly file?: string;
+  readonly as?: DocumentFormat;
+  /** False for --no-acl. */
+  readonly acl: boolean;
+}
+
+export function registerExport(program: Command, context: Context): void {
+  const command = program
+    .command('export')
+    .argument('<path>', placeHelp)
+    .option('-f, --file <file>', 'where to write; standard output otherwise')
+    .addOption(new Option('--as <format>', 'by default as the file is called, or json').choices([...documentFormats]))
+    .option('--no-acl', 'leave the access lists out: what is imported is open to everybody')
+    .description('write a part of the tree as JSON, YAML or ndjson: data, access lists, times')
+    .action(async (path: string, flags: ExportFlags, command: Command) => {
+      const globals = globalsOf(command);
+      const place = parsePlace(path);
+      const { nodes, skipped } = await read(place, globals, context);
+      const top = place.kind === 'file' ? place.top : place.path;
+      const text = await documentText(
+        top,
+        writable(nodes, top, flags),
+        flags.as ?? formatOf(flags.file ?? globals.output),
+      );
+      if (flags.file === undefined) context.stdout.write(Buffer.from(text));
+      else await writeWhole(flags.file, text);
+      for (const left of skipped) context.stderr.write(line(`skipped ${left}: it is ephemeral`));
+      context.stderr.write(line(`${nodes.length} nodes exported`));
+    });
+  examples(
+    command,
+    'export /config > config.json',
+    'export / -f backup.yaml',
+    'export /config --as ndjson | jq .path',
+    'export snapshot.1f#/config',
+  );
+}
+
+/** A missing node is an error here, not an empty export. */
+async function read(place: Place, globals: GlobalOptions, context: Context): Promise<Copied> {
+  if (place.kind === 'file') {
+    const found = await readPlace(place, globals, context, { complete: true });
+    if (place.top === '/' || found.nodes.length + found.skipped.length > 0) return found;
+    throw new CodedError('NoNode', `${place.file} has no node ${place.top}`);
+  }
+  return atTree(place, globals, 'one command', async (task) => {
+    await task.client.get(place.path, task.call);
+    return readTree(task, place.path, context);
+  });
+}
+
+function formatOf(name: string): DocumentFormat {
+  const ending = name.slice(name.lastIndexOf('.') + 1).replace('yml', 'yaml');
+  return documentFormats.find((format) => format === ending) ?? 'json';
+}

@@ -1,0 +1,146 @@
+// corral dev: a server, or an ensemble, to play with. Its data goes with Ctrl-C, unless told otherwise.
+
+import { Option } from 'commander';
+import type { Command } from 'commander';
+import type { Context } from '../../lib/context.ts';
+import type { Playground } from './playground.ts';
+import { UsageError } from '../../lib/exit-codes.ts';
+import { parseCount } from '../../lib/values.ts';
+import { aborted, colorsFor, examples } from '../../lib/verb.ts';
+import type { Colors } from '../../lib/verb.ts';
+import { globalsOf } from '../../connection/with-client.ts';
+
+interface DevFlags {
+  readonly nodes: string;
+  readonly port: string;
+  readonly basePort: string;
+  readonly commandName: string;
+  readonly seed?: string;
+  readonly persist?: string;
+  readonly console?: string;
+  readonly tls?: boolean;
+}
+
+export function registerDev(program: Command, context: Context): void {
+  const command = program
+    .command('dev')
+    .option('--nodes <n>', 'servers: 1, or up to 9 that form an ensemble', '1')
+    .option('--port <port>', 'for clients of one server; the next free one when it is taken', '2181')
+    .option('--seed <file>', 'an export to begin with')
+    .option('--persist <folder>', 'keep the data there; otherwise it goes with the process')
+    .option('--base-port <port>', 'first client port of an ensemble with --persist', '2181')
+    .addOption(
+      new Option('--console <mode>', 'console.mode of an ensemble with --persist').choices(['off', 'read', 'write']),
+    )
+    .option('--tls', 'clients need TLS; the certificate is made for this run')
+    .addOption(new Option('--command-name <name>', 'the program in the printed examples').default('corral').hideHelp())
+    .description('start servers to play with')
+    .action(async (flags: DevFlags, command: Command) => {
+      const nodes = parseCount(flags.nodes);
+      if (nodes < 1 || nodes > 9) throw new UsageError('--nodes is 1 to 9');
+      if (nodes > 1 && command.getOptionValueSource('port') === 'cli')
+        throw new UsageError(
+          '--port is for one server: the servers of an ensemble take free ones, or --base-port with --persist',
+        );
+      const persist = nodes > 1 ? flags.persist : undefined;
+      if (persist === undefined && command.getOptionValueSource('basePort') === 'cli')
+        throw new UsageError('--base-port is for an ensemble with --persist');
+      if (persist === undefined && (flags.console ?? 'write') !== 'write')
+        throw new UsageError(`--console ${flags.console} is for an ensemble with --persist`);
+      // From now on Ctrl-C ends it in order, and leaves no folder behind.
+      context.interrupted();
+      const playground = await start(nodes, flags, context);
+      try {
+        if (flags.seed !== undefined) await seed(playground, flags.seed, context);
+        greet(playground, flags, context, colorsFor(context.stdout, context, globalsOf(command).color));
+        const { obeyKeys, supervise } = await import('./keys.ts');
+        if (persist !== undefined) await supervise(playground, context);
+        else if (context.terminal === undefined || nodes === 1) await aborted(context.interrupted());
+        else await obeyKeys(playground, context.terminal, context);
+      } finally {
+        await playground.stop();
+      }
+    });
+  examples(command, 'dev', 'dev --nodes 3', 'dev --seed data.yaml', 'dev --persist ./data');
+}
+
+async function start(nodes: number, flags: DevFlags, context: Context): Promise<Playground> {
+  const { persist, tls = false } = flags;
+  if (nodes === 1 || persist === undefined)
+    return (await import('./playground.ts')).startPlayground({
+      nodes,
+      port: parseCount(flags.port),
+      persist,
+      tls,
+    });
+  if (tls) throw new UsageError('an ensemble takes --tls or --persist, not both');
+  const { startPersistent } = await import('./persistent.ts');
+  return startPersistent({ nodes, persist, basePort: Number(flags.basePort), consoleMode: flags.console }, context);
+}
+
+function greet(
+  { connectString, adminUrls, consoleUrls, caFile }: Playground,
+  { persist, commandName }: DevFlags,
+  { stdout, stderr, terminal }: Context,
+  { bold }: Colors,
+): void {
+  const nodes = consoleUrls.length;
+  const ensembleDir = nodes > 1 ? persist : undefined;
+  stdout.write(`${connectString}\n`);
+  stderr.write(`${bold('console')} ${consoleUrls.join('\n        ')}\n`);
+  stderr.write(`${bold('admin')}   ${adminUrls.join()}\n`);
+  if (caFile !== undefined) stderr.write(`${bold('trust')}   export NODE_EXTRA_CA_CERTS=${caFile}\n`);
+  stderr.write(`${bold('try')}     ${commandName} -s ${connectString} tree /\n`);
+  stderr.write(`        ${commandName} cli -server ${connectString}\n`);
+  if (ensembleDir !== undefined) {
+    stderr.write(`        ${commandName} -s ${connectString} create /hello world\n`);
+    stderr.write(`        ${commandName} -s ${connectString} trace /hello --admin ${adminUrls.join()}\n`);
+    stderr.write(`${bold('data')}    ${ensembleDir}/1 to ${ensembleDir}/${nodes}, each with its server.log\n`);
+  }
+  if (nodes > 1 && nodes % 2 === 0)
+    stderr.write(`${bold('note')}    ${nodes} servers survive no more failures than ${nodes - 1}\n`);
+  if (ensembleDir !== undefined)
+    stderr.write(`${bold('keys')}    k 2 kill server 2 (kill -9)   r 2 restart it   q quit; then Enter\n`);
+  else if (nodes > 1 && terminal !== undefined)
+    stderr.write(
+      `${bold('keys')}    k1 kill server 1   r1 restart it   p1 cut it off   h heal   s status   q quit; then Enter\n`,
+    );
+  else stderr.write('Ctrl-C ends it\n');
+}
+
+async function seed({ connectString, caFile }: Playground, file: string, context: Context): Promise<void> {
+  const [
+    { connect },
+    { readNodes },
+    { writable },
+    { parseDocument },
+    { compare, writesOf },
+    { apply },
+    { plan },
+    { readText },
+  ] = await Promise.all([
+    import('@corral/client'),
+    import('../../nodes/subtree.ts'),
+    import('../../nodes/masked-acl.ts'),
+    import('../../transfer/export-format.ts'),
+    import('../../transfer/compare.ts'),
+    import('../../transfer/apply.ts'),
+    import('../../transfer/plan.ts'),
+    import('../../lib/values.ts'),
+  ]);
+  const nodes = writable(await parseDocument(await readText(file, context)), '/', { acl: true });
+  const client = await connect(
+    connectString,
+    caFile === undefined ? {} : { tls: { ca: await readText(caFile, context) } },
+  );
+  try {
+    // With --persist most of it may be there from the last time, and have changed since: that stays.
+    const there = await readNodes(client, '/', {});
+    const differences = compare(nodes, there.nodes, { acls: false }).filter(({ kind }) => kind === 'missing');
+    const task = { client, call: {} };
+    await apply(task, await plan(task, writesOf(differences, '/'), context), context);
+    context.stderr.write(`${differences.length} nodes from ${file}\n`);
+  } finally {
+    await client.close();
+  }
+}

@@ -1,0 +1,72 @@
+// The keys of `corral dev --nodes 3`: what people want to see an ensemble survive.
+
+import { createInterface } from 'node:readline';
+import { Readable } from 'node:stream';
+import type { WriteStream } from 'node:tty';
+import type { Context, Terminal } from '../../lib/context.ts';
+import { aborted } from '../../lib/verb.ts';
+import type { Playground } from './playground.ts';
+
+/** Reads lines until q, Ctrl-C or the end of input. */
+export async function obeyKeys(playground: Playground, terminal: Terminal, context: Context): Promise<void> {
+  const lines = createInterface({ ...terminal, prompt: '> ' });
+  const signal = context.interrupted();
+  signal.addEventListener('abort', () => lines.close(), { once: true });
+  lines.on('SIGINT', () => lines.close());
+  lines.prompt();
+  for await (const line of lines) {
+    const answer = await obey(line.trim(), playground).catch((error: unknown) => (error as Error).message);
+    if (answer === null) return lines.close();
+    if (answer !== '') context.stderr.write(`${answer}\n`);
+    lines.prompt();
+  }
+}
+
+/** Shows the roles as they change, until q or Ctrl-C. Commands may come from a pipe, whose end does not stop the servers. */
+export async function supervise(playground: Playground, context: Context): Promise<void> {
+  const { stdin, stdout } = context;
+  const signal = context.interrupted();
+  if (signal.aborted) return;
+  // A terminal gets one line that is rewritten, so it must not wrap.
+  const screen = context.terminal?.output as WriteStream | undefined;
+  const show = (text: string): unknown =>
+    screen?.write(`\r\x1b[2K${text.slice(0, (screen.columns || 80) - 1)}`) ?? stdout.write(`${text}\n`);
+  let shown = '';
+  const timer = setInterval(() => {
+    const status = playground.members.map(({ role }, at) => `${at + 1} ${role}`).join(' | ');
+    if (status !== shown) show(status);
+    shown = status;
+  }, 500);
+  const lines = createInterface({ input: stdin instanceof Readable ? stdin : Readable.from(stdin), signal });
+  try {
+    for await (const line of lines) {
+      const answer = await obey(line.trim(), playground).catch((error: unknown) => (error as Error).message);
+      if (answer === null) return;
+      if (answer !== '') stdout.write(`${answer}\n`);
+      shown = '';
+    }
+    await aborted(signal);
+  } finally {
+    lines.close();
+    clearInterval(timer);
+    stdout.write('\nstopping\n');
+  }
+}
+
+/** Returns a message, or null to end. */
+export async function obey(line: string, { members }: Playground): Promise<string | null> {
+  if (line === '') return '';
+  if (line === 'q') return null;
+  if (line === 's') return members.map(({ role }, at) => `${at + 1} ${role}`).join('   ');
+  if (line === 'h') {
+    for (const member of members) member.cutOff(false);
+    return 'the network is whole';
+  }
+  const [, key, id] = /^([krp])\s*(\d+)$/.exec(line) ?? [];
+  const chosen = members.find((_, at) => at + 1 === Number(id));
+  if (chosen === undefined) return 'k1 kill server 1, r1 restart it, p1 cut it off, h heal, s status, q quit';
+  if (key === 'r') return `server ${id} is up again; its console: ${await chosen.restart()}`;
+  if (key === 'k') await chosen.kill();
+  else chosen.cutOff(true);
+  return `server ${id} ${key === 'k' ? 'is dead' : 'is cut off from the others'}`;
+}

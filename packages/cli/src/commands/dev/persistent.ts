@@ -1,0 +1,95 @@
+// `corral dev --nodes 3 --persist DIR`: an ensemble on fixed ports, with its data in DIR/1 to DIR/3.
+
+import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Context } from '../../lib/context.ts';
+import { UsageError } from '../../lib/exit-codes.ts';
+import { isFree, portMax } from './playground.ts';
+import type { Playground } from './playground.ts';
+import { ProcessMember } from './process-member.ts';
+import type { MemberLayout } from './process-member.ts';
+
+const adminOffset = 5900;
+const pollMs = 400;
+const electionMs = 30_000;
+
+interface Options {
+  readonly nodes: number;
+  readonly basePort: number;
+  readonly persist: string;
+  readonly consoleMode: string | undefined;
+}
+
+export async function startPersistent(options: Options, context: Context): Promise<Playground> {
+  await checkPorts(options);
+  const layout = layoutOf(options);
+  writeConfigs(layout, options);
+  const members = layout.map((each) => new ProcessMember(each, context));
+  const consoleUrls = await Promise.all(members.map((member) => member.restart()));
+  const poll = setInterval(() => members.forEach((member) => void member.poll()), pollMs).unref();
+  // Without a quorum it continues after the timeout, so that the user can repair and restart a server.
+  const deadline = performance.now() + electionMs;
+  while (performance.now() < deadline && !context.interrupted().aborted) {
+    if (members.every(({ role }) => role === 'stopped')) throw new Error('no server could be started');
+    if (members.every(({ role }) => role !== 'looking')) break;
+    await sleep(50);
+  }
+  return {
+    connectString: layout.map(({ ports }) => `127.0.0.1:${ports.client}`).join(),
+    adminUrls: layout.map(({ ports }) => `http://127.0.0.1:${ports.admin}`),
+    consoleUrls,
+    members,
+    async stop() {
+      clearInterval(poll);
+      await Promise.all(members.map((member) => member.kill('SIGTERM')));
+    },
+  };
+}
+
+const layoutOf = ({ nodes, basePort, persist }: Options): MemberLayout[] =>
+  Array.from({ length: nodes }, (_, at) => {
+    const client = basePort + at;
+    const ports = { client, quorum: client + 700, election: client + 1700, admin: client + adminOffset };
+    return { id: at + 1, dir: resolve(persist, String(at + 1)), ports };
+  });
+
+async function portsInUse(options: Options): Promise<string[]> {
+  const lines = [];
+  for (const { id, ports } of layoutOf(options))
+    for (const [use, port] of Object.entries(ports))
+      if (!(await isFree(port))) lines.push(`port ${port} (${use} port of server ${id}) is in use`);
+  return lines;
+}
+
+async function checkPorts(options: Options): Promise<void> {
+  const { basePort, nodes } = options;
+  const highest = portMax - adminOffset - nodes;
+  if (!Number.isInteger(basePort) || basePort < 1 || basePort > highest)
+    throw new UsageError(`--base-port: expected a port from 1 to ${highest}`);
+  const used = await portsInUse(options);
+  if (used.length === 0) return;
+  let other = basePort + 1000;
+  while (other <= highest && (await portsInUse({ ...options, basePort: other })).length > 0) other += 1000;
+  const advice = `Stop what uses it, or use other ports: --base-port ${other > highest ? 2181 : other}`;
+  throw new Error([...used, advice].join('\n'));
+}
+
+function writeConfigs(layout: readonly MemberLayout[], { consoleMode }: Options): void {
+  // Only a new ensemble is initialized: a server that lost its data must not vote as if it never had any.
+  const isNew = layout.every(({ dir }) => !existsSync(join(dir, 'version-2')));
+  const servers = layout.map(
+    ({ id, ports }) => `server.${id}=127.0.0.1:${ports.quorum}:${ports.election}:participant;127.0.0.1:${ports.client}`,
+  );
+  const consoles = layout.map(({ id, ports }) => `${id}=http://127.0.0.1:${ports.admin}`).join();
+  const timing = ['tickTime=1000', 'initLimit=10', 'syncLimit=5'];
+  for (const { id, dir, ports } of layout) {
+    const admin = ['admin.serverAddress=127.0.0.1', `admin.serverPort=${ports.admin}`, `console.members=${consoles}`];
+    if (consoleMode !== undefined) admin.push(`console.mode=${consoleMode}`);
+    mkdirSync(dir, { recursive: true });
+    writeFileSync(join(dir, 'myid'), `${id}\n`);
+    writeFileSync(join(dir, 'zoo.cfg'), [`dataDir=${dir}`, ...timing, ...admin, ...servers, ''].join('\n'));
+    if (isNew) writeFileSync(join(dir, 'initialize'), '');
+    else rmSync(join(dir, 'initialize'), { force: true });
+  }
+}

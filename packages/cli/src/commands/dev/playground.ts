@@ -1,0 +1,169 @@
+// Servers to play with, in this process: one server or an ensemble, with their files in a temporary folder.
+
+import { randomInt } from 'node:crypto';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { startServer } from '@corral/server';
+import type { FlatSettings } from '@corral/server';
+import { UsageError } from '../../lib/exit-codes.ts';
+import { PlayMember, consoleUrlOf } from './member.ts';
+import type { Member } from './member.ts';
+
+export const portMax = 65_535;
+const electionMsMax = 120_000;
+
+export interface Playground {
+  readonly connectString: string;
+  /** One for each server. */
+  readonly adminUrls: readonly string[];
+  /** One for each server, with a token that logs in once and allows writes. */
+  readonly consoleUrls: readonly string[];
+  /** The authority that clients must trust, if they need TLS. */
+  readonly caFile?: string;
+  /** The servers of an ensemble, from server 1 on; none when one server stands alone. */
+  readonly members: readonly Member[];
+  readonly stop: () => Promise<void>;
+}
+
+export interface PlaygroundOptions {
+  readonly nodes: number;
+  readonly tls: boolean;
+  readonly port: number;
+  /** For one server; persistent.ts runs an ensemble on disk. */
+  readonly persist: string | undefined;
+}
+
+export async function startPlayground(options: PlaygroundOptions): Promise<Playground> {
+  const scratch = await mkdtemp(join(tmpdir(), 'corral-dev-'));
+  const tidy = (): Promise<void> => rm(scratch, { recursive: true, force: true });
+  try {
+    const servers = await (options.nodes === 1 ? alone : ensemble)(options, scratch);
+    const secure = options.tls && { connectString: `zks://${servers.connectString}`, caFile: caFileIn(scratch) };
+    return { ...servers, ...secure, stop: () => servers.stop().finally(tidy) };
+  } catch (error) {
+    await tidy();
+    throw error;
+  }
+}
+
+const caFileIn = (scratch: string): string => join(scratch, 'ca.pem');
+
+const playSettings = {
+  'admin.enableServer': true,
+  'admin.serverAddress': '127.0.0.1',
+  'admin.serverPort': 0,
+  '4lw.commands.whitelist': '*',
+  extendedTypesEnabled: true,
+} as const;
+
+/** A real server: everything that production has, the admin pages among it. */
+async function alone({ port, persist, tls }: PlaygroundOptions, scratch: string): Promise<Playground> {
+  const clientPort = await freePortFrom(port);
+  const ports = tls ? { secureClientPort: clientPort, ...(await keyStoreIn(scratch)) } : { clientPort };
+  const server = await startServer({ ...playSettings, ...ports, dataDir: persist ?? scratch });
+  return {
+    connectString: `127.0.0.1:${server.port}`,
+    adminUrls: server.adminUrls,
+    consoleUrls: [consoleUrlOf(server)],
+    members: [],
+    stop: () => server.stop(),
+  };
+}
+
+async function keyStoreIn(scratch: string): Promise<FlatSettings> {
+  const { keyStoreOf, localCredentials } = await import('@corral/server/authority');
+  const credentials = await localCredentials();
+  const keyStore = join(scratch, 'server.pem');
+  await writeFile(keyStore, keyStoreOf(credentials));
+  await writeFile(caFileIn(scratch), credentials.ca);
+  return { 'ssl.keyStore.location': keyStore, 'ssl.clientAuth': 'none' };
+}
+
+async function ensemble({ nodes, tls }: PlaygroundOptions, scratch: string): Promise<Playground> {
+  const places = await placesFor(nodes);
+  const adminUrls = places.map(({ admin }) => `http://127.0.0.1:${admin}`);
+  const lines = places.map(
+    ({ id, quorum, election, client }) =>
+      [`server.${id}`, `127.0.0.1:${quorum}:${election};127.0.0.1:${client}`] as const,
+  );
+  const shared = {
+    ...playSettings,
+    ...ensembleSettings,
+    ...Object.fromEntries(lines),
+    ...(tls && (await keyStoreIn(scratch))),
+    'console.members': adminUrls.map((url, at) => `${at + 1}=${url}`).join(),
+  };
+  const members: PlayMember[] = [];
+  const stop = async (): Promise<void> => void (await Promise.all(members.map((member) => member.kill())));
+  try {
+    const consoleUrls: string[] = [];
+    for (const { id, client, admin } of places) {
+      const dataDir = await newDataDir(scratch, id);
+      const secure = tls && { secureClientPort: client };
+      members.push(new PlayMember({ ...shared, ...secure, dataDir, 'admin.serverPort': admin }));
+      consoleUrls.push(await members.at(-1)!.restart());
+    }
+    await untilServing(members);
+    const connectString = places.map(({ client }) => `127.0.0.1:${client}`).join();
+    return { connectString, adminUrls, consoleUrls, members, stop };
+  } catch (error) {
+    await stop();
+    throw error;
+  }
+}
+
+/** The files go with the process, so they need neither fsync nor much room. */
+const ensembleSettings = {
+  tickTime: 500,
+  initLimit: 20,
+  syncLimit: 10,
+  maxSessionTimeout: 120_000,
+  maxClientCnxns: 0,
+  forceSync: 'no',
+  preAllocSize: 1024,
+} as const;
+
+/** The ports lie below those of outgoing connections, so that a server that was killed finds its own still free. */
+async function placesFor(nodes: number) {
+  let last = randomInt(11_000, 32_000);
+  const next = async (): Promise<number> => (last = await freePortFrom(last + 1));
+  const places = [];
+  for (let id = 1; id <= nodes; id++)
+    places.push({ id, client: await next(), admin: await next(), quorum: await next(), election: await next() });
+  return places;
+}
+
+async function newDataDir(scratch: string, id: number): Promise<string> {
+  const dir = join(scratch, String(id));
+  await mkdir(dir);
+  await writeFile(join(dir, 'myid'), `${id}\n`);
+  await writeFile(join(dir, 'initialize'), '');
+  return dir;
+}
+
+async function untilServing(members: readonly PlayMember[]): Promise<void> {
+  const deadline = performance.now() + electionMsMax;
+  while (!members.every(({ isServing }) => isServing)) {
+    if (performance.now() > deadline) throw new Error(`the servers found no leader within ${electionMsMax / 1000} s`);
+    await sleep(10);
+  }
+}
+
+/** The port that was asked for, or the next one that nobody has. */
+async function freePortFrom(wanted: number): Promise<number> {
+  if (wanted === 0) return 0;
+  if (wanted > portMax) throw new UsageError(`${wanted} is not a port: they end with ${portMax}`);
+  for (let port = wanted; port < Math.min(wanted + 100, portMax + 1); port++) if (await isFree(port)) return port;
+  throw new UsageError(`no port from ${wanted} on is free`);
+}
+
+export function isFree(port: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const probe = createServer();
+    probe.once('error', () => resolve(false));
+    probe.listen(port, '127.0.0.1', () => probe.close(() => resolve(true)));
+  });
+}

@@ -1,0 +1,12 @@
+// The review of a zoo.cfg and its files, for `corral doctor --config` and `corral migrate check --config`.
+
+import { loadConfig, lookUpOwnHost, reviewConfig, voteNotes } from '@corral/server';
+import type { Context } from '../../lib/context.ts';
+
+export async function reviewFile(file: string, { env }: Context): Promise<ReturnType<typeof reviewConfig>> {
+  const input = { argv: [file], env, cwd: process.cwd() };
+  await lookUpOwnHost(input);
+  const found = reviewConfig(input);
+  if (found.some(({ level }) => level === 'problem')) return found;
+  return [...found, ...voteNotes(loadConfig(input)).map((text) => ({ level: 'note' as const, text }))];
+}

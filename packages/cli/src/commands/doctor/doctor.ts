@@ -1,0 +1,170 @@
+// `corral doctor`: how a running ensemble is; or, with --data-dir, whether a stopped server can start on a data directory,
+// why not, and what to do.
+
+import { describeDiagnosis, diagnose, repair, restoreVote, tidyUp, voteFindings } from '@corral/server';
+import type { DataDirectories } from '@corral/server';
+import type { Command } from 'commander';
+import type { Context } from '../../lib/context.ts';
+import { reviewFile } from './configuration.ts';
+import { CodedError, UsageError } from '../../lib/exit-codes.ts';
+import { report } from '../../lib/output.ts';
+import type { OutputFormat } from '../../lib/output.ts';
+import { colorsFor, examples, lines } from '../../lib/verb.ts';
+import { globalsOf } from '../../connection/with-client.ts';
+import type { GlobalOptions } from '../../connection/with-client.ts';
+import { ProblemsFound, existing, missesLogs } from '../../lib/data-files.ts';
+
+interface DoctorOptions {
+  readonly config?: string;
+  readonly dataDir?: string;
+  readonly dataLogDir?: string;
+  readonly fix?: boolean;
+  readonly dryRun?: boolean;
+  readonly repair?: boolean;
+  readonly restoreVote?: boolean;
+  readonly admin?: string;
+  readonly json?: boolean;
+}
+
+export function registerDoctor(program: Command, context: Context): void {
+  const command = program
+    .command('doctor')
+    .description('examine a running ensemble, a configuration, or the data directory of a stopped server')
+    .option('--config <file>', 'tell what of a zoo.cfg is used, what is not, and what a server refuses')
+    .option('--data-dir <dir>', 'the dataDir of a stopped server')
+    .option('--data-log-dir <dir>', 'the dataLogDir, when it is another directory')
+    .option('--fix', 'put right what costs nothing: delete leftovers of interrupted writes')
+    .option('-n, --dry-run', 'with --fix, --repair or --restore-vote: say what would be done')
+    .option('--repair', 'move damaged files into a quarantine folder; says which transactions are lost')
+    .option(
+      '--restore-vote',
+      'let a member vote on the data it has left, when the intact ones are no quorum; may lose writes',
+    )
+    .option('--admin <host:port,...>', 'ask these AdminServers why servers wait, instead of the client ports')
+    .option('--json', 'the findings as JSON')
+    .action((options: DoctorOptions, command: Command) => {
+      const { dataDir, config } = options;
+      if (config !== undefined && dataDir !== undefined)
+        throw new UsageError('--config and --data-dir are two examinations: run one after the other');
+      if (options.restoreVote === true && dataDir === undefined)
+        throw new UsageError('--restore-vote needs --data-dir, and the server stopped');
+      if (config !== undefined) return reviewAndTell(config, outputOf(options, command), context);
+      if (dataDir !== undefined) return doctor({ ...options, dataDir }, outputOf(options, command), context);
+      const needy = options.repair === true ? '--repair' : options.fix === true ? '--fix' : undefined;
+      if (needy !== undefined) throw new UsageError(`${needy} needs --data-dir, and the server stopped`);
+      return live(globalsOf(command), options.admin, context);
+    });
+  examples(
+    command,
+    'doctor',
+    'doctor -s zk1:2181,zk2:2181,zk3:2181',
+    'doctor --config /etc/zookeeper/conf/zoo.cfg',
+    'doctor --data-dir /var/lib/zookeeper',
+    'doctor --data-dir /var/lib/zookeeper --fix --dry-run',
+    'doctor --data-dir /var/lib/zookeeper --repair --dry-run',
+    'doctor --data-dir /var/lib/zookeeper --repair',
+    'doctor --data-dir /var/lib/zookeeper --restore-vote --dry-run',
+  );
+}
+
+const marks = { ok: '✔', warning: '▲', problem: '✖' } as const;
+
+async function live(globals: GlobalOptions, admin: string | undefined, context: Context): Promise<void> {
+  const { examineLive } = await import('./examine.ts');
+  const { findings } = await import('@corral/server/cluster');
+  const facts = await examineLive(globals, context);
+  const { obstacleFindings } = await import('../../ensemble/quorum-obstacles.ts');
+  const obstacles = await obstacleFindings(facts.status, admin, globals);
+  const found = [...findings(facts), ...obstacles];
+  const colors = colorsFor(context.stdout, context, globals.color);
+  const paint = { ok: colors.green, warning: colors.yellow, problem: colors.red };
+  const text = () =>
+    lines(
+      found.flatMap(({ level, text: what, advice }) => [
+        `${paint[level](marks[level])} ${what}`,
+        ...(advice === undefined ? [] : [colors.dim(`    ${advice}`)]),
+      ]),
+    );
+  await report(context, globals.output, { value: found, rows: found, text });
+  if (facts.tree === null) throw new CodedError('ConnectFailed', obstacles.length > 0 ? noQuorum : nobodyServes);
+  failOn(found);
+}
+
+const noQuorum = 'no server serves clients: those that run form no quorum; follow the advice above';
+const nobodyServes = 'no server serves clients: start those that are down; a majority has to be up';
+
+const words = { ok: 'ok     ', note: 'note   ', problem: 'PROBLEM' } as const;
+
+async function reviewAndTell(file: string, output: OutputFormat, context: Context): Promise<void> {
+  const found = await reviewFile(file, context);
+  const text = (): string => lines(found.map((one) => `${words[one.level]}  ${one.text}`));
+  await report(context, output, { value: found, rows: found, text });
+  failOn(found);
+}
+
+function failOn(found: readonly { readonly level: string }[]): void {
+  const problems = found.filter(({ level }) => level === 'problem').length;
+  if (problems > 0) throw new ProblemsFound(problems === 1 ? 'one problem found' : `${problems} problems found`);
+}
+
+type OnDirectory = DoctorOptions & { readonly dataDir: string };
+
+/** `--json` is older than `-o json`, and means the same on one line. */
+const outputOf = ({ json }: DoctorOptions, command: Command): OutputFormat =>
+  json === true ? 'ndjson' : globalsOf(command).output;
+
+function doctor(options: OnDirectory, output: OutputFormat, context: Context): Promise<void> {
+  const directories = existing({ dataDir: options.dataDir, dataLogDir: options.dataLogDir });
+  const dryRun = options.dryRun === true;
+  if (options.restoreVote === true) return repairAndTell(restoreVote, directories, dryRun, output, context);
+  if (options.repair === true) return repairAndTell(repair, directories, dryRun, output, context);
+  if (options.fix === true) return fixAndTell(directories, dryRun, output, context);
+  if (dryRun) throw new UsageError('--dry-run needs --fix or --repair; without them nothing is changed');
+  return examine(directories, output, context);
+}
+
+/**
+ * Repairs that cost nothing, because the deleted files are useless. --repair deals with damage, and says what is lost.
+ */
+async function fixAndTell(
+  directories: DataDirectories,
+  dryRun: boolean,
+  output: OutputFormat,
+  context: Context,
+): Promise<void> {
+  const files = await tidyUp(directories, { dryRun });
+  if (output === 'text')
+    context.stdout.write(lines(files.map((file) => `${dryRun ? 'would delete' : 'deleted'} ${file}`)));
+  await examine(directories, output, context);
+}
+
+async function examine(directories: DataDirectories, output: OutputFormat, context: Context): Promise<void> {
+  const ofFiles = diagnose(directories);
+  const diagnosis = { ...ofFiles, findings: [...ofFiles.findings, ...voteFindings(directories)] };
+  await report(context, output, { value: diagnosis, text: () => `${describeDiagnosis(diagnosis)}\n` });
+  if (missesLogs(directories, diagnosis))
+    context.stderr.write('there are no transaction logs here: is there a dataLogDir? name it with --data-log-dir\n');
+  failOn(diagnosis.findings);
+}
+
+async function repairAndTell(
+  how: typeof repair,
+  directories: DataDirectories,
+  dryRun: boolean,
+  output: OutputFormat,
+  context: Context,
+): Promise<void> {
+  const stamp = new Date().toISOString().replaceAll(/[:.]/g, '-');
+  const result = await how(directories, stamp, { dryRun });
+  const needless = how === restoreVote ? 'This member has its vote.' : 'The directory needs no repair.';
+  const why = result.diagnosis.starts ? needless : 'The server could not start afterwards; see the errors below.';
+  const done =
+    result.actions.length > 0
+      ? result.actions
+      : [`${dryRun ? 'There is nothing to do.' : 'Nothing was changed.'} ${why}`];
+  const lost = result.losses.map((loss) => `${dryRun ? 'WOULD BE LOST' : 'LOST    '} ${loss}`);
+  const after = dryRun && result.losses.length > 0 ? ['', 'Afterwards:'] : [''];
+  const text = (): string => `${lines([...done, ...lost, ...after])}${describeDiagnosis(result.diagnosis)}\n`;
+  await report(context, output, { value: result, text });
+  if (!result.diagnosis.starts) throw new ProblemsFound('the directory cannot be repaired; nothing was changed');
+}

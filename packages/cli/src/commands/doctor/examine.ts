@@ -1,0 +1,70 @@
+// Brings the facts for `corral doctor` from a running ensemble.
+
+import { perms } from '@corral/protocol';
+import { fourLetterWord, treeLimits } from '@corral/server/cluster';
+import type { LiveFacts, TreeFacts } from '@corral/server/cluster';
+import { shown } from '../../lib/host-port.ts';
+import { serversOf } from '../../connection/servers.ts';
+import { askMsMax, survey } from '../../ensemble/status.ts';
+import type { Context } from '../../lib/context.ts';
+import { hasCode, ifAllowed, walk } from '../../nodes/walk.ts';
+import { withClient } from '../../connection/with-client.ts';
+import type { GlobalOptions, Task } from '../../connection/with-client.ts';
+
+const closedTree: TreeFacts = { nodes: 0, complete: false, crowded: [], heavy: [], worldWritable: false };
+
+export async function examineLive(globals: GlobalOptions, context: Context): Promise<LiveFacts> {
+  const status = await survey(globals, context);
+  try {
+    const rest = await withClient(globals, 'one command', async (task) => ({
+      tree: (await ifAllowed(lookAtTree(task))) ?? closedTree,
+      ...(await tryWrite(task)),
+    }));
+    return { status, metrics: await metricsOf(globals), ...rest };
+  } catch (error) {
+    // Then what the servers say of themselves, or why they say nothing, is all there is. A server whose whitelist keeps it
+    // from telling may serve all the same.
+    if (!(error instanceof Error) || error.name !== 'ConnectError' || hasCode(error, 'AuthFailed')) throw error;
+    return { status, tree: null, clockAheadMs: null, writeMs: null };
+  }
+}
+
+async function metricsOf({ target }: GlobalOptions): Promise<Map<string, Record<string, number>>> {
+  const asked = serversOf(target).endpoints.map(async (endpoint) => {
+    const text = await fourLetterWord('mntr', endpoint, askMsMax).catch(() => '');
+    const values = [...text.matchAll(/^zk_(\S+)\s+(\S+)/gm)].map(([, name, value]) => [name, Number(value)] as const);
+    return [shown(endpoint), Object.fromEntries(values)] as const;
+  });
+  return new Map(await Promise.all(asked));
+}
+
+async function lookAtTree({ client, call }: Task): Promise<TreeFacts> {
+  const crowded: { path: string; children: number }[] = [];
+  const heavy: { path: string; bytes: number }[] = [];
+  const denied: string[] = [];
+  let nodes = 0;
+  for await (const { path, stat } of walk(client, '/', call, { onDenied: (one) => void denied.push(one) })) {
+    nodes += 1;
+    if (stat.numChildren >= treeLimits.children) crowded.push({ path, children: stat.numChildren });
+    if (stat.dataLength >= treeLimits.bytes) heavy.push({ path, bytes: stat.dataLength });
+    if (nodes >= treeLimits.nodes) break;
+  }
+  const { acl } = await client.getAcl('/', call);
+  const worldWritable = acl.some(({ scheme, perms: bits }) => scheme === 'world' && (bits & perms.create) !== 0);
+  return { nodes, complete: nodes < treeLimits.nodes && denied.length === 0, crowded, heavy, worldWritable };
+}
+
+/** A node that is gone a moment later: how long a write takes, and what time it is over there. */
+async function tryWrite({ client, call }: Task): Promise<{ writeMs: number | null; clockAheadMs: number | null }> {
+  const began = performance.now();
+  try {
+    const { path, stat } = await client.create('/corral-doctor-', '', { mode: 'ephemeralSequential', ...call });
+    const writeMs = Math.round(performance.now() - began);
+    const clockAheadMs = Math.round(Date.now() - writeMs / 2 - stat.ctime.getTime());
+    await client.delete(path, call);
+    return { writeMs, clockAheadMs };
+  } catch (error) {
+    if (hasCode(error, 'NoAuth') || hasCode(error, 'NotReadOnly')) return { writeMs: null, clockAheadMs: null };
+    throw error;
+  }
+}

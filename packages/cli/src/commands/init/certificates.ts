@@ -1,0 +1,34 @@
+// The certificates that the lines of tls.ts name.
+
+import { join } from 'node:path';
+import { CertificateFolder, readPem } from '../security/ca-directory.ts';
+import { clusterHosts, kubernetesSecret } from './kubernetes.ts';
+import type { Files } from './machine.ts';
+import type { Plan } from './plan.ts';
+
+const authorityDays = 3650;
+const days = 1825;
+
+/**
+ * Issues them in `dir`/certs, and returns the copies for each machine and for Kubernetes. An authority that is there already
+ * stays, because servers may trust it.
+ */
+export async function certificateFiles(plan: Plan, dir: string): Promise<Files> {
+  const files = new Map<string, string>();
+  const secret = new Map<string, string>();
+  for (const purpose of plan.tls) {
+    const folder = new CertificateFolder(join(dir, 'certs', purpose));
+    if (!folder.exists) await folder.create(authorityDays);
+    const local = purpose === 'clients' ? ['localhost', '127.0.0.1'] : [];
+    const storesOf = async (name: string, hosts: readonly string[]): Promise<[string, string][]> => [
+      [`${purpose}.pem`, readPem(await folder.issue({ name, hosts: [...hosts, ...local], days }))],
+      [`${purpose}-ca.pem`, readPem(folder.caFile)],
+      [`${purpose}-crl.pem`, readPem(folder.crlFile)],
+    ];
+    for (const { id, host } of plan.members)
+      for (const [name, text] of await storesOf(`server-${id}`, [host])) files.set(`server-${id}/tls/${name}`, text);
+    for (const [name, text] of await storesOf('kubernetes', clusterHosts(plan, purpose))) secret.set(name, text);
+    if (purpose === 'clients') await folder.issue({ name: 'admin', days });
+  }
+  return secret.size === 0 ? files : files.set('kubernetes/secret.yaml', kubernetesSecret(secret));
+}

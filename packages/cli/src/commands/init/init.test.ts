@@ -1,0 +1,176 @@
+// The output of `corral init`, and that the folder deploy has the same files. After a change of a template: npx vitest
+// run packages/cli/src/init -u
+
+import { spawnSync } from 'node:child_process';
+import { chmod, mkdir, mkdtemp, readFile, readdir, rm, stat, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { fileURLToPath } from 'node:url';
+import { parseMember } from '@corral/protocol';
+import { loadConfig } from '@corral/server';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { parseAllDocuments } from 'yaml';
+import { run } from '../../run.ts';
+import { deployFiles } from './files.ts';
+
+const deploy = fileURLToPath(new URL('../../../../../deploy', import.meta.url));
+let dir = '';
+beforeEach(async () => {
+  dir = await mkdtemp(join(tmpdir(), 'corral-init-'));
+});
+afterEach(() => rm(dir, { recursive: true, force: true }));
+
+async function init(...args: readonly string[]) {
+  let out = '';
+  let err = '';
+  const code = await run(['init', '--dir', dir, ...args], {
+    env: {},
+    stdout: { write: (text) => (out += String(text)) },
+    stderr: { write: (text) => (err += text) },
+    stdin: Object.assign(Readable.from([]) as AsyncIterable<string>, { isTTY: false }),
+    readFile: () => Promise.reject(new Error('nothing to read')),
+    interrupted: () => new AbortController().signal,
+    written: () => Promise.resolve(),
+  });
+  return { code, out, err };
+}
+const text = (...path: string[]): Promise<string> => readFile(join(dir, ...path), 'utf8');
+
+describe('corral init', () => {
+  it('writes a folder per machine, with the same members in each', async () => {
+    const { code, out, err } = await init(
+      '--ensemble',
+      '3',
+      '--observers',
+      '1',
+      '--hosts',
+      'zk1,zk2,10.0.0.3,[fd00::4]',
+    );
+    expect({ code, err }).toEqual({ code: 0, err: `Next steps: ${join(dir, 'README.txt')}\n` });
+    const written = await readdir(dir, { recursive: true, withFileTypes: true });
+    expect(out.trimEnd().split('\n')).toHaveLength(written.filter((entry) => entry.isFile()).length);
+    const lines = async (id: number): Promise<string[]> =>
+      (await text(`server-${id}`, 'zoo.cfg')).split('\n').filter((line) => line.startsWith('server.'));
+    expect(await lines(1)).toEqual([
+      'server.1=zk1:2888:3888:participant;0.0.0.0:2181',
+      'server.2=zk2:2888:3888:participant;0.0.0.0:2181',
+      'server.3=10.0.0.3:2888:3888:participant;0.0.0.0:2181',
+      'server.4=[fd00::4]:2888:3888:observer;0.0.0.0:2181',
+    ]);
+    for (const line of await lines(4)) parseMember(Number(line[7]), line.slice(9));
+    expect(await lines(4)).toEqual(await lines(1));
+    expect(await text('server-4', 'zoo.cfg')).toContain('peerType=observer');
+    expect(await text('server-2', 'data', 'myid')).toBe('2\n');
+  });
+
+  it('lets voters begin a new ensemble, in the place of the log, and observers not', async () => {
+    await init('--ensemble', '3', '--observers', '1', '--data-log-dir', '/log');
+    expect(await readdir(join(dir, 'server-1', 'data-log'))).toEqual(['initialize']);
+    expect(await readdir(join(dir, 'server-4'))).not.toContain('data-log');
+    expect(await text('server-1', 'corral.service')).toContain('ReadWritePaths=/var/lib/corral /log\n');
+  });
+
+  it('tells the settings with which a console asks the other members, and opens no port for that by itself', async () => {
+    await init('--ensemble', '3', '--hosts', 'zk1,10.0.0.2,[fd00::3]');
+    const forMachines = (await text('README.txt')).replace('=TOKEN', `=${'a'.repeat(48)}`);
+    const zooCfg = await text('server-1', 'zoo.cfg');
+    expect(zooCfg).not.toMatch(/admin\.|console\./);
+    const configOf = (part: string) => {
+      const lines = part.match(/(?<=^ +)(admin|console)\.\w+=.*$/gm)!;
+      const files = new Map([
+        ['/zoo.cfg', zooCfg + lines.join('\n')],
+        ['/var/lib/corral/myid', '1'],
+      ]);
+      return loadConfig({ argv: ['/zoo.cfg'], env: {}, cwd: '/', readFile: (path) => files.get(path) }).config;
+    };
+    expect(configOf(forMachines)).toMatchObject({
+      adminAddress: '::',
+      adminPortUnification: true,
+      consoleMembers: ['1=https://zk1:8080', '2=https://10.0.0.2:8080', '3=https://[fd00::3]:8080'],
+      consoleToken: expect.anything(),
+    });
+  });
+
+  it('overwrites nothing unless told to', async () => {
+    await init('--ensemble', '3');
+    await writeFile(join(dir, 'server-1', 'zoo.cfg'), 'mine');
+    expect(await init('--ensemble', '3')).toMatchObject({ code: 2, err: expect.stringContaining('--force') });
+    expect(await text('server-1', 'zoo.cfg')).toBe('mine');
+    const key = join(dir, 'server-1', 'tls', 'members.pem');
+    await chmod(key, 0o644);
+    expect((await init('--ensemble', '3', '--force')).code).toBe(0);
+    expect(await text('server-1', 'zoo.cfg')).not.toBe('mine');
+    expect((await stat(key)).mode & 0o777).toBe(0o600);
+  });
+
+  it('starts the installed command, and a clone only when one is named', async () => {
+    const flags = ['--ensemble', '3', '--no-member-tls', '--force'];
+    await init(...flags);
+    expect(await text('server-1', 'corral.service')).toContain('ExecStart=corral server /etc/corral/zoo.cfg\n');
+    expect(await text('README.txt')).not.toContain('clone');
+    await init(...flags, '--install-dir', '/srv/clone');
+    expect(await text('server-1', 'corral.service')).toContain('node /srv/clone/packages/cli/bin/corral.js server');
+  });
+
+  it.each([
+    ['--ensemble 1', 'survives nothing'],
+    ['--ensemble three', 'expected a number'],
+    ['--ensemble 3 --hosts a,b', 'names 2, but there are 3'],
+    ['--ensemble 3 --hosts a,b,a', 'a is there twice'],
+    ['--ensemble 3 --hosts a,b,c:2181', 'without ports'],
+    ['--ensemble 3 --hosts a,b,localhost', 'corral dev'],
+    ['--ensemble 3 --hosts a,b,300.1.1.1', 'not an IPv4 address'],
+    ['--ensemble 3 --hosts a,b,c_$', 'neither a host name'],
+    ['--ensemble 3 --client-port 70000', 'from 1 to 65535'],
+    ['--ensemble 3 --quorum-port 2181', 'must differ'],
+    ['--ensemble 3 --data-dir data', 'absolute path'],
+    ['--ensemble 3 --user root', 'other than root'],
+  ])('refuses %s', async (args, message) => {
+    expect(await init(...args.split(' '))).toMatchObject({ code: 2, err: expect.stringContaining(message) });
+    expect(await readdir(dir)).toEqual([]);
+  });
+
+  it('tells of names it made up and of even numbers', async () => {
+    const { err } = await init('--ensemble', '4');
+    expect(err).toContain('made up');
+    expect(err).toContain('no more failures than 3');
+  });
+
+  it('lets servers rewrite their configuration only when members may change', async () => {
+    await init('--ensemble', '3', '--reconfig');
+    expect(await text('server-1', 'zoo.cfg')).toContain('reconfigEnabled=true');
+    expect(await text('server-1', 'corral.service')).toContain('ReadWritePaths=/var/lib/corral /etc/corral\n');
+  });
+});
+
+it('the folder deploy holds what the templates make', async () => {
+  for (const [name, content] of deployFiles()) await expect(content).toMatchFileSnapshot(join(deploy, name));
+});
+
+interface Resource {
+  data: Record<string, string>;
+  spec: { template: { spec: { containers: { command: string[]; env: { name: string; value: string }[] }[] } } };
+}
+
+it.each(['--no-member-tls', '--reconfig'])('a pod of the manifest with %s loads its configuration', async (flag) => {
+  await init('--ensemble', '3', flag);
+  const manifest = (await text('kubernetes', 'corral.yaml'))
+    .replace(/\/data\b/g, `${dir}/data`)
+    .replaceAll('/etc/corral/', `${dir}/`);
+  const resources = parseAllDocuments(manifest).map((document) => document.toJS() as Resource);
+  await mkdir(join(dir, 'data'));
+  for (const [name, content] of Object.entries(resources[0].data)) await writeFile(join(dir, name), content);
+  const prepare = (POD_NAME: string): number | null =>
+    spawnSync('sh', [join(dir, 'prepare.sh')], { env: { ...process.env, POD_NAME } }).status;
+  expect(['corral-1', 'corral-1', 'corral-2'].map(prepare)).toEqual([0, 0, 1]);
+
+  const [container] = resources.at(-1)!.spec.template.spec.containers;
+  const env: Record<string, string> = {};
+  for (const [, name, value] of (await text('docker', 'Dockerfile')).matchAll(/^ +(\w+)=(\S+)/gm)) env[name] = value;
+  for (const { name, value } of container.env) env[name] = value;
+  expect(loadConfig({ argv: container.command.slice(2), env, cwd: dir })).toMatchObject({
+    config: { serverId: 2, dataLogDir: join(dir, 'data') },
+    ignored: [],
+  });
+});

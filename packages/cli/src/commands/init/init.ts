@@ -1,0 +1,131 @@
+// corral init --ensemble 3: writes what several machines need to run an ensemble. Touches nothing but its
+// own folder, and no file that is there already. With --from, it writes what takes over the ZooKeeper of this machine.
+
+import { existsSync, readdirSync } from 'node:fs';
+import { mkdir, rm, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { Option } from 'commander';
+import type { Command } from 'commander';
+import type { Context } from '../../lib/context.ts';
+import { UsageError } from '../../lib/exit-codes.ts';
+import { printJson, report } from '../../lib/output.ts';
+import { examples } from '../../lib/verb.ts';
+import { globalsOf } from '../../connection/with-client.ts';
+import type { Files } from './machine.ts';
+import type { InitOptions } from './plan.ts';
+
+interface InitFlags extends Omit<InitOptions, 'ensemble'> {
+  readonly ensemble?: string;
+  readonly from?: string;
+  readonly jvmFlags?: string;
+  readonly dir: string;
+  readonly force?: boolean;
+}
+
+export function registerInit(program: Command, context: Context): void {
+  const command = program
+    .command('init')
+    .description('write the configuration of an ensemble for separate machines, systemd, Docker and Kubernetes')
+    .option('--ensemble <n>', 'servers that vote: 3 survive the loss of one, 5 of two')
+    .option('--observers <n>', 'servers that follow without a vote', '0')
+    .option('--hosts <a,b,c>', 'the machines, observers last')
+    .option('--dir <folder>', 'where to write', 'corral-ensemble')
+    .option('--client-port <port>', 'for clients', '2181')
+    .option('--quorum-port <port>', 'between leader and followers', '2888')
+    .option('--election-port <port>', 'for electing a leader', '3888')
+    .option('--data-dir <path>', 'dataDir on the machines', '/var/lib/corral')
+    .option('--data-log-dir <path>', 'dataLogDir on the machines, when the log has a disk of its own')
+    .option('--conf-dir <path>', 'where zoo.cfg goes on the machines', '/etc/corral')
+    .option('--install-dir <path>', 'a clone that the machines run instead of the installed command')
+    .option('--user <name>', 'the user it runs as', 'corral')
+    .option('--reconfig', 'members can be changed while the ensemble runs (reconfigEnabled=true)')
+    .option('--tls', 'clients need TLS and a certificate too, as members do')
+    .option('--no-member-tls', 'members neither encrypt nor authenticate')
+    .option('--force', 'overwrite files that are there; certificate authorities stay')
+    .action((flags: InitFlags, own: Command) =>
+      flags.from === undefined ? init(flags, own, context) : takeOver(flags.from, flags, own, context),
+    );
+  const ofEnsembles = command.options
+    .map((option) => option.attributeName())
+    .filter((name) => !['dir', 'force'].includes(name));
+  command
+    .addOption(
+      new Option('--from <zoo.cfg>', 'instead, take over the ZooKeeper of this machine').conflicts(ofEnsembles),
+    )
+    .addOption(
+      new Option('--jvm-flags <text>', "with --from: Java's -D arguments, if they cannot be found").conflicts(
+        ofEnsembles,
+      ),
+    );
+  examples(
+    command,
+    'init --ensemble 3 --hosts zk1,zk2,zk3',
+    'init --ensemble 3 --hosts zk1,zk2,zk3 --tls',
+    'init --ensemble 5 --observers 2 --dir ./ensemble --reconfig',
+    'init --ensemble 3 --hosts zk1,zk2,zk3 --data-log-dir /var/log/corral',
+    'init --from /etc/zookeeper/conf/zoo.cfg --dir takeover',
+  );
+}
+
+async function takeOver(file: string, flags: InitFlags, command: Command, context: Context): Promise<void> {
+  const { examineHost } = await import('./zookeeper-host.ts');
+  const { hostFiles, secretFile, summary } = await import('./takeover-files.ts');
+  const host = await examineHost(file, flags.jvmFlags);
+  const files = hostFiles(host);
+  if (flags.force !== true) refuseToOverwrite(flags.dir, [...files.keys()]);
+  await writeFiles(flags.dir, files, (name) => name === secretFile);
+  const { user, group, source, kept, changes } = host;
+  const value = { files: [...files.keys()].map((name) => join(flags.dir, name)), user, group, source, kept, changes };
+  await report(context, globalsOf(command).output, { value, text: () => summary(host) });
+  context.stderr.write(`Next steps: ${join(flags.dir, 'README.txt')}\n`);
+}
+
+async function init({ ensemble, ...flags }: InitFlags, command: Command, context: Context): Promise<void> {
+  if (ensemble === undefined)
+    throw new UsageError('give --ensemble 3 for new servers, or --from zoo.cfg to take over a ZooKeeper');
+  const { makePlan } = await import('./plan.ts');
+  const plan = makePlan({ ...flags, ensemble });
+  const { ensembleFiles } = await import('./files.ts');
+  const { certificateFiles } = await import('./certificates.ts');
+  const texts = ensembleFiles(plan);
+  if (flags.force !== true) refuseToOverwrite(flags.dir, [...texts.keys(), 'certs', 'kubernetes/secret.yaml']);
+  const secrets = await certificateFiles(plan, flags.dir);
+  const files = new Map([...texts, ...secrets]);
+  await writeFiles(flags.dir, files, (name) => secrets.has(name));
+  const { output } = globalsOf(command);
+  const authorities = plan.tls.flatMap((purpose) =>
+    readdirSync(join(flags.dir, 'certs', purpose)).map((name) => join('certs', purpose, name)),
+  );
+  const paths = [...files.keys(), ...authorities].map((name) => join(flags.dir, name));
+  if (output !== 'text') {
+    await printJson(context, output, { files: paths });
+    return;
+  }
+  for (const path of paths) context.stdout.write(`${path}\n`);
+  if (plan.hostsAreInvented) context.stderr.write('The host names are made up: give yours with --hosts a,b,c\n');
+  if (plan.voters % 2 === 0) {
+    context.stderr.write(
+      `${plan.voters} voters survive no more failures than ${plan.voters - 1}; odd numbers are worth it\n`,
+    );
+  }
+  context.stderr.write(`Next steps: ${join(flags.dir, 'README.txt')}\n`);
+}
+
+async function writeFiles(dir: string, files: Files, isSecret: (name: string) => boolean): Promise<void> {
+  for (const [name, content] of files) {
+    const path = join(dir, name);
+    await mkdir(dirname(path), { recursive: true });
+    // A file that is there would keep its mode, and a link would lead elsewhere.
+    await rm(path, { force: true });
+    await writeFile(path, content, { flag: 'wx', mode: isSecret(name) ? 0o600 : 0o666 });
+  }
+}
+
+function refuseToOverwrite(dir: string, names: readonly string[]): void {
+  const there = names.map((name) => join(dir, name)).filter(existsSync);
+  if (there.length === 0) return;
+  const rest = there.length === 1 ? '' : ` and ${there.length - 1} more`;
+  throw new UsageError(
+    `${there[0]}${rest} exist already, and nothing was written; overwrite with --force, or use another --dir`,
+  );
+}

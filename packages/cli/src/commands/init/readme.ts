@@ -1,0 +1,141 @@
+// README.txt beside what `corral init` wrote: the next steps, with the commands to copy.
+
+import { zxidZero } from '@corral/protocol';
+import { count, quorumFacts, survivesWords } from '@corral/server/cluster';
+import { shown } from '../../lib/host-port.ts';
+import { commandIn, logFolder } from './machine.ts';
+import type { Plan } from './plan.ts';
+
+const adminPort = 8080;
+
+export function readme(plan: Plan): string {
+  const { members, ports, dataDir, dataLogDir, confDir, installDir, user } = plan;
+  const dirs = [...new Set([dataDir, dataLogDir])].join(' ');
+  const lines = [
+    `An ensemble of ${count(plan.voters, 'voter')}${observersWords(plan)}: ${toleranceOf(plan.voters)}.`,
+    '',
+    ...(plan.hostsAreInvented
+      ? ['The host names are made up: run corral init again with --hosts a,b,c --force.', '']
+      : []),
+    'On every machine (server-N is the folder for server N):',
+    ...members.map(({ id, host, role }) => `  server-${id}  ${host}${role === 'observer' ? '  (observer)' : ''}`),
+    '',
+    'MACHINES WITH SYSTEMD',
+    '',
+    ...installLines(plan),
+    `2. Open the ports: ${ports.client} for clients; ${ports.quorum} and ${ports.election} for the other servers`,
+    `   and for nobody else${plan.tls.includes('members') ? '' : ', as nothing on them asks for a password'}.`,
+    '3. Copy the folder of that machine to it, and there, as root, inside of the folder:',
+    '',
+    `     id ${user} || useradd --system --home-dir ${dataDir} --shell /usr/sbin/nologin ${user}`,
+    `     install -d -o ${user} -g ${user} -m 0750 ${dirs}`,
+    ...(plan.reconfig
+      ? [
+          `     install -d -o ${user} -g ${user} -m 0750 ${confDir}`,
+          `     install -o ${user} -g ${user} -m 0640 zoo.cfg ${confDir}/`,
+        ]
+      : [`     test -d ${confDir} || install -d -m 0755 ${confDir}`, `     install -m 0644 zoo.cfg ${confDir}/`]),
+    ...(plan.tls.length > 0 ? [`     install -D -o ${user} -g ${user} -m 0600 -t ${confDir}/tls tls/*`] : []),
+    `     install -o ${user} -g ${user} -m 0640 data/myid ${dataDir}/`,
+    `     install -o ${user} -g ${user} -m 0640 ${logFolder(plan)}/initialize ${dataLogDir}/`,
+    '     install -m 0644 corral.service /etc/systemd/system/',
+    '     systemctl daemon-reload && systemctl enable --now corral',
+    '',
+    '   The file "initialize" says that a new ensemble may begin with an empty directory. Copy it this once and never',
+    '   again: a server that has lost its data must not vote as if it had had none. Observers have no such file.',
+    '4. When more than half of the voters run:',
+    '',
+    ...statusCommands(plan).map((command) => `     ${commandIn(installDir)} ${command}`),
+    '',
+    ...certificateLines(plan),
+    ...autopsyLines(plan),
+    'More: docs/guide/ensemble.md, docs/guide/secure.md and docs/guide/rolling-restart.md in the repository.',
+    'For Kubernetes, prefer the Helm chart, which also scales and backs up: docs/guide/kubernetes.md. Without Helm, build',
+    'docker/Dockerfile, set the image in kubernetes/corral.yaml, and run: kubectl apply -f kubernetes/',
+    '',
+  ];
+  return lines.join('\n');
+}
+
+const installLines = ({ installDir }: Plan): string[] =>
+  installDir === undefined
+    ? [
+        '1. Install the command corral in /usr/local/bin or /usr/bin: the one file, the Debian package, or the npm package',
+        '   with Node in one of these folders too. The service sees nothing in /home and /root.',
+      ]
+    : [
+        `1. Node 20.19 or newer as /usr/bin/node, and a compiled clone of Corral in ${installDir}`,
+        '   (npm ci && npm run build).',
+      ];
+
+function statusCommands({ members, ports, tls }: Plan): string[] {
+  const servers = members.map(({ host }) => shown({ host, port: ports.client }));
+  if (!tls.includes('clients')) return [`cluster status --server ${servers[0]}`];
+  return [
+    `context add admin ${servers.join()} --ca certs/clients/ca.pem --cert certs/clients/admin.pem`,
+    'cluster status',
+  ];
+}
+
+function certificateLines({ tls, confDir }: Plan): string[] {
+  if (tls.length === 0) return [];
+  return [
+    'CERTIFICATES',
+    '',
+    'The folder certs holds the keys that sign certificates. Keep it safe, and off the servers.',
+    'The certificates expire in five years, and the servers warn 30 days before. Renewal needs no restart:',
+    '',
+    ...tls.flatMap((purpose) => [
+      `     corral certs renew --dir certs/${purpose}`,
+      `     # then copy certs/${purpose}/server-N.pem to ${confDir}/tls/${purpose}.pem on server N`,
+    ]),
+    '',
+    'To lock a holder out, run "corral certs revoke NAME --dir certs/KIND", and copy crl.pem from there to',
+    `${confDir}/tls/KIND-crl.pem on every server. A new server needs the same files in tls as the others:`,
+    '',
+    ...tls.map((purpose) => `     corral certs issue server-N --hosts HOST --days 1825 --dir certs/${purpose}`),
+    '',
+    ...(tls.includes('clients')
+      ? ['Each client needs a certificate: corral certs issue NAME --dir certs/clients', '']
+      : []),
+  ];
+}
+
+/** These are not in zoo.cfg: they open a port and need a secret, and the operator has to decide on both. */
+function autopsyLines({ members, tls }: Plan): string[] {
+  const urls = members.map(({ id, host }) => `${id}=https://${shown({ host, port: adminPort })}`).join();
+  const hosts = members.map(({ host }) => host);
+  return [
+    'THE STORY OF A SESSION FROM ALL MEMBERS (optional)',
+    '',
+    'The console of each server tells what that server knows about a session. To let it ask the others, too:',
+    '',
+    ...(tls.includes('members')
+      ? []
+      : ['0. Give the servers certificates (ssl.quorum.*): corral init makes them unless you pass --no-member-tls.']),
+    `1. Open port ${adminPort} for the other servers, and for nobody else.`,
+    '2. Make one token for all servers: openssl rand -hex 24. It logs in as an administrator, so let only',
+    "   the server's user read zoo.cfg from now on.",
+    '3. Add these lines to every zoo.cfg, and restart the servers one at a time:',
+    '',
+    `     admin.serverAddress=${hosts.some((host) => host.includes(':')) ? '::' : '0.0.0.0'}`,
+    '     admin.portUnification=true',
+    `     console.members=${urls}`,
+    '     console.token=TOKEN',
+    '',
+  ];
+}
+
+const observersWords = ({ members, voters }: Plan): string =>
+  members.length === voters ? '' : ` and ${count(members.length - voters, 'observer')}`;
+
+function toleranceOf(voters: number): string {
+  const members = new Map(
+    Array.from({ length: voters }, (_, index) => [
+      index + 1,
+      { sid: index + 1, addresses: [], role: 'participant' as const },
+    ]),
+  );
+  const { size, survives } = quorumFacts({ version: zxidZero, members });
+  return `${size} decide, so it ${survivesWords(survives)}`;
+}

@@ -1,0 +1,137 @@
+// Finds out how the ZooKeeper of this machine is set up, and what Corral would make of it. It only reads.
+
+import { existsSync, readFileSync, statSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { isSea } from 'node:sea';
+import { ConfigError, loadConfig, lookUpOwnHost, reviewConfig, reviewLines, reviewSetting } from '@corral/server';
+import type { LoadedConfig } from '@corral/server';
+import { ProblemsFound } from '../../lib/data-files.ts';
+import { UsageError } from '../../lib/exit-codes.ts';
+import { changedDefaults } from '../migrate/defaults.ts';
+import { decodeFile } from '../../lib/user-input.ts';
+import { processesOf, scriptsOf, wordsOf } from './java-options.ts';
+import type { Java } from './java-options.ts';
+
+export interface Host {
+  readonly configFile: string;
+  readonly loaded: LoadedConfig;
+  readonly cwd: string;
+  /** Names, or numbers where this machine lists none. */
+  readonly user: string;
+  readonly group: string;
+  /** The words that start this very Corral. */
+  readonly program: readonly string[];
+  readonly source: string;
+  /** The `-D` arguments that have an effect. They may hold secrets. */
+  readonly properties: readonly string[];
+  /** The same as `key=value`, with secrets masked. */
+  readonly kept: readonly string[];
+  readonly changes: readonly string[];
+}
+
+const notSeen =
+  'no running ZooKeeper was found, so arguments in its unit or in other scripts are lost: run this as root while it runs';
+
+/** `jvmFlags` replaces the search for Java's arguments. Throws ProblemsFound unless Corral can take over. */
+export async function examineHost(file: string, jvmFlags: string | undefined): Promise<Host> {
+  const configFile = resolve(file);
+  if (!statSync(configFile).isFile()) throw new UsageError(`--from ${file}: expected a zoo.cfg, which is a file`);
+  const text = decodeFile(configFile, readFileSync(configFile), 'latin1');
+  const dataDir = reviewLines(text)?.findLast(({ key }) => key === 'dataDir')?.value ?? '';
+  // Another user's process could slip in a super user of its own. The owner of the data has all of it anyway.
+  const running = processesOf(configFile).find(({ uid, cwd }) => uid === ownerOf(resolve(cwd, dataDir))?.uid);
+  const cwd = running?.cwd ?? '/';
+  const java: Java =
+    jvmFlags === undefined
+      ? (running ?? scriptsOf(configFile))
+      : { source: '--jvm-flags', flags: wordsOf(jvmFlags), doubts: [] };
+  const advice = "Run this as root while ZooKeeper runs, or give Java's -D arguments with --jvm-flags";
+  refuse(java.doubts.length === 0 ? [] : [...java.doubts, `No script is ever executed. ${advice}`]);
+  const flags = java.flags.filter((flag) => flag.startsWith('-D'));
+  const inputWith = (some: readonly string[]) => ({
+    argv: [configFile],
+    env: { SERVER_JVMFLAGS: some.map((flag) => flag.replaceAll(/\s/g, '_')).join(' ') },
+    cwd,
+  });
+  const inJaas = namedByJaas(inputWith(flags));
+  const all = flags.map((flag) => reviewed(flag, inJaas));
+  const used = all.filter(({ level }) => level !== 'note');
+  refuse(
+    used.flatMap(({ flag, key }) =>
+      /[\s\p{Cc}]/u.test(flag)
+        ? [`the value of ${key} holds a blank: set it in zoo.cfg, and leave it out of --jvm-flags`]
+        : [],
+    ),
+  );
+  const properties = used.map(({ flag }) => flag);
+  await lookUpOwnHost(inputWith(properties));
+  // A flag that is left out may be a misplaced protection, on which the server refuses to start.
+  load(inputWith(flags));
+  const { loaded, notes } = load(inputWith(properties));
+  const owner = ownerOf(loaded.config.dataDir)!;
+  const set = (reviewLines(loaded.initialText) ?? []).concat(used).map(({ key }) => key);
+  const machine = java.flags.filter((flag) => flag.startsWith('-X')).map((flag) => flag.split('=')[0]);
+  const [user, group] = [nameIn('/etc/passwd', owner.uid), nameIn('/etc/group', owner.gid)];
+  const program = [process.execPath, ...(isSea() ? [] : [process.argv[1]])];
+  const changes = [
+    `the server is ${program.join(' ')}, which ${user} must be able to run`,
+    ...(running === undefined && jvmFlags === undefined ? [notSeen] : []),
+    ...notes,
+    ...all.filter(({ level }) => level === 'note').map(({ key, reason }) => `-D${key} is left out: ${reason}`),
+    ...(machine.length === 0 ? [] : [`Corral needs none of these options of Java: ${machine.join(' ')}`]),
+    ...changedDefaults(new Set(set)),
+    'the log goes to the journal (journalctl -u corral), and there is no JMX',
+    ...(owner.uid === 0 ? ['root owns the data, so Corral runs as root, though without any capability'] : []),
+  ];
+  const kept = used.map(({ key, value }) => `${key}=${value}`);
+  return { configFile, loaded, cwd, user, group, program, source: java.source, properties, kept, changes };
+}
+
+function namedByJaas(input: Parameters<typeof loadConfig>[0]): string[] {
+  try {
+    return Object.keys(loadConfig(input).config.jaasProperties ?? {});
+  } catch {
+    return []; // `load` reports it
+  }
+}
+
+function reviewed(flag: string, inJaas: readonly string[]) {
+  const [key, ...value] = flag.slice(2).split('=');
+  if (inJaas.includes(key)) return { key, value: '[secret]', fallback: null, level: 'ok' as const, reason: null, flag };
+  return { ...reviewSetting('property', key, value.join('=')), key: key.replace(/^zookeeper\./, ''), flag };
+}
+
+/** Checks what a start would check, key stores and JAAS files included. */
+function load(input: Parameters<typeof loadConfig>[0]): { loaded: LoadedConfig; notes: string[] } {
+  try {
+    const loaded = loadConfig(input);
+    const missing = [...new Set([loaded.config.dataDir, loaded.config.dataLogDir])].filter((dir) => !existsSync(dir));
+    refuse(
+      missing.map((dir) => `${dir} does not exist: run this on ZooKeeper's machine, with absolute paths in zoo.cfg`),
+    );
+    const found = reviewConfig(input);
+    const texts = (wanted: string): string[] => found.filter(({ level }) => level === wanted).map(({ text }) => text);
+    refuse(texts('problem'));
+    return { loaded, notes: texts('note') };
+  } catch (error) {
+    if (error instanceof ConfigError) refuse(error.problems);
+    throw error;
+  }
+}
+
+function refuse(problems: readonly string[]): void {
+  if (problems.length > 0)
+    throw new ProblemsFound(['Corral cannot take over yet, and nothing was written:', ...problems].join('\n  '));
+}
+
+/** ZooKeeper makes the folder version-2 itself, while dataDir may be a mount point of root's. */
+const ownerOf = (dataDir: string) =>
+  [join(dataDir, 'version-2'), dataDir]
+    .filter(existsSync)
+    .map((dir) => statSync(dir))
+    .at(0);
+
+function nameIn(file: string, id: number): string {
+  const rows = existsSync(file) ? readFileSync(file, 'utf8').split('\n') : [];
+  return rows.map((row) => row.split(':')).find((row) => row[2] === String(id))?.[0] ?? String(id);
+}

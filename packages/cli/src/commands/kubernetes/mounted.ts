@@ -1,0 +1,77 @@
+// The folder into which the Helm chart mounts its ConfigMap and its Secrets:
+//
+//   zoo.cfg                        the settings that all pods share
+//   members                        a server.N line for each pod, in the order of their ordinals
+//   founders                       the lines with which an empty pod starts
+//   volumes                        a server.N line for each pod that may have a volume; a rollback leaves it alone
+//   super-password                 of the user `super`, as whom hooks and backups log in
+//   client-users, client-passwords lists with commas, if clients log in
+//   member-user, member-password   if members log in
+//   clients-tls/, members-tls/     tls.crt, tls.key and ca.crt, if there is TLS
+
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { EnsembleConfigError, parseEnsembleConfig } from '@corral/protocol';
+import type { Member } from '@corral/protocol';
+import { UsageError } from '../../lib/exit-codes.ts';
+import { decodeFile } from '../../lib/user-input.ts';
+
+export const superUser = 'super';
+
+export class Mounted {
+  readonly #dir: string;
+
+  constructor(dir: string) {
+    this.#dir = dir;
+  }
+
+  path(name: string): string {
+    return join(this.#dir, name);
+  }
+
+  has(name: string): boolean {
+    return existsSync(this.path(name));
+  }
+
+  /** Throws when the file is missing. */
+  text(name: string): string {
+    const file = this.path(name);
+    return decodeFile(file, readFileSync(file), /\.(cfg|crt|key)$/.test(name) ? 'latin1' : 'refuse');
+  }
+
+  /** Throws UsageError for an empty one, and for a line break, which other readers of the Secret would keep. */
+  password(name: string): string {
+    const text = this.text(name);
+    if (/^[^\r\n]+$/.test(text)) return text;
+    throw new UsageError(`${this.path(name)}: expected a password without a line break, not even at its end`);
+  }
+
+  members(): Member[] {
+    return membersIn(this.text('members'), this.path('members'));
+  }
+
+  /** If there are volumes beyond the last pod, one more founder, which never answers, prevents a new ensemble. */
+  founders(): string {
+    const linesOf = (name: string): string[] => this.text(name).trim().split('\n');
+    const [founders, members] = [linesOf('founders'), linesOf('members')];
+    const volumes = this.has('volumes') ? linesOf('volumes').slice(0, members.length + 1) : [];
+    return (volumes.length > founders.length && volumes[0] === founders[0] ? volumes : founders).join('\n');
+  }
+}
+
+/** The members of some server.N lines, by ascending id. Throws UsageError, which begins with `where`. */
+export function membersIn(lines: string, where: string): Member[] {
+  try {
+    const members = [...parseEnsembleConfig(lines).members.values()].sort((a, b) => a.sid - b.sid);
+    if (members.every(({ role, client }) => role === 'participant' && client !== undefined)) return members;
+  } catch (error) {
+    if (error instanceof EnsembleConfigError) throw new UsageError(`${where}: ${error.message}`, { cause: error });
+    throw error;
+  }
+  throw new UsageError(`${where}: expected voters with a client port, such as server.1=host:2888:3888;2181`);
+}
+
+export const hostOf = ({ addresses }: Member): string => addresses[0].host;
+
+/** The name of a member's pod: the first label of its host. */
+export const podOf = (member: Member): string => hostOf(member).split('.')[0];

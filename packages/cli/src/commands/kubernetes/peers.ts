@@ -1,0 +1,75 @@
+// Pods have no access to the Kubernetes API, so each reports its state to the others on a port.
+
+import { lookup } from 'node:dns/promises';
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+import type { Server } from 'node:net';
+import { networkInterfaces } from 'node:os';
+import type { Member } from '@corral/protocol';
+import { askServer, fourLetterWord } from '@corral/server/cluster';
+import { askMsMax } from '../../ensemble/status.ts';
+import { UsageError } from '../../lib/exit-codes.ts';
+import { hostOf } from './mounted.ts';
+
+const states = ['running', 'terminating', 'stopping'] as const;
+
+/** A `terminating` pod has received SIGTERM and still votes. A `stopping` pod must not be counted on. */
+export type PodState = (typeof states)[number];
+
+export interface Peer {
+  /** Undefined if the pod is down, or runs an older image or chart. */
+  readonly state: PodState | undefined;
+  /** Why it serves no clients. Undefined if it does. */
+  readonly problem: string | undefined;
+}
+
+export type AskPeer = (member: Member) => Promise<Peer>;
+
+/** Longer than cluster DNS caches the answers from before this pod started. */
+const dnsSettledSeconds = 60;
+
+/** Only a chart whose grace period lets a pod wait sets the port. It is no flag, because older images would reject one. */
+export function statePortOf({ POD_STATE_PORT: text }: NodeJS.ProcessEnv): number | undefined {
+  if (text === undefined) return undefined;
+  if (/^[1-9]\d*$/.test(text) && Number(text) <= 65_535) return Number(text);
+  throw new UsageError(`POD_STATE_PORT=${text}: expected a port from 1 to 65535`);
+}
+
+export async function serveState(self: Member, port: number, host: string, state: () => PodState): Promise<Server> {
+  const server = createServer((socket) => {
+    socket.on('error', () => undefined).unref();
+    socket.setTimeout(askMsMax, () => socket.destroy());
+    socket.once('data', () => socket.end(`${state()} ${hostOf(self)}`, () => socket.destroy()));
+  });
+  await once(server.listen(port, host), 'listening');
+  // A failed accept must not end the process.
+  return server.on('error', () => undefined).unref();
+}
+
+export async function askPeer(member: Member, statePort: number | undefined, host = hostOf(member)): Promise<Peer> {
+  // The state comes first: a pod that exits between the two questions then counts as down.
+  const answer =
+    statePort === undefined ? '' : await fourLetterWord('stat', { host, port: statePort }, askMsMax).catch(() => '');
+  const [word, name] = answer.split(' ');
+  const state = states.find((known) => known === word);
+  // A cached address may have passed to another pod, which must not count twice.
+  if (state !== undefined && name !== hostOf(member))
+    return { state: undefined, problem: 'another pod has its address' };
+  const facts = await askServer({ host, port: member.client?.port ?? 2181 }, askMsMax);
+  if (facts.kind !== 'serving') return { state, problem: facts.reason };
+  if (facts.mode === 'read-only') return { state, problem: 'it has no leader' };
+  return { state, problem: state === 'stopping' ? 'it is stopping' : undefined };
+}
+
+/**
+ * Whether DNS denies that `host` is this pod, as after an uninstall or a forced deletion. A DNS outage denies nothing.
+ * The shared resolver would hide the answer behind the last known address.
+ */
+export async function hasLostName(host: string): Promise<boolean> {
+  if (process.uptime() < dnsSettledSeconds) return false;
+  const own = Object.values(networkInterfaces()).flatMap((list = []) => list.map(({ address }) => address));
+  return lookup(host, { all: true }).then(
+    (found) => !found.some(({ address }) => own.includes(address)),
+    (error: unknown) => (error as NodeJS.ErrnoException).code === 'ENOTFOUND',
+  );
+}

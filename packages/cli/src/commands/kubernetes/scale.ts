@@ -1,0 +1,102 @@
+// corral kubernetes scale: the hooks of the Helm chart. The one before an upgrade checks that the ensemble can shrink, and
+// the one after it completes the change. Each round reads the ensemble anew and takes one step, so a hook may end at any
+// moment and be run again.
+
+import { parseEnsembleConfig } from '@corral/protocol';
+import type { Member } from '@corral/protocol';
+import { reconfigure } from '../cluster/reconfigure.ts';
+import type { Context } from '../../lib/context.ts';
+import { CodedError, UsageError } from '../../lib/exit-codes.ts';
+import { shown } from '../../lib/host-port.ts';
+import { pause } from '../../lib/time.ts';
+import { withClient } from '../../connection/with-client.ts';
+import type { GlobalOptions } from '../../connection/with-client.ts';
+import { nextChange } from './membership.ts';
+import { Mounted, hostOf, membersIn, podOf, superUser } from './mounted.ts';
+import { askPeer, statePortOf } from './peers.ts';
+import type { AskPeer } from './peers.ts';
+
+export interface ScaleOptions {
+  /** The folder of mounted.ts. Before an upgrade, it still has the old list of members. */
+  readonly config: string;
+  readonly downOnly: boolean;
+  readonly waitMs: number;
+}
+
+const retryMs = 1000;
+
+/** Throws UsageError when the pods would get other ids, and the code OperationTimeout after `waitMs`. */
+export async function scale(
+  lines: readonly string[],
+  { config, downOnly, waitMs }: ScaleOptions,
+  flags: GlobalOptions,
+  context: Context,
+): Promise<void> {
+  const wanted = membersIn(lines.join('\n'), 'the servers');
+  const mounted = new Mounted(config);
+  const say = (text: string): void => void context.stderr.write(`${text}\n`);
+  // Tools that render the chart themselves run this hook before the first installation too.
+  const present = downOnly && !mounted.has('members') ? [] : mounted.members();
+  refuseRenaming(present, wanted);
+  // The ensemble is not asked, because this upgrade may be the one that repairs it.
+  if (downOnly && present.length <= wanted.length) return say('no pod goes away, so no member has to leave');
+  const globals = superLogin(wanted, mounted, flags)();
+  const statePort = statePortOf(context.env);
+  const ask: AskPeer = (member) => askPeer(member, statePort);
+  const [interrupted, deadline] = [context.interrupted(), Date.now() + waitMs];
+  for (let lastReason = ''; ;) {
+    interrupted.throwIfAborted();
+    try {
+      const change = await nextChange(await membersNow(globals), wanted, downOnly, ask);
+      if (change === undefined)
+        return say(`done: ${downOnly ? 'the StatefulSet can scale down to' : 'the voters are'} ${names(wanted)}`);
+      await reconfigure(change, { yes: true }, globals, context);
+    } catch (error) {
+      // A refused password may pass as well: it is new, and the pods are still being replaced.
+      const { message } = error as Error;
+      if (Date.now() >= deadline)
+        throw new CodedError('OperationTimeout', `gave up: ${message}\nRepair the pods, and upgrade again`, {
+          cause: error,
+        });
+      if (message !== lastReason) say(`waiting: ${message}`);
+      lastReason = message;
+      await pause(retryMs, interrupted);
+    }
+  }
+}
+
+const names = (members: readonly Member[]): string => members.map(podOf).join(', ');
+
+/** With another minServerId, the hook would take pods that stay for members that go. */
+function refuseRenaming(present: readonly Member[], wanted: readonly Member[]): void {
+  const nameOf = (member: Member): string => `server ${member.sid} at ${hostOf(member)}`;
+  const at = wanted.findIndex((member, index) => index < present.length && nameOf(member) !== nameOf(present[index]));
+  if (at < 0) return;
+  throw new UsageError(
+    `${nameOf(present[at])} would become ${nameOf(wanted[at])}: minServerId and clusterDomain cannot change`,
+  );
+}
+
+/**
+ * By SASL, so that the password does not cross the network. Like a running server, the result keeps the port and the
+ * password, and follows renewed certificates.
+ */
+export function superLogin(members: readonly Member[], mounted: Mounted, flags: GlobalOptions): () => GlobalOptions {
+  const securePort = /^secureClientPort=(\d+)$/m.exec(mounted.text('zoo.cfg'))?.[1];
+  const pem = (name: string): string => mounted.text(`clients-tls/${name}`);
+  const server = members
+    .map((one) => shown({ host: hostOf(one), port: Number(securePort ?? one.client!.port) }))
+    .join();
+  const sasl = { username: superUser, password: mounted.password('super-password') };
+  return () => {
+    const tls = securePort === undefined ? undefined : { ca: pem('ca.crt'), cert: pem('tls.crt'), key: pem('tls.key') };
+    return { ...flags, target: { server, auth: [], sasl, tls }, output: 'text', yes: true };
+  };
+}
+
+function membersNow(globals: GlobalOptions): Promise<Member[]> {
+  return withClient(globals, 'one command', async ({ client, call }) => {
+    await client.sync('/zookeeper/config', call);
+    return [...parseEnsembleConfig((await client.getConfig(call)).config).members.values()];
+  });
+}

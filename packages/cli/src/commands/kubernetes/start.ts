@@ -1,0 +1,151 @@
+// corral kubernetes start: the settings come from the chart at every start, the list of members only until the ensemble has
+// written its own to the volume. Nothing here decides whether an ensemble is new, and the file `initialize` is never
+// written: an empty server gets its vote from a leader, or when all founders say that they are empty (decision 30).
+
+import { existsSync, readFileSync } from 'node:fs';
+import { isIP } from 'node:net';
+import { join, resolve } from 'node:path';
+import { encodeText, parseEnsembleConfig } from '@corral/protocol';
+import type { Member } from '@corral/protocol';
+import { NodeFiles, runServer } from '@corral/server';
+import { digestId } from '../../nodes/acl-text.ts';
+import type { Context } from '../../lib/context.ts';
+import { UsageError } from '../../lib/exit-codes.ts';
+import type { GlobalOptions } from '../../connection/with-client.ts';
+import { Keys } from './keys.ts';
+import { Mounted, podOf, superUser } from './mounted.ts';
+import { statePortOf } from './peers.ts';
+import { supervise } from './supervisor.ts';
+import type { SupervisedPod } from './supervisor.ts';
+import { decodeFile } from '../../lib/user-input.ts';
+
+export interface StartFlags {
+  readonly config: string;
+  readonly ip?: string;
+  readonly dataDir: string;
+  readonly keys: string;
+}
+
+export interface Prepared extends SupervisedPod {
+  /** The arguments of `corral server`. */
+  readonly argv: readonly string[];
+  /** Takes over renewed certificates. Returns false when the server must start again, with other founders. */
+  readonly refresh: () => boolean;
+}
+
+const refreshMs = 2000;
+
+/** With other values of these, a pod could serve alone or lose its data. */
+const ownKeys =
+  /^\s*((?:server|group|weight)\.\d+|dataDir|dataLogDir|dynamicConfigFile|peerType|reconfigEnabled|standaloneEnabled)\b/m;
+
+/** Runs until the server ends, and resolves to its exit code. */
+export async function start(pod: string, flags: StartFlags, globals: GlobalOptions, context: Context): Promise<number> {
+  const statePort = statePortOf(context.env);
+  const { argv, refresh, ...supervised } = prepare(pod, flags);
+  const stop = new AbortController();
+  if (statePort === undefined) process.once('SIGTERM', () => stop.abort());
+  else await supervise(supervised, statePort, stop, { globals, context });
+  let lastProblem = '';
+  const timer = setInterval(() => {
+    try {
+      if (refresh()) return;
+      clearInterval(timer);
+      context.stderr.write(
+        'the founders have changed before the ensemble began: this server ends, to start with them\n',
+      );
+      stop.abort();
+    } catch (error) {
+      const { message } = error as Error;
+      if (message !== lastProblem) context.stderr.write(`corral: the mounted files cannot be read again: ${message}\n`);
+      lastProblem = message;
+    }
+  }, refreshMs);
+  // The defaults of the image do not count beside a file, and each would cause a warning.
+  const env = Object.fromEntries(Object.entries(context.env).filter(([name]) => !name.startsWith('ZOO_')));
+  return runServer(argv, env, stop.signal).finally(() => {
+    clearInterval(timer);
+    stop.abort();
+  });
+}
+
+/** Writes myid, zoo.cfg and the keys. Throws UsageError, before it touches the volume, when the pod must not start. */
+export function prepare(pod: string, flags: StartFlags): Prepared {
+  const mounted = new Mounted(resolve(flags.config));
+  const dataDir = resolve(flags.dataDir);
+  const [idFile, configFile] = [join(dataDir, 'myid'), join(dataDir, 'zoo.cfg')];
+  const ownList = (): RegExpMatchArray | undefined =>
+    textOf(configFile)?.match(/^dynamicConfigFile=(.*)$/m) ?? undefined;
+  const members = (): Member[] => {
+    const file = ownList()?.[1];
+    return file === undefined
+      ? []
+      : [...parseEnsembleConfig(decodeFile(file, readFileSync(file), 'latin1')).members.values()];
+  };
+  const self = memberOf(pod, mounted.members(), members, idFile);
+  const listenAddress = wildcardFor(flags.ip);
+  const settings = mounted.text('zoo.cfg');
+  const taken = ownKeys.exec(settings)?.[1];
+  if (taken !== undefined)
+    throw new UsageError(`${mounted.path('zoo.cfg')}: remove ${taken}, which the pod sets itself`);
+  const founders = mounted.founders();
+  const keys = new Keys(mounted, resolve(flags.keys));
+  const jaasFile = keys.writeLogins();
+  const lines = [
+    `admin.serverAddress=${listenAddress}`,
+    `metricsProvider.httpHost=${listenAddress}`,
+    settings.trimEnd(),
+    ...keys.writeStores(),
+    `superUser=${superUser}`,
+    `dataDir=${dataDir}`,
+    'reconfigEnabled=true',
+    'standaloneEnabled=false',
+    ownList()?.[0] ?? founders,
+  ];
+  const files = new NodeFiles();
+  files.makeDir(dataDir);
+  files.writeDurably(idFile, encodeText(`${self.sid}\n`));
+  files.writeDurably(configFile, encodeText(`${lines.join('\n')}\n`));
+  const superDigest = digestId(`${superUser}:${mounted.password('super-password')}`);
+  return {
+    self,
+    members,
+    mounted,
+    listenAddress,
+    argv: [
+      configFile,
+      `-Djava.security.auth.login.config=${jaasFile}`,
+      `-Dzookeeper.DigestAuthenticationProvider.superDigest=${superDigest}`,
+    ],
+    refresh() {
+      keys.writeStores();
+      return mounted.founders() === founders || ownList() !== undefined;
+    },
+  };
+}
+
+/** Probes and Prometheus call the pod's address. `::` would fail on a machine without IPv6. */
+function wildcardFor(ip = '0.0.0.0'): string {
+  if (isIP(ip) === 0) throw new UsageError(`--ip ${ip}: expected an IP address`);
+  return isIP(ip) === 6 ? '::' : '0.0.0.0';
+}
+
+function memberOf(pod: string, listed: readonly Member[], committed: () => Member[], idFile: string): Member {
+  const isSelf = (member: Member): boolean => podOf(member) === pod;
+  // After an upgrade that changed the ConfigMap but not the StatefulSet, a pod that is not listed still votes.
+  const self = listed.find(isSelf) ?? committed().find(isSelf);
+  if (self === undefined)
+    throw new UsageError(
+      `${pod} is not among the pods of the chart (${listed.map(podOf).join(', ')}). Scale with helm upgrade and ` +
+        'replicaCount: kubectl scale does not change the members',
+    );
+  const written = textOf(idFile)?.trim();
+  if (written === undefined || written === String(self.sid)) return self;
+  throw new UsageError(
+    `${idFile}: the volume belongs to server ${written}, but ${pod} is server ${self.sid}. Put minServerId back, or give ` +
+      'the pod its own volume',
+  );
+}
+
+const textOf = (file: string): string | undefined =>
+  existsSync(file) ? decodeFile(file, readFileSync(file), 'latin1') : undefined;

@@ -1,0 +1,76 @@
+// The order of a migration, and the reasons not to take its next step. Both follow from what the members run now, so there
+// is no state to keep, and a move can turn round at any time.
+
+import type { Facts, Make, Member } from './ensemble-status.ts';
+import { differences, nameOf } from './findings.ts';
+
+export interface Goal {
+  readonly to: Make;
+  /** Sessions with Corral's passwords may expire on the way back. */
+  readonly mayExpireSessions: boolean;
+}
+
+const turns: Readonly<Record<string, number | undefined>> = { observer: 0, leader: 2 };
+
+/** The members that are still to move: observers, followers, and last the leader, so that there is only one election. */
+export function remaining({ members }: Facts, { to }: Goal): Member[] {
+  const turn = ({ role }: Member): number => turns[role ?? ''] ?? 1;
+  const direction = to === 'Corral' ? 1 : -1;
+  return members
+    .filter(({ runs }) => runs !== to)
+    .sort((a, b) => turn(a) - turn(b) || direction * ((a.id ?? 0) - (b.id ?? 0)));
+}
+
+/** Sentences that say why no member may be stopped now. After the last step, they say why the move is not finished. */
+export function obstacles(facts: Facts, goal: Goal): string[] {
+  const unwell = [...facts.problems, ...facts.members.flatMap(ailments)];
+  if (unwell.length > 0) return unwell;
+  const next = remaining(facts, goal).at(0);
+  const lastVote = next?.type === 'participant' && (facts.quorum?.survives ?? 0) < 1;
+  return [
+    ...(lastVote ? ['the ensemble survives no failure, and stopping a voter is one: add voters first'] : []),
+    ...(goal.to === 'Corral' ? facts.members.flatMap(unfit) : wayBack(facts, goal)),
+    ...differences(facts.members)
+      .filter(({ key }) => shared.includes(key))
+      .map(({ text }) => `${text}; all members need the same value`),
+  ];
+}
+
+/** With different values, one member accepts what another cannot read or refuses. */
+const shared = ['jute.maxbuffer', 'extendedTypesEnabled'];
+
+function ailments(member: Member): string[] {
+  const { id, state, role, isCaughtUp } = member;
+  // The survey has said why.
+  if (state !== 'serving') return [];
+  if (id === null) return [`${nameOf(member)} is not known as a member of the ensemble`];
+  if (!['leader', 'follower', 'observer'].includes(role ?? '')) return [`${nameOf(member)} is ${role}`];
+  return isCaughtUp ? [] : [`${nameOf(member)} has not caught up with the leader`];
+}
+
+function unfit(member: Member): string[] {
+  if (member.runs !== 'ZooKeeper') return [];
+  const version = /^3\.[89]\./.test(member.version ?? '')
+    ? []
+    : [`${nameOf(member)} runs ZooKeeper ${member.version}: Corral joins only 3.8 and 3.9`];
+  const refused = member.settings
+    .filter(({ level }) => level === 'problem')
+    .map(({ key, value, reason }) => `Corral would not start on ${nameOf(member)}: ${key}=${value}: ${reason}`);
+  return [...version, ...refused];
+}
+
+function wayBack({ hasAccessRules, hasKeyedSessions }: Facts, { mayExpireSessions }: Goal): string[] {
+  const rules = 'there are access rules, which ZooKeeper cannot enforce: remove them with corral rm /zookeeper/access';
+  const passwords =
+    'ZooKeeper would expire the sessions that began at Corral: restart every member with session.passwords=either, ' +
+    'and then with session.passwords=apache; or accept the loss with --expire-sessions';
+  return [...(hasAccessRules ? [rules] : []), ...(hasKeyedSessions && !mayExpireSessions ? [passwords] : [])];
+}
+
+/** Only one member is ever next, so that two operators who ask at the same time do not stop two. */
+export function outOfTurn(id: number, facts: Facts, goal: Goal): string[] {
+  const left = remaining(facts, goal);
+  if (left.at(0)?.id === id) return [];
+  if (left.some((member) => member.id === id)) return [`${nameOf(left[0])} comes before server ${id}`];
+  return [`server ${id} runs ${goal.to} already`];
+}

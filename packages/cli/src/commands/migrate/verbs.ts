@@ -1,0 +1,117 @@
+// The three verbs of `corral migrate`. They look and judge; the operator stops and starts the servers.
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ProblemsFound } from '../../lib/data-files.ts';
+import type { Context } from '../../lib/context.ts';
+import { reviewFile } from '../doctor/configuration.ts';
+import { CodedError, UsageError } from '../../lib/exit-codes.ts';
+import { report } from '../../lib/output.ts';
+import { parseDuration } from '../../lib/values.ts';
+import { line, lines } from '../../lib/verb.ts';
+import type { GlobalOptions } from '../../connection/with-client.ts';
+import { nameOf } from './findings.ts';
+import { look } from './ensemble-status.ts';
+import type { Facts } from './ensemble-status.ts';
+import { planReport, statusReport } from './reports.ts';
+import { obstacles, outOfTurn, remaining } from './steps.ts';
+import type { Goal } from './steps.ts';
+
+export interface Options extends GlobalOptions {
+  readonly back?: boolean;
+  readonly expireSessions?: boolean;
+  readonly admin?: string;
+  readonly config?: string;
+  readonly wait?: string;
+}
+
+function goalOf({ back = false, expireSessions = false }: Options): Goal {
+  if (expireSessions && !back)
+    throw new UsageError('--expire-sessions needs --back: no session expires on the way to Corral');
+  return { to: back ? 'ZooKeeper' : 'Corral', mayExpireSessions: expireSessions };
+}
+
+async function lookAtEnsemble(goal: Goal, options: Options, context: Context): Promise<Facts> {
+  const facts = await look(goal.to, options.admin, options, context);
+  if (facts.members.every(({ role }) => role === 'standalone'))
+    throw new ProblemsFound('this is a single server, which is replaced in place: see corral init --from');
+  return facts;
+}
+
+function failIfUnreachable({ members }: Facts): void {
+  if (members.some(({ state }) => state !== 'unreachable')) return;
+  const reasons = members.map(({ address, reason }) => `${address}: ${reason}`);
+  throw new CodedError('ConnectFailed', `no member answers (${reasons.join('; ')}); name them with --server`);
+}
+
+export async function plan(options: Options, context: Context): Promise<void> {
+  const goal = goalOf(options);
+  const facts = await lookAtEnsemble(goal, options, context);
+  failIfUnreachable(facts);
+  if (facts.quorum === null)
+    throw new ProblemsFound(`there is no plan without the members: ${facts.problems.join('; ')}`);
+  const check = [
+    ...(goal.to === 'ZooKeeper' ? ['--back'] : []),
+    ...(goal.mayExpireSessions ? ['--expire-sessions'] : []),
+    // All addresses, because each member is away at some time.
+    ...['-s', facts.connectString],
+    ...(options.target.context === undefined ? [] : ['--context', options.target.context]),
+    ...(options.admin === undefined ? [] : ['--admin', options.admin]),
+  ];
+  await report(context, options.output, planReport(facts, goal, check));
+}
+
+export async function status(options: Options, context: Context): Promise<void> {
+  const goal = goalOf(options);
+  const facts = await lookAtEnsemble(goal, options, context);
+  failIfUnreachable(facts);
+  await report(context, options.output, statusReport(facts, goal));
+}
+
+const pollMs = 1000;
+
+export async function check(member: string | undefined, options: Options, context: Context): Promise<void> {
+  if (member !== undefined && !/^\d{1,15}$/.test(member)) throw new UsageError(`"${member}" is not the id of a member`);
+  const id = member === undefined ? null : Number(member);
+  const goal = goalOf(options);
+  if (options.config !== undefined) await checkFile(options.config, context);
+  const deadline = performance.now() + (options.wait === undefined ? 0 : parseDuration(options.wait));
+  for (let said = ''; ; await sleep(pollMs)) {
+    const facts = await lookAtEnsemble(goal, options, context);
+    if (id !== null && facts.quorum !== null && !facts.members.some((one) => one.id === id))
+      throw new UsageError(`there is no server ${id}: corral migrate status lists the members`);
+    const general = obstacles(facts, goal);
+    const against = general.length > 0 || id === null ? general : outOfTurn(id, facts, goal);
+    const isMoved = facts.members.some((one) => one.id === id && one.runs === goal.to) && general.length === 0;
+    if (against.length === 0 || isMoved || performance.now() >= deadline)
+      return conclude(facts, goal, against, options, context);
+    const reasons = lines(against.map((reason) => `waiting: ${reason}`));
+    if (reasons !== said) context.stderr.write(reasons);
+    said = reasons;
+  }
+}
+
+/** No server reports its files, and waiting does not repair them. */
+async function checkFile(file: string, context: Context): Promise<void> {
+  const found = await reviewFile(file, context);
+  const texts = (wanted: string): string[] => found.filter(({ level }) => level === wanted).map(({ text }) => text);
+  context.stderr.write(lines(texts('note').map((text) => `note: ${text}`)));
+  if (texts('problem').length > 0)
+    throw new ProblemsFound([`Corral would not serve with ${file}:`, ...texts('problem')].join('\n  '));
+}
+
+async function conclude(facts: Facts, goal: Goal, against: string[], { output }: Options, context: Context) {
+  failIfUnreachable(facts);
+  const status = statusReport(facts, goal).value;
+  const next = remaining(facts, goal).at(0);
+  const isSafe = against.length === 0;
+  const verdict =
+    next === undefined ? `every member runs ${goal.to} and has caught up` : `${nameOf(next)} may be stopped`;
+  const unread = facts.members.filter(({ hasProperties }) => !hasProperties).map(nameOf);
+  const caveat =
+    unread.length === 0
+      ? ''
+      : line(`not checked: the system properties of ${unread.join(', ')}; no AdminServer told them`);
+  const text = (): string => (isSafe ? line(verdict) + caveat : lines(against.map((reason) => `! ${reason}`)));
+  await report(context, output, { value: { ...status, isSafe, obstacles: against }, text });
+  if (!isSafe) throw new ProblemsFound('this step is not safe');
+}

@@ -1,0 +1,70 @@
+// corral health: whether the server on this machine serves. It is made for probes, which cannot be told ports and keys:
+// it finds them in the configuration, as the server does.
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Command } from 'commander';
+import type { Config } from '@corral/server';
+import type { Context } from '../../lib/context.ts';
+import { UsageError } from '../../lib/exit-codes.ts';
+import { report } from '../../lib/output.ts';
+import { parseDuration } from '../../lib/values.ts';
+import { examples, line } from '../../lib/verb.ts';
+import { globalsOf } from '../../connection/with-client.ts';
+import { shown } from '../../lib/host-port.ts';
+
+const pollMs = 200;
+
+/** The role of a server that answers, or why it has none. */
+type Health = { readonly mode: string } | { readonly problem: string };
+
+export function registerHealth(program: Command, context: Context): void {
+  const command = program
+    .command('health')
+    .argument('[zoo.cfg]', 'the configuration of the server; without it, the variables of the image count')
+    .option('--live', 'any answer will do, also that of a member without a majority')
+    .option('--wait <time>', 'ask again until the server is healthy, for at most this long')
+    .description('exit with 0 if the server on this machine serves clients, else with 1')
+    .action(async (file: string | undefined, flags: { live?: boolean; wait?: string }, own: Command) => {
+      const { output, timeout } = globalsOf(own);
+      if (['server', 'context'].some((name) => program.getOptionValueSource(name) === 'cli'))
+        throw new UsageError('health asks the server on this machine; corral ping asks others');
+      const deadline = performance.now() + (flags.wait === undefined ? 0 : parseDuration(flags.wait));
+      const config = await configOf(file, context);
+      for (;;) {
+        const health = await ask(config, flags.live === true, timeout);
+        if ('mode' in health)
+          return report(context, output, { value: health, rows: [health], text: () => line(health.mode) });
+        if (performance.now() + pollMs > deadline) throw new Error(health.problem);
+        await sleep(pollMs);
+      }
+    });
+  examples(command, 'health', 'health /etc/corral/zoo.cfg --wait 2m', 'health --live');
+}
+
+async function configOf(file: string | undefined, { env }: Context): Promise<Config> {
+  const { ConfigError, loadConfig } = await import('@corral/server');
+  try {
+    return loadConfig({ argv: file === undefined ? [] : [file], env, cwd: process.cwd() }).config;
+  } catch (error) {
+    throw error instanceof ConfigError ? new UsageError(`the configuration cannot be used:\n${error.message}`) : error;
+  }
+}
+
+async function ask(config: Config, anyAnswerWillDo: boolean, timeoutMs: number): Promise<Health> {
+  const { askSrvr, portOf } = await import('../../admin-client/local-server.ts');
+  const { reasonOf } = await import('@corral/server/cluster');
+  const { host, port } = portOf(config);
+  try {
+    const answer = await askSrvr(config, timeoutMs);
+    const mode = /^Mode: ([\w-]+)$/m.exec(answer)?.[1];
+    if (mode !== undefined) return { mode };
+    if (!answer.includes('not currently serving'))
+      return { problem: `${shown({ host, port })}: another program answers there` };
+    if (anyAnswerWillDo) return { mode: 'not serving' };
+    return {
+      problem: `${shown({ host, port })}: the server runs, but serves no clients; corral cluster status shows the members`,
+    };
+  } catch (error) {
+    return { problem: `${shown({ host, port })}: ${reasonOf(error, timeoutMs)}` };
+  }
+}

@@ -1,0 +1,88 @@
+// corral session why|end <id>: the story of one session from all members, and its end by an operator.
+
+import { endOf, onOwnClock, sessionView, verdictOf } from '@corral/api';
+import type { SessionView } from '@corral/api';
+import type { Command } from 'commander';
+import type { Heard } from '../../admin-client/http.ts';
+import { adminServers, askAsAdmin, failureOf, nobodyAnswered } from '../../admin-client/servers.ts';
+import { autopsyText } from './session-timeline.ts';
+import type { Context } from '../../lib/context.ts';
+import { CodedError, UsageError } from '../../lib/exit-codes.ts';
+import { report } from '../../lib/output.ts';
+import { parseSession } from '../../lib/session-id.ts';
+import { confirmed, counted, examples, line } from '../../lib/verb.ts';
+import { globalsOf } from '../../connection/with-client.ts';
+import type { GlobalOptions } from '../../connection/with-client.ts';
+
+interface Options {
+  readonly admin?: string;
+}
+
+const adminOption = ['--admin <host:port,...>', 'AdminServers to ask (default: port 8080 of every member)'] as const;
+
+export function registerSession(program: Command, context: Context): void {
+  const session = program.command('session').description('why a session ended, and how to end one');
+  session
+    .command('why')
+    .argument('<id>', 'as `corral sessions` and the logs show it')
+    .option(...adminOption)
+    .description('heartbeats, moves, silences and stalls of a session on all members, and a verdict')
+    .action((id: string, options: Options, command: Command) =>
+      why(parseSession(id), options, globalsOf(command), context),
+    );
+  session
+    .command('end')
+    .argument('<id>')
+    .option(...adminOption)
+    .description('end a session and delete its ephemeral nodes; needs the admin identity')
+    .action((id: string, options: Options, command: Command) =>
+      end(parseSession(id), options, globalsOf(command), context),
+    );
+  examples(
+    session,
+    'session why 0x100000a2b3c0001',
+    'session why 0x100000a2b3c0001 --admin zk1:8080,zk2:8080,zk3:8080 -o json',
+    'session end 0x100000a2b3c0001 --auth digest:super:secret -y',
+  );
+}
+
+async function why(id: string, { admin }: Options, globals: GlobalOptions, context: Context): Promise<void> {
+  const endpoints = await adminServers(admin, globals, 'all members');
+  const byServer = new Map<string, SessionView>();
+  const failed: Heard[] = [];
+  await Promise.all(
+    endpoints.map(async (endpoint) => {
+      const askedAt = Date.now();
+      const heard = await askAsAdmin(endpoint, 'GET', `session?id=${id}`, globals);
+      const { data: view } = sessionView.safeParse(heard.answer?.view);
+      // Two names may lead to the same server.
+      if (view !== undefined)
+        byServer.set(`${view.server} ${view.recordingSince}`, onOwnClock(view, askedAt, Date.now()));
+      else failed.push(heard);
+    }),
+  );
+  if (byServer.size === 0) throw nobodyAnswered(failed);
+  const views = [...byServer.values()].sort((a, b) => a.server - b.server);
+  const unheard = failed.map((one) => ({ at: one.at, reason: failureOf(one) }));
+  const autopsy = { id, verdict: verdictOf(views), end: endOf(views) ?? null, views, unheard };
+  await report(context, globals.output, { value: autopsy, text: () => autopsyText(autopsy) });
+  if (autopsy.verdict.reason === 'forgotten') throw new CodedError('NoNode', `no server remembers the session ${id}`);
+}
+
+/** Any member with a leader can end a session, and only its own server a local one: they are asked in turn. */
+async function end(id: string, { admin }: Options, globals: GlobalOptions, context: Context): Promise<void> {
+  if (!(await confirmed(context, globals, `end the session ${id} and delete its ephemeral nodes`)))
+    throw new UsageError('nothing was ended');
+  const failed: Heard[] = [];
+  for (const endpoint of await adminServers(admin, globals, 'all members')) {
+    const heard = await askAsAdmin(endpoint, 'POST', `end_session?id=${id}`, globals);
+    const ephemerals = heard.answer?.ephemerals;
+    if (typeof ephemerals === 'number')
+      return report(context, globals.output, {
+        value: { id, ephemerals },
+        text: () => line(`ended ${id}, and deleted ${counted(ephemerals, 'ephemeral node')}`),
+      });
+    failed.push(heard);
+  }
+  throw nobodyAnswered(failed);
+}

@@ -1,0 +1,116 @@
+// corral top: the servers and what they do, again and again.
+
+import type { Command } from 'commander';
+import { fourLetterWord } from '@corral/server/cluster';
+import { serversOf } from '../../connection/servers.ts';
+import type { Endpoint } from '@corral/client';
+import { tableText } from '../../lib/text-table.ts';
+import type { Context } from '../../lib/context.ts';
+import { CodedError } from '../../lib/exit-codes.ts';
+import { report } from '../../lib/output.ts';
+import { untilQuit } from './quit-key.ts';
+import { control } from '../../lib/terminal.ts';
+import { pause } from '../../lib/time.ts';
+import { parseCount, parseDuration } from '../../lib/values.ts';
+import { examples } from '../../lib/verb.ts';
+import { fieldsOf } from '../../admin-client/four-letter.ts';
+import { globalsOf } from '../../connection/with-client.ts';
+import { shown } from '../../lib/host-port.ts';
+
+interface TopFlags {
+  readonly every: string;
+  readonly count?: string;
+}
+
+interface Row {
+  readonly server: string;
+  readonly role: string;
+  readonly zxid: string | null;
+  readonly clients: number | null;
+  /** Requests and answers a second since the last look. */
+  readonly received: number | null;
+  readonly sent: number | null;
+  readonly queued: number | null;
+  /** Minimum, average and maximum in milliseconds, as the server counts them. */
+  readonly latency: string | null;
+  readonly nodes: number | null;
+}
+
+interface Sample {
+  readonly at: number;
+  readonly received: number | null;
+  readonly sent: number | null;
+}
+
+export function registerTop(program: Command, context: Context): void {
+  const command = program
+    .command('top')
+    .option('--every <time>', 'between two looks', '2s')
+    .option('--count <n>', 'looks; without it until you press q, or once when the output is not a terminal')
+    .description('roles, load and latency of the servers, as they change')
+    .action(async (flags: TopFlags, command: Command) => {
+      const globals = globalsOf(command);
+      const { endpoints } = serversOf(globals.target);
+      const everyMs = parseDuration(flags.every);
+      const isScreen = context.stdout.isTTY === true && globals.output === 'text';
+      const count = flags.count === undefined ? (isScreen ? Infinity : 1) : parseCount(flags.count);
+      const samples = new Map<string, Sample>();
+      await untilQuit(isScreen ? context.terminal : undefined, context.interrupted(), async (signal) => {
+        for (let looks = 1; !signal.aborted; looks++) {
+          const rows = await Promise.all(endpoints.map((endpoint) => look(endpoint, globals.timeout, samples)));
+          if (isScreen) context.stdout.write(`${clearScreen}${new Date().toISOString()}   q quits\n\n`);
+          const text = () => tableText([head, ...rows.map(cells)]);
+          await report(context, globals.output, { value: rows, rows, text });
+          if (looks >= count) return failIfDown(rows);
+          await pause(everyMs, signal);
+        }
+      });
+    });
+  examples(command, 'top', 'top --every 5s', 'top --count 2 --every 1s -o ndjson');
+}
+
+function failIfDown(rows: readonly Row[]): void {
+  if (rows.every(({ role }) => role === 'unreachable')) throw new CodedError('ConnectFailed', 'no server answers');
+}
+
+const clearScreen = `${control('[H')}${control('[2J')}`;
+const askMsMax = 2000;
+const down = { zxid: null, clients: null, received: null, sent: null, queued: null, latency: null, nodes: null };
+
+async function look(endpoint: Endpoint, timeout: number, samples: Map<string, Sample>): Promise<Row> {
+  const server = shown(endpoint);
+  const text = await fourLetterWord('srvr', endpoint, Math.min(timeout, askMsMax)).catch(() => null);
+  if (text === null) return { server, role: 'unreachable', ...down };
+  const fields = fieldsOf(text);
+  if (fields['Mode'] === undefined) return { server, role: 'not serving', ...down };
+  const number = (name: string): number | null => (typeof fields[name] === 'number' ? fields[name] : null);
+  const sample = { at: performance.now(), received: number('Received'), sent: number('Sent') };
+  const before = samples.get(server);
+  samples.set(server, sample);
+  const rate = (now: number | null, then: number | null = null): number | null =>
+    before === undefined || now === null || then === null
+      ? null
+      : Math.round(((now - then) * 1000) / (sample.at - before.at));
+  return {
+    server,
+    role: String(fields['Mode']),
+    zxid: String(fields['Zxid']),
+    clients: number('Connections'),
+    received: rate(sample.received, before?.received),
+    sent: rate(sample.sent, before?.sent),
+    queued: number('Outstanding'),
+    latency: rounded(String(fields['Latency min/avg/max'])),
+    nodes: number('Node count'),
+  };
+}
+
+/** `0/3.8438/74` as `0/3.8/74`. */
+const rounded = (latency: string): string =>
+  latency
+    .split('/')
+    .map((ms) => Math.round((Number(ms) || 0) * 10) / 10)
+    .join('/');
+
+const head = ['SERVER', 'ROLE', 'ZXID', 'CLIENTS', 'IN/s', 'OUT/s', 'QUEUED', 'MIN/AVG/MAX ms', 'NODES'];
+const cells = (row: Row): string[] =>
+  Object.values(row).map((value: string | number | null) => (value === null ? '-' : String(value)));

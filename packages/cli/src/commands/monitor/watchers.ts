@@ -1,0 +1,52 @@
+// corral watchers: which paths are watched, and by which sessions.
+
+import type { Command } from 'commander';
+import { hexOf, objectsIn } from '../../admin-client/http.ts';
+import type { Answer } from '../../admin-client/http.ts';
+import type { Context } from '../../lib/context.ts';
+import { report } from '../../lib/output.ts';
+import { examples, lines } from '../../lib/verb.ts';
+import { askWord, failIfSilent } from '../../admin-client/four-letter.ts';
+import type { WordAnswer } from '../../admin-client/four-letter.ts';
+import { globalsOf } from '../../connection/with-client.ts';
+
+interface Row {
+  readonly server: string;
+  readonly path: string;
+  readonly sessions: readonly string[];
+}
+
+export function registerWatchers(program: Command, context: Context): void {
+  const command = program
+    .command('watchers')
+    .option('--admin <host:port,...>', 'ask these AdminServers instead of the word wchp')
+    .description('watched paths, the most watched first')
+    .action(async ({ admin }: { admin?: string }, command: Command) => {
+      const globals = globalsOf(command);
+      const { answers, silent } = await askWord(admin === undefined ? 'wchp' : 'watches_by_path', globals, admin);
+      const rows = answers
+        .flatMap(rowsOf)
+        .toSorted((a, b) => b.sessions.length - a.sessions.length || (a.path < b.path ? -1 : 1));
+      const text = () => lines(rows.map(({ path, sessions }) => `${path}  ${sessions.join(' ')}`));
+      await report(context, globals.output, { value: rows, rows, text });
+      failIfSilent(silent, context);
+    });
+  examples(command, 'watchers', 'watchers --admin zk1:8080');
+}
+
+function rowsOf({ server, text, json }: WordAnswer): Row[] {
+  if (json !== null) {
+    const { path_to_session_ids: sessionsByPath }: Answer<'watches_by_path'> = json;
+    const [paths = {}] = objectsIn([sessionsByPath]);
+    return Object.entries(paths).map(([path, ids]) => ({
+      server,
+      path,
+      sessions: (Array.isArray(ids) ? ids : []).flatMap((id) => hexOf(id) ?? []),
+    }));
+  }
+  return [...text!.matchAll(/^(\/.*)\n((?:\t0x[0-9a-f]+\n?)+)/gm)].map(([, path, sessions]) => ({
+    server,
+    path,
+    sessions: sessions.trim().split(/\s+/),
+  }));
+}

@@ -1,0 +1,26 @@
+// Lets the server's jute.maxbuffer decide the size of a queue item. Taking and reviving an item write it again.
+
+import type { Context } from '../../lib/context.ts';
+import { hasCode } from '../../nodes/walk.ts';
+import { withClient } from '../../connection/with-client.ts';
+import type { GlobalOptions, Task } from '../../connection/with-client.ts';
+import { whileConnected } from './run-while-held.ts';
+
+/** If the client refuses to send a request of `work` as too large, probes the server with that size and starts again. */
+export async function withLargeItems<T>(
+  globals: GlobalOptions,
+  context: Context,
+  { path, safeBytes }: { readonly path: string; readonly safeBytes?: number },
+  work: (task: Task) => Promise<T>,
+): Promise<T> {
+  try {
+    return await whileConnected(globals, context, work, safeBytes);
+  } catch (error) {
+    const size = hasCode(error, 'TooLarge') ? /request of (\d+) bytes/.exec((error as Error).message) : null;
+    if (size === null) throw error;
+    const bytes = Number(size[1]);
+    const { probeSize } = await import('../../nodes/request-size.ts');
+    await withClient(globals, 'one command', (task) => probeSize(task, { op: 'multi', path }, bytes));
+    return withLargeItems(globals, context, { path, safeBytes: bytes }, work);
+  }
+}

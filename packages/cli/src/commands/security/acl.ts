@@ -1,0 +1,158 @@
+// corral acl get | set | add | remove | hash: who may do what with a node.
+
+import type { Command } from 'commander';
+import type { Acl, AclName } from '@corral/client';
+import { perms } from '@corral/protocol';
+import { aclEntryText, aclJson, aclNames, digestId, parseAclText, parseEntry } from '../../nodes/acl-text.ts';
+import type { Context } from '../../lib/context.ts';
+import { isOwn } from '../../nodes/subtree.ts';
+import { UsageError } from '../../lib/exit-codes.ts';
+import { countingChanges } from '../../lib/progress.ts';
+import { report } from '../../lib/output.ts';
+import { inWindows, walk } from '../../nodes/walk.ts';
+import { warn } from '../../lib/user-input.ts';
+import { confirmed, examples, lines } from '../../lib/verb.ts';
+import { globalsOf, withClient } from '../../connection/with-client.ts';
+import type { Task } from '../../connection/with-client.ts';
+import { passwordIn } from '../../lib/values.ts';
+
+export function registerAcl(program: Command, context: Context): void {
+  const acl = program.command('acl').description('show and change access lists');
+  acl
+    .command('get')
+    .argument('<path>')
+    .description('print the access list of a node, one rule a line')
+    .action(async (path: string, _options: unknown, command: Command) => {
+      const globals = globalsOf(command);
+      const { acl: found, stat } = await withClient(globals, 'one command', ({ client, call }) =>
+        client.getAcl(path, call),
+      );
+      const value = { path, aversion: stat.aversion, acl: aclJson(found) };
+      await report(context, globals.output, { value, rows: value.acl, text: () => lines(found.map(aclEntryText)) });
+    });
+  acl
+    .command('set')
+    .argument('<path>')
+    .argument('<rules>', `scheme:id:perms,... or ${aclNames.join(', ')}`)
+    .option('-R, --recursive', 'for everything below it, too')
+    .description('replace the access list')
+    .action((path: string, rules: string, _flags: unknown, command: Command) => setAcl(path, rules, command, context));
+  changing(acl, 'add', 'add a rule, or replace the one for the same identity', (before, rule) => [
+    ...before.filter((other) => !isSameIdentity(other, rule)),
+    rule,
+  ]);
+  changing(acl, 'remove', 'remove the rule for an identity', (before, rule) => {
+    const after = before.filter((other) => !isSameIdentity(other, rule));
+    if (after.length === before.length)
+      warn(context, `the ACL has no rule for ${rule.scheme}:${rule.id}; nothing was removed`);
+    return after;
+  });
+  acl
+    .command('hash')
+    .argument('<user:password>')
+    .option('--algorithm <name>', 'the DigestAuthenticationProvider.digestAlg of the servers, if it is not SHA1')
+    .description('the id that stands for a user of the digest scheme in access lists')
+    .option('--password-env <variable>', 'where the password is; the argument is then only the user')
+    .action(async (user: string, { passwordEnv, algorithm }: HashFlags, command: Command) => {
+      if (passwordEnv !== undefined && user.includes(':'))
+        throw new UsageError('with --password-env, give only the user');
+      const login = passwordEnv === undefined ? user : `${user}:${passwordIn(context, passwordEnv)}`;
+      const hash = algorithm === undefined ? undefined : await hashOf(algorithm);
+      const value = { scheme: 'digest', id: digestId(login, hash) };
+      await report(context, globalsOf(command).output, { value, text: () => `${value.scheme}:${value.id}\n` });
+    });
+  examples(
+    acl,
+    'acl get /config',
+    'acl set /config world:anyone:r,auth::cdrwa --auth digest:gil:secret',
+    'acl set -R /config readOnly',
+    'acl add /config world:anyone:r',
+    'acl remove /config world:anyone',
+    'acl hash gil:secret',
+  );
+}
+
+const isSameIdentity = (a: Acl, b: Acl): boolean => a.scheme === b.scheme && a.id === b.id;
+
+function changing(acl: Command, name: string, description: string, change: (before: Acl[], rule: Acl) => Acl[]): void {
+  acl
+    .command(name)
+    .argument('<path>')
+    .argument('<rule>', 'scheme:id:perms')
+    .description(description)
+    .action(async (path: string, text: string, _options: unknown, command: Command) => {
+      const rule = parseEntry(name === 'remove' && text.split(':').length === 2 ? `${text}:` : text);
+      await withClient(globalsOf(command), 'one command', async ({ client, call }) => {
+        const { acl: before, stat } = await client.getAcl(path, call);
+        const after = change([...before], rule);
+        if (after.length === 0)
+          throw new UsageError('nobody could reach the node any more: a list needs one rule at least');
+        checkAdminHashes(after);
+        await client.setAcl(path, after, { version: stat.aversion, ...call });
+      });
+    });
+}
+
+async function setAcl(path: string, rules: string, command: Command, context: Context): Promise<void> {
+  const globals = globalsOf(command);
+  const wanted = parseAclText(rules);
+  if (typeof wanted !== 'string') checkAdminHashes(wanted);
+  const { recursive = false } = command.opts<{ recursive?: boolean }>();
+  await withClient(globals, 'one command', async (task) => {
+    const paths = recursive ? await checkedPaths(task, path, wanted, context) : [path];
+    const question = `Replace the access lists of ${paths.length} nodes`;
+    if (paths.length > 1 && !(await confirmed(context, globals, question))) return;
+    await countingChanges(context, paths.length, async (onDone) => {
+      for (const target of paths) {
+        await task.client.setAcl(target, wanted, task.call);
+        onDone();
+      }
+    });
+  });
+}
+
+/** Servers accept a password in place of its hash. It matches no login, so only a superuser could undo the change. */
+function checkAdminHashes(acl: readonly Acl[]): void {
+  const admins = acl.filter((rule) => (rule.perms & perms.admin) !== 0);
+  if (
+    admins.length > 0 &&
+    admins.every(({ scheme, id }) => scheme === 'digest' && !/:[A-Za-z\d+/]{22,}={0,2}$/.test(id))
+  )
+    throw new UsageError(
+      'no rule with the admin permission has a valid digest hash, so nobody could change the ACL again: ' +
+        'use the output of corral acl hash user:password',
+    );
+}
+
+/** The nodes of a subtree. Throws if the server would refuse the ACL for one of them. */
+async function checkedPaths(task: Task, top: string, acl: AclName | Acl[], context: Context): Promise<string[]> {
+  const [{ errorOfSetAcl }, { refusal }] = await Promise.all([
+    import('../../transfer/preflight.ts'),
+    import('../../nodes/write.ts'),
+  ]);
+  const paths: string[] = [];
+  for await (const { path } of walk(task.client, top, task.call)) paths.push(path);
+  const codes = await inWindows(paths, (path) => errorOfSetAcl(task, path, acl));
+  return paths.filter((path, index) => {
+    const code = codes[index];
+    if (code === undefined) return true;
+    // /zookeeper/config is read-only, and must not block a change of the whole tree.
+    const isProtected =
+      task.client.fullPath(top) === '/' && isOwn(path) && (code === 'NoAuth' || code === 'BadArguments');
+    if (code !== 'NoNode' && !isProtected) throw refusal({ op: 'setACL', path }, code);
+    warn(context, `skipped ${path}: ${code}`);
+    return false;
+  });
+}
+
+interface HashFlags {
+  readonly passwordEnv?: string;
+  readonly algorithm?: string;
+}
+
+async function hashOf(javaName: string): Promise<string> {
+  const { reviewSetting } = await import('@corral/server');
+  const { value, reason } = reviewSetting('cfg', 'DigestAuthenticationProvider.digestAlg', javaName);
+  if (reason !== null) throw new UsageError(`--algorithm ${javaName}: ${reason}`);
+  return value;
+}

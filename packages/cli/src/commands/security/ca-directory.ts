@@ -1,0 +1,115 @@
+// The folder of a certificate authority, as `corral certs` and `corral init` keep it.
+
+import { createPrivateKey } from 'node:crypto';
+import type { X509Certificate } from 'node:crypto';
+import { existsSync, readFileSync, readdirSync } from 'node:fs';
+import { appendFile, mkdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { readCertificates, subjectOf } from '@corral/server';
+import { createAuthority, isRevoked, issue, keyStoreOf, revocationList } from '@corral/server/authority';
+import type { CertificateRequest, Credentials } from '@corral/server/authority';
+import { UsageError } from '../../lib/exit-codes.ts';
+import { decodePem } from '../../lib/user-input.ts';
+import { writeWhole } from '../../lib/atomic-file.ts';
+
+export const readPem = (file: string): string => decodePem(file, readFileSync(file));
+
+/** `issued` holds every certificate so far: a revocation must also cover those from before a renewal. */
+const own = { cert: 'ca.pem', key: 'ca.key', crl: 'crl.pem', issued: 'issued.pem' };
+const secret = { mode: 0o600 };
+
+const isName = (name: string): boolean =>
+  /^\w[\w.@-]{0,63}$/.test(name) && !Object.values(own).includes(`${name.toLowerCase()}.pem`);
+
+export class CertificateFolder {
+  readonly #dir: string;
+  readonly caFile: string;
+  readonly crlFile: string;
+
+  constructor(dir: string) {
+    this.#dir = dir;
+    this.caFile = join(dir, own.cert);
+    this.crlFile = join(dir, own.crl);
+  }
+
+  get exists(): boolean {
+    return existsSync(this.caFile) || existsSync(join(this.#dir, own.key));
+  }
+
+  async create(days: number): Promise<void> {
+    if (this.exists) throw new UsageError(`${this.#dir} has an authority already; use another --dir for a new one`);
+    const authority = await createAuthority(days);
+    await mkdir(this.#dir, { recursive: true });
+    await writeWhole(join(this.#dir, own.key), authority.key, secret);
+    await writeWhole(this.caFile, authority.cert);
+    await writeWhole(this.crlFile, await revocationList(authority, []));
+  }
+
+  /** Holders of certificates. */
+  names(): string[] {
+    this.#mustExist();
+    const files = readdirSync(this.#dir).filter((file) => file.endsWith('.pem'));
+    return files.map((file) => file.slice(0, -'.pem'.length)).filter(isName);
+  }
+
+  /** The key store of a holder. */
+  fileOf(name: string): string {
+    if (isName(name)) return join(this.#dir, `${name}.pem`);
+    throw new UsageError(`"${name}": a name has up to 64 letters, digits and . _ @ -, and is not ca, crl or issued`);
+  }
+
+  /** Throws unless this authority has issued it: a file that somebody put here must not get signed by a renewal. */
+  certificateOf(name: string): X509Certificate {
+    const [certificate] = readCertificates({ file: this.fileOf(name) });
+    if (this.#issuedTo(name).some(({ raw }) => raw.equals(certificate.raw))) return certificate;
+    throw new UsageError(`${this.fileOf(name)} was not issued here; move it away`);
+  }
+
+  /** Writes or replaces the key store, and returns its path. */
+  async issue(request: CertificateRequest): Promise<string> {
+    const file = this.fileOf(request.name);
+    const hosts = (request.hosts ?? []).map((host) => host.replace(/\.$|%.*/, ''));
+    const credentials = await issue(this.#authority(), { ...request, hosts });
+    await appendFile(join(this.#dir, own.issued), credentials.cert);
+    await writeWhole(file, keyStoreOf(credentials), secret);
+    return file;
+  }
+
+  /** Removes the key store too, or the next renewal would bring its holder back. */
+  async revoke(name: string): Promise<void> {
+    const certs = this.#issuedTo(name).map(String);
+    const list = await revocationList(this.#authority(), certs, readPem(this.crlFile));
+    await writeWhole(this.crlFile, list);
+    await rm(this.fileOf(name), { force: true });
+  }
+
+  hasRevoked(certificate: X509Certificate): boolean {
+    return existsSync(this.crlFile) && isRevoked(readPem(this.crlFile), String(certificate));
+  }
+
+  #issuedTo(name: string): X509Certificate[] {
+    this.#mustExist();
+    const file = join(this.#dir, own.issued);
+    const found = (existsSync(file) ? readCertificates({ file }) : []).filter((one) => subjectOf(one) === `CN=${name}`);
+    if (found.length === 0) throw new UsageError(`the authority in ${this.#dir} has issued no certificate to ${name}`);
+    return found;
+  }
+
+  #authority(): Credentials {
+    this.#mustExist();
+    const [certificate] = readCertificates({ file: this.caFile });
+    if (Date.parse(certificate.validTo) < Date.now())
+      throw new UsageError(`${this.caFile} has expired; make a new authority with corral certs init --dir`);
+    const key = readPem(join(this.#dir, own.key));
+    if (!certificate.checkPrivateKey(createPrivateKey(key)))
+      throw new UsageError(`${own.key} is not the key of ${this.caFile}`);
+    return { cert: certificate.toString(), key };
+  }
+
+  #mustExist(): void {
+    if (!this.exists)
+      throw new UsageError(
+        `${this.#dir} has no authority; name its folder with --dir (corral init makes certs/members and certs/clients), or make one with corral certs init`,
+      );
+  }
+}

@@ -1,0 +1,146 @@
+// corral certs init | issue | renew | revoke | inspect: a certificate authority in a folder, without openssl or keytool.
+
+import { existsSync } from 'node:fs';
+import { isIP } from 'node:net';
+import { daysUntil, hostsOf, readCertificates, subjectOf, warningDays } from '@corral/server';
+import type { Command } from 'commander';
+import type { CertificateFolder } from './ca-directory.ts';
+import type { Context } from '../../lib/context.ts';
+import { UsageError } from '../../lib/exit-codes.ts';
+import { report } from '../../lib/output.ts';
+import { shellWord } from '../../lib/shell-quote.ts';
+import { confirmed, counted, examples, lines } from '../../lib/verb.ts';
+import { globalsOf } from '../../connection/with-client.ts';
+
+interface Flags {
+  readonly dir: string;
+  readonly days?: string;
+  readonly hosts?: string;
+  readonly passwordEnv?: string;
+}
+
+/** Resolves to the files whose certificates are shown. */
+type Verb = (
+  folder: CertificateFolder,
+  names: readonly string[],
+  flags: Flags,
+  command: Command,
+) => Promise<readonly string[]>;
+
+export function registerCerts(program: Command, context: Context): void {
+  const certs = program.command('certs').description('make, renew and inspect certificates for TLS');
+  const verb = (usage: string, description: string, run: Verb): Command => {
+    const command = certs.command(usage).description(description);
+    return command.option('--dir <folder>', 'folder of the authority', 'certs').action(async () => {
+      const flags = command.opts<Flags>();
+      const { CertificateFolder } = await import('./ca-directory.ts');
+      const folder = new CertificateFolder(flags.dir);
+      await show(folder, await run(folder, command.args, flags, command), command, context);
+    });
+  };
+  verb(
+    'init',
+    'create an authority: ca.pem is the trust store, ca.key signs and stays secret',
+    async (folder, _, { days }) => {
+      await folder.create(parseDays(days));
+      return [folder.caFile];
+    },
+  ).option('--days <n>', 'how long it is valid', '3650');
+  verb('issue <name>', 'write the key store <name>.pem, for the identity x509:CN=<name>', issue)
+    .option('--hosts <a,b>', 'names and addresses of a server; a client needs none')
+    .option('--days <n>', 'how long it is valid', '730');
+  verb('renew [names...]', 'replace these key stores, or all; servers load them without a restart', renew)
+    .option('--hosts <a,b>', 'other names and addresses than before')
+    .option('--days <n>', 'how long they are valid (default: as long as before)');
+  verb(
+    'revoke <name>',
+    'add all certificates of a holder to crl.pem, and delete its key store',
+    async (folder, [name], _, command) => {
+      if (!(await confirmed(context, globalsOf(command), `Revoke the certificates of ${name}`))) return [];
+      await folder.revoke(name);
+      context.stderr.write(
+        `revoked, and ${folder.fileOf(name)} deleted: servers that have ${folder.crlFile} as their crl.location refuse new connections of ${name}\n`,
+      );
+      return [];
+    },
+  );
+  verb('inspect [files...]', 'show the certificates of the folder, or of PEM, PKCS12 and JKS files', (folder, files) =>
+    Promise.resolve(files.length > 0 ? files : [folder.caFile, ...folder.names().map((name) => folder.fileOf(name))]),
+  ).option('--password-env <variable>', 'where the password of the files is');
+  examples(
+    certs,
+    'certs init',
+    'certs issue zk1 --hosts zk1.example.com,10.0.0.1',
+    'certs issue alice',
+    'certs renew',
+    'certs revoke alice -y',
+    'certs inspect',
+    'certs inspect keystore.jks --password-env STORE_PASSWORD',
+  );
+}
+
+const issue: Verb = async (folder, [name], { hosts, days }) => {
+  if (existsSync(folder.fileOf(name)))
+    throw new UsageError(`${folder.fileOf(name)} exists already; corral certs renew ${shellWord(name)} replaces it`);
+  return [await folder.issue({ name, hosts: parseHosts(hosts) ?? [], days: parseDays(days) })];
+};
+
+const renew: Verb = async (folder, names, { hosts, days }) => {
+  if (hosts !== undefined && names.length !== 1)
+    throw new UsageError('--hosts is for one certificate: corral certs renew NAME --hosts a,b');
+  const requests = (names.length > 0 ? names : folder.names()).map((name) => {
+    const old = folder.certificateOf(name);
+    // A certificate begins a day before it is issued.
+    const daysBefore = Math.max(1, daysUntil(Date.parse(old.validTo), Date.parse(old.validFrom)) - 1);
+    return {
+      name,
+      hosts: parseHosts(hosts) ?? hostsOf(old),
+      days: days === undefined ? daysBefore : parseDays(days),
+    };
+  });
+  const files: string[] = [];
+  for (const request of requests) files.push(await folder.issue(request));
+  return files;
+};
+
+function parseDays(text = ''): number {
+  if (/^[1-9]\d{0,3}$/.test(text)) return Number(text);
+  throw new UsageError(`--days ${text}: expected a number from 1 to 9999`);
+}
+
+function parseHosts(text: string | undefined): string[] | undefined {
+  const hosts = text?.split(',').map((host) => host.trim());
+  const wrong = hosts?.find(
+    (host) => isIP(host) === 0 && (/^[\d.]+$/.test(host) || !/^(\*\.)?[\w-]+(\.[\w-]+)*\.?$/.test(host)),
+  );
+  if (wrong !== undefined)
+    throw new UsageError(`--hosts: "${wrong}" is neither a host name nor an address; leave ports out`);
+  return hosts;
+}
+
+async function show(
+  folder: CertificateFolder,
+  files: readonly string[],
+  command: Command,
+  context: Context,
+): Promise<void> {
+  const { passwordEnv } = command.opts<Flags>();
+  const password = passwordEnv === undefined ? '' : context.env[passwordEnv];
+  if (password === undefined) throw new UsageError(`the password is expected in ${passwordEnv}, which is not set`);
+  const rows = files.flatMap((file) =>
+    readCertificates({ file, password }).map((certificate) => ({
+      file,
+      subject: subjectOf(certificate),
+      hosts: hostsOf(certificate),
+      expires: new Date(certificate.validTo).toISOString(),
+      daysLeft: daysUntil(Date.parse(certificate.validTo), Date.now()),
+      revoked: folder.hasRevoked(certificate),
+    })),
+  );
+  const textOf = ({ file, subject, hosts, expires, daysLeft, revoked }: (typeof rows)[number]): string => {
+    const left =
+      daysLeft < 0 ? 'EXPIRED' : `${counted(daysLeft, 'day')} left${daysLeft < warningDays ? ', renew it' : ''}`;
+    return `${file}  ${subject}${hosts.length > 0 ? `  for ${hosts.join()}` : ''}  until ${expires.slice(0, 10)} (${revoked ? 'REVOKED' : left})`;
+  };
+  await report(context, globalsOf(command).output, { value: rows, rows, text: () => lines(rows.map(textOf)) });
+}

@@ -1,0 +1,74 @@
+// `corral sim --play`: an ensemble on the desk. It carries out each command that is typed, and reports the consequences.
+
+import { createInterface } from 'node:readline';
+import { Lab, ScenarioError } from '@corral/sim';
+import type { Context } from '../../lib/context.ts';
+import { linesOf } from '../../lib/lines.ts';
+import { tableText } from '../../lib/text-table.ts';
+
+/** So many events without any that is told: the servers only say that they are alive. */
+const quietEventsMax = 5000;
+
+const help = `Enter     until the next thing happens
+back      takes the last line back; back 3, the last three
+state     what every server is
+quit
+Everything else is a statement of the scenario language:
+${Lab.statements.map((usage) => `  ${usage}`).join('\n')}`;
+
+/** Reads statements until the input ends. @throws ScenarioError when `boot` names no servers */
+export async function playLab(boot: string, context: Context): Promise<void> {
+  const { stdout, terminal } = context;
+  const lab = new Lab(boot);
+  const checkpoints: number[] = [];
+  const print = (lines: readonly string[]): void => lines.forEach((line) => stdout.write(`    ${line}\n`));
+  const carryOut = (line: string): void => {
+    const [, word, count = '1'] = /^(back|state|help)(?: (\d+))?$/.exec(line) ?? [];
+    if (word === 'help') stdout.write(`${help}\n`);
+    else if (word === 'state') stdout.write(`${describe(lab)}\n`);
+    else if (word === 'back') {
+      const [checkpoint = 0] = checkpoints.splice(-Number(count));
+      lab.back(checkpoint);
+      stdout.write(`${describe(lab)}\n`);
+    } else {
+      checkpoints.push(lab.checkpoint);
+      print(line === '' ? next(lab) : lab.do(line));
+    }
+    const { violation } = lab.state;
+    if (violation !== undefined) stdout.write(`A rule is broken, and nothing happens any more: ${violation}\n`);
+  };
+  const input = terminal === undefined ? undefined : createInterface({ ...terminal, terminal: true, prompt: '> ' });
+  if (input !== undefined)
+    stdout.write(`${describe(lab)}\nhelp says what to write; Enter lets the next thing happen.\n`);
+  input?.prompt();
+  for await (const line of input ?? linesOf(context.stdin)) {
+    if (input === undefined) stdout.write(`> ${line}\n`);
+    if (line.trim() === 'quit') break;
+    try {
+      carryOut(line.trim());
+    } catch (error) {
+      if (!(error instanceof ScenarioError)) throw error;
+      context.stderr.write(`${error.message}\n`);
+    }
+    input?.prompt();
+  }
+  input?.close();
+}
+
+/** Lets events happen until there is something to tell. */
+function next(lab: Lab): readonly string[] {
+  for (let events = 0; events < quietEventsMax; events++) {
+    const told = lab.step();
+    if (told.length > 0) return told;
+  }
+  return ['nothing new: the servers only say that they are alive'];
+}
+
+function describe({ state }: Lab): string {
+  const rows = state.servers.map(({ name, role, epoch, isServing, applied, durable }) => {
+    if (role === undefined) return [name, 'down', '', '', '', durable];
+    return [name, role, `${epoch}`, isServing ? 'yes' : 'no', applied, durable];
+  });
+  const text = tableText([['server', 'role', 'epoch', 'serves', 'in memory to', 'on disk to'], ...rows]);
+  return `${text}decided to ${state.decided}, after ${state.now} ms`;
+}

@@ -1,0 +1,166 @@
+// `corral sim`: one run of a simulated ensemble, by its seed. The same seed does the same on every machine, so a failure
+// that a campaign of thousands has found can be watched again, line by line. `corral sim --scenario FILE` plays a script.
+
+import { basename } from 'node:path';
+import {
+  Player,
+  labLimits,
+  recordScenario,
+  reproduction,
+  runScenario,
+  runSeed,
+  scenarioIn,
+  seedLine,
+  shrink,
+  tellShrunk,
+} from '@corral/sim';
+import type { SeedOptions } from '@corral/sim';
+import { InvalidArgumentError, Option } from 'commander';
+import type { Command } from 'commander';
+import type { Context } from '../../lib/context.ts';
+import { extractDefects, patchedSimulator } from './defects.ts';
+import type { Simulator } from './defects.ts';
+import { diagramPage } from '../../diagram/page.ts';
+import { scenarioDiagram, stepsMax } from '../../diagram/scenario.ts';
+import { UsageError } from '../../lib/exit-codes.ts';
+import { playLab } from './lab.ts';
+import { decodeFile } from '../../lib/user-input.ts';
+import { examples } from '../../lib/verb.ts';
+import { writeWhole } from '../../lib/atomic-file.ts';
+
+interface SimOptions {
+  readonly seed?: number;
+  readonly scenario?: string;
+  readonly html?: string;
+  readonly play?: string | true;
+  readonly defect: readonly string[];
+  readonly knobs: string;
+  readonly only?: string;
+  readonly long?: boolean;
+  readonly shrink?: boolean;
+  readonly verbose?: boolean;
+}
+
+const seedOptions = ['seed', 'knobs', 'only', 'long', 'shrink'];
+const collect = (name: string, names: readonly string[]): string[] => [...names, name];
+
+const simulatorWith = async (defects: readonly string[]): Promise<Simulator> =>
+  defects.length === 0 ? { recordScenario, runScenario, runSeed, shrink } : await patchedSimulator(defects);
+
+export function registerSim(program: Command, context: Context): void {
+  const command = program
+    .command('sim')
+    .description(
+      'run a simulated ensemble with faults, by seed; every rule of the protocol is checked after every event',
+    )
+    .option('--seed <number>', 'which run', parseSeed)
+    .addOption(
+      new Option(
+        '--scenario <file>',
+        'play a scenario file, or a link of the explorer, instead of a random run',
+      ).conflicts([...seedOptions, 'play']),
+    )
+    .addOption(
+      new Option('--play [boot]', 'control an ensemble step by step: --play "boot A B C D E"').conflicts([
+        ...seedOptions,
+        'defect',
+      ]),
+    )
+    .option('--html <file>', 'with --scenario: also draw the packets, as a page with a slider')
+    .option('--defect <name>', 'in a clone: apply the patch of a known defect (repeatable)', collect, [])
+    .option('--knobs <list>', 'name=value,... instead of what the seed draws: voters=5,tickMs=100', '')
+    .option('--only <steps>', 'leave out all other steps that the seed draws: write1,crash0, or nothing')
+    .option('--long', 'a run of up to 200,000 events')
+    .option('--shrink', 'cut a run that breaks a rule down to what it needs to break it')
+    .option('--verbose', 'tell what every server does')
+    .action(async (options: SimOptions) => {
+      if (command.optsWithGlobals().output !== 'text') throw new UsageError('sim prints text only; leave out --output');
+      const { seed, scenario, html, play: boot } = options;
+      if (html !== undefined && scenario === undefined)
+        throw new UsageError('--html draws a scenario: add --scenario FILE');
+      if (boot !== undefined) await playLab(boot === true ? 'boot A B C' : boot, context);
+      else if (scenario !== undefined) await playScenario(scenario, options, context);
+      else if (seed !== undefined) await simulate(seed, options, context);
+      else throw new UsageError('say which run: --seed NUMBER, --scenario FILE or --play');
+    });
+  examples(
+    command,
+    'sim --seed 42 --verbose',
+    'sim --seed 7 --knobs voters=3',
+    'sim --seed 7 --shrink',
+    'sim --play',
+    'sim --scenario packages/sim/scenarios/hand-over.scenario --html hand-over.html',
+    "sim --scenario 'scenario=boot+A+B+C;settle;kill+C;elect+B'",
+    'sim --scenario packages/sim/scenarios/A13-memory-kept-across-elections.scenario',
+  );
+  command.addHelpText('after', '\nPrints one line about the run; exit code 1 when a rule was broken.');
+}
+
+/** Prints what happens; fails when something does not come as the script says. */
+async function playScenario(file: string, { html, defect }: SimOptions, context: Context): Promise<void> {
+  const linked = linkedScenario(file);
+  const name = linked === undefined ? file : 'the link';
+  const { text, defects, violation } = extractDefects(linked ?? decodeFile(file, await context.readFile(file)));
+  const sim = await simulatorWith([...defect, ...defects]);
+  const recording = html === undefined ? undefined : sim.recordScenario(text, stepsMax);
+  const { transcript, trace, failure } = recording ?? sim.runScenario(text);
+  const isCaught = violation?.test(failure ?? '') ?? false;
+  context.stdout.write(isCaught ? transcript.replace(/^ {4}FAILED:/m, '    caught:') : transcript);
+  // It is no part of the transcript, which stays the same when something takes a millisecond longer.
+  context.stderr.write(`trace hash ${trace}\n`);
+  if (recording !== undefined)
+    await writeWhole(
+      html!,
+      diagramPage((say) => scenarioDiagram(basename(name), recording, say)),
+    );
+  if (isCaught) return;
+  if (failure !== undefined) throw new Error(`${name}: ${failure}`);
+  if (violation !== undefined) throw new Error(`${name}: expected a violation, but no rule was broken`);
+}
+
+/** The scenario in a link of the explorer; undefined for the name of a file. */
+function linkedScenario(link: string): string | undefined {
+  const scenario = scenarioIn(link);
+  if (scenario === undefined && /^(https?|file):/.test(link))
+    throw new UsageError('the link has no scenario; copy it from the explorer, and put it in quotes');
+  if (scenario === undefined) return undefined;
+  // A link may come from anybody, so it first has to pass the limits of the explorer.
+  const writes = [...scenario.matchAll(/^ *puts +(\d+)/gm)].reduce((sum, [, count]) => sum + Number(count), 0);
+  if (writes > labLimits.moments)
+    throw new Error(`the link has ${writes} writes, but a run has at most ${labLimits.moments} events; use a file`);
+  const problem = new Player().load(scenario);
+  if (problem !== undefined) throw new Error(`the link: ${problem}`);
+  return `# A link of the explorer.\n${scenario}`;
+}
+
+async function simulate(
+  seed: number,
+  { knobs, only, long, verbose, defect, ...options }: SimOptions,
+  { stdout, stderr }: Context,
+): Promise<void> {
+  const sim = await simulatorWith(defect);
+  const withDefects = (text: string): string =>
+    text.replace(/corral sim --seed \d+/g, (command) => [command, ...defect].join(' --defect '));
+  const run: SeedOptions = {
+    knobs,
+    ...(long === true && { tier: 'long' }),
+    ...(only !== undefined && { only: only === 'nothing' ? [] : only.split(',') }),
+  };
+  if (options.shrink === true) {
+    const shrunk = sim.shrink(seed, run);
+    if (shrunk !== undefined) throw new Error(withDefects(tellShrunk(shrunk)));
+    stderr.write(`seed ${seed} breaks no rule, so there is nothing to shrink\n`);
+  }
+  const note = verbose === true ? { note: (line: string) => stdout.write(`${line}\n`) } : {};
+  const report = sim.runSeed(seed, { ...run, ...note });
+  stdout.write(`${seedLine(report)}\n`);
+  const missing = run.only?.filter((step) => !report.steps.some(({ id }) => id === step)) ?? [];
+  if (missing.length > 0) stderr.write(`these steps of --only did not happen in this run: ${missing.join(', ')}\n`);
+  if (report.verdict === 'pass') return;
+  throw new Error(`${report.message}\nagain: ${withDefects(reproduction(seed, run))}`);
+}
+
+function parseSeed(text: string): number {
+  if (!/^\d{1,15}$/.test(text)) throw new InvalidArgumentError('a seed is a whole number from 0 up');
+  return Number(text);
+}

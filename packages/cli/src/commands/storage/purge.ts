@@ -1,0 +1,68 @@
+// corral purge <dataDir>: old snapshots and logs, by hand. Servers do it themselves unless told not to
+// (autopurge.purgeInterval=0).
+
+import { existsSync, readdirSync, statSync } from 'node:fs';
+import * as path from 'node:path';
+import { Purger } from '@corral/server';
+import type { Command } from 'commander';
+import type { Context } from '../../lib/context.ts';
+import { UsageError } from '../../lib/exit-codes.ts';
+import { report } from '../../lib/output.ts';
+import { parseCount } from '../../lib/values.ts';
+import { confirmed, counted, examples, lines } from '../../lib/verb.ts';
+import { globalsOf } from '../../connection/with-client.ts';
+import { existing } from '../../lib/data-files.ts';
+
+interface PurgeFlags {
+  readonly dataLogDir?: string;
+  readonly keep: string;
+  readonly dryRun?: boolean;
+}
+
+const keepMin = 3;
+
+export function registerPurge(program: Command, context: Context): void {
+  const command = program
+    .command('purge')
+    .argument('<dataDir>', 'of a server, which may run')
+    .option('--data-log-dir <dir>', 'its dataLogDir, when that is another directory')
+    .option('--keep <n>', 'good snapshots that stay, with the logs behind them; 3 at least', '3')
+    .option('-n, --dry-run', 'say what would be deleted, delete nothing')
+    .description('delete old snapshots and logs; snapshots that cannot be read do not count as kept')
+    .action(async (dataDir: string, flags: PurgeFlags, command: Command) => {
+      const globals = globalsOf(command);
+      const keep = parseCount(flags.keep);
+      if (keep < keepMin) throw new UsageError(`--keep begins with ${keepMin}: a snapshot may turn out to be damaged`);
+      const { dataLogDir } = existing({ dataDir, dataLogDir: flags.dataLogDir });
+      const dirs = { snapDir: path.join(dataDir, 'version-2'), logDir: path.join(dataLogDir ?? dataDir, 'version-2') };
+      checkSameServer(dirs.snapDir, dirs.logDir);
+      const purger = new Purger({ ...dirs, keep });
+      const files = await purger.plan();
+      const wanted = flags.dryRun !== true && files.length > 0;
+      if (wanted && !(await confirmed(context, globals, `Delete ${counted(files.length, 'file')}`))) return;
+      if (wanted) await purger.run();
+      await report(context, globals.output, {
+        value: files,
+        rows: files.map((file) => ({ file })),
+        text: () => lines(files),
+      });
+      context.stderr.write(`${counted(files.length, 'file')} ${wanted ? 'deleted' : 'would be deleted'}\n`);
+    });
+  examples(command, 'purge /var/lib/zookeeper --dry-run', 'purge /var/lib/zookeeper --keep 5 -y');
+}
+
+/** The snapshots of one server must not decide which logs of another are obsolete. */
+function checkSameServer(snapDir: string, logDir: string): void {
+  if (!existsSync(snapDir) || !existsSync(logDir)) return;
+  const [a, b] = [snapDir, logDir].map((dir) => statSync(dir, { bigint: true }));
+  if (a.dev === b.dev && a.ino === b.ino) return;
+  for (const [dir, kind] of [
+    [snapDir, 'log'],
+    [logDir, 'snapshot'],
+  ]) {
+    if (readdirSync(dir).some((name) => name.startsWith(`${kind}.`)))
+      throw new UsageError(
+        `${dir} has ${kind}s, so these are not the dataDir and dataLogDir of one server; nothing was deleted`,
+      );
+  }
+}

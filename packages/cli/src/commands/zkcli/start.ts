@@ -1,0 +1,96 @@
+// corral cli (also installed as zkCli): one command of the line it was called with, or a shell: typed in at a terminal,
+// with history and completion, or read from standard input.
+
+import { Shell, ShellError, helpLines } from '@corral/shell';
+import type { Context } from '../../lib/context.ts';
+import { linesOf } from '../../lib/lines.ts';
+import { resolveTarget } from '../../connection/target.ts';
+import { version } from '../../lib/version.ts';
+import { clientTls } from './client-configuration.ts';
+import { ClientLink } from './link.ts';
+import type { LinkOptions } from './link.ts';
+
+const defaults = { server: 'localhost:2181', sessionTimeout: 30_000 };
+
+interface Start {
+  readonly link: LinkOptions;
+  readonly wait: boolean;
+  readonly command: readonly string[];
+}
+
+export async function zkCli(argv: readonly string[], context: Context): Promise<number> {
+  if (argv[0] === '--help' || argv[0] === '-help' || argv[0] === '-h') {
+    context.stdout.write(
+      `${helpLines.join('\n')}\n\nWithout a command it reads commands, from the terminal or from standard input.\n`,
+    );
+    context.stdout.write(
+      'Options: -server host:port[,...][/chroot]  -timeout ms  -r  -waitforconnection  -client-configuration file  --context name\n',
+    );
+    return 0;
+  }
+  const start = await readStart(argv, context);
+  const readMembersFile = async (path: string): Promise<string[]> =>
+    (await import('../../ensemble/members-file.ts')).entriesOfMembersFile(path, await context.readFile(path));
+  const shell = new Shell(
+    {
+      ...context,
+      version,
+      unknownCommands: 'as zkCli',
+      readMembersFile,
+      connect: (server, announce) => new ClientLink({ ...start.link, server }, announce),
+    },
+    start.link.server,
+  );
+  try {
+    if (start.wait) await shell.link.connected();
+    if (start.command.length > 0) await shell.command(start.command);
+    else await runLines(shell, context);
+    return shell.exitCode;
+  } finally {
+    await shell.close();
+  }
+}
+
+/** Options come before the command; the first word that is none begins it. */
+async function readStart(argv: readonly string[], context: Context): Promise<Start> {
+  let { sessionTimeout } = defaults;
+  let server: string | undefined;
+  let name: string | undefined;
+  let [readOnly, wait, at] = [false, false, 0];
+  let file: string | undefined;
+  const value = (option: string): string | undefined => {
+    at += 1;
+    if (argv[at] === undefined) context.stderr.write(`Error: no argument found for option ${option}\n`);
+    return argv[at];
+  };
+  for (; at < argv.length && argv[at].startsWith('-'); at++) {
+    const option = argv[at];
+    if (option === '-server') server = value(option) ?? server;
+    else if (option === '-timeout') sessionTimeout = Number(value(option) ?? sessionTimeout);
+    else if (option === '--context') name = value(option);
+    else if (option === '-r') readOnly = true;
+    else if (option === '-waitforconnection') wait = true;
+    else if (option === '-client-configuration') file = value(option) ?? '';
+    // zkCli skips unknown options. Without one of these, the connection would lack its protection.
+    else if (/conf|context|secure|ssl|tls|auth/i.test(option))
+      throw new ShellError(`unknown option ${option.split('=')[0]}; use -client-configuration FILE or --context NAME`);
+  }
+  const saved = await resolveTarget({ server, context: name, auth: [] }, context, defaults.server);
+  const tls = file === undefined && saved.tls !== undefined ? undefined : await clientTls(file, context);
+  return {
+    link: { server: saved.server, sessionTimeout, readOnly, tls: tls ?? saved.tls, saved },
+    wait,
+    command: argv.slice(at),
+  };
+}
+
+async function runLines(shell: Shell, context: Context): Promise<void> {
+  context.stdout.write('Welcome to ZooKeeper!\n');
+  if (context.terminal !== undefined) return (await import('./repl.ts')).repl(shell, context.terminal, context);
+  for await (const line of linesOf(context.stdin)) {
+    context.stdout.write(shell.prompt);
+    await shell.line(line);
+    if (shell.ended) return;
+  }
+  context.stdout.write(`${shell.prompt}\n`);
+}

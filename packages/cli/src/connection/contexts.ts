@@ -1,0 +1,119 @@
+// The file of saved connections. It holds no secrets, only where to find them, and is for its owner's eyes all the same.
+
+import { chmod, mkdir, readFile } from 'node:fs/promises';
+import { homedir } from 'node:os';
+import { dirname, join } from 'node:path';
+import type { Context } from '../lib/context.ts';
+import { UsageError } from '../lib/exit-codes.ts';
+import { decodeFile, isRecord, located, parseJson } from '../lib/user-input.ts';
+import { writeWhole } from '../lib/atomic-file.ts';
+
+export interface SavedContext {
+  readonly server: string;
+  /** Of the digest scheme; the password comes from one of the next two. */
+  readonly user?: string;
+  /** The user logs in by SASL instead. */
+  readonly sasl?: boolean;
+  readonly passwordEnv?: string;
+  readonly passwordCommand?: string;
+  /** PEM files, or the properties file of a Java client. */
+  readonly tls?: { readonly ca?: string; readonly cert?: string; readonly key?: string; readonly properties?: string };
+}
+
+export interface SavedContexts {
+  readonly current?: string;
+  readonly contexts: Readonly<Record<string, SavedContext>>;
+}
+
+/** The user of a container may have no home at all. */
+export function home(): string {
+  try {
+    return homedir();
+  } catch {
+    return '/';
+  }
+}
+
+export const contextsFile = ({ env }: Context): string =>
+  env['CORRAL_CONFIG'] ?? join(env['XDG_CONFIG_HOME'] ?? join(home(), '.config'), 'corral', 'contexts.json');
+
+/** Entries are checked when they are used, so that a broken one can be removed and does not block the others. */
+export async function readContexts(context: Context): Promise<SavedContexts> {
+  const file = contextsFile(context);
+  let saved: unknown;
+  try {
+    saved = parseJson(decodeFile(file, await readFile(file)));
+  } catch (error) {
+    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return { contexts: {} };
+    if (error instanceof SyntaxError) throw new UsageError(`${file} is not JSON: ${error.message}`);
+    throw error;
+  }
+  const format = isRecord(saved) ? saved['format'] : undefined;
+  if (typeof format === 'number' && format !== 1)
+    throw new UsageError(`${file} has format ${format}; this release reads format 1`);
+  located(file, () => checkKeys(saved, { current: 'string', contexts: 'object' }, isFileAnnotation));
+  return { contexts: {}, ...(saved as Partial<SavedContexts>) };
+}
+
+type JsonType = 'string' | 'boolean' | 'object';
+
+const entryTypes: Readonly<Record<keyof SavedContext, JsonType>> = {
+  server: 'string',
+  user: 'string',
+  sasl: 'boolean',
+  passwordEnv: 'string',
+  passwordCommand: 'string',
+  tls: 'object',
+};
+
+/** With a misspelled key, a command would reach another server, or connect without TLS. */
+export function checkedContext(name: string, entry: SavedContext, context: Context): SavedContext {
+  return located(`${contextsFile(context)}, context "${name}"`, () => {
+    checkKeys(entry, entryTypes, isEntryAnnotation);
+    checkKeys(entry.tls ?? {}, { ca: 'string', cert: 'string', key: 'string', properties: 'string' });
+    if ((entry.server ?? '').trim() === '') throw new UsageError('"server" is missing or empty');
+    return entry;
+  });
+}
+
+/** Whether an unknown key is a note of the user, and cannot be a misspelled setting. */
+type AnnotationTest = (key: string, owner: Record<string, unknown>) => boolean;
+
+const isFileAnnotation: AnnotationTest = (key, { contexts, [key]: value }) =>
+  (key === 'format' && value === 1) ||
+  (isRecord(contexts) &&
+    !/current|context/i.test(key) &&
+    !(typeof value === 'string' && Object.hasOwn(contexts, value)));
+
+const connectionWords = /^ca(file)?$|^port|server|host|root|path|user|pass|^auth$|sasl|tls|ssl|secure|cert|key/i;
+
+const isEntryAnnotation: AnnotationTest = (key, { user, passwordEnv, passwordCommand, [key]: value }) => {
+  const lacksUser = user === undefined && (passwordEnv ?? passwordCommand) !== undefined;
+  // A boolean may be meant for sasl, and an object for tls.
+  return !lacksUser && !connectionWords.test(key) && typeof value !== 'boolean' && !isRecord(value);
+};
+
+/** Not the client's checkOptions: commands that never load the client read this file too. */
+function checkKeys(value: unknown, types: Readonly<Record<string, JsonType>>, isAnnotation?: AnnotationTest): void {
+  if (!isRecord(value)) throw new UsageError('expected a JSON object');
+  for (const [key, field] of Object.entries(value)) {
+    if (!Object.hasOwn(types, key)) {
+      if (key.startsWith('x-') || isAnnotation?.(key, value) === true) continue;
+      throw new UsageError(
+        `unknown key "${key}"; the keys are ${Object.keys(types).join(', ')}; prefix your own with x-`,
+      );
+    }
+    const isValid = types[key] === 'object' ? isRecord(field) : typeof field === types[key];
+    if (!isValid) throw new UsageError(`"${key}" must be a JSON ${types[key]}`);
+  }
+}
+
+const ownerOnly = 0o600;
+
+export async function writeContexts(context: Context, saved: SavedContexts): Promise<void> {
+  const file = contextsFile(context);
+  await mkdir(dirname(file), { recursive: true });
+  await writeWhole(file, `${JSON.stringify(saved, null, 2)}\n`, { mode: ownerOnly });
+  // The mode above counts for a new file only.
+  await chmod(file, ownerOnly);
+}

@@ -1,0 +1,32 @@
+// The servers of the command line one by one, for commands that choose among them or ask each.
+
+import { parseAddress } from '@corral/client';
+import type { Address, Client, Endpoint } from '@corral/client';
+import type { Port } from '@corral/server/cluster';
+import { shown } from '../lib/host-port.ts';
+import type { Target } from './target.ts';
+import { withClient } from './with-client.ts';
+
+export interface Servers extends Address {
+  readonly endpoints: readonly Port[];
+}
+
+export function serversOf({ server, tls: saved }: Target): Servers {
+  const address = parseAddress(server);
+  const tls = saved ?? (address.tls ? {} : undefined);
+  return tls === undefined ? address : { ...address, endpoints: address.endpoints.map((one) => ({ ...one, tls })) };
+}
+
+/** A session with one of some servers, without the chroot. It uses TLS if the command line does: credentials travel in it. */
+export async function withSession<T>(
+  target: Target,
+  endpoints: readonly Endpoint[],
+  timeout: number,
+  work: (client: Client) => Promise<T>,
+): Promise<T> {
+  const { credentials, tls } = parseAddress(target.server);
+  const server = endpoints.map(shown).join();
+  const auth = [...target.auth, ...(credentials === null ? [] : [{ scheme: 'digest', id: credentials }])];
+  const chosen = { ...target, server, auth, tls: target.tls ?? (tls ? {} : undefined) };
+  return withClient({ target: chosen, timeout }, 'one command', ({ client }) => work(client), { readOnly: 'allow' });
+}

@@ -1,0 +1,154 @@
+// The server and identity of a command: --server, --context, the environment, or the context in use, in this order.
+
+import { exec } from 'node:child_process';
+import { promisify } from 'node:util';
+import type { ClientOptions, DigestMd5Options } from '@corral/client';
+import type { Context } from '../lib/context.ts';
+import { checkedContext, readContexts } from './contexts.ts';
+import type { SavedContext } from './contexts.ts';
+import { UsageError } from '../lib/exit-codes.ts';
+import { decodeFile, decodePem, located } from '../lib/user-input.ts';
+
+export interface Target {
+  readonly server: string;
+  readonly auth: NonNullable<ClientOptions['auth']>;
+  readonly sasl?: DigestMd5Options | undefined;
+  readonly tls: ClientOptions['tls'];
+  /** The name of the context that has given the identity and the certificates. */
+  readonly context?: string | undefined;
+  /** The context or variable that chose `server`; undefined for --server and for the default. */
+  readonly serverSource?: string | undefined;
+}
+
+interface Asked {
+  /** Undefined without the option on the command line. */
+  readonly server: string | undefined;
+  readonly context: string | undefined;
+  /** `scheme:id` */
+  readonly auth: readonly string[];
+}
+
+const defaultServer = '127.0.0.1:2181';
+
+/** Of the environment; empty is as good as not set. */
+function given({ env }: Context, name: string): string | undefined {
+  return env[name] === '' ? undefined : env[name];
+}
+
+export async function resolveTarget(asked: Asked, context: Context, fallback = defaultServer): Promise<Target> {
+  const saved = await chosen(asked, context);
+  const server = asked.server ?? saved?.server ?? given(context, 'CORRAL_SERVER') ?? fallback;
+  const fromEnv = given(context, 'CORRAL_AUTH');
+  const identities = [...asked.auth, ...(fromEnv === undefined ? [] : [fromEnv])];
+  const auth = [...identities.map(identity), ...(saved === undefined ? [] : await savedAuth(saved, context))];
+  return {
+    server,
+    auth: auth.filter(({ scheme }) => scheme !== 'sasl'),
+    sasl: loginOf(auth.find(({ scheme }) => scheme === 'sasl')?.id),
+    tls: saved === undefined ? undefined : await savedTls(saved, context),
+    context: saved?.name,
+    serverSource: asked.server === undefined ? serverSource(saved?.name, context) : undefined,
+  };
+}
+
+function serverSource(contextName: string | undefined, context: Context): string | undefined {
+  if (contextName !== undefined) return `the context "${contextName}" (see corral context ls)`;
+  return given(context, 'CORRAL_SERVER') === undefined ? undefined : 'CORRAL_SERVER';
+}
+
+function loginOf(id: string | undefined): DigestMd5Options | undefined {
+  if (id === undefined) return undefined;
+  const cut = id.indexOf(':');
+  if (cut <= 0) throw new UsageError('a SASL login is sasl:user:password');
+  return { username: id.slice(0, cut), password: id.slice(cut + 1) };
+}
+
+/** A context that was asked for by name counts before the environment, the one in use after it. */
+async function chosen(
+  { server, context: name }: Asked,
+  context: Context,
+): Promise<(SavedContext & { readonly name: string }) | undefined> {
+  const wanted = name ?? given(context, 'CORRAL_CONTEXT');
+  if (wanted === undefined && (server !== undefined || given(context, 'CORRAL_SERVER') !== undefined)) return undefined;
+  const { current, contexts } = await readContexts(context);
+  const found = wanted ?? current;
+  if (found === undefined) return undefined;
+  if (Object.hasOwn(contexts, found)) return { ...checkedContext(found, contexts[found], context), name: found };
+  throw new UsageError(`there is no context "${found}"; corral context ls shows those there are`);
+}
+
+function identity(text: string): { scheme: string; id: string } {
+  const cut = text.indexOf(':');
+  if (cut <= 0) throw new UsageError(`"${text}" is not an identity: give scheme:id, such as digest:user:password`);
+  return { scheme: text.slice(0, cut), id: text.slice(cut + 1) };
+}
+
+async function savedAuth(saved: SavedContext, context: Context): Promise<{ scheme: string; id: string }[]> {
+  if (saved.user === undefined) return [];
+  return [{ scheme: saved.sasl === true ? 'sasl' : 'digest', id: `${saved.user}:${await password(saved, context)}` }];
+}
+
+async function password({ user, passwordEnv, passwordCommand }: SavedContext, context: Context): Promise<string> {
+  if (passwordEnv !== undefined) {
+    const found = context.env[passwordEnv];
+    if (found === undefined)
+      throw new UsageError(`the password of ${user} is expected in ${passwordEnv}, which is not set`);
+    return found;
+  }
+  if (passwordCommand === undefined) throw new UsageError(`the context names the user ${user} but no password`);
+  try {
+    const { stdout } = await promisify(exec)(passwordCommand, { encoding: 'buffer' });
+    return decodeFile(`the password of ${user}`, stdout).trimEnd();
+  } catch (error) {
+    if (error instanceof UsageError) throw error;
+    const { stderr = '' } = error as { readonly stderr?: Buffer };
+    throw new UsageError(
+      `the command for the password of ${user} failed: ${passwordCommand}\n${stderr.toString()}`.trimEnd(),
+      {
+        cause: error,
+      },
+    );
+  }
+}
+
+/** Reads the files of a context. Throws UsageError, which names the file, when they cannot be used. */
+export async function savedTls({ tls }: SavedContext, context: Context): Promise<ClientOptions['tls']> {
+  if (tls === undefined) return undefined;
+  if (tls.properties !== undefined) {
+    if ((tls.ca ?? tls.cert) !== undefined)
+      throw new UsageError('--client-configuration replaces --ca, --cert and --key');
+    return javaTls(tls.properties, context);
+  }
+  const read = async (path: string | undefined): Promise<Buffer | undefined> =>
+    path === undefined ? undefined : Buffer.from(decodePem(path, await context.readFile(path)));
+  const [ca, cert, key] = [await read(tls.ca), await read(tls.cert), await read(tls.key ?? tls.cert)];
+  if (ca?.includes('-----BEGIN CERTIFICATE') === false) throw new UsageError(`${tls.ca} holds no certificate in PEM`);
+  if (cert !== undefined && key !== undefined) await checkPair(cert, key, tls.cert!, tls.key ?? tls.cert!);
+  return { ...(ca && { ca, allowPartialTrustChain: true }), ...(cert && { cert }), ...(key && { key }) };
+}
+
+async function javaTls(file: string, context: Context): Promise<ClientOptions['tls']> {
+  const { javaClientTls } = await import('@corral/server');
+  const text = decodeFile(file, await context.readFile(file), 'latin1');
+  const tls = located(file, () => javaClientTls(text));
+  if (tls === undefined) throw new UsageError(`${file}: expected zookeeper.client.secure=true`);
+  return tls;
+}
+
+/** OpenSSL would complain only when it connects, and name no file. */
+async function checkPair(cert: Buffer, key: Buffer, certFile: string, keyFile: string): Promise<void> {
+  if (!cert.includes('-----BEGIN CERTIFICATE')) throw new UsageError(`${certFile} holds no certificate in PEM`);
+  if (!key.includes('PRIVATE KEY-----'))
+    throw new UsageError(`${keyFile} holds no private key; name its file with --key`);
+  if (key.includes('ENCRYPTED'))
+    throw new UsageError(
+      `the key in ${keyFile} is encrypted; decrypt it with openssl pkey, into a file that only you can read`,
+    );
+  const { createSecureContext } = await import('node:tls');
+  try {
+    createSecureContext({ cert, key });
+  } catch (error) {
+    const problem = `the key in ${keyFile} does not belong to the certificate in ${certFile}, or one of them is damaged`;
+    throw new UsageError(problem, { cause: error });
+  }
+}

@@ -1,0 +1,64 @@
+// Runs a command's work on a client: connects, limits the time, and closes whatever happens.
+
+import type { Command } from 'commander';
+import type { CallOptions, Client, ClientOptions, RetryDelay } from '@corral/client';
+import type { OutputFormat } from '../lib/output.ts';
+import type { Target } from './target.ts';
+
+export interface GlobalOptions {
+  readonly server: string;
+  readonly output: OutputFormat;
+  /** Milliseconds. */
+  readonly timeout: number;
+  /** Questions are answered with yes. */
+  readonly yes: boolean;
+  /** False for --no-color. */
+  readonly color: boolean;
+  /** The result of --server, --context and --auth, from run.ts. */
+  readonly target: Target;
+}
+
+export const globalsOf = (command: Command): GlobalOptions => command.optsWithGlobals<GlobalOptions>();
+
+/** Far above the client's defaults, so that the server's jute.maxbuffer decides. */
+export const frameLimits = { maxRequestBytes: 256 << 20, maxReplyBytes: 256 << 20 };
+
+/** A healthy server also closes connections: on a request that is too large, or that its version does not know. */
+export const reconnectsMax = 8;
+const reconnectStepMs = 20;
+
+export interface Task {
+  readonly client: Client;
+  /** Time limit for every call. */
+  readonly call: CallOptions;
+  /** Runs work in a second session, with the same servers and identities but no chroot. */
+  readonly withoutChroot?: <T>(work: (task: Task) => Promise<T>) => Promise<T>;
+}
+
+export async function withClient<T>(
+  { target, timeout }: Pick<GlobalOptions, 'target' | 'timeout'>,
+  lifetime: 'one command' | 'until interrupted',
+  work: (task: Task) => Promise<T>,
+  more: Pick<ClientOptions, 'readOnly' | 'maxRequestBytes'> = {},
+): Promise<T> {
+  const { connect, digestMd5 } = await import('@corral/client');
+  // A person waits, so the first connection gets one round over all servers.
+  let retries = 0;
+  const briefly: RetryDelay = (attempt) => (attempt <= retries ? attempt * reconnectStepMs : null);
+  const retry = lifetime === 'one command' ? { retry: briefly } : {};
+  const tls = target.tls === undefined ? {} : { tls: target.tls };
+  const sasl = target.sasl && { sasl: digestMd5(target.sasl) };
+  const options = { timeout, auth: target.auth, ...frameLimits, ...tls, ...sasl, ...retry, ...more };
+  const client = await connect(target.server, options);
+  retries = reconnectsMax;
+  try {
+    const root = { target: { ...target, server: removeChroot(target.server) }, timeout };
+    return await work({ client, call: { timeout }, withoutChroot: (other) => withClient(root, 'one command', other) });
+  } finally {
+    await client.close();
+  }
+}
+
+/** Only a URL has a query, which stays. */
+const removeChroot = (server: string): string =>
+  server.includes('://') ? server.replace(/(:\/\/[^/?]*)[^?]*/, '$1') : server.split('/')[0];

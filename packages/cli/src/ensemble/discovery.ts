@@ -1,0 +1,145 @@
+// Asks around: the servers of the command line first, one of them for the configuration of the ensemble, and then the
+// members that this names and that were not asked yet.
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Endpoint } from '@corral/client';
+import { systemNames } from '@corral/protocol';
+import type { EnsembleConfig, Member } from '@corral/protocol';
+import { clientEndpoint } from '@corral/server/cluster';
+import type { Ask, Port, Seen, ServerFacts } from '@corral/server/cluster';
+import { shown } from '../lib/host-port.ts';
+
+export interface Collected {
+  readonly seen: readonly Seen[];
+  readonly config: EnsembleConfig | 'standalone' | null;
+}
+
+interface Asked {
+  readonly endpoint: Port;
+  readonly facts: ServerFacts;
+}
+
+/** `readConfig` asks one of these endpoints; it answers the text of /zookeeper/config, or null when that fails. */
+export type ReadConfig = (endpoints: readonly Endpoint[]) => Promise<string | null>;
+
+/** The addresses of a host name, none when it has none. */
+export type Resolve = (host: string) => Promise<readonly string[]>;
+
+/** Id of a server as it reports it, or the last byte of the id. Null when it does not report one. */
+export type Identify = (endpoint: Endpoint) => Promise<{ readonly value: number; readonly isWhole: boolean } | null>;
+
+export interface Asking {
+  readonly ask: Ask;
+  readonly readConfig: ReadConfig;
+  readonly identify: Identify;
+  readonly resolve?: Resolve;
+}
+
+export async function collect(
+  { endpoints }: { readonly endpoints: readonly Port[] },
+  { ask, readConfig, identify, resolve = addressesOf }: Asking,
+): Promise<Collected> {
+  const asked = await Promise.all(endpoints.map(async (endpoint) => ({ endpoint, facts: await ask(endpoint) })));
+  const serving = asked.filter(({ facts }) => facts.kind === 'serving').map(({ endpoint }) => endpoint);
+  const text = serving.length === 0 ? null : await readConfig(serving);
+  if (text === null || text === '') {
+    const seen = asked.map(({ endpoint, facts }) => ({ id: null, address: shown(endpoint), type: null, facts }));
+    return { seen, config: text === '' ? 'standalone' : null };
+  }
+  const { parseEnsembleConfig } = await import('@corral/protocol');
+  const config = parseEnsembleConfig(text);
+  return { seen: await askMembers(config, asked, { ask, readConfig, identify, resolve }), config };
+}
+
+async function askMembers(
+  config: EnsembleConfig,
+  asked: readonly Asked[],
+  { ask, identify, resolve }: Required<Asking>,
+): Promise<Seen[]> {
+  const members = [...config.members.values()].sort((a, b) => a.sid - b.sid);
+  const open = new Set(asked);
+  const ports = asked.map(({ endpoint }) => endpoint.port);
+  const endpoints = new Map(members.map((member) => [member, clientEndpoint(member, members, ports)]));
+  const isUnclear = [...endpoints.values()].includes(null);
+  // The configuration lists the plain port of a member that has one for TLS too.
+  const isUnlisted = ({ endpoint: { tls, port } }: Asked): boolean =>
+    tls !== undefined && members.every(({ client }) => client?.port !== port);
+  const known = isUnclear || asked.some(isUnlisted) ? await idsOf(asked, members, identify) : new Map<number, Asked>();
+  for (const one of known.values()) open.delete(one);
+  const take = async (member: Member): Promise<Seen> => {
+    const { sid: id, role: type } = member;
+    const endpoint = endpoints.get(member) ?? null;
+    const one = known.get(id) ?? (endpoint === null ? null : await sameServer(endpoint, [...open], resolve));
+    if (one !== null) open.delete(one);
+    const at = one?.endpoint ?? endpoint;
+    if (at === null)
+      return { id, address: member.addresses[0].host, type, facts: { kind: 'not asked', reason: noAddress } };
+    // Asked again even so: reading the configuration took a session, which is two transactions, and time.
+    const facts = one?.facts.kind === 'unreachable' ? one.facts : await ask(at);
+    return { id, address: shown(at), type, facts };
+  };
+  const seen = (await Promise.all(members.map(take))).map((one, _, all) => lastOne(one, all, open));
+  // One address was the way in, several are a list of servers that somebody wants to hear of.
+  if (asked.length === 1 && !isUnclear) return seen;
+  return [
+    ...seen,
+    ...[...open].map(({ endpoint, facts }) => ({ id: null, address: shown(endpoint), type: null, facts })),
+  ];
+}
+
+/** When one member was not found, and one of those that were named does not serve, they are the same. */
+function lastOne(one: Seen, all: readonly Seen[], open: Set<Asked>): Seen {
+  const [left, ...others] = open;
+  const unknown = all.filter(({ facts }) => facts.kind === 'not asked');
+  if (one.facts.kind !== 'not asked' || unknown.length > 1 || others.length > 0) return one;
+  if (open.size === 0 || left.facts.kind === 'serving') return one;
+  open.delete(left);
+  return { ...one, address: shown(left.endpoint), facts: left.facts };
+}
+
+const noAddress = 'the configuration does not say where it serves clients: name it with --server';
+
+/** The id that each serving member claims. A session id has room for one byte of it only. */
+async function idsOf(
+  asked: readonly Asked[],
+  members: readonly Member[],
+  identify: Identify,
+): Promise<Map<number, Asked>> {
+  const told = await Promise.all(
+    asked.map(async (one) => ({ one, id: one.facts.kind === 'serving' ? await identify(one.endpoint) : null })),
+  );
+  const found = new Map<number, Asked>();
+  for (const { one, id } of told) {
+    const fitting =
+      id === null ? [] : members.filter(({ sid }) => (id.isWhole ? sid === id.value : sid % 256 === id.value));
+    if (fitting.length === 1) found.set(fitting[0].sid, one);
+  }
+  return found;
+}
+
+/** The server among those asked that listens at this endpoint, whatever name it was called by. */
+async function sameServer(endpoint: Endpoint, asked: readonly Asked[], resolve: Resolve): Promise<Asked | null> {
+  const samePort = asked.filter((one) => one.endpoint.port === endpoint.port);
+  const sameName = samePort.find((one) => one.endpoint.host === endpoint.host);
+  if (sameName !== undefined || samePort.length === 0) return sameName ?? null;
+  const addresses = await resolve(endpoint.host);
+  for (const one of samePort) {
+    const others = await resolve(one.endpoint.host);
+    if (others.some((address) => addresses.includes(address))) return one;
+  }
+  return null;
+}
+
+/** A name server that takes its time must not hold up the answer. */
+const resolveMsMax = 1000;
+
+async function addressesOf(host: string): Promise<string[]> {
+  const found = new Promise<string[]>((done) =>
+    systemNames(process).resolve(
+      host,
+      ({ addresses }) => done([...addresses]),
+      () => done([]),
+    ),
+  );
+  return Promise.race([found, sleep(resolveMsMax, [], { ref: false })]);
+}

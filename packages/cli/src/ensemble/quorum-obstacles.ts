@@ -1,0 +1,70 @@
+// The findings of `corral doctor` about servers that run but are in no quorum. Each server words its own reasons.
+
+import { parseAddress } from '@corral/client';
+import type { ClusterStatus, Finding } from '@corral/server/cluster';
+import { adminAddresses } from '../admin-client/http.ts';
+import { serversOf } from '../connection/servers.ts';
+import { askMsMax } from './status.ts';
+import { isVote, voteAtAdminPort, voteAtClientPort } from '../admin-client/votes.ts';
+import type { NoAnswer, Vote } from '../admin-client/votes.ts';
+import type { GlobalOptions } from '../connection/with-client.ts';
+
+export async function obstacleFindings(
+  { members }: ClusterStatus,
+  admin: string | undefined,
+  { target, timeout }: GlobalOptions,
+): Promise<Finding[]> {
+  const servers = serversOf(target);
+  const askMs = Math.min(timeout, askMsMax);
+  const tls = servers.endpoints.at(0)?.tls;
+  const ask = async (address: string): Promise<Vote | NoAnswer> => {
+    const [endpoint] = parseAddress(address).endpoints;
+    const told = await voteAtClientPort({ ...endpoint, tls }, askMs);
+    // The configuration lists the plain port of a member that has one for TLS too.
+    return isVote(told) || told.isForbidden === true || tls === undefined ? told : voteAtClientPort(endpoint, askMs);
+  };
+  const waiting = members.filter(({ state, role }) => state === 'not serving' || role === 'read-only');
+  const told = await Promise.all(
+    admin === undefined
+      ? waiting.map(({ address }) => ask(address))
+      : adminAddresses(admin, servers).map((endpoint) => voteAtAdminPort(endpoint, askMs)),
+  );
+  const unasked = told.flatMap((one): Finding[] =>
+    isVote(one) || (one.isForbidden !== true && admin === undefined)
+      ? []
+      : [
+          {
+            level: 'warning',
+            text: `${one.at} does not say whether it has a vote, but its log does`,
+            advice: one.failure,
+          },
+        ],
+  );
+  const votes = told.filter(isVote);
+  return [...reasons(votes, admin === undefined ? '--server' : '--admin'), ...histories(votes), ...unasked];
+}
+
+/** Completes each `corral cluster` command with the addresses of the servers that need it. */
+const reasons = (votes: readonly Vote[], flag: string): Finding[] =>
+  votes.flatMap(({ id, at, obstacles }) =>
+    obstacles.map(({ kind, reason, repair }): Finding => {
+      const addresses = kind === 'newerConfig' ? at : votes.map((vote) => vote.at).join();
+      const advice = repair.replace(/`corral cluster [^`]+/, (command) => `${command} ${flag} ${addresses}`);
+      return { level: 'problem', text: `server ${id} (${at}): ${reason}`, advice };
+    }),
+  );
+
+/** Until one history has a quorum, no server can tell that its own is the foreign one. */
+function histories(votes: readonly Vote[]): Finding[] {
+  const known = votes.filter(({ historyId, hasVote }) => hasVote && historyId !== null);
+  if (new Set(known.map(({ historyId }) => historyId)).size < 2) return [];
+  const ids = known.map(({ id, historyId }) => `${historyId} on server ${id}`).join(', ');
+  return [
+    {
+      level: 'problem',
+      text: `the servers have the data of different ensembles, and form no quorum together: the history id is ${ids}`,
+      advice:
+        'Stop each server whose data is not wanted, move version-2 out of dataDir and dataLogDir, and start it again',
+    },
+  ];
+}

@@ -1,0 +1,54 @@
+// Asks the servers of the command line, and those that they name, how they are.
+
+import { askMember, clusterStatus, fourLetterWord } from '@corral/server/cluster';
+import type { ClusterStatus, Port } from '@corral/server/cluster';
+import type { Context } from '../lib/context.ts';
+import type { GlobalOptions } from '../connection/with-client.ts';
+import type { Target } from '../connection/target.ts';
+import { askAdmin } from '../admin-client/server-stats.ts';
+import { collect } from './discovery.ts';
+import { serversOf, withSession } from '../connection/servers.ts';
+
+/** A server that has not answered by then counts as down, whatever --timeout allows the rest. */
+export const askMsMax = 3000;
+
+export async function survey(
+  { target, timeout }: Pick<GlobalOptions, 'target' | 'timeout'>,
+  context: Context,
+  adminPort?: number,
+  commandUrl = '/commands',
+): Promise<ClusterStatus> {
+  const address = serversOf(target);
+  const askMs = Math.min(timeout, askMsMax);
+  const { seen, config } = await collect(address, {
+    ask: (endpoint) =>
+      adminPort === undefined
+        ? askMember(endpoint, address, askMs)
+        : askAdmin(endpoint, adminPort, askMs, { tls: address.endpoints.at(0)?.tls, commandUrl }),
+    async readConfig(endpoints) {
+      try {
+        return (await withSession(target, endpoints, timeout, (client) => client.getConfig({ timeout }))).config;
+      } catch (error) {
+        context.stderr.write(`the configuration could not be read: ${(error as Error).message}\n`);
+        return null;
+      }
+    },
+    identify: (endpoint) => whoIs(target, endpoint, askMs),
+  });
+  return clusterStatus(seen, config);
+}
+
+/** The word `conf` says it where it is allowed; the id of a session says the last byte of it everywhere. */
+async function whoIs(
+  target: Target,
+  endpoint: Port,
+  askMs: number,
+): Promise<{ value: number; isWhole: boolean } | null> {
+  const conf = await fourLetterWord('conf', endpoint, askMs).catch(() => '');
+  const told = /^serverId=(\d+)$/m.exec(conf)?.[1];
+  if (told !== undefined) return { value: Number(told), isWhole: true };
+  return withSession(target, [endpoint], askMs, ({ session }) => {
+    const id = session === null ? null : Number(BigInt.asUintN(64, session.id) >> 56n);
+    return Promise.resolve(id === null ? null : { value: id, isWhole: false });
+  }).catch(() => null);
+}

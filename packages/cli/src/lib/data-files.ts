@@ -1,0 +1,34 @@
+// The common part of the commands on data files. They work without a server.
+
+import { existsSync, readdirSync } from 'node:fs';
+import type { DataDirectories, Diagnosis } from '@corral/server';
+import { UsageError } from './exit-codes.ts';
+
+/** Directories that are there: a wrong name is a mistake on the command line, not an empty directory. */
+export function existing(directories: DataDirectories): DataDirectories {
+  for (const dir of [directories.dataDir, directories.dataLogDir]) {
+    if (dir !== undefined && !existsSync(dir)) throw new UsageError(`${dir} does not exist`);
+  }
+  return directories;
+}
+
+/**
+ * Snapshots without a single log, and no dataLogDir named: the logs are most likely in a directory of their own, and what was
+ * written since the last snapshot is in them.
+ */
+export function missesLogs({ dataLogDir }: DataDirectories, { logDir }: Diagnosis): boolean {
+  return dataLogDir === undefined && existsSync(logDir) && !readdirSync(logDir).some((name) => name.startsWith('log.'));
+}
+
+/** A zxid in hex, with or without 0x. */
+export function parseZxid(text: string): number {
+  const digits = text.replace(/^0x/i, '');
+  const value = /^[0-9a-f]{1,16}$/i.test(digits) ? Number.parseInt(digits, 16) : Number.NaN;
+  if (!Number.isSafeInteger(value)) throw new UsageError(`${text} is not a zxid: give it in hex, like 0x1f`);
+  return value;
+}
+
+/** The findings are printed already. This makes the command fail with one line and exit code 1. */
+export class ProblemsFound extends Error {
+  override readonly name = 'ProblemsFound';
+}

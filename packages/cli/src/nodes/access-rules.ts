@@ -1,0 +1,126 @@
+// Reads and changes the access rules of an ensemble, and puts the servers' refusals into words.
+
+import { ZkError } from '@corral/client';
+import type { ZkErrorCode } from '@corral/client';
+import { AccessError, accessPath, accessSeal, parseAccess } from '@corral/core';
+import type { AccessDocument, AccessRole, Identity } from '@corral/core';
+import { encodeText } from '@corral/protocol';
+import { CodedError, UsageError } from '../lib/exit-codes.ts';
+import { decodeFile, parseJson } from '../lib/user-input.ts';
+import type { Task } from '../connection/with-client.ts';
+
+export type Change = (before: AccessDocument) => AccessDocument;
+
+const noRules: AccessDocument = { enabled: false, roles: {} };
+const seal = accessSeal.map(({ perms, id }) => ({ perms, scheme: id.scheme!, id: id.id! }));
+
+export const lockOut =
+  'this change would lock you out of the rules. Log in (--auth, --context) as a member of a role that has admin on /, ' +
+  'or add --force';
+
+const refusals: Partial<Record<ZkErrorCode, string>> = {
+  NoAuth:
+    `you may not manage the access rules. That takes a superuser, or a role that has admin on ${accessPath}. ` +
+    'While the rules are disabled, you can also connect through 127.0.0.1 if the ACL of / gives you admin',
+  NewConfigNoQuorum:
+    'every member must enforce access rules, but one runs Apache ZooKeeper or has not joined yet; see corral cluster status',
+  InvalidAcl: lockOut,
+};
+
+function explained(error: unknown): never {
+  const text = ZkError.is(error) && refusals[error.code];
+  throw typeof text === 'string' ? new CodedError((error as ZkError).code, text, { cause: error }) : error;
+}
+
+/** `version` is undefined when there is no node yet. */
+export async function readRules({ client, call }: Task): Promise<{ document: AccessDocument; version?: number }> {
+  if (client.fullPath('/') !== '/') throw new UsageError('access rules cover the whole tree: connect without a chroot');
+  try {
+    await client.sync(accessPath, call);
+    const [{ data, stat }, { acl }] = await Promise.all([
+      client.get(accessPath, call),
+      client.getAcl(accessPath, call),
+    ]);
+    if (acl.at(0)?.scheme !== seal[0].scheme)
+      throw new Error(`${accessPath} was not written through Corral and has no effect; remove it with corral rm`);
+    const { enabled, roles } = parseAccess(data, 'stored');
+    return { document: { enabled, roles }, version: stat.version };
+  } catch (error) {
+    return ZkError.is(error, 'NoNode') ? { document: noRules } : explained(error);
+  }
+}
+
+/** Starts again when somebody else has changed the rules meanwhile. */
+export async function changeRules(task: Task, change: Change): Promise<AccessDocument> {
+  const { client, call } = task;
+  for (;;) {
+    const { document, version } = await readRules(task);
+    const next = change(document);
+    const data = encodeRules(next);
+    try {
+      if (version === undefined)
+        await client.create(accessPath, encodeRules(noRules), { ...call, acl: seal }).catch(underApache);
+      await client.set(accessPath, data, { ...call, version: version ?? 0 });
+      return next;
+    } catch (error) {
+      if (!ZkError.is(error, 'BadVersion') && !ZkError.is(error, 'NodeExists')) explained(error);
+    }
+  }
+}
+
+/** An Apache leader does not know the scheme of the seal. */
+function underApache(error: unknown): never {
+  throw ZkError.is(error, 'InvalidAcl') ? new CodedError('NewConfigNoQuorum', refusals.NewConfigNoQuorum!) : error;
+}
+
+/** Throws UsageError for a document that the servers would refuse. */
+export function encodeRules(document: AccessDocument): Uint8Array {
+  const data = encodeText(JSON.stringify(document));
+  try {
+    parseAccess(data);
+  } catch (error) {
+    throw error instanceof AccessError ? new UsageError(error.message) : error;
+  }
+  return data;
+}
+
+/** Hand-written rules as UTF-8. A server would drop a duplicate key, garble another encoding, and name no cause. */
+export function checkedRules(input: Uint8Array | string): Uint8Array {
+  try {
+    const text = typeof input === 'string' ? input : decodeFile('the file', input);
+    parseJson(text);
+    const data = encodeText(text);
+    parseAccess(data);
+    return data;
+  } catch (cause) {
+    throw new CodedError('BadArguments', `invalid access rules: ${(cause as Error).message}`, { cause });
+  }
+}
+
+/** A role exists for as long as it has a member or a rule. */
+export function withRole(
+  document: AccessDocument,
+  name: string,
+  change: (role: AccessRole) => Partial<AccessRole>,
+): AccessDocument {
+  const roles = new Map(Object.entries(document.roles));
+  const before = roles.get(name) ?? { members: [], rules: {} };
+  const role = { ...before, ...change(before) };
+  if (role.members.length + Object.keys(role.rules).length === 0) roles.delete(name);
+  else roles.set(name, role);
+  return { ...document, roles: Object.fromEntries(roles) };
+}
+
+/** Leaves out the hash of a digest user. */
+export const shownMember = (member: string): string =>
+  member.startsWith('digest:') ? member.split(':', 2).join(':') : member;
+
+/** The members that a name stands for: `digest:bob` finds bob's hashes. */
+export const membersNamed = ({ roles }: AccessDocument, who: string): string[] => [
+  ...new Set(Object.values(roles).flatMap(({ members }) => members.filter((member) => shownMember(member) === who))),
+];
+
+export function identityOf(member: string): Identity {
+  const [scheme, ...id] = member.split(':');
+  return { scheme, id: id.join(':') };
+}

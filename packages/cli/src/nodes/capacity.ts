@@ -1,0 +1,30 @@
+// Export, import, diff, sync and cp hold a tree in memory. A tree that cannot fit is refused before it is read.
+
+import { constants } from 'node:buffer';
+import { totalmem } from 'node:os';
+import { getHeapStatistics } from 'node:v8';
+import { UsageError } from '../lib/exit-codes.ts';
+
+const heapBytes = getHeapStatistics().heap_size_limit;
+const memoryBytes = Math.min(totalmem(), process.constrainedMemory() || Infinity);
+const heapBytesPerNode = { tree: 2000, export: 2000, 'YAML export': 14_000 };
+const inParts = 'process one subtree at a time';
+
+export function checkNodeCount(source: keyof typeof heapBytesPerNode, count: number): void {
+  const max = Math.floor(heapBytes / heapBytesPerNode[source]);
+  if (count <= max) return;
+  throw new UsageError(
+    `the ${source} has more than ${max} nodes, the limit for a heap of ${Math.round(heapBytes / 2 ** 20)} MiB: ` +
+      `${source === 'YAML export' ? 'use JSON' : inParts}, or set NODE_OPTIONS=--max-old-space-size=MiB`,
+  );
+}
+
+export function checkDataBytes(bytes: number): void {
+  if (bytes > memoryBytes)
+    throw new UsageError(`the data of the nodes exceeds the memory of ${memoryBytes} bytes: ${inParts}`);
+}
+
+export const exportBytesMax = constants.MAX_STRING_LENGTH;
+
+export const exportTooLong = (name: string): UsageError =>
+  new UsageError(`${name} exceeds ${exportBytesMax} bytes, the limit of an export: ${inParts}, or use corral sync`);

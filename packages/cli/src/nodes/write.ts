@@ -1,0 +1,44 @@
+// One planned write.
+
+import { ZkError } from '@corral/client';
+import type { Client, Version, ZkErrorCode } from '@corral/client';
+import { placed } from './subtree.ts';
+import type { CopiedNode } from './subtree.ts';
+import { openAcl } from './masked-acl.ts';
+
+export interface Write {
+  readonly op: 'create' | 'setData' | 'setACL' | 'delete';
+  readonly path: string;
+  readonly node: Pick<CopiedNode, 'type' | 'ttl' | 'data' | 'acl'>;
+  /** The version and the size of the data that setData replaces. */
+  readonly version?: Version | undefined;
+  readonly oldBytes?: number | undefined;
+  /** A missing parent that the source does not name. */
+  readonly isImplied?: boolean;
+}
+
+export const emptyNode: Write['node'] = { type: 'persistent', data: new Uint8Array(0), acl: openAcl };
+
+/** The size of the request, as jute.maxbuffer counts it. */
+export function requestBytes(client: Client, { op, path, node }: Write): number {
+  const field = (value: string | Uint8Array | null): number => 4 + Buffer.byteLength(value ?? '');
+  const data = field(node.data);
+  const acl = node.acl.reduce((sum, { scheme, id }) => sum + 4 + field(scheme) + field(id), 4);
+  const body = { create: data + acl + (node.type === 'ttl' ? 8 : 0), setData: data, setACL: acl, delete: 0 };
+  // The path is not validated here: the prefix of a sequential node may end in a slash.
+  const chroot = client.fullPath('/');
+  const fullPath = placed(chroot, path === '/' ? '' : path);
+  // The header, and the flags or the version.
+  return 8 + 4 + field(fullPath) + body[op];
+}
+
+export interface Subject {
+  readonly op: Write['op'] | 'multi';
+  readonly path: string;
+}
+
+export function refusal({ op, path }: Subject, code: ZkErrorCode, message?: string): ZkError {
+  const error = new ZkError(code, { op, path, ...(message !== undefined && { message }) });
+  error.message += '; nothing was changed';
+  return error;
+}

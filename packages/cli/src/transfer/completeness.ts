@@ -1,0 +1,47 @@
+// Detects exports that have lost nodes, by truncation or under a misspelled key. The markers survive edits, and are
+// comments or x- keys because the readers of all releases ignore those.
+
+import { UsageError } from '../lib/exit-codes.ts';
+import { isRecord } from '../lib/user-input.ts';
+
+const yamlEnd = '# end of export';
+const yamlNotice = `# This file is truncated unless it has the line "${yamlEnd}".`;
+
+export const withEndMarker = (header: string, nodes: string): string => `${header}${yamlNotice}\n${nodes}${yamlEnd}\n`;
+
+/** Always an error: YAML that is cut inside a value still parses, with the wrong data or ACL. */
+export function checkEndMarker(yaml: string): void {
+  // An indented line may be the data of a node.
+  const comments = yaml.match(/(?<=^|\n)#.*\S/g) ?? ([] as string[]);
+  if (comments.includes(yamlNotice) && !comments.includes(yamlEnd))
+    throw new UsageError(`the export is truncated: its last line, "${yamlEnd}", is missing`);
+}
+
+/** For the header of ndjson. There is no trailer, because programs read every later line as a node. */
+export const lengthMarkers = (rows: readonly { path: string }[]): object => ({
+  'x-node-count': rows.length,
+  'x-last-path': rows.at(-1)?.path,
+});
+
+/** Why `rows` may not be all the nodes that the author of the document meant, if there is a reason. */
+export function whyIncomplete(document: Record<string, unknown>, rows: readonly unknown[]): string | undefined {
+  const { 'x-node-count': count, 'x-last-path': last } = document;
+  const paths = new Set(rows.map(pathOf));
+  if (typeof count === 'number' && rows.length < count && !paths.has(last))
+    return (
+      `the export is truncated: it has ${rows.length} of ${count} nodes, and lacks the last one. ` +
+      'If you removed them on purpose, remove "x-node-count" from its first line'
+    );
+  const isUnlisted = (row: unknown): boolean => pathOf(row) !== undefined && !paths.has(pathOf(row));
+  const stray = Object.entries(document).find(([key, value]) => {
+    if (key === 'nodes' || key.startsWith('x-')) return false;
+    if (/^(-\s*path$|\/[^/])/.test(key)) return true;
+    return (
+      (/^\s*nodes?\s*$/i.test(key) && typeof value === 'object') || (Array.isArray(value) && value.some(isUnlisted))
+    );
+  });
+  if (stray === undefined) return undefined;
+  return `the key ${JSON.stringify(stray[0])} of the export seems to hold nodes: move them to "nodes", or prefix the key with x-`;
+}
+
+const pathOf = (row: unknown): unknown => (isRecord(row) ? row['path'] : undefined);

@@ -1,0 +1,246 @@
+// Exported trees as text: JSON, YAML, or one JSON object a line. The same fields in each, and each is read back.
+
+import { checkOptions, kinds } from '@corral/client';
+import type { OptionCheck } from '@corral/client';
+import { pathProblem } from '@corral/protocol';
+import { aclFromJson, aclJson } from '../nodes/acl-text.ts';
+import type { CopiedNode } from '../nodes/subtree.ts';
+import { UsageError } from '../lib/exit-codes.ts';
+import { dataJson } from '../lib/output.ts';
+import { isRecord, located, parseJson } from '../lib/user-input.ts';
+import { checkNodeCount, exportBytesMax, exportTooLong } from '../nodes/capacity.ts';
+import { checkEndMarker, lengthMarkers, whyIncomplete, withEndMarker } from './completeness.ts';
+
+const formatVersion = 1;
+export const documentFormats = ['json', 'ndjson', 'yaml'] as const;
+export type DocumentFormat = (typeof documentFormats)[number];
+
+interface NodeJson {
+  readonly path: string;
+  readonly type?: CopiedNode['type'];
+  /** Milliseconds, for the type ttl. */
+  readonly ttl?: number;
+  readonly data?: string | null;
+  readonly encoding?: 'utf8' | 'base64';
+  readonly acl?: ReturnType<typeof aclJson>;
+  readonly ctime?: string;
+}
+
+interface Head {
+  readonly corral: number;
+  readonly root: string;
+}
+
+const nodeJson = ({ path, type, ttl, data, acl, ctime }: CopiedNode): NodeJson => ({
+  path,
+  type,
+  ...(ttl === undefined ? {} : { ttl }),
+  ...dataJson({ data: data ?? new Uint8Array(0), hasData: data !== null }),
+  acl: aclJson(acl),
+  ctime: ctime.toISOString(),
+});
+
+export async function documentText(
+  root: string,
+  nodes: readonly CopiedNode[],
+  format: DocumentFormat,
+): Promise<string> {
+  try {
+    return await render({ corral: formatVersion, root }, nodes.map(nodeJson), format);
+  } catch (error) {
+    throw error instanceof RangeError && error.message.includes('string length') ? exportTooLong(root) : error;
+  }
+}
+
+async function render(head: Head, rows: readonly NodeJson[], format: DocumentFormat): Promise<string> {
+  if (format === 'ndjson')
+    return [{ ...head, ...lengthMarkers(rows) }, ...rows].map((row) => `${JSON.stringify(row)}\n`).join('');
+  if (format === 'json') return `${JSON.stringify({ ...head, nodes: rows }, null, 2)}\n`;
+  const { stringify } = await import('yaml');
+  return withEndMarker(stringify(head), stringify({ nodes: rows }));
+}
+
+interface Export {
+  /** The path that was exported. */
+  readonly root: string;
+  readonly nodes: readonly CopiedNode[];
+}
+
+/** An export that may lack nodes is an error, unless the caller deletes nothing and passes `onIncomplete`. */
+export async function parseExport(text: string, onIncomplete: (problem: string) => void = refuse): Promise<Export> {
+  // Earlier releases wrote this for an empty ndjson export. A truncated one looks the same.
+  if (/^\{"corral":1,"root":"[^"]*"\}\r?\n$/.test(text)) {
+    onIncomplete('the export has a header but no "nodes", so it may be truncated');
+    return { root: '/', nodes: [] };
+  }
+  const document = checkedFormat(await read(text));
+  const rows = rowsOf(document);
+  const nodes = parseNodes(rows);
+  const problem = whyIncomplete(document, rows);
+  if (problem !== undefined) onIncomplete(problem);
+  return { root: typeof document['root'] === 'string' ? document['root'] : '', nodes };
+}
+
+export const parseDocument = async (text: string): Promise<readonly CopiedNode[]> => (await parseExport(text)).nodes;
+
+function refuse(problem: string): never {
+  throw new UsageError(problem);
+}
+
+function parseNodes(rows: readonly unknown[]): CopiedNode[] {
+  // YAML aliases can repeat a large value.
+  const lengths = rows.map((row) => (isRecord(row) && typeof row['data'] === 'string' ? row['data'].length : 0));
+  if (lengths.reduce((a, b) => a + b, 0) > exportBytesMax) throw exportTooLong('the data of the nodes');
+  const nodes = rows.map((row, index) => {
+    const name = isRecord(row) && typeof row['path'] === 'string' ? JSON.stringify(row['path']) : index + 1;
+    return located(`node ${name} of the export`, () => parseNode(row as NodeJson));
+  });
+  const paths = new Set<string>();
+  for (const { path } of nodes) {
+    if (paths.has(path)) throw new UsageError(`the export has the node ${JSON.stringify(path)} twice`);
+    paths.add(path);
+  }
+  // Parents first, whoever wrote the file.
+  return nodes.toSorted((a, b) => (a.path < b.path ? -1 : 1));
+}
+
+function checkedFormat(document: unknown): Record<string, unknown> {
+  if (!isRecord(document) || document['corral'] === undefined)
+    throw new UsageError(
+      'this is not an export of corral: the field "corral" with the number of the format is missing',
+    );
+  const { corral } = document;
+  if (corral === String(formatVersion))
+    throw new UsageError(`the export has format "${corral}": write the number without quotes`);
+  if (corral !== formatVersion)
+    throw new UsageError(
+      `the export has format ${JSON.stringify(corral)}, and this release reads only format ${formatVersion}`,
+    );
+  return document;
+}
+
+/** Other top-level keys are the user's own, such as comments and YAML anchors. */
+function rowsOf(document: Record<string, unknown>): unknown[] {
+  const { nodes } = document;
+  const keys = Object.keys(document);
+  if (!Array.isArray(nodes))
+    throw new UsageError(`the export has the keys ${JSON.stringify(keys)}, but no list "nodes"`);
+  const last: unknown = nodes.at(-1);
+  const following = keys.slice(keys.indexOf('nodes') + 1);
+  for (const [key, { accepts }] of Object.entries(nodeChecks)) {
+    const isMissing = key === 'path' || (isRecord(last) && !Object.hasOwn(last, key));
+    if (following.includes(key) && isMissing && (key === 'data' || accepts(document[key])))
+      throw new UsageError(`the key "${key}" of the export is outside any node: indent it, or prefix it with x-`);
+  }
+  return nodes;
+}
+
+const aclChecks = { scheme: kinds.text, id: kinds.text, perms: kinds.text };
+
+/** A misspelt field would leave a node without its data. */
+const nodeChecks: Readonly<Record<keyof NodeJson, OptionCheck>> = {
+  path: kinds.text,
+  type: kinds.oneOf('persistent', 'container', 'ttl'),
+  ttl: kinds.count,
+  data: kinds.either(kinds.text, kinds.just(null)),
+  encoding: kinds.oneOf('utf8', 'base64'),
+  acl: kinds.list,
+  ctime: kinds.text,
+};
+
+function refuseStrange(node: NodeJson): void {
+  checkOptions('a node', node, nodeChecks);
+  const { type, ttl, data, encoding, acl, ctime } = node;
+  if (/\p{Surrogate}/u.test(data ?? ''))
+    throw new UsageError('its data has a lone surrogate, which UTF-8 cannot store');
+  const problem =
+    (type === 'ttl') !== (ttl !== undefined)
+      ? 'ttl belongs to the type ttl'
+      : encoding === 'base64' && !isBase64(data ?? '')
+        ? 'its data is no base64'
+        : acl?.length === 0
+          ? 'its access list is empty'
+          : ctime !== undefined && Number.isNaN(Date.parse(ctime))
+            ? 'its ctime is no time'
+            : undefined;
+  if (problem !== undefined) throw new UsageError(problem);
+  for (const rule of acl ?? []) {
+    checkOptions('an access rule', rule, aclChecks);
+    const missing = Object.keys(aclChecks).find((name) => !Object.hasOwn(rule, name));
+    if (missing !== undefined) throw new UsageError(`an access rule has no "${missing}"`);
+  }
+}
+
+const isBase64 = (text: string): boolean => Buffer.from(text, 'base64').toString('base64') === text;
+
+async function read(text: string): Promise<unknown> {
+  const where = 'the export cannot be read';
+  // A comment in front of JSON gets the error of JSON.
+  const isJson = /^\s*[{/]/.test(text);
+  // Counted before parsing, which is what needs the memory.
+  const pathKeys = isJson ? /"path"\s*:/g : /^ {0,4}(?:- )?(?:\{ ?)?path:/gm;
+  for (let count = 1; pathKeys.test(text); count++) checkNodeCount(isJson ? 'export' : 'YAML export', count);
+  if (isJson) return located(where, () => readJson(text));
+  checkEndMarker(text);
+  const yaml = await import('yaml');
+  return located(where, (): unknown => {
+    try {
+      const document = yaml.parseDocument(text);
+      // An unknown tag is only a warning, but drops a part of the value.
+      const problem = document.errors.at(0) ?? document.warnings.at(0);
+      if (problem?.code === 'MULTIPLE_DOCS')
+        throw new UsageError(
+          `a second YAML document begins at line ${problem.linePos?.[0].line}; an export is one document: split the file, or remove that "---"`,
+        );
+      if (problem !== undefined) throw problem;
+      // Only aliases of aliases can outnumber the characters.
+      return document.toJS({ maxAliasCount: text.length });
+    } catch (cause) {
+      if (!String(cause).includes('Maximum call stack size')) throw cause;
+      throw new UsageError('its YAML is nested too deeply: "nodes" is a flat list', { cause });
+    }
+  });
+}
+
+/** One document, or a header and a node on each further line. */
+function readJson(text: string): unknown {
+  const lines = [...text.split('\n').entries()].filter(([, line]) => line.trim() !== '');
+  if (!isObject(lines[0][1])) return parseJson(text);
+  const [head, ...nodes] = lines.map(([index, line]) => located(`line ${index + 1}`, () => parseJson(line)));
+  if (nodes.length === 0) return isRecord(head) && 'x-node-count' in head ? { nodes, ...head } : head;
+  if (Object.hasOwn(head as object, 'nodes')) throw new UsageError(`line ${lines[1][0] + 1} follows a complete export`);
+  return { ...(head as object), nodes };
+}
+
+function isObject(line: string): boolean {
+  try {
+    return typeof JSON.parse(line) === 'object';
+  } catch (error) {
+    if (error instanceof SyntaxError) return false;
+    throw error;
+  }
+}
+
+/** Fields that a hand-written file leaves out have the usual values. */
+function parseNode(node: NodeJson): CopiedNode {
+  refuseStrange(node);
+  const { type = 'persistent', ttl, data = '', encoding = 'utf8', acl, ctime } = node;
+  const path = node.path === '/' ? '' : node.path;
+  // Before anything is written: a part of a file that is refused halfway would be worse than none of it.
+  const problem =
+    typeof path !== 'string'
+      ? 'it begins with /, or is empty for the top'
+      : path === ''
+        ? undefined
+        : pathProblem(path);
+  if (problem !== undefined) throw new UsageError(`invalid path: ${problem}`);
+  return {
+    path,
+    type,
+    ...(ttl === undefined ? {} : { ttl }),
+    data: data === null ? null : Buffer.from(data, encoding),
+    acl: aclFromJson(acl ?? [{ scheme: 'world', id: 'anyone', perms: 'cdrwa' }]),
+    ctime: new Date(ctime ?? 0),
+    version: 0,
+  };
+}

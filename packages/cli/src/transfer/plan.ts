@@ -1,0 +1,93 @@
+// The writes of import, sync and cp. All are planned and checked before the first is made; a dry run stops after the plan.
+
+import { parentPath } from '@corral/protocol';
+import type { Context } from '../lib/context.ts';
+import { hasCode } from '../nodes/walk.ts';
+import { warn } from '../lib/user-input.ts';
+import type { Task } from '../connection/with-client.ts';
+import { enforcesQuotas } from './quota-probe.ts';
+import { atRoot, sumQuotas } from './quotas.ts';
+import { isReadOnly, rehearse } from './preflight.ts';
+import { emptyNode, refusal } from '../nodes/write.ts';
+import type { Write } from '../nodes/write.ts';
+
+export interface Plan {
+  readonly writes: readonly Write[];
+  /** Servers check a quota against committed writes only, so near one each write waits for the one before it. */
+  readonly isSerial: boolean;
+}
+
+/** Throws the error that one of the writes would get. With `parents`, missing ancestors are added. */
+export async function plan(
+  task: Task,
+  wanted: readonly Write[],
+  context: Context,
+  { parents = true } = {},
+): Promise<Plan> {
+  const writes = parents ? await withParents(task, wanted) : wanted;
+  const { sums, unreadable } = await sumQuotas(task, writes);
+  const withinQuota = sums.filter(({ excess }) => excess === undefined).map(({ top }) => top);
+  const unlocking = await rehearse(task, writes, withinQuota);
+  for (const { top, excess } of sums) {
+    if (excess === undefined) continue;
+    if (await atRoot(task, (root) => enforcesQuotas(root, top)))
+      throw refusal(excess.write, 'QuotaExceeded', excess.problem);
+    warn(context, `${excess.problem}; with enforceQuota, they stop at ${JSON.stringify(excess.write.path)}`);
+  }
+  // The rehearsal is enough for a single write.
+  for (const top of writes.length > 1 ? unreadable : [])
+    warn(
+      context,
+      `the quotas at and below ${JSON.stringify(top)} cannot be read; if a hard quota is enforced there, the writes may stop halfway`,
+    );
+  // A new ACL may forbid the other writes, so it comes last unless they need it.
+  const isLast = (write: Write): boolean => write.op === 'setACL' && !unlocking.has(write);
+  const freesBytes = writes.some(
+    ({ op, node, oldBytes = 0 }) => op === 'setData' && (node.data?.length ?? 0) < oldBytes,
+  );
+  const isSerial = sums.some(({ excess }) => excess !== undefined || freesBytes);
+  return { isSerial, writes: [...writes.filter((write) => !isLast(write)), ...writes.filter(isLast)] };
+}
+
+/** Fails as the real run would, except for a client that may only read: it gets its preview, with a warning. */
+export async function dryRun(task: Task, wanted: readonly Write[], context: Context): Promise<void> {
+  try {
+    await plan(task, wanted, context);
+  } catch (error) {
+    if (!hasCode(error, 'NoAuth') || !(await isReadOnly(task, await withParents(task, wanted)))) throw error;
+    warn(context, 'this identity may make none of these changes (NoAuth), so the server has not checked them');
+  }
+}
+
+async function withParents(task: Task, wanted: readonly Write[]): Promise<Write[]> {
+  const known = new Set<string>();
+  const created = new Set<string>();
+  const writes: Write[] = [];
+  for (const write of wanted) {
+    const missing: Write[] = [];
+    known.add(write.path);
+    for (let path = parentPath(write.path); write.op === 'create' && !known.has(path); path = parentPath(path)) {
+      known.add(path);
+      if (!created.has(parentPath(path)) && (await lookUp(task, path)) !== null) break;
+      missing.unshift({ op: 'create', path, node: emptyNode, isImplied: true });
+    }
+    for (const one of [...missing, write]) {
+      writes.push(one);
+      if (one.op === 'create') created.add(one.path);
+    }
+  }
+  return writes;
+}
+
+/** Null for a missing node. One that may not be read counts as present: it may still be writable. */
+export async function lookUp(
+  { client, call }: Task,
+  path: string,
+): Promise<{ ephemeral: boolean; dataLength: number } | null> {
+  try {
+    return await client.exists(path, call);
+  } catch (error) {
+    if (hasCode(error, 'NoAuth')) return { ephemeral: false, dataLength: 0 };
+    throw error;
+  }
+}

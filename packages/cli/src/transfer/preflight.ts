@@ -1,0 +1,185 @@
+// Asks the server whether it would accept writes, without making them. Only the server knows its ACL schemes, node types,
+// limits and access rules. It checks the operations of a multi in order and names the first that fails, so a multi that
+// ends in an impossible check is a dry run, on Apache too.
+
+import { ZkError } from '@corral/client';
+import type { Acl, AclName, ZkErrorCode } from '@corral/client';
+import { accessPath } from '@corral/core';
+import { limits, parentPath, perms } from '@corral/protocol';
+import { createOptionsOf, isWithin } from '../nodes/subtree.ts';
+import { probeSize } from '../nodes/request-size.ts';
+import { inWindows, windows } from '../nodes/walk.ts';
+import type { Task } from '../connection/with-client.ts';
+import { unthrottled } from './throttle.ts';
+import { refusal, requestBytes } from '../nodes/write.ts';
+import type { Write } from '../nodes/write.ts';
+
+/** Small, because a server may have a low jute.maxbuffer. */
+const batchBytes = 3000;
+/** Each batch repeats its new ancestors. Beyond this size, some hundred levels deep, the server is not asked. */
+const ancestorBytesMax = 64 << 10;
+/** Leaves room for the headers of a multi and its final checks. */
+const multiBytesMax = limits.frameBytesMax - 4096;
+/** Versions count up from 0, and -1 matches any. */
+const wrongVersion = -2;
+
+/**
+ * Throws the first refusal. Returns the ACL changes without which other writes would be refused.
+ * @param withinQuota full paths whose writes are known to fit their quota: one write may free the bytes that the next needs
+ */
+export async function rehearse(
+  task: Task,
+  writes: readonly Write[],
+  withinQuota: readonly string[] = [],
+): Promise<ReadonlySet<Write>> {
+  await probeLargest(task, writes);
+  const byPath = (op: Write['op']) => new Map(writes.filter((one) => one.op === op).map((one) => [one.path, one]));
+  const [creates, acls] = [byPath('create'), byPath('setACL')];
+  await inWindows([...acls.values()], async (write) => {
+    const code = await errorOf(task, write);
+    if (code !== undefined) throw refusal(write, code);
+  });
+  // A multi can change neither an ACL nor the access rules.
+  const queue = writes.filter(({ op, path }) => op !== 'setACL' && task.client.fullPath(path) !== accessPath);
+  const unlocking = new Set<Write>();
+  const judge = (write: Write, code: ZkErrorCode): void => {
+    if (code === 'QuotaExceeded' && withinQuota.some((top) => isWithin(task.client.fullPath(write.path), top))) return;
+    const acl = acls.get(parentPath(write.path));
+    if (code === 'NoAuth' && acl !== undefined && mayUnlock(acl, write)) unlocking.add(acl);
+    else if (!isHarmless(write, code)) throw refusal(write, code);
+  };
+  const check = async ({ steps, members }: Batch): Promise<void> => {
+    const failed = await unthrottled(task, () => tryBatch(task, steps));
+    if (failed === null) return;
+    judge(failed.write, failed.code);
+    for (const rest of batchesOf(task, members.slice(failed.index + 1), creates)) await check(rest);
+  };
+  // No batch commits, so they are independent.
+  for (const window of windows(batchesOf(task, queue, creates), ({ bytes }) => bytes))
+    for (const result of await Promise.allSettled(window.map(check)))
+      if (result.status === 'rejected') throw result.reason;
+  return unlocking;
+}
+
+async function probeLargest(task: Task, writes: readonly Write[]): Promise<void> {
+  const sizes = writes.map((write) => requestBytes(task.client, write));
+  const bytes = sizes.reduce((a, b) => Math.max(a, b), 0);
+  if (bytes > batchBytes) await unthrottled(task, () => probeSize(task, writes[sizes.indexOf(bytes)], bytes));
+}
+
+/** Whether the client may make none of the writes. */
+export async function isReadOnly(task: Task, writes: readonly Write[]): Promise<boolean> {
+  const created = new Set(writes.filter(({ op }) => op === 'create').map(({ path }) => path));
+  // One write for each permission and existing ACL.
+  const samples = new Map<string, Write>();
+  for (const write of writes) {
+    const owner = write.op === 'create' || write.op === 'delete' ? parentPath(write.path) : write.path;
+    if (write.path === '/' || !created.has(owner)) samples.set(`${write.op} ${owner}`, shortened(write, Infinity));
+  }
+  const codes = await inWindows([...samples.values()], (write) => errorOf(task, write));
+  return codes.every((code) => code === 'NoAuth');
+}
+
+/** The error that one write would get by itself. */
+export async function errorOf(task: Task, write: Write): Promise<ZkErrorCode | undefined> {
+  if (write.op === 'setACL') return errorOfSetAcl(task, write.path, write.node.acl);
+  return (await tryBatch(task, [{ write, index: 0 }]))?.code;
+}
+
+const mayUnlock = ({ node }: Write, { op }: Write): boolean =>
+  (op === 'create' || op === 'delete') && node.acl.some((entry) => (entry.perms & perms[op]) !== 0);
+
+/** Errors that the real run does not get, or ignores. */
+function isHarmless({ op, path, isImplied }: Write, code: ZkErrorCode): boolean {
+  // The children were in an earlier batch. Permissions are checked before them.
+  if (op === 'delete') return code === 'NotEmpty' || code === 'NoNode';
+  // Another client has created the parent, or the parents of the chroot are missing too.
+  return isImplied === true && (code === 'NodeExists' || (code === 'NoNode' && path === '/'));
+}
+
+interface Step {
+  readonly write: Write;
+  /** The position, among the members of the batch, of the write that needs this step. */
+  readonly index: number;
+}
+
+interface Batch {
+  readonly members: Write[];
+  /** The members, each behind those of its ancestors that do not exist yet. */
+  readonly steps: Step[];
+  bytes: number;
+}
+
+function* batchesOf({ client }: Task, queue: readonly Write[], creates: ReadonlyMap<string, Write>): Generator<Batch> {
+  let batch: Batch = { members: [], steps: [], bytes: 0 };
+  const [included, tooDeep] = [new Set<string>(), new Set<string>()];
+  for (let next = 0; next < queue.length;) {
+    const write = queue[next];
+    const ancestors: Write[] = [];
+    let extra = tooDeep.has(parentPath(write.path)) ? Infinity : 0;
+    for (let { path } = write; path !== '/' && extra <= ancestorBytesMax;) {
+      path = parentPath(path);
+      const parent = creates.get(path);
+      if (parent === undefined || included.has(path)) break;
+      ancestors.unshift(shortened(parent, Infinity));
+      extra += requestBytes(client, ancestors[0]);
+    }
+    const bytes = batch.bytes + extra + requestBytes(client, write);
+    if (extra > ancestorBytesMax) tooDeep.add(queue[next++].path);
+    else if (batch.members.length > 0 && bytes > batchBytes) {
+      yield batch;
+      batch = { members: [], steps: [], bytes: 0 };
+      included.clear();
+    } else {
+      for (const one of [...ancestors, shortened(write, bytes - multiBytesMax)]) {
+        batch.steps.push({ write: one, index: batch.members.length });
+        included.add(one.path);
+      }
+      batch.members.push(queue[next++]);
+      batch.bytes = bytes;
+    }
+  }
+  if (batch.members.length > 0) yield batch;
+}
+
+const shortened = (write: Write, bytes: number): Write =>
+  bytes <= 0 ? write : { ...write, node: { ...write.node, data: write.node.data?.subarray(0, -bytes) ?? null } };
+
+async function tryBatch(
+  { client, call }: Task,
+  steps: readonly Step[],
+): Promise<(Step & { code: ZkErrorCode }) | null> {
+  const multi = client.multi();
+  for (const { write } of steps) {
+    const { op, path, node } = write;
+    if (op === 'create') multi.create(path, node.data, createOptionsOf(node));
+    else if (op === 'setData') multi.set(path, node.data);
+    else multi.delete(path);
+  }
+  // No node has two versions, so this never commits.
+  multi.check('/', wrongVersion).check('/', wrongVersion - 1);
+  const error: unknown = await multi.commit(call).then(
+    () => new Error('the server committed a transaction with a failing check'),
+    (reason: unknown) => reason,
+  );
+  if (!ZkError.is(error)) throw error;
+  const { code, opIndex } = error;
+  if (opIndex !== null) return opIndex < steps.length ? { ...steps[opIndex], code } : null;
+  const hint = "the connection broke during the check, as it does if a node exceeds the server's jute.maxbuffer";
+  throw refusal(steps.at(-1)!.write, code, code === 'ConnectionLoss' ? hint : undefined);
+}
+
+/** Servers check the version last, after the list and the permission. */
+export async function errorOfSetAcl(
+  { client, call }: Task,
+  path: string,
+  acl: AclName | readonly Acl[],
+): Promise<ZkErrorCode | undefined> {
+  try {
+    await client.setAcl(path, acl, { version: wrongVersion, ...call });
+  } catch (error) {
+    if (!ZkError.is(error)) throw error;
+    if (error.code !== 'BadVersion') return error.code;
+  }
+  return undefined;
+}

@@ -1,0 +1,44 @@
+// Finds out whether enforceQuota is on. No request returns the setting, and no single create exceeds a quota that has room
+// for a node. So this puts a quota of 0 nodes on an unused path, rehearses a create there, and removes the quota.
+
+import { randomUUID } from 'node:crypto';
+import { ZkError } from '@corral/client';
+import { quotaLimitsName, quotaStatsName, systemPaths } from '@corral/protocol';
+import { ifAllowed, joined } from '../nodes/walk.ts';
+import type { Task } from '../connection/with-client.ts';
+import { errorOf } from './preflight.ts';
+import { emptyNode } from '../nodes/write.ts';
+
+/** False also if the client lacks the permissions to find out. `top` has a quota. */
+export async function enforcesQuotas(task: Task, top: string): Promise<boolean> {
+  // The top may be missing, or forbid new children.
+  return (await probe(task, top)) ?? (await probe(task, '/')) ?? false;
+}
+
+async function probe(task: Task, parent: string): Promise<boolean | undefined> {
+  const { client, call } = task;
+  const path = joined(parent, `corral-quota-probe-${randomUUID()}`);
+  const quota = systemPaths.quota + path;
+  const [limits, stats] = [joined(quota, quotaLimitsName), joined(quota, quotaStatsName)];
+  try {
+    // With these node types the server cleans up if the command is killed.
+    await client
+      .multi()
+      .create(quota, '', { mode: 'container' })
+      .create(limits, 'count=-1,bytes=-1=;byteHardLimit=-1;countHardLimit=0', { mode: 'ephemeral' })
+      .create(stats, 'count=0,bytes=0', { mode: 'ephemeral' })
+      .commit(call);
+  } catch (error) {
+    if (ZkError.is(error) && !error.retryable) return undefined;
+    throw error;
+  }
+  try {
+    // The leader checks quotas, and may apply the new one later than this client's server.
+    await client.sync(path, call);
+    const code = await errorOf(task, { op: 'create', path, node: emptyNode });
+    if (code === 'QuotaExceeded') return true;
+    return code === undefined ? false : undefined;
+  } finally {
+    await ifAllowed(client.multi().delete(limits).delete(stats).delete(quota).commit(call));
+  }
+}

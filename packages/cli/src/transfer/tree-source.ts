@@ -1,0 +1,116 @@
+// The two sides of export, import, diff and sync: a path on the server of the command line, a path on another one, or a file.
+
+import { ZkError } from '@corral/client';
+import { accessPath } from '@corral/core';
+import type { Context } from '../lib/context.ts';
+import { below, isWithin, readNodes } from '../nodes/subtree.ts';
+import type { Copied } from '../nodes/subtree.ts';
+import { UsageError } from '../lib/exit-codes.ts';
+import { warn } from '../lib/user-input.ts';
+import { readText } from '../lib/values.ts';
+import { withClient } from '../connection/with-client.ts';
+import type { GlobalOptions, Task } from '../connection/with-client.ts';
+import { parseExport } from './export-format.ts';
+import { kindOfFile } from './file-kind.ts';
+import { progress } from '../lib/progress.ts';
+
+export type Place =
+  | { readonly kind: 'file'; readonly file: string; readonly top: string }
+  | { readonly kind: 'tree'; readonly server: string | null; readonly path: string };
+
+export const placeHelp =
+  'a path, host:port/path, zk://host/path, or a file (file:/... when it begins with /): an export, or a snapshot';
+
+/**
+ * `/path`, `zk://host/path`, `host:2181/path`; anything else is a file, and - standard input. `file:` says so of a file whose
+ * path begins with /, and `#/path` names a part of what is in it.
+ */
+export function parsePlace(text: string): Place {
+  if (text.startsWith('/')) return { kind: 'tree', server: null, path: text };
+  const match = /^((?:zks?:\/\/)?[^/\s]*:\d+|zks?:\/\/[^/]+)(\/.*)?$/.exec(text);
+  if (match === null || text.startsWith('file:')) return filePlace(text);
+  // The TLS option of a URL belongs to the address, not to the name of the node.
+  const [place, query = ''] = match[1].includes('://') ? (match[2] ?? '/').split(/(\?tls=.*)/i) : [match[2] ?? '/'];
+  return { kind: 'tree', server: match[1] + query, path: place.replace(/(.)\/+$/, '$1') };
+}
+
+export function filePlace(text: string): Place & { readonly kind: 'file' } {
+  const [, file, top = '/'] = /^(?:file:)?(.*?)(?:#(\/.*))?$/.exec(text) ?? [];
+  return { kind: 'file', file, top };
+}
+
+/** Runs work on the client of a place in a tree. */
+export function atTree<T>(
+  { server }: Place & { readonly kind: 'tree' },
+  globals: GlobalOptions,
+  lifetime: 'one command' | 'until interrupted',
+  work: (task: Task) => Promise<T>,
+): Promise<T> {
+  const target = server === null ? globals.target : { ...globals.target, server };
+  return withClient({ ...globals, target }, lifetime, work);
+}
+
+/** Everything at a place. A tree that is not there is an empty one. With `complete`, a file that may lack nodes is an error. */
+export async function readPlace(
+  place: Place,
+  globals: GlobalOptions,
+  context: Context,
+  { complete = false } = {},
+): Promise<Copied> {
+  if (place.kind === 'file') return part(await readExport(place.file, context, complete), place.top);
+  return atTree(place, globals, 'one command', (task) => readTree(task, place.path, context));
+}
+
+/** The nodes at and below a path. */
+const part = ({ nodes, skipped }: Copied, top: string): Copied => ({
+  nodes: nodes.flatMap((node) => {
+    const path = node.path === '' ? '/' : node.path;
+    return isWithin(path, top) ? [{ ...node, path: below(top, path) }] : [];
+  }),
+  skipped: skipped.filter((path) => isWithin(path, top)),
+});
+
+/** An export, or a snapshot as the export of the whole tree. */
+export async function readExport(
+  file: string,
+  context: Context,
+  complete: boolean,
+): Promise<Copied & { root: string }> {
+  if ((await kindOfFile(file)) === 'export') {
+    const text = await readText(file, context);
+    try {
+      return { ...(await parseExport(text, complete ? undefined : (problem) => warn(context, problem))), skipped: [] };
+    } catch (error) {
+      if (error instanceof UsageError && file !== '-') error.message = `${file}: ${error.message}`;
+      throw error;
+    }
+  }
+  const copied = (await import('./snapshot-nodes.ts')).readSnapshotNodes(file);
+  if (copied.hasRules === true) context.stderr.write(rulesWarning);
+  return { ...copied, root: '/' };
+}
+
+const rulesWarning = 'warning: the access rules are left out; see docs/guide/access.md\n';
+
+/** A client that may not look at the rules learns from the refusal that they exist. Below a chroot nobody can tell. */
+async function hasRules({ client, call }: Task): Promise<boolean> {
+  if (client.fullPath('/') !== '/') return false;
+  try {
+    return (await client.exists(accessPath, call)) !== null;
+  } catch (error) {
+    if (ZkError.is(error, 'NoAuth')) return true;
+    throw error;
+  }
+}
+
+export async function readTree(task: Task, path: string, context: Context): Promise<Copied> {
+  const { client, call } = task;
+  if ((await client.exists(path, call)) === null) return { nodes: [], skipped: [] };
+  if (await hasRules(task)) context.stderr.write(rulesWarning);
+  const shown = progress(context, 'nodes read');
+  try {
+    return await readNodes(client, path, call, { onProgress: shown.count });
+  } finally {
+    shown.end();
+  }
+}

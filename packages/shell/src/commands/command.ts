@@ -1,0 +1,64 @@
+// A command of the compatible shell: a row with its usage and options, and its behaviour.
+
+import type { Link } from '../session/link.ts';
+import type { OptionGroup, OptionTable, Parsed } from '../text/options.ts';
+import { ShellError } from '../text/shell-error.ts';
+import { pathComplaint } from '../text/formats.ts';
+
+export interface Call {
+  readonly link: Link;
+  /** Options and the words that are none, the command's name left out. */
+  readonly given: Parsed;
+  readonly usage: string;
+  /** Corral's version. */
+  readonly version: string;
+  out(line: string): void;
+  /** Bytes of a node: unchanged, but for a terminal. */
+  data(bytes: Uint8Array): void;
+  err(line: string): void;
+  readMembersFile(path: string): Promise<string[]>;
+}
+
+export interface ShellCommand {
+  readonly name: string;
+  /** Text after the name in the help. */
+  readonly usage: string;
+  readonly options?: OptionTable;
+  readonly group?: OptionGroup;
+  /** Takes every word as it is. */
+  readonly raw?: boolean;
+  /** Fewest words; with fewer the usage is printed. */
+  readonly words?: number;
+  /** Lines about the options that the usage ends with. */
+  readonly help?: readonly string[];
+  run(call: Call): Promise<void> | void;
+}
+
+export const usageText = ({ name, usage, help }: ShellCommand): string =>
+  help === undefined ? `${name} ${usage}` : `${name} ${usage}\n${help.join('\n')}\n`;
+
+/** A path that can be sent. */
+export function checkedPath(path: string): string {
+  const complaint = pathComplaint(path);
+  if (complaint !== undefined) throw new ShellError(complaint);
+  return path;
+}
+
+/** A version as zkCli reads it: -1 matches any. */
+export function versionOf(text: string | undefined): number | 'any' {
+  if (text === undefined) return 'any';
+  const version = wholeNumber(text, 'version');
+  return version === -1 ? 'any' : version;
+}
+
+const int32 = 2 ** 31;
+
+export function wholeNumber(text: string, what: string): number {
+  const value = /^[+-]?\d+$/.test(text) ? Number(text) : Number.NaN;
+  if (Number.isNaN(value) || value < -int32 || value >= int32) throw new ShellError(`"${text}" is not a ${what}`);
+  return value;
+}
+
+/** Puts the words of an old form into the new one, with a notice. */
+export const deprecated = (call: Call, name: string, old: string, now: string): void =>
+  call.err(`'${name} ${old}' has been deprecated. Please use '${name} ${now}' instead.`);

@@ -1,0 +1,174 @@
+// The compatible shell: reads a line, runs the command, and remembers it. Output, streams and exit codes are those of
+// zkCli.
+
+import { usageText } from '../commands/command.ts';
+import type { ShellCommand } from '../commands/command.ts';
+import { commandNamed, helpLines, isShellVerb } from '../commands/index.ts';
+import type { ShellVerb } from '../commands/index.ts';
+import type { Announce, Link } from '../session/link.ts';
+import { parseOptions } from '../text/options.ts';
+import { ShellError } from '../text/shell-error.ts';
+import { tokens } from '../text/tokens.ts';
+
+const unknownCommandCode = 127;
+const shownHistory = 10;
+
+/** The place where a shell runs: a process, or a web page. */
+export interface ShellHost<L extends Link = Link> {
+  /** Corral's version. */
+  readonly version: string;
+  /** zkCli prints its whole usage and then "Command not found" twice, also for `help`. The default is one line. */
+  readonly unknownCommands?: 'as zkCli';
+  /** Gets lines with their ends as text, and the data of nodes as bytes. */
+  readonly stdout: { write(data: string | Uint8Array): unknown };
+  readonly stderr: { write(text: string): unknown };
+  /** The entries of a dynamic configuration file, as `key=value`. */
+  readMembersFile(path: string): Promise<string[]>;
+  connect(server: string, announce: Announce): L;
+}
+
+/** A shell that connects to `server` at once. Give it lines, and close it at the end. */
+export class Shell<L extends Link = Link> {
+  readonly #host: ShellHost<L>;
+  readonly #history: string[] = [];
+  #link: L;
+  #prints = true;
+  #exitCode = 0;
+  /** Set by `quit`. */
+  ended = false;
+  /** Told when something was printed that no command printed: the line being typed must be shown again. */
+  onInterruption: () => void = () => undefined;
+
+  constructor(host: ShellHost<L>, server: string) {
+    this.#host = host;
+    this.#out(`Connecting to ${server}`);
+    this.#link = this.#connect(server);
+  }
+
+  get link(): L {
+    return this.#link;
+  }
+  /** Of the last command. */
+  get exitCode(): number {
+    return this.#exitCode;
+  }
+  get prompt(): string {
+    return `[zk: ${this.#link.server}(${this.#link.word}) ${this.#history.length}] `;
+  }
+
+  /** A line as it was typed. */
+  async line(text: string): Promise<void> {
+    const words = tokens(text);
+    if (words.length === 0) return;
+    this.#history.push(text);
+    await this.command(words);
+  }
+
+  /** One command. Never throws what a command may fail with. */
+  async command(words: readonly string[]): Promise<void> {
+    if (words[0] !== 'quit') this.#exitCode = 0;
+    try {
+      await this.#run(words);
+    } catch (error) {
+      // A bad address, or invalid data from the server: the shell continues.
+      if (!(error instanceof Error)) throw error;
+      this.#err(error.message);
+      this.#exitCode = error instanceof ShellError ? error.exitCode : 1;
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#prints = false;
+    await this.#link.close();
+  }
+
+  async #run(words: readonly string[]): Promise<void> {
+    const [name, ...args] = words;
+    const command = commandNamed(name);
+    if (command === undefined) {
+      const isBrief = this.#host.unknownCommands !== 'as zkCli';
+      if (isBrief && name === 'help') return helpLines.forEach((line) => this.#out(line));
+      if (isBrief) throw new ShellError(`Command not found: ${name}. Type help for a list.`, unknownCommandCode);
+      helpLines.forEach((line) => this.#err(line));
+      throw new ShellError(`Command not found: Command not found ${name}`, unknownCommandCode);
+    }
+    const isVerb = isShellVerb(command);
+    if (isVerb && command.name !== 'close') await this.#runVerb(command, args);
+    if (this.ended) return;
+    if (!this.#link.alive) return this.#out('Not connected');
+    if (!isVerb) await this.#runCommand(command, args);
+    else if (command.name === 'close') await this.#link.close();
+  }
+
+  async #runCommand(command: ShellCommand, args: readonly string[]): Promise<void> {
+    const given = parseOptions(command.raw === true ? [] : args, command.options ?? {}, command.group);
+    const usage = usageText(command);
+    if (given.words.length < (command.words ?? 0)) throw new ShellError(usage);
+    await command.run({
+      link: this.#link,
+      given,
+      usage,
+      version: this.#host.version,
+      out: (line) => this.#out(line),
+      data: (bytes) => void this.#host.stdout.write(bytes),
+      err: (line) => this.#err(line),
+      readMembersFile: (path) => this.#host.readMembersFile(path),
+    });
+  }
+
+  async #runVerb({ name }: ShellVerb, args: readonly string[]): Promise<void> {
+    switch (name) {
+      case 'quit':
+        await this.#link.close();
+        this.ended = true;
+        return;
+      case 'redo':
+        return this.#redo(args[0]);
+      case 'history':
+        return this.#showHistory();
+      case 'printwatches':
+        if (args.length === 0) this.#out(`printwatches is ${this.#prints ? 'on' : 'off'}`);
+        else this.#prints = args[0] === 'on';
+        return;
+      case 'connect':
+        await this.#link.close();
+        this.#link = this.#connect(args[0] ?? this.#link.server);
+        return;
+      default:
+        throw new Error(`${name} is not a command of the shell itself`);
+    }
+  }
+
+  /** The command of that number takes the place of the redo that asked for it. */
+  async #redo(number: string | undefined): Promise<void> {
+    if (number === undefined) return;
+    const line = /^\d+$/.test(number) ? this.#history[Number(number)] : undefined;
+    if (line === undefined) throw new ShellError('Command index out of range');
+    const words = tokens(line);
+    if (words[0] === 'redo') return this.#out('No redoing redos');
+    this.#history[this.#history.length - 1] = line;
+    await this.command(words);
+  }
+
+  #showHistory(): void {
+    const last = Math.max(0, this.#history.length - 1);
+    for (let at = Math.max(0, last - shownHistory); at <= last; at++) {
+      this.#out(`${at} - ${this.#history[at] ?? 'null'}`);
+    }
+  }
+
+  #connect(server: string): L {
+    return this.#host.connect(server, (state, type, path, zxid) => {
+      if (!this.#prints) return;
+      this.#out(`\nWATCHER::\n\nWatchedEvent state:${state} type:${type} path:${path} zxid: ${zxid}`);
+      this.onInterruption();
+    });
+  }
+
+  #out(line: string): void {
+    this.#host.stdout.write(`${line}\n`);
+  }
+  #err(line: string): void {
+    this.#host.stderr.write(`${line}\n`);
+  }
+}
