@@ -7,8 +7,7 @@ import { CodedError, UsageError } from '../lib/exit-codes.ts';
 import type { GlobalOptions } from '../connection/with-client.ts';
 import { adminAddresses, askCommand, authorizationOf } from './http.ts';
 import type { Heard } from './http.ts';
-import { serversOf, withSession } from '../connection/servers.ts';
-import { askMsMax } from '../ensemble/status.ts';
+import { askMsMax, serversOf, withSession } from '../connection/servers.ts';
 
 type Globals = Pick<GlobalOptions, 'target' | 'timeout'>;
 

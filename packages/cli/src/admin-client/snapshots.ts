@@ -13,9 +13,8 @@ import { NodeFiles, inspectSnapshot } from '@corral/server';
 import type { Port } from '@corral/server/cluster';
 import { shown } from '../lib/host-port.ts';
 import { askCommand, hexOf, readAnswer, sendCommand } from './http.ts';
-import { UsageError } from '../lib/exit-codes.ts';
+import { UsageError, hasCode } from '../lib/exit-codes.ts';
 import type { Progress } from '../lib/progress.ts';
-import { hasCode } from '../nodes/walk.ts';
 
 export interface Saved {
   readonly file: string;

@@ -7,6 +7,9 @@ import { shown } from '../lib/host-port.ts';
 import type { Target } from './target.ts';
 import { withClient } from './with-client.ts';
 
+/** A server that has not answered by then counts as down, whatever --timeout allows the rest. */
+export const askMsMax = 3000;
+
 export interface Servers extends Address {
   readonly endpoints: readonly Port[];
 }

@@ -3,8 +3,7 @@
 import { parseAddress } from '@corral/client';
 import type { ClusterStatus, Finding } from '@corral/server/cluster';
 import { adminAddresses } from '../admin-client/http.ts';
-import { serversOf } from '../connection/servers.ts';
-import { askMsMax } from './status.ts';
+import { askMsMax, serversOf } from '../connection/servers.ts';
 import { isVote, voteAtAdminPort, voteAtClientPort } from '../admin-client/votes.ts';
 import type { NoAnswer, Vote } from '../admin-client/votes.ts';
 import type { GlobalOptions } from '../connection/with-client.ts';

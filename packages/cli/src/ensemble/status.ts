@@ -7,10 +7,7 @@ import type { GlobalOptions } from '../connection/with-client.ts';
 import type { Target } from '../connection/target.ts';
 import { askAdmin } from '../admin-client/server-stats.ts';
 import { collect } from './discovery.ts';
-import { serversOf, withSession } from '../connection/servers.ts';
-
-/** A server that has not answered by then counts as down, whatever --timeout allows the rest. */
-export const askMsMax = 3000;
+import { askMsMax, serversOf, withSession } from '../connection/servers.ts';
 
 export async function survey(
   { target, timeout }: Pick<GlobalOptions, 'target' | 'timeout'>,

@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto';
 import { open, realpath, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { hasCode } from '../nodes/walk.ts';
+import { hasCode } from './exit-codes.ts';
 
 /** `mode` is that of a new file; one that is there keeps its own. Links are followed; devices and pipes are written to. */
 export async function writeWhole(path: string, text: string, { mode = 0o666 } = {}): Promise<void> {

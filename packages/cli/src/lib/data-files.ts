@@ -27,8 +27,3 @@ export function parseZxid(text: string): number {
   if (!Number.isSafeInteger(value)) throw new UsageError(`${text} is not a zxid: give it in hex, like 0x1f`);
   return value;
 }
-
-/** The findings are printed already. This makes the command fail with one line and exit code 1. */
-export class ProblemsFound extends Error {
-  override readonly name = 'ProblemsFound';
-}

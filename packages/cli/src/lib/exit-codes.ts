@@ -35,6 +35,14 @@ export class CodedError extends Error {
   }
 }
 
+/** The findings are printed already. This makes the command fail with one line and exit code 1. */
+export class ProblemsFound extends Error {
+  override readonly name = 'ProblemsFound';
+}
+
+export const hasCode = (error: unknown, code: string): boolean =>
+  error instanceof Error && 'code' in error && error.code === code;
+
 const byCode: { readonly [C in ZkErrorCode]?: ExitCode } = {
   AuthFailed: exitCodes.auth,
   BadVersion: exitCodes.conflict,

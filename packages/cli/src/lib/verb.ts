@@ -4,7 +4,6 @@ import type { Command } from 'commander';
 import type { Context } from './context.ts';
 import { UsageError } from './exit-codes.ts';
 import { control, oneLine } from './terminal.ts';
-import type { GlobalOptions } from '../connection/with-client.ts';
 
 /** Ends a command's help with command lines that work. A command of commands gives each of them those that are its own. */
 export function examples(command: Command, ...lines: readonly string[]): void {
@@ -44,7 +43,7 @@ export function colorsFor(stream: { readonly isTTY?: boolean | undefined }, cont
 }
 
 /** Asks on the terminal; without one only -y says yes. */
-export async function confirmed(context: Context, globals: GlobalOptions, question: string): Promise<boolean> {
+export async function confirmed(context: Context, globals: { readonly yes: boolean }, question: string): Promise<boolean> {
   if (globals.yes) return true;
   if (context.stdin.isTTY !== true) throw new UsageError(`${question}: confirm with -y`);
   context.stderr.write(`${question}? [y/N] `);

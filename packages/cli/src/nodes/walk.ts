@@ -2,6 +2,7 @@
 // during the walk are left out.
 
 import type { CallOptions, Client, Stat } from '@corral/client';
+import { hasCode } from '../lib/exit-codes.ts';
 
 export interface WalkedNode {
   readonly path: string;
@@ -111,9 +112,6 @@ async function nullOn<T>(code: string, answer: Promise<T>): Promise<T | null> {
     throw error;
   }
 }
-
-export const hasCode = (error: unknown, code: string): boolean =>
-  error instanceof Error && 'code' in error && error.code === code;
 
 /** Paths of all nodes below `path`, depth first, names in order. */
 export async function* descendants(client: Client, path: string, call: CallOptions): AsyncGenerator<string> {

@@ -2,8 +2,9 @@
 // the reply to its parent.
 
 import type { Context } from '../lib/context.ts';
+import { hasCode } from '../lib/exit-codes.ts';
 import { createOptionsOf } from '../nodes/subtree.ts';
-import { hasCode, ifThere, windows } from '../nodes/walk.ts';
+import { ifThere, windows } from '../nodes/walk.ts';
 import type { Task } from '../connection/with-client.ts';
 import type { Plan } from './plan.ts';
 import { countingChanges } from '../lib/progress.ts';

@@ -1,7 +1,7 @@
 // Differences between two places, as text and as data.
 
+import { ProblemsFound } from '../lib/exit-codes.ts';
 import { aclEntryText } from '../nodes/acl-text.ts';
-import { ProblemsFound } from '../lib/data-files.ts';
 import type { Context } from '../lib/context.ts';
 import type { CopiedNode } from '../nodes/subtree.ts';
 import { report } from '../lib/output.ts';

@@ -2,7 +2,7 @@
 
 import { parentPath } from '@corral/protocol';
 import type { Context } from '../lib/context.ts';
-import { hasCode } from '../nodes/walk.ts';
+import { hasCode } from '../lib/exit-codes.ts';
 import { warn } from '../lib/user-input.ts';
 import type { Task } from '../connection/with-client.ts';
 import { enforcesQuotas } from './quota-probe.ts';

@@ -2,8 +2,9 @@
 
 import { parentPath, quotaLimitsName, systemPaths } from '@corral/protocol';
 import { noLimit, parseQuota, readQuota } from '@corral/shell';
+import { hasCode } from '../lib/exit-codes.ts';
 import { isWithin } from '../nodes/subtree.ts';
-import { hasCode, ifThere, joined } from '../nodes/walk.ts';
+import { ifThere, joined } from '../nodes/walk.ts';
 import type { Task } from '../connection/with-client.ts';
 import type { Write } from '../nodes/write.ts';
 

@@ -1,8 +1,8 @@
 // Pipelined requests can exceed a server's rate limit. A throttled request was not executed, so it is safe to repeat.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { hasCode } from '../nodes/walk.ts';
 import type { Task } from '../connection/with-client.ts';
+import { hasCode } from '../lib/exit-codes.ts';
 
 /** Retries with backoff until the delay would exceed the timeout of a request. */
 export async function unthrottled<T>({ call }: Task, request: () => Promise<T>): Promise<T> {

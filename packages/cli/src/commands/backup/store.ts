@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto';
 import { mkdir, open, readFile, readdir, rename, rm, rmdir, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { hasCode } from '../../nodes/walk.ts';
+import { hasCode } from '../../lib/exit-codes.ts';
 
 /** Keys are `chain-…/name`. */
 export interface Store {

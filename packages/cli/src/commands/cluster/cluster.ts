@@ -4,13 +4,12 @@ import type { Command } from 'commander';
 import { EnsembleConfigError } from '@corral/protocol';
 import type { Change } from '@corral/server/cluster';
 import type { Context } from '../../lib/context.ts';
-import { UsageError } from '../../lib/exit-codes.ts';
+import { ProblemsFound, UsageError } from '../../lib/exit-codes.ts';
 import { printJson } from '../../lib/output.ts';
 import { examples, lines } from '../../lib/verb.ts';
 import { globalsOf } from '../../connection/with-client.ts';
 import type { Lifted } from './lift-guard.ts';
 import type { ReconfigureFlags } from './reconfigure.ts';
-import { ProblemsFound } from '../../lib/data-files.ts';
 
 export function registerCluster(program: Command, context: Context): void {
   const cluster = program.command('cluster').description('show an ensemble, change its members');

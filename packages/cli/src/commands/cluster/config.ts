@@ -8,12 +8,11 @@ import type { Heard } from '../../admin-client/http.ts';
 import { adminServers, askAsAdmin, failureOf, nobodyAnswered } from '../../admin-client/servers.ts';
 import { tableText } from '../../lib/text-table.ts';
 import type { Context } from '../../lib/context.ts';
-import { UsageError } from '../../lib/exit-codes.ts';
+import { ProblemsFound, UsageError } from '../../lib/exit-codes.ts';
 import { report } from '../../lib/output.ts';
 import { examples, lines } from '../../lib/verb.ts';
 import { globalsOf } from '../../connection/with-client.ts';
 import type { GlobalOptions } from '../../connection/with-client.ts';
-import { ProblemsFound } from '../../lib/data-files.ts';
 
 interface Options {
   readonly admin?: string;

@@ -2,11 +2,11 @@
 // that led then has seen all of it.
 
 import type { AdminAnswers } from '@corral/protocol';
+import { askMsMax } from '../../connection/servers.ts';
 import type { GlobalOptions } from '../../connection/with-client.ts';
 import { askCommand, objectsIn } from '../../admin-client/http.ts';
 import type { Answer, Heard } from '../../admin-client/http.ts';
 import { adminServers } from '../../admin-client/servers.ts';
-import { askMsMax } from '../../ensemble/status.ts';
 import { tableText } from '../../lib/text-table.ts';
 
 export type DecisionAnswer = AdminAnswers['decision'];

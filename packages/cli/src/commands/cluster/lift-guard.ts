@@ -6,8 +6,7 @@ import { adminAddresses } from '../../admin-client/http.ts';
 import { askAsAdmin, nobodyAnswered } from '../../admin-client/servers.ts';
 import { CodedError } from '../../lib/exit-codes.ts';
 import type { GlobalOptions } from '../../connection/with-client.ts';
-import { serversOf } from '../../connection/servers.ts';
-import { askMsMax } from '../../ensemble/status.ts';
+import { askMsMax, serversOf } from '../../connection/servers.ts';
 import { isVote, voteAtAdminPort, voteAtClientPort } from '../../admin-client/votes.ts';
 import type { Vote } from '../../admin-client/votes.ts';
 

@@ -1,6 +1,7 @@
 // corral trace <path>: the last write to a node, and how the ensemble came to agree on it.
 
 import type { Command } from 'commander';
+import { ProblemsFound } from '../../lib/exit-codes.ts';
 import { askDecision, decisionText } from './decision.ts';
 import type { Context } from '../../lib/context.ts';
 import { decisionDiagram } from './decision-diagram.ts';
@@ -8,7 +9,6 @@ import { diagramPage } from '../../diagram/page.ts';
 import { hex, report, statJson } from '../../lib/output.ts';
 import { examples, lines } from '../../lib/verb.ts';
 import { writeWhole } from '../../lib/atomic-file.ts';
-import { ProblemsFound } from '../../lib/data-files.ts';
 import { globalsOf, withClient } from '../../connection/with-client.ts';
 
 export function registerTrace(program: Command, context: Context): void {

@@ -2,9 +2,9 @@
 
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
-import { UsageError } from '../../lib/exit-codes.ts';
+import { UsageError, hasCode } from '../../lib/exit-codes.ts';
 import { printJson, report } from '../../lib/output.ts';
-import { hasCode, walk } from '../../nodes/walk.ts';
+import { walk } from '../../nodes/walk.ts';
 import { colorsFor, examples, line, lines } from '../../lib/verb.ts';
 import { globalsOf, withClient } from '../../connection/with-client.ts';
 import type { Task } from '../../connection/with-client.ts';

@@ -2,9 +2,9 @@
 
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
+import { hasCode } from '../../lib/exit-codes.ts';
 import { printJson, statJson } from '../../lib/output.ts';
 import { checkSize, plainWrite } from '../../nodes/request-size.ts';
-import { hasCode } from '../../nodes/walk.ts';
 import { examples } from '../../lib/verb.ts';
 import { globalsOf, withClient } from '../../connection/with-client.ts';
 import type { Task } from '../../connection/with-client.ts';

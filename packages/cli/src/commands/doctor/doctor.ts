@@ -6,13 +6,13 @@ import type { DataDirectories } from '@corral/server';
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
 import { reviewFile } from './configuration.ts';
-import { CodedError, UsageError } from '../../lib/exit-codes.ts';
+import { CodedError, ProblemsFound, UsageError } from '../../lib/exit-codes.ts';
 import { report } from '../../lib/output.ts';
 import type { OutputFormat } from '../../lib/output.ts';
 import { colorsFor, examples, lines } from '../../lib/verb.ts';
 import { globalsOf } from '../../connection/with-client.ts';
 import type { GlobalOptions } from '../../connection/with-client.ts';
-import { ProblemsFound, existing, missesLogs } from '../../lib/data-files.ts';
+import { existing, missesLogs } from '../../lib/data-files.ts';
 
 interface DoctorOptions {
   readonly config?: string;

@@ -3,11 +3,12 @@
 import { perms } from '@corral/protocol';
 import { fourLetterWord, treeLimits } from '@corral/server/cluster';
 import type { LiveFacts, TreeFacts } from '@corral/server/cluster';
+import { hasCode } from '../../lib/exit-codes.ts';
 import { shown } from '../../lib/host-port.ts';
-import { serversOf } from '../../connection/servers.ts';
-import { askMsMax, survey } from '../../ensemble/status.ts';
+import { askMsMax, serversOf } from '../../connection/servers.ts';
+import { survey } from '../../ensemble/status.ts';
 import type { Context } from '../../lib/context.ts';
-import { hasCode, ifAllowed, walk } from '../../nodes/walk.ts';
+import { ifAllowed, walk } from '../../nodes/walk.ts';
 import { withClient } from '../../connection/with-client.ts';
 import type { GlobalOptions, Task } from '../../connection/with-client.ts';
 

@@ -7,7 +7,7 @@ import type { Server } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import type { Member } from '@corral/protocol';
 import { askServer, fourLetterWord } from '@corral/server/cluster';
-import { askMsMax } from '../../ensemble/status.ts';
+import { askMsMax } from '../../connection/servers.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
 import { hostOf } from './mounted.ts';
 

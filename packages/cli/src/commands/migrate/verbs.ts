@@ -1,10 +1,9 @@
 // The three verbs of `corral migrate`. They look and judge; the operator stops and starts the servers.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ProblemsFound } from '../../lib/data-files.ts';
 import type { Context } from '../../lib/context.ts';
 import { reviewFile } from '../doctor/configuration.ts';
-import { CodedError, UsageError } from '../../lib/exit-codes.ts';
+import { CodedError, ProblemsFound, UsageError } from '../../lib/exit-codes.ts';
 import { report } from '../../lib/output.ts';
 import { parseDuration } from '../../lib/values.ts';
 import { line, lines } from '../../lib/verb.ts';

@@ -3,6 +3,7 @@
 import type { Command } from 'commander';
 import { parseAddress } from '@corral/client';
 import type { Endpoint } from '@corral/client';
+import { ProblemsFound } from '../../lib/exit-codes.ts';
 import { shown } from '../../lib/host-port.ts';
 import { tableText } from '../../lib/text-table.ts';
 import { withSession } from '../../connection/servers.ts';
@@ -12,7 +13,6 @@ import { parseCount } from '../../lib/values.ts';
 import { examples } from '../../lib/verb.ts';
 import { globalsOf } from '../../connection/with-client.ts';
 import type { GlobalOptions } from '../../connection/with-client.ts';
-import { ProblemsFound } from '../../lib/data-files.ts';
 import { ifAllowed } from '../../nodes/walk.ts';
 
 interface Row {

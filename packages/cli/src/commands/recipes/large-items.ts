@@ -1,9 +1,9 @@
 // Lets the server's jute.maxbuffer decide the size of a queue item. Taking and reviving an item write it again.
 
 import type { Context } from '../../lib/context.ts';
-import { hasCode } from '../../nodes/walk.ts';
 import { withClient } from '../../connection/with-client.ts';
 import type { GlobalOptions, Task } from '../../connection/with-client.ts';
+import { hasCode } from '../../lib/exit-codes.ts';
 import { whileConnected } from './run-while-held.ts';
 
 /** If the client refuses to send a request of `work` as too large, probes the server with that size and starts again. */

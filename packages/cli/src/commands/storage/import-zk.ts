@@ -5,14 +5,14 @@ import type { DataDirectories } from '@corral/server';
 import { formatZxid } from '@corral/protocol';
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
-import { UsageError } from '../../lib/exit-codes.ts';
+import { ProblemsFound, UsageError } from '../../lib/exit-codes.ts';
 import { progress } from '../../lib/progress.ts';
 import { report } from '../../lib/output.ts';
 import { shellWord } from '../../lib/shell-quote.ts';
 import { counted, examples, lines } from '../../lib/verb.ts';
 import { globalsOf } from '../../connection/with-client.ts';
 import type { GlobalOptions } from '../../connection/with-client.ts';
-import { ProblemsFound, existing, missesLogs } from '../../lib/data-files.ts';
+import { existing, missesLogs } from '../../lib/data-files.ts';
 
 interface ImportFlags {
   readonly dataLogDir?: string;

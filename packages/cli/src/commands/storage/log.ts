@@ -6,11 +6,12 @@ import { ProtocolError, formatZxid } from '@corral/protocol';
 import { NodeFiles, describeLogEnd, inspectLog, isSoundEnd, logScanner } from '@corral/server';
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
+import { ProblemsFound } from '../../lib/exit-codes.ts';
 import { report } from '../../lib/output.ts';
 import type { OutputFormat } from '../../lib/output.ts';
 import { examples, lines } from '../../lib/verb.ts';
 import { globalsOf } from '../../connection/with-client.ts';
-import { ProblemsFound, parseZxid } from '../../lib/data-files.ts';
+import { parseZxid } from '../../lib/data-files.ts';
 import { describeRecord, recordJson } from './txn-text.ts';
 
 interface DumpOptions {

@@ -8,7 +8,7 @@ import type { SnapshotFacts } from '@corral/server';
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
 import { shown } from '../../lib/host-port.ts';
-import { UsageError } from '../../lib/exit-codes.ts';
+import { ProblemsFound, UsageError } from '../../lib/exit-codes.ts';
 import { showDifferences } from '../../transfer/differences.ts';
 import { filePlace } from '../../transfer/tree-source.ts';
 import { progress } from '../../lib/progress.ts';
@@ -17,7 +17,6 @@ import { report } from '../../lib/output.ts';
 import { byteText, confirmed, examples, line } from '../../lib/verb.ts';
 import { globalsOf } from '../../connection/with-client.ts';
 import type { GlobalOptions } from '../../connection/with-client.ts';
-import { ProblemsFound } from '../../lib/data-files.ts';
 import { quote, toJson } from './txn-text.ts';
 
 interface InspectOptions {
