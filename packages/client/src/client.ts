@@ -38,7 +38,7 @@ import type { RemoveKind, Watching } from './watching.ts';
 /** The parts that all scopes of a client share. */
 export interface Shared {
   readonly connection: Connection;
-  readonly clock: Required<Clock>;
+  readonly clock: Clock;
   readonly lifecycle: Lifecycle;
   readonly watching: Watching;
   readonly background: Background;
@@ -106,7 +106,7 @@ export class Client implements AsyncDisposable {
   }
 
   /** The clock that `sessionDeadline` refers to. */
-  get clock(): Required<Clock> {
+  get clock(): Clock {
     return this.#shared.clock;
   }
 

@@ -15,15 +15,20 @@ export interface Clock {
   soon(callback: () => void): void;
   /** Random number from 0 to 1, excluding 1. */
   random(): number;
-  /** New UUID. Without this method, the client uses random ones. */
-  uuid?(): string;
+  /** Returns a new UUID. */
+  uuid(): string;
 }
+
+/** Client options whose `clock` may omit `uuid`. The client then uses random UUIDs. */
+export type WithOptionalUuid<Options> = Omit<Options, 'clock'> & {
+  readonly clock?: Omit<Clock, 'uuid'> & Partial<Clock>;
+};
 
 /** Longest timer of the platforms: a longer one would fire at once. `fired` starts the timer again for the rest. */
 const timerMsMax = 2 ** 31 - 1;
 
 /** The clock, timers and random numbers of the platform. */
-export const systemClock: Required<Clock> = {
+export const systemClock: Clock = {
   now: () => performance.now(),
   after(ms, callback, process = 'held') {
     const due = performance.now() + ms;
@@ -51,8 +56,8 @@ export const systemClock: Required<Clock> = {
 };
 
 /** Adds `uuid` to a clock that lacks it. */
-export function completeClock(clock: Clock): Required<Clock> {
-  if (clock.uuid !== undefined) return clock as Required<Clock>;
+export function completeClock(clock: Omit<Clock, 'uuid'> & Partial<Clock>): Clock {
+  if (clock.uuid !== undefined) return clock as Clock;
   return {
     now: () => clock.now(),
     after: (...args) => clock.after(...args),

@@ -90,7 +90,7 @@ export type { OptionCheck } from './check-options.ts';
 
 // Transports and clocks, for tests and other platforms.
 export { systemClock } from './clock.ts';
-export type { Clock } from './clock.ts';
+export type { Clock, WithOptionalUuid } from './clock.ts';
 export { exponentialBackoff } from './backoff.ts';
 export type { RetryDelay } from './backoff.ts';
 export type { Endpoint, Link, LinkEvents, Target, Transport } from './transport.ts';

@@ -6,7 +6,7 @@ import type { RetryDelay } from './backoff.ts';
 import { Client } from './client.ts';
 import type { ScopeOptions } from './client.ts';
 import { completeClock, systemClock } from './clock.ts';
-import type { Clock } from './clock.ts';
+import type { Clock, WithOptionalUuid } from './clock.ts';
 import { Connection } from './connection.ts';
 import { hostSource, readAddress } from './address-source.ts';
 import type { AddressInput } from './address-source.ts';
@@ -127,7 +127,10 @@ const known: Readonly<Record<keyof CommonClientOptions | keyof ConnectLimits | '
  * Creates a client that connects in the background. Its calls wait for the connection; so does `client.connect()`.
  * @throws TypeError for an address or an option that makes no sense
  */
-export function createClient(address: AddressInput, options: CommonClientOptions & TransportOption): Client {
+export function createClient(
+  address: AddressInput,
+  options: WithOptionalUuid<CommonClientOptions> & TransportOption,
+): Client {
   checkOptions('a client', options, known);
   const parsed = readAddress(address);
   const clock = completeClock(options.clock ?? systemClock);
@@ -164,7 +167,7 @@ export function createClient(address: AddressInput, options: CommonClientOptions
  */
 export async function connect(
   address: AddressInput,
-  options: CommonClientOptions & ConnectLimits & TransportOption,
+  options: WithOptionalUuid<CommonClientOptions> & ConnectLimits & TransportOption,
 ): Promise<Client> {
   options.signal?.throwIfAborted();
   return await connected(createClient(address, options), options);
@@ -182,13 +185,17 @@ export async function connected(client: Client, options: ConnectLimits): Promise
   }
 }
 
-function credentialsOf(address: Address, options: CommonClientOptions): Credential[] {
+function credentialsOf(address: Address, options: WithOptionalUuid<CommonClientOptions>): Credential[] {
   const fromOptions = (options.auth ?? []).map(({ scheme, id }) => toCredential(scheme, id));
   if (address.credentials === null) return fromOptions;
   return [{ scheme: 'digest', auth: encodeText(address.credentials) }, ...fromOptions];
 }
 
-function sessionOptions(address: Address, options: CommonClientOptions, clock: Clock): SessionOptions {
+function sessionOptions(
+  address: Address,
+  options: WithOptionalUuid<CommonClientOptions>,
+  clock: Clock,
+): SessionOptions {
   const sessionTimeoutMs = options.sessionTimeout ?? defaultSessionTimeoutMs;
   const share = Math.max(attemptMsMin, sessionTimeoutMs / Math.max(address.endpoints.length, attemptsMin));
   return {

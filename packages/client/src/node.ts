@@ -2,6 +2,7 @@
 
 import type { ConnectionOptions } from 'node:tls';
 import type { AddressInput } from './address-source.ts';
+import type { WithOptionalUuid } from './clock.ts';
 import type { Client } from './client.ts';
 import * as portable from './create-client.ts';
 import type { CommonClientOptions } from './create-client.ts';
@@ -27,7 +28,7 @@ export interface ConnectOptions extends ClientOptions, ConnectLimits {}
  * Creates a client that connects in the background. Its calls wait for the connection; so does `client.connect()`.
  * @throws TypeError for an address or an option that makes no sense
  */
-export function createClient(address: AddressInput, options: ClientOptions = {}): Client {
+export function createClient(address: AddressInput, options: WithOptionalUuid<ClientOptions> = {}): Client {
   const transport = options.transport ?? tcpTransport();
   return portable.createClient(address, { tracer: diagnosticsTracer, ...options, transport });
 }
@@ -40,7 +41,7 @@ export function createClient(address: AddressInput, options: ClientOptions = {})
  * @example
  * const zk = await connect('zk1:2181,zk2:2181,zk3:2181/app', { sessionTimeout: 10_000 });
  */
-export async function connect(address: AddressInput, options: ConnectOptions = {}): Promise<Client> {
+export async function connect(address: AddressInput, options: WithOptionalUuid<ConnectOptions> = {}): Promise<Client> {
   options.signal?.throwIfAborted();
   return await portable.connected(createClient(address, options), options);
 }

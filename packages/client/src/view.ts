@@ -9,7 +9,7 @@ import type { Watching } from './watching.ts';
 
 export interface View {
   readonly connection: Connection;
-  readonly clock: Required<Clock>;
+  readonly clock: Clock;
   readonly watching: Watching;
   readonly root: Root;
   /** Calls back on every change of the client's state; the result ends that. */

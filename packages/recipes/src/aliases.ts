@@ -1,4 +1,5 @@
-// Exports under the names of earlier releases. Renamed methods and options stay in their classes.
+// Exports under the names of earlier releases. Renamed methods and options must be members of their class or interface:
+// search for "Earlier name". Bundlers would drop a prototype patch made here, because the package has no side effects.
 
 export { /** @deprecated Use `openConfig`. */ openConfig as config } from './config.ts';
 export { /** @deprecated Use `openConfigSet`. */ openConfigSet as configSet } from './config-set.ts';

@@ -23,7 +23,7 @@ export type { CounterFormat } from './counter-format.ts';
 export { ids } from './ids.ts';
 export type { IdOptions, Ids } from './ids.ts';
 export { rateLimiter } from './rate-limiter.ts';
-export type { RateLimiter, RateLimiterOptions } from './rate-limiter.ts';
+export type { RateLimiter, RateLimiterInput, RateLimiterOptions } from './rate-limiter.ts';
 export { once } from './once.ts';
 export type { Once, OnceOptions } from './once.ts';
 

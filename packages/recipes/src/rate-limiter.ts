@@ -15,8 +15,8 @@ import type { Checks } from './kernel/options.ts';
 export interface RateLimiterOptions extends AclOption {
   /** Operations that are allowed within `interval`. */
   readonly limit: number;
-  /** Length of the interval in milliseconds. Required, unless given as `perMs`. */
-  readonly interval?: number;
+  /** Length of the interval in milliseconds. */
+  readonly interval: number;
   /** Earlier name of `interval`. */
   readonly perMs?: number;
   /**
@@ -25,6 +25,10 @@ export interface RateLimiterOptions extends AclOption {
    */
   readonly batch?: number | undefined;
 }
+
+/** Argument of `rateLimiter`: its options, with either `interval` or `perMs`. */
+export type RateLimiterInput = Omit<RateLimiterOptions, 'interval'> &
+  ({ readonly interval: number } | { readonly perMs: number });
 
 interface Bucket {
   readonly tokens: number;
@@ -55,13 +59,13 @@ export class RateLimiter implements AsyncDisposable {
   #queue: Promise<void> = Promise.resolve();
 
   /** @internal */
-  constructor(zk: Client, path: string, given: RateLimiterOptions) {
-    const options = renameOption(given, 'perMs', 'interval');
+  constructor(zk: Client, path: string, given: RateLimiterInput) {
+    const options = renameOption(given as RateLimiterOptions, 'perMs', 'interval');
     checkRecipe('a rate limiter', { zk, path, options }, known, ['limit', 'interval']);
     this.#zk = zk;
     this.path = path;
     this.#options = options;
-    this.#interval = options.interval!;
+    this.#interval = options.interval;
     this.#batch = Math.max(1, options.batch ?? Math.floor(options.limit / 10));
     this.#time = ServerTime.at(zk, `${path}/clock`, options);
   }
@@ -205,5 +209,5 @@ function parseBucket(text: string, path: string): Bucket {
  * await limiter.acquire();
  * await sendMail();
  */
-export const rateLimiter = (zk: Client, path: string, options: RateLimiterOptions): RateLimiter =>
+export const rateLimiter = (zk: Client, path: string, options: RateLimiterInput): RateLimiter =>
   new RateLimiter(zk, path, options);

@@ -1,10 +1,10 @@
 // A subtree for one test, so that tests can share a server.
 
 import { ZkError } from '@corral/client';
-import type { Client, ConnectOptions } from '@corral/client';
+import type { Client, ConnectOptions, WithOptionalUuid } from '@corral/client';
 
 interface Shared {
-  connect(options?: ConnectOptions & { readonly chroot?: string }): Promise<Client>;
+  connect(options?: WithOptionalUuid<ConnectOptions> & { readonly chroot?: string }): Promise<Client>;
 }
 
 /** A random path for one test, see `scope()`. The end of `await using` closes its clients and deletes its nodes. */
@@ -28,7 +28,7 @@ export class TestScope implements AsyncDisposable {
   }
 
   /** Connects a client that sees the path as its root. */
-  async connect(options: ConnectOptions = {}): Promise<Client> {
+  async connect(options: WithOptionalUuid<ConnectOptions> = {}): Promise<Client> {
     const client = await this.#shared.connect({ ...options, chroot: this.path });
     this.#clients.add(client);
     client.on('state', (state) => state === 'closed' && this.#clients.delete(client));

@@ -1,7 +1,7 @@
 // The common part of server and ensemble: clients, sessions, faults, time, and access to the state.
 
 import type { Engine } from '@corral/core';
-import type { Client, ClientOptions, ConnectOptions, DataInput } from '@corral/client';
+import type { Client, ClientOptions, ConnectOptions, DataInput, WithOptionalUuid } from '@corral/client';
 import { ZkError } from '@corral/client';
 import { dumpOf, drawingOf, sessionsOf, watchersOf } from './inspect.ts';
 import type { NodeFacts, SessionFacts, WatcherFacts } from './inspect.ts';
@@ -59,14 +59,14 @@ export abstract class TestService implements AsyncDisposable {
   }
 
   /** Connects a client without a port. It is closed together with the server at the latest. */
-  async connect(options: ConnectOptions & { readonly chroot?: string } = {}): Promise<Client> {
+  async connect(options: WithOptionalUuid<ConnectOptions> & { readonly chroot?: string } = {}): Promise<Client> {
     this.#refuseWhenClosed();
     const { chroot = '', ...rest } = options;
     return this.world.connect(this.address + chroot, rest);
   }
 
   /** Creates a client that connects in the background. */
-  createClient(options: ClientOptions & { readonly chroot?: string } = {}): Client {
+  createClient(options: WithOptionalUuid<ClientOptions> & { readonly chroot?: string } = {}): Client {
     this.#refuseWhenClosed();
     const { chroot = '', ...rest } = options;
     return this.world.createClient(this.address + chroot, rest);

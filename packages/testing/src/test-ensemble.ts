@@ -1,7 +1,7 @@
 // An ensemble in this process. Its members talk over a simulated network, or over sockets.
 
 import type { Engine } from '@corral/core';
-import type { Client, ClientOptions, ConnectOptions } from '@corral/client';
+import type { Client, ClientOptions, ConnectOptions, WithOptionalUuid } from '@corral/client';
 import type { FlatSettings } from '@corral/server/embedded';
 import type { CoreOptions } from './machine.ts';
 import { MemoryServer } from './memory-server.ts';
@@ -77,7 +77,10 @@ export class TestEnsemble extends TestService {
    * @param options `server` restricts the client to some of the members
    */
   override connect(
-    options: ConnectOptions & { readonly chroot?: string; readonly server?: MemberRef | readonly MemberRef[] } = {},
+    options: WithOptionalUuid<ConnectOptions> & {
+      readonly chroot?: string;
+      readonly server?: MemberRef | readonly MemberRef[];
+    } = {},
   ): Promise<Client> {
     const { server, chroot = '', ...rest } = options;
     return this.world.connect(this.#addressOf(server) + chroot, rest);
@@ -88,7 +91,10 @@ export class TestEnsemble extends TestService {
    * @param options `server` restricts the client to some of the members
    */
   override createClient(
-    options: ClientOptions & { readonly chroot?: string; readonly server?: MemberRef | readonly MemberRef[] } = {},
+    options: WithOptionalUuid<ClientOptions> & {
+      readonly chroot?: string;
+      readonly server?: MemberRef | readonly MemberRef[];
+    } = {},
   ): Client {
     const { server, chroot = '', ...rest } = options;
     return this.world.createClient(this.#addressOf(server) + chroot, rest);

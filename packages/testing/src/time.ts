@@ -44,7 +44,7 @@ export class Turns {
 export interface Time {
   readonly turns: Turns;
   /** The clock for clients. */
-  readonly clients: Required<Clock>;
+  readonly clients: Clock;
   /** Monotonic milliseconds. */
   now(): number;
   wall(): number;
@@ -61,7 +61,7 @@ const lookAgainMs = 1;
 export class RealTime implements Time {
   readonly turns = new Turns();
   #isOver = false;
-  readonly clients: Required<Clock> = {
+  readonly clients: Clock = {
     ...systemClock,
     after: (ms, callback, process) => systemClock.after(ms, callback, this.#isOver ? 'released' : process),
   };
@@ -122,7 +122,7 @@ export class VirtualClock implements Clock {
   }
 
   /** The clock for clients, which is this one. */
-  get clients(): Required<Clock> {
+  get clients(): Clock {
     return this;
   }
 

@@ -2,7 +2,7 @@
 
 import type { Engine } from '@corral/core';
 import { connect, createClient } from '@corral/client';
-import type { Client, ClientOptions, ConnectOptions } from '@corral/client';
+import type { Client, ClientOptions, ConnectOptions, WithOptionalUuid } from '@corral/client';
 import type { Credentials } from '@corral/server/authority';
 import { Faults } from './faults.ts';
 import type { FaultInjector } from './faults.ts';
@@ -134,13 +134,13 @@ export class World {
     return { transport: this.network.transport(owner), clock: this.time.clients };
   }
 
-  createClient(address: string, options: ClientOptions): Client {
+  createClient(address: string, options: WithOptionalUuid<ClientOptions>): Client {
     const owner = {};
     const client = createClient(address, { ...this.optionsOf(owner), ...options });
     return this.#remember(client, owner);
   }
 
-  async connect(address: string, options: ConnectOptions): Promise<Client> {
+  async connect(address: string, options: WithOptionalUuid<ConnectOptions>): Promise<Client> {
     const owner = {};
     const connected = connect(address, { ...this.optionsOf(owner), ...options });
     return this.#remember(await connected, owner);

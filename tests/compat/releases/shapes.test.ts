@@ -11,6 +11,7 @@ import type { Contract } from './shapes.ts';
 const released = `
   interface Options { /** @default 5 */ limit?: number; mode?: 'a' | 'b'; clock?: { now(): number } }
   declare class Lock { #private; path: string; release(): void }
+  export interface Limits { interval: number }
   export function lock(path: string, options?: Options): Promise<Lock>;`;
 
 const changes: [from: string, to: string, ...breaks: string[]][] = [
@@ -29,6 +30,10 @@ const changes: [from: string, to: string, ...breaks: string[]][] = [
   ['release()', 'release(why: string)', 'Lock.release now requires 1 arguments'],
   [', options?: Options', '', 'lock(argument 2) is removed'],
   ['<Lock>', '<Lock | null>', 'lock() may now be null'],
+  ['now()', 'now?()'],
+  ['path: string;', 'path?: string;', 'Lock.path is now optional'],
+  ['interval', 'interval?', 'Limits.interval is now optional'],
+  ['interval: number', 'interval: number | undefined', 'Limits.interval may now be undefined'],
 ];
 
 let all: Contract;
@@ -41,7 +46,10 @@ beforeAll(() => {
   rmSync(dir, { recursive: true });
 });
 
-const version = (at: number): Contract => ({ types: all.types, roots: { lock: all.roots[`${at} lock`] } });
+const version = (at: number): Contract => ({
+  types: all.types,
+  roots: { lock: all.roots[`${at} lock`], 'type Limits': all.roots[`type ${at} Limits`] },
+});
 
 for (const [at, [from, to, ...breaks]] of changes.entries())
   test(`"${from}" becomes "${to}"`, () => expect(contractBreaks(version(0), version(at + 1))).toEqual(breaks));

@@ -31,13 +31,18 @@ export interface Contract {
   types: Record<string, Shape>;
 }
 
-/** Whether the program supplies the value or receives it. For a bare type, only its uses tell. */
+/** Whether the program supplies the value or receives it. A program can read an exported type, whatever its uses are. */
 type Flow = 'in' | 'out' | 'unknown';
 
 const reversed = { in: 'out', out: 'in', unknown: 'unknown' } as const;
 /** Programs get these from Corral and only pass them back. Every new setting adds a member to `Config`. */
 const produced = ['Config'];
-const primitives: Shape[] = ['null', 'undefined', 'string', 'number', 'bigint'];
+/** Types that a union must not gain. */
+const breakingAdditions: Record<Flow, Shape[]> = {
+  in: [],
+  out: ['null', 'undefined', 'string', 'number', 'bigint'],
+  unknown: ['null', 'undefined'],
+};
 const nameOf = (shape: Shape): string => (typeof shape === 'string' ? shape.replace(/#\d+$/, '') : '');
 const closest = (candidates: string[][]): string[] | undefined => candidates.sort((a, b) => a.length - b.length)[0];
 /** An unresolved type such as `Values<P>[string]` is recorded as text, and may have been renamed. */
@@ -71,7 +76,7 @@ class Comparison {
         closest(candidates.filter((found) => found !== undefined)) ?? ` is no longer ${nameOf(one) || 'an object'}`
       );
     });
-    const gained = flow === 'out' ? after.filter((one) => primitives.includes(one) && !before.includes(one)) : [];
+    const gained = after.filter((one) => breakingAdditions[flow].includes(one) && !before.includes(one));
     return [...lost, ...gained.map((one) => ` may now be ${nameOf(one)}`)];
   }
 
@@ -108,7 +113,7 @@ class Comparison {
     if (!now?.type) return [' is removed'];
     if (flow === 'in' && !now.optional && (!old || old.optional)) return [' is now required'];
     if (!old?.type) return [];
-    if (flow === 'out' && now.optional && !old.optional) return [' is now optional'];
+    if (flow !== 'in' && now.optional && !old.optional) return [' is now optional'];
     const changed = old.default && old.default !== now.default ? [` no longer defaults to ${old.default}`] : [];
     return [...changed, ...this.#union(old.type, now.type, flow)];
   }
