@@ -1,6 +1,7 @@
 // From the address that the user gave to a list of servers: written out, looked up in DNS, or asked of a function.
 
-import { parseAddress } from './connection-string.ts';
+import { warnOnce } from './check-options.ts';
+import { hidePassword, parseAddress } from './connection-string.ts';
 import type { Address } from './connection-string.ts';
 import type { HostSource } from './hosts.ts';
 import type { Endpoint, Transport } from './transport.ts';
@@ -18,8 +19,12 @@ export type AddressProvider = () => string | readonly string[] | Promise<string 
 
 /** The parts of an address that are known without asking anybody. */
 export function readAddress(input: AddressInput): Address {
-  if (typeof input !== 'function') return parseAddress(input);
-  return { endpoints: [], chroot: '', credentials: null, tls: false };
+  if (typeof input === 'function') return { endpoints: [], chroot: '', credentials: null, tls: false };
+  const address = parseAddress(input);
+  // In `alpha/app,beta`, beta may be a misplaced host or part of a valid path.
+  if (address.chroot.includes(','))
+    warnOnce(`"${hidePassword(address.chroot)}" is read as one chroot: list all hosts before it, as in h1,h2/app`);
+  return address;
 }
 
 /** `useTls` is called when a provider returns an address that asks for TLS. */

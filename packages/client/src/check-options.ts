@@ -32,6 +32,8 @@ const has = (value: unknown, ...methods: readonly string[]): boolean =>
 /** Checks for the common kinds of option. */
 export const kinds = {
   anything: check('anything', () => true),
+  /** A signal for a function that cannot be canceled. It is accepted, so that calls can share options, but warns once. */
+  ignoredSignal: check('anything', () => true),
   /** A number of things. */
   count: range('a whole number of at least 1', (v) => Number.isSafeInteger(v) && v >= 1),
   /** A maximum number of things. */
@@ -82,6 +84,8 @@ export function checkOptions(what: string, options: unknown, known: Readonly<Rec
       throw new TypeError(`${what} has no option "${name}"${suggestion(name, Object.keys(known))}`);
     }
     const value = (options as Record<string, unknown>)[name];
+    if (value !== undefined && known[name] === kinds.ignoredSignal)
+      warnOnce(`${what} ignores the option "${name}": pass it to each call that it should cancel`);
     if (value === undefined || known[name].accepts(value)) continue;
     const { expected, refusal = TypeError } = known[name];
     throw new refusal(`${name} is ${expected}, not ${shown(value)}`);
@@ -91,6 +95,14 @@ export function checkOptions(what: string, options: unknown, known: Readonly<Rec
 /** Throws a TypeError unless the value is a valid timeout. */
 export function checkLimit(name: string, value: number): void {
   if (!kinds.limit.accepts(value)) throw new TypeError(`${name} is ${kinds.limit.expected}, not ${shown(value)}`);
+}
+
+const warnings = new Set<string>();
+
+/** Prints each distinct warning once per process. */
+export function warnOnce(message: string): void {
+  if (!warnings.has(message)) console.warn(`corral: ${message}`);
+  warnings.add(message);
 }
 
 function shown(value: unknown): string {

@@ -51,10 +51,11 @@ export function parseAddress(input: string | readonly string[]): Address {
     .filter((host) => host !== '');
   if (named.length === 0) throw new TypeError(`no host in the address "${hidePassword(text)}"`);
   const service = scheme?.[2] === undefined ? undefined : parseService(named);
+  const endpoints = service === undefined ? named.map(parseEndpoint) : [];
   return {
-    endpoints: service === undefined ? named.map(parseEndpoint) : [],
+    endpoints,
     service,
-    chroot: parseChroot(slash < 0 ? '' : rest.slice(slash), scheme !== null),
+    chroot: parseChroot(slash < 0 ? '' : rest.slice(slash), scheme !== null, endpoints),
     credentials: at < 0 ? null : parseCredentials(authority.slice(0, at)),
     tls: parseTls(query) || scheme?.[1] === 'zks',
   };
@@ -82,7 +83,7 @@ function parseTls(query: string): boolean {
   return known[1] !== undefined;
 }
 
-const hidePassword = (text: string): string => text.replace(/:[^:@/]*@/, ':***@');
+export const hidePassword = (text: string): string => text.replace(/:[^:@/]*@/, ':***@');
 
 /** Takes the name of a record, or a domain, whose record has the usual name. */
 function parseService(hosts: readonly string[]): string {
@@ -139,21 +140,28 @@ function parsePort(digits: string | undefined, text: string): number {
   return port;
 }
 
-/** A comma is legal in a path, so what follows it must look like an address or repeat the chroot. */
-function containsHost(chroot: string): boolean {
+/** Equal for the hosts of a numbered series, such as zk1 and zk2. */
+const seriesOf = (host: string): string => host.toLowerCase().replace(/\d+/g, '0');
+
+/** A comma is legal in a path, so the text after it must look like an address, repeat the chroot or continue a host series. */
+function containsHost(chroot: string, endpoints: readonly Endpoint[]): boolean {
   const [first, ...others] = chroot.split(/[,;\s]+/).map((part) => part.replace(/\/$/, ''));
   const address = /^([^/]+:\d+|\[[^/]*:[^/]*\]|\d+(\.\d+){3}|localhost)(\/|$)/;
-  return others.some((part) => address.test(part) || part.endsWith(first));
+  const series = endpoints.map(({ host }) => seriesOf(host)).filter((name) => name.includes('0'));
+  return others.some(
+    (part) => address.test(part) || part.endsWith(first) || series.includes(seriesOf(part.split('/')[0])),
+  );
 }
 
-function parseChroot(path: string, hasScheme: boolean): string {
+function parseChroot(path: string, hasScheme: boolean, endpoints: readonly Endpoint[]): string {
   // Without a scheme there are no options, and a question mark belongs to the path. Nobody means this one.
   if (!hasScheme && /\?(tls|ssl)=/.test(path)) throw new TypeError(`options need the form zk://: "${path}"`);
   const trimmed = path.replace(/\/+$/, '');
   if (trimmed === '') return '';
   if (/,\s*$/.test(trimmed)) throw new TypeError(`the chroot "${hidePassword(path)}" ends with a comma: ${chrootRule}`);
   // Java's client takes all of it for one path and may have stored data there, so guessing the intent is not safe.
-  if (containsHost(trimmed)) throw new TypeError(`the chroot "${hidePassword(path)}" contains a host: ${chrootRule}`);
+  if (containsHost(trimmed, endpoints))
+    throw new TypeError(`the chroot "${hidePassword(path)}" contains a host: ${chrootRule}`);
   const problem = pathProblem(trimmed);
   if (problem !== undefined) throw new TypeError(`the chroot "${path}" is invalid: ${problem}`);
   return trimmed;

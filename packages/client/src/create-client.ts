@@ -131,6 +131,19 @@ export function createClient(
   address: AddressInput,
   options: WithOptionalUuid<CommonClientOptions> & TransportOption,
 ): Client {
+  checkOptions(
+    'createClient',
+    { signal: (options as ConnectLimits | undefined)?.signal },
+    { signal: kinds.ignoredSignal },
+  );
+  return startClient(address, options);
+}
+
+/** The common part of `createClient` and `connect`. */
+export function startClient(
+  address: AddressInput,
+  options: WithOptionalUuid<CommonClientOptions> & TransportOption,
+): Client {
   checkOptions('a client', options, known);
   const parsed = readAddress(address);
   const clock = completeClock(options.clock ?? systemClock);
@@ -170,7 +183,7 @@ export async function connect(
   options: WithOptionalUuid<CommonClientOptions> & ConnectLimits & TransportOption,
 ): Promise<Client> {
   options.signal?.throwIfAborted();
-  return await connected(createClient(address, options), options);
+  return await connected(startClient(address, options), options);
 }
 
 /** Waits for the session of a new client, and closes the client when there will be none. */

@@ -55,7 +55,7 @@ const known = {
 } satisfies Readonly<Record<string, Checks>>;
 
 /** A program may pass one object to several methods, so each ignores the options of the others. */
-const shared = Object.assign({}, ...Object.values(known), made) as Checks;
+const shared = Object.assign({}, ...Object.values(known), made, { signal: kinds.ignoredSignal }) as Checks;
 /** Except where the caller would rely on an ignored `version`, `mode` or `ttl`. */
 const strict = ['put', 'ensurePath', 'deleteTree', 'reconfig'];
 const accepted = Object.fromEntries(

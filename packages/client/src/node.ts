@@ -29,8 +29,11 @@ export interface ConnectOptions extends ClientOptions, ConnectLimits {}
  * @throws TypeError for an address or an option that makes no sense
  */
 export function createClient(address: AddressInput, options: WithOptionalUuid<ClientOptions> = {}): Client {
-  const transport = options.transport ?? tcpTransport();
-  return portable.createClient(address, { tracer: diagnosticsTracer, ...options, transport });
+  return portable.createClient(address, withNodeDefaults(options));
+}
+
+function withNodeDefaults(options: WithOptionalUuid<ClientOptions>): Parameters<typeof portable.createClient>[1] {
+  return { tracer: diagnosticsTracer, ...options, transport: options.transport ?? tcpTransport() };
 }
 
 /**
@@ -43,5 +46,5 @@ export function createClient(address: AddressInput, options: WithOptionalUuid<Cl
  */
 export async function connect(address: AddressInput, options: WithOptionalUuid<ConnectOptions> = {}): Promise<Client> {
   options.signal?.throwIfAborted();
-  return await portable.connected(createClient(address, options), options);
+  return await portable.connected(portable.startClient(address, withNodeDefaults(options)), options);
 }

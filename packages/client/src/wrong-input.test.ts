@@ -17,6 +17,8 @@ describe('an address', () => {
     ['h1/a/b, h2/a/b/', 'once, after the last host'],
     ['h1/app,h2:2181', 'once, after the last host'],
     ['h1/a,10.0.0.2/b', 'once, after the last host'],
+    ['h1/app,h2', 'once, after the last host'],
+    ['zk://zk-9.zk:2182/app, ZK-10.zk/other', 'once, after the last host'],
     ['h1/,h2/', 'once, after the last host'],
     ['h1/app;h2/app', 'once, after the last host'],
     ['zk://h1/app,[::1]', 'once, after the last host'],

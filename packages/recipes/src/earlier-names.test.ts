@@ -2,7 +2,7 @@
 /* oxlint-disable typescript/no-deprecated -- these are the deprecated names */
 
 import { text } from '@corral/client';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import {
   config,
   configSet,
@@ -83,6 +83,21 @@ test('values that earlier releases accepted are valid', async () => {
   await web.update({ ...web.instance, port: 81 } as never);
   expect(web.instance.port).toBe(81);
   await expect(web.update({ id: 'other' } as never)).rejects.toThrow(TypeError);
+});
+
+test('a recipe that ignores a signal warns once, and still works', async () => {
+  const warn = vi.spyOn(console, 'warn').mockReturnValue();
+  onTestFinished(() => warn.mockRestore());
+  const options = { acl: 'open', signal: AbortSignal.abort() } as const;
+  await lock(stage.zk, '/l').run(() => undefined, { signal: stage.signal });
+  expect(warn).not.toHaveBeenCalled();
+
+  for (let round = 0; round < 2; round++) expect(await lock(stage.zk, '/l', options).run(() => 'held')).toBe('held');
+  await (await services(stage.zk, '/s', options).register({ name: 'web' })).close();
+  expect(warn.mock.calls).toEqual([
+    [expect.stringContaining('a lock ignores the option "signal"')],
+    [expect.stringContaining('services ignores the option "signal"')],
+  ]);
 });
 
 test('both names of an option must agree', () => {

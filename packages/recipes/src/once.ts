@@ -11,7 +11,7 @@ import { patient } from './kernel/patience.ts';
 import { join } from './kernel/paths.ts';
 import { lock } from './lock.ts';
 import type { HeldLock } from './lock.ts';
-import { aclChecks, checkRecipe, checked, signalChecks, signalOf } from './kernel/options.ts';
+import { aclChecks, checkRecipe, checked, signalChecks, signalOf, withoutSignal } from './kernel/options.ts';
 import type { Checks } from './kernel/options.ts';
 import { awaitCleanup } from './kernel/cleanup.ts';
 
@@ -55,7 +55,7 @@ export class Once {
     checkRecipe('once', { zk, path, options }, aclChecks);
     this.#zk = zk;
     this.path = path;
-    this.#options = options;
+    this.#options = withoutSignal(options);
   }
 
   /**

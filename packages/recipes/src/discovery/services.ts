@@ -11,7 +11,7 @@ import { PersistentNode } from '../persistent-node.ts';
 import { encodeInstance } from './instance.ts';
 import type { ServiceInstance, PayloadCodec } from './instance.ts';
 import { ServiceView } from './service-view.ts';
-import { aclChecks, checkRecipe, checked, signalOf } from '../kernel/options.ts';
+import { aclChecks, checkRecipe, checked, signalOf, withoutSignal } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
 import { awaitCleanup } from '../kernel/cleanup.ts';
 
@@ -98,7 +98,7 @@ export class Services {
     checkRecipe('services', { zk, path: base, options }, aclChecks);
     this.#zk = zk;
     this.base = base;
-    this.#options = options;
+    this.#options = withoutSignal(options);
   }
 
   /** Registers an instance until `close`, also across sessions. Resolves when other processes can see it. */

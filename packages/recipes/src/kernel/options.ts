@@ -24,10 +24,11 @@ const sharedNames = new Set(
   key limit maxAttempts maxItems maxNodes mode names onConflict onInvalid onSuspend parties parts perMs permits priority
   recursive seed settleDelay settleMs shards signal throwOnAbort ttl`.split(/\s+/),
 );
+const sharedChecks: Partial<Record<string, OptionCheck>> = { signal: kinds.ignoredSignal, throwOnAbort: kinds.boolean };
 
 function checkOwn(what: string, options: unknown, known: Readonly<Record<string, OptionCheck>>): void {
   const others = Object.keys(options ?? {}).filter((name) => !Object.hasOwn(known, name) && sharedNames.has(name));
-  const ignored = others.map((name) => [name, name === 'throwOnAbort' ? kinds.boolean : kinds.anything] as const);
+  const ignored = others.map((name) => [name, sharedChecks[name] ?? kinds.anything] as const);
   checkOptions(what, options, ignored.length === 0 ? known : { ...Object.fromEntries(ignored), ...known });
 }
 
@@ -82,3 +83,6 @@ export const signalOf = (method: string, options: CallSignal): AbortSignal | und
 export function checkCount(name: string, value: number): void {
   checkOptions('this call', { [name]: value }, { [name]: kinds.count });
 }
+
+/** For options that are passed on to an inner recipe, which would repeat the warning about an ignored signal. */
+export const withoutSignal = <O extends object>(options: O): O => ({ ...options, signal: undefined });
