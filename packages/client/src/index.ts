@@ -4,9 +4,9 @@
 export * from './core.ts';
 
 // Connecting: `connect` waits for the session, `createClient` returns at once.
-export { connect, createClient } from './node.ts';
-export type { ClientOptions, ConnectOptions } from './node.ts';
+export { connect, createClient } from './api/node.ts';
+export type { ClientOptions, ConnectOptions } from './api/node.ts';
 
 // TCP and TLS, for transports that wrap them.
-export { tcpTransport } from './tcp.ts';
-export type { TcpOptions } from './tcp.ts';
+export { tcpTransport } from './transport/tcp.ts';
+export type { TcpOptions } from './transport/tcp.ts';

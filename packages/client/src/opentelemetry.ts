@@ -5,8 +5,8 @@
 import { SpanKind, SpanStatusCode, TraceFlags, isSpanContextValid, trace } from '@opentelemetry/api';
 import type { Attributes, Span, Tracer } from '@opentelemetry/api';
 import type { TracingChannel, TracingChannelSubscribers } from 'node:diagnostics_channel';
-import { channels } from './diagnostics.ts';
-import type { ConnectTrace, RequestTrace } from './tracing.ts';
+import { channels } from './tracing/diagnostics.ts';
+import type { ConnectTrace, RequestTrace } from './tracing/tracer.ts';
 
 /** Options of `traceWithOpenTelemetry`. */
 export interface OpenTelemetryOptions {

@@ -2,18 +2,18 @@
 
 import { json } from '@corral/client';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { openConfigSet } from './config-set.ts';
-import { openConfig } from './config.ts';
-import { counter } from './counter.ts';
+import { openConfigSet } from './caches/config-set.ts';
+import { openConfig } from './caches/config.ts';
+import { counter } from './counters/counter.ts';
 import { services } from './discovery/services.ts';
-import { ConflictError } from './errors.ts';
-import { group } from './group.ts';
-import { ids } from './ids.ts';
-import { persistentNode } from './persistent-node.ts';
-import { persistentTtlNode } from './persistent-ttl-node.ts';
-import { semaphore } from './semaphore.ts';
+import { ConflictError } from './kernel/errors.ts';
+import { group } from './discovery/group.ts';
+import { ids } from './counters/ids.ts';
+import { persistentNode } from './nodes/persistent-node.ts';
+import { persistentTtlNode } from './nodes/persistent-ttl-node.ts';
+import { semaphore } from './locks/semaphore.ts';
 import { Stage } from './testing/stage.ts';
-import { treeCache } from './tree-cache.ts';
+import { treeCache } from './caches/tree-cache.ts';
 
 let stage: Stage;
 beforeEach(async () => void (stage = await Stage.open()));

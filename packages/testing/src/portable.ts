@@ -1,18 +1,18 @@
 // Servers and ensembles in memory, for any platform: nothing here leads to a module of Node. The caller supplies a
 // `Platform`, a global `setImmediate`, and a `@corral/client` that loads there. The documentation runs its examples on this.
 
-import type { Platform, PlatformWithPorts } from './platform.ts';
-import { checkSize, ensembleInMemory, launchEnsemble } from './test-ensemble.ts';
-import type { EnsembleOptions, TestEnsemble } from './test-ensemble.ts';
-import { launchServer, serverInMemory } from './test-server.ts';
-import type { ServerOptions, TestServer } from './test-server.ts';
-import { World } from './world.ts';
+import type { Platform, PlatformWithPorts } from './servers/platform.ts';
+import { checkSize, ensembleInMemory, launchEnsemble } from './api/test-ensemble.ts';
+import type { EnsembleOptions, TestEnsemble } from './api/test-ensemble.ts';
+import { launchServer, serverInMemory } from './api/test-server.ts';
+import type { ServerOptions, TestServer } from './api/test-server.ts';
+import { World } from './servers/world.ts';
 
-export type { CoreOptions } from './machine.ts';
-export type { Platform } from './platform.ts';
-export type { EnsembleOptions } from './test-ensemble.ts';
-export { testSettings } from './test-server.ts';
-export { VirtualClock } from './time.ts';
+export type { CoreOptions } from './machine/machine.ts';
+export type { Platform } from './servers/platform.ts';
+export type { EnsembleOptions } from './api/test-ensemble.ts';
+export { testSettings } from './api/test-server.ts';
+export { VirtualClock } from './time/time.ts';
 
 /** Like `startServer`. Throws for the options `storage`, `tls` and `users`. */
 export async function startServerOn(platform: Platform, options: ServerOptions = {}): Promise<TestServer> {

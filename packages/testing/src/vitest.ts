@@ -7,9 +7,9 @@
 import { test as base } from 'vitest';
 import type { TestAPI } from 'vitest';
 import type { Client } from '@corral/client';
-import { startEnsemble, startServer } from './start.ts';
-import type { EnsembleOptions, TestEnsemble } from './test-ensemble.ts';
-import type { ServerOptions, TestServer } from './test-server.ts';
+import { startEnsemble, startServer } from './api/start.ts';
+import type { EnsembleOptions, TestEnsemble } from './api/test-ensemble.ts';
+import type { ServerOptions, TestServer } from './api/test-server.ts';
 
 /** Fixtures of `test`. */
 export interface CorralFixtures {

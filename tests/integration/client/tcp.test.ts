@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import { tcpTransport } from '../../../packages/client/src/tcp.ts';
+import { tcpTransport } from '../../../packages/client/src/transport/tcp.ts';
 
 it('bytes that have arrived stay as they are when more arrive', async () => {
   const echo = createServer((socket) => socket.on('error', () => undefined).pipe(socket));

@@ -5,8 +5,8 @@ import type { AddressInfo, Socket } from 'node:net';
 import { createServer } from 'node:tls';
 import type { Server, TlsOptions } from 'node:tls';
 import { afterEach, describe, expect, it } from 'vitest';
-import { connect } from '../../../packages/client/src/node.ts';
-import { tcpTransport } from '../../../packages/client/src/tcp.ts';
+import { connect } from '../../../packages/client/src/api/node.ts';
+import { tcpTransport } from '../../../packages/client/src/transport/tcp.ts';
 import { agreeable, FakeEnsemble } from '../../../packages/client/src/testing/fake-ensemble.ts';
 import { rejection } from '../../../packages/client/src/testing/setup.ts';
 

@@ -1,8 +1,8 @@
 // The fault matrix of the barrier and the double barrier.
 
 import { expect } from 'vitest';
-import { barrier } from '../../../packages/recipes/src/barrier.ts';
-import { doubleBarrier } from '../../../packages/recipes/src/double-barrier.ts';
+import { barrier } from '../../../packages/recipes/src/barriers/barrier.ts';
+import { doubleBarrier } from '../../../packages/recipes/src/barriers/double-barrier.ts';
 import { matrix } from '../../../packages/recipes/src/testing/matrix.ts';
 
 matrix({

@@ -3,15 +3,15 @@
 import { json } from '@corral/client';
 import { ZkError } from '@corral/client';
 import { expect } from 'vitest';
-import { openConfigSet } from '../../../packages/recipes/src/config-set.ts';
-import { openConfig } from '../../../packages/recipes/src/config.ts';
-import { AmbiguousError } from '../../../packages/recipes/src/errors.ts';
-import { migrate, step } from '../../../packages/recipes/src/migrations.ts';
-import { once } from '../../../packages/recipes/src/once.ts';
-import { partitions } from '../../../packages/recipes/src/partitioner.ts';
-import { rateLimiter } from '../../../packages/recipes/src/rate-limiter.ts';
+import { openConfigSet } from '../../../packages/recipes/src/caches/config-set.ts';
+import { openConfig } from '../../../packages/recipes/src/caches/config.ts';
+import { AmbiguousError } from '../../../packages/recipes/src/kernel/errors.ts';
+import { migrate, step } from '../../../packages/recipes/src/work/migrations.ts';
+import { once } from '../../../packages/recipes/src/work/once.ts';
+import { partitions } from '../../../packages/recipes/src/work/partitioner.ts';
+import { rateLimiter } from '../../../packages/recipes/src/counters/rate-limiter.ts';
 import { matrix } from '../../../packages/recipes/src/testing/matrix.ts';
-import { treeCache } from '../../../packages/recipes/src/tree-cache.ts';
+import { treeCache } from '../../../packages/recipes/src/caches/tree-cache.ts';
 
 const number = json<number>();
 const isAmbiguous = (error: unknown): boolean => ZkError.is(error) && error.ambiguous;

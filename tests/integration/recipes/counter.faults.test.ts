@@ -2,8 +2,8 @@
 
 import { ZkError } from '@corral/client';
 import { expect } from 'vitest';
-import { counter } from '../../../packages/recipes/src/counter.ts';
-import { ids } from '../../../packages/recipes/src/ids.ts';
+import { counter } from '../../../packages/recipes/src/counters/counter.ts';
+import { ids } from '../../../packages/recipes/src/counters/ids.ts';
 import { matrix } from '../../../packages/recipes/src/testing/matrix.ts';
 
 for (const format of ['int64', 'int32', 'text'] as const) {

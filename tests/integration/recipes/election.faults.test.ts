@@ -1,8 +1,8 @@
 // The fault matrix of the election.
 
 import { describe, expect, it } from 'vitest';
-import { election } from '../../../packages/recipes/src/election.ts';
-import type { Term } from '../../../packages/recipes/src/election.ts';
+import { election } from '../../../packages/recipes/src/election/election.ts';
+import type { Term } from '../../../packages/recipes/src/election/election.ts';
 import { matrix } from '../../../packages/recipes/src/testing/matrix.ts';
 import { Stage } from '../../../packages/recipes/src/testing/stage.ts';
 

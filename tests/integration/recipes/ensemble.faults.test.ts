@@ -4,12 +4,12 @@ import type { Client } from '@corral/client';
 import { startEnsemble } from '@corral/testing';
 import type { TestEnsemble } from '@corral/testing';
 import { describe, expect, it } from 'vitest';
-import { counter } from '../../../packages/recipes/src/counter.ts';
-import { doubleBarrier } from '../../../packages/recipes/src/double-barrier.ts';
-import { lock } from '../../../packages/recipes/src/lock.ts';
+import { counter } from '../../../packages/recipes/src/counters/counter.ts';
+import { doubleBarrier } from '../../../packages/recipes/src/barriers/double-barrier.ts';
+import { lock } from '../../../packages/recipes/src/locks/lock.ts';
 import { queue } from '../../../packages/recipes/src/queue/queue.ts';
 import type { Queue } from '../../../packages/recipes/src/queue/queue.ts';
-import { semaphore } from '../../../packages/recipes/src/semaphore.ts';
+import { semaphore } from '../../../packages/recipes/src/locks/semaphore.ts';
 
 const sessionTimeout = 10_000;
 

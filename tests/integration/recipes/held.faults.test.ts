@@ -1,7 +1,7 @@
 // The rows of the fault matrix about what is held: for everything that can be held.
 
 import { describe, expect, it } from 'vitest';
-import { LostError } from '../../../packages/recipes/src/errors.ts';
+import { LostError } from '../../../packages/recipes/src/kernel/errors.ts';
 import { holders } from '../../../packages/recipes/src/testing/holders.ts';
 import type { AnyHeld } from '../../../packages/recipes/src/testing/holders.ts';
 import { Stage, sessionTimeout } from '../../../packages/recipes/src/testing/stage.ts';

@@ -1,8 +1,8 @@
 // The behaviour of a lease, and its fault matrix.
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { ConflictError, LostError } from '../../../packages/recipes/src/errors.ts';
-import { lease } from '../../../packages/recipes/src/lease.ts';
+import { ConflictError, LostError } from '../../../packages/recipes/src/kernel/errors.ts';
+import { lease } from '../../../packages/recipes/src/locks/lease.ts';
 import { matrix } from '../../../packages/recipes/src/testing/matrix.ts';
 import { Stage } from '../../../packages/recipes/src/testing/stage.ts';
 

@@ -1,8 +1,8 @@
 // The fault matrix of lock.
 
 import { expect } from 'vitest';
-import { lock } from '../../../packages/recipes/src/lock.ts';
-import type { HeldLock } from '../../../packages/recipes/src/lock.ts';
+import { lock } from '../../../packages/recipes/src/locks/lock.ts';
+import type { HeldLock } from '../../../packages/recipes/src/locks/lock.ts';
 import { matrix } from '../../../packages/recipes/src/testing/matrix.ts';
 import type { Stage } from '../../../packages/recipes/src/testing/stage.ts';
 

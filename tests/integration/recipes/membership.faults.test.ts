@@ -2,9 +2,9 @@
 
 import { expect } from 'vitest';
 import { services } from '../../../packages/recipes/src/discovery/services.ts';
-import { group } from '../../../packages/recipes/src/group.ts';
-import { persistentNode } from '../../../packages/recipes/src/persistent-node.ts';
-import { persistentTtlNode } from '../../../packages/recipes/src/persistent-ttl-node.ts';
+import { group } from '../../../packages/recipes/src/discovery/group.ts';
+import { persistentNode } from '../../../packages/recipes/src/nodes/persistent-node.ts';
+import { persistentTtlNode } from '../../../packages/recipes/src/nodes/persistent-ttl-node.ts';
 import { matrix } from '../../../packages/recipes/src/testing/matrix.ts';
 
 matrix({

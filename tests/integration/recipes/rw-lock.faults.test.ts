@@ -1,8 +1,8 @@
 // The fault matrix of the read/write lock.
 
 import { expect } from 'vitest';
-import { rwLock } from '../../../packages/recipes/src/rw-lock.ts';
-import type { HeldWrite } from '../../../packages/recipes/src/rw-lock.ts';
+import { rwLock } from '../../../packages/recipes/src/locks/rw-lock.ts';
+import type { HeldWrite } from '../../../packages/recipes/src/locks/rw-lock.ts';
 import { matrix } from '../../../packages/recipes/src/testing/matrix.ts';
 import type { Stage } from '../../../packages/recipes/src/testing/stage.ts';
 

@@ -2,7 +2,7 @@
 
 import { expect } from 'vitest';
 import type { Hold } from '../../../packages/recipes/src/kernel/hold.ts';
-import { semaphore } from '../../../packages/recipes/src/semaphore.ts';
+import { semaphore } from '../../../packages/recipes/src/locks/semaphore.ts';
 import { matrix } from '../../../packages/recipes/src/testing/matrix.ts';
 import type { Stage } from '../../../packages/recipes/src/testing/stage.ts';
 

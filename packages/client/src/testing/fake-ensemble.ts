@@ -3,8 +3,8 @@
 
 import { JuteReader, JuteWriter, opName, ops, records, xids } from '@corral/protocol';
 import type { OpName, OpResponse, OpRow } from '@corral/protocol';
-import { FrameSplitter } from '../frames.ts';
-import type { Endpoint, Link, LinkEvents, Target, Transport } from '../transport.ts';
+import { FrameSplitter } from '../transport/frames.ts';
+import type { Endpoint, Link, LinkEvents, Target, Transport } from '../transport/transport.ts';
 
 export interface Received {
   readonly op: OpName;

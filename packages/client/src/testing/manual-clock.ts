@@ -1,6 +1,6 @@
 // Time that passes when a test says so.
 
-import type { Clock } from '../clock.ts';
+import type { Clock } from '../lib/clock.ts';
 
 interface Timer {
   readonly at: number;

@@ -2,14 +2,14 @@
 
 import { checkOptions, kinds } from '@corral/client/core';
 import type { Client } from '@corral/client/core';
-import { Bell } from '../kernel/bell.ts';
+import { Bell } from '../kernel/notifier.ts';
 import type { CallSignal } from '../kernel/parents.ts';
-import { quietly, whileServed } from '../kernel/patience.ts';
-import type { LoopOptions } from '../kernel/patience.ts';
+import { quietly, whileServed } from '../kernel/timeouts.ts';
+import type { LoopOptions } from '../kernel/timeouts.ts';
 import { nameOf } from '../kernel/paths.ts';
-import { abortable } from '../kernel/vigil.ts';
-import { TreeCache } from '../tree-cache.ts';
-import type { CacheChange } from '../tree-cache.ts';
+import { abortable } from '../kernel/waiter.ts';
+import { TreeCache } from '../caches/tree-cache.ts';
+import type { CacheChange } from '../caches/tree-cache.ts';
 import { decodeInstance } from './instance.ts';
 import type { ServiceInstance, PayloadCodec } from './instance.ts';
 import { checked, signalOf } from '../kernel/options.ts';

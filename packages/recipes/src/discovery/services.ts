@@ -2,12 +2,12 @@
 
 import { checkOptions, kinds } from '@corral/client/core';
 import type { Client } from '@corral/client/core';
-import { insist } from '../kernel/insist.ts';
+import { insist } from '../kernel/retry.ts';
 import type { AclOption, CallSignal } from '../kernel/parents.ts';
-import { whileServed } from '../kernel/patience.ts';
+import { whileServed } from '../kernel/timeouts.ts';
 import { childName, join } from '../kernel/paths.ts';
-import { abortable } from '../kernel/vigil.ts';
-import { PersistentNode } from '../persistent-node.ts';
+import { abortable } from '../kernel/waiter.ts';
+import { PersistentNode } from '../nodes/persistent-node.ts';
 import { encodeInstance } from './instance.ts';
 import type { ServiceInstance, PayloadCodec } from './instance.ts';
 import { ServiceView } from './service-view.ts';

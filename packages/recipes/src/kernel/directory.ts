@@ -4,7 +4,7 @@
 import { ZkError } from '@corral/client/core';
 import type { Client, WatchStream } from '@corral/client/core';
 import { nameOf, parentOf } from './paths.ts';
-import { abortable } from './vigil.ts';
+import { abortable } from './waiter.ts';
 
 export class Directory implements AsyncDisposable {
   readonly names = new Set<string>();

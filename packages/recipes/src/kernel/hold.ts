@@ -3,13 +3,13 @@
 
 import type { Client, Multi, Stat } from '@corral/client/core';
 import { ZkError, onAbort } from '@corral/client/core';
-import { LostError } from '../errors.ts';
-import type { LossReason } from '../errors.ts';
-import { Latch } from './latch.ts';
+import { LostError } from './errors.ts';
+import type { LossReason } from './errors.ts';
+import { Latch } from './lazy-abort.ts';
 import { removeOwn } from './own-node.ts';
 import type { OwnNode } from './own-node.ts';
-import { patient } from './patience.ts';
-import { watchesOver } from './vigil.ts';
+import { patient } from './timeouts.ts';
+import { watchesOver } from './waiter.ts';
 
 /** Behaviour of a hold while the connection is broken. */
 export interface HoldOptions {

@@ -5,7 +5,7 @@ import { checkOptions, kinds } from '@corral/client/core';
 import type { Client, OptionCheck } from '@corral/client/core';
 import type { HoldOptions } from './hold.ts';
 import type { IdentityOptions } from './identity.ts';
-import type { LineOptions } from './line.ts';
+import type { LineOptions } from './wait-queue.ts';
 import type { AclOption, CallSignal } from './parents.ts';
 
 /** A check for every option. */

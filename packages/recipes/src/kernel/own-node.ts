@@ -3,11 +3,11 @@
 
 import { ZkError } from '@corral/client/core';
 import type { Client, CreateMode, DataInput, Stat } from '@corral/client/core';
-import { isRetryable } from '../errors.ts';
+import { isRetryable } from './errors.ts';
 import type { AclOption } from './parents.ts';
 import { join, nameOf } from './paths.ts';
-import { patient } from './patience.ts';
-import { pause } from './vigil.ts';
+import { patient } from './timeouts.ts';
+import { pause } from './waiter.ts';
 
 export interface OwnSpec extends AclOption {
   readonly dir: string;

@@ -2,7 +2,7 @@
 
 import { ZkError } from '@corral/client/core';
 import type { Client, Stat } from '@corral/client/core';
-import { insist } from './insist.ts';
+import { insist } from './retry.ts';
 import type { AclOption } from './parents.ts';
 
 /** An estimate older than this is made again: clocks drift. */

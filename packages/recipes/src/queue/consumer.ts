@@ -3,14 +3,14 @@
 
 import { ZkError } from '@corral/client/core';
 import type { Client } from '@corral/client/core';
-import { isAmbiguous, isLostRace } from '../errors.ts';
+import { isAmbiguous, isLostRace } from '../kernel/errors.ts';
 import { Directory } from '../kernel/directory.ts';
 import { Hold } from '../kernel/hold.ts';
 import type { HoldOptions } from '../kernel/hold.ts';
 import { ownNode } from '../kernel/own-node.ts';
 import type { OwnNode } from '../kernel/own-node.ts';
 import { join } from '../kernel/paths.ts';
-import { Vigil, abortable } from '../kernel/vigil.ts';
+import { Vigil, abortable } from '../kernel/waiter.ts';
 import { compareItems, decodeEnvelope, encodeEnvelope, parseItem } from './item.ts';
 import type { ItemName } from './item.ts';
 import { bury } from './message.ts';

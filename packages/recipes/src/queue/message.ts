@@ -3,13 +3,13 @@
 
 import { kinds, ZkError } from '@corral/client/core';
 import type { Acl, AclName, Client, Multi } from '@corral/client/core';
-import { LostError } from '../errors.ts';
+import { LostError } from '../kernel/errors.ts';
 import type { Hold } from '../kernel/hold.ts';
 import { protectedName } from '../kernel/names.ts';
 import { join } from '../kernel/paths.ts';
 import { encodeEnvelope, itemBase, keyName, parseItem } from './item.ts';
 import type { Envelope } from './item.ts';
-import type { Places } from './places.ts';
+import type { Places } from './layout.ts';
 import { checked } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
 

@@ -4,8 +4,8 @@
 
 import { ZkError } from '@corral/client/core';
 import type { Acl, AclName, Client, Multi } from '@corral/client/core';
-import { insist } from '../kernel/insist.ts';
-import { timedOut } from '../kernel/patience.ts';
+import { insist } from '../kernel/retry.ts';
+import { timedOut } from '../kernel/timeouts.ts';
 import { join } from '../kernel/paths.ts';
 
 export class Producer {

@@ -3,8 +3,8 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { text } from '@corral/client';
 import type { Codec } from '@corral/client';
-import { QueueFullError } from '../errors.ts';
-import { semaphore } from '../semaphore.ts';
+import { QueueFullError } from '../kernel/errors.ts';
+import { semaphore } from '../locks/semaphore.ts';
 import { Stage } from '../testing/stage.ts';
 import { queue } from './queue.ts';
 import type { Queue } from './queue.ts';

@@ -2,7 +2,7 @@
 // scenario is run again for every request it makes.
 
 import { ZkError } from '@corral/client';
-import { LostError } from '../errors.ts';
+import { LostError } from '../kernel/errors.ts';
 import type { Stage } from './stage.ts';
 
 export interface MatrixFault {

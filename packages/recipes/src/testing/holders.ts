@@ -1,13 +1,13 @@
 // Everything that can be held, for the rows of the fault matrix that begin where something is held already.
 
 import type { Client } from '@corral/client';
-import { doubleBarrier } from '../double-barrier.ts';
-import { election } from '../election.ts';
+import { doubleBarrier } from '../barriers/double-barrier.ts';
+import { election } from '../election/election.ts';
 import type { Hold } from '../kernel/hold.ts';
-import { lock } from '../lock.ts';
+import { lock } from '../locks/lock.ts';
 import { queue } from '../queue/queue.ts';
-import { rwLock } from '../rw-lock.ts';
-import { semaphore } from '../semaphore.ts';
+import { rwLock } from '../locks/rw-lock.ts';
+import { semaphore } from '../locks/semaphore.ts';
 
 export interface AnyHeld {
   readonly signal: AbortSignal;

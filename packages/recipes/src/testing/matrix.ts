@@ -4,7 +4,7 @@
 import { describe, expect, it } from 'vitest';
 import { denied, faults } from './faults.ts';
 import type { MatrixFault } from './faults.ts';
-import { toError } from '../errors.ts';
+import { toError } from '../kernel/errors.ts';
 import { Stage } from './stage.ts';
 
 export interface Scenario {

@@ -2,7 +2,7 @@
 
 import { ZkError } from '@corral/client';
 import { expect } from 'vitest';
-import { LostError } from '../../../../packages/recipes/src/errors.ts';
+import { LostError } from '../../../../packages/recipes/src/kernel/errors.ts';
 import { matrix } from '../../../../packages/recipes/src/testing/matrix.ts';
 import type { Stage } from '../../../../packages/recipes/src/testing/stage.ts';
 import { queue } from '../../../../packages/recipes/src/queue/queue.ts';

@@ -1,0 +1,226 @@
+// Options with their defaults, and the client that is built from them, on any platform.
+
+import { encodeText, limits } from '@corral/protocol';
+import { exponentialBackoff } from '../session/backoff.ts';
+import type { RetryDelay } from '../session/backoff.ts';
+import { Client } from './client.ts';
+import type { ScopeOptions } from './client.ts';
+import { completeClock, systemClock } from '../lib/clock.ts';
+import type { Clock, WithOptionalUuid } from '../lib/clock.ts';
+import { Connection } from '../connection/connection.ts';
+import { hostSource, readAddress } from '../transport/address-source.ts';
+import type { AddressInput } from '../transport/address-source.ts';
+import type { Address } from '../transport/connection-string.ts';
+import { toCredential } from '../session/handshake.ts';
+import type { Credential } from '../session/handshake.ts';
+import { checkOptions, kinds } from '../lib/check-options.ts';
+import type { OptionCheck } from '../lib/check-options.ts';
+import { Emitter, Lifecycle } from '../connection/lifecycle.ts';
+import type { ConnectLimits } from '../connection/lifecycle.ts';
+import { requireTls } from '../transport/required-tls.ts';
+import { Root } from '../data/root.ts';
+import type { SaslMechanism } from '../sasl/mechanism.ts';
+import type { SessionOptions } from '../session/session-events.ts';
+import { untraced } from '../tracing/tracer.ts';
+import type { Tracer } from '../tracing/tracer.ts';
+import type { Transport } from '../transport/transport.ts';
+import { Background } from '../operations/view.ts';
+import { Watching } from '../watches/watch-manager.ts';
+
+/** Options of a client that do not depend on the platform. */
+export interface CommonClientOptions extends ScopeOptions {
+  /**
+   * Session timeout to ask for, in milliseconds. The server may choose another one: see `client.session`.
+   * @default 15_000
+   */
+  readonly sessionTimeout?: number;
+  /**
+   * Milliseconds that one address may take to accept the connection and the session.
+   * @default the session timeout divided by the number of hosts (by 3 if there are fewer), at least 1000
+   */
+  readonly attemptTimeout?: number;
+  /** Identities to prove on every connection: `{ scheme: 'digest', id: 'user:password' }`. */
+  readonly auth?: readonly { readonly scheme: string; readonly id: string | Uint8Array }[];
+  /** SASL mechanism to authenticate with: `digestMd5({ username, password })`. */
+  readonly sasl?: SaslMechanism;
+  /**
+   * Whether to accept a server that has lost its majority and serves reads only. The client then keeps looking for one
+   * that takes writes.
+   * @default 'refuse'
+   */
+  readonly readOnly?: 'refuse' | 'allow';
+  /**
+   * Reaction to an expired session: continue with a new one, or close the client.
+   * @default 'renew'
+   */
+  readonly sessionRecovery?: 'renew' | 'fail';
+  /**
+   * Delay before the next round of attempts over all servers.
+   * @default exponentialBackoff
+   */
+  readonly retry?: RetryDelay;
+  /**
+   * Limits for calls that wait for a connection; further ones fail with `QueueFull`. With `false`, no call waits: it fails
+   * with `ConnectionLoss`.
+   * @default { calls: 10_000, bytes: 67_108_864 }
+   */
+  readonly offlineQueue?: false | { readonly calls?: number; readonly bytes?: number };
+  /**
+   * Largest request in bytes. Servers have a limit of their own, `jute.maxbuffer`.
+   * @default 1_048_575
+   */
+  readonly maxRequestBytes?: number;
+  /**
+   * Largest reply in bytes. A call with a larger one fails with `TooLarge`; the connection stays.
+   * @default 4_194_304
+   */
+  readonly maxReplyBytes?: number;
+  /** Prefix of all paths, like the path in the address; an address provider cannot name one. */
+  readonly chroot?: string;
+  /** Time and randomness, for tests. */
+  readonly clock?: Clock;
+  /** Observes requests, connection attempts and watch events. On Node, the default publishes to diagnostics channels. */
+  readonly tracer?: Tracer;
+}
+
+/** Facilities that a client needs on a platform without TCP. */
+export interface TransportOption {
+  /** How to connect to a server. */
+  readonly transport: Transport;
+}
+
+const defaultSessionTimeoutMs = 15_000;
+const defaultCallTimeoutMs = 15_000;
+const defaultConnectTimeoutMs = 30_000;
+/** Attempts per session timeout. A server that is starting may accept a connection and never answer on it. */
+const attemptsMin = 3;
+const attemptMsMin = 1000;
+const defaultQueue = { calls: 10_000, bytes: 64 << 20 };
+/** Apache's client has the same limit. */
+const defaultReplyBytesMax = 4 << 20;
+
+/** The options of a client and of `connect`, on every platform. */
+const known: Readonly<Record<keyof CommonClientOptions | keyof ConnectLimits | 'transport' | 'tls', OptionCheck>> = {
+  sessionTimeout: kinds.timeout,
+  attemptTimeout: kinds.limit,
+  callTimeout: kinds.limit,
+  timeout: kinds.limit,
+  idempotent: kinds.boolean,
+  failFast: kinds.boolean,
+  signal: kinds.object,
+  auth: kinds.list,
+  sasl: kinds.object,
+  readOnly: kinds.oneOf('refuse', 'allow'),
+  sessionRecovery: kinds.oneOf('renew', 'fail'),
+  retry: kinds.callback,
+  offlineQueue: kinds.either(kinds.just(false), kinds.object),
+  maxRequestBytes: kinds.bytes,
+  maxReplyBytes: kinds.bytes,
+  chroot: kinds.text,
+  clock: kinds.object,
+  tracer: kinds.object,
+  transport: kinds.object,
+  tls: kinds.object,
+};
+
+/**
+ * Creates a client that connects in the background. Its calls wait for the connection; so does `client.connect()`.
+ * @throws TypeError for an address or an option that makes no sense
+ */
+export function createClient(
+  address: AddressInput,
+  options: WithOptionalUuid<CommonClientOptions> & TransportOption,
+): Client {
+  checkOptions(
+    'createClient',
+    { signal: (options as ConnectLimits | undefined)?.signal },
+    { signal: kinds.ignoredSignal },
+  );
+  return startClient(address, options);
+}
+
+/** The common part of `createClient` and `connect`. */
+export function startClient(
+  address: AddressInput,
+  options: WithOptionalUuid<CommonClientOptions> & TransportOption,
+): Client {
+  checkOptions('a client', options, known);
+  const parsed = readAddress(address);
+  const clock = completeClock(options.clock ?? systemClock);
+  const emitter = new Emitter();
+  const { transport } = options;
+  let tls = (options as { tls?: object }).tls ?? (parsed.tls ? {} : undefined);
+  const connection = new Connection({
+    transport: requireTls(transport, () => tls),
+    clock,
+    tracer: options.tracer ?? untraced,
+    hosts: hostSource(address, parsed, transport, () => (tls ??= {})),
+    sasl: options.sasl ?? null,
+    credentials: credentialsOf(parsed, options),
+    options: sessionOptions(parsed, options, clock),
+    listeners: emitter,
+  });
+  connection.start();
+  const background = new Background();
+  const lifecycle = new Lifecycle({ connection, clock, background, emitter });
+  const watching = new Watching(connection);
+  const { callTimeout = defaultCallTimeoutMs, idempotent } = options;
+  return new Client(
+    { connection, clock, lifecycle, watching, background },
+    new Root(parsed.chroot).below(options.chroot ?? '/'),
+    { callTimeout, idempotent },
+  );
+}
+
+/**
+ * Connects to an ensemble. Without a `timeout`, it gives up as soon as every server has refused, or after 30 seconds when
+ * some do not answer. With one, it keeps trying for that long, unless `failFast` is set.
+ * @throws ConnectError with the failure of every address
+ * @throws TypeError for an address or an option that makes no sense
+ */
+export async function connect(
+  address: AddressInput,
+  options: WithOptionalUuid<CommonClientOptions> & ConnectLimits & TransportOption,
+): Promise<Client> {
+  options.signal?.throwIfAborted();
+  return await connected(startClient(address, options), options);
+}
+
+/** Waits for the session of a new client, and closes the client when there will be none. */
+export async function connected(client: Client, options: ConnectLimits): Promise<Client> {
+  try {
+    const { timeout, signal, failFast = timeout === undefined } = options;
+    await client.connect({ timeout: timeout ?? defaultConnectTimeoutMs, signal, failFast });
+    return client;
+  } catch (error) {
+    await client.close();
+    throw error;
+  }
+}
+
+function credentialsOf(address: Address, options: WithOptionalUuid<CommonClientOptions>): Credential[] {
+  const fromOptions = (options.auth ?? []).map(({ scheme, id }) => toCredential(scheme, id));
+  if (address.credentials === null) return fromOptions;
+  return [{ scheme: 'digest', auth: encodeText(address.credentials) }, ...fromOptions];
+}
+
+function sessionOptions(
+  address: Address,
+  options: WithOptionalUuid<CommonClientOptions>,
+  clock: Clock,
+): SessionOptions {
+  const sessionTimeoutMs = options.sessionTimeout ?? defaultSessionTimeoutMs;
+  const share = Math.max(attemptMsMin, sessionTimeoutMs / Math.max(address.endpoints.length, attemptsMin));
+  return {
+    sessionTimeoutMs,
+    attemptTimeoutMs: options.attemptTimeout ?? share,
+    offlineQueue: options.offlineQueue === false ? null : { ...defaultQueue, ...options.offlineQueue },
+    requestBytesMax: options.maxRequestBytes ?? limits.frameBytesMax,
+    replyBytesMax: options.maxReplyBytes ?? defaultReplyBytesMax,
+    acceptReadOnly: options.readOnly === 'allow',
+    sasl: options.sasl !== undefined,
+    sessionRecovery: options.sessionRecovery ?? 'renew',
+    retry: options.retry ?? exponentialBackoff,
+    random: () => clock.random(),
+  };
+}

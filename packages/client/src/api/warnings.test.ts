@@ -1,0 +1,33 @@
+// Accepted input that may not do what the caller meant causes one warning.
+
+import { afterEach, expect, it, vi } from 'vitest';
+import { connect } from './node.ts';
+import { setUp } from '../testing/setup.ts';
+
+const { signal } = new AbortController();
+const spyOnWarnings = () => vi.spyOn(console, 'warn').mockReturnValue();
+afterEach(() => vi.restoreAllMocks());
+
+it('warns once for each function that ignores a signal', async () => {
+  const warn = spyOnWarnings();
+  const { client, clock, ensemble } = await setUp();
+  await connect('a:1', { signal, clock, transport: ensemble });
+  await client.get('/a', { signal });
+  expect(warn).not.toHaveBeenCalled();
+
+  const options = { signal } as never;
+  for (let round = 0; round < 2; round++) {
+    await setUp(options);
+    client.scope('/a', options).multi().create('/b', '', options).set('/b', '', options).delete('/b', options);
+  }
+  const names = ['createClient', 'scope', 'multi.create', 'multi.set', 'multi.delete'];
+  expect(warn.mock.calls.map(([text]) => /(\S+) ignores the option "signal"/.exec(String(text))?.[1])).toEqual(names);
+});
+
+it('keeps a chroot with a comma, and warns once if it is part of the address', async () => {
+  const warn = spyOnWarnings();
+  await setUp({ chroot: '/a,b' });
+  for (let round = 0; round < 2; round++)
+    expect((await setUp({ address: 'alpha/app,beta' })).client.fullPath('/')).toBe('/app,beta');
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('"/app,beta" is read as one chroot')]]);
+});

@@ -1,0 +1,176 @@
+// The watches of a client. Servers keep them per connection, so the client sets them again after a reconnect, from this
+// registry. Paths here are the server's, chroot included.
+
+import { eventTypes } from '@corral/protocol';
+import type { EventType } from '@corral/protocol';
+import type { Root } from '../data/root.ts';
+
+/**
+ * Change of a node: created, deleted, its data changed, or its list of children.
+ */
+export type NodeEventType = 'created' | 'deleted' | 'changed' | 'children';
+/** A change of a node, or `reset`: events may have been missed while there was no connection, so read again. */
+export type WatchEventType = NodeEventType | 'reset';
+
+/** An event of a watch. It says what happened, but does not carry the data. */
+export interface WatchEvent {
+  /** Kind of the change. */
+  readonly type: WatchEventType;
+  /** Node that changed. */
+  readonly path: string;
+  /** Zxid of the change; null when the server does not send it (before 3.9, and after a reconnect). */
+  readonly zxid: bigint | null;
+}
+/** Receives the events of a watch. */
+export type WatchListener = (event: WatchEvent) => void;
+
+/** `exists` is a data watch on a node that was missing. */
+export type OneShotKind = 'data' | 'exists' | 'children';
+/** Kind of persistent watch: for one node and its list of children, or for a whole subtree. */
+export type PersistentKind = 'persistent' | 'persistentRecursive';
+
+export interface Watcher {
+  readonly path: string;
+  /** An `exists` watch that found its node becomes a `data` watch. */
+  kind: OneShotKind | PersistentKind;
+  readonly listener: WatchListener;
+  /** Turns the server's path into the one the listener knows. */
+  readonly root: Root;
+  /** A persistent watch counts from the server's answer on; until then a reconnect repeats the request itself. */
+  armed: boolean;
+  /** Called when a one-shot watch has fired. */
+  release: (() => void) | null;
+}
+
+/** Paths to set again on a new connection. */
+export interface Rearm {
+  readonly data: string[];
+  readonly exists: string[];
+  readonly children: string[];
+  readonly persistent: string[];
+  readonly persistentRecursive: string[];
+}
+
+const eventNames: Readonly<Record<EventType, NodeEventType>> = {
+  [eventTypes.nodeCreated]: 'created',
+  [eventTypes.nodeDeleted]: 'deleted',
+  [eventTypes.nodeDataChanged]: 'changed',
+  [eventTypes.nodeChildrenChanged]: 'children',
+};
+export const eventNameOf = (type: number): NodeEventType | undefined => eventNames[type as EventType];
+
+/** The one-shot watches that each event uses up. */
+const consumedBy: Readonly<Record<NodeEventType, readonly OneShotKind[]>> = {
+  created: ['data', 'exists'],
+  changed: ['data', 'exists'],
+  deleted: ['data', 'exists', 'children'],
+  children: ['children'],
+};
+
+type Table = Map<string, Set<Watcher>>;
+
+export class WatchRegistry {
+  readonly #tables: Readonly<Record<Watcher['kind'], Table>> = {
+    data: new Map(),
+    exists: new Map(),
+    children: new Map(),
+    persistent: new Map(),
+    persistentRecursive: new Map(),
+  };
+
+  /** Watchers whose reads are under way: the server may have set their watches already. */
+  readonly #awaited = new Set<Watcher>();
+
+  get size(): number {
+    let count = 0;
+    for (const table of Object.values(this.#tables)) for (const watchers of table.values()) count += watchers.size;
+    return count;
+  }
+
+  /** The same listener on the same path and kind counts once, however often it is registered. */
+  add(watcher: Watcher): void {
+    this.#awaited.delete(watcher);
+    const table = this.#tables[watcher.kind];
+    const watchers = table.get(watcher.path);
+    if (watchers === undefined) table.set(watcher.path, new Set([watcher]));
+    else if (![...watchers].some(({ listener }) => listener === watcher.listener)) watchers.add(watcher);
+    else watcher.release?.();
+  }
+
+  /** Registers a watcher whose read was sent. */
+  expect(watcher: Watcher): void {
+    this.#awaited.add(watcher);
+  }
+
+  /** Forgets such a watcher, because its read failed or was cancelled. False when it was not registered. */
+  unexpect(watcher: Watcher): boolean {
+    return this.#awaited.delete(watcher);
+  }
+
+  /** Removes a watcher. False when it was not registered. */
+  remove(watcher: Watcher): boolean {
+    const table = this.#tables[watcher.kind];
+    const watchers = table.get(watcher.path);
+    if (watchers?.delete(watcher) !== true) return false;
+    if (watchers.size === 0) table.delete(watcher.path);
+    return true;
+  }
+
+  /** Removes all watchers of these kinds from a path and returns their number. */
+  removeAll(path: string, kinds: readonly Watcher['kind'][]): number {
+    let count = 0;
+    for (const kind of kinds) {
+      count += this.#tables[kind].get(path)?.size ?? 0;
+      this.#tables[kind].delete(path);
+    }
+    return count;
+  }
+
+  /** Whether a watcher of these kinds is registered, or its read under way. */
+  has(path: string, kinds: readonly Watcher['kind'][]): boolean {
+    if (kinds.some((kind) => this.#tables[kind].has(path))) return true;
+    return [...this.#awaited].some((watcher) => watcher.path === path && kinds.includes(watcher.kind));
+  }
+
+  /** The watchers that an event fires. One-shot watchers are removed. */
+  take(type: NodeEventType, path: string): Watcher[] {
+    const taken: Watcher[] = [];
+    for (const kind of consumedBy[type]) {
+      taken.push(...(this.#tables[kind].get(path) ?? []));
+      this.#tables[kind].delete(path);
+    }
+    taken.push(...(this.#tables.persistent.get(path) ?? []));
+    if (type !== 'children') this.#addRecursive(path, taken);
+    return taken;
+  }
+
+  #addRecursive(path: string, taken: Watcher[]): void {
+    const table = this.#tables.persistentRecursive;
+    if (table.size === 0) return;
+    for (let base = path; ; base = base.slice(0, base.lastIndexOf('/'))) {
+      taken.push(...(table.get(base === '' ? '/' : base) ?? []));
+      if (base === '' || base === '/') return;
+    }
+  }
+
+  /** Persistent watchers that the server had set: they may have missed events. */
+  armedPersistent(): Watcher[] {
+    const armed: Watcher[] = [];
+    for (const kind of ['persistent', 'persistentRecursive'] as const) {
+      for (const watchers of this.#tables[kind].values()) armed.push(...[...watchers].filter((w) => w.armed));
+    }
+    return armed;
+  }
+
+  rearm(): Rearm {
+    const pathsOf = (kind: PersistentKind): string[] =>
+      [...this.#tables[kind]].filter(([, watchers]) => [...watchers].some((w) => w.armed)).map(([path]) => path);
+    return {
+      data: [...this.#tables.data.keys()],
+      exists: [...this.#tables.exists.keys()],
+      children: [...this.#tables.children.keys()],
+      persistent: pathsOf('persistent'),
+      persistentRecursive: pathsOf('persistentRecursive'),
+    };
+  }
+}

@@ -1,0 +1,393 @@
+// Carries out the effects of the session machine: dials, writes, sets the timer, settles promises, calls listeners.
+// Everything that can fail or wait is here; all decisions are in session.ts.
+
+import { Alarm } from './timer.ts';
+import { AuthVerdicts } from '../session/auth-verdicts.ts';
+import { newCall } from '../calls/call.ts';
+import type { Call, CallSpec } from '../calls/call.ts';
+import { CallLimits } from '../calls/call-timeouts.ts';
+import { checkLimit } from '../lib/check-options.ts';
+import type { Clock } from '../lib/clock.ts';
+import { deferred } from '../lib/deferred.ts';
+import type { Deferred } from '../lib/deferred.ts';
+import { withCallersStack } from '../lib/errors.ts';
+import type { AttemptFailure } from '../lib/errors.ts';
+import { FrameSplitter } from '../transport/frames.ts';
+import type { Frame } from '../transport/frames.ts';
+import { guarded } from '../lib/guarded.ts';
+import type { Credential } from '../session/handshake.ts';
+import { HostRound } from '../transport/hosts.ts';
+import type { HostSource } from '../transport/hosts.ts';
+import { Inbox } from './inbox.ts';
+import { takesWrites } from '../transport/read-only-probe.ts';
+import type { SaslExchange, SaslMechanism } from '../sasl/mechanism.ts';
+import type { AddedCredential } from '../session/identities.ts';
+import type { ClientState, Effect, Input, SessionOptions } from '../session/session-events.ts';
+import { SessionMachine } from '../session/session.ts';
+import type { ConnectTrace, RequestTrace, Tracer } from '../tracing/tracer.ts';
+import type { Link, Target, Transport } from '../transport/transport.ts';
+import type { WatchEvent, Watcher } from '../calls/watch-registry.ts';
+
+/** Options of every request. */
+export interface CallOptions {
+  /** Signal that cancels the call, and removes the watch that it set. */
+  readonly signal?: AbortSignal | undefined;
+  /**
+   * Milliseconds to wait for the answer; `Infinity` disables the limit.
+   * @default the `callTimeout` of the client or scope
+   */
+  readonly timeout?: number | undefined;
+  /**
+   * Id of the session that the call must run in, or `false` for any. When that session has expired, the call fails with
+   * `SessionExpired` instead of running in the next one.
+   * @default the current session for writes, any session for reads
+   */
+  readonly pin?: false | bigint | undefined;
+}
+
+/** Further options for operations that consist of several calls. */
+export interface SubmitOptions extends CallOptions {
+  /** Result of `generationOf`; takes precedence over `pin`. */
+  readonly generation?: number | null | undefined;
+  readonly patient?: boolean | undefined;
+}
+
+/** A generation that no session has. */
+const noGeneration = -1;
+
+/** Counters of a client. */
+export interface ConnectionStats {
+  /** Watches that are set, persistent ones included. */
+  readonly watches: number;
+  /** Calls that wait for a connection. */
+  readonly waiting: number;
+  /** Size of these calls in bytes. */
+  readonly waitingBytes: number;
+  /** Calls that were sent and not answered yet. */
+  readonly inFlight: number;
+  /** Successful connections so far. */
+  readonly connections: number;
+  /** Calls made so far. */
+  readonly requests: number;
+}
+
+export interface ConnectionListeners {
+  state(state: ClientState, cause: Error | null): void;
+  session(old: bigint | null, current: bigint): void;
+  reconnecting(next: { readonly attempt: number; readonly delay: number; readonly cause: Error | null }): void;
+}
+
+interface OpenLink {
+  readonly number: number;
+  readonly target: Target;
+  readonly splitter: FrameSplitter;
+  link: Link | null;
+  exchange: SaslExchange | null;
+  /** Settles when a server has taken the session, or the link ends before. */
+  readonly verdict: Deferred<void>;
+}
+
+export class Connection {
+  readonly machine: SessionMachine;
+  readonly #transport: Transport;
+  readonly #clock: Clock;
+  readonly #hosts: HostRound;
+  /** The servers asked whether they take writes. */
+  readonly #probed: HostRound;
+  readonly #tracer: Tracer;
+  readonly #sasl: SaslMechanism | null;
+  readonly #attemptTimeoutMs: number;
+  readonly #listeners: ConnectionListeners;
+  readonly #replyBytesMax: number;
+  readonly #auths = new AuthVerdicts();
+  readonly #inputs: Input[] = [];
+  #stepping = false;
+  #open: OpenLink | null = null;
+  readonly #limits: CallLimits;
+  readonly #inbox: Inbox;
+  readonly #alarm: Alarm;
+  #cause: Error | null = null;
+  #connections = 0;
+  #requests = 0;
+  #idleWaiters: (() => void)[] = [];
+  /** Whether the client keeps the process alive. */
+  #held: 'held' | 'released' = 'held';
+
+  constructor(parts: {
+    readonly transport: Transport;
+    readonly clock: Clock;
+    readonly tracer: Tracer;
+    readonly hosts: HostSource;
+    readonly sasl: SaslMechanism | null;
+    readonly options: SessionOptions;
+    readonly credentials: readonly Credential[];
+    readonly listeners: ConnectionListeners;
+  }) {
+    this.#transport = parts.transport;
+    this.#clock = parts.clock;
+    this.#listeners = parts.listeners;
+    this.#replyBytesMax = parts.options.replyBytesMax;
+    this.#tracer = parts.tracer;
+    this.#sasl = parts.sasl;
+    this.#attemptTimeoutMs = parts.options.attemptTimeoutMs;
+    this.#hosts = new HostRound(parts.hosts, parts.transport, parts.clock, this.#attemptTimeoutMs);
+    this.#probed = new HostRound(parts.hosts, parts.transport, parts.clock, this.#attemptTimeoutMs);
+    this.machine = new SessionMachine(parts.options, parts.credentials);
+    this.#limits = new CallLimits(parts.clock, (cancellation) => this.#step({ kind: 'cancel', ...cancellation }));
+    this.#inbox = new Inbox(parts.clock, (frame) => this.#handle(frame));
+    this.#alarm = new Alarm(parts.clock, () => this.#ring());
+  }
+
+  /** Why the client closed by itself, if it did. */
+  get cause(): Error | null {
+    return this.#cause;
+  }
+
+  failures(): AttemptFailure[] {
+    return this.#hosts.failures();
+  }
+
+  start(): void {
+    this.#step({ kind: 'start' });
+  }
+
+  close(): void {
+    this.#step({ kind: 'close' });
+  }
+
+  /** Sends a call and waits for its answer, its time limit or the caller's change of mind. */
+  async submit<T>(spec: CallSpec<T>, options: SubmitOptions): Promise<T> {
+    const { op, path } = spec;
+    const trace: RequestTrace = { op, path, session: this.machine.session?.id ?? null };
+    try {
+      return await this.#tracer.request(trace, () => this.#submit(spec, options, trace));
+    } catch (error) {
+      // The reason of a signal is its owner's.
+      throw error === options.signal?.reason ? error : withCallersStack(error);
+    }
+  }
+
+  #submit<T>(spec: CallSpec<T>, options: SubmitOptions, { traceparent }: RequestTrace): Promise<T> {
+    this.#requests += 1;
+    const { signal, timeout } = options;
+    if (signal?.aborted === true) return Promise.reject(signal.reason);
+    if (timeout !== undefined) checkLimit('timeout', timeout);
+    const generation = this.generationOf(options, spec.repeatable ? null : this.machine.generation);
+    let call!: Call<T>;
+    const promise = new Promise<T>((resolve, reject) => {
+      call = newCall<T>(spec, { generation, patient: options.patient ?? false, traceparent, resolve, reject });
+    });
+    this.#limits.set(call, options, this.#held);
+    this.#step({ kind: 'submit', call });
+    return promise;
+  }
+
+  get stats(): ConnectionStats {
+    const { counts, watches } = this.machine;
+    return { watches: watches.size, ...counts, connections: this.#connections, requests: this.#requests };
+  }
+
+  unref(): void {
+    if (this.#held === 'held') this.#limits.holdProcess();
+    this.#held = 'released';
+    this.#open?.link?.unref?.();
+    this.#alarm.forget();
+    this.#setAlarm();
+  }
+
+  /** Resolves when no call is under way. */
+  async idle(): Promise<void> {
+    while (this.#busy) await new Promise<void>((resolve) => this.#idleWaiters.push(resolve));
+  }
+
+  get #busy(): boolean {
+    const { waiting, inFlight } = this.machine.counts;
+    return waiting > 0 || inFlight > 0;
+  }
+
+  /** Number of the session that a call with these options belongs to, null for any; `otherwise` when they do not say. */
+  generationOf({ pin, generation }: SubmitOptions, otherwise: number | null = this.machine.generation): number | null {
+    if (generation !== undefined) return generation;
+    if (pin === undefined) return otherwise;
+    if (pin === false) return null;
+    return pin === this.machine.session?.id ? this.machine.generation : noGeneration;
+  }
+
+  addAuth(credential: Credential): Promise<void> {
+    const added: AddedCredential = { ...credential, awaited: true };
+    const verdict = this.#auths.expect(added);
+    this.#step({ kind: 'addAuth', added });
+    return verdict;
+  }
+
+  /**
+   * Inputs that come up while effects are being performed (a listener that calls the client, a link that breaks at once)
+   * wait until those are done: effects of two steps never mix.
+   */
+  #step(input: Input): void {
+    this.#inputs.push(input);
+    if (this.#stepping) return;
+    this.#stepping = true;
+    try {
+      for (let next = this.#inputs.shift(); next !== undefined; next = this.#inputs.shift()) {
+        for (const effect of this.machine.step(next, this.#clock.now())) this.#perform(effect);
+      }
+    } finally {
+      this.#stepping = false;
+    }
+    if (this.#idleWaiters.length > 0 && !this.#busy) for (const resolve of this.#idleWaiters.splice(0)) resolve();
+    this.#setAlarm();
+  }
+
+  #perform(effect: Effect): void {
+    switch (effect.kind) {
+      case 'dial':
+        return this.#dial(effect.link);
+      case 'send':
+        if (this.#open?.number === effect.link) this.#open.link?.send(effect.bytes);
+        return;
+      case 'hangUp':
+        return this.#hangUp(effect.link, effect.cause);
+      case 'resolve':
+        this.#settled(effect.call);
+        return effect.call.resolve(effect.value);
+      case 'reject':
+        this.#settled(effect.call);
+        return effect.call.reject(effect.error);
+      case 'challenge':
+        return void this.#challenge(effect.link, effect.challenge);
+      case 'probe':
+        return void this.#probe().catch(() => undefined);
+      case 'authSettled':
+        return this.#auths.settle(effect.added, effect.error);
+      case 'state':
+        if (effect.state === 'closed') this.#cause = effect.cause;
+        if (effect.state === 'closed') for (const round of [this.#hosts, this.#probed]) round.cancel();
+        if (effect.state === 'connected' || effect.state === 'readonly') this.#accepted();
+        return this.#listeners.state(effect.state, effect.cause);
+      case 'reconnecting':
+        return this.#listeners.reconnecting({ attempt: effect.attempt, delay: effect.delay, cause: effect.cause });
+      case 'session':
+        return this.#listeners.session(effect.old, effect.new);
+      case 'fire':
+        effect.watcher.release?.();
+        return this.#fire(effect.watcher, effect.event);
+      default:
+        return unreachable(effect);
+    }
+  }
+
+  #settled(call: Call): void {
+    this.#inbox.settled();
+    this.#limits.clear(call);
+  }
+
+  #fire(watcher: Watcher, event: WatchEvent): void {
+    const local = { ...event, path: watcher.root.local(event.path) };
+    this.#tracer.watch({ ...local }, () => guarded(() => watcher.listener(local)));
+  }
+
+  /** Mechanisms may take their time; the machine knows whether the connection is still the one that asked. */
+  async #challenge(link: number, challenge: Uint8Array): Promise<void> {
+    const open = this.#open;
+    if (open?.number !== link || this.#sasl === null) return;
+    try {
+      open.exchange ??= this.#sasl.start(open.target.host);
+      const token = await open.exchange.step(challenge);
+      this.#step({ kind: 'proof', link, token });
+    } catch (thrown) {
+      const cause = thrown instanceof Error ? thrown : new Error(String(thrown));
+      this.#step({ kind: 'unproved', link, cause });
+    }
+  }
+
+  /** Asks the next server whether it takes writes. */
+  async #probe(): Promise<void> {
+    const target = await this.#probed.next();
+    if (!(await takesWrites(this.#transport, this.#clock, target, this.#attemptTimeoutMs))) return;
+    if (this.machine.state !== 'readonly') return;
+    this.#hosts.prefer(target);
+    this.#step({ kind: 'writableFound' });
+  }
+
+  // Links
+
+  #dial(number: number): void {
+    this.#open = null;
+    this.#hosts
+      .next()
+      .then((target) => this.#openLink(number, target))
+      .catch((thrown: unknown) => this.#broken(number, thrown instanceof Error ? thrown : new Error(String(thrown))));
+  }
+
+  #openLink(number: number, target: Target): void {
+    // The machine may have moved on, or closed, while the name was being resolved.
+    if (this.#open !== null || !this.machine.awaits(number)) return;
+    const splitter = new FrameSplitter(this.#replyBytesMax);
+    const open: OpenLink = { number, target, splitter, link: null, exchange: null, verdict: deferred<void>() };
+    this.#open = open;
+    this.#inbox.clear();
+    const trace: ConnectTrace = { ...target };
+    this.#tracer.connect(trace, () => open.verdict.promise).catch(() => undefined);
+    open.link = this.#transport.open(target, {
+      opened: () => this.#step({ kind: 'opened', link: number, offersContext: trace.propagates === true }),
+      received: (bytes) => {
+        if (this.#open === open) this.#inbox.push(open.splitter.push(bytes));
+      },
+      closed: (cause) => this.#broken(number, cause),
+    });
+    if (this.#held === 'released') open.link.unref?.();
+  }
+
+  #accepted(): void {
+    this.#connections += 1;
+    this.#hosts.restart();
+    this.#open?.verdict.resolve();
+  }
+
+  #hangUp(number: number, cause: Error | null): void {
+    if (this.#open?.number === number) {
+      this.#open.verdict.reject(cause ?? new Error('the client left'));
+      this.#open.link?.close();
+      this.#inbox.clear();
+    }
+    if (cause !== null) this.#broken(number, cause);
+    else if (this.#open?.number === number) this.#open = null;
+  }
+
+  #broken(number: number, cause: Error | null): void {
+    if (this.#open?.number === number) {
+      // Data that arrived before the server closed the connection still counts.
+      this.#inbox.drainAll();
+      if (this.#open.number !== number) return;
+      const why = cause ?? new Error('the server closed the connection');
+      this.#hosts.failed(this.#open.target, why);
+      this.#open.verdict.reject(why);
+      this.#open = null;
+    }
+    this.#step({ kind: 'broken', link: number, cause, roundFinished: this.#hosts.finished });
+  }
+
+  #handle(frame: Frame): void {
+    const open = this.#open;
+    if (open === null) return;
+    const link = open.number;
+    this.#step(frame.kind === 'frame' ? { kind: 'frame', link, bytes: frame.bytes } : { ...frame, link });
+  }
+
+  #setAlarm(): void {
+    this.#alarm.set(Math.min(this.machine.wakeAt, this.#limits.dueAt), this.#held);
+  }
+
+  #ring(): void {
+    const now = this.#clock.now();
+    // When the alarm is late, things still happen in the order in which they were due.
+    this.#limits.expire(Math.min(now, this.machine.wakeAt));
+    if (now >= this.machine.wakeAt) this.#step({ kind: 'wake' });
+    else this.#setAlarm();
+  }
+}
+
+function unreachable(value: never): never {
+  throw new Error(`unhandled case ${JSON.stringify(value)}`);
+}

@@ -1,0 +1,60 @@
+// Frames that have arrived, in the order of the wire.
+
+import { JuteReader, xids } from '@corral/protocol';
+import type { Clock } from '../lib/clock.ts';
+import type { Frame } from '../transport/frames.ts';
+
+export class Inbox {
+  readonly #clock: Clock;
+  readonly #handle: (frame: Frame) => void;
+  #frames: Frame[] = [];
+  #drainPlanned = false;
+  #settledThisTurn = false;
+
+  constructor(clock: Clock, handle: (frame: Frame) => void) {
+    this.#clock = clock;
+    this.#handle = handle;
+  }
+
+  push(frames: readonly Frame[]): void {
+    for (const frame of frames) this.#frames.push(frame);
+    if (!this.#drainPlanned) this.#drain();
+  }
+
+  /** The link is another one now. */
+  clear(): void {
+    this.#frames = [];
+  }
+
+  /** A frame has settled a promise: whoever awaits it has not run yet. */
+  settled(): void {
+    this.#settledThisTurn = true;
+  }
+
+  /**
+   * Handles frames in order. An event that follows a reply in the same turn waits for the next one: the code that awaits
+   * the reply runs first, so a caller sees replies and events in the order of the wire.
+   */
+  #drain(): void {
+    this.#drainPlanned = false;
+    this.#settledThisTurn = false;
+    for (let frame = this.#frames[0]; frame !== undefined; frame = this.#frames[0]) {
+      if (this.#settledThisTurn && isEvent(frame)) {
+        this.#drainPlanned = true;
+        return this.#clock.soon(() => this.#drain());
+      }
+      this.#frames.shift();
+      this.#handle(frame);
+    }
+  }
+
+  /** Handles all of them at once: no more will come. */
+  drainAll(): void {
+    const frames = this.#frames;
+    this.#frames = [];
+    for (const frame of frames) this.#handle(frame);
+  }
+}
+
+const isEvent = (frame: Frame): boolean =>
+  frame.kind === 'frame' && frame.bytes.length > 4 && new JuteReader(frame.bytes).int() === xids.watchEvent;

@@ -1,0 +1,233 @@
+// The life of a client, shared by all of its scopes: connecting, reporting changes of state, closing.
+
+import { onAbort } from '../lib/abort.ts';
+import type { Clock } from '../lib/clock.ts';
+import type { CallOptions, Connection, ConnectionListeners } from './connection.ts';
+import { ConnectError, ZkError, makeError } from '../lib/errors.ts';
+import { checkLimit } from '../lib/check-options.ts';
+import { EventQueue } from '../lib/event-queue.ts';
+import { guarded } from '../lib/guarded.ts';
+import { isRefusal } from '../lib/connect-errors.ts';
+import type { ClientState } from '../session/session-events.ts';
+import type { Background } from '../operations/view.ts';
+
+/** A new session. The ephemeral nodes of the old one are gone, or will be. */
+export interface SessionChange {
+  /** Id of the session before; null for the first one. */
+  readonly old: bigint | null;
+  /** Id of the session that began. */
+  readonly new: bigint;
+}
+/** An attempt to reconnect that is about to follow. */
+export interface Reconnecting {
+  /** Rounds over all servers since the connection broke. */
+  readonly attempt: number;
+  /** Milliseconds until the next round. */
+  readonly delay: number;
+  /** Why the last attempt failed. */
+  readonly cause: Error | null;
+}
+/** A `for await` loop over a watch that did not keep up. */
+export interface SlowStream {
+  /** Path of the watch. */
+  readonly path: string;
+  /** Number of events that were replaced by one `reset`. */
+  readonly dropped: number;
+}
+
+/** Events for `client.on`, with the arguments of their listeners. */
+export interface ClientEvents {
+  /** The state changed; `cause` is the error behind it, if there was one. */
+  state: (state: ClientState, cause: Error | null) => void;
+  /** A session began. */
+  session: (change: SessionChange) => void;
+  /** No server could be reached, and the next round of attempts is due. */
+  reconnecting: (next: Reconnecting) => void;
+  /** A watch stream overflowed. */
+  slow: (stream: SlowStream) => void;
+}
+
+/** An event of `client.status()`: the same ones that `client.on` reports. */
+export type StatusEvent =
+  | { readonly type: ClientState; readonly cause: Error | null }
+  | ({ readonly type: 'session' } & SessionChange)
+  | ({ readonly type: 'reconnecting' } & Reconnecting)
+  | ({ readonly type: 'slow' } & SlowStream);
+
+/** When `connect` gives up. */
+export interface ConnectLimits {
+  /** Milliseconds after which it gives up. */
+  readonly timeout?: number | undefined;
+  /** Signal that ends the wait. */
+  readonly signal?: AbortSignal | undefined;
+  /**
+   * Whether to give up as soon as every server has refused: nothing listens on the port, the host does not exist, the
+   * certificate is invalid. Servers that do not answer, or have no leader yet, still get their time.
+   * @default true for `connect` without a `timeout`
+   */
+  readonly failFast?: boolean | undefined;
+}
+
+/** Options of `client.close`. */
+export interface CloseOptions extends CallOptions {
+  /**
+   * Whether to wait until all calls so far are answered, including those that wait for a connection. `timeout` and
+   * `signal` limit the wait.
+   * @default false
+   */
+  readonly drain?: boolean | undefined;
+}
+
+const closedBy = (cause: Error | null): Error => makeError('Closing', { op: 'connect', cause });
+
+/** Unread status events of one loop; beyond that, the oldest are dropped. */
+const statusMax = 1000;
+
+export class Emitter implements ConnectionListeners {
+  readonly #listeners: { readonly [E in keyof ClientEvents]: Set<ClientEvents[E]> } = {
+    state: new Set(),
+    session: new Set(),
+    reconnecting: new Set(),
+    slow: new Set(),
+  };
+
+  on<E extends keyof ClientEvents>(event: E, listener: ClientEvents[E]): () => void {
+    const listeners: Set<ClientEvents[E]> = this.#listeners[event];
+    listeners.add(listener);
+    return () => listeners.delete(listener);
+  }
+
+  state(state: ClientState, cause: Error | null): void {
+    for (const listener of [...this.#listeners.state]) guarded(() => listener(state, cause));
+  }
+  session(old: bigint | null, current: bigint): void {
+    for (const listener of [...this.#listeners.session]) guarded(() => listener({ old, new: current }));
+  }
+  reconnecting(next: Reconnecting): void {
+    for (const listener of [...this.#listeners.reconnecting]) guarded(() => listener(next));
+  }
+  slow(stream: SlowStream): void {
+    for (const listener of [...this.#listeners.slow]) guarded(() => listener(stream));
+  }
+}
+
+export class Lifecycle {
+  readonly emitter: Emitter;
+  readonly #connection: Connection;
+  readonly #clock: Clock;
+  readonly #background: Background;
+  readonly #closing = new AbortController();
+
+  constructor(parts: { connection: Connection; clock: Clock; background: Background; emitter: Emitter }) {
+    this.emitter = parts.emitter;
+    this.#connection = parts.connection;
+    this.#clock = parts.clock;
+    this.#background = parts.background;
+    this.emitter.on('state', (state, cause) => {
+      if (state === 'closed') this.#closing.abort(closedBy(cause));
+    });
+  }
+
+  /** Aborts as soon as the client begins to close, for whatever reason. The session has not ended yet. */
+  get closing(): AbortSignal {
+    return this.#closing.signal;
+  }
+
+  get state(): ClientState {
+    return this.#connection.machine.state;
+  }
+
+  async connect({ signal, timeout, failFast = false }: ConnectLimits): Promise<void> {
+    signal?.throwIfAborted();
+    if (timeout !== undefined) checkLimit('timeout', timeout);
+    const limit = this.#limit({ signal, timeout });
+    const stop = this.emitter.on('reconnecting', () => {
+      if (failFast && this.#isRefused) limit.end();
+    });
+    try {
+      const state = await this.#next(['connected', 'readonly', 'closed'], limit.signal);
+      signal?.throwIfAborted();
+      if (state === 'connected' || state === 'readonly') return;
+      const code = state === null && !this.#isRefused ? 'OperationTimeout' : this.#closeCode();
+      throw new ConnectError(code, this.#connection.failures(), this.#connection.cause);
+    } finally {
+      stop();
+      limit.release();
+    }
+  }
+
+  /** Whether every server has answered, and refused. */
+  get #isRefused(): boolean {
+    const failures = this.#connection.failures();
+    return failures.length > 0 && failures.every(({ cause }) => isRefusal(cause));
+  }
+
+  #closeCode(): 'AuthFailed' | 'ConnectFailed' {
+    return ZkError.is(this.#connection.cause, 'AuthFailed') ? 'AuthFailed' : 'ConnectFailed';
+  }
+
+  async close({ drain, signal, timeout }: CloseOptions): Promise<void> {
+    if (drain === true && this.state !== 'closed') {
+      const limit = this.#limit({ signal, timeout });
+      const quiet = Promise.all([this.#connection.idle(), this.#background.idle()]);
+      await Promise.race([quiet, this.#next(['closed'], limit.signal)]);
+      limit.release();
+    }
+    if (this.state === 'closed') return;
+    const closed = this.#next(['closed'], new AbortController().signal);
+    // This comes first, so that nobody relies on a lock whose session is about to end.
+    this.#closing.abort(closedBy(null));
+    this.#connection.close();
+    await closed;
+  }
+
+  /** A signal that aborts with the caller's, or after the timeout. */
+  #limit({ signal, timeout }: CallOptions): { readonly signal: AbortSignal; end(): void; release(): void } {
+    const over = new AbortController();
+    if (signal?.aborted === true) over.abort();
+    const forget = onAbort(signal, () => over.abort());
+    const cancel = timeout === undefined ? undefined : this.#clock.after(timeout, () => over.abort());
+    return {
+      signal: over.signal,
+      end: () => over.abort(),
+      release() {
+        forget();
+        cancel?.();
+      },
+    };
+  }
+
+  /** Waits for one of these states and returns it; null when the signal aborts first. */
+  #next(wanted: readonly ClientState[], signal: AbortSignal): Promise<ClientState | null> {
+    return new Promise((resolve) => {
+      if (signal.aborted) return resolve(null);
+      if (wanted.includes(this.state)) return resolve(this.state);
+      const stop = this.emitter.on('state', (state) => {
+        if (wanted.includes(state)) finish(state);
+      });
+      const forget = onAbort(signal, () => finish(null));
+      const finish = (state: ClientState | null): void => {
+        stop();
+        forget();
+        resolve(state);
+      };
+    });
+  }
+
+  status(): AsyncIterableIterator<StatusEvent, undefined> {
+    const stops: (() => void)[] = [];
+    const queue = new EventQueue<StatusEvent>(() => stops.forEach((stop) => stop()), statusMax);
+    queue.push({ type: this.state, cause: null });
+    stops.push(
+      this.emitter.on('session', (change) => queue.push({ type: 'session', ...change })),
+      this.emitter.on('reconnecting', (next) => queue.push({ type: 'reconnecting', ...next })),
+      this.emitter.on('slow', (stream) => queue.push({ type: 'slow', ...stream })),
+      this.emitter.on('state', (type, cause) => {
+        queue.push({ type, cause });
+        if (type === 'closed') queue.end();
+      }),
+    );
+    if (this.state === 'closed') queue.end();
+    return queue;
+  }
+}

@@ -1,0 +1,89 @@
+// Creating a node, with its missing parents. All of them are created in one transaction, so that a container is never left
+// behind without the node it was made for, and never removed before the node exists.
+
+import { parentPath } from '@corral/protocol';
+import { amended } from '../lib/amended.ts';
+import type { SubmitOptions } from '../connection/connection.ts';
+import { makeError, MultiError, ZkError } from '../lib/errors.ts';
+import { Multi } from './multi.ts';
+import { createCall, isSequential, plainCreateCall } from './requests.ts';
+import type { CreateOptions } from './requests.ts';
+import type { Acl, AclName, Created, DataInput } from '../data/results.ts';
+import { Root } from '../data/root.ts';
+import { afterHangUp, isTooOld } from './unsupported-op.ts';
+import { sharedLimit } from './view.ts';
+import type { View } from './view.ts';
+
+/** How to create missing ancestors. */
+export interface ParentOptions {
+  /** Kind of the ancestors to create. Containers disappear with their last child, persistent nodes stay. */
+  readonly parents?: 'container' | 'persistent' | undefined;
+  /**
+   * Access control list of the ancestors.
+   * @default 'open'
+   */
+  readonly parentsAcl?: AclName | readonly Acl[] | undefined;
+}
+
+type Options = CreateOptions & ParentOptions & SubmitOptions;
+
+const wholeTree = new Root('');
+
+export async function createNode(view: View, path: string, data: DataInput, options: Options): Promise<Created> {
+  const { connection, root } = view;
+  const generation = connection.generationOf(options);
+  if (options.parents === undefined) return await createAlone(view, path, data, amended(options, { generation }));
+  const limit = sharedLimit(amended(options, { generation }), view.clock);
+  let { parents } = options;
+  /** Server paths of the ancestors to create, topmost first. */
+  let missing: string[] = [];
+  for (;;) {
+    try {
+      if (missing.length > 0) return await createWithAncestors(view, path, data, missing, { ...limit(), parents });
+      return await createAlone(view, path, data, limit());
+    } catch (error) {
+      if (isTooOld(error) && missing.length > 0 && parents === 'container') parents = 'persistent';
+      else missing = ancestorsAfter(error, missing, root.full(path, isSequential(options)));
+    }
+  }
+}
+
+/** Creates one node. Servers before 3.5 only know the request whose answer has no Stat. */
+async function createAlone(view: View, path: string, data: DataInput, options: Options): Promise<Created> {
+  const { connection, root } = view;
+  try {
+    return await connection.submit(createCall(root, path, data, options), options);
+  } catch (error) {
+    const plain = isTooOld(error) ? plainCreateCall(root, path, data, options) : null;
+    if (plain === null) throw error;
+    return await afterHangUp(connection, plain, options);
+  }
+}
+
+/** The ancestors to create in the next attempt. Others may have created some meanwhile, or a container was removed. */
+function ancestorsAfter(error: unknown, missing: readonly string[], path: string): string[] {
+  if (!ZkError.is(error)) throw error;
+  const at = error.opIndex ?? 0;
+  if (error.code === 'NoNode' && at === 0) return [parentPath(missing[0] ?? path), ...missing];
+  if (error.code === 'NodeExists' && at < missing.length) return missing.slice(at + 1);
+  if (!(error instanceof MultiError)) throw error;
+  const { code, op, path: blamed, ambiguous } = error;
+  throw makeError(code, { op, path: blamed, ambiguous, cause: error });
+}
+
+async function createWithAncestors(
+  { connection, root }: View,
+  path: string,
+  data: DataInput,
+  ancestors: readonly string[],
+  options: Options,
+): Promise<Created> {
+  const multi = new Multi(wholeTree, (call, rest) => connection.submit(call, rest));
+  const mode = options.parents ?? 'persistent';
+  for (const ancestor of ancestors) multi.create(ancestor, '', { mode, acl: options.parentsAcl ?? 'open' });
+  const { acl, mode: own, ttl } = options as CreateOptions & { readonly ttl?: number };
+  const asked = { acl, mode: own, ttl } as CreateOptions;
+  const made: Created[] = await multi.create(root.full(path, isSequential(options)), data, asked).commit(options);
+  const { path: full, stat } = made.at(-1)!;
+  return { path: root.local(full), stat };
+}

@@ -1,0 +1,74 @@
+// The options of every method, checked on each call: a misspelt `version` would silently overwrite another client's write.
+
+import { checkOptions, kinds } from '../lib/check-options.ts';
+import type { OptionCheck } from '../lib/check-options.ts';
+
+type Checks = Readonly<Record<string, OptionCheck>>;
+
+const call: Checks = {
+  signal: kinds.signal,
+  timeout: kinds.limit,
+  pin: kinds.either(kinds.just(false), kinds.bigint),
+};
+const watch: Checks = { watch: kinds.callback };
+const versioned: Checks = { version: kinds.version };
+const repeated: Checks = { idempotent: kinds.boolean };
+const parents: Checks = { parents: kinds.oneOf('container', 'persistent'), parentsAcl: kinds.acl };
+/** `mode` and `ttl` are checked where the request is built. */
+const made: Checks = { acl: kinds.acl, mode: kinds.anything, ttl: kinds.anything };
+
+const known = {
+  connect: { signal: kinds.signal, timeout: kinds.limit, failFast: kinds.boolean },
+  rtt: call,
+  close: { ...call, drain: kinds.boolean },
+  scope: { callTimeout: kinds.limit, idempotent: kinds.boolean },
+  get: { ...call, ...watch, codec: kinds.decoder },
+  getText: { ...call, ...watch },
+  exists: { ...call, ...watch },
+  children: { ...call, ...watch },
+  getAcl: call,
+  sync: call,
+  ephemerals: call,
+  countDescendants: call,
+  whoAmI: call,
+  create: { ...call, ...made, ...parents, protected: kinds.boolean },
+  set: { ...call, ...versioned, ...repeated },
+  put: { ...call, ...repeated, ...parents, acl: kinds.acl },
+  ensurePath: { ...call, acl: kinds.acl, mode: kinds.oneOf('container', 'persistent') },
+  update: { ...call, attempts: kinds.bound },
+  delete: { ...call, ...versioned, ...repeated },
+  deleteTree: call,
+  setAcl: { ...call, ...versioned },
+  changed: call,
+  watch: { signal: kinds.signal, recursive: kinds.boolean, coalesce: kinds.boolean, bufferMax: kinds.bound },
+  addWatch: { ...call, mode: kinds.oneOf('persistent', 'persistentRecursive'), listener: kinds.callback },
+  removeWatches: {
+    ...call,
+    kind: kinds.oneOf('data', 'children', 'any', 'persistent', 'persistentRecursive'),
+  },
+  getConfig: { ...call, ...watch },
+  reconfig: call,
+  commit: call,
+  'multi.create': made,
+  'multi.set': versioned,
+  'multi.delete': versioned,
+} satisfies Readonly<Record<string, Checks>>;
+
+/** A program may pass one object to several methods, so each ignores the options of the others. */
+const shared = Object.assign({}, ...Object.values(known), made, { signal: kinds.ignoredSignal }) as Checks;
+/** Except where the caller would rely on an ignored `version`, `mode` or `ttl`. */
+const strict = ['put', 'ensurePath', 'deleteTree', 'reconfig'];
+const accepted = Object.fromEntries(
+  Object.entries(known).map(([method, own]) => [method, strict.includes(method) ? own : { ...shared, ...own }]),
+);
+
+/** Throws a TypeError or RangeError that names the first invalid option. */
+export const checkMethod = (method: keyof typeof known, options: object): void =>
+  checkOptions(method, options, accepted[method]);
+
+/** The same, and requires the named options. */
+export function checkNeeded(method: keyof typeof known, options: object, ...names: readonly string[]): void {
+  checkMethod(method, options);
+  const missing = names.find((name) => (options as Record<string, unknown>)[name] === undefined);
+  if (missing !== undefined) throw new TypeError(`${method} needs the option "${missing}"`);
+}

@@ -1,0 +1,217 @@
+// Several operations in one request. A multi is a transaction; a multiRead returns a result or an error for every read.
+
+import { JuteWriter, errorCodes, errorName, ops, opcodes, records } from '@corral/protocol';
+import type { OpName, OpRequest, OpRow, JuteReader } from '@corral/protocol';
+import { encodeFrame } from '../calls/call.ts';
+import type { Answer, CallSpec } from '../calls/call.ts';
+import type { CallOptions, SubmitOptions } from '../connection/connection.ts';
+import { checkMethod } from './method-options.ts';
+import { MultiError, serverError } from '../lib/errors.ts';
+import type { ZkError } from '../lib/errors.ts';
+import { createRequest, setRequest, toBorn, toCreated, versionRequest } from './requests.ts';
+import type { CreateOptions, VersionOptions } from './requests.ts';
+import { afterHangUp, isTooOld } from './unsupported-op.ts';
+import { toData, toNames, toStat } from '../data/results.ts';
+import type { Created, Data, DataInput, Stat, Version } from '../data/results.ts';
+import type { Root } from '../data/root.ts';
+
+interface Part {
+  readonly op: OpName;
+  readonly path: string;
+  /** The record without its header. */
+  readonly body: Uint8Array;
+  /** Reads the result of this part. */
+  decode(from: JuteReader, answer: Answer): unknown;
+  /** The variant for older servers, whose answer has no Stat. */
+  readonly plain?: Part;
+}
+
+export type Submit = <T>(spec: CallSpec<T>, options: SubmitOptions) => Promise<T>;
+
+const endMarker = { type: -1, done: true, err: -1 };
+const errorType = -1;
+
+function part<N extends OpName>(op: N, path: string, request: OpRequest<N>, decode: Part['decode']): Part {
+  const writer = new JuteWriter();
+  (ops[op] as unknown as OpRow<OpRequest<N>>).request.write(writer, request);
+  return { op, path, body: writer.detach(0), decode };
+}
+
+function encodeParts(code: number, parts: readonly Part[]): Uint8Array {
+  return encodeFrame(code, (to) => {
+    for (const { op, body } of parts) {
+      records.multiHeader.write(to, { type: opcodes[op], done: false, err: -1 });
+      to.raw(body);
+    }
+    records.multiHeader.write(to, endMarker);
+  });
+}
+
+/**
+ * A transaction that is being built, see `client.multi()`. `Results` has one entry for each operation, in order.
+ */
+export class Multi<Results extends unknown[] = []> {
+  readonly #root: Root;
+  readonly #submit: Submit;
+  readonly #check: ((options: CallOptions) => void) | undefined;
+  readonly #parts: Part[] = [];
+
+  /** @internal */
+  constructor(root: Root, submit: Submit, check?: (options: CallOptions) => void) {
+    this.#check = check;
+    this.#root = root;
+    this.#submit = submit;
+  }
+
+  /** Adds an operation that creates a node. Its result is the node. */
+  create(path: string, data: DataInput = '', options: CreateOptions = {}): Multi<[...Results, Created]> {
+    checkMethod('multi.create', options);
+    const made = createRequest(this.#root, path, data, options);
+    const decode = (from: JuteReader): Created => toCreated(this.#root, ops.create2.response.read(from));
+    if (made.op === 'createTTL') return this.#add<Created>(part('createTTL', path, made.request, decode));
+    const { op, request } = made;
+    const plain = part('create', path, request, (from, answer) =>
+      toBorn(this.#root, ops.create.response.read(from).path, request, answer),
+    );
+    return this.#add<Created>({ ...part(op, path, request, decode), ...(op === 'create2' && { plain }) });
+  }
+
+  /** Adds an operation that replaces the data of a node. Its result is the new Stat. */
+  set(path: string, data: DataInput, options: VersionOptions = {}): Multi<[...Results, Stat]> {
+    checkMethod('multi.set', options);
+    const request = setRequest(this.#root, path, data, options);
+    return this.#add<Stat>(part('setData', path, request, (from) => toStat(records.statRecord.read(from))));
+  }
+
+  /** Lets the transaction fail unless the node exists and has this version. */
+  check(path: string, version: Version): Multi<[...Results, null]> {
+    return this.#add<null>(part('check', path, versionRequest(this.#root, path, version), () => null));
+  }
+
+  /** Adds an operation that deletes a node. */
+  delete(path: string, options: VersionOptions = {}): Multi<[...Results, null]> {
+    checkMethod('multi.delete', options);
+    const request = versionRequest(this.#root, path, options.version ?? 'any');
+    return this.#add<null>(part('delete', path, request, () => null));
+  }
+
+  /**
+   * Sends the transaction.
+   * @throws MultiError when the server refuses an operation; then nothing has changed
+   */
+  async commit(options: CallOptions = {}): Promise<Results> {
+    // Only the caller's options are checked: the retry for old servers adds an internal one.
+    this.#check?.(options);
+    const parts = [...this.#parts];
+    try {
+      return await this.#submit(multiCall<Results>(parts), options);
+    } catch (error) {
+      const plain = parts.map((each) => each.plain ?? each);
+      if (!isTooOld(error) || plain.some(({ op }) => !plainOps.has(op))) throw error;
+      return await afterHangUp({ submit: this.#submit }, multiCall<Results>(plain), options);
+    }
+  }
+
+  #add<R>(added: Part): Multi<[...Results, R]> {
+    this.#parts.push(added);
+    return this as unknown as Multi<[...Results, R]>;
+  }
+}
+
+const multiCall = <Results>(parts: readonly Part[]): CallSpec<Results> => ({
+  op: 'multi',
+  path: null,
+  frame: encodeParts(opcodes.multi, parts),
+  decode: (from, answer) => decodeMulti(from, parts, answer) as Results,
+  repeatable: false,
+  watcher: null,
+});
+
+/** Operations that servers before 3.5 accept in a transaction. */
+const plainOps: ReadonlySet<OpName> = new Set<OpName>(['create', 'setData', 'delete', 'check']);
+
+function decodeMulti(from: JuteReader, parts: readonly Part[], answer: Answer): unknown[] {
+  const results: unknown[] = [];
+  const errors: number[] = [];
+  for (let header = records.multiHeader.read(from); !header.done; header = records.multiHeader.read(from)) {
+    if (header.type === errorType) errors.push(records.errorResponse.read(from).err);
+    else {
+      const asked = parts[results.length];
+      // Some releases answer a create in a transaction like the oldest ones, without a Stat.
+      results.push((header.type === opcodes.create ? (asked.plain ?? asked) : asked).decode(from, answer));
+    }
+  }
+  // Entries before the failed operation carry 0, those after it a code of their own: the first other than 0 counts.
+  const index = errors.findIndex((code) => code !== errorCodes.Ok);
+  if (index < 0) return results;
+  const name = errorName(errors[index]);
+  const blamed = parts.at(index);
+  const code = name === undefined || name === 'Ok' ? 'SystemError' : name;
+  throw new MultiError(code, index, { op: 'multi', path: blamed?.path ?? null }, blamed?.op);
+}
+
+/** Result of one read in a `multiRead`: a value or an error. */
+export type Settled<T> = { readonly ok: true; readonly value: T } | { readonly ok: false; readonly error: ZkError };
+
+/**
+ * Several reads that see the same state of the tree, see `client.multiRead()`. `Results` has one entry for each of them.
+ */
+export class MultiRead<Results extends unknown[] = []> {
+  readonly #root: Root;
+  readonly #submit: Submit;
+  readonly #parts: Part[] = [];
+
+  /** @internal */
+  constructor(root: Root, submit: Submit) {
+    this.#root = root;
+    this.#submit = submit;
+  }
+
+  /** Adds a read of a node's data. */
+  get(path: string): MultiRead<[...Results, Settled<Data>]> {
+    const request = { path: this.#root.full(path), watch: false };
+    const decode = (from: JuteReader): Data => {
+      const { data, stat } = records.dataResponse.read(from);
+      return toData(data, stat);
+    };
+    return this.#add<Data>(part('getData', path, request, decode));
+  }
+
+  /** Adds a read of the names of a node's children. */
+  children(path: string): MultiRead<[...Results, Settled<string[]>]> {
+    const request = { path: this.#root.full(path), watch: false };
+    const decode = (from: JuteReader): string[] => toNames(records.childrenResponse.read(from).children);
+    return this.#add<string[]>(part('getChildren', path, request, decode));
+  }
+
+  /** Sends the request. A read that fails does not affect the others. */
+  commit(options: CallOptions = {}): Promise<Results> {
+    const parts = [...this.#parts];
+    const spec: CallSpec<Results> = {
+      op: 'multiRead',
+      path: null,
+      frame: encodeParts(opcodes.multiRead, parts),
+      decode: (from, answer) => decodeReads(from, parts, answer) as Results,
+      repeatable: true,
+      watcher: null,
+    };
+    return this.#submit(spec, options);
+  }
+
+  #add<R>(added: Part): MultiRead<[...Results, Settled<R>]> {
+    this.#parts.push(added);
+    return this as unknown as MultiRead<[...Results, Settled<R>]>;
+  }
+}
+
+function decodeReads(from: JuteReader, parts: readonly Part[], answer: Answer): Settled<unknown>[] {
+  const results: Settled<unknown>[] = [];
+  for (let header = records.multiHeader.read(from); !header.done; header = records.multiHeader.read(from)) {
+    const entry = parts[results.length];
+    if (header.type === errorType) {
+      const { err } = records.errorResponse.read(from);
+      results.push({ ok: false, error: serverError(err, { op: entry?.op ?? 'multiRead', path: entry?.path ?? null }) });
+    } else results.push({ ok: true, value: entry?.decode(from, answer) });
+  }
+  return results;
+}

@@ -1,0 +1,157 @@
+// Reads. They are repeated on the next connection when their answer is lost, because they change nothing.
+
+import { makeCall } from '../calls/call.ts';
+import type { CallSpec } from '../calls/call.ts';
+import type { Codec } from '../data/codec.ts';
+import type { CallOptions } from '../connection/connection.ts';
+import { InvalidDataError, makeError, ZkError } from '../lib/errors.ts';
+import { onAbort } from '../lib/abort.ts';
+import { fromWireAcl, toData, toNames, toStat } from '../data/results.ts';
+import type { AclResult, Children, Data, Identity, Stat } from '../data/results.ts';
+import type { View } from './view.ts';
+import type { OneShotKind, WatchEvent, WatchListener, Watcher } from '../calls/watch-registry.ts';
+
+/** Sets a watch together with a read. */
+export interface WatchOption {
+  /** Called once, for the first change after this read. Aborting `signal` removes the watch. */
+  readonly watch?: WatchListener | undefined;
+}
+type ReadOptions = CallOptions & WatchOption;
+
+export function getData(view: View, path: string, options: ReadOptions): Promise<Data> {
+  const watcher = watcherOf(view, path, 'data', options);
+  const request = { path: view.root.full(path), watch: watcher !== null };
+  const call = makeCall('getData', { request, path, watcher, map: ({ data, stat }) => toData(data, stat) });
+  return watched(view, call, options);
+}
+
+/** Reads data and decodes it. */
+export async function getValue<T>(view: View, path: string, codec: Codec<T>, options: ReadOptions): Promise<Data<T>> {
+  const found = await getData(view, path, options);
+  return { ...found, data: await decodeData(codec, found.data, path) };
+}
+
+/**
+ * Decodes the data of a node, for authors of recipes.
+ * @param path for the error message
+ * @throws InvalidDataError when the codec rejects the data
+ */
+export async function decodeData<T>(codec: Pick<Codec<T>, 'decode'>, data: Uint8Array, path: string): Promise<T> {
+  try {
+    return await codec.decode(data);
+  } catch (cause) {
+    const message = cause instanceof Error ? cause.message : undefined;
+    throw new InvalidDataError('InvalidData', { op: 'getData', path, cause, ...(message && { message }) });
+  }
+}
+
+export async function exists(view: View, path: string, options: ReadOptions): Promise<Stat | null> {
+  const watcher = watcherOf(view, path, 'exists', options);
+  const request = { path: view.root.full(path), watch: watcher !== null };
+  const call = makeCall('exists', { request, path, watcher, map: ({ stat }) => toStat(stat) });
+  try {
+    return await view.connection.submit(call, options);
+  } catch (error) {
+    if (ZkError.is(error, 'NoNode')) return null;
+    watcher?.release?.();
+    throw error;
+  }
+}
+
+export function getChildren(view: View, path: string, options: ReadOptions): Promise<Children> {
+  const watcher = watcherOf(view, path, 'children', options);
+  const request = { path: view.root.full(path), watch: watcher !== null };
+  const call = makeCall('getChildren2', {
+    request,
+    path,
+    watcher,
+    map: ({ children, stat }): Children => ({ children: toNames(children), stat: toStat(stat) }),
+  });
+  return watched(view, call, options);
+}
+
+export async function getAcl(view: View, path: string, options: CallOptions): Promise<AclResult> {
+  const request = { path: view.root.full(path) };
+  const call = makeCall('getACL', {
+    request,
+    path,
+    map: ({ acl, stat }): AclResult => ({ acl: fromWireAcl(acl), stat: toStat(stat) }),
+  });
+  return await view.connection.submit(call, options);
+}
+
+export async function sync(view: View, path: string, options: CallOptions): Promise<void> {
+  const request = { path: view.root.full(path) };
+  return await view.connection.submit(makeCall('sync', { request, path, map: () => undefined }), options);
+}
+
+export async function ephemerals(view: View, prefix: string, options: CallOptions): Promise<string[]> {
+  const request = { prefixPath: view.root.full(prefix) };
+  const call = makeCall('getEphemerals', {
+    request,
+    path: prefix,
+    // The server compares text: for the scope `/a` it lists `/ab` as well.
+    map: ({ ephemerals }) =>
+      toNames(ephemerals)
+        .filter((path) => view.root.holds(path))
+        .map((path) => view.root.local(path)),
+  });
+  return await view.connection.submit(call, options);
+}
+
+export async function countDescendants(view: View, path: string, options: CallOptions): Promise<number> {
+  const request = { path: view.root.full(path) };
+  const call = makeCall('getAllChildrenNumber', { request, path, map: ({ totalNumber }) => totalNumber });
+  return await view.connection.submit(call, options);
+}
+
+export async function whoAmI(view: View, options: CallOptions): Promise<Identity[]> {
+  const call = makeCall('whoAmI', {
+    request: {},
+    path: null,
+    map: ({ clientInfo }) =>
+      (clientInfo ?? []).map(({ authScheme, user }) => ({ scheme: authScheme ?? '', user: user ?? '' })),
+  });
+  return await view.connection.submit(call, options);
+}
+
+/** Waits for the next creation, change or deletion of a node. */
+export async function changed(view: View, path: string, { signal, timeout }: CallOptions): Promise<WatchEvent> {
+  signal?.throwIfAborted();
+  const over = new AbortController();
+  const forget = onAbort(signal, () => over.abort(signal?.reason));
+  const details = { op: 'exists', path } as const;
+  const cancel =
+    timeout === undefined
+      ? undefined
+      : view.clock.after(timeout, () => over.abort(makeError('OperationTimeout', details)));
+  const stop = view.onState((state) => {
+    if (state === 'closed') over.abort(makeError('Closing', details));
+  });
+  try {
+    return await new Promise<WatchEvent>((resolve, reject) => {
+      over.signal.addEventListener('abort', () => reject(over.signal.reason), { once: true });
+      exists(view, path, { watch: resolve, signal: over.signal }).catch(reject);
+    });
+  } finally {
+    stop();
+    forget();
+    cancel?.();
+  }
+}
+
+function watcherOf({ watching, root }: View, path: string, kind: OneShotKind, options: ReadOptions): Watcher | null {
+  if (options.watch === undefined) return null;
+  return watching.oneShot(root, path, kind, options.watch, options.signal);
+}
+
+/** Stops listening to the signal when the read fails, because then no watch is set. */
+function watched<T>(view: View, call: CallSpec<T>, options: CallOptions): Promise<T> {
+  const answer = view.connection.submit(call, options);
+  const { watcher } = call;
+  if (watcher === null) return answer;
+  return answer.catch((error: unknown) => {
+    watcher.release?.();
+    throw error;
+  });
+}

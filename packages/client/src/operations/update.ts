@@ -1,0 +1,44 @@
+// Read, change, write back; start over when another client wrote in between.
+
+import type { Codec } from '../data/codec.ts';
+import type { CallOptions } from '../connection/connection.ts';
+import { ZkError } from '../lib/errors.ts';
+import { setData } from './idempotent.ts';
+import { getValue } from './reads.ts';
+import type { Data, Stat } from '../data/results.ts';
+import { sharedLimit } from './view.ts';
+import type { View } from './view.ts';
+
+/** Options of `client.update`. */
+export interface UpdateOptions extends CallOptions {
+  /**
+   * Attempts before it gives up with a BadVersionError.
+   * @default 10
+   */
+  readonly attempts?: number | undefined;
+}
+
+const defaultAttempts = 10;
+
+export async function update<T>(
+  view: View,
+  path: string,
+  codec: Codec<T>,
+  change: (value: T, stat: Stat) => T | Promise<T>,
+  options: UpdateOptions,
+): Promise<Data<T>> {
+  const limit = sharedLimit(options, view.clock);
+  const attempts = options.attempts ?? defaultAttempts;
+  for (let attempt = 1; ; attempt++) {
+    const { data: before, stat } = await getValue(view, path, codec, limit());
+    const data = await change(before, stat);
+    try {
+      const written = { version: stat.version, idempotent: true };
+      return { data, hasData: true, stat: await setData(view, path, codec.encode(data), { ...limit(), ...written }) };
+    } catch (error) {
+      // If this change may have happened, applying it once more could count it twice.
+      const overtaken = ZkError.is(error, 'BadVersion') && !error.ambiguous;
+      if (!overtaken || attempt >= attempts) throw error;
+    }
+  }
+}

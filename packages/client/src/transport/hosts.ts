@@ -1,0 +1,186 @@
+// Chooses the next server. A round resolves all names at once, and visits every server in random order, with all of its
+// addresses. A slow name loses its turn. The session machine waits between rounds, never between addresses.
+
+import type { Clock } from '../lib/clock.ts';
+import type { AttemptFailure } from '../lib/errors.ts';
+import type { Endpoint, Target, Transport } from './transport.ts';
+
+export const formatEndpoint = ({ host, port }: Endpoint): string =>
+  host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
+
+/** Addresses of the servers, resolved anew for every round, because ensembles move. */
+export interface HostSource {
+  /** Name for error messages. */
+  readonly name: string;
+  list(): Promise<readonly Endpoint[]>;
+}
+
+/** How long a host keeps its turn while its name resolves. Without this, all clients would pick the fastest name. */
+export const turnMs = 100;
+/** While only slow names are left in a round, the other hosts are tried again at this interval. */
+const revisitMs = 500;
+
+interface Visit {
+  readonly endpoint: Endpoint;
+  readonly since: number;
+  result?: readonly string[] | Error;
+}
+
+const isAnswered = ({ result }: Visit): boolean => result !== undefined;
+
+export class HostRound {
+  readonly #source: HostSource;
+  readonly #transport: Transport;
+  readonly #clock: Clock;
+  readonly #timeoutMs: number;
+  #hosts: Visit[] = [];
+  #visited: Endpoint[] = [];
+  #targets: Target[] = [];
+  readonly #failures = new Map<string, Error>();
+  /** The address that was dialled last, unless it has failed. */
+  #tried: Target | null = null;
+  #waiting: { readonly check: () => void; readonly cancel: () => void } | undefined;
+  #calls = 0;
+
+  constructor(source: HostSource, transport: Transport, clock: Clock, timeoutMs: number) {
+    this.#source = source;
+    this.#transport = transport;
+    this.#clock = clock;
+    this.#timeoutMs = timeoutMs;
+  }
+
+  /** The next address to dial. Rejects when a name does not resolve, which counts as one failed attempt. */
+  async next(): Promise<Target> {
+    this.cancel();
+    this.#tried = null;
+    return (this.#tried = await this.#next(this.#calls));
+  }
+
+  /** Abandons a call of `next` that still waits, so that it takes no host from a later one. */
+  cancel(): void {
+    this.#calls += 1;
+    this.#waiting?.cancel();
+    this.#waiting = undefined;
+  }
+
+  async #next(call: number): Promise<Target> {
+    const known = this.#targets.shift();
+    if (known !== undefined) return known;
+    if (this.#hosts.length === 0) {
+      const endpoints = await this.#found(this.#source.name, () => this.#source.list());
+      if (this.#hosts.length === 0) this.#begin(this.#shuffle(endpoints));
+    }
+    if (!this.#hosts.some(isAnswered)) this.#expire();
+    await this.#until(call, turnMs, () => this.#hosts.slice(0, 1).some(isAnswered));
+    while (!this.#hosts.some(isAnswered)) {
+      await this.#until(call, revisitMs, () => this.#hosts.some(isAnswered));
+      if (!this.#hosts.some(isAnswered) && !this.#expire()) this.#begin(this.#visited);
+    }
+    const [{ endpoint, result = [] }] = this.#hosts.splice(this.#hosts.findIndex(isAnswered), 1);
+    this.#visited.push(endpoint);
+    if (result instanceof Error) {
+      this.failed(endpoint, result);
+      throw result;
+    }
+    this.#targets = this.#shuffle(result).map((address) => ({ host: endpoint.host, address, port: endpoint.port }));
+    return this.#targets.shift()!;
+  }
+
+  #begin(endpoints: readonly Endpoint[]): void {
+    this.#visited = [];
+    // Hosts that are tried again share the deadline of the round, so that it ends.
+    const since = this.#hosts.at(0)?.since ?? this.#clock.now();
+    for (const endpoint of endpoints) {
+      const visit: Visit = { endpoint, since };
+      this.#hosts.push(visit);
+      void this.#resolve(visit);
+    }
+  }
+
+  async #resolve(visit: Visit): Promise<void> {
+    try {
+      const found = await this.#transport.resolve(visit.endpoint.host);
+      visit.result = found.length > 0 ? found : new Error(`${formatEndpoint(visit.endpoint)} has no address`);
+    } catch (thrown) {
+      visit.result = thrown instanceof Error ? thrown : new Error(String(thrown));
+    }
+    this.#waiting?.check();
+  }
+
+  /** Fails the lookups that have had the time of an attempt. Returns whether there were any. */
+  #expire(): boolean {
+    const late = this.#hosts.filter(({ since }) => this.#clock.now() - since >= this.#timeoutMs);
+    for (const visit of late) visit.result = new Error(`the name did not resolve within ${this.#timeoutMs} ms`);
+    return late.length > 0;
+  }
+
+  /** Waits for the condition, at most `ms`. Never settles for an abandoned call. */
+  #until(call: number, ms: number, isMet: () => boolean): Promise<void> {
+    return new Promise((resolve) => {
+      if (call !== this.#calls) return;
+      if (isMet()) return resolve();
+      const cancel = this.#clock.after(ms, resolve, 'released');
+      const check = (): void => {
+        if (!isMet()) return;
+        cancel();
+        resolve();
+      };
+      this.#waiting = { check, cancel };
+    });
+  }
+
+  /** At least one, or a failure on record. */
+  async #found<T>(where: string, look: () => Promise<readonly T[]>): Promise<readonly T[]> {
+    try {
+      const found = await look();
+      if (found.length > 0) return found;
+      throw new Error(`${where} has no address`);
+    } catch (thrown) {
+      const cause = thrown instanceof Error ? thrown : new Error(String(thrown));
+      this.#failures.set(where, cause);
+      throw cause;
+    }
+  }
+
+  /** True when every server has had its turn. */
+  get finished(): boolean {
+    return this.#hosts.length === 0 && this.#targets.length === 0;
+  }
+
+  /** After a good connection the next search starts with a whole round. */
+  restart(): void {
+    this.cancel();
+    this.#hosts = [];
+    this.#targets = [];
+    this.#failures.clear();
+  }
+
+  /** The next search starts here. */
+  prefer(target: Target): void {
+    this.#targets = [target];
+  }
+
+  failed(where: Endpoint, cause: Error): void {
+    this.#tried = null;
+    this.#failures.set(formatEndpoint(where), cause);
+  }
+
+  /** The last failure at every address since the last good connection, and where there is no answer yet. */
+  failures(): AttemptFailure[] {
+    const causes = new Map(this.#failures);
+    for (const { endpoint, result } of this.#hosts)
+      if (result === undefined && !causes.has(formatEndpoint(endpoint)))
+        causes.set(formatEndpoint(endpoint), new Error('the name has not resolved yet'));
+    if (this.#tried !== null) causes.set(formatEndpoint(this.#tried), new Error('no answer yet'));
+    return [...causes].map(([endpoint, cause]) => ({ endpoint, cause }));
+  }
+
+  #shuffle<T>(items: readonly T[]): T[] {
+    const shuffled = [...items];
+    for (let i = shuffled.length - 1; i > 0; i--) {
+      const j = Math.floor(this.#clock.random() * (i + 1));
+      [shuffled[i], shuffled[j]] = [shuffled[j], shuffled[i]];
+    }
+    return shuffled;
+  }
+}

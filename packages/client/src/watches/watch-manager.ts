@@ -1,0 +1,133 @@
+// Sets and removes watches, in the client's registry and at the server.
+
+import { addWatchModes, watcherTypes } from '@corral/protocol';
+import { onAbort } from '../lib/abort.ts';
+import { makeCall } from '../calls/call.ts';
+import type { CallOptions, Connection } from '../connection/connection.ts';
+import { ZkError } from '../lib/errors.ts';
+import type { Root } from '../data/root.ts';
+import { WatchChain } from './emulated-watch.ts';
+import type { OneShotKind, PersistentKind, WatchListener, Watcher } from '../calls/watch-registry.ts';
+
+/** Kind of watch to remove. */
+export type RemoveKind = 'data' | 'children' | 'any' | PersistentKind;
+
+/** Local kinds that share one table of the server. */
+const localKinds: Readonly<Record<RemoveKind, readonly Watcher['kind'][]>> = {
+  data: ['data', 'exists'],
+  children: ['children'],
+  persistent: ['persistent'],
+  persistentRecursive: ['persistentRecursive'],
+  any: ['data', 'exists', 'children', 'persistent', 'persistentRecursive'],
+};
+
+const tableOf = (kind: Watcher['kind']): RemoveKind => (kind === 'exists' ? 'data' : kind);
+
+export interface PersistentWatch {
+  readonly root: Root;
+  readonly path: string;
+  readonly kind: PersistentKind;
+  readonly listener: WatchListener;
+}
+
+export class Watching {
+  readonly #connection: Connection;
+
+  constructor(connection: Connection) {
+    this.#connection = connection;
+  }
+
+  /** Registers a one-shot watcher; it ends when it fires or `signal` aborts. */
+  oneShot(root: Root, path: string, kind: OneShotKind, listener: WatchListener, signal?: AbortSignal): Watcher {
+    const watcher: Watcher = { path: root.full(path), kind, listener, root, armed: false, release: null };
+    const { watches } = this.#connection.machine;
+    watches.expect(watcher);
+    const forgetSignal = onAbort(signal, () => this.remove(watcher));
+    watcher.release = () => {
+      forgetSignal();
+      watches.unexpect(watcher);
+    };
+    return watcher;
+  }
+
+  /** Sets a persistent watch and returns a function that removes it. */
+  async addPersistent(wanted: PersistentWatch, options: CallOptions): Promise<() => void> {
+    try {
+      const watcher = await this.#add(wanted, options);
+      return () => this.remove(watcher);
+    } catch (error) {
+      if (!ZkError.is(error, 'Unimplemented')) throw error;
+      // Servers before 3.6 have only one-shot watches.
+      return await this.#chain(wanted, options);
+    }
+  }
+
+  async #add({ root, path, kind, listener }: PersistentWatch, options: CallOptions): Promise<Watcher> {
+    const watcher: Watcher = { path: root.full(path), kind, listener, root, armed: false, release: null };
+    const request = { path: watcher.path, mode: addWatchModes[kind] };
+    const call = makeCall('addWatch', { request, path, map: () => undefined, watcher });
+    this.#connection.machine.watches.add(watcher);
+    try {
+      await this.#connection.submit(call, options);
+      options.signal?.throwIfAborted();
+    } catch (error) {
+      this.remove(watcher);
+      throw error;
+    }
+    this.#removeOnAbort(watcher, options.signal);
+    return watcher;
+  }
+
+  async #chain({ root, path, kind, listener }: PersistentWatch, { signal }: CallOptions): Promise<() => void> {
+    signal?.throwIfAborted();
+    const chain = new WatchChain(this.#connection, this, {
+      path: root.full(path),
+      recursive: kind === 'persistentRecursive',
+      tell: (event) => listener({ ...event, path: root.local(event.path) }),
+    });
+    const forget = onAbort(signal, () => chain.stop());
+    const stop = (): void => {
+      forget();
+      chain.stop();
+    };
+    await chain.start().catch((error: unknown) => {
+      stop();
+      signal?.throwIfAborted();
+      throw error;
+    });
+    return stop;
+  }
+
+  /** Removes a watcher, and the server's watch if no other watcher needs it. */
+  remove(watcher: Watcher): void {
+    const { machine } = this.#connection;
+    // A cancelled read may still set its watch. The removal follows it on the same connection.
+    const isUnderWay = machine.watches.unexpect(watcher);
+    watcher.release?.();
+    if (!machine.watches.remove(watcher) && !isUnderWay) return;
+    const table = tableOf(watcher.kind);
+    const stillNeeded = machine.watches.has(watcher.path, localKinds[table]);
+    // Without a connection there is nothing to remove: servers drop the watches of a closed connection.
+    if (stillNeeded || (machine.state !== 'connected' && machine.state !== 'readonly')) return;
+    this.#forget(watcher.path, table).catch((error: unknown) => {
+      // A watch that stays costs at most one useless frame; only a bug is worth a crash.
+      if (!ZkError.is(error)) throw error;
+    });
+  }
+
+  /** Removes all watchers of a kind from a path. Rejects with NoWatcher when there are none. */
+  async removeAll(root: Root, path: string, kind: RemoveKind, options: CallOptions): Promise<void> {
+    const full = root.full(path);
+    this.#connection.machine.watches.removeAll(full, localKinds[kind]);
+    await this.#forget(full, kind, options);
+  }
+
+  async #forget(path: string, kind: RemoveKind, options: CallOptions = {}): Promise<void> {
+    const request = { path, type: watcherTypes[kind] };
+    await this.#connection.submit(makeCall('removeWatches', { request, path, map: () => undefined }), options);
+  }
+
+  #removeOnAbort(watcher: Watcher, signal: AbortSignal | undefined): void {
+    if (signal !== undefined) watcher.release = onAbort(signal, () => this.remove(watcher));
+  }
+}

@@ -1,0 +1,99 @@
+// A persistent watch as a bounded stream for `for await`. For a slow loop, only the latest event of each path is kept, and
+// an overflow becomes one `reset`.
+
+import { EventQueue } from '../lib/event-queue.ts';
+import type { ClientState } from '../session/session-events.ts';
+import type { WatchEvent, WatchEventType } from '../calls/watch-registry.ts';
+
+/** Options of `client.watch`. */
+export interface WatchStreamOptions {
+  /**
+   * Whether a new event replaces an unread one of the same path.
+   * @default true
+   */
+  readonly coalesce?: boolean | undefined;
+  /**
+   * Unread events at which all of them are replaced by one `reset`.
+   * @default 10_000
+   */
+  readonly bufferMax?: number | undefined;
+}
+
+/** An event of `client.watch`. */
+export interface StreamEvent extends Omit<WatchEvent, 'type'> {
+  /** Kind of the change. `suspended`: the connection broke, so changes go unseen until a `reset` follows. */
+  readonly type: WatchEventType | 'suspended';
+}
+
+const defaultBufferMax = 10_000;
+
+/** The events of a watch, for `for await`. Leaving the loop removes the watch. */
+export class WatchStream implements AsyncIterable<StreamEvent> {
+  /** Resolves when the server has set the watch: no later change is missed. */
+  readonly ready: Promise<void>;
+  readonly #queue: EventQueue<StreamEvent>;
+  readonly #path: string;
+  readonly #coalesce: boolean;
+  readonly #bufferMax: number;
+  readonly #parts: StreamParts;
+  #set = false;
+  #away = false;
+
+  /** @internal */
+  constructor(path: string, options: WatchStreamOptions, parts: StreamParts) {
+    this.#path = path;
+    this.#coalesce = options.coalesce ?? true;
+    this.#bufferMax = options.bufferMax ?? defaultBufferMax;
+    this.#parts = parts;
+    this.#queue = new EventQueue(() => parts.stop());
+    this.ready = parts.start(this).then(() => void (this.#set = true));
+    // A caller who ignores `ready` gets the error in the loop.
+    this.ready.catch((error: unknown) => this.#queue.fail(error));
+  }
+
+  /** Called by the client: adds an event to the stream. */
+  push(event: WatchEvent): void {
+    const key = this.#coalesce ? keyOf(event) : {};
+    if (this.#queue.size < this.#bufferMax || this.#queue.waiting(key) !== undefined) {
+      return this.#queue.push(event, key);
+    }
+    const dropped = this.#queue.size + 1;
+    this.#queue.clear();
+    this.#mark('reset');
+    this.#parts.slow({ path: this.#path, dropped });
+  }
+
+  /** Called by the client when its state changes. */
+  stateChanged(state: ClientState): void {
+    if (state === 'closed') return this.close();
+    if (!this.#set) return;
+    const away = state !== 'connected' && state !== 'readonly';
+    if (away && !this.#away) this.#mark('suspended');
+    if (!away && this.#away) this.#mark('reset');
+    this.#away = away;
+  }
+
+  #mark(type: 'suspended' | 'reset'): void {
+    this.#queue.push({ type, path: this.#path, zxid: null }, 'mark');
+  }
+
+  /** Removes the watch and ends the loop. */
+  close(): void {
+    this.#queue.end();
+    this.#parts.stop();
+  }
+
+  /** The events. All loops over one stream share them. */
+  [Symbol.asyncIterator](): AsyncIterator<StreamEvent, undefined> {
+    return this.#queue;
+  }
+}
+
+export interface StreamParts {
+  start(stream: WatchStream): Promise<void>;
+  stop(): void;
+  slow(stream: { readonly path: string; readonly dropped: number }): void;
+}
+
+/** Changes of a node and of its list of children do not replace each other. */
+const keyOf = ({ type, path }: WatchEvent): string => (type === 'children' ? `children ${path}` : `node ${path}`);

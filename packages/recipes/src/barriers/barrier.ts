@@ -1,0 +1,75 @@
+// A barrier: processes wait while its node exists.
+
+import { ZkError } from '@corral/client/core';
+import type { Client } from '@corral/client/core';
+import { insist } from '../kernel/retry.ts';
+import type { AclOption, CallSignal } from '../kernel/parents.ts';
+import { patient } from '../kernel/timeouts.ts';
+import { Vigil } from '../kernel/waiter.ts';
+import { aclChecks, checkRecipe, signalOf } from '../kernel/options.ts';
+
+/** A barrier that holds processes back, see `barrier`. */
+export class Barrier {
+  /** Path of the barrier. */
+  readonly path: string;
+  readonly #zk: Client;
+  readonly #options: AclOption;
+
+  /** @internal */
+  constructor(zk: Client, path: string, options: AclOption = {}) {
+    checkRecipe('a barrier', { zk, path, options }, aclChecks);
+    this.#zk = zk;
+    this.path = path;
+    this.#options = options;
+  }
+
+  /** Sets the barrier: `wait` blocks from now on. */
+  async raise(options: CallSignal = {}): Promise<void> {
+    const signal = signalOf('raise', options);
+    const { acl = 'open' } = this.#options;
+    const made = { acl, parents: 'container', parentsAcl: acl, signal } as const;
+    await this.#set(() => this.#zk.create(this.path, '', made), 'NodeExists', signal);
+  }
+
+  /** Removes the barrier, and lets all waiting processes continue. */
+  async lift(options: CallSignal = {}): Promise<void> {
+    const signal = signalOf('lift', options);
+    await this.#set(() => this.#zk.delete(this.path, { signal }), 'NoNode', signal);
+  }
+
+  /** Waits until the barrier is removed. Returns at once if there is none. */
+  async wait(options: CallSignal = {}): Promise<void> {
+    const signal = signalOf('wait', options);
+    using vigil = new Vigil(this.#zk, this.path, signal);
+    while (await this.#isUp(vigil)) await vigil.rung();
+  }
+
+  /** Uses `get` instead of `exists`, because a missing barrier needs no watch. */
+  async #isUp({ ring, signal }: Vigil): Promise<boolean> {
+    try {
+      await patient(this.#zk).get(this.path, { watch: ring, signal });
+      return true;
+    } catch (error) {
+      if (ZkError.is(error, 'NoNode')) return false;
+      throw error;
+    }
+  }
+
+  async #set(work: () => Promise<unknown>, already: 'NodeExists' | 'NoNode', signal?: AbortSignal): Promise<void> {
+    try {
+      await insist(this.#zk, work, signal);
+    } catch (error) {
+      if (!ZkError.is(error, already)) throw error;
+    }
+  }
+}
+
+/**
+ * A barrier that holds processes back until one of them removes it.
+ * @example
+ * const maintenance = barrier(zk, '/maintenance');
+ * await maintenance.raise();
+ * // elsewhere: await maintenance.wait();
+ * await maintenance.lift();
+ */
+export const barrier = (zk: Client, path: string, options: AclOption = {}): Barrier => new Barrier(zk, path, options);

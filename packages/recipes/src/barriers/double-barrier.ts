@@ -1,0 +1,333 @@
+// A double barrier: all parties begin together and finish together. It can be used repeatedly. Every round has a number,
+// which is the data of the root, and nodes of its own.
+//
+//   <path>                          number of the current round
+//   <path>/<round>                  version 0 until the round is full; joining requires that
+//   <path>/<round>/ready            exists when the round is full; lists the nodes of its parties
+//   <path>/<round>/m/<id>-<number>  one ephemeral node for each party, in the order of arrival
+
+import { kinds, ZkError } from '@corral/client/core';
+import type { Client } from '@corral/client/core';
+import { LostError, isAmbiguous } from '../kernel/errors.ts';
+import { namesIn } from '../kernel/children.ts';
+import { Hold } from '../kernel/hold.ts';
+import { identityOf } from '../kernel/identity.ts';
+import { insist } from '../kernel/retry.ts';
+import type { LineOptions } from '../kernel/wait-queue.ts';
+import { abandon, abandonAttempt, findAttempt, ownNode, removeOwn } from '../kernel/own-node.ts';
+import type { OwnNode } from '../kernel/own-node.ts';
+import type { CallSignal } from '../kernel/parents.ts';
+import { patient } from '../kernel/timeouts.ts';
+import { join, nameOf, parentOf } from '../kernel/paths.ts';
+import { inOrder } from '../kernel/sequence.ts';
+import { Vigil, abortable } from '../kernel/waiter.ts';
+import { checkRecipe, lineChecks, signalOf } from '../kernel/options.ts';
+import type { Checks } from '../kernel/options.ts';
+
+/** Between the id of a party and the number of its node. */
+const behindId = '-party-';
+
+/** Options of a double barrier. */
+export interface DoubleBarrierOptions extends LineOptions {
+  /** Number of processes that take part in a round. */
+  readonly parties: number;
+}
+
+interface Round {
+  readonly number: number;
+  /** Version of the root that holds the number. */
+  readonly version: number;
+  readonly path: string;
+  readonly members: string;
+}
+
+const known: Checks<DoubleBarrierOptions> = { ...lineChecks, parties: kinds.count };
+
+/** This process inside of the barrier, between `enter` and `leave`. */
+export class Entered implements AsyncDisposable {
+  readonly #hold: Hold;
+  readonly #leave: (signal: AbortSignal | undefined) => Promise<void>;
+
+  /** @internal */
+  constructor(hold: Hold, leave: (signal: AbortSignal | undefined) => Promise<void>) {
+    this.#hold = hold;
+    this.#leave = leave;
+  }
+
+  /** Aborts with a LostError when this process has lost its place: the others no longer wait for it. */
+  get signal(): AbortSignal {
+    return this.#hold.signal;
+  }
+  /** Throws a LostError unless it is still held. Also works after a long blocking operation. */
+  throwIfLost(): void {
+    this.#hold.throwIfLost();
+  }
+
+  /** Makes a transaction conditional: it fails unless this process is still inside. */
+  guard: Hold['guard'] = (tx) => this.#hold.guard(tx);
+
+  /** Waits until all parties call `leave`. */
+  async leave(options: CallSignal = {}): Promise<void> {
+    const signal = signalOf('leave', options);
+    await this.#leave(signal);
+  }
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.leave();
+  }
+}
+
+/** A barrier at the beginning and the end of common work, see `doubleBarrier`. */
+export class DoubleBarrier {
+  /** Path of the barrier. */
+  readonly path: string;
+  /** Used to join a round, with the usual timeout. After that, the party outlasts an outage. */
+  readonly #caller: Client;
+  readonly #zk: Client;
+  readonly #options: DoubleBarrierOptions;
+
+  /** @internal */
+  constructor(zk: Client, path: string, options: DoubleBarrierOptions) {
+    checkRecipe('a double barrier', { zk, path, options }, known, ['parties']);
+    this.#caller = zk;
+    this.#zk = patient(zk);
+    this.path = path;
+    this.#options = options;
+  }
+
+  /** Waits until all parties have called `enter`. */
+  async enter(options: CallSignal = {}): Promise<Entered> {
+    const signal = signalOf('enter', options);
+    for (let zk = this.#caller; ; zk = this.#zk) {
+      const round = await this.#currentRound(zk, signal);
+      const own = await this.#join(round, signal);
+      if (own === null) {
+        await this.#roundOver(round, signal);
+        continue;
+      }
+      try {
+        const hold = await this.#untilReady(round, own, signal);
+        if (hold === 'surplus') {
+          await abortable(removeOwn(this.#zk, own), signal);
+          await this.#roundOver(round, signal);
+        } else if (hold !== null) return new Entered(hold, (leaving) => this.#leave(round, own, hold, leaving));
+      } catch (error) {
+        abandon(this.#zk, own);
+        throw error;
+      }
+      // Our place is lost with its session: join again.
+    }
+  }
+
+  async #currentRound(zk: Client, signal?: AbortSignal): Promise<Round> {
+    const { acl = 'open' } = this.#options;
+    for (;;) {
+      try {
+        const { data, stat } = await zk.get(this.path, { signal });
+        const number = Number(new TextDecoder().decode(data) || '0');
+        const path = join(this.path, String(number));
+        return { number, version: stat.version, path, members: join(path, 'm') };
+      } catch (error) {
+        if (!ZkError.is(error, 'NoNode')) throw error;
+      }
+      await this.#ignoring(
+        ['NodeExists'],
+        () => this.#zk.create(this.path, '0', { acl, parents: 'container', parentsAcl: acl, signal }),
+        signal,
+      );
+    }
+  }
+
+  /** Creates our node in this round. Returns null when the round is full or over. */
+  async #join(round: Round, signal?: AbortSignal): Promise<OwnNode | null> {
+    const { acl = 'open' } = this.#options;
+    const data = JSON.stringify(identityOf(this.#zk, this.#options));
+    for (;;) {
+      const id = this.#zk.clock.uuid();
+      const before = this.#zk.session?.id ?? null;
+      try {
+        const tx = this.#zk.multi().check(round.path, 0);
+        const mode = 'ephemeralSequential';
+        const [, made] = await tx.create(join(round.members, id + behindId), data, { mode, acl }).commit({ signal });
+        return ownNode(round.members, nameOf(made.path), made.stat);
+      } catch (error) {
+        if (ZkError.is(error, 'BadVersion')) return null;
+        if (ZkError.is(error, 'NoNode')) {
+          if (!(await this.#open(round, signal))) return null;
+        } else if (isAmbiguous(error)) {
+          const found = await this.#findOwn(round, id, before ?? this.#zk.session?.id ?? null, signal);
+          if (found !== null) return found;
+        } else if (!ZkError.is(error, 'SessionExpired')) throw error;
+      }
+    }
+  }
+
+  async #findOwn(
+    { members }: Round,
+    id: string,
+    session: bigint | null,
+    signal?: AbortSignal,
+  ): Promise<OwnNode | null> {
+    try {
+      signal?.throwIfAborted();
+      const [found] = await findAttempt(this.#zk, members, id, signal);
+      if (found?.session === this.#zk.session?.id) return found ?? null;
+      abandonAttempt(this.#zk, members, id, session);
+      return null;
+    } catch (thrown) {
+      abandonAttempt(this.#zk, members, id, session);
+      throw thrown;
+    }
+  }
+
+  /** Creates the nodes of a round. False when it is no longer the current one. */
+  async #open(round: Round, signal?: AbortSignal): Promise<boolean> {
+    const { acl = 'open' } = this.#options;
+    const tx = this.#zk.multi().check(this.path, round.version);
+    tx.create(round.path, '', { acl }).create(round.members, '', { acl });
+    let isCurrent = true;
+    await this.#ignoring(
+      ['NodeExists', 'BadVersion', 'NoNode'],
+      async () => {
+        try {
+          await tx.commit({ signal });
+        } catch (error) {
+          if (!ZkError.is(error, 'NodeExists')) isCurrent = isAmbiguous(error);
+          throw error;
+        }
+      },
+      signal,
+    );
+    return isCurrent;
+  }
+
+  /** Waits until the round is full. `surplus`: it is full without us. null: our session has expired. */
+  async #untilReady(round: Round, own: OwnNode, signal?: AbortSignal): Promise<Hold | 'surplus' | null> {
+    using vigil = new Vigil(this.#zk, this.path, signal);
+    const ready = join(round.path, 'ready');
+    const hold = new Hold(this.#zk, own, this.#options);
+    for (;;) {
+      if (this.#zk.session?.id !== own.session) return null;
+      // The watch is set before the list is read, so that no change in between is missed.
+      if ((await this.#zk.exists(ready, { watch: vigil.ring, signal: vigil.signal })) !== null) break;
+      const { children } = await this.#zk.children(round.members, { signal: vigil.signal });
+      if (!children.includes(own.name)) {
+        if (this.#zk.session?.id !== own.session) return null;
+        throw new LostError(own.path, 'deleted', 'its node was deleted while it waited');
+      }
+      const first = inOrder(children, [behindId]).slice(0, this.#options.parties);
+      if (first.length < this.#options.parties) await vigil.rung();
+      else
+        await this.#fill(
+          round,
+          first.map(({ name }) => name),
+          vigil.signal,
+        );
+    }
+    if (!(await this.#isAmongThem(ready, own, vigil.signal))) return 'surplus';
+    if (await hold.confirm(vigil.signal)) return hold;
+    if (this.#zk.session?.id !== own.session) return null;
+    throw hold.signal.reason;
+  }
+
+  async #isAmongThem(ready: string, own: OwnNode, signal: AbortSignal): Promise<boolean> {
+    try {
+      const { data } = await this.#zk.get(ready, { signal });
+      return (JSON.parse(new TextDecoder().decode(data)) as unknown[]).includes(own.name);
+    } catch (error) {
+      // The parties have left already, which they would not have done without us.
+      if (ZkError.is(error, 'NoNode')) return false;
+      throw error;
+    }
+  }
+
+  /** Completes the round with these parties, if all of them still exist. */
+  async #fill(round: Round, first: readonly string[], signal: AbortSignal): Promise<void> {
+    const { acl = 'open' } = this.#options;
+    const tx = this.#zk.multi();
+    for (const name of first) tx.check(join(round.members, name), 'any');
+    tx.set(round.path, '', { version: 0 }).create(join(round.path, 'ready'), JSON.stringify(first), { acl });
+    await this.#ignoring(['NoNode', 'BadVersion', 'NodeExists'], () => tx.commit({ signal }), signal);
+  }
+
+  async #leave(round: Round, own: OwnNode, hold: Hold, signal?: AbortSignal): Promise<void> {
+    try {
+      using vigil = new Vigil(this.#zk, this.path, signal);
+      for (;;) {
+        const names = await this.#members(round, vigil.signal);
+        const [first] = names;
+        const isIn = names.includes(own.name) && hold.state === 'held';
+        if (isIn && names.length > 1 && first === own.name) {
+          // The first party leaves last, so that the others watch only its node.
+          await this.#untilGone(join(round.members, names.at(-1)!), vigil);
+          continue;
+        }
+        if (isIn) await abortable(hold.release(), signal);
+        if (names.length === 0 || (isIn && names.length === 1)) return await this.#close(round, vigil.signal);
+        if (first !== own.name) await this.#untilGone(join(round.members, first), vigil);
+      }
+    } finally {
+      hold.abandon();
+    }
+  }
+
+  async #members(round: Round, signal: AbortSignal): Promise<string[]> {
+    return (await namesIn(this.#zk, round.members, signal)).toSorted();
+  }
+
+  async #untilGone(path: string, vigil: Vigil): Promise<void> {
+    try {
+      await this.#zk.get(path, { watch: vigil.ring, signal: vigil.signal });
+    } catch (error) {
+      if (ZkError.is(error, 'NoNode')) return;
+      throw error;
+    }
+    await vigil.rung();
+  }
+
+  /** Waits until a full round is over, and ends it if no party is left to do so. */
+  async #roundOver(round: Round, signal?: AbortSignal): Promise<void> {
+    using vigil = new Vigil(this.#zk, this.path, signal);
+    for (;;) {
+      try {
+        const { children } = await this.#zk.children(round.members, { watch: vigil.ring, signal: vigil.signal });
+        if (children.length === 0) return await this.#close(round, vigil.signal);
+      } catch (error) {
+        if (ZkError.is(error, 'NoNode')) return;
+        throw error;
+      }
+      await vigil.rung();
+    }
+  }
+
+  /** Removes the nodes of a finished round and starts the next one. */
+  async #close(round: Round, signal: AbortSignal): Promise<void> {
+    const close = () => {
+      const tx = this.#zk.multi().set(this.path, String(round.number + 1), { version: round.version });
+      for (const path of [join(round.path, 'ready'), round.members, parentOf(round.members)]) tx.delete(path);
+      return tx.commit({ signal });
+    };
+    await this.#ignoring(['NotEmpty', 'NoNode', 'BadVersion'], close, signal);
+  }
+
+  async #ignoring(
+    codes: readonly ('NodeExists' | 'NoNode' | 'BadVersion' | 'NotEmpty')[],
+    work: () => Promise<unknown>,
+    signal?: AbortSignal,
+  ): Promise<void> {
+    try {
+      await insist(this.#zk, work, signal);
+    } catch (error) {
+      if (!codes.some((code) => ZkError.is(error, code))) throw error;
+    }
+  }
+}
+
+/**
+ * Lets a number of processes begin their work together and finish together.
+ * @example
+ * const entered = await doubleBarrier(zk, '/jobs/7', { parties: 3 }).enter(); // waits for all three
+ * await computeShare();
+ * await entered.leave(); // waits for all three
+ */
+export const doubleBarrier = (zk: Client, path: string, options: DoubleBarrierOptions): DoubleBarrier =>
+  new DoubleBarrier(zk, path, options);

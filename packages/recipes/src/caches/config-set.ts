@@ -1,0 +1,194 @@
+// Configuration in several nodes, which are read from one state of the tree and written in one transaction.
+
+import { MultiError, ZkError, decodeData, kinds } from '@corral/client/core';
+import type { Client, Codec, Data } from '@corral/client/core';
+import { isAmbiguous, toError } from '../kernel/errors.ts';
+import type { CallSignal } from '../kernel/parents.ts';
+import { patient, quietly, whileServed } from '../kernel/timeouts.ts';
+import type { LoopOptions } from '../kernel/timeouts.ts';
+import { Upkeep } from '../kernel/background-task.ts';
+import { abortable } from '../kernel/waiter.ts';
+import type { Vigil } from '../kernel/waiter.ts';
+import { checkRecipe, signalChecks, signalOf } from '../kernel/options.ts';
+import type { Checks } from '../kernel/options.ts';
+
+/** One node of a set of configuration. */
+export interface ConfigPart<T> {
+  /** Path of the node. */
+  readonly path: string;
+  /** Format of its value. */
+  readonly codec: Codec<T>;
+}
+/** Nodes of a set of configuration, by the names of their values. */
+export type ConfigParts = Readonly<Record<string, ConfigPart<unknown>>>;
+/** Values of a set of configuration. */
+export type ConfigValues<P extends ConfigParts> = {
+  readonly [K in keyof P]: P[K] extends ConfigPart<infer T> ? T : never;
+};
+
+/** Options of `openConfigSet`. */
+export interface ConfigSetOptions extends CallSignal {
+  /** Called when a codec rejects a new value. The last valid values stay in use. */
+  readonly onInvalid?: ((error: Error) => void) | undefined;
+}
+
+const known: Checks<ConfigSetOptions> = { ...signalChecks, onInvalid: kinds.callback };
+
+/** Configuration that follows several nodes, see `openConfigSet`. */
+export class ConfigSet<P extends ConfigParts> implements AsyncDisposable {
+  readonly #zk: Client;
+  readonly #parts: P;
+  readonly #options: ConfigSetOptions;
+  readonly #names: readonly (keyof P & string)[];
+  readonly #upkeep: Upkeep;
+  #values: ConfigValues<P> | null = null;
+  #mzxid = -1n;
+
+  /** @internal */
+  constructor(zk: Client, parts: P, options: ConfigSetOptions) {
+    this.#zk = zk;
+    this.#parts = parts;
+    this.#options = options;
+    this.#names = Object.keys(parts);
+    this.#upkeep = new Upkeep(zk, '/', (vigil) => this.#step(vigil));
+  }
+
+  /** Latest valid values, all from the same state of the tree. */
+  get values(): ConfigValues<P> {
+    if (this.#values === null) throw new Error('the configuration has not been read yet');
+    return this.#values;
+  }
+
+  /**
+   * Replaces the values that `change` returns, in one transaction. When another process is faster, `change` is called again
+   * with the new values.
+   */
+  async update(
+    change: (values: ConfigValues<P>) => Partial<ConfigValues<P>> | Promise<Partial<ConfigValues<P>>>,
+    options: CallSignal = {},
+  ): Promise<ConfigValues<P>> {
+    const signal = signalOf('update', options);
+    for (;;) {
+      const read = await this.#read(signal);
+      const before = await this.#decode(read);
+      const changed = await change(before);
+      const tx = this.#zk.multi();
+      this.#names.forEach((name, at) => {
+        const { path, codec } = this.#parts[name];
+        const { version } = read[at].stat;
+        if (Object.hasOwn(changed, name)) tx.set(path, codec.encode(changed[name]), { version });
+        else tx.check(path, version);
+      });
+      try {
+        await tx.commit({ signal });
+        return { ...before, ...changed };
+      } catch (error) {
+        if (isAmbiguous(error) || !(error instanceof MultiError) || error.code !== 'BadVersion') throw error;
+      }
+    }
+  }
+
+  /** Yields the current values and then all new ones, until `signal` aborts. */
+  async *changes(options: LoopOptions = {}): AsyncGenerator<ConfigValues<P>, void> {
+    const signal = signalOf('changes', options);
+    let last: ConfigValues<P> | null = null;
+    const look = (): ConfigValues<P>[] => {
+      if (this.#values === null || this.#values === last) return [];
+      last = this.#values;
+      return [this.#values];
+    };
+    yield* quietly(options, this.#upkeep.bell.each(this.#zk, '/', signal, look));
+  }
+
+  /** Waits until it is loaded. It already is when opening it has resolved. */
+  async ready(signal?: AbortSignal): Promise<this> {
+    for await (const _ of this.changes({ signal })) return this;
+    signal?.throwIfAborted();
+    throw this.#upkeep.failure ?? new Error('the configuration was closed');
+  }
+
+  /** Stops following the nodes. */
+  close(): Promise<void> {
+    return this.#upkeep.end();
+  }
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async #step(vigil: Vigil): Promise<void> {
+    // The watches come first, so that no change between them and the read is missed.
+    const watched = { watch: vigil.ring, signal: vigil.signal };
+    const stats = await Promise.all(
+      this.#names.map((name) => patient(this.#zk).exists(this.#parts[name].path, watched)),
+    );
+    if (!stats.includes(null)) await this.#look(vigil.signal);
+    await vigil.rung();
+  }
+
+  async #look(signal: AbortSignal): Promise<void> {
+    let read: readonly Data[];
+    try {
+      read = await this.#read(signal, Infinity);
+    } catch (error) {
+      // Deleted since the watches were set, which has triggered the next look.
+      if (ZkError.is(error, 'NoNode')) return;
+      throw error;
+    }
+    const mzxid = read.reduce((max, { stat }) => (stat.mzxid > max ? stat.mzxid : max), 0n);
+    if (mzxid <= this.#mzxid) return;
+    this.#mzxid = mzxid;
+    try {
+      this.#values = await this.#decode(read);
+      this.#upkeep.bell.ring();
+    } catch (error) {
+      if (this.#values === null) throw error;
+      this.#options.onInvalid?.(toError(error));
+    }
+  }
+
+  async #read(signal?: AbortSignal, timeout?: number): Promise<readonly Data[]> {
+    const reads = this.#zk.multiRead();
+    for (const name of this.#names) reads.get(this.#parts[name].path);
+    const settled = (await reads.commit({ signal, timeout })) as unknown as readonly (
+      { readonly ok: true; readonly value: Data } | { readonly ok: false; readonly error: ZkError }
+    )[];
+    return settled.map((one) => {
+      if (one.ok) return one.value;
+      throw one.error;
+    });
+  }
+
+  async #decode(read: readonly Data[]): Promise<ConfigValues<P>> {
+    const values = await Promise.all(
+      this.#names.map((name, at) => decodeData(this.#parts[name].codec, read[at].data, this.#parts[name].path)),
+    );
+    return Object.fromEntries(this.#names.map((name, at) => [name, values[at]])) as ConfigValues<P>;
+  }
+}
+
+/**
+ * Reads configuration from several nodes and keeps it up to date. Waits until all of them exist.
+ * @example
+ * await using db = await openConfigSet(zk, {
+ *   host: { path: '/db/host', codec: text },
+ *   pool: { path: '/db/pool', codec: json<{ size: number }>() },
+ * });
+ * connectTo(db.values.host, db.values.pool.size);
+ */
+export async function openConfigSet<const P extends ConfigParts>(
+  zk: Client,
+  parts: P,
+  options: ConfigSetOptions = {},
+): Promise<ConfigSet<P>> {
+  checkRecipe('openConfigSet', { zk, path: '/', options }, known);
+  for (const [name, { path, codec }] of Object.entries(parts as ConfigParts)) {
+    checkRecipe(`the part ${name}`, { zk, path, options: { codec } }, { codec: kinds.codec }, ['codec']);
+  }
+  const made = new ConfigSet(zk, parts, options);
+  try {
+    return await whileServed(zk, '/', options.signal, (signal) => abortable(made.ready(signal), signal));
+  } catch (error) {
+    await made.close();
+    throw error;
+  }
+}

@@ -1,0 +1,173 @@
+// Configuration that updates itself. An invalid value is reported, and the last valid one stays.
+
+import { ZkError, decodeData, kinds } from '@corral/client/core';
+import type { Client, Codec } from '@corral/client/core';
+import { isAmbiguous, toError } from '../kernel/errors.ts';
+import type { AclOption, CallSignal } from '../kernel/parents.ts';
+import { patient, quietly, whileServed } from '../kernel/timeouts.ts';
+import type { LoopOptions } from '../kernel/timeouts.ts';
+import { Upkeep } from '../kernel/background-task.ts';
+import { abortable } from '../kernel/waiter.ts';
+import type { Vigil } from '../kernel/waiter.ts';
+import { aclChecks, checkRecipe, signalChecks, signalOf } from '../kernel/options.ts';
+import type { Checks } from '../kernel/options.ts';
+
+/** Options of `openConfig`. */
+export interface ConfigOptions<T> extends AclOption, CallSignal {
+  /** Initial value if the node does not exist. Without a seed, `openConfig` waits until the node exists. */
+  readonly seed?: T | undefined;
+  /** Called when the codec rejects a new value. The last valid one stays in use. */
+  readonly onInvalid?: ((error: Error) => void) | undefined;
+}
+
+interface Seen<T> {
+  readonly value: T;
+  readonly version: number;
+  readonly mzxid: bigint;
+}
+
+const known: Checks<ConfigOptions<unknown>> = {
+  ...aclChecks,
+  ...signalChecks,
+  seed: kinds.anything,
+  onInvalid: kinds.callback,
+};
+
+/** Configuration that follows a node, see `openConfig`. */
+export class Config<T> implements AsyncDisposable {
+  /** Path of the node. */
+  readonly path: string;
+  readonly #zk: Client;
+  readonly #codec: Codec<T>;
+  readonly #options: ConfigOptions<T>;
+  readonly #upkeep: Upkeep;
+  #seen: Seen<T> | null = null;
+  #invalidAt: bigint | null = null;
+
+  /** @internal */
+  constructor(zk: Client, path: string, codec: Codec<T>, options: ConfigOptions<T>) {
+    this.#zk = zk;
+    this.path = path;
+    this.#codec = codec;
+    this.#options = options;
+    this.#upkeep = new Upkeep(zk, path, async (vigil) => {
+      if (await this.#look(vigil)) await vigil.rung();
+    });
+  }
+
+  /** Latest valid value. Available without a connection, too. */
+  get value(): T {
+    return this.#current.value;
+  }
+  /** Version of the node with this value. */
+  get version(): number {
+    return this.#current.version;
+  }
+  get #current(): Seen<T> {
+    if (this.#seen === null) throw new Error(`${this.path} has not been read yet`);
+    return this.#seen;
+  }
+
+  /** Replaces the value by `change(value)`. When another process is faster, `change` is called again with the new value. */
+  async update(change: (value: T) => T | Promise<T>, options: CallSignal = {}): Promise<T> {
+    const signal = signalOf('update', options);
+    for (;;) {
+      const { data, stat } = await this.#zk.get(this.path, { signal });
+      const next = await change(await decodeData(this.#codec, data, this.path));
+      try {
+        const { version } = stat;
+        await this.#zk.set(this.path, this.#codec.encode(next), { version, idempotent: true, signal });
+        this.#upkeep.wake();
+        return next;
+      } catch (error) {
+        if (isAmbiguous(error) || !ZkError.is(error, 'BadVersion')) throw error;
+      }
+    }
+  }
+
+  /** Yields the current value and then every new one, until `signal` aborts. */
+  async *changes(options: LoopOptions = {}): AsyncGenerator<T, void> {
+    const signal = signalOf('changes', options);
+    let last = -1n;
+    const look = (): T[] => {
+      if (this.#seen === null || this.#seen.mzxid <= last) return [];
+      last = this.#seen.mzxid;
+      return [this.#seen.value];
+    };
+    yield* quietly(options, this.#upkeep.bell.each(this.#zk, this.path, signal, look));
+  }
+
+  /** Waits until it is loaded. It already is when opening it has resolved. */
+  async ready(signal?: AbortSignal): Promise<this> {
+    for await (const _ of this.changes({ signal })) return this;
+    signal?.throwIfAborted();
+    throw this.#upkeep.failure ?? new Error(`${this.path} was closed`);
+  }
+
+  /** Stops following the node. */
+  close(): Promise<void> {
+    return this.#upkeep.end();
+  }
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  /** Reads the node and watches it. False when it must be read again at once. */
+  async #look({ ring, signal }: Vigil): Promise<boolean> {
+    const zk = patient(this.#zk);
+    try {
+      const { data, stat } = await zk.get(this.path, { watch: ring, signal });
+      await this.#accept(data, stat.version, stat.mzxid);
+      return true;
+    } catch (error) {
+      if (!ZkError.is(error, 'NoNode')) throw error;
+    }
+    const { seed, acl = 'open' } = this.#options;
+    // The seed is used only once: a node that somebody deletes later is not created again.
+    if (seed === undefined || this.#seen !== null) {
+      return (await zk.exists(this.path, { watch: ring, signal })) === null;
+    }
+    try {
+      const parents = { parents: 'container', parentsAcl: acl } as const;
+      await zk.create(this.path, this.#codec.encode(seed), { acl, ...parents, signal });
+    } catch (error) {
+      if (!ZkError.is(error, 'NodeExists') && !isAmbiguous(error)) throw error;
+    }
+    return false;
+  }
+
+  async #accept(data: Uint8Array, version: number, mzxid: bigint): Promise<void> {
+    if (this.#seen !== null && mzxid <= this.#seen.mzxid) return;
+    try {
+      this.#seen = { value: await decodeData(this.#codec, data, this.path), version, mzxid };
+      this.#upkeep.bell.ring();
+    } catch (error) {
+      if (this.#seen === null) throw error;
+      if (this.#invalidAt !== mzxid) this.#options.onInvalid?.(toError(error));
+      this.#invalidAt = mzxid;
+    }
+  }
+}
+
+/**
+ * Reads configuration from a node and keeps it up to date, until `close` or the end of `await using`.
+ * @example
+ * await using settings = await openConfig(zk, '/config/limits', json<{ max: number }>(), { seed: { max: 10 } });
+ * console.log(settings.value.max);
+ */
+export async function openConfig<T>(
+  zk: Client,
+  path: string,
+  codec: Codec<T>,
+  options: ConfigOptions<T> = {},
+): Promise<Config<T>> {
+  checkRecipe('openConfig', { zk, path, options }, known as Checks<ConfigOptions<T>>);
+  checkRecipe('openConfig', { zk, path, options: { codec } }, { codec: kinds.codec }, ['codec']);
+  const made = new Config(zk, path, codec, options);
+  try {
+    return await whileServed(zk, path, options.signal, (signal) => abortable(made.ready(signal), signal));
+  } catch (error) {
+    await made.close();
+    throw error;
+  }
+}

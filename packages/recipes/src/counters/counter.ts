@@ -1,0 +1,245 @@
+// A counter, changed by compare-and-set, or under a lock when many compete (like Curator's PromotedToLock). Its formats are
+// those of Curator's DistributedAtomicLong (int64), its SharedCount (int32) and kazoo's Counter (text).
+//
+// After a lost answer, adding again could count twice. So every write leaves a mark below the counter, in the same
+// transaction, and the client looks for its mark before it repeats the write.
+
+import { ZkError, checkOptions, kinds } from '@corral/client/core';
+import type { Client, Multi, Stat } from '@corral/client/core';
+import { isAmbiguous, isLostRace } from '../kernel/errors.ts';
+import type { AclOption, CallSignal } from '../kernel/parents.ts';
+import { timedOut, whileServed } from '../kernel/timeouts.ts';
+import { join } from '../kernel/paths.ts';
+import { pause } from '../kernel/waiter.ts';
+import { decodeCounter, encodeCounter } from './counter-format.ts';
+import type { CounterFormat } from './counter-format.ts';
+import { addMark, decodeMarks, encodeMarks, newMark, wasMade } from './counter-marks.ts';
+import type { Mark } from './counter-marks.ts';
+import { lock } from '../locks/lock.ts';
+import type { HeldLock } from '../locks/lock.ts';
+import { aclChecks, checkRecipe, signalOf } from '../kernel/options.ts';
+import type { Checks } from '../kernel/options.ts';
+
+/** Options of a counter. */
+export interface CounterOptions extends AclOption {
+  /**
+   * Format of the number.
+   * @default 'int64'
+   */
+  readonly format?: CounterFormat | undefined;
+  /**
+   * Value of a new counter.
+   * @default 0n
+   */
+  readonly initial?: bigint | undefined;
+  /**
+   * Conflicts with other processes after which it uses a lock.
+   * @default 5
+   */
+  readonly attempts?: number | undefined;
+}
+
+/** Value of a counter before and after a change. */
+export interface CounterChange {
+  /** Value before the change. */
+  readonly before: bigint;
+  /** Value after the change. */
+  readonly after: bigint;
+}
+
+/** A write whose answer was lost. */
+interface Doubt {
+  readonly mark: Mark;
+  /** State that the write was based on. */
+  readonly read: Read;
+  readonly change: CounterChange;
+  readonly error: unknown;
+}
+
+interface Read {
+  readonly value: bigint;
+  readonly version: number;
+  /** Identifies the node: it changes when the node is deleted and created again. */
+  readonly czxid: bigint;
+  readonly marks: readonly Mark[];
+  /** Version of the node with the marks; null when it does not exist yet. */
+  readonly marksVersion: number | null;
+}
+
+const defaultAttempts = 5;
+const racePauseMs = 10;
+/** On the wire, this version would mean "any". */
+const unmatchable = -1;
+
+const known: Checks<CounterOptions> = {
+  ...aclChecks,
+  format: kinds.oneOf('int64', 'int32', 'text'),
+  initial: kinds.bigint,
+  attempts: kinds.bound,
+};
+
+/** A number that all processes share, see `counter`. */
+export class Counter {
+  /** Path of the counter. */
+  readonly path: string;
+  readonly #zk: Client;
+  readonly #marks: string;
+  readonly #format: CounterFormat;
+  readonly #initial: bigint;
+  readonly #attempts: number;
+  readonly #acl: NonNullable<AclOption['acl']>;
+
+  /** @internal */
+  constructor(zk: Client, path: string, options: CounterOptions = {}) {
+    checkRecipe('a counter', { zk, path, options }, known);
+    this.#zk = zk;
+    this.path = path;
+    this.#marks = join(path, 'marks');
+    this.#format = options.format ?? 'int64';
+    this.#initial = options.initial ?? 0n;
+    this.#attempts = options.attempts ?? defaultAttempts;
+    this.#acl = options.acl ?? 'open';
+  }
+
+  /** Reads the current value. */
+  async value(options: CallSignal = {}): Promise<bigint> {
+    const signal = signalOf('value', options);
+    const found = await this.#get(this.path, signal);
+    return found === null ? this.#initial : decodeCounter(this.#format, found.data, this.path);
+  }
+
+  /** Adds `amount` exactly once, even if the connection breaks. */
+  async add(amount: bigint, options: CallSignal = {}): Promise<CounterChange> {
+    checkOptions('add', { amount }, { amount: kinds.bigint });
+    return await this.update((value) => value + amount, options);
+  }
+
+  /** Replaces the value by `next(value)`. When another process is faster, `next` is called again with the new value. */
+  async update(next: (value: bigint) => bigint, options: CallSignal = {}): Promise<CounterChange> {
+    const signal = signalOf('update', options);
+    const doubts: Doubt[] = [];
+    try {
+      return await whileServed(this.#zk, this.path, signal, (inner) => this.#update(next, doubts, inner));
+    } catch (error) {
+      // No server answered, so it is still unknown whether the write happened.
+      if (doubts.length > 0 && ZkError.is(error, 'OperationTimeout'))
+        throw timedOut(this.#zk, this.path, doubts[0].error);
+      throw error;
+    }
+  }
+
+  async #update(next: (value: bigint) => bigint, doubts: Doubt[], signal: AbortSignal): Promise<CounterChange> {
+    for (let lost = 0; lost < this.#attempts; lost++) {
+      const change = await this.#attempt(next, doubts, null, signal);
+      if (change === 'locked') break;
+      if (change !== null) return change;
+      await pause(this.#zk, this.#zk.clock.random() * racePauseMs * lost, signal);
+    }
+    return await lock(this.#zk, join(this.path, 'lock'), { acl: this.#acl }).run(
+      async (held) => {
+        for (;;) {
+          const change = await this.#attempt(next, doubts, held, signal);
+          if (change !== null && change !== 'locked') return change;
+        }
+      },
+      { signal },
+    );
+  }
+
+  /** One compare-and-set. Returns null to try again, `locked` if that needs the lock. */
+  async #attempt(
+    next: (value: bigint) => bigint,
+    doubts: Doubt[],
+    held: HeldLock | null,
+    signal?: AbortSignal,
+  ): Promise<CounterChange | 'locked' | null> {
+    signal?.throwIfAborted();
+    const read = await this.#read(signal);
+    const settled = resolveDoubts(doubts, read);
+    if (settled !== null) return settled;
+    if (read === null) return await this.#create(signal);
+    if (read.version === unmatchable && held === null) return 'locked';
+    const change = { before: read.value, after: next(read.value) };
+    const mark = newMark(this.#zk, read.version);
+    try {
+      await this.#write(read, change.after, mark, held).commit({ signal });
+      return change;
+    } catch (error) {
+      if (isAmbiguous(error)) {
+        if (signal?.aborted === true || ZkError.is(error, 'OperationTimeout')) throw error;
+        doubts.push({ mark, read, change, error });
+      } else if (!isLostRace(error)) throw error;
+      return null;
+    }
+  }
+
+  /** Writes number and mark, provided that nothing has changed since they were read. */
+  #write({ version, marks, marksVersion }: Read, value: bigint, mark: Mark, held: HeldLock | null): Multi<unknown[]> {
+    const data = encodeCounter(this.#format, value);
+    const more = encodeMarks(addMark(marks, mark));
+    const tx = this.#zk.multi().set(this.path, data, version === unmatchable ? {} : { version });
+    if (marksVersion === null) tx.create(this.#marks, more, { acl: this.#acl });
+    else tx.set(this.#marks, more, { version: marksVersion });
+    return version === unmatchable ? held!.guard(tx) : tx;
+  }
+
+  async #read(signal?: AbortSignal): Promise<Read | null> {
+    for (;;) {
+      const session = this.#zk.session?.id;
+      const [number, marks] = await Promise.all([this.#get(this.path, signal), this.#get(this.#marks, signal)]);
+      // After a change of session, the two answers may come from two servers, and the marks could be older.
+      if (session === undefined || session !== this.#zk.session?.id) continue;
+      if (number === null) return null;
+      return {
+        value: decodeCounter(this.#format, number.data, this.path),
+        version: number.stat.version,
+        czxid: number.stat.czxid,
+        marks: marks === null ? [] : decodeMarks(marks.data),
+        marksVersion: marks?.stat.version ?? null,
+      };
+    }
+  }
+
+  async #get(path: string, signal?: AbortSignal): Promise<{ readonly data: Uint8Array; readonly stat: Stat } | null> {
+    try {
+      return await this.#zk.get(path, { signal });
+    } catch (error) {
+      if (ZkError.is(error, 'NoNode')) return null;
+      throw error;
+    }
+  }
+
+  async #create(signal?: AbortSignal): Promise<null> {
+    try {
+      const data = encodeCounter(this.#format, this.#initial);
+      const acl = this.#acl;
+      await this.#zk.create(this.path, data, { acl, parents: 'container', parentsAcl: acl, signal });
+    } catch (error) {
+      signal?.throwIfAborted();
+      if (!isAmbiguous(error) && !isLostRace(error)) throw error;
+    }
+    return null;
+  }
+}
+
+/** Settles lost answers by the new state. Returns the change if it turns out to have happened. */
+function resolveDoubts(doubts: Doubt[], now: Read | null): CounterChange | null {
+  for (const doubt of [...doubts]) {
+    if (now?.czxid !== doubt.read.czxid) throw doubt.error;
+    // Nothing was written since. The lost write may still arrive, but fails after our next one.
+    if (now.version === doubt.read.version) continue;
+    const made = wasMade(now.marks, doubt.mark);
+    if (made === 'yes') return doubt.change;
+    if (made === 'unknown') throw doubt.error;
+    doubts.splice(doubts.indexOf(doubt), 1);
+  }
+  return null;
+}
+
+/**
+ * A number that all processes share.
+ * @example
+ * const { after } = await counter(zk, '/orders/count').add(1n);
+ */
+export const counter = (zk: Client, path: string, options: CounterOptions = {}): Counter =>
+  new Counter(zk, path, options);

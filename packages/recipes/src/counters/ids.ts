@@ -1,0 +1,69 @@
+// Unique numbers, taken from a counter in blocks with one write each.
+
+import { kinds } from '@corral/client/core';
+import type { Client } from '@corral/client/core';
+import { Counter } from './counter.ts';
+import type { AclOption, CallSignal } from '../kernel/parents.ts';
+import { abortable } from '../kernel/waiter.ts';
+import { aclChecks, checkRecipe, signalOf } from '../kernel/options.ts';
+import type { Checks } from '../kernel/options.ts';
+
+/** Options of `ids`. */
+export interface IdOptions extends AclOption {
+  /**
+   * Numbers to reserve with one write. When the process ends, the unused ones are lost.
+   * @default 100
+   */
+  readonly block?: number | undefined;
+  /**
+   * First number of a new sequence.
+   * @default 1n
+   */
+  readonly first?: bigint | undefined;
+}
+
+const defaultBlock = 100;
+
+const known: Checks<IdOptions> = { ...aclChecks, block: kinds.count, first: kinds.bigint };
+
+/** Unique numbers, see `ids`. */
+export class Ids {
+  readonly #counter: Counter;
+  readonly #block: bigint;
+  #next = 0n;
+  #end = 0n;
+  #fetching: Promise<void> | null = null;
+
+  /** @internal */
+  constructor(zk: Client, path: string, options: IdOptions = {}) {
+    checkRecipe('ids', { zk, path, options }, known);
+    const { block = defaultBlock, first = 1n, acl } = options;
+    this.#counter = new Counter(zk, path, { initial: first, acl });
+    this.#block = BigInt(block);
+  }
+
+  /** Returns a number that no other call returns. Numbers of one process increase; those of several are not in order. */
+  async next(options: CallSignal = {}): Promise<bigint> {
+    const signal = signalOf('next', options);
+    signal?.throwIfAborted();
+    while (this.#next === this.#end) {
+      // Other calls may wait for the same block, so an abort ends only this wait.
+      this.#fetching ??= this.#fetch().finally(() => (this.#fetching = null));
+      await abortable(this.#fetching, signal);
+    }
+    return this.#next++;
+  }
+
+  async #fetch(): Promise<void> {
+    const { before, after } = await this.#counter.add(this.#block);
+    this.#next = before;
+    this.#end = after;
+  }
+}
+
+/**
+ * Unique numbers for all processes.
+ * @example
+ * const orderId = await ids(zk, '/orders/ids').next();
+ */
+export const ids = (zk: Client, path: string, options: IdOptions = {}): Ids => new Ids(zk, path, options);

@@ -1,0 +1,213 @@
+// A token bucket that all processes share. The node has the remaining tokens and is refilled by the servers' clock. Each
+// process takes a batch at a time, so most calls need no request.
+
+import { checkOptions, kinds, ZkError } from '@corral/client/core';
+import type { Client } from '@corral/client/core';
+import { ConflictError, isAmbiguous, isLostRace } from '../kernel/errors.ts';
+import type { AclOption, CallSignal } from '../kernel/parents.ts';
+import { storedFields } from '../kernel/stored-json.ts';
+import { ServerTime } from '../kernel/server-time.ts';
+import { Vigil, abortable } from '../kernel/waiter.ts';
+import { aclChecks, checkRecipe, renameOption, signalOf } from '../kernel/options.ts';
+import type { Checks } from '../kernel/options.ts';
+
+/** Options of a rate limiter. */
+export interface RateLimiterOptions extends AclOption {
+  /** Operations that are allowed within `interval`. */
+  readonly limit: number;
+  /** Length of the interval in milliseconds. */
+  readonly interval: number;
+  /** Earlier name of `interval`. */
+  readonly perMs?: number;
+  /**
+   * Operations that a process reserves with one request.
+   * @default a tenth of `limit`
+   */
+  readonly batch?: number | undefined;
+}
+
+/** Argument of `rateLimiter`: its options, with either `interval` or `perMs`. */
+export type RateLimiterInput = Omit<RateLimiterOptions, 'interval'> &
+  ({ readonly interval: number } | { readonly perMs: number });
+
+interface Bucket {
+  readonly tokens: number;
+  /** Servers' time to which `tokens` refers. */
+  readonly at: number;
+}
+
+const racePauseMs = 10;
+
+const known: Checks<RateLimiterOptions> = {
+  ...aclChecks,
+  limit: kinds.positive,
+  interval: kinds.positive,
+  perMs: kinds.positive,
+  batch: kinds.most,
+};
+
+/** A rate limit for all processes together, see `rateLimiter`. */
+export class RateLimiter implements AsyncDisposable {
+  /** Path of the rate limiter. */
+  readonly path: string;
+  readonly #zk: Client;
+  readonly #options: RateLimiterOptions;
+  readonly #interval: number;
+  readonly #batch: number;
+  readonly #time: ServerTime;
+  #local = 0;
+  #queue: Promise<void> = Promise.resolve();
+
+  /** @internal */
+  constructor(zk: Client, path: string, given: RateLimiterInput) {
+    const options = renameOption(given as RateLimiterOptions, 'perMs', 'interval');
+    checkRecipe('a rate limiter', { zk, path, options }, known, ['limit', 'interval']);
+    this.#zk = zk;
+    this.path = path;
+    this.#options = options;
+    this.#interval = options.interval;
+    this.#batch = Math.max(1, options.batch ?? Math.floor(options.limit / 10));
+    this.#time = ServerTime.at(zk, `${path}/clock`, options);
+  }
+
+  /**
+   * Waits until `count` operations are allowed. Calls of one process are served in order.
+   * @throws RangeError when `count` is larger than the limit
+   */
+  async acquire(count = 1, options: CallSignal = {}): Promise<void> {
+    const signal = signalOf('acquire', options);
+    checkOptions('this call', { count }, { count: kinds.most });
+    if (count > this.#options.limit) throw new RangeError(`${count} at once is more than the limit`);
+    const turn = this.#queue.then(() => this.#take(count, signal));
+    this.#queue = turn.catch(() => undefined);
+    await abortable(turn, signal);
+  }
+
+  /** Returns true if `count` operations are allowed now, and counts them; otherwise returns false. */
+  async tryAcquire(count = 1, options: CallSignal = {}): Promise<boolean> {
+    const signal = signalOf('tryAcquire', options);
+    checkOptions('this call', { count }, { count: kinds.most });
+    const turn = this.#queue.then(() => this.#fill(count, signal));
+    this.#queue = turn.then(
+      () => undefined,
+      () => undefined,
+    );
+    if ((await abortable(turn, signal)) > 0) return false;
+    return true;
+  }
+
+  /** Earlier name of `acquire`. @deprecated Use `acquire`. */
+  take(count = 1, options: CallSignal = {}): Promise<void> {
+    return this.acquire(count, options);
+  }
+  /** Earlier name of `tryAcquire`. @deprecated Use `tryAcquire`. */
+  tryTake(count = 1, options: CallSignal = {}): Promise<boolean> {
+    return this.tryAcquire(count, options);
+  }
+
+  /** Returns the operations that this process reserved and did not use. */
+  async close(): Promise<void> {
+    await this.#queue;
+    const unused = this.#local;
+    this.#local = 0;
+    if (unused > 0 && this.#zk.state !== 'closed') await this.#change(({ tokens }) => tokens + unused, 'done');
+  }
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async #take(count: number, signal?: AbortSignal): Promise<void> {
+    using vigil = new Vigil(this.#zk, this.path, signal);
+    for (;;) {
+      const waitMs = await this.#fill(count, vigil.signal);
+      if (waitMs === 0) return;
+      const cancel = vigil.ringAfter(waitMs);
+      await vigil.rung();
+      cancel();
+    }
+  }
+
+  /** Takes tokens from the local reserve, and refills it if necessary. Returns the milliseconds to wait if it is too low. */
+  async #fill(count: number, signal?: AbortSignal): Promise<number> {
+    signal?.throwIfAborted();
+    const missing = count - this.#local;
+    if (missing > 0) {
+      let got = 0;
+      let left = 0;
+      await this.#change(
+        (bucket) => {
+          got = bucket.tokens < missing ? 0 : Math.max(missing, Math.min(Math.floor(bucket.tokens), this.#batch));
+          left = bucket.tokens;
+          return bucket.tokens - got;
+        },
+        'again',
+        signal,
+      );
+      this.#local += got;
+      if (got < missing) return Math.max(1, Math.ceil(((missing - left) * this.#interval) / this.#options.limit));
+    }
+    this.#local -= count;
+    return 0;
+  }
+
+  /** Compare-and-set. After a lost answer, taking is repeated and returning is not: the limit holds, some tokens may be lost. */
+  async #change(next: (bucket: Bucket) => number, inDoubt: 'again' | 'done', signal?: AbortSignal): Promise<void> {
+    for (let round = 0; ; round++) {
+      const now = await this.#time.now();
+      const read = await this.#read(now, signal);
+      const tokens = next(read.bucket);
+      if (read.version !== null && tokens === read.bucket.tokens) return;
+      const data = JSON.stringify({ tokens: Math.min(tokens, this.#options.limit), at: read.bucket.at });
+      try {
+        const { acl = 'open' } = this.#options;
+        if (read.version !== null) await this.#zk.set(this.path, data, { version: read.version, signal });
+        else await this.#zk.create(this.path, data, { acl, parents: 'container', parentsAcl: acl, signal });
+        return;
+      } catch (error) {
+        signal?.throwIfAborted();
+        if (ZkError.is(error, 'OperationTimeout')) throw error;
+        if (isAmbiguous(error) && inDoubt === 'done') return;
+        if (!isAmbiguous(error) && !isLostRace(error)) throw error;
+      }
+      const pauseMs = this.#zk.clock.random() * racePauseMs * Math.min(round, 10);
+      using vigil = new Vigil(this.#zk, this.path, signal);
+      vigil.ringAfter(pauseMs);
+      await vigil.rung();
+    }
+  }
+
+  async #read(
+    now: number,
+    signal?: AbortSignal,
+  ): Promise<{ readonly bucket: Bucket; readonly version: number | null }> {
+    const { limit } = this.#options;
+    try {
+      const { data, stat } = await this.#zk.get(this.path, { signal });
+      const text = new TextDecoder().decode(data);
+      // The node for the clock was created first; the bucket is full.
+      if (text === '') return { bucket: { tokens: limit, at: now }, version: stat.version };
+      const { tokens, at } = parseBucket(text, this.path);
+      const refilled = Math.min(limit, tokens + (Math.max(0, now - at) * limit) / this.#interval);
+      return { bucket: { tokens: refilled, at: Math.max(now, at) }, version: stat.version };
+    } catch (error) {
+      if (ZkError.is(error, 'NoNode')) return { bucket: { tokens: limit, at: now }, version: null };
+      throw error;
+    }
+  }
+}
+
+function parseBucket(text: string, path: string): Bucket {
+  const { tokens, at } = storedFields(text, path);
+  if (typeof tokens === 'number' && typeof at === 'number') return { tokens, at };
+  throw new ConflictError(`${path} does not hold a rate limiter`);
+}
+
+/**
+ * A rate limit for all processes together.
+ * @example
+ * const limiter = rateLimiter(zk, '/limits/mail', { limit: 100, interval: 60_000 });
+ * await limiter.acquire();
+ * await sendMail();
+ */
+export const rateLimiter = (zk: Client, path: string, options: RateLimiterInput): RateLimiter =>
+  new RateLimiter(zk, path, options);

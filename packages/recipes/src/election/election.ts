@@ -1,0 +1,193 @@
+// Leader election: candidates wait in line, and the first one leads. Compatible with Curator's LeaderLatch.
+
+import { ZkError } from '@corral/client/core';
+import type { Client } from '@corral/client/core';
+import type { Contender } from '../kernel/identity.ts';
+import { Hold } from '../kernel/hold.ts';
+import { contendersOf, takeTurn } from '../kernel/wait-queue.ts';
+import type { LineOptions, LineSpec } from '../kernel/wait-queue.ts';
+import { electionNames } from '../kernel/names.ts';
+import type { NodeNames } from '../kernel/names.ts';
+import type { CallSignal } from '../kernel/parents.ts';
+import { patient, quietly } from '../kernel/timeouts.ts';
+import type { LoopOptions } from '../kernel/timeouts.ts';
+import { join } from '../kernel/paths.ts';
+import { Vigil, abortable } from '../kernel/waiter.ts';
+import { checkRecipe, lineChecks, namesCheck, signalOf } from '../kernel/options.ts';
+import type { Checks } from '../kernel/options.ts';
+import { releasing } from '../kernel/cleanup.ts';
+
+/** Options of an election. */
+export interface ElectionOptions extends LineOptions {
+  /**
+   * Names of the nodes.
+   * @default 'curator'
+   */
+  readonly names?: NodeNames | undefined;
+}
+
+const known: Checks<ElectionOptions> = { ...lineChecks, names: namesCheck };
+
+/** A term as leader. Stop leading as soon as `signal` aborts. */
+export class Term implements AsyncDisposable {
+  readonly #hold: Hold;
+
+  /** @internal */
+  constructor(hold: Hold) {
+    this.#hold = hold;
+  }
+
+  /** Fencing token: larger for every later term. */
+  get token(): bigint {
+    return this.#hold.token;
+  }
+  /** Earlier name of `token`. @deprecated Use `token`. */
+  get number(): bigint {
+    return this.token;
+  }
+  /** Aborts with a LostError when the term ends. */
+  get signal(): AbortSignal {
+    return this.#hold.signal;
+  }
+  /** Throws a LostError unless it is still held. Also works after a long blocking operation. */
+  throwIfLost(): void {
+    this.#hold.throwIfLost();
+  }
+  /** Makes a transaction conditional: it fails unless this term still lasts. */
+  guard: Hold['guard'] = (tx) => this.#hold.guard(tx);
+
+  /** Asks a server whether this term still lasts. */
+  verify(): Promise<boolean> {
+    return this.#hold.verify();
+  }
+
+  /** Ends the term. */
+  resign(): Promise<void> {
+    return this.#hold.release();
+  }
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.resign();
+  }
+}
+
+/** An election of one leader, see `election`. */
+export class Election {
+  /** Path of the election. */
+  readonly path: string;
+  readonly #zk: Client;
+  readonly #spec: LineSpec;
+
+  /** @internal */
+  constructor(zk: Client, path: string, options: ElectionOptions = {}) {
+    checkRecipe('an election', { zk, path, options }, known);
+    this.#zk = zk;
+    this.path = path;
+    const names = electionNames(options.names);
+    this.#spec = { ...options, dir: path, names, hold: (client, own) => new Hold(client, own, options) };
+  }
+
+  /** Waits until this process is the leader. */
+  async campaign(options: CallSignal = {}): Promise<Term> {
+    const signal = signalOf('campaign', options);
+    return new Term(await takeTurn(this.#zk, this.#spec, signal));
+  }
+
+  /**
+   * Yields each term of this process until `signal` aborts. The process becomes a candidate again only after the body of the
+   * loop has finished, so two terms never overlap in one process.
+   * @example
+   * for await (const term of election(zk, '/leader').terms({ signal })) await lead(term);
+   */
+  terms(options: LoopOptions = {}): AsyncGenerator<Term, void> {
+    const signal = signalOf('terms', options);
+    return quietly(options, this.#terms(signal));
+  }
+
+  async *#terms(signal: AbortSignal | undefined): AsyncGenerator<Term, void> {
+    for (;;) {
+      await using turn = releasing(this.#zk, new Term(await takeTurn(patient(this.#zk), this.#spec, signal)), signal);
+      yield turn.held;
+    }
+  }
+
+  /**
+   * Waits until this process is the leader, and runs `work`. If the term ends before `work` does, it runs again in the next
+   * term.
+   * @returns the result of `work`
+   */
+  async run<R>(work: (term: Term) => Promise<R> | R, options: CallSignal = {}): Promise<R> {
+    const signal = signalOf('run', options);
+    for (let zk = this.#zk; ; zk = patient(zk)) {
+      await using turn = releasing(this.#zk, new Term(await takeTurn(zk, this.#spec, signal)), signal);
+      try {
+        return await work(turn.held);
+      } catch (error) {
+        // Work that failed because its term ended is repeated in the next one.
+        if (signal?.aborted === true || (await abortable(turn.held.verify(), signal))) throw error;
+      }
+    }
+  }
+
+  /** Returns the leader; null when there is none. */
+  async current(options: CallSignal = {}): Promise<Contender | null> {
+    const signal = signalOf('current', options);
+    return (await this.candidates({ signal }))[0] ?? null;
+  }
+
+  /** Lists all candidates, the leader first. */
+  async candidates(options: CallSignal = {}): Promise<Contender[]> {
+    const signal = signalOf('candidates', options);
+    return await contendersOf(this.#zk, this.path, this.#spec.names.bases, signal);
+  }
+
+  /** Yields the current leader and then every new one, until `signal` aborts. Yields null while there is none. */
+  observe(options: LoopOptions = {}): AsyncGenerator<Contender | null, void> {
+    const signal = signalOf('observe', options);
+    return quietly(options, this.#observe(signal));
+  }
+
+  async *#observe(signal: AbortSignal | undefined): AsyncGenerator<Contender | null, void> {
+    using vigil = new Vigil(this.#zk, this.path, signal);
+    let last: string | null | undefined;
+    for (;;) {
+      const leader = await this.#look(vigil);
+      if ((leader?.node ?? null) !== last) {
+        last = leader?.node ?? null;
+        yield leader;
+      }
+      await vigil.rung();
+    }
+  }
+
+  /** Finds the leader and watches its node, or the whole line while there is none. */
+  async #look(vigil: Vigil): Promise<Contender | null> {
+    const watched = { watch: vigil.ring, signal: vigil.signal };
+    const zk = patient(this.#zk);
+    const current = async (): Promise<Contender | null> =>
+      (await contendersOf(zk, this.path, this.#spec.names.bases, vigil.signal))[0] ?? null;
+    for (;;) {
+      const leader = await current();
+      try {
+        if (leader !== null) {
+          await zk.get(join(this.path, leader.node), watched);
+          return leader;
+        }
+        const { children } = await zk.children(this.path, watched);
+        if (children.length === 0) return null;
+        if ((await current()) === null) return null;
+      } catch (error) {
+        if (!ZkError.is(error, 'NoNode')) throw error;
+        // The path does not exist yet: wait for its creation.
+        if (leader === null && (await zk.exists(this.path, watched)) === null) return null;
+      }
+    }
+  }
+}
+
+/**
+ * Elects one process as the leader. Another one takes over when it ends or loses its session.
+ * @example
+ * await election(zk, '/services/billing/leader').run(async ({ signal }) => bill({ signal }));
+ */
+export const election = (zk: Client, path: string, options: ElectionOptions = {}): Election =>
+  new Election(zk, path, options);

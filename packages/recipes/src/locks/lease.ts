@@ -1,0 +1,217 @@
+// A lease: held for a fixed time by the servers' clock, whatever becomes of the process and its session. Nobody waits for
+// it. Similar to kazoo's NonBlockingLease, which relies on the clocks of the clients.
+//
+//   <path>         holder and duration as JSON; the mtime is the start. Empty when nobody has it.
+//   <path>/clock   written to read the servers' time
+
+import { ZkError, checkOptions, kinds } from '@corral/client/core';
+import type { Client, Multi, Stat } from '@corral/client/core';
+import { ConflictError, LostError, isAmbiguous, isLostRace } from '../kernel/errors.ts';
+import { identityOf } from '../kernel/identity.ts';
+import { insist } from '../kernel/retry.ts';
+import type { AclOption, CallSignal } from '../kernel/parents.ts';
+import { join } from '../kernel/paths.ts';
+import { storedFields } from '../kernel/stored-json.ts';
+import { ServerTime } from '../kernel/server-time.ts';
+import { aclChecks, checkRecipe, signalOf } from '../kernel/options.ts';
+import type { Checks } from '../kernel/options.ts';
+import { abortable } from '../kernel/waiter.ts';
+
+/** Options of a lease. */
+export interface LeaseOptions extends AclOption {
+  /**
+   * Name of the holder. The holder can take the lease again before it ends, which restarts its term.
+   * @default host name and process id
+   */
+  readonly id?: string | undefined;
+}
+
+/** Current holder of a lease. */
+export interface LeaseHolder {
+  /** Name of the holder. */
+  readonly id: string;
+  /** End of the lease, by the servers' clock. */
+  readonly until: Date;
+}
+
+interface Written {
+  readonly holder: string;
+  readonly ms: number;
+}
+interface Read {
+  readonly written: Written | null;
+  readonly stat: Stat;
+}
+
+const known: Checks<LeaseOptions> = { ...aclChecks, id: kinds.text };
+
+/** A lease that this process has. */
+export class HeldLease {
+  /** Fencing token: larger for every later holder. */
+  readonly token: bigint;
+  /** End of the lease, by the servers' clock. */
+  readonly until: Date;
+  /** Aborts with a LostError when the lease ends or is released. */
+  readonly signal: AbortSignal;
+  readonly #zk: Client;
+  readonly #path: string;
+  readonly #version: number;
+  readonly #deadline: number;
+  readonly #over = new AbortController();
+  readonly #cancelTimer: () => void;
+
+  /**
+   * `sentAt` is the local time before the request, so that the lease ends here before it ends at the servers.
+   * @internal
+   */
+  constructor(zk: Client, path: string, stat: Stat, { ms, sentAt }: { readonly ms: number; readonly sentAt: number }) {
+    this.#zk = zk;
+    this.#path = path;
+    this.#version = stat.version;
+    this.token = stat.mzxid;
+    this.until = new Date(stat.mtime.getTime() + ms);
+    this.#deadline = sentAt + ms;
+    this.signal = this.#over.signal;
+    this.#cancelTimer = zk.clock.after(
+      this.#deadline - zk.clock.now(),
+      () => this.#end('its time is over'),
+      'released',
+    );
+  }
+
+  /** Throws a LostError when the lease has ended. Also works after a long blocking operation. */
+  throwIfLost(): void {
+    if (this.#zk.clock.now() >= this.#deadline) this.#end('its time is over');
+    this.signal.throwIfAborted();
+  }
+
+  /** Earlier name of `throwIfLost`. @deprecated Use `throwIfLost`. */
+  throwIfOver(): void {
+    this.throwIfLost();
+  }
+
+  /** Makes a transaction conditional: it fails once the lease was taken again, by whomever. */
+  guard<R extends unknown[]>(tx: Multi<R>): Multi<[...R, null]> {
+    this.throwIfLost();
+    return tx.check(this.#path, this.#version);
+  }
+
+  /** Ends the lease early, unless it was taken again since. */
+  async release(options: CallSignal = {}): Promise<void> {
+    const signal = signalOf('release', options);
+    this.#end('it was released');
+    try {
+      await insist(this.#zk, () => this.#zk.set(this.#path, '', { version: this.#version, signal }), signal);
+    } catch (error) {
+      if (!ZkError.is(error, 'BadVersion') && !ZkError.is(error, 'NoNode')) throw error;
+    }
+  }
+
+  #end(why: string): void {
+    this.#cancelTimer();
+    this.#over.abort(new LostError(this.#path, 'released', why));
+  }
+}
+
+/** A right that one process has for a fixed time, see `lease`. */
+export class Lease {
+  /** Path of the lease. */
+  readonly path: string;
+  readonly #zk: Client;
+  readonly #options: LeaseOptions;
+  readonly #id: string;
+  readonly #time: ServerTime;
+
+  /** @internal */
+  constructor(zk: Client, path: string, options: LeaseOptions = {}) {
+    checkRecipe('a lease', { zk, path, options }, known);
+    this.#zk = zk;
+    this.path = path;
+    this.#options = options;
+    this.#id = identityOf(zk, options).id;
+    this.#time = ServerTime.at(zk, join(path, 'clock'), options);
+  }
+
+  /**
+   * Takes the lease for `ms` milliseconds of the servers' clock. Returns null when another process has it. Taking it again
+   * restarts the term.
+   */
+  async tryAcquire(ms: number, options: CallSignal = {}): Promise<HeldLease | null> {
+    const signal = signalOf('tryAcquire', options);
+    checkOptions('tryAcquire', { ms }, { ms: kinds.span });
+    if (ms === 0) throw new RangeError('a lease lasts longer than 0 ms');
+    const data = JSON.stringify({ holder: this.#id, ms } satisfies Written);
+    for (;;) {
+      signal?.throwIfAborted();
+      const read = await this.#read(signal);
+      if (read !== null && (await abortable(this.#isTaken(read), signal))) return null;
+      const sentAt = this.#zk.clock.now();
+      try {
+        return new HeldLease(this.#zk, this.path, await this.#write(read, data, signal), { ms, sentAt });
+      } catch (error) {
+        signal?.throwIfAborted();
+        if (ZkError.is(error, 'OperationTimeout')) throw error;
+        // After a lost answer, look again: if it is ours now, its term restarts.
+        if (!isAmbiguous(error) && !isLostRace(error)) throw error;
+      }
+    }
+  }
+
+  /** Earlier name of `tryAcquire`. @deprecated Use `tryAcquire`. */
+  acquire(ms: number, options: CallSignal = {}): Promise<HeldLease | null> {
+    return this.tryAcquire(ms, options);
+  }
+
+  /** Returns the current holder; null when there is none. */
+  async holder(options: CallSignal = {}): Promise<LeaseHolder | null> {
+    const signal = signalOf('holder', options);
+    const read = await this.#read(signal);
+    if (read === null) return null;
+    const { written, stat } = read;
+    if (written === null) return null;
+    const until = endOf(written, stat);
+    return (await abortable(this.#time.atLeast(), signal)) < until
+      ? { id: written.holder, until: new Date(until) }
+      : null;
+  }
+
+  async #isTaken({ written, stat }: Read): Promise<boolean> {
+    if (written === null || written.holder === this.#id) return false;
+    return (await this.#time.atLeast()) < endOf(written, stat);
+  }
+
+  async #write(read: Read | null, data: string, signal: AbortSignal | undefined): Promise<Stat> {
+    const { acl = 'open' } = this.#options;
+    if (read !== null) return await this.#zk.set(this.path, data, { version: read.stat.version, signal });
+    return (await this.#zk.create(this.path, data, { acl, parents: 'container', parentsAcl: acl, signal })).stat;
+  }
+
+  async #read(signal: AbortSignal | undefined): Promise<Read | null> {
+    try {
+      const { data, stat } = await this.#zk.get(this.path, { signal });
+      return { written: parse(new TextDecoder().decode(data), this.path), stat };
+    } catch (error) {
+      if (ZkError.is(error, 'NoNode')) return null;
+      throw error;
+    }
+  }
+}
+
+/** The servers' time is rounded down to milliseconds. */
+const endOf = ({ ms }: Written, { mtime }: Stat): number => mtime.getTime() + 1 + ms;
+
+function parse(text: string, path: string): Written | null {
+  if (text === '') return null;
+  const { holder, ms } = storedFields(text, path);
+  if (typeof holder === 'string' && typeof ms === 'number') return { holder, ms };
+  throw new ConflictError(`${path} does not hold a lease`);
+}
+
+/**
+ * A right that one process has for a fixed time, even if it ends or loses its session. Useful for work that is due once an
+ * hour, no matter who does it.
+ * @example
+ * const held = await lease(zk, '/leases/report').tryAcquire(3_600_000);
+ * if (held !== null) await writeReport();
+ */
+export const lease = (zk: Client, path: string, options: LeaseOptions = {}): Lease => new Lease(zk, path, options);

@@ -1,0 +1,236 @@
+// A lock for many readers or one writer. Both wait in one line: a reader for the last writer before it, a writer for its
+// predecessor, so writers do not starve. Compatible with Curator's InterProcessReadWriteLock and, with `names: 'kazoo'`, with
+// kazoo's ReadLock and WriteLock.
+
+import { ZkError } from '@corral/client/core';
+import type { Client } from '@corral/client/core';
+import { DeadlockError } from '../kernel/errors.ts';
+import { Hold } from '../kernel/hold.ts';
+import type { Contender } from '../kernel/identity.ts';
+import { identityOf } from '../kernel/identity.ts';
+import { contendersOf, takeTurn, tryTurn } from '../kernel/wait-queue.ts';
+import type { LineOptions, LineSpec } from '../kernel/wait-queue.ts';
+import { protectedName, rwNames } from '../kernel/names.ts';
+import type { NodeNames, RwNames } from '../kernel/names.ts';
+import { abandon } from '../kernel/own-node.ts';
+import type { OwnNode } from '../kernel/own-node.ts';
+import type { CallSignal } from '../kernel/parents.ts';
+import { join } from '../kernel/paths.ts';
+import { heldHere, runHolding } from '../kernel/reentrancy.ts';
+import { formatSequence, sequenceOf } from '../kernel/sequence.ts';
+import type { Ranked } from '../kernel/sequence.ts';
+import { checkRecipe, lineChecks, namesCheck, signalOf } from '../kernel/options.ts';
+import type { Checks } from '../kernel/options.ts';
+import { abortable } from '../kernel/waiter.ts';
+import { releasing } from '../kernel/cleanup.ts';
+
+/** Options of a read/write lock. */
+export interface RwLockOptions extends LineOptions {
+  /**
+   * Names of the nodes.
+   * @default 'curator'
+   */
+  readonly names?: NodeNames | undefined;
+}
+
+type Kind = 'read' | 'write';
+
+const known: Checks<RwLockOptions> = { ...lineChecks, names: namesCheck };
+
+/** A read/write lock that this process holds for writing. */
+export class HeldWrite extends Hold {
+  readonly #zk: Client;
+  readonly #own: OwnNode;
+  readonly #names: RwNames;
+  readonly #options: RwLockOptions;
+
+  /** @internal */
+  constructor(zk: Client, own: OwnNode, names: RwNames, options: RwLockOptions) {
+    super(zk, own, options);
+    this.#zk = zk;
+    this.#own = own;
+    this.#names = names;
+    this.#options = options;
+  }
+
+  /** Converts this lock to a read lock. No other writer gets it in between. */
+  async downgrade(options: CallSignal = {}): Promise<Hold> {
+    const signal = signalOf('downgrade', options);
+    signal?.throwIfAborted();
+    this.throwIfLost();
+    const { dir, session } = this.#own;
+    const sequence = sequenceOf(this.#own.name, this.#names.write.bases[0])!;
+    const name = protectedName(this.#zk.clock.uuid(), this.#names.read.own) + formatSequence(sequence);
+    const path = join(dir, name);
+    const data = JSON.stringify(identityOf(this.#zk, this.#options));
+    // The reader keeps the writer's place and token; the next holder has a larger one.
+    const node = { dir, name, path, session, czxid: this.token };
+    const replaced = this.releaseWith(() => this.#replace(path, data));
+    await abortable(replaced, signal).catch((error: unknown) => {
+      // The transaction may still commit, and then nobody holds the read lock.
+      replaced.then(
+        () => abandon(this.#zk, node),
+        () => undefined,
+      );
+      throw error;
+    });
+    const read = new Hold(this.#zk, node, this.#options);
+    try {
+      if (!(await read.confirm(signal))) throw read.signal.reason;
+      return read;
+    } catch (error) {
+      abandon(this.#zk, node);
+      throw error;
+    }
+  }
+
+  /** Replaces the writer's node by the reader's, exactly once. */
+  async #replace(path: string, data: string): Promise<void> {
+    const { session } = this.#own;
+    for (let isInDoubt = false; ; isInDoubt = true) {
+      const tx = this.#zk.multi();
+      tx.create(path, data, { mode: 'ephemeral', acl: this.#options.acl ?? 'open' }).delete(this.path);
+      try {
+        await tx.commit({ pin: session, timeout: Infinity });
+        return;
+      } catch (error) {
+        // It exists after a lost answer: our first attempt succeeded.
+        if (isInDoubt && ZkError.is(error, 'NodeExists')) return;
+        if (!ZkError.is(error, 'ConnectionLoss') || this.#zk.state === 'closed') throw error;
+      }
+    }
+  }
+}
+
+/** A lock for many readers or one writer, see `rwLock`. */
+export class RwLock {
+  /** Path of the lock. */
+  readonly path: string;
+  readonly #zk: Client;
+  readonly #specs: { readonly read: LineSpec; readonly write: LineSpec<HeldWrite> };
+
+  /** @internal */
+  constructor(zk: Client, path: string, options: RwLockOptions = {}) {
+    checkRecipe('a read/write lock', { zk, path, options }, known);
+    this.#zk = zk;
+    this.path = path;
+    const names = rwNames(options.names);
+    const bases = [...names.write.bases, ...names.read.bases];
+    const isWriter = ({ base }: Ranked): boolean => names.write.bases.includes(base);
+    this.#specs = {
+      read: {
+        ...options,
+        dir: path,
+        names: { own: names.read.own, bases },
+        blocker: (line, mine) => line.slice(0, mine).findLast(isWriter),
+        hold: (client, own) => new Hold(client, own, options),
+      },
+      write: {
+        ...options,
+        dir: path,
+        names: { own: names.write.own, bases },
+        hold: (client, own) => new HeldWrite(client, own, names, options),
+      },
+    };
+  }
+
+  /** Waits for the lock and takes it for reading. */
+  async acquireRead(options: CallSignal = {}): Promise<Hold> {
+    const signal = signalOf('acquireRead', options);
+    this.#refuseSelf('read');
+    return await takeTurn(this.#zk, this.#specs.read, signal);
+  }
+
+  /** Waits for the lock and takes it for writing. */
+  async acquireWrite(options: CallSignal = {}): Promise<HeldWrite> {
+    const signal = signalOf('acquireWrite', options);
+    this.#refuseSelf('write');
+    return await takeTurn(this.#zk, this.#specs.write, signal);
+  }
+
+  /** Takes the lock for reading if no writer has it or waits for it; otherwise returns null at once. */
+  async tryAcquireRead(options: CallSignal = {}): Promise<Hold | null> {
+    const signal = signalOf('tryAcquireRead', options);
+    this.#refuseSelf('read');
+    return await tryTurn(this.#zk, this.#specs.read, signal);
+  }
+
+  /** Takes the lock for writing if it is free; otherwise returns null at once. */
+  async tryAcquireWrite(options: CallSignal = {}): Promise<HeldWrite | null> {
+    const signal = signalOf('tryAcquireWrite', options);
+    this.#refuseSelf('write');
+    return await tryTurn(this.#zk, this.#specs.write, signal);
+  }
+
+  /** Earlier name of `acquireRead`. @deprecated Use `acquireRead`. */
+  read(options: CallSignal = {}): Promise<Hold> {
+    return this.acquireRead(options);
+  }
+  /** Earlier name of `acquireWrite`. @deprecated Use `acquireWrite`. */
+  write(options: CallSignal = {}): Promise<HeldWrite> {
+    return this.acquireWrite(options);
+  }
+  /** Earlier name of `tryAcquireRead`. @deprecated Use `tryAcquireRead`. */
+  tryRead(options: CallSignal = {}): Promise<Hold | null> {
+    return this.tryAcquireRead(options);
+  }
+  /** Earlier name of `tryAcquireWrite`. @deprecated Use `tryAcquireWrite`. */
+  tryWrite(options: CallSignal = {}): Promise<HeldWrite | null> {
+    return this.tryAcquireWrite(options);
+  }
+
+  /** Runs `work` while holding the lock for reading. Inside of `runRead` or `runWrite`, it uses the lock that is held. */
+  async runRead<R>(work: (held: Hold) => Promise<R> | R, options: CallSignal = {}): Promise<R> {
+    return await this.#run('read', work, signalOf('runRead', options));
+  }
+
+  /**
+   * Runs `work` while holding the lock for writing. Inside of `runWrite`, it uses the lock that is held.
+   * @throws DeadlockError inside of `runRead`, because it would wait for itself
+   */
+  async runWrite<R>(work: (held: Hold) => Promise<R> | R, options: CallSignal = {}): Promise<R> {
+    return await this.#run('write', work, signalOf('runWrite', options));
+  }
+
+  /** Lists all processes that hold the lock or wait for it, in order. */
+  async contenders(options: CallSignal = {}): Promise<Contender[]> {
+    const signal = signalOf('contenders', options);
+    return await contendersOf(this.#zk, this.path, this.#specs.read.names.bases, signal);
+  }
+
+  async #run<R>(kind: Kind, work: (held: Hold) => Promise<R> | R, signal?: AbortSignal): Promise<R> {
+    signal?.throwIfAborted();
+    const outer = this.#heldHere();
+    if (outer !== undefined && (kind === 'read' || outer.kind === 'write')) {
+      outer.hold.throwIfLost();
+      return await work(outer.hold);
+    }
+    const acquiring = kind === 'read' ? this.acquireRead({ signal }) : this.acquireWrite({ signal });
+    await using turn = releasing(this.#zk, await acquiring, signal);
+    const hold = turn.held;
+    return await runHolding(this.#zk, this.#key, { kind, hold }, () => work(hold));
+  }
+
+  #refuseSelf(kind: Kind): void {
+    const outer = this.#heldHere();
+    if (outer === undefined) return;
+    throw new DeadlockError(`${this.path} is held for ${outer.kind} by the code that asks for ${kind}`);
+  }
+
+  get #key(): string {
+    return `rw ${this.#zk.fullPath(this.path)}`;
+  }
+
+  #heldHere(): { readonly kind: Kind; readonly hold: Hold } | undefined {
+    return heldHere(this.#zk, this.#key) as { readonly kind: Kind; readonly hold: Hold } | undefined;
+  }
+}
+
+/**
+ * A lock that many processes can hold for reading, or one for writing.
+ * @example
+ * const rw = rwLock(zk, '/locks/index');
+ * await rw.runRead(() => search());
+ * await rw.runWrite(() => rebuild());
+ */
+export const rwLock = (zk: Client, path: string, options: RwLockOptions = {}): RwLock => new RwLock(zk, path, options);

@@ -1,0 +1,221 @@
+// A semaphore. Processes wait in line; only the first one checks for free permits, and takes all that it needs in one
+// transaction. Compatible with Curator's InterProcessSemaphoreV2: `locks` is the line, `leases` has a node for each permit
+// that is taken. The root holds the number of permits.
+
+import { kinds, ZkError } from '@corral/client/core';
+import type { Client, Created } from '@corral/client/core';
+import { LostError, isAmbiguous } from '../kernel/errors.ts';
+import { Hold } from '../kernel/hold.ts';
+import { identityOf } from '../kernel/identity.ts';
+import type { Contender } from '../kernel/identity.ts';
+import { insist } from '../kernel/retry.ts';
+import { contendersOf, takeTurn, tryTurn } from '../kernel/wait-queue.ts';
+import type { LineOptions, LineSpec } from '../kernel/wait-queue.ts';
+import { lockNames, protectedName } from '../kernel/names.ts';
+import { abandonAttempt, abandonAll, findAttempt, ownNode } from '../kernel/own-node.ts';
+import type { OwnNode } from '../kernel/own-node.ts';
+import { commitBelowContainers } from '../kernel/parents.ts';
+import type { CallSignal } from '../kernel/parents.ts';
+import { patient } from '../kernel/timeouts.ts';
+import { join, nameOf } from '../kernel/paths.ts';
+import { inOrder } from '../kernel/sequence.ts';
+import { Vigil } from '../kernel/waiter.ts';
+import { checkCount, checkRecipe, checked, lineChecks, signalChecks, signalOf } from '../kernel/options.ts';
+import type { Checks } from '../kernel/options.ts';
+
+/** Options of a semaphore. */
+export interface SemaphoreOptions extends LineOptions {
+  /** Number of permits if the semaphore is new. It is stored at the path; change it with `resize`. */
+  readonly permits: number;
+}
+/** Options of `acquire` and `tryAcquire`. */
+export interface AcquireOptions extends CallSignal {
+  /**
+   * Number of permits to take at once.
+   * @default 1
+   */
+  readonly permits?: number | undefined;
+}
+
+const base = 'lease-';
+
+const known: Checks<SemaphoreOptions> = { ...lineChecks, permits: kinds.count };
+const acquireChecks: Checks<AcquireOptions> = { ...signalChecks, permits: kinds.count };
+
+/** A limited number of permits, see `semaphore`. */
+export class Semaphore {
+  /** Path of the semaphore. */
+  readonly path: string;
+  readonly #zk: Client;
+  readonly #options: SemaphoreOptions;
+  readonly #line: LineSpec;
+  readonly #leases: string;
+
+  /** @internal */
+  constructor(zk: Client, path: string, options: SemaphoreOptions) {
+    checkRecipe('a semaphore', { zk, path, options }, known, ['permits']);
+    this.#zk = zk;
+    this.path = path;
+    this.#options = options;
+    this.#leases = join(path, 'leases');
+    const dir = join(path, 'locks');
+    this.#line = { ...options, dir, names: lockNames(), hold: (client, own) => new Hold(client, own, options) };
+  }
+
+  /**
+   * Waits for the permits, in the order of the calls. `release` returns all of them.
+   * @throws RangeError when the semaphore has fewer permits
+   */
+  async acquire(options: AcquireOptions = {}): Promise<Hold> {
+    const { permits = 1, signal } = checked('acquire', options, acquireChecks);
+    await this.size({ signal });
+    for (let zk = this.#zk; ; zk = patient(zk)) {
+      const turn = await takeTurn(zk, this.#line, signal);
+      try {
+        const hold = await this.#takeWhenFree(turn, permits, 'wait', signal);
+        if (hold !== null) return hold;
+      } catch (error) {
+        // Our place is lost with its session: join the line again.
+        if (!(error instanceof LostError) || error.reason !== 'session') throw error;
+      } finally {
+        turn.abandon();
+      }
+    }
+  }
+
+  /** Takes the permits if enough are free and nobody waits; otherwise returns null at once. */
+  async tryAcquire(options: AcquireOptions = {}): Promise<Hold | null> {
+    const { permits = 1, signal } = checked('tryAcquire', options, acquireChecks);
+    await this.size({ signal });
+    const turn = await tryTurn(this.#zk, this.#line, signal);
+    if (turn === null) return null;
+    try {
+      return await this.#takeWhenFree(turn, permits, 'give up', signal);
+    } finally {
+      turn.abandon();
+    }
+  }
+
+  /** Lists the holders, once for each permit. */
+  async holders(options: CallSignal = {}): Promise<Contender[]> {
+    const signal = signalOf('holders', options);
+    return await contendersOf(this.#zk, this.#leases, [base], signal);
+  }
+
+  /** Returns the total number of permits. */
+  async size(options: CallSignal = {}): Promise<number> {
+    const signal = signalOf('size', options);
+    for (;;) {
+      try {
+        return sizeFrom((await this.#zk.get(this.path, { signal })).data) ?? this.#options.permits;
+      } catch (error) {
+        if (!ZkError.is(error, 'NoNode')) throw error;
+      }
+      const { acl = 'open', permits } = this.#options;
+      try {
+        await this.#zk.create(this.path, String(permits), { acl, parents: 'container', parentsAcl: acl, signal });
+      } catch (error) {
+        if (!ZkError.is(error, 'NodeExists') && !isAmbiguous(error)) throw error;
+        signal?.throwIfAborted();
+      }
+    }
+  }
+
+  /** Changes the total number of permits. Permits that are taken stay valid. */
+  async resize(permits: number, options: CallSignal = {}): Promise<void> {
+    const signal = signalOf('resize', options);
+    checkCount('permits', permits);
+    await this.size({ signal });
+    await insist(this.#zk, () => this.#zk.set(this.path, String(permits), { signal }), signal);
+  }
+
+  async #takeWhenFree(
+    turn: Hold,
+    permits: number,
+    otherwise: 'wait' | 'give up',
+    signal?: AbortSignal,
+  ): Promise<Hold | null> {
+    const zk = otherwise === 'wait' ? patient(this.#zk) : this.#zk;
+    using vigil = new Vigil(zk, this.path, signal);
+    turn.signal.addEventListener('abort', vigil.ring, { once: true });
+    while (!(await this.#areFree(zk, permits, vigil))) {
+      if (otherwise === 'give up') return null;
+      await vigil.rung();
+      turn.throwIfLost();
+    }
+    const leases = await this.#createLeases(zk, turn, { permits, signal: vigil.signal });
+    const hold = new Hold(this.#zk, leases, this.#options);
+    try {
+      if (await hold.confirm(vigil.signal)) return hold;
+      throw hold.signal.reason;
+    } catch (error) {
+      abandonAll(this.#zk, leases);
+      throw error;
+    }
+  }
+
+  /** Checks for free permits, and watches permits and size. */
+  async #areFree(zk: Client, permits: number, vigil: Vigil): Promise<boolean> {
+    const watched = { watch: vigil.ring, signal: vigil.signal };
+    const size = sizeFrom((await zk.get(this.path, watched)).data) ?? this.#options.permits;
+    if (permits > size) throw new RangeError(`${permits} permits of ${this.path} cannot be had: there are ${size}`);
+    return (await this.#count(zk, watched)) + permits <= size;
+  }
+
+  async #count(zk: Client, watched: { readonly watch: () => void; readonly signal: AbortSignal }): Promise<number> {
+    try {
+      return inOrder((await zk.children(this.#leases, watched)).children, [base]).length;
+    } catch (error) {
+      if (ZkError.is(error, 'NoNode')) return 0;
+      throw error;
+    }
+  }
+
+  /** Takes all permits in one transaction, provided that it is still our turn. */
+  async #createLeases(
+    zk: Client,
+    turn: Hold,
+    { permits, signal }: { readonly permits: number; readonly signal: AbortSignal },
+  ): Promise<OwnNode[]> {
+    const data = JSON.stringify(identityOf(zk, this.#options));
+    const { acl = 'open' } = this.#options;
+    for (;;) {
+      const id = zk.clock.uuid();
+      const path = join(this.#leases, protectedName(id, base));
+      const fill = (tx: ReturnType<Client['multi']>) => {
+        for (let i = 0; i < permits; i++) tx.create(path, data, { mode: 'ephemeralSequential', acl });
+        return turn.guard(tx);
+      };
+      try {
+        const made: readonly unknown[] = await commitBelowContainers(zk, this.#leases, fill, { acl, signal });
+        return (made as readonly (Created | null)[])
+          .filter((created) => created !== null)
+          .map((created) => ownNode(this.#leases, nameOf(created.path), created.stat));
+      } catch (error) {
+        if (!isAmbiguous(error)) throw error;
+        try {
+          signal.throwIfAborted();
+          const found = await findAttempt(zk, this.#leases, id, signal);
+          turn.throwIfLost();
+          if (found.length > 0) return found;
+        } catch (thrown) {
+          abandonAttempt(this.#zk, this.#leases, id, turn.session);
+          throw thrown;
+        }
+      }
+    }
+  }
+}
+
+function sizeFrom(data: Uint8Array): number | null {
+  const text = new TextDecoder().decode(data);
+  return /^\d+$/.test(text) ? Number(text) : null;
+}
+
+/**
+ * Lets a limited number of processes do something at the same time.
+ * @example
+ * await using permit = await semaphore(zk, '/limits/exports', { permits: 3 }).acquire();
+ */
+export const semaphore = (zk: Client, path: string, options: SemaphoreOptions): Semaphore =>
+  new Semaphore(zk, path, options);

@@ -1,0 +1,211 @@
+// An ephemeral node that is created again whenever it disappears, also in later sessions. It always gets the latest data.
+
+import { kinds, ZkError } from '@corral/client/core';
+import type { Client, CreateMode, DataInput, Stat } from '@corral/client/core';
+import { ConflictError } from '../kernel/errors.ts';
+import { createOwn, removeOwn } from '../kernel/own-node.ts';
+import type { AclOption, CallSignal } from '../kernel/parents.ts';
+import { nameOf, parentOf } from '../kernel/paths.ts';
+import { patient, whileServed } from '../kernel/timeouts.ts';
+import { Upkeep } from '../kernel/background-task.ts';
+import type { Vigil } from '../kernel/waiter.ts';
+import { aclChecks, checkRecipe, signalOf } from '../kernel/options.ts';
+import type { Checks } from '../kernel/options.ts';
+
+/** Options of `persistentNode`. */
+export interface PersistentNodeOptions extends AclOption {
+  /**
+   * Kind of node. With `ephemeralSequential`, the node keeps its number when it is created again.
+   * @default 'ephemeral'
+   */
+  readonly mode?: Extract<CreateMode, 'ephemeral' | 'ephemeralSequential'> | undefined;
+  /**
+   * Reaction to the node of another client: wait until it is gone, replace it, or fail with a ConflictError. A
+   * node of an earlier session of this client is always replaced.
+   * @default 'wait'
+   */
+  readonly onConflict?: 'wait' | 'takeOver' | 'fail' | undefined;
+}
+
+/** Failures after which the loop checks the node again. */
+const passing = [
+  'ConnectionLoss',
+  'SessionExpired',
+  'SessionMoved',
+  'ThrottledOp',
+  'NodeExists',
+  'NoNode',
+  'BadVersion',
+] as const;
+
+const known: Checks<PersistentNodeOptions> = {
+  ...aclChecks,
+  mode: kinds.oneOf('ephemeral', 'ephemeralSequential'),
+  onConflict: kinds.oneOf('wait', 'takeOver', 'fail'),
+};
+
+/** An ephemeral node that outlasts sessions, see `persistentNode`. */
+export class PersistentNode implements AsyncDisposable {
+  /** Resolves when the node exists for the first time; rejects when it cannot be created. */
+  readonly ready: Promise<void>;
+  /** For calls that somebody waits for; the upkeep has no timeout. */
+  readonly #caller: Client;
+  readonly #zk: Client;
+  readonly #options: PersistentNodeOptions;
+  readonly #upkeep: Upkeep;
+  readonly #sessions = new Set<bigint>();
+  #path: string;
+  #isNamed: boolean;
+  #wanted: DataInput;
+  /** Data of the node as far as we know; undefined while it is not ours. */
+  #written: DataInput | undefined;
+
+  /** @internal */
+  constructor(zk: Client, path: string, data: DataInput, options: PersistentNodeOptions = {}) {
+    checkRecipe('a persistent node', { zk, path, options }, known);
+    this.#caller = zk;
+    this.#zk = patient(zk);
+    this.#path = path;
+    this.#isNamed = options.mode !== 'ephemeralSequential';
+    this.#options = options;
+    this.#wanted = data;
+    this.#upkeep = new Upkeep(zk, path, async (vigil) => {
+      if (!(await this.#step(vigil))) return;
+      this.#upkeep.bell.ring();
+      await vigil.rung();
+    });
+    this.ready = this.#untilWritten(undefined);
+    this.ready.catch(() => undefined);
+  }
+
+  /** Path of the node. If it is sequential, the number is missing until it is `ready`. */
+  get path(): string {
+    return this.#path;
+  }
+
+  /** Whether the node exists, as far as this client knows. */
+  get exists(): boolean {
+    return this.#written !== undefined;
+  }
+
+  /** Replaces the data, also for later sessions. Resolves when the node has it. */
+  async set(data: DataInput, options: CallSignal = {}): Promise<void> {
+    const signal = signalOf('set', options);
+    signal?.throwIfAborted();
+    this.#wanted = data;
+    this.#upkeep.wake();
+    await whileServed(this.#caller, this.#path, signal, (inner) => this.#untilWritten(inner));
+  }
+
+  /** Deletes the node. Resolves when it is gone, or will disappear with its session. */
+  close(): Promise<void> {
+    return this.#remove(this.#caller);
+  }
+
+  /**
+   * The same, but does not wait while there is no connection.
+   * @internal
+   */
+  async abandon(): Promise<void> {
+    const removed = this.#remove(this.#zk).catch((error: unknown) => {
+      if (!ZkError.is(error)) throw error;
+    });
+    if (this.#zk.state === 'connected') await removed;
+  }
+
+  async #remove(zk: Client): Promise<void> {
+    await this.#upkeep.end();
+    if (zk.state === 'closed') return;
+    // An aborted create may still have happened. This check follows it on the same connection.
+    const stat = await zk.exists(this.#path);
+    if (stat === null || !this.#isOurs(stat)) return;
+    await removeOwn(this.#zk, { path: this.#path, session: stat.ephemeralOwner });
+  }
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async #untilWritten(signal: AbortSignal | undefined): Promise<void> {
+    const look = (): true[] => (this.#written === this.#wanted ? [true] : []);
+    for await (const _ of this.#upkeep.bell.each(this.#zk, this.#path, signal, look)) return;
+    throw new ConflictError(`${this.#path} was closed before it held its data`);
+  }
+
+  /** Checks the node and takes one step. True when there is nothing to do until something changes. */
+  async #step(vigil: Vigil): Promise<boolean> {
+    const { signal } = vigil;
+    try {
+      if (!this.#isNamed) return await this.#name(signal);
+      const session = this.#zk.session?.id;
+      const stat = await this.#zk.exists(this.#path, { signal, watch: vigil.ring });
+      if (stat !== null && this.#isOurs(stat)) return await this.#keep(stat, signal);
+      this.#written = undefined;
+      if (stat === null) await this.#create(session, signal);
+      else if (this.#sessions.has(stat.ephemeralOwner) || this.#options.onConflict === 'takeOver') {
+        await this.#replace(stat, signal);
+      } else if (this.#options.onConflict === 'fail') {
+        throw new ConflictError(`${this.#path} belongs to another client`);
+      } else return true;
+    } catch (error) {
+      if (!passing.some((code) => ZkError.is(error, code))) throw error;
+    }
+    return false;
+  }
+
+  /** Creates a sequential node for the first time, which determines its name. */
+  async #name(signal: AbortSignal): Promise<boolean> {
+    const spec = { dir: parentOf(this.#path), base: nameOf(this.#path), data: this.#wanted, acl: this.#options.acl };
+    const data = this.#wanted;
+    const own = await createOwn(this.#zk, { ...spec, mode: 'ephemeralSequential' }, signal);
+    this.#path = own.path;
+    this.#isNamed = true;
+    this.#sessions.add(own.session);
+    this.#written = data;
+    return false;
+  }
+
+  async #keep(stat: Stat, signal: AbortSignal): Promise<boolean> {
+    if (this.#written === this.#wanted) return true;
+    const data = this.#wanted;
+    this.#written = undefined;
+    await this.#zk.set(this.#path, data, { pin: stat.ephemeralOwner, signal });
+    this.#written = data;
+    return false;
+  }
+
+  async #create(session: bigint | undefined, signal: AbortSignal): Promise<void> {
+    const data = this.#wanted;
+    const { acl = 'open' } = this.#options;
+    if (session !== undefined) this.#sessions.add(session);
+    const options = { mode: 'ephemeral', acl, parents: 'container', parentsAcl: acl, signal } as const;
+    const { stat } = await this.#zk.create(this.#path, data, options);
+    this.#sessions.add(stat.ephemeralOwner);
+    this.#written = data;
+  }
+
+  async #replace({ version }: Stat, signal: AbortSignal): Promise<void> {
+    const data = this.#wanted;
+    const { acl = 'open' } = this.#options;
+    const tx = this.#zk.multi().delete(this.#path, { version });
+    const [, { stat }] = await tx.create(this.#path, data, { mode: 'ephemeral', acl }).commit({ signal });
+    this.#sessions.add(stat.ephemeralOwner);
+    this.#written = data;
+  }
+
+  #isOurs({ ephemeralOwner }: Stat): boolean {
+    return ephemeralOwner !== 0n && ephemeralOwner === this.#zk.session?.id;
+  }
+}
+
+/**
+ * Keeps an ephemeral node in existence until `close` or the end of `await using`, across sessions. Other processes see it
+ * disappear soon after this process has ended.
+ * @example
+ * await using presence = persistentNode(zk, '/workers/7', JSON.stringify({ host }));
+ */
+export const persistentNode = (
+  zk: Client,
+  path: string,
+  data: DataInput = '',
+  options: PersistentNodeOptions = {},
+): PersistentNode => new PersistentNode(zk, path, data, options);

@@ -1,0 +1,130 @@
+// A node that outlasts its process by a time to live: a container with a TTL child that is written to at intervals. Without
+// that, the server deletes the child and then the container. Compatible with Curator's PersistentTtlNode.
+
+import { kinds, ZkError } from '@corral/client/core';
+import type { Client, DataInput } from '@corral/client/core';
+import { insist } from '../kernel/retry.ts';
+import { commitBelowContainers } from '../kernel/parents.ts';
+import type { AclOption, CallSignal } from '../kernel/parents.ts';
+import { join, parentOf } from '../kernel/paths.ts';
+import { patient, whileServed } from '../kernel/timeouts.ts';
+import { Upkeep } from '../kernel/background-task.ts';
+import type { Vigil } from '../kernel/waiter.ts';
+import { aclChecks, checkRecipe, signalOf } from '../kernel/options.ts';
+import type { Checks } from '../kernel/options.ts';
+
+/** Options of `persistentTtlNode`. */
+export interface PersistentTtlNodeOptions extends AclOption {
+  /** Milliseconds that the node stays at least after this process has ended. Servers check only at intervals. */
+  readonly ttl: number;
+}
+
+const known: Checks<PersistentTtlNodeOptions> = { ...aclChecks, ttl: kinds.count };
+
+/** A node that outlasts its process by a time to live, see `persistentTtlNode`. */
+export class PersistentTtlNode implements AsyncDisposable {
+  /** Path of the node. */
+  readonly path: string;
+  /** Resolves when the node exists for the first time; rejects when it cannot be created. */
+  readonly ready: Promise<void>;
+  /** For calls that somebody waits for; the upkeep has no timeout. */
+  readonly #caller: Client;
+  readonly #zk: Client;
+  readonly #options: PersistentTtlNodeOptions;
+  readonly #upkeep: Upkeep;
+  readonly #touch: string;
+  #wanted: DataInput;
+  #written: DataInput | undefined;
+
+  /** @internal */
+  constructor(zk: Client, path: string, data: DataInput, options: PersistentTtlNodeOptions) {
+    checkRecipe('a persistent node', { zk, path, options }, known, ['ttl']);
+    this.#caller = zk;
+    this.#zk = patient(zk);
+    this.path = path;
+    this.#touch = join(path, 'touch');
+    this.#options = options;
+    this.#wanted = data;
+    this.#upkeep = new Upkeep(zk, path, (vigil) => this.#step(vigil));
+    this.ready = this.#untilWritten(undefined);
+    this.ready.catch(() => undefined);
+  }
+
+  /** Replaces the data. Resolves when the node has it. */
+  async set(data: DataInput, options: CallSignal = {}): Promise<void> {
+    const signal = signalOf('set', options);
+    signal?.throwIfAborted();
+    this.#wanted = data;
+    this.#upkeep.wake();
+    await whileServed(this.#caller, this.path, signal, (inner) => this.#untilWritten(inner));
+  }
+
+  /** Stops the upkeep: the node disappears after its time to live, or at once with `now`. */
+  async close(when: 'later' | 'now' = 'later'): Promise<void> {
+    if (when !== 'later' && when !== 'now') throw new TypeError(`close takes 'later' or 'now', not ${String(when)}`);
+    await this.#upkeep.end();
+    if (when === 'later' || this.#zk.state === 'closed') return;
+    try {
+      await insist(this.#caller, () => this.#caller.multi().delete(this.#touch).delete(this.path).commit());
+    } catch (error) {
+      if (!ZkError.is(error, 'NoNode')) throw error;
+    }
+  }
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async #untilWritten(signal: AbortSignal | undefined): Promise<void> {
+    const look = (): true[] => (this.#written === this.#wanted ? [true] : []);
+    for await (const _ of this.#upkeep.bell.each(this.#zk, this.path, signal, look)) return;
+    throw new Error(`${this.path} was closed before it held its data`);
+  }
+
+  async #step(vigil: Vigil): Promise<void> {
+    const data = this.#wanted;
+    await insist(this.#zk, () => this.#keep(data, vigil.signal), vigil.signal);
+    this.#written = data;
+    this.#upkeep.bell.ring();
+    const cancel = vigil.ringAfter(this.#options.ttl / 2);
+    if (this.#written === this.#wanted) await vigil.rung();
+    cancel();
+  }
+
+  /** Writes to the child, and to the node if its data is new; creates both if they are gone. */
+  async #keep(data: DataInput, signal: AbortSignal): Promise<void> {
+    const { ttl, acl = 'open' } = this.#options;
+    for (;;) {
+      try {
+        const tx = this.#zk.multi().set(this.#touch, '');
+        if (this.#written !== data) tx.set(this.path, data);
+        await tx.commit({ signal });
+        return;
+      } catch (error) {
+        if (!ZkError.is(error, 'NoNode')) throw error;
+      }
+      try {
+        const touch = { mode: 'ttl', ttl, acl } as const;
+        if ((await this.#zk.exists(this.path, { signal })) !== null) await this.#zk.create(this.#touch, '', touch);
+        else {
+          await commitBelowContainers(
+            this.#zk,
+            parentOf(this.path),
+            (tx) => tx.create(this.path, data, { mode: 'container', acl }).create(this.#touch, '', touch),
+            { acl, signal },
+          );
+        }
+        this.#written = undefined;
+      } catch (error) {
+        if (!ZkError.is(error, 'NodeExists') && !ZkError.is(error, 'NoNode')) throw error;
+      }
+    }
+  }
+}
+
+/** Keeps a node in existence until `close` or the end of `await using`, and for `ttl` milliseconds afterwards. */
+export const persistentTtlNode = (
+  zk: Client,
+  path: string,
+  data: DataInput,
+  options: PersistentTtlNodeOptions,
+): PersistentTtlNode => new PersistentTtlNode(zk, path, data, options);

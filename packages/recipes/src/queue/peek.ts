@@ -1,0 +1,67 @@
+// Lists the items of a queue in the order of delivery, without changing anything.
+
+import { ZkError } from '@corral/client/core';
+import type { Client, Codec } from '@corral/client/core';
+import { namesIn } from '../kernel/children.ts';
+import { join } from '../kernel/paths.ts';
+import { compareItems, decodeEnvelope, parseItem } from './item.ts';
+import type { ItemName } from './item.ts';
+import type { Places } from './layout.ts';
+
+/** An item in a queue, as `peek` returns it. */
+export interface WaitingItem<T> {
+  /** Name of its node. */
+  readonly name: string;
+  /** The item; null when the codec rejects it. */
+  readonly value: T | null;
+  /** Number of deliveries so far. */
+  readonly attempts: number;
+  /** Priority; smaller numbers are delivered first. */
+  readonly priority: number;
+  /** Earliest delivery, by the servers' clock; null if it is not delayed. */
+  readonly due: Date | null;
+  /** Whether a consumer has it now. */
+  readonly taken: boolean;
+}
+
+export async function waitingItems<T>(
+  zk: Client,
+  places: Places,
+  codec: Codec<T>,
+  limit: number,
+  signal?: AbortSignal,
+): Promise<WaitingItem<T>[]> {
+  const taken = new Set(await namesIn(zk, places.taken, signal));
+  const found: { readonly dir: string; readonly item: ItemName }[] = [];
+  for (const dir of places.items) {
+    for (const name of await namesIn(zk, dir, signal)) {
+      const item = parseItem(name);
+      if (item !== null) found.push({ dir, item });
+    }
+  }
+  found.sort((a, b) => compareItems(a.item, b.item));
+  const items: WaitingItem<T>[] = [];
+  for (const { dir, item } of found) {
+    if (items.length >= limit) break;
+    const path = join(dir, item.name);
+    try {
+      const { attempts, payload } = decodeEnvelope((await zk.get(path, { signal })).data);
+      const { name, priority } = item;
+      const due = item.due === 0 ? null : new Date(item.due);
+      items.push({ name, value: await decodeOrNull(codec, payload), attempts, priority, due, taken: taken.has(name) });
+    } catch (error) {
+      // Done in the meantime.
+      if (!ZkError.is(error, 'NoNode')) throw error;
+    }
+  }
+  return items;
+}
+
+/** Null for an invalid item, so that it does not hide the others from the person who looks for it. */
+export async function decodeOrNull<T>(codec: Codec<T>, payload: Uint8Array): Promise<T | null> {
+  try {
+    return await codec.decode(payload);
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,190 @@
+// Migrations of the tree: steps that are applied once and in order. Each step leaves a hash of its operations, so that a
+// later change of the step is noticed.
+
+import type NodeCrypto from 'node:crypto';
+import { kinds, ZkError } from '@corral/client/core';
+import type { Client, CreateOptions, DataInput, Multi, VersionOptions } from '@corral/client/core';
+import { ConflictError } from '../kernel/errors.ts';
+import { namesIn } from '../kernel/children.ts';
+import { builtin } from '../kernel/identity.ts';
+import { insist } from '../kernel/retry.ts';
+import type { AclOption, CallSignal } from '../kernel/parents.ts';
+import { childName, join } from '../kernel/paths.ts';
+import { lock } from '../locks/lock.ts';
+import type { HeldLock } from '../locks/lock.ts';
+import { aclChecks, checkRecipe, signalChecks } from '../kernel/options.ts';
+import type { Checks } from '../kernel/options.ts';
+
+/** Operations of a migration step. */
+export interface StepBuilder {
+  /** Creates a node. */
+  create(path: string, data?: DataInput, options?: CreateOptions): StepBuilder;
+  /** Replaces the data of a node. */
+  set(path: string, data: DataInput, options?: VersionOptions): StepBuilder;
+  /** Deletes a node. */
+  delete(path: string, options?: VersionOptions): StepBuilder;
+  /** Lets the migration fail unless the node exists and has this version. */
+  check(path: string, version: number | 'any'): StepBuilder;
+}
+/** One step of a migration, see `step`. */
+export interface MigrationStep {
+  /** Name of the step, unique in its migration. */
+  readonly id: string;
+  /** Adds the operations of the step. */
+  readonly build: (tx: StepBuilder) => unknown;
+}
+
+/** Options of `migrate`. `acl` applies to the records of the migration, not to the nodes of its steps. */
+export interface MigrateOptions extends AclOption, CallSignal {
+  /**
+   * Path below which migrations are recorded.
+   * @default '/migrations'
+   */
+  readonly base?: string | undefined;
+  /**
+   * Whether to return the pending steps without applying them.
+   * @default false
+   */
+  readonly dryRun?: boolean | undefined;
+}
+
+/** Result of `migrate`. */
+export interface Migration {
+  /** Ids of the steps that were applied, or are pending in a dry run. */
+  readonly steps: readonly string[];
+  /** Their operations, in words. */
+  readonly changes: readonly string[];
+}
+
+interface Recorded {
+  readonly id: string;
+  readonly hash: string;
+  readonly changes: readonly string[];
+  readonly apply: (tx: Multi) => void;
+}
+
+const known: Checks<MigrateOptions> = { ...signalChecks, ...aclChecks, base: kinds.text, dryRun: kinds.boolean };
+
+const prefix = 'meta-';
+const digits = 10;
+
+/**
+ * Defines a step of a migration.
+ * @param id unique in the migration; do not change it, or the operations, once the step was applied
+ */
+export const step = (id: string, build: MigrationStep['build']): MigrationStep => ({ id, build });
+
+/**
+ * Applies the steps that were not applied yet, all in one transaction. Any number of processes may call it at the same time.
+ * @param name name of the migration
+ * @param steps all steps so far, in order; append new ones
+ * @throws ConflictError when a step that was applied has changed, or the tree has steps that are not in the list
+ * @example
+ * await migrate(zk, 'shop', [
+ *   step('orders', (tx) => tx.create('/shop', '').create('/shop/orders', '')),
+ *   step('archive', (tx) => tx.create('/shop/archive', '')),
+ * ]);
+ */
+export async function migrate(
+  zk: Client,
+  name: string,
+  steps: readonly MigrationStep[],
+  options: MigrateOptions = {},
+): Promise<Migration> {
+  const { base = '/migrations', acl = 'open', signal } = options;
+  checkRecipe('migrate', { zk, path: '/', options }, known);
+  const dir = join(base, childName('a migration', name));
+  const twice = steps.find(({ id }, at) => steps.findIndex((other) => other.id === id) !== at);
+  if (twice !== undefined) throw new RangeError(`two steps have the id ${twice.id}`);
+  const recorded = await Promise.all(steps.map(record));
+  if (options.dryRun === true) return describe(await missing(zk, dir, recorded, signal));
+  return await lock(zk, join(dir, 'lock'), { acl }).run((held) => apply(zk, dir, recorded, held, { acl, signal }), {
+    signal,
+  });
+}
+
+async function apply(
+  zk: Client,
+  dir: string,
+  steps: readonly Recorded[],
+  held: HeldLock,
+  { acl = 'open', signal }: AclOption & CallSignal,
+): Promise<Migration> {
+  const todo = await missing(zk, dir, steps, signal);
+  const first = steps.length - todo.length;
+  if (todo.length === 0) return describe(todo);
+  const commit = async (): Promise<void> => {
+    const tx = zk.multi();
+    todo.forEach(({ hash, apply: addTo }, at) => {
+      addTo(tx);
+      tx.create(join(dir, metaName(first + at)), hash, { acl });
+    });
+    await held.guard(tx).commit({ signal });
+  };
+  try {
+    await insist(zk, commit, signal);
+  } catch (error) {
+    // After a lost answer: our first attempt succeeded, because nobody else could write while we hold the lock.
+    if (!ZkError.is(error, 'NodeExists') || (await missing(zk, dir, steps, signal)).length > 0) throw error;
+  }
+  return describe(todo);
+}
+
+/** The steps that were not applied yet. */
+async function missing(zk: Client, dir: string, steps: readonly Recorded[], signal?: AbortSignal): Promise<Recorded[]> {
+  const hashes = await hashesIn(zk, dir, signal);
+  if (hashes.length > steps.length) {
+    throw new ConflictError(`${dir} has ${hashes.length} steps; this program knows ${steps.length}: it is older`);
+  }
+  hashes.forEach((hash, at) => {
+    if (hash !== steps[at].hash) throw new ConflictError(`step ${steps[at].id} of ${dir} is not the one that was done`);
+  });
+  return steps.slice(hashes.length);
+}
+
+async function hashesIn(zk: Client, dir: string, signal?: AbortSignal): Promise<string[]> {
+  const names = (await namesIn(zk, dir, signal)).filter((child) => child.startsWith(prefix)).sort();
+  return await Promise.all(names.map((child) => zk.getText(join(dir, child), { signal })));
+}
+
+const metaName = (index: number): string => prefix + String(index).padStart(digits, '0');
+
+const describe = (steps: readonly Recorded[]): Migration => ({
+  steps: steps.map(({ id }) => id),
+  changes: steps.flatMap(({ changes }) => changes),
+});
+
+/** Runs a step with a builder that records its operations. */
+async function record({ id, build }: MigrationStep): Promise<Recorded> {
+  const calls: ((tx: Multi) => unknown)[] = [];
+  const facts: unknown[] = [id];
+  const changes: string[] = [];
+  const add = (fact: readonly unknown[], change: string, call: (tx: Multi) => unknown): StepBuilder => {
+    facts.push(fact.map((part) => (part instanceof Uint8Array ? [...part] : part)));
+    changes.push(change);
+    calls.push(call);
+    return builder;
+  };
+  const builder: StepBuilder = {
+    create: (path, data = '', options = {}) =>
+      add(['create', path, data, options], `create ${path}`, (tx) => tx.create(path, data, options)),
+    set: (path, data, options = {}) =>
+      add(['set', path, data, options], `set ${path}`, (tx) => tx.set(path, data, options)),
+    delete: (path, options = {}) => add(['delete', path, options], `delete ${path}`, (tx) => tx.delete(path, options)),
+    check: (path, version) => add(['check', path, version], `check ${path}`, (tx) => tx.check(path, version)),
+  };
+  build(builder);
+  const hash = await sha256(JSON.stringify(facts));
+  return { id, hash, changes, apply: (tx) => calls.forEach((call) => void call(tx)) };
+}
+
+/**
+ * SHA-256 in hexadecimal. WebCrypto is only the fallback: it works in a thread pool, and a test with virtual time cannot wait
+ * for that.
+ */
+async function sha256(text: string): Promise<string> {
+  const node = builtin<Pick<typeof NodeCrypto, 'createHash'>>('node:crypto');
+  if (node !== undefined) return node.createHash('sha256').update(text).digest('hex');
+  const digest = new Uint8Array(await crypto.subtle.digest('SHA-256', new TextEncoder().encode(text)));
+  return Array.from(digest, (byte) => byte.toString(16).padStart(2, '0')).join('');
+}

@@ -1,0 +1,191 @@
+// Work that is done once for each key. The result is stored, provided that the lock is still held. A process that disappears
+// between the work and the result leaves a mark, which the next caller finds.
+
+import { ZkError, decodeData, json, kinds, onAbort } from '@corral/client/core';
+import type { Client, Codec } from '@corral/client/core';
+import { AmbiguousError, isAmbiguous } from '../kernel/errors.ts';
+import { insist } from '../kernel/retry.ts';
+import { commitBelowContainers } from '../kernel/parents.ts';
+import type { AclOption, CallSignal } from '../kernel/parents.ts';
+import { patient } from '../kernel/timeouts.ts';
+import { join } from '../kernel/paths.ts';
+import { lock } from '../locks/lock.ts';
+import type { HeldLock } from '../locks/lock.ts';
+import { aclChecks, checkRecipe, checked, signalChecks, signalOf, withoutSignal } from '../kernel/options.ts';
+import type { Checks } from '../kernel/options.ts';
+import { awaitCleanup } from '../kernel/cleanup.ts';
+
+/** Options of `once(…).do`. */
+export interface OnceOptions<R> extends CallSignal {
+  /**
+   * Milliseconds to keep the result.
+   * @default no limit
+   */
+  readonly ttl?: number | undefined;
+  /**
+   * Whether the work can be repeated without harm. If it is unknown whether it was done, it is then done again.
+   * @default false
+   */
+  readonly idempotent?: boolean | undefined;
+  /**
+   * Format of the result.
+   * @default json()
+   */
+  readonly codec?: Codec<R> | undefined;
+}
+
+const resultBytesMax = 64 * 1024;
+
+const doChecks: Checks<OnceOptions<unknown>> = {
+  ...signalChecks,
+  ttl: kinds.count,
+  idempotent: kinds.boolean,
+  codec: kinds.codec,
+};
+
+/** Work that is done once for each key, see `once`. */
+export class Once {
+  /** Path below which the results are stored. */
+  readonly path: string;
+  readonly #zk: Client;
+  readonly #options: AclOption;
+
+  /** @internal */
+  constructor(zk: Client, path: string, options: AclOption = {}) {
+    checkRecipe('once', { zk, path, options }, aclChecks);
+    this.#zk = zk;
+    this.path = path;
+    this.#options = withoutSignal(options);
+  }
+
+  /**
+   * Runs `work`, or returns its stored result if it was done for this key before.
+   * @throws AmbiguousError when a process disappeared during the work; see `settle`, and the option `idempotent`
+   * @throws RangeError for a result of more than 64 KiB
+   */
+  async do<R>(key: string, work: (held: HeldLock) => Promise<R> | R, options: OnceOptions<R> = {}): Promise<R> {
+    const { signal, codec = json<R>() } = checked('do', options, doChecks as Checks<OnceOptions<R>>);
+    const name = `k-${encodeURIComponent(key)}`;
+    const done = join(join(this.path, 'done'), name);
+    const stored = await this.#stored(done, codec, signal);
+    if (stored !== null) return stored.value;
+    // An abort must not leave the work marked as begun, so marking and unmarking finish under the lock, if need be in the
+    // background. Work that has started is awaited, and so is the storing of its result.
+    const givenUp = new AbortController();
+    let forget = onAbort(signal, () => givenUp.abort(signal?.reason));
+    const unlessAborted = async (held: HeldLock): Promise<R> => {
+      signal?.throwIfAborted();
+      forget();
+      try {
+        return await work(held);
+      } catch (error) {
+        if (signal?.aborted === true) givenUp.abort(error);
+        else forget = onAbort(signal, () => givenUp.abort(error));
+        throw error;
+      }
+    };
+    const running = lock(this.#zk, join(join(this.path, 'locks'), name), this.#options).run(
+      async (held) => {
+        const late = await this.#stored(done, codec, signal);
+        return late === null ? await this.#work(name, done, held, unlessAborted, options) : late.value;
+      },
+      { signal },
+    );
+    await awaitCleanup(this.#zk, running, givenUp.signal).finally(() => forget());
+    givenUp.signal.throwIfAborted();
+    return await running;
+  }
+
+  async #work<R>(
+    name: string,
+    done: string,
+    held: HeldLock,
+    work: (held: HeldLock) => Promise<R> | R,
+    options: OnceOptions<R>,
+  ): Promise<R> {
+    const begun = join(join(this.path, 'begun'), name);
+    const { ttl, idempotent = false } = options;
+    const codec = options.codec ?? json<R>();
+    await this.#begin(begun, held, idempotent);
+    let result: R;
+    try {
+      result = await work(held);
+    } catch (error) {
+      // A failure leaves no doubt: the next caller may try.
+      await this.#ignoringNoNode(() => held.guard(this.#zk.multi().delete(begun)).commit());
+      throw error;
+    }
+    // Codecs cannot encode undefined, which most work returns.
+    const data = result === undefined ? null : codec.encode(result);
+    if (data !== null && data.length > resultBytesMax)
+      throw new RangeError(`a result of ${data.length} bytes is more than ${resultBytesMax}`);
+    const { acl = 'open' } = this.#options;
+    const mode = ttl === undefined ? { acl } : ({ acl, mode: 'ttl', ttl } as const);
+    // Keep trying to store the result for as long as the lock is held.
+    const zk = patient(this.#zk);
+    const store = () =>
+      commitBelowContainers(
+        zk,
+        join(this.path, 'done'),
+        (tx) => held.guard(tx.create(done, data, mode).delete(begun)),
+        { acl },
+      );
+    try {
+      await insist(zk, store);
+    } catch (error) {
+      // It exists after a lost answer: nobody else can have written it while we hold the lock.
+      if (!ZkError.is(error, 'NodeExists')) throw error;
+    }
+    return result;
+  }
+
+  /** Leaves a mark before the work begins. An existing mark is from a process that disappeared. */
+  async #begin(begun: string, held: HeldLock, idempotent: boolean): Promise<void> {
+    const { acl = 'open' } = this.#options;
+    const id = this.#zk.clock.uuid();
+    const mark = () =>
+      commitBelowContainers(this.#zk, join(this.path, 'begun'), (tx) => held.guard(tx.create(begun, id, { acl })), {
+        acl,
+      });
+    try {
+      await insist(this.#zk, mark);
+    } catch (error) {
+      if (isAmbiguous(error) || !ZkError.is(error, 'NodeExists')) throw error;
+      const isOurs = (await this.#zk.getText(begun)) === id;
+      if (!isOurs && !idempotent)
+        throw new AmbiguousError(`${begun}: a process began this work and disappeared before it stored a result`);
+    }
+  }
+
+  /** Removes the mark of a process that disappeared, after you have found out whether the work was done. */
+  async settle(key: string, options: CallSignal = {}): Promise<void> {
+    const signal = signalOf('settle', options);
+    const begun = join(join(this.path, 'begun'), `k-${encodeURIComponent(key)}`);
+    await this.#ignoringNoNode(() => insist(this.#zk, () => this.#zk.delete(begun, { signal }), signal));
+  }
+
+  async #ignoringNoNode(work: () => Promise<unknown>): Promise<void> {
+    try {
+      await work();
+    } catch (error) {
+      if (!ZkError.is(error, 'NoNode')) throw error;
+    }
+  }
+
+  async #stored<R>(path: string, codec: Codec<R>, signal?: AbortSignal): Promise<{ readonly value: R } | null> {
+    try {
+      const { data, hasData } = await this.#zk.get(path, { signal });
+      return { value: hasData ? await decodeData(codec, data, path) : (undefined as R) };
+    } catch (error) {
+      if (ZkError.is(error, 'NoNode')) return null;
+      throw error;
+    }
+  }
+}
+
+/**
+ * Does work once for each key, in whichever process comes first. The others get its result.
+ * @example
+ * await once(zk, '/mails').do(`welcome ${userId}`, () => sendWelcome(userId));
+ */
+export const once = (zk: Client, path: string, options: AclOption = {}): Once => new Once(zk, path, options);

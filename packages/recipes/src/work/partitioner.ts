@@ -1,0 +1,286 @@
+// Divides partitions among the members of a group. An elected coordinator writes the assignment. A member works on a
+// partition only while it holds its lock, so an outdated assignment does no harm. Rendezvous hashing keeps changes small:
+// when a member joins or leaves, only its own partitions move.
+
+import { kinds, onAbort, ZkError } from '@corral/client/core';
+import type { Client } from '@corral/client/core';
+import { LostError, toError } from '../kernel/errors.ts';
+import { election } from '../election/election.ts';
+import type { Term } from '../election/election.ts';
+import { group } from '../discovery/group.ts';
+import { Bell } from '../kernel/notifier.ts';
+import type { HoldOptions } from '../kernel/hold.ts';
+import { insist } from '../kernel/retry.ts';
+import type { AclOption } from '../kernel/parents.ts';
+import { patient, quietly } from '../kernel/timeouts.ts';
+import type { LoopOptions } from '../kernel/timeouts.ts';
+import { join } from '../kernel/paths.ts';
+import { Vigil } from '../kernel/waiter.ts';
+import { lock } from '../locks/lock.ts';
+import type { HeldLock } from '../locks/lock.ts';
+import { rendezvous } from './rendezvous.ts';
+import { aclChecks, checkRecipe, holdChecks, renameOption, signalOf } from '../kernel/options.ts';
+import type { Checks } from '../kernel/options.ts';
+import { awaitCleanup } from '../kernel/cleanup.ts';
+
+/** Options of `partitions`. */
+export interface PartitionOptions extends AclOption, HoldOptions {
+  /** Names of all partitions. If members disagree, the list of the coordinator counts. */
+  readonly parts: readonly string[];
+  /** Unique id of this member. */
+  readonly id: string;
+  /**
+   * Milliseconds to wait for further changes of the group before partitions move.
+   * @default 1000
+   */
+  readonly settleDelay?: number | undefined;
+  /** Earlier name of `settleDelay`. */
+  readonly settleMs?: number | undefined;
+}
+
+/** A partition that this member has. */
+export interface Partition {
+  /** Name of the partition. */
+  readonly name: string;
+  /** Aborts when this member must stop its work on the partition. */
+  readonly signal: AbortSignal;
+  /** Lock of the partition, with its fencing token. */
+  readonly lock: HeldLock;
+}
+interface OwnPart extends Partition {
+  readonly over: AbortController;
+}
+
+/** A change of this member's partitions. */
+export interface Assignment {
+  /** New partitions. */
+  readonly gained: readonly Partition[];
+  /** Names of partitions that go to other members. They get them when the loop asks for the next assignment. */
+  readonly lost: readonly string[];
+  /** All partitions of this member, by name. */
+  readonly parts: ReadonlyMap<string, Partition>;
+}
+
+interface PartitionMap {
+  readonly epoch: number;
+  readonly map: Readonly<Record<string, string>>;
+}
+
+const defaultSettleMs = 1000;
+
+const known: Checks<PartitionOptions> = {
+  ...aclChecks,
+  ...holdChecks,
+  parts: kinds.list,
+  id: kinds.text,
+  settleDelay: kinds.span,
+  settleMs: kinds.span,
+};
+
+/** Partitions that are divided among members, see `partitions`. */
+export class Partitions {
+  /** Path of the partitions. */
+  readonly path: string;
+  readonly #zk: Client;
+  readonly #options: PartitionOptions;
+
+  /** @internal */
+  constructor(zk: Client, path: string, options: PartitionOptions) {
+    checkRecipe('partitions', { zk, path, options }, known, ['parts', 'id']);
+    this.#zk = patient(zk);
+    this.path = path;
+    this.#options = renameOption(options, 'settleMs', 'settleDelay');
+  }
+
+  /**
+   * Joins the members, and yields whenever the partitions of this one change. Leaving the loop gives all of them up.
+   * @example
+   * for await (const { gained } of partitions(zk, '/shards', { parts, id }).assignments({ signal }))
+   *   for (const partition of gained) void work(partition.name, partition.signal);
+   */
+  assignments(options: LoopOptions = {}): AsyncGenerator<Assignment, void> {
+    const signal = signalOf('assignments', options);
+    return quietly(options, this.#assignments(signal));
+  }
+
+  async *#assignments(signal: AbortSignal | undefined): AsyncGenerator<Assignment, void> {
+    const { acl, id } = this.#options;
+    const stop = new AbortController();
+    const inner = signal === undefined ? stop.signal : AbortSignal.any([signal, stop.signal]);
+    const members = group(this.#zk, join(this.path, 'members'), { acl });
+    const member = await members.join(id, null, { signal });
+    const fail = (error: unknown): void => stop.abort(error);
+    const coordinating = this.#coordinate(inner).catch(fail);
+    try {
+      yield* this.#follow(inner, fail);
+    } finally {
+      stop.abort();
+      await awaitCleanup(this.#zk, Promise.allSettled([coordinating, member.close()]), signal);
+    }
+  }
+
+  // The member
+
+  async *#follow(signal: AbortSignal, fail: (error: unknown) => void): AsyncGenerator<Assignment, void> {
+    using vigil = new Vigil(this.#zk, this.path, signal);
+    const held = new Map<string, OwnPart>();
+    /** Partitions whose locks we wait for. */
+    const waiting = new Map<string, AbortController>();
+    const arrived: OwnPart[] = [];
+    try {
+      for (;;) {
+        const wanted = await this.#mine(vigil);
+        for (const [name, controller] of [...waiting]) {
+          if (wanted.has(name)) continue;
+          waiting.delete(name);
+          controller.abort();
+        }
+        const lost = [...held.values()].filter(({ name, signal: over }) => !wanted.has(name) || over.aborted);
+        for (const name of wanted) {
+          if (held.has(name) || waiting.has(name) || arrived.some((part) => part.name === name)) continue;
+          this.#waitFor(name, waiting, arrived, { vigil, fail });
+        }
+        for (const { name, lock: each, over } of lost) {
+          held.delete(name);
+          over.abort(new LostError(each.path, 'released', 'another member gets it'));
+        }
+        const gained = arrived.splice(0);
+        for (const part of gained) {
+          held.set(part.name, part);
+          part.signal.addEventListener('abort', vigil.ring, { once: true });
+        }
+        if (gained.length > 0 || lost.length > 0) {
+          yield { gained, lost: lost.map(({ name }) => name), parts: new Map(held) };
+          // The loop has asked for more, so nobody works on the lost partitions any more.
+          for (const { lock: each } of lost) await awaitCleanup(this.#zk, each.release(), signal);
+        }
+        if (arrived.length === 0 && lost.length === 0) await vigil.rung();
+      }
+    } finally {
+      for (const controller of waiting.values()) controller.abort();
+      const released = [...held.values(), ...arrived].map(({ lock: each }) => each.release());
+      await awaitCleanup(this.#zk, Promise.allSettled(released), signal);
+    }
+  }
+
+  #waitFor(
+    name: string,
+    waiting: Map<string, AbortController>,
+    arrived: OwnPart[],
+    { vigil, fail }: { readonly vigil: Vigil; readonly fail: (error: unknown) => void },
+  ): void {
+    const controller = new AbortController();
+    waiting.set(name, controller);
+    const signal = AbortSignal.any([controller.signal, vigil.signal]);
+    const { acl, id, onSuspend } = this.#options;
+    lock(this.#zk, join(join(this.path, 'locks'), encodeURIComponent(name)), { acl, id, onSuspend })
+      .acquire({ signal })
+      .then((held) => {
+        if (signal.aborted) return held.abandon();
+        waiting.delete(name);
+        const over = new AbortController();
+        onAbort(held.signal, () => over.abort(held.signal.reason));
+        arrived.push({ name, signal: over.signal, lock: held, over });
+        vigil.ring();
+      })
+      .catch((error: unknown) => {
+        if (waiting.get(name) === controller) waiting.delete(name);
+        if (signal.aborted) return;
+        // A lost lock is requested again after the next look at the assignment. Other errors would only repeat themselves.
+        if (error instanceof LostError) vigil.ring();
+        else fail(error);
+      });
+  }
+
+  /** The partitions that are assigned to this member. */
+  async #mine({ ring, signal }: Vigil): Promise<ReadonlySet<string>> {
+    const map = await this.#read({ watch: ring, signal });
+    return new Set(Object.keys(map?.map ?? {}).filter((name) => map!.map[name] === this.#options.id));
+  }
+
+  async #read(options: { readonly watch?: () => void; readonly signal?: AbortSignal }): Promise<PartitionMap | null> {
+    for (;;) {
+      try {
+        return readMap(await this.#zk.getText(this.#assign, options));
+      } catch (error) {
+        if (!ZkError.is(error, 'NoNode')) throw error;
+      }
+      if ((await this.#zk.exists(this.#assign, options)) === null) return null;
+    }
+  }
+
+  get #assign(): string {
+    return join(this.path, 'assign');
+  }
+
+  // The coordinator
+
+  async #coordinate(signal: AbortSignal): Promise<void> {
+    const { acl, id, onSuspend } = this.#options;
+    const race = election(this.#zk, join(this.path, 'coordinator'), { id, acl, onSuspend });
+    for await (const term of race.terms({ signal })) {
+      try {
+        await this.#assignWhile(term, AbortSignal.any([signal, term.signal]));
+      } catch (error) {
+        // The next coordinator continues, and we are a candidate again.
+        if (await term.verify()) throw error;
+      }
+    }
+  }
+
+  async #assignWhile(term: Term, signal: AbortSignal): Promise<void> {
+    const { acl, settleDelay = defaultSettleMs } = this.#options;
+    const bell = new Bell();
+    let ids: readonly string[] = [];
+    const watching = (async () => {
+      for await (const { members } of group(this.#zk, join(this.path, 'members'), { acl }).changes({ signal })) {
+        ids = members.map((each) => each.id);
+        bell.ring();
+      }
+    })().catch((error: unknown) => bell.finish(toError(error)));
+    using vigil = new Vigil(this.#zk, this.path, signal);
+    for await (let seen of bell.each(this.#zk, this.path, vigil.signal, () => [ids])) {
+      const due = this.#zk.clock.now() + settleDelay;
+      const cancel = vigil.ringAfter(settleDelay);
+      while (this.#zk.clock.now() < due) await vigil.rung();
+      cancel();
+      seen = ids;
+      if (seen.length > 0) await this.#write(term, rendezvous(this.#options.parts, seen), vigil.signal);
+    }
+    await watching;
+  }
+
+  async #write(term: Term, map: Readonly<Record<string, string>>, signal: AbortSignal): Promise<void> {
+    const old = await this.#read({ signal });
+    if (old !== null && JSON.stringify(old.map) === JSON.stringify(map)) return;
+    const data = JSON.stringify({ epoch: (old?.epoch ?? 0) + 1, map });
+    const { acl = 'open' } = this.#options;
+    const write = () => {
+      const tx = this.#zk.multi();
+      if (old === null) tx.create(this.#assign, data, { acl });
+      else tx.set(this.#assign, data);
+      return term.guard(tx).commit({ signal });
+    };
+    try {
+      await insist(this.#zk, write, signal);
+    } catch (error) {
+      if (!ZkError.is(error, 'NodeExists')) throw error;
+    }
+  }
+}
+
+/** Invalid data counts as an empty assignment, until a coordinator writes the next one. */
+function readMap(text: string): PartitionMap {
+  let read: Partial<PartitionMap> | null = null;
+  try {
+    read = JSON.parse(text) as Partial<PartitionMap> | null;
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
+  }
+  const { epoch, map } = read ?? {};
+  return { epoch: typeof epoch === 'number' ? epoch : 0, map: typeof map === 'object' && map !== null ? map : {} };
+}
+
+/** Divides partitions, such as shards or topics, among the running processes. Each partition has one owner at a time. */
+export const partitions = (zk: Client, path: string, options: PartitionOptions): Partitions =>
+  new Partitions(zk, path, options);

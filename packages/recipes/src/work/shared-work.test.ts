@@ -1,0 +1,153 @@
+// The behaviour of the recipes for shared work without faults.
+
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { AmbiguousError, ConflictError } from '../kernel/errors.ts';
+import { migrate, step } from './migrations.ts';
+import { once } from './once.ts';
+import { partitions } from './partitioner.ts';
+import { rateLimiter } from '../counters/rate-limiter.ts';
+import { rendezvous } from './rendezvous.ts';
+import { Stage } from '../testing/stage.ts';
+
+let stage: Stage;
+beforeEach(async () => void (stage = await Stage.open()));
+afterEach(() => stage[Symbol.asyncDispose]());
+
+describe('migrations', () => {
+  const first = step('001', (tx) => tx.create('/app', 'x'));
+  const second = step('002', (tx) => tx.set('/app', 'y'));
+
+  it('are done once, in order, and told of before', async () => {
+    expect(await migrate(stage.zk, 'app', [first], { dryRun: true })).toEqual({
+      steps: ['001'],
+      changes: ['create /app'],
+    });
+    expect(await stage.other.exists('/app')).toBeNull();
+    await migrate(stage.zk, 'app', [first]);
+    expect((await migrate(stage.other, 'app', [first, second])).steps).toEqual(['002']);
+    expect((await migrate(stage.zk, 'app', [first, second])).steps).toEqual([]);
+    expect(stage.text('/app')).toBe('y');
+  });
+
+  it('go on from wherever the tree is, in the order of their numbers', async () => {
+    const many = Array.from({ length: 12 }, (_, n) => step(`${n}`, (tx) => tx.create(`/app${n}`)));
+    await migrate(stage.zk, 'app', many.slice(0, 11));
+    expect((await migrate(stage.other, 'app', many)).steps).toEqual(['11']);
+    expect((await migrate(stage.zk, 'app', many)).steps).toEqual([]);
+  });
+
+  it('fail when a step cannot be done, and leave nothing of the others behind', async () => {
+    await stage.other.create('/app', 'made by hand');
+    const before = step('000', (tx) => tx.create('/before'));
+    await expect(migrate(stage.zk, 'app', [before, first])).rejects.toMatchObject({ code: 'NodeExists', path: '/app' });
+    expect(await stage.other.exists('/before')).toBeNull();
+    expect((await migrate(stage.zk, 'app', [before, first], { dryRun: true })).steps).toEqual(['000', '001']);
+  });
+
+  it('are refused when two steps have one id', async () => {
+    await expect(migrate(stage.zk, 'app', [first, second, first])).rejects.toThrow('two steps have the id 001');
+  });
+
+  it('know a step by its bytes, too', async () => {
+    const bytes = (byte: number) => step('001', (tx) => tx.create('/app', new Uint8Array([byte])));
+    await migrate(stage.zk, 'app', [bytes(1)]);
+    await expect(migrate(stage.zk, 'app', [bytes(2)])).rejects.toBeInstanceOf(ConflictError);
+  });
+
+  it('that are too large for one transaction are refused before anything is sent', async () => {
+    const huge = ['a', 'b'].map((name) => step(name, (tx) => tx.create(`/${name}`, 'x'.repeat(600_000))));
+    await expect(migrate(stage.zk, 'app', huge)).rejects.toThrow(/maxRequestBytes/);
+    expect(await stage.other.exists('/a')).toBeNull();
+    expect((await migrate(stage.zk, 'app', [huge[0]])).steps).toEqual(['a']);
+  });
+
+  it('are refused when a step was changed, or when the program is older than the tree', async () => {
+    await migrate(stage.zk, 'app', [first, second]);
+    const changed = step('001', (tx) => tx.create('/app', 'other'));
+    await expect(migrate(stage.zk, 'app', [changed, second])).rejects.toBeInstanceOf(ConflictError);
+    await expect(migrate(stage.zk, 'app', [first])).rejects.toThrow(/older/);
+  });
+});
+
+describe('a rate limiter', () => {
+  it('lets no more through than it may, over all processes', async () => {
+    const options = { limit: 10, interval: 10_000, batch: 1 };
+    const limiters = [stage.zk, stage.other].map((client) => rateLimiter(client, '/r', options));
+    let taken = 0;
+    for (let n = 0; n < 20; n++) if (await stage.until(limiters[n % 2].tryAcquire())) taken++;
+    expect(taken).toBe(10);
+    await stage.server.clock.advance('3s');
+    for (let n = 0; n < 20; n++) if (await stage.until(limiters[n % 2].tryAcquire())) taken++;
+    expect(taken).toBe(13);
+  });
+
+  it('gives back what was not used', async () => {
+    const options = { limit: 10, interval: 1e9, batch: 10 };
+    const first = rateLimiter(stage.zk, '/r', options);
+    await first.acquire(3);
+    expect(await rateLimiter(stage.other, '/r', options).tryAcquire()).toBe(false);
+    await first.close();
+    await rateLimiter(stage.other, '/r', options).acquire(7);
+  });
+});
+
+describe('once', () => {
+  it('does the work of a key once, and again when it failed', async () => {
+    let count = 0;
+    const work = (): number => ++count;
+    const results = await Promise.all([stage.zk, stage.other].map((client) => once(client, '/o').do('k', work)));
+    expect(results).toEqual([1, 1]);
+    for (const client of [stage.zk, stage.other])
+      expect(await once(client, '/o').do('void', () => undefined)).toBeUndefined();
+    await expect(once(stage.zk, '/o').do('bad', () => Promise.reject(new Error('no')))).rejects.toThrow('no');
+    expect(await once(stage.zk, '/o').do('bad', () => 'yes')).toBe('yes');
+  });
+
+  it('says when somebody began and vanished, unless the work may be done twice', async () => {
+    const never = once(stage.zk, '/o').do('k', () => new Promise<string>(() => undefined));
+    never.catch(() => undefined);
+    await stage.server.clock.settle();
+    await stage.zk.close();
+    const again = once(stage.other, '/o');
+    await expect(again.do('k', () => 'x')).rejects.toBeInstanceOf(AmbiguousError);
+    expect(await again.do('k', () => 'twice', { idempotent: true })).toBe('twice');
+    expect(await again.do('k', () => 'never')).toBe('twice');
+  });
+});
+
+describe('partitions', () => {
+  const parts = Array.from({ length: 12 }, (_, n) => `p${n}`);
+
+  it('move only to or from the member that came or went', () => {
+    const [two, three] = [rendezvous(parts, ['a', 'b']), rendezvous(parts, ['a', 'b', 'c'])];
+    for (const part of parts) if (three[part] !== 'c') expect(three[part]).toBe(two[part]);
+    expect(new Set(Object.values(three)).size).toBe(3);
+  });
+
+  it('are shared, held by one at a time, and taken over when a member goes', async () => {
+    const holders = new Map<string, string>();
+    const stops = { a: new AbortController(), b: new AbortController() };
+    const run = async (id: 'a' | 'b'): Promise<void> => {
+      const client = id === 'a' ? stage.zk : stage.other;
+      const shared = partitions(client, '/parts', { parts, id, settleDelay: 100 });
+      for await (const { gained, lost } of shared.assignments({ signal: stops[id].signal })) {
+        for (const name of lost) if (holders.get(name) === id) holders.delete(name);
+        for (const { name } of gained) {
+          expect(holders.get(name)).toBeUndefined();
+          holders.set(name, id);
+        }
+      }
+    };
+    const running = [run('a'), run('b')].map((each) => each.catch((error: unknown) => error));
+    await stage.calm();
+    expect(holders.size).toBe(12);
+    expect(new Set(holders.values())).toEqual(new Set(['a', 'b']));
+    for (const [name, id] of [...holders]) if (id === 'b') holders.delete(name);
+    stops.b.abort(new Error('gone'));
+    await stage.calm();
+    expect(new Set(holders.values())).toEqual(new Set(['a']));
+    expect(holders.size).toBe(12);
+    stops.a.abort(new Error('gone'));
+    expect(await stage.until(Promise.all(running))).toEqual([undefined, undefined]);
+  });
+});

@@ -1,0 +1,207 @@
+// Faults on demand: which request they affect, when, and how. Nothing is random, so a failing test can be repeated.
+
+import type { ErrorName } from '@corral/protocol';
+import type { FrameFacts, FrameOp } from './frames.ts';
+import { milliseconds } from '../time/time.ts';
+import type { Duration } from '../time/time.ts';
+
+/**
+ * Operation for a fault: one of the protocol, or a group of them. `create` stands for every way to create a node, `write` for
+ * every change.
+ */
+export type FaultOp = FrameOp | 'get' | 'set' | 'children' | 'write' | 'read';
+
+const groups = {
+  create: ['create', 'create2', 'createContainer', 'createTTL'],
+  get: ['getData'],
+  set: ['setData'],
+  children: ['getChildren', 'getChildren2'],
+  write: ['create', 'create2', 'createContainer', 'createTTL', 'delete', 'setData', 'setACL', 'multi', 'reconfig'],
+  read: ['exists', 'getData', 'getACL', 'getChildren', 'getChildren2', 'multiRead', 'sync'],
+} as const satisfies Partial<Record<FaultOp, readonly FrameOp[]>>;
+
+/** A fault to inject: which requests it affects, and how. */
+export interface Fault {
+  /**
+   * Operations that it affects. A transaction is also affected by the name of any of its operations.
+   * @default all requests
+   */
+  readonly op?: FaultOp | readonly FaultOp[];
+  /** Path on the server, chroot included: exact, a prefix such as `/app/*`, or a pattern. */
+  readonly path?: string | RegExp;
+  /** Id of the only session that it affects. */
+  readonly session?: bigint;
+  /**
+   * First matching request that it affects, counted from now.
+   * @default 1
+   */
+  readonly nth?: number;
+  /**
+   * Number of requests that it affects in a row; `Infinity` for all.
+   * @default 1
+   */
+  readonly times?: number;
+  /**
+   * When it happens: before the server gets the request, or after the server has applied it and before the client gets the
+   * answer. For `connect`, the same applies to the session. Watch events are always affected before they are sent.
+   * @default 'beforeApply'
+   */
+  readonly when?: 'beforeApply' | 'afterApply';
+  /**
+   * The effect of the fault:
+   * - `disconnect`: the connection breaks
+   * - `expire`: the connection breaks, and the session has expired
+   * - `hold`: the request, or its answer, waits until `release()`
+   * - `{ delay }`: the request, or its answer, is delayed
+   * - `{ error }`: the client gets this error
+   * - a function: it is called, and the request waits for its promise
+   */
+  readonly do:
+    | 'disconnect'
+    | 'expire'
+    | 'hold'
+    | { readonly delay: Duration }
+    | { readonly error: ErrorName }
+    | ((hit: FaultHit) => void | Promise<void>);
+}
+
+/** A request that a fault has affected. */
+export interface FaultHit {
+  /** Operation of the request. */
+  readonly op: FrameOp;
+  /** Paths of the request; several for a transaction. */
+  readonly paths: readonly string[];
+  /** Id of the session. */
+  readonly session: bigint;
+  /** Id of the server. */
+  readonly server: number;
+}
+
+/** The effect of a fault on a frame, see `Fault`. */
+export type Action =
+  | { readonly kind: 'disconnect' | 'expire' }
+  | { readonly kind: 'error'; readonly error: ErrorName }
+  | { readonly kind: 'delay'; readonly ms: number }
+  /** Goes on when the promise is settled. */
+  | { readonly kind: 'wait'; readonly begin: () => void | Promise<void> };
+
+/** An injected fault. */
+export class InjectedFault {
+  /** Description of the fault. */
+  readonly fault: Fault;
+  /** Resolves with the first request that it affects. */
+  readonly struck: Promise<FaultHit>;
+  /** All requests that it has affected. */
+  readonly hits: FaultHit[] = [];
+  readonly #remove: (fault: InjectedFault) => void;
+  readonly #released: Promise<void>;
+  #strike: (hit: FaultHit) => void = () => undefined;
+  #release: () => void = () => undefined;
+  #seen = 0;
+
+  /** @internal */
+  constructor(fault: Fault, remove: (fault: InjectedFault) => void) {
+    this.fault = fault;
+    this.#remove = remove;
+    this.struck = new Promise((resolve) => (this.#strike = resolve));
+    this.#released = new Promise((resolve) => (this.#release = resolve));
+  }
+
+  /** Continues the requests that it holds. */
+  release(): void {
+    this.#release();
+  }
+
+  /** Removes the fault, and continues the requests that it holds. */
+  remove(): void {
+    this.#remove(this);
+    this.release();
+  }
+
+  /** Called by the server: counts a request, and returns this fault if it applies. */
+  meet(facts: FrameFacts, where: Pick<FaultHit, 'session' | 'server'>): this | undefined {
+    const { nth = 1, times = 1 } = this.fault;
+    if (!this.#fits(facts, where.session)) return undefined;
+    this.#seen++;
+    if (this.#seen < nth) return undefined;
+    if (this.#seen >= nth + times - 1) this.#remove(this);
+    return this;
+  }
+
+  /** Called by the server: records the hit, and returns its effect. */
+  strike(facts: FrameFacts, where: Pick<FaultHit, 'session' | 'server'>): Action {
+    const hit: FaultHit = { op: facts.op, paths: facts.paths, ...where };
+    this.hits.push(hit);
+    this.#strike(hit);
+    const action = this.fault.do;
+    if (typeof action === 'function') return { kind: 'wait', begin: () => action(hit) };
+    if (action === 'hold') return { kind: 'wait', begin: () => this.#released };
+    if (typeof action === 'string') return { kind: action };
+    if ('delay' in action) return { kind: 'delay', ms: milliseconds(action.delay) };
+    return { kind: 'error', error: action.error };
+  }
+
+  #fits({ op, parts, paths }: FrameFacts, session: bigint): boolean {
+    const { fault } = this;
+    if (fault.session !== undefined && fault.session !== session) return false;
+    if (fault.op !== undefined) {
+      const wanted = new Set([fault.op].flat().flatMap(operationsOf));
+      if (!wanted.has(op) && !parts.some((part) => wanted.has(part))) return false;
+    } else if (op === 'ping' || op === 'connect' || op === 'watchEvent') return false;
+    const { path } = fault;
+    return path === undefined || paths.some((each) => isMatch(path, each));
+  }
+}
+
+/** Checked when the fault is injected, because later nobody would see the error. */
+const isAction = (action: unknown): boolean =>
+  typeof action === 'function' ||
+  ['disconnect', 'expire', 'hold'].includes(action as string) ||
+  (typeof action === 'object' && action !== null && ('delay' in action || 'error' in action));
+
+const operationsOf = (name: FaultOp): readonly FrameOp[] =>
+  Object.hasOwn(groups, name) ? groups[name as keyof typeof groups] : [name as FrameOp];
+
+function isMatch(wanted: string | RegExp, path: string): boolean {
+  if (typeof wanted !== 'string') return wanted.test(path);
+  return wanted.endsWith('*') ? path.startsWith(wanted.slice(0, -1)) : path === wanted;
+}
+
+/** Injects faults, see `server.faults`. */
+export interface FaultInjector {
+  /**
+   * Prepares a fault for the next matching request.
+   * @example
+   * const fault = server.faults.inject({ op: 'create', when: 'afterApply', do: 'disconnect' });
+   */
+  readonly inject: (fault: Fault) => InjectedFault;
+  /** Removes all faults. */
+  readonly clear: () => void;
+}
+
+export class Faults implements FaultInjector {
+  readonly #faults = new Set<InjectedFault>();
+
+  inject(fault: Fault): InjectedFault {
+    const ops: readonly FaultOp[] = fault.op === undefined ? [] : [fault.op].flat();
+    if (!isAction(fault.do)) throw new TypeError(`a fault cannot do ${JSON.stringify(fault.do)}`);
+    const isError = typeof fault.do === 'object' && 'error' in fault.do;
+    if (isError && ops.some((op) => op === 'connect' || op === 'watchEvent'))
+      throw new TypeError('only requests are answered with an error');
+    const injected = new InjectedFault(fault, (done) => this.#faults.delete(done));
+    this.#faults.add(injected);
+    return injected;
+  }
+
+  /** Removes all faults. */
+  clear(): void {
+    for (const fault of [...this.#faults]) fault.remove();
+  }
+
+  /** Returns the fault that affects this frame. Every matching fault counts it. */
+  meet(facts: FrameFacts, where: Pick<FaultHit, 'session' | 'server'>): InjectedFault | undefined {
+    let met: InjectedFault | undefined;
+    for (const fault of [...this.#faults]) met = fault.meet(facts, where) ?? met;
+    return met;
+  }
+}
