@@ -2,9 +2,9 @@
 // server that traces is told of a request's span, and links its own to it. This is a separate entry,
 // so that other users do not need `@opentelemetry/api`.
 
+import type { TracingChannel, TracingChannelSubscribers } from 'node:diagnostics_channel';
 import { SpanKind, SpanStatusCode, TraceFlags, isSpanContextValid, trace } from '@opentelemetry/api';
 import type { Attributes, Span, Tracer } from '@opentelemetry/api';
-import type { TracingChannel, TracingChannelSubscribers } from 'node:diagnostics_channel';
 import { channels } from './tracing/diagnostics.ts';
 import type { ConnectTrace, RequestTrace } from './tracing/tracer.ts';
 

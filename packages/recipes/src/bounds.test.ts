@@ -1,10 +1,10 @@
 // Without a server, calls that somebody waits for time out. Waiting for other processes and background work outlast the
 // outage.
 
-import { startServer } from '@corral/testing';
-import type { TestServer } from '@corral/testing';
 import { ZkError, json } from '@corral/client';
 import type { Client } from '@corral/client';
+import { startServer } from '@corral/testing';
+import type { TestServer } from '@corral/testing';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import {
   barrier,
@@ -18,8 +18,15 @@ import {
   lock,
   migrate,
   once,
+  partitions,
+  queue,
+  rateLimiter,
+  rwLock,
+  semaphore,
+  services,
+  step,
+  treeCache,
 } from './index.ts';
-import { partitions, queue, rateLimiter, rwLock, semaphore, services, step, treeCache } from './index.ts';
 
 let server: TestServer;
 let zk: Client;

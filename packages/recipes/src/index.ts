@@ -19,7 +19,7 @@ export type { DoubleBarrier, DoubleBarrierOptions, Entered } from './barriers/do
 
 export { counter } from './counters/counter.ts';
 export type { Counter, CounterChange, CounterOptions } from './counters/counter.ts';
-export type { CounterFormat } from './counters/counter-format.ts';
+export type { CounterFormat } from './counters/counter.ts';
 export { ids } from './counters/ids.ts';
 export type { IdOptions, Ids } from './counters/ids.ts';
 export { rateLimiter } from './counters/rate-limiter.ts';

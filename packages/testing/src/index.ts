@@ -19,7 +19,7 @@ export type { Fault, FaultHit, FaultInjector, FaultOp, InjectedFault } from './f
 // The state of servers and clients.
 export type { ClientRef, ServerRole, TestEvent, TestListener } from './servers/world.ts';
 export type { NodeFacts, SessionFacts, WatcherFacts } from './api/inspect.ts';
-export type { LeakPolicy, LeakReport } from './api/leaks.ts';
+export type { LeakPolicy, LeakReport } from './api/inspect.ts';
 export type { TestScope } from './api/scope.ts';
 export type { FrameOp } from './faults/frames.ts';
 

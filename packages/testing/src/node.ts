@@ -5,10 +5,10 @@
 //   test('...', async (t) => { const server = await serverFor(t); ... });
 
 import { after, before } from 'node:test';
+import type { TestService } from './api/service.ts';
 import { startEnsemble, startServer } from './api/start.ts';
 import type { EnsembleOptions, TestEnsemble } from './api/test-ensemble.ts';
 import type { ServerOptions, TestServer } from './api/test-server.ts';
-import type { TestService } from './api/service.ts';
 
 /** The part of the test context of node:test that is needed here. */
 export interface TestLife {

@@ -1,11 +1,11 @@
 // Servers and ensembles in memory, for any platform: nothing here leads to a module of Node. The caller supplies a
 // `Platform`, a global `setImmediate`, and a `@corral/client` that loads there. The documentation runs its examples on this.
 
-import type { Platform, PlatformWithPorts } from './servers/platform.ts';
 import { checkSize, ensembleInMemory, launchEnsemble } from './api/test-ensemble.ts';
 import type { EnsembleOptions, TestEnsemble } from './api/test-ensemble.ts';
 import { launchServer, serverInMemory } from './api/test-server.ts';
 import type { ServerOptions, TestServer } from './api/test-server.ts';
+import type { Platform, PlatformWithPorts } from './servers/platform.ts';
 import { World } from './servers/world.ts';
 
 export type { CoreOptions } from './machine/machine.ts';

@@ -1,8 +1,8 @@
 // The fixtures, used as an application would use them.
 
-import { describe, expect } from 'vitest';
-import { test } from '@corral/testing/vitest';
 import type { TestServer } from '@corral/testing';
+import { test } from '@corral/testing/vitest';
+import { describe, expect } from 'vitest';
 
 const servers: TestServer[] = [];
 

@@ -4,9 +4,9 @@
 //   test('...', async ({ zk, server }) => { ... });
 //   describe('...', () => { test.override({ serverOptions: { clock: 'virtual' } }); ... });
 
+import type { Client } from '@corral/client';
 import { test as base } from 'vitest';
 import type { TestAPI } from 'vitest';
-import type { Client } from '@corral/client';
 import { startEnsemble, startServer } from './api/start.ts';
 import type { EnsembleOptions, TestEnsemble } from './api/test-ensemble.ts';
 import type { ServerOptions, TestServer } from './api/test-server.ts';

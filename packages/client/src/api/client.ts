@@ -1,6 +1,6 @@
 // The public methods: one per operation, promises only. The work is done in the file that each method calls.
 
-import { amended } from '../lib/amended.ts';
+import { amended } from '../lib/util.ts';
 import type { Clock } from '../lib/clock.ts';
 import type { Codec } from '../data/codec.ts';
 import type { CallOptions, Connection, ConnectionStats } from '../connection/connection.ts';
@@ -29,8 +29,9 @@ import { update } from '../operations/update.ts';
 import { deleteTree, ensurePath, putData } from '../operations/recursive-ops.ts';
 import type { EnsurePathOptions, PutOptions } from '../operations/recursive-ops.ts';
 import type { UpdateOptions } from '../operations/update.ts';
-import type { Background, View } from '../operations/view.ts';
-import { openWatchStream } from '../watches/open-watch-stream.ts';
+import type { Background } from '../connection/lifecycle.ts';
+import type { View } from '../operations/view.ts';
+import { openWatchStream } from '../watches/watch-stream.ts';
 import type { WatchStream, WatchStreamOptions } from '../watches/watch-stream.ts';
 import type { PersistentKind, WatchEvent, WatchListener } from '../calls/watch-registry.ts';
 import type { RemoveKind, Watching } from '../watches/watch-manager.ts';

@@ -1,31 +1,29 @@
 // Options with their defaults, and the client that is built from them, on any platform.
 
 import { encodeText, limits } from '@corral/protocol';
-import { exponentialBackoff } from '../session/backoff.ts';
-import type { RetryDelay } from '../session/backoff.ts';
-import { Client } from './client.ts';
-import type { ScopeOptions } from './client.ts';
-import { completeClock, systemClock } from '../lib/clock.ts';
-import type { Clock, WithOptionalUuid } from '../lib/clock.ts';
 import { Connection } from '../connection/connection.ts';
-import { hostSource, readAddress } from '../transport/address-source.ts';
-import type { AddressInput } from '../transport/address-source.ts';
-import type { Address } from '../transport/connection-string.ts';
-import { toCredential } from '../session/handshake.ts';
-import type { Credential } from '../session/handshake.ts';
+import { Emitter, Lifecycle, Background } from '../connection/lifecycle.ts';
+import type { ConnectLimits } from '../connection/lifecycle.ts';
+import { Root } from '../data/root.ts';
 import { checkOptions, kinds } from '../lib/check-options.ts';
 import type { OptionCheck } from '../lib/check-options.ts';
-import { Emitter, Lifecycle } from '../connection/lifecycle.ts';
-import type { ConnectLimits } from '../connection/lifecycle.ts';
-import { requireTls } from '../transport/required-tls.ts';
-import { Root } from '../data/root.ts';
+import { completeClock, systemClock } from '../lib/clock.ts';
+import type { Clock, WithOptionalUuid } from '../lib/clock.ts';
 import type { SaslMechanism } from '../sasl/mechanism.ts';
+import { exponentialBackoff } from '../session/backoff.ts';
+import type { RetryDelay } from '../session/backoff.ts';
+import { toCredential } from '../session/handshake.ts';
+import type { Credential } from '../session/handshake.ts';
 import type { SessionOptions } from '../session/session-events.ts';
 import { untraced } from '../tracing/tracer.ts';
 import type { Tracer } from '../tracing/tracer.ts';
+import { hostSource, readAddress } from '../transport/connection-string.ts';
+import type { AddressInput, Address } from '../transport/connection-string.ts';
+import { requireTls } from '../transport/required-tls.ts';
 import type { Transport } from '../transport/transport.ts';
-import { Background } from '../operations/view.ts';
 import { Watching } from '../watches/watch-manager.ts';
+import { Client } from './client.ts';
+import type { ScopeOptions } from './client.ts';
 
 /** Options of a client that do not depend on the platform. */
 export interface CommonClientOptions extends ScopeOptions {

@@ -1,12 +1,12 @@
 // Invalid input is rejected at once, with a message that names valid values.
 
 import { describe, expect, it } from 'vitest';
-import { parseAddress } from '../transport/connection-string.ts';
 import { ConnectError } from '../lib/errors.ts';
-import { connect, createClient } from './node.ts';
 import { FakeEnsemble } from '../testing/fake-ensemble.ts';
 import { ManualClock } from '../testing/manual-clock.ts';
 import { rejection, setUp, start } from '../testing/setup.ts';
+import { parseAddress } from '../transport/connection-string.ts';
+import { connect, createClient } from './node.ts';
 
 describe('an address', () => {
   const wrong: readonly (readonly [string, string])[] = [

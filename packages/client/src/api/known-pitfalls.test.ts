@@ -2,13 +2,14 @@
 
 import { readFileSync, readdirSync } from 'node:fs';
 import { runInNewContext } from 'node:vm';
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import type { WatchEvent } from '../calls/watch-registry.ts';
 import { ConnectError } from '../lib/errors.ts';
 import { FakeEnsemble, stat } from '../testing/fake-ensemble.ts';
 import { FakeTree } from '../testing/fake-tree.ts';
 import { rejection, sessionTimeout, setUp, start } from '../testing/setup.ts';
-import type { WatchEvent } from '../calls/watch-registry.ts';
+
+import fc from 'fast-check';
 
 const silent = (): void => undefined;
 const here = new URL('..', import.meta.url);
@@ -46,7 +47,9 @@ describe('complaints', () => {
     ];
     for (const write of wrong) expect(await rejection(write)).toMatchObject({ code: 'BadVersion' });
     // No default that a falsy value would fall into.
-    const sources = readdirSync(here).filter((name) => name.endsWith('.ts') && !name.endsWith('.test.ts'));
+    const sources = readdirSync(here, { recursive: true, encoding: 'utf8' }).filter(
+      (name) => name.endsWith('.ts') && !name.endsWith('.test.ts'),
+    );
     for (const name of sources) expect(readFileSync(new URL(name, here), 'utf8'), name).not.toMatch(/[vV]ersion \|\|/);
   });
 
@@ -103,16 +106,16 @@ describe('complaints', () => {
   });
 
   it('A2 #7 there is no native code to crash the process', () => {
-    const manifest = readFileSync(new URL('../../package.json', here), 'utf8');
+    const manifest = readFileSync(new URL('../package.json', here), 'utf8');
     expect(manifest).not.toMatch(/gyp|node-addon|prebuild|nan"/);
-    const files = readdirSync(new URL('../..', here), { recursive: true }).map(String);
+    const files = readdirSync(new URL('..', here), { recursive: true }).map(String);
     expect(files.filter((name) => !name.includes('node_modules') && /\.(node|gyp|cc|c|so|dll)$/.test(name))).toEqual(
       [],
     );
   });
 
   it('A2 #8 nothing is run at installation', () => {
-    const manifest = JSON.parse(readFileSync(new URL('../../package.json', here), 'utf8')) as { scripts?: object };
+    const manifest = JSON.parse(readFileSync(new URL('../package.json', here), 'utf8')) as { scripts?: object };
     const scripts = Object.keys(manifest.scripts ?? {});
     expect(scripts.filter((name) => /install|^prepare/.test(name))).toEqual([]);
   });

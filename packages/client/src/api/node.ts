@@ -1,7 +1,7 @@
 // Clients on Node: connections by TCP and TLS, tracing through diagnostics channels.
 
 import type { ConnectionOptions } from 'node:tls';
-import type { AddressInput } from '../transport/address-source.ts';
+import type { AddressInput } from '../transport/connection-string.ts';
 import type { WithOptionalUuid } from '../lib/clock.ts';
 import type { Client } from './client.ts';
 import * as portable from './create-client.ts';

@@ -1,13 +1,14 @@
 // The small parts on their own.
 
-import fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { exponentialBackoff } from '../session/backoff.ts';
 import { systemClock } from '../lib/clock.ts';
-import { parseAddress } from '../transport/connection-string.ts';
 import { EventQueue } from '../lib/event-queue.ts';
 import { Fifo } from '../lib/fifo.ts';
+import { exponentialBackoff } from '../session/backoff.ts';
+import { parseAddress } from '../transport/connection-string.ts';
 import { FrameSplitter } from '../transport/frames.ts';
+
+import fc from 'fast-check';
 
 describe('addresses', () => {
   const hosts = (text: string): string[] => parseAddress(text).endpoints.map(({ host, port }) => `${host} ${port}`);

@@ -1,8 +1,8 @@
 // Accepted input that may not do what the caller meant causes one warning.
 
 import { afterEach, expect, it, vi } from 'vitest';
-import { connect } from './node.ts';
 import { setUp } from '../testing/setup.ts';
+import { connect } from './node.ts';
 
 const { signal } = new AbortController();
 const spyOnWarnings = () => vi.spyOn(console, 'warn').mockReturnValue();

@@ -5,9 +5,9 @@
 // the last one in the line gets a timer of its own.
 
 import { onAbort } from '../lib/abort.ts';
-import type { Call, Cancellation } from './call.ts';
 import type { Clock } from '../lib/clock.ts';
 import { makeError } from '../lib/errors.ts';
+import type { Call, Cancellation } from './call.ts';
 
 interface Limits {
   readonly signal?: AbortSignal | undefined;

@@ -1,8 +1,8 @@
 // The possible ends of a call: answered, refused, repeated, cancelled.
 
-import { describe, expect, it } from 'vitest';
-import type { JuteWriter } from '@corral/protocol';
 import { records } from '@corral/protocol';
+import type { JuteWriter } from '@corral/protocol';
+import { describe, expect, it } from 'vitest';
 import { MultiError, ZkError } from '../lib/errors.ts';
 import { agreeable, frameOf, stat } from '../testing/fake-ensemble.ts';
 import { rejection, sessionTimeout, setUp } from '../testing/setup.ts';

@@ -2,11 +2,11 @@
 // the connection breaks or the session ends.
 
 import { traceContext } from '@corral/protocol';
-import { setXid } from './call.ts';
-import type { Call } from './call.ts';
 import { makeError } from '../lib/errors.ts';
 import type { ZkError } from '../lib/errors.ts';
 import { Fifo } from '../lib/fifo.ts';
+import { setXid } from './call.ts';
+import type { Call } from './call.ts';
 
 export interface Rejection {
   readonly call: Call;

@@ -1,32 +1,30 @@
 // Carries out the effects of the session machine: dials, writes, sets the timer, settles promises, calls listeners.
 // Everything that can fail or wait is here; all decisions are in session.ts.
 
-import { Alarm } from './timer.ts';
-import { AuthVerdicts } from '../session/auth-verdicts.ts';
+import { CallLimits } from '../calls/call-timeouts.ts';
 import { newCall } from '../calls/call.ts';
 import type { Call, CallSpec } from '../calls/call.ts';
-import { CallLimits } from '../calls/call-timeouts.ts';
+import type { WatchEvent, Watcher } from '../calls/watch-registry.ts';
 import { checkLimit } from '../lib/check-options.ts';
 import type { Clock } from '../lib/clock.ts';
-import { deferred } from '../lib/deferred.ts';
-import type { Deferred } from '../lib/deferred.ts';
 import { withCallersStack } from '../lib/errors.ts';
 import type { AttemptFailure } from '../lib/errors.ts';
-import { FrameSplitter } from '../transport/frames.ts';
-import type { Frame } from '../transport/frames.ts';
-import { guarded } from '../lib/guarded.ts';
-import type { Credential } from '../session/handshake.ts';
-import { HostRound } from '../transport/hosts.ts';
-import type { HostSource } from '../transport/hosts.ts';
-import { Inbox } from './inbox.ts';
-import { takesWrites } from '../transport/read-only-probe.ts';
+import { deferred, guarded } from '../lib/util.ts';
+import type { Deferred } from '../lib/util.ts';
 import type { SaslExchange, SaslMechanism } from '../sasl/mechanism.ts';
-import type { AddedCredential } from '../session/identities.ts';
+import { AuthVerdicts } from '../session/auth.ts';
+import type { Credential, AddedCredential } from '../session/handshake.ts';
 import type { ClientState, Effect, Input, SessionOptions } from '../session/session-events.ts';
 import { SessionMachine } from '../session/session.ts';
 import type { ConnectTrace, RequestTrace, Tracer } from '../tracing/tracer.ts';
+import { FrameSplitter } from '../transport/frames.ts';
+import type { Frame } from '../transport/frames.ts';
+import { HostRound } from '../transport/hosts.ts';
+import type { HostSource } from '../transport/hosts.ts';
+import { takesWrites } from '../transport/read-only-probe.ts';
 import type { Link, Target, Transport } from '../transport/transport.ts';
-import type { WatchEvent, Watcher } from '../calls/watch-registry.ts';
+import { Inbox } from './inbox.ts';
+import { Alarm } from './timer.ts';
 
 /** Options of every request. */
 export interface CallOptions {

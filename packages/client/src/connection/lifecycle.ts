@@ -1,15 +1,14 @@
 // The life of a client, shared by all of its scopes: connecting, reporting changes of state, closing.
 
 import { onAbort } from '../lib/abort.ts';
-import type { Clock } from '../lib/clock.ts';
-import type { CallOptions, Connection, ConnectionListeners } from './connection.ts';
-import { ConnectError, ZkError, makeError } from '../lib/errors.ts';
 import { checkLimit } from '../lib/check-options.ts';
-import { EventQueue } from '../lib/event-queue.ts';
-import { guarded } from '../lib/guarded.ts';
+import type { Clock } from '../lib/clock.ts';
 import { isRefusal } from '../lib/connect-errors.ts';
+import { ConnectError, ZkError, makeError } from '../lib/errors.ts';
+import { EventQueue } from '../lib/event-queue.ts';
+import { guarded } from '../lib/util.ts';
 import type { ClientState } from '../session/session-events.ts';
-import type { Background } from '../operations/view.ts';
+import type { CallOptions, Connection, ConnectionListeners } from './connection.ts';
 
 /** A new session. The ephemeral nodes of the old one are gone, or will be. */
 export interface SessionChange {
@@ -229,5 +228,20 @@ export class Lifecycle {
     );
     if (this.state === 'closed') queue.end();
     return queue;
+  }
+}
+
+/** Tasks that `close({ drain: true })` waits for. */
+export class Background {
+  readonly #tasks = new Set<Promise<void>>();
+
+  /** The task must handle its own errors. */
+  run(task: () => Promise<void>): void {
+    const running = task().finally(() => this.#tasks.delete(running));
+    this.#tasks.add(running);
+  }
+
+  async idle(): Promise<void> {
+    while (this.#tasks.size > 0) await Promise.all(this.#tasks);
   }
 }

@@ -1,14 +1,14 @@
 // Values instead of bytes: codecs, schemas, and updates that nobody can get lost in.
 
 import { describe, expect, expectTypeOf, it } from 'vitest';
-import { json, text } from './codec.ts';
-import type { StandardSchema } from './codec.ts';
 import { createClient } from '../api/create-client.ts';
 import { InvalidDataError } from '../lib/errors.ts';
 import type { Settled } from '../operations/multi.ts';
-import type { Created, Data, Stat } from './results.ts';
 import { FakeTree } from '../testing/fake-tree.ts';
 import { rejection, setUp } from '../testing/setup.ts';
+import { json, text } from './codec.ts';
+import type { StandardSchema } from './codec.ts';
+import type { Created, Data, Stat } from './results.ts';
 
 interface Limits {
   readonly rate: number;

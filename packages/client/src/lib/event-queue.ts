@@ -1,7 +1,7 @@
 // From listeners to `for await`: events wait here until the loop asks for the next one.
 
-import { deferred } from './deferred.ts';
-import type { Deferred } from './deferred.ts';
+import { deferred } from './util.ts';
+import type { Deferred } from './util.ts';
 
 export class EventQueue<T> implements AsyncIterableIterator<T, undefined> {
   /** By key, in the order of their first arrival: an event with a key that waits already takes its place. */

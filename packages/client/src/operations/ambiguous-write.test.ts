@@ -1,7 +1,7 @@
 // Writes whose answer was lost: which session they run under, and how the client finds out whether they happened.
 
-import { describe, expect, it } from 'vitest';
 import type { OpName } from '@corral/protocol';
+import { describe, expect, it } from 'vitest';
 import { FakeTree } from '../testing/fake-tree.ts';
 import type { Fault } from '../testing/fake-tree.ts';
 import { rejection, setUp } from '../testing/setup.ts';

@@ -2,14 +2,14 @@
 // behind without the node it was made for, and never removed before the node exists.
 
 import { parentPath } from '@corral/protocol';
-import { amended } from '../lib/amended.ts';
 import type { SubmitOptions } from '../connection/connection.ts';
+import type { Acl, AclName, Created, DataInput } from '../data/results.ts';
+import { Root } from '../data/root.ts';
 import { makeError, MultiError, ZkError } from '../lib/errors.ts';
+import { amended } from '../lib/util.ts';
 import { Multi } from './multi.ts';
 import { createCall, isSequential, plainCreateCall } from './requests.ts';
 import type { CreateOptions } from './requests.ts';
-import type { Acl, AclName, Created, DataInput } from '../data/results.ts';
-import { Root } from '../data/root.ts';
 import { afterHangUp, isTooOld } from './unsupported-op.ts';
 import { sharedLimit } from './view.ts';
 import type { View } from './view.ts';

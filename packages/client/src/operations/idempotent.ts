@@ -1,16 +1,16 @@
 // Writes that are sent again when their answer was lost; the state of the node then tells whether they happened. This is
 // opt-in: a repetition may overwrite what another client wrote in between, or delete a node that was created again.
 
-import { amended } from '../lib/amended.ts';
 import { makeCall } from '../calls/call.ts';
 import type { CallSpec } from '../calls/call.ts';
 import type { CallOptions } from '../connection/connection.ts';
-import { isInDoubt, stillInDoubt } from './ambiguous-write.ts';
-import { ZkError } from '../lib/errors.ts';
-import { setRequest, versionRequest } from './requests.ts';
-import type { VersionOptions } from './requests.ts';
 import { sameBytes, toBytes, toStat } from '../data/results.ts';
 import type { DataInput, Stat } from '../data/results.ts';
+import { ZkError } from '../lib/errors.ts';
+import { amended } from '../lib/util.ts';
+import { isInDoubt, stillInDoubt } from './ambiguous-write.ts';
+import { setRequest, versionRequest } from './requests.ts';
+import type { VersionOptions } from './requests.ts';
 import { sharedLimit } from './view.ts';
 import type { View } from './view.ts';
 

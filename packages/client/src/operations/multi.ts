@@ -5,15 +5,15 @@ import type { OpName, OpRequest, OpRow, JuteReader } from '@corral/protocol';
 import { encodeFrame } from '../calls/call.ts';
 import type { Answer, CallSpec } from '../calls/call.ts';
 import type { CallOptions, SubmitOptions } from '../connection/connection.ts';
-import { checkMethod } from './method-options.ts';
-import { MultiError, serverError } from '../lib/errors.ts';
-import type { ZkError } from '../lib/errors.ts';
-import { createRequest, setRequest, toBorn, toCreated, versionRequest } from './requests.ts';
-import type { CreateOptions, VersionOptions } from './requests.ts';
-import { afterHangUp, isTooOld } from './unsupported-op.ts';
 import { toData, toNames, toStat } from '../data/results.ts';
 import type { Created, Data, DataInput, Stat, Version } from '../data/results.ts';
 import type { Root } from '../data/root.ts';
+import { MultiError, serverError } from '../lib/errors.ts';
+import type { ZkError } from '../lib/errors.ts';
+import { checkMethod } from './method-options.ts';
+import { createRequest, setRequest, toBorn, toCreated, versionRequest } from './requests.ts';
+import type { CreateOptions, VersionOptions } from './requests.ts';
+import { afterHangUp, isTooOld } from './unsupported-op.ts';
 
 interface Part {
   readonly op: OpName;

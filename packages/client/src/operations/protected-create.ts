@@ -6,17 +6,17 @@
 // removed in the background.
 
 import { baseName, parentPath } from '@corral/protocol';
-import { amended } from '../lib/amended.ts';
 import { makeCall } from '../calls/call.ts';
 import type { SubmitOptions } from '../connection/connection.ts';
-import { createNode } from './create.ts';
-import type { ParentOptions } from './create.ts';
-import { isInDoubt, stillInDoubt } from './ambiguous-write.ts';
-import { makeError, ZkError } from '../lib/errors.ts';
-import { versionRequest } from './requests.ts';
-import type { CreateOptions } from './requests.ts';
 import { toNames, toStat } from '../data/results.ts';
 import type { Created, DataInput, Stat } from '../data/results.ts';
+import { makeError, ZkError } from '../lib/errors.ts';
+import { amended } from '../lib/util.ts';
+import { isInDoubt, stillInDoubt } from './ambiguous-write.ts';
+import { createNode } from './create.ts';
+import type { ParentOptions } from './create.ts';
+import { versionRequest } from './requests.ts';
+import type { CreateOptions } from './requests.ts';
 import { sharedLimit } from './view.ts';
 import type { View } from './view.ts';
 

@@ -2,14 +2,14 @@
 
 import { makeCall } from '../calls/call.ts';
 import type { CallSpec } from '../calls/call.ts';
-import type { Codec } from '../data/codec.ts';
+import type { OneShotKind, WatchEvent, WatchListener, Watcher } from '../calls/watch-registry.ts';
 import type { CallOptions } from '../connection/connection.ts';
-import { InvalidDataError, makeError, ZkError } from '../lib/errors.ts';
-import { onAbort } from '../lib/abort.ts';
+import type { Codec } from '../data/codec.ts';
 import { fromWireAcl, toData, toNames, toStat } from '../data/results.ts';
 import type { AclResult, Children, Data, Identity, Stat } from '../data/results.ts';
+import { onAbort } from '../lib/abort.ts';
+import { InvalidDataError, makeError, ZkError } from '../lib/errors.ts';
 import type { View } from './view.ts';
-import type { OneShotKind, WatchEvent, WatchListener, Watcher } from '../calls/watch-registry.ts';
 
 /** Sets a watch together with a read. */
 export interface WatchOption {

@@ -3,11 +3,11 @@
 import { systemPaths } from '@corral/protocol';
 import { makeCall } from '../calls/call.ts';
 import type { CallOptions } from '../connection/connection.ts';
-import { getData } from './reads.ts';
-import type { WatchOption } from './reads.ts';
 import { toStat, toText } from '../data/results.ts';
 import type { Stat } from '../data/results.ts';
 import { Root } from '../data/root.ts';
+import { getData } from './reads.ts';
+import type { WatchOption } from './reads.ts';
 import type { View } from './view.ts';
 
 /** The configuration of the ensemble. */

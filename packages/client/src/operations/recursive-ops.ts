@@ -2,14 +2,14 @@
 // between does no harm.
 
 import type { CallOptions } from '../connection/connection.ts';
+import type { Acl, AclName, DataInput, Stat } from '../data/results.ts';
+import { ZkError } from '../lib/errors.ts';
+import { isInDoubt } from './ambiguous-write.ts';
 import { createNode } from './create.ts';
 import type { ParentOptions } from './create.ts';
-import { isInDoubt } from './ambiguous-write.ts';
-import { ZkError } from '../lib/errors.ts';
 import { deleteNode, setData } from './idempotent.ts';
 import type { RepeatOptions } from './idempotent.ts';
 import { exists, getChildren } from './reads.ts';
-import type { Acl, AclName, DataInput, Stat } from '../data/results.ts';
 import { sharedLimit } from './view.ts';
 import type { View } from './view.ts';
 

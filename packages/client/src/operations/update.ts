@@ -1,11 +1,11 @@
 // Read, change, write back; start over when another client wrote in between.
 
-import type { Codec } from '../data/codec.ts';
 import type { CallOptions } from '../connection/connection.ts';
+import type { Codec } from '../data/codec.ts';
+import type { Data, Stat } from '../data/results.ts';
 import { ZkError } from '../lib/errors.ts';
 import { setData } from './idempotent.ts';
 import { getValue } from './reads.ts';
-import type { Data, Stat } from '../data/results.ts';
 import { sharedLimit } from './view.ts';
 import type { View } from './view.ts';
 

@@ -2,13 +2,13 @@
 
 import { records } from '@corral/protocol';
 import type { JuteReader } from '@corral/protocol';
-import type { EffectQueue } from './effect-queue.ts';
 import { makeError } from '../lib/errors.ts';
 import type { ZkError } from '../lib/errors.ts';
-import { encodeSasl } from './handshake.ts';
-import type { Credential } from './handshake.ts';
-import { Identities } from './identities.ts';
-import type { AddedCredential } from './identities.ts';
+import { deferred } from '../lib/util.ts';
+import type { Deferred } from '../lib/util.ts';
+import { encodeSasl, encodeAuth } from './handshake.ts';
+import type { Credential, AddedCredential } from './handshake.ts';
+import type { EffectQueue } from './session-events.ts';
 
 export class Proving {
   readonly #identities: Identities;
@@ -94,5 +94,74 @@ export class Proving {
 
   end(): void {
     for (const credential of this.#identities.all) this.settle(credential, 'Closing');
+  }
+}
+
+// The identities of a client. They are the first thing on every connection, so that no call runs without them.
+
+interface Verdict {
+  readonly credential: AddedCredential;
+  readonly refused: boolean;
+}
+
+class Identities {
+  #all: AddedCredential[];
+  #inFlight: AddedCredential[] = [];
+
+  constructor(credentials: readonly Credential[]) {
+    this.#all = credentials.map((credential) => ({ ...credential, awaited: false }));
+  }
+
+  get all(): readonly AddedCredential[] {
+    return this.#all;
+  }
+  /** True until the server has judged every identity sent on this connection. */
+  get pending(): boolean {
+    return this.#inFlight.length > 0;
+  }
+
+  /** The frames of a new connection. */
+  begin(): Uint8Array[] {
+    this.#inFlight = [...this.#all];
+    return this.#all.map(encodeAuth);
+  }
+
+  add(credential: AddedCredential): void {
+    this.#all.push(credential);
+  }
+
+  /** The frame of a newcomer on a connection that lives already. */
+  send(credential: AddedCredential): Uint8Array {
+    this.#inFlight.push(credential);
+    return encodeAuth(credential);
+  }
+
+  /** Servers answer in order, without saying which identity they mean. */
+  answered(err: number): Verdict | null {
+    const credential = this.#inFlight.shift();
+    return credential === undefined ? null : { credential, refused: err !== 0 };
+  }
+
+  forget(credential: AddedCredential): void {
+    this.#all = this.#all.filter((other) => other !== credential);
+  }
+}
+
+// The callers of `addAuth` who wait for a server's verdict.
+
+export class AuthVerdicts {
+  readonly #awaited = new Map<AddedCredential, Deferred<void>>();
+
+  expect(added: AddedCredential): Promise<void> {
+    const verdict = deferred<void>();
+    this.#awaited.set(added, verdict);
+    return verdict.promise;
+  }
+
+  settle(added: AddedCredential, error: Error | null): void {
+    const verdict = this.#awaited.get(added);
+    this.#awaited.delete(added);
+    if (error === null) verdict?.resolve();
+    else verdict?.reject(error);
   }
 }

@@ -4,12 +4,12 @@
 import { errorCodes, records, syncConnected } from '@corral/protocol';
 import type { Infer, JuteReader, OpName } from '@corral/protocol';
 import type { Call, Cancellation } from '../calls/call.ts';
-import { makeError, serverError, ZkError } from '../lib/errors.ts';
 import { Outbox } from '../calls/outbox.ts';
 import type { Rejection } from '../calls/outbox.ts';
-import type { Effect, SessionOptions } from './session-events.ts';
 import { eventNameOf, WatchRegistry } from '../calls/watch-registry.ts';
 import type { WatchEvent } from '../calls/watch-registry.ts';
+import { makeError, serverError, ZkError } from '../lib/errors.ts';
+import type { Effect, SessionOptions } from './session-events.ts';
 
 type ReplyHeader = Infer<typeof records.replyHeader>;
 

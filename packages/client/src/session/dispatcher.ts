@@ -3,13 +3,12 @@
 
 import { JuteReader, errorCodes, xids } from '@corral/protocol';
 import type { Infer, records } from '@corral/protocol';
-import type { CallTable } from './call-table.ts';
-import type { EffectQueue } from './effect-queue.ts';
 import { makeError, serverError } from '../lib/errors.ts';
+import type { CallTable } from './call-table.ts';
 import { encodeContext, encodePing, encodeRearm } from './handshake.ts';
 import type { Liveness } from './liveness.ts';
 import type { Search } from './server-selection.ts';
-import type { Input } from './session-events.ts';
+import type { EffectQueue, Input } from './session-events.ts';
 
 type ReplyHeader = Infer<typeof records.replyHeader>;
 

@@ -3,9 +3,9 @@
 
 import { JuteReader, encodeText, opcodes, records, traceContext, xids } from '@corral/protocol';
 import { encodeFrame } from '../calls/call.ts';
-import { serverError } from '../lib/errors.ts';
-import { isBytes } from '../data/results.ts';
 import type { Rearm } from '../calls/watch-registry.ts';
+import { isBytes } from '../data/results.ts';
+import { serverError } from '../lib/errors.ts';
 
 /** A session as the server granted it. */
 export interface SessionState {
@@ -20,6 +20,11 @@ export interface SessionState {
 export interface Credential {
   readonly scheme: string;
   readonly auth: Uint8Array;
+}
+
+/** `awaited` is true while a caller of `addAuth` waits for the server's reply. */
+export interface AddedCredential extends Credential {
+  awaited: boolean;
 }
 
 /** Rejects an identity that is neither text nor bytes here, before any connection would. */

@@ -3,8 +3,7 @@
 //
 //   idle -> dialing -> greeting -> (authenticating) -> live -> (link broke) -> resting -> dialing ...   any -> closed
 
-import type { EffectQueue } from './effect-queue.ts';
-import type { SessionOptions } from './session-events.ts';
+import type { EffectQueue, SessionOptions } from './session-events.ts';
 
 export type Phase =
   | { readonly kind: 'idle' | 'closed' }

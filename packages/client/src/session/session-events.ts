@@ -1,10 +1,11 @@
 // The inputs and effects of the session machine.
 
-import type { RetryDelay } from './backoff.ts';
 import type { Call, Cancellation } from '../calls/call.ts';
-import type { ZkError } from '../lib/errors.ts';
-import type { AddedCredential } from './identities.ts';
 import type { WatchEvent, Watcher } from '../calls/watch-registry.ts';
+import type { ZkError } from '../lib/errors.ts';
+import type { RetryDelay } from './backoff.ts';
+import type { AddedCredential } from './handshake.ts';
+import type { Liveness } from './liveness.ts';
 
 /**
  * State of a client:
@@ -67,4 +68,36 @@ export interface SessionOptions {
   readonly sessionRecovery: 'renew' | 'fail';
   readonly retry: RetryDelay;
   readonly random: () => number;
+}
+
+// Effects that the session machine asks for, in order, until its host takes them.
+
+export class EffectQueue {
+  readonly #liveness: Liveness;
+  #effects: Effect[] = [];
+
+  constructor(liveness: Liveness) {
+    this.#liveness = liveness;
+  }
+
+  add(effect: Effect): void {
+    this.#effects.push(effect);
+  }
+
+  /** Everything that is sent is a sign of life as well. */
+  send(link: number, bytes: Uint8Array, now: number): void {
+    this.#liveness.sent(now);
+    this.#effects.push({ kind: 'send', link, bytes });
+  }
+
+  /** Leaves a link. With a cause, the host answers with `broken`, because it knows whether the round is over. */
+  hangUp(link: number, cause: Error | null): void {
+    this.#effects.push({ kind: 'hangUp', link, cause });
+  }
+
+  take(): Effect[] {
+    const effects = this.#effects;
+    this.#effects = [];
+    return effects;
+  }
 }

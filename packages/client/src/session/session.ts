@@ -4,18 +4,17 @@
 
 import { JuteReader, opcodes, records, xids } from '@corral/protocol';
 import { encodeFrame } from '../calls/call.ts';
-import { Conversation } from './dispatcher.ts';
-import { CallTable } from './call-table.ts';
-import { EffectQueue } from './effect-queue.ts';
-import { makeError } from '../lib/errors.ts';
-import { decodeWelcome, encodeGreeting } from './handshake.ts';
-import type { Credential, SessionState } from './handshake.ts';
-import type { AddedCredential } from './identities.ts';
-import { Liveness } from './liveness.ts';
-import { Proving } from './auth.ts';
-import { Search } from './server-selection.ts';
-import type { ClientState, Effect, Input, SessionOptions } from './session-events.ts';
 import type { WatchRegistry } from '../calls/watch-registry.ts';
+import { makeError } from '../lib/errors.ts';
+import { Proving } from './auth.ts';
+import { CallTable } from './call-table.ts';
+import { Conversation } from './dispatcher.ts';
+import { decodeWelcome, encodeGreeting } from './handshake.ts';
+import type { Credential, SessionState, AddedCredential } from './handshake.ts';
+import { Liveness } from './liveness.ts';
+import { Search } from './server-selection.ts';
+import { EffectQueue } from './session-events.ts';
+import type { ClientState, Effect, Input, SessionOptions } from './session-events.ts';
 
 /** How late a wake-up must be before a silent server gets the benefit of the doubt. */
 const lateMs = 100;

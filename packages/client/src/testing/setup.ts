@@ -1,9 +1,9 @@
 // A client on an ensemble in memory, under a clock that stands still until told otherwise.
 
-import type { AddressInput } from '../transport/address-source.ts';
+import type { Client } from '../api/client.ts';
 import { createClient } from '../api/node.ts';
 import type { ClientOptions } from '../api/node.ts';
-import type { Client } from '../api/client.ts';
+import type { AddressInput } from '../transport/connection-string.ts';
 import { agreeable, FakeEnsemble } from './fake-ensemble.ts';
 import { ManualClock } from './manual-clock.ts';
 

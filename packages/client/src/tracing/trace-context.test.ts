@@ -5,9 +5,9 @@ import { describe, expect, it } from 'vitest';
 import { FakeEnsemble } from '../testing/fake-ensemble.ts';
 import { FakeTree } from '../testing/fake-tree.ts';
 import { start } from '../testing/setup.ts';
+import type { Transport } from '../transport/transport.ts';
 import { untraced } from './tracer.ts';
 import type { Tracer } from './tracer.ts';
-import type { Transport } from '../transport/transport.ts';
 
 const traceparent = `00-${'a'.repeat(32)}-${'b'.repeat(16)}-01`;
 const mark = Buffer.from('otl1');

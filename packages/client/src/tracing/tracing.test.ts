@@ -5,10 +5,10 @@ import type { TracingChannelSubscribers } from 'node:diagnostics_channel';
 import { SpanKind, SpanStatusCode } from '@opentelemetry/api';
 import type { Span, SpanOptions, Tracer } from '@opentelemetry/api';
 import { afterEach, describe, expect, it } from 'vitest';
-import { diagnosticsTracer } from './diagnostics.ts';
 import { traceWithOpenTelemetry } from '../opentelemetry.ts';
 import { FakeTree } from '../testing/fake-tree.ts';
 import { rejection, setUp } from '../testing/setup.ts';
+import { diagnosticsTracer } from './diagnostics.ts';
 
 const stops: (() => void)[] = [];
 afterEach(() => {

@@ -3,11 +3,11 @@
 // looks are told as one.
 
 import { makeCall } from '../calls/call.ts';
+import type { NodeEventType, OneShotKind, WatchEvent, WatchListener, Watcher } from '../calls/watch-registry.ts';
 import type { Connection } from '../connection/connection.ts';
-import { ZkError } from '../lib/errors.ts';
 import { toNames } from '../data/results.ts';
 import { Root } from '../data/root.ts';
-import type { NodeEventType, OneShotKind, WatchEvent, WatchListener, Watcher } from '../calls/watch-registry.ts';
+import { ZkError } from '../lib/errors.ts';
 
 /** Source of one-shot watchers. */
 interface OneShots {

@@ -1,13 +1,13 @@
 // Sets and removes watches, in the client's registry and at the server.
 
 import { addWatchModes, watcherTypes } from '@corral/protocol';
-import { onAbort } from '../lib/abort.ts';
 import { makeCall } from '../calls/call.ts';
-import type { CallOptions, Connection } from '../connection/connection.ts';
-import { ZkError } from '../lib/errors.ts';
-import type { Root } from '../data/root.ts';
-import { WatchChain } from './emulated-watch.ts';
 import type { OneShotKind, PersistentKind, WatchListener, Watcher } from '../calls/watch-registry.ts';
+import type { CallOptions, Connection } from '../connection/connection.ts';
+import type { Root } from '../data/root.ts';
+import { onAbort } from '../lib/abort.ts';
+import { ZkError } from '../lib/errors.ts';
+import { WatchChain } from './emulated-watch.ts';
 
 /** Kind of watch to remove. */
 export type RemoveKind = 'data' | 'children' | 'any' | PersistentKind;

@@ -1,9 +1,13 @@
 // A persistent watch as a bounded stream for `for await`. For a slow loop, only the latest event of each path is kept, and
 // an overflow becomes one `reset`.
 
+import type { WatchEvent, WatchEventType, WatchListener } from '../calls/watch-registry.ts';
+import type { Emitter } from '../connection/lifecycle.ts';
+import type { Root } from '../data/root.ts';
+import { onAbort } from '../lib/abort.ts';
 import { EventQueue } from '../lib/event-queue.ts';
 import type { ClientState } from '../session/session-events.ts';
-import type { WatchEvent, WatchEventType } from '../calls/watch-registry.ts';
+import type { Watching } from './watch-manager.ts';
 
 /** Options of `client.watch`. */
 export interface WatchStreamOptions {
@@ -97,3 +101,38 @@ export interface StreamParts {
 
 /** Changes of a node and of its list of children do not replace each other. */
 const keyOf = ({ type, path }: WatchEvent): string => (type === 'children' ? `children ${path}` : `node ${path}`);
+
+// Joins a watch stream with what feeds it: the persistent watch, the state of the client, the caller's signal.
+
+export function openWatchStream(
+  view: { readonly root: Root; readonly watching: Watching },
+  emitter: Emitter,
+  path: string,
+  options: WatchStreamOptions & { readonly recursive?: boolean; readonly signal?: AbortSignal | undefined },
+): WatchStream {
+  const kind = options.recursive === true ? 'persistentRecursive' : 'persistent';
+  let remove: (() => void) | null = null;
+  let stopped = false;
+  const start = async (stream: WatchStream): Promise<void> => {
+    // The stream marks a reset by itself, together with the suspension before it.
+    const listener: WatchListener = (event) => void (event.type === 'reset' || stream.push(event));
+    try {
+      remove = await view.watching.addPersistent({ root: view.root, path, kind, listener }, { signal: options.signal });
+      if (stopped) remove();
+    } catch (error) {
+      // An abort ends the stream without an error, and so the wait for `ready`.
+      if (options.signal?.aborted !== true) throw error;
+    }
+  };
+  const stop = (): void => {
+    stopped = true;
+    for (const forget of forgets) forget();
+    remove?.();
+  };
+  const forgets: (() => void)[] = [];
+  const stream = new WatchStream(path, options, { start, stop, slow: (slow) => emitter.slow(slow) });
+  forgets.push(emitter.on('state', (state) => stream.stateChanged(state)));
+  if (options.signal?.aborted === true) stream.close();
+  else forgets.push(onAbort(options.signal, () => stream.close()));
+  return stream;
+}

@@ -1,11 +1,12 @@
 // Watches: fired once or for long, set again after every reconnect, removed when nobody listens.
 
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import type { WatchEvent } from '../calls/watch-registry.ts';
 import { agreeable } from '../testing/fake-ensemble.ts';
 import { rejection, setUp } from '../testing/setup.ts';
 import type { Setup } from '../testing/setup.ts';
-import type { WatchEvent } from '../calls/watch-registry.ts';
+
+import fc from 'fast-check';
 
 const created = 1;
 const deleted = 2;

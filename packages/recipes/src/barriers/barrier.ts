@@ -2,11 +2,11 @@
 
 import { ZkError } from '@corral/client/core';
 import type { Client } from '@corral/client/core';
-import { insist } from '../kernel/retry.ts';
+import { aclChecks, checkRecipe, signalOf } from '../kernel/options.ts';
 import type { AclOption, CallSignal } from '../kernel/parents.ts';
+import { insist } from '../kernel/retry.ts';
 import { patient } from '../kernel/timeouts.ts';
 import { Vigil } from '../kernel/waiter.ts';
-import { aclChecks, checkRecipe, signalOf } from '../kernel/options.ts';
 
 /** A barrier that holds processes back, see `barrier`. */
 export class Barrier {

@@ -1,8 +1,8 @@
 // Exactly the required number of parties are inside of a double barrier, however many come.
 
+import type { Client } from '@corral/client';
 import { startServer } from '@corral/testing';
 import type { TestServer } from '@corral/testing';
-import type { Client } from '@corral/client';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { doubleBarrier } from './double-barrier.ts';
 import type { Entered } from './double-barrier.ts';

@@ -8,21 +8,21 @@
 
 import { kinds, ZkError } from '@corral/client/core';
 import type { Client } from '@corral/client/core';
-import { LostError, isAmbiguous } from '../kernel/errors.ts';
 import { namesIn } from '../kernel/children.ts';
+import { LostError, isAmbiguous } from '../kernel/errors.ts';
 import { Hold } from '../kernel/hold.ts';
 import { identityOf } from '../kernel/identity.ts';
-import { insist } from '../kernel/retry.ts';
-import type { LineOptions } from '../kernel/wait-queue.ts';
+import { checkRecipe, lineChecks, signalOf } from '../kernel/options.ts';
+import type { Checks } from '../kernel/options.ts';
 import { abandon, abandonAttempt, findAttempt, ownNode, removeOwn } from '../kernel/own-node.ts';
 import type { OwnNode } from '../kernel/own-node.ts';
 import type { CallSignal } from '../kernel/parents.ts';
-import { patient } from '../kernel/timeouts.ts';
 import { join, nameOf, parentOf } from '../kernel/paths.ts';
+import { insist } from '../kernel/retry.ts';
 import { inOrder } from '../kernel/sequence.ts';
+import { patient } from '../kernel/timeouts.ts';
+import type { LineOptions } from '../kernel/wait-queue.ts';
 import { Vigil, abortable } from '../kernel/waiter.ts';
-import { checkRecipe, lineChecks, signalOf } from '../kernel/options.ts';
-import type { Checks } from '../kernel/options.ts';
 
 /** Between the id of a party and the number of its node. */
 const behindId = '-party-';

@@ -2,15 +2,15 @@
 
 import { MultiError, ZkError, decodeData, kinds } from '@corral/client/core';
 import type { Client, Codec, Data } from '@corral/client/core';
+import { Upkeep } from '../kernel/background-task.ts';
 import { isAmbiguous, toError } from '../kernel/errors.ts';
+import { checkRecipe, signalChecks, signalOf } from '../kernel/options.ts';
+import type { Checks } from '../kernel/options.ts';
 import type { CallSignal } from '../kernel/parents.ts';
 import { patient, quietly, whileServed } from '../kernel/timeouts.ts';
 import type { LoopOptions } from '../kernel/timeouts.ts';
-import { Upkeep } from '../kernel/background-task.ts';
 import { abortable } from '../kernel/waiter.ts';
 import type { Vigil } from '../kernel/waiter.ts';
-import { checkRecipe, signalChecks, signalOf } from '../kernel/options.ts';
-import type { Checks } from '../kernel/options.ts';
 
 /** One node of a set of configuration. */
 export interface ConfigPart<T> {

@@ -2,15 +2,15 @@
 
 import { ZkError, decodeData, kinds } from '@corral/client/core';
 import type { Client, Codec } from '@corral/client/core';
+import { Upkeep } from '../kernel/background-task.ts';
 import { isAmbiguous, toError } from '../kernel/errors.ts';
+import { aclChecks, checkRecipe, signalChecks, signalOf } from '../kernel/options.ts';
+import type { Checks } from '../kernel/options.ts';
 import type { AclOption, CallSignal } from '../kernel/parents.ts';
 import { patient, quietly, whileServed } from '../kernel/timeouts.ts';
 import type { LoopOptions } from '../kernel/timeouts.ts';
-import { Upkeep } from '../kernel/background-task.ts';
 import { abortable } from '../kernel/waiter.ts';
 import type { Vigil } from '../kernel/waiter.ts';
-import { aclChecks, checkRecipe, signalChecks, signalOf } from '../kernel/options.ts';
-import type { Checks } from '../kernel/options.ts';
 
 /** Options of `openConfig`. */
 export interface ConfigOptions<T> extends AclOption, CallSignal {

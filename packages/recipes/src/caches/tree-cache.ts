@@ -3,15 +3,14 @@
 
 import { kinds, ZkError } from '@corral/client/core';
 import type { Client, Stat, WatchStream } from '@corral/client/core';
-import { toError } from '../kernel/errors.ts';
-import { Bell } from '../kernel/notifier.ts';
 import { namesIn } from '../kernel/children.ts';
-import { patient, quietly } from '../kernel/timeouts.ts';
-import type { LoopOptions } from '../kernel/timeouts.ts';
-import { join, nameOf, parentOf } from '../kernel/paths.ts';
-import { Vigil, abortable } from '../kernel/waiter.ts';
+import { toError } from '../kernel/errors.ts';
 import { checkRecipe, signalOf } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
+import { join, nameOf, parentOf } from '../kernel/paths.ts';
+import { patient, quietly } from '../kernel/timeouts.ts';
+import type { LoopOptions } from '../kernel/timeouts.ts';
+import { Bell, Vigil, abortable } from '../kernel/waiter.ts';
 
 /** Options of a tree cache. */
 export interface CacheOptions {

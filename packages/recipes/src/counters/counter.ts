@@ -6,19 +6,15 @@
 
 import { ZkError, checkOptions, kinds } from '@corral/client/core';
 import type { Client, Multi, Stat } from '@corral/client/core';
-import { isAmbiguous, isLostRace } from '../kernel/errors.ts';
-import type { AclOption, CallSignal } from '../kernel/parents.ts';
-import { timedOut, whileServed } from '../kernel/timeouts.ts';
-import { join } from '../kernel/paths.ts';
-import { pause } from '../kernel/waiter.ts';
-import { decodeCounter, encodeCounter } from './counter-format.ts';
-import type { CounterFormat } from './counter-format.ts';
-import { addMark, decodeMarks, encodeMarks, newMark, wasMade } from './counter-marks.ts';
-import type { Mark } from './counter-marks.ts';
-import { lock } from '../locks/lock.ts';
-import type { HeldLock } from '../locks/lock.ts';
+import { isAmbiguous, isLostRace, ConflictError } from '../kernel/errors.ts';
 import { aclChecks, checkRecipe, signalOf } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
+import type { AclOption, CallSignal } from '../kernel/parents.ts';
+import { join } from '../kernel/paths.ts';
+import { timedOut, whileServed } from '../kernel/timeouts.ts';
+import { pause } from '../kernel/waiter.ts';
+import { lock } from '../locks/lock.ts';
+import type { HeldLock } from '../locks/lock.ts';
 
 /** Options of a counter. */
 export interface CounterOptions extends AclOption {
@@ -243,3 +239,74 @@ function resolveDoubts(doubts: Doubt[], now: Read | null): CounterChange | null 
  */
 export const counter = (zk: Client, path: string, options: CounterOptions = {}): Counter =>
   new Counter(zk, path, options);
+
+// Formats of a counter, as Curator and kazoo write it.
+
+/** Format of a counter: that of Curator's DistributedAtomicLong, its SharedCount, or kazoo's Counter. */
+export type CounterFormat = 'int64' | 'int32' | 'text';
+
+const widths = { int64: 8, int32: 4 } as const;
+
+function encodeCounter(format: CounterFormat, value: bigint): Uint8Array {
+  if (format === 'text') return new TextEncoder().encode(String(value));
+  const width = widths[format];
+  const bits = width * 8;
+  if (BigInt.asIntN(bits, value) !== value) throw new RangeError(`${value} does not fit into ${bits} bits`);
+  const bytes = new Uint8Array(width);
+  const view = new DataView(bytes.buffer);
+  if (format === 'int64') view.setBigInt64(0, value);
+  else view.setInt32(0, Number(value));
+  return bytes;
+}
+
+function decodeCounter(format: CounterFormat, data: Uint8Array, path: string): bigint {
+  // Curator and kazoo create a new counter like this.
+  if (data.length === 0) return 0n;
+  if (format === 'text') return decodeText(data, path);
+  if (data.length !== widths[format]) {
+    throw new ConflictError(`${path} holds ${data.length} bytes, which is not ${format}`);
+  }
+  const view = new DataView(data.buffer, data.byteOffset, data.byteLength);
+  return format === 'int64' ? view.getBigInt64(0) : BigInt(view.getInt32(0));
+}
+
+function decodeText(data: Uint8Array, path: string): bigint {
+  const text = new TextDecoder().decode(data);
+  if (/^-?\d+$/.test(text)) return BigInt(text);
+  throw new ConflictError(`${path} holds "${text.slice(0, 40)}", which is not a number`);
+}
+
+// The marks of a counter's last writes, as lines of a node below it. The node of the number holds the number alone: Curator's
+// compareAndSet and kazoo look at every byte of it.
+
+interface Mark {
+  readonly id: string;
+  /** That the number has after this write. */
+  readonly version: number;
+}
+
+/** Number of marks to keep. A lost write can be recognised until this many others have followed. */
+const marksMax = 16;
+
+const newMark = ({ clock }: Client, versionBefore: number): Mark => ({
+  id: clock.uuid(),
+  version: (versionBefore + 1) | 0,
+});
+
+/** The newest first. */
+const addMark = (marks: readonly Mark[], mark: Mark): Mark[] => [mark, ...marks].slice(0, marksMax);
+
+const encodeMarks = (marks: readonly Mark[]): string => marks.map(({ id, version }) => `${version} ${id}`).join('\n');
+
+function decodeMarks(data: Uint8Array): Mark[] {
+  const lines = new TextDecoder().decode(data).split('\n');
+  return lines.map((line) => line.split(' ')).map(([version, id]) => ({ version: Number(version), id }));
+}
+
+/** Whether a write happened, by marks that were read after something was written. */
+function wasMade(marks: readonly Mark[], { id, version }: Mark): 'yes' | 'no' | 'unknown' {
+  if (marks.some((mark) => mark.id === id)) return 'yes';
+  // Only the oldest ones are dropped: what is younger than one that is there would be there, too.
+  if (marks.length < marksMax || ((version - marks[marksMax - 1].version) | 0) >= 0) return 'no';
+  return 'unknown';
+}

@@ -2,11 +2,11 @@
 
 import { kinds } from '@corral/client/core';
 import type { Client } from '@corral/client/core';
-import { Counter } from './counter.ts';
-import type { AclOption, CallSignal } from '../kernel/parents.ts';
-import { abortable } from '../kernel/waiter.ts';
 import { aclChecks, checkRecipe, signalOf } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
+import type { AclOption, CallSignal } from '../kernel/parents.ts';
+import { abortable } from '../kernel/waiter.ts';
+import { Counter } from './counter.ts';
 
 /** Options of `ids`. */
 export interface IdOptions extends AclOption {

@@ -4,12 +4,12 @@
 import { checkOptions, kinds, ZkError } from '@corral/client/core';
 import type { Client } from '@corral/client/core';
 import { ConflictError, isAmbiguous, isLostRace } from '../kernel/errors.ts';
-import type { AclOption, CallSignal } from '../kernel/parents.ts';
-import { storedFields } from '../kernel/stored-json.ts';
-import { ServerTime } from '../kernel/server-time.ts';
-import { Vigil, abortable } from '../kernel/waiter.ts';
 import { aclChecks, checkRecipe, renameOption, signalOf } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
+import type { AclOption, CallSignal } from '../kernel/parents.ts';
+import { ServerTime } from '../kernel/server-time.ts';
+import { storedFields } from '../kernel/stored-json.ts';
+import { Vigil, abortable } from '../kernel/waiter.ts';
 
 /** Options of a rate limiter. */
 export interface RateLimiterOptions extends AclOption {

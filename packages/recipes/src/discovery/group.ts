@@ -3,18 +3,18 @@
 
 import { json, kinds } from '@corral/client/core';
 import type { Client, Codec } from '@corral/client/core';
-import type { AclOption, CallSignal } from '../kernel/parents.ts';
-import type { NodeNames } from '../kernel/names.ts';
-import { quietly, whileServed } from '../kernel/timeouts.ts';
-import type { LoopOptions } from '../kernel/timeouts.ts';
-import { childName, join, nameOf } from '../kernel/paths.ts';
-import { abortable } from '../kernel/waiter.ts';
-import { PersistentNode } from '../nodes/persistent-node.ts';
 import { TreeCache } from '../caches/tree-cache.ts';
 import type { CachedNode } from '../caches/tree-cache.ts';
+import { awaitCleanup } from '../kernel/cleanup.ts';
+import type { NodeNames } from '../kernel/names.ts';
 import { aclChecks, checkRecipe, namesCheck, signalOf } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
-import { awaitCleanup } from '../kernel/cleanup.ts';
+import type { AclOption, CallSignal } from '../kernel/parents.ts';
+import { childName, join, nameOf } from '../kernel/paths.ts';
+import { quietly, whileServed } from '../kernel/timeouts.ts';
+import type { LoopOptions } from '../kernel/timeouts.ts';
+import { abortable } from '../kernel/waiter.ts';
+import { PersistentNode } from '../nodes/persistent-node.ts';
 
 /** Options of a group. */
 export interface GroupOptions<T> extends AclOption {

@@ -2,17 +2,16 @@
 
 import { checkOptions, kinds } from '@corral/client/core';
 import type { Client } from '@corral/client/core';
-import { Bell } from '../kernel/notifier.ts';
-import type { CallSignal } from '../kernel/parents.ts';
-import { quietly, whileServed } from '../kernel/timeouts.ts';
-import type { LoopOptions } from '../kernel/timeouts.ts';
-import { nameOf } from '../kernel/paths.ts';
-import { abortable } from '../kernel/waiter.ts';
 import { TreeCache } from '../caches/tree-cache.ts';
 import type { CacheChange } from '../caches/tree-cache.ts';
+import { checked, signalOf } from '../kernel/options.ts';
+import type { CallSignal } from '../kernel/parents.ts';
+import { nameOf } from '../kernel/paths.ts';
+import { quietly, whileServed } from '../kernel/timeouts.ts';
+import type { LoopOptions } from '../kernel/timeouts.ts';
+import { Bell, abortable } from '../kernel/waiter.ts';
 import { decodeInstance } from './instance.ts';
 import type { ServiceInstance, PayloadCodec } from './instance.ts';
-import { checked, signalOf } from '../kernel/options.ts';
 
 /** How `pick` chooses an instance. `sticky` returns the same one for as long as it exists. */
 export type PickStrategy<P> =

@@ -2,18 +2,18 @@
 
 import { checkOptions, kinds } from '@corral/client/core';
 import type { Client } from '@corral/client/core';
-import { insist } from '../kernel/retry.ts';
+import { awaitCleanup } from '../kernel/cleanup.ts';
+import { aclChecks, checkRecipe, checked, signalOf, withoutSignal } from '../kernel/options.ts';
+import type { Checks } from '../kernel/options.ts';
 import type { AclOption, CallSignal } from '../kernel/parents.ts';
-import { whileServed } from '../kernel/timeouts.ts';
 import { childName, join } from '../kernel/paths.ts';
+import { insist } from '../kernel/retry.ts';
+import { whileServed } from '../kernel/timeouts.ts';
 import { abortable } from '../kernel/waiter.ts';
 import { PersistentNode } from '../nodes/persistent-node.ts';
 import { encodeInstance } from './instance.ts';
 import type { ServiceInstance, PayloadCodec } from './instance.ts';
 import { ServiceView } from './service-view.ts';
-import { aclChecks, checkRecipe, checked, signalOf, withoutSignal } from '../kernel/options.ts';
-import type { Checks } from '../kernel/options.ts';
-import { awaitCleanup } from '../kernel/cleanup.ts';
 
 /** Description of an instance to register. */
 export interface InstanceInput<P> {

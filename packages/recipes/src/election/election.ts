@@ -2,20 +2,20 @@
 
 import { ZkError } from '@corral/client/core';
 import type { Client } from '@corral/client/core';
-import type { Contender } from '../kernel/identity.ts';
+import { releasing } from '../kernel/cleanup.ts';
 import { Hold } from '../kernel/hold.ts';
-import { contendersOf, takeTurn } from '../kernel/wait-queue.ts';
-import type { LineOptions, LineSpec } from '../kernel/wait-queue.ts';
+import type { Contender } from '../kernel/identity.ts';
 import { electionNames } from '../kernel/names.ts';
 import type { NodeNames } from '../kernel/names.ts';
-import type { CallSignal } from '../kernel/parents.ts';
-import { patient, quietly } from '../kernel/timeouts.ts';
-import type { LoopOptions } from '../kernel/timeouts.ts';
-import { join } from '../kernel/paths.ts';
-import { Vigil, abortable } from '../kernel/waiter.ts';
 import { checkRecipe, lineChecks, namesCheck, signalOf } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
-import { releasing } from '../kernel/cleanup.ts';
+import type { CallSignal } from '../kernel/parents.ts';
+import { join } from '../kernel/paths.ts';
+import { patient, quietly } from '../kernel/timeouts.ts';
+import type { LoopOptions } from '../kernel/timeouts.ts';
+import { contendersOf, takeTurn } from '../kernel/wait-queue.ts';
+import type { LineOptions, LineSpec } from '../kernel/wait-queue.ts';
+import { Vigil, abortable } from '../kernel/waiter.ts';
 
 /** Options of an election. */
 export interface ElectionOptions extends LineOptions {

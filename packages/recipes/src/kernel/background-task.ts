@@ -3,8 +3,7 @@
 
 import type { Client } from '@corral/client/core';
 import { toError } from './errors.ts';
-import { Bell } from './notifier.ts';
-import { Vigil } from './waiter.ts';
+import { Bell, Vigil } from './waiter.ts';
 
 export class Upkeep {
   /** For the step to say that there is news; the last ring is the end. */

@@ -1,8 +1,8 @@
 // A lock, permits of a semaphore, a term as leader: each is one or more ephemeral nodes of one session. A hold counts
 // as lost as soon as the existence of its nodes can no longer be proved.
 
-import type { Client, Multi, Stat } from '@corral/client/core';
 import { ZkError, onAbort } from '@corral/client/core';
+import type { Client, Multi, Stat } from '@corral/client/core';
 import { LostError } from './errors.ts';
 import type { LossReason } from './errors.ts';
 import { Latch } from './lazy-abort.ts';

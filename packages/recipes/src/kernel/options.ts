@@ -5,8 +5,8 @@ import { checkOptions, kinds } from '@corral/client/core';
 import type { Client, OptionCheck } from '@corral/client/core';
 import type { HoldOptions } from './hold.ts';
 import type { IdentityOptions } from './identity.ts';
-import type { LineOptions } from './wait-queue.ts';
 import type { AclOption, CallSignal } from './parents.ts';
+import type { LineOptions } from './wait-queue.ts';
 
 /** A check for every option. */
 export type Checks<O> = { readonly [K in keyof Required<O>]: OptionCheck };

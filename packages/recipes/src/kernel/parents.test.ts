@@ -1,8 +1,8 @@
 // K7: parents come with what they are made for, and go with it.
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { Stage } from '../testing/stage.ts';
 import { holders } from '../testing/holders.ts';
+import { Stage } from '../testing/stage.ts';
 import { commitBelowContainers } from './parents.ts';
 
 let stage: Stage;

@@ -1,8 +1,9 @@
 // K2: order across the wrap of the counter.
 
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { compareSequences, formatSequence, inOrder, sequenceOf } from './sequence.ts';
+
+import fc from 'fast-check';
 
 const int32 = fc.integer({ min: -0x80000000, max: 0x7fffffff });
 

@@ -2,8 +2,8 @@
 
 import { ZkError } from '@corral/client/core';
 import type { Client, Stat } from '@corral/client/core';
-import { insist } from './retry.ts';
 import type { AclOption } from './parents.ts';
+import { insist } from './retry.ts';
 
 /** An estimate older than this is made again: clocks drift. */
 const freshMs = 60_000;

@@ -4,8 +4,8 @@
 
 import { ZkError } from '@corral/client/core';
 import type { Client } from '@corral/client/core';
-import { LostError } from './errors.ts';
 import { namesIn } from './children.ts';
+import { LostError } from './errors.ts';
 import type { Hold, HoldOptions } from './hold.ts';
 import { identityOf, readContender } from './identity.ts';
 import type { Contender, IdentityOptions } from './identity.ts';
@@ -13,10 +13,10 @@ import type { LineNames } from './names.ts';
 import { abandon, createOwn } from './own-node.ts';
 import type { OwnNode } from './own-node.ts';
 import type { AclOption } from './parents.ts';
-import { patient } from './timeouts.ts';
 import { join } from './paths.ts';
 import { inOrder, sequenceMax, sequenceOf } from './sequence.ts';
 import type { Ranked } from './sequence.ts';
+import { patient } from './timeouts.ts';
 import { Vigil, abortable } from './waiter.ts';
 
 /** Options of recipes whose contenders wait in line. */

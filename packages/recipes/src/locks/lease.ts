@@ -8,13 +8,13 @@ import { ZkError, checkOptions, kinds } from '@corral/client/core';
 import type { Client, Multi, Stat } from '@corral/client/core';
 import { ConflictError, LostError, isAmbiguous, isLostRace } from '../kernel/errors.ts';
 import { identityOf } from '../kernel/identity.ts';
-import { insist } from '../kernel/retry.ts';
-import type { AclOption, CallSignal } from '../kernel/parents.ts';
-import { join } from '../kernel/paths.ts';
-import { storedFields } from '../kernel/stored-json.ts';
-import { ServerTime } from '../kernel/server-time.ts';
 import { aclChecks, checkRecipe, signalOf } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
+import type { AclOption, CallSignal } from '../kernel/parents.ts';
+import { join } from '../kernel/paths.ts';
+import { insist } from '../kernel/retry.ts';
+import { ServerTime } from '../kernel/server-time.ts';
+import { storedFields } from '../kernel/stored-json.ts';
 import { abortable } from '../kernel/waiter.ts';
 
 /** Options of a lease. */

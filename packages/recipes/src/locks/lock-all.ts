@@ -3,11 +3,11 @@
 
 import { checkOptions, kinds } from '@corral/client/core';
 import type { Client, Multi } from '@corral/client/core';
-import type { CallSignal } from '../kernel/parents.ts';
+import { awaitCleanup } from '../kernel/cleanup.ts';
 import { checked, signalChecks } from '../kernel/options.ts';
+import type { CallSignal } from '../kernel/parents.ts';
 import { lock, lockChecks } from './lock.ts';
 import type { HeldLock, LockOptions } from './lock.ts';
-import { awaitCleanup } from '../kernel/cleanup.ts';
 
 /** Several locks that this process holds together. */
 export class HeldLocks implements AsyncDisposable {

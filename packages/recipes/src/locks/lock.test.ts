@@ -3,10 +3,10 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { DeadlockError, LostError } from '../kernel/errors.ts';
 import { setAsyncStorage } from '../kernel/reentrancy.ts';
+import { Stage } from '../testing/stage.ts';
 import { lockAll } from './lock-all.ts';
 import { lock } from './lock.ts';
 import { rwLock } from './rw-lock.ts';
-import { Stage } from '../testing/stage.ts';
 
 let stage: Stage;
 beforeEach(async () => void (stage = await Stage.open()));

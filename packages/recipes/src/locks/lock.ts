@@ -3,22 +3,22 @@
 
 import { ZkError } from '@corral/client/core';
 import type { Client } from '@corral/client/core';
+import { releasing } from '../kernel/cleanup.ts';
 import { DeadlockError } from '../kernel/errors.ts';
 import { Hold } from '../kernel/hold.ts';
 import type { HoldOptions } from '../kernel/hold.ts';
 import type { Contender } from '../kernel/identity.ts';
 import { Latch } from '../kernel/lazy-abort.ts';
-import { contendersOf, takeTurn, tryTurn } from '../kernel/wait-queue.ts';
-import type { LineOptions, LineSpec } from '../kernel/wait-queue.ts';
 import { lockNames, revokeMark } from '../kernel/names.ts';
 import type { NodeNames } from '../kernel/names.ts';
+import { checkRecipe, lineChecks, namesCheck, signalOf } from '../kernel/options.ts';
+import type { Checks } from '../kernel/options.ts';
 import type { OwnNode } from '../kernel/own-node.ts';
 import type { CallSignal } from '../kernel/parents.ts';
 import { join } from '../kernel/paths.ts';
 import { heldHere, runHolding } from '../kernel/reentrancy.ts';
-import { checkRecipe, lineChecks, namesCheck, signalOf } from '../kernel/options.ts';
-import type { Checks } from '../kernel/options.ts';
-import { releasing } from '../kernel/cleanup.ts';
+import { contendersOf, takeTurn, tryTurn } from '../kernel/wait-queue.ts';
+import type { LineOptions, LineSpec } from '../kernel/wait-queue.ts';
 
 /** Options of a lock. */
 export interface LockOptions extends LineOptions {

@@ -4,14 +4,15 @@
 
 import { ZkError } from '@corral/client/core';
 import type { Client } from '@corral/client/core';
+import { releasing } from '../kernel/cleanup.ts';
 import { DeadlockError } from '../kernel/errors.ts';
 import { Hold } from '../kernel/hold.ts';
-import type { Contender } from '../kernel/identity.ts';
 import { identityOf } from '../kernel/identity.ts';
-import { contendersOf, takeTurn, tryTurn } from '../kernel/wait-queue.ts';
-import type { LineOptions, LineSpec } from '../kernel/wait-queue.ts';
+import type { Contender } from '../kernel/identity.ts';
 import { protectedName, rwNames } from '../kernel/names.ts';
 import type { NodeNames, RwNames } from '../kernel/names.ts';
+import { checkRecipe, lineChecks, namesCheck, signalOf } from '../kernel/options.ts';
+import type { Checks } from '../kernel/options.ts';
 import { abandon } from '../kernel/own-node.ts';
 import type { OwnNode } from '../kernel/own-node.ts';
 import type { CallSignal } from '../kernel/parents.ts';
@@ -19,10 +20,9 @@ import { join } from '../kernel/paths.ts';
 import { heldHere, runHolding } from '../kernel/reentrancy.ts';
 import { formatSequence, sequenceOf } from '../kernel/sequence.ts';
 import type { Ranked } from '../kernel/sequence.ts';
-import { checkRecipe, lineChecks, namesCheck, signalOf } from '../kernel/options.ts';
-import type { Checks } from '../kernel/options.ts';
+import { contendersOf, takeTurn, tryTurn } from '../kernel/wait-queue.ts';
+import type { LineOptions, LineSpec } from '../kernel/wait-queue.ts';
 import { abortable } from '../kernel/waiter.ts';
-import { releasing } from '../kernel/cleanup.ts';
 
 /** Options of a read/write lock. */
 export interface RwLockOptions extends LineOptions {

@@ -8,20 +8,20 @@ import { LostError, isAmbiguous } from '../kernel/errors.ts';
 import { Hold } from '../kernel/hold.ts';
 import { identityOf } from '../kernel/identity.ts';
 import type { Contender } from '../kernel/identity.ts';
-import { insist } from '../kernel/retry.ts';
-import { contendersOf, takeTurn, tryTurn } from '../kernel/wait-queue.ts';
-import type { LineOptions, LineSpec } from '../kernel/wait-queue.ts';
 import { lockNames, protectedName } from '../kernel/names.ts';
+import { checkCount, checkRecipe, checked, lineChecks, signalChecks, signalOf } from '../kernel/options.ts';
+import type { Checks } from '../kernel/options.ts';
 import { abandonAttempt, abandonAll, findAttempt, ownNode } from '../kernel/own-node.ts';
 import type { OwnNode } from '../kernel/own-node.ts';
 import { commitBelowContainers } from '../kernel/parents.ts';
 import type { CallSignal } from '../kernel/parents.ts';
-import { patient } from '../kernel/timeouts.ts';
 import { join, nameOf } from '../kernel/paths.ts';
+import { insist } from '../kernel/retry.ts';
 import { inOrder } from '../kernel/sequence.ts';
+import { patient } from '../kernel/timeouts.ts';
+import { contendersOf, takeTurn, tryTurn } from '../kernel/wait-queue.ts';
+import type { LineOptions, LineSpec } from '../kernel/wait-queue.ts';
 import { Vigil } from '../kernel/waiter.ts';
-import { checkCount, checkRecipe, checked, lineChecks, signalChecks, signalOf } from '../kernel/options.ts';
-import type { Checks } from '../kernel/options.ts';
 
 /** Options of a semaphore. */
 export interface SemaphoreOptions extends LineOptions {

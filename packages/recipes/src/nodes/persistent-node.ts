@@ -2,15 +2,15 @@
 
 import { kinds, ZkError } from '@corral/client/core';
 import type { Client, CreateMode, DataInput, Stat } from '@corral/client/core';
+import { Upkeep } from '../kernel/background-task.ts';
 import { ConflictError } from '../kernel/errors.ts';
+import { aclChecks, checkRecipe, signalOf } from '../kernel/options.ts';
+import type { Checks } from '../kernel/options.ts';
 import { createOwn, removeOwn } from '../kernel/own-node.ts';
 import type { AclOption, CallSignal } from '../kernel/parents.ts';
 import { nameOf, parentOf } from '../kernel/paths.ts';
 import { patient, whileServed } from '../kernel/timeouts.ts';
-import { Upkeep } from '../kernel/background-task.ts';
 import type { Vigil } from '../kernel/waiter.ts';
-import { aclChecks, checkRecipe, signalOf } from '../kernel/options.ts';
-import type { Checks } from '../kernel/options.ts';
 
 /** Options of `persistentNode`. */
 export interface PersistentNodeOptions extends AclOption {

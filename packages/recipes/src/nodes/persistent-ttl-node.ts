@@ -3,15 +3,15 @@
 
 import { kinds, ZkError } from '@corral/client/core';
 import type { Client, DataInput } from '@corral/client/core';
-import { insist } from '../kernel/retry.ts';
+import { Upkeep } from '../kernel/background-task.ts';
+import { aclChecks, checkRecipe, signalOf } from '../kernel/options.ts';
+import type { Checks } from '../kernel/options.ts';
 import { commitBelowContainers } from '../kernel/parents.ts';
 import type { AclOption, CallSignal } from '../kernel/parents.ts';
 import { join, parentOf } from '../kernel/paths.ts';
+import { insist } from '../kernel/retry.ts';
 import { patient, whileServed } from '../kernel/timeouts.ts';
-import { Upkeep } from '../kernel/background-task.ts';
 import type { Vigil } from '../kernel/waiter.ts';
-import { aclChecks, checkRecipe, signalOf } from '../kernel/options.ts';
-import type { Checks } from '../kernel/options.ts';
 
 /** Options of `persistentTtlNode`. */
 export interface PersistentTtlNodeOptions extends AclOption {

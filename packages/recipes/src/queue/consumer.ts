@@ -3,8 +3,8 @@
 
 import { ZkError } from '@corral/client/core';
 import type { Client } from '@corral/client/core';
+import { Directory } from '../kernel/children.ts';
 import { isAmbiguous, isLostRace } from '../kernel/errors.ts';
-import { Directory } from '../kernel/directory.ts';
 import { Hold } from '../kernel/hold.ts';
 import type { HoldOptions } from '../kernel/hold.ts';
 import { ownNode } from '../kernel/own-node.ts';

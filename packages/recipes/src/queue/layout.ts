@@ -2,10 +2,10 @@
 
 import { ZkError } from '@corral/client/core';
 import type { Acl, AclName, Client } from '@corral/client/core';
-import { insist } from '../kernel/retry.ts';
 import { commitBelowContainers } from '../kernel/parents.ts';
 import type { CallSignal } from '../kernel/parents.ts';
 import { join, parentOf } from '../kernel/paths.ts';
+import { insist } from '../kernel/retry.ts';
 
 export class Places {
   readonly root: string;

@@ -6,12 +6,12 @@ import type { Acl, AclName, Client, Multi } from '@corral/client/core';
 import { LostError } from '../kernel/errors.ts';
 import type { Hold } from '../kernel/hold.ts';
 import { protectedName } from '../kernel/names.ts';
+import { checked } from '../kernel/options.ts';
+import type { Checks } from '../kernel/options.ts';
 import { join } from '../kernel/paths.ts';
 import { encodeEnvelope, itemBase, keyName, parseItem } from './item.ts';
 import type { Envelope } from './item.ts';
 import type { Places } from './layout.ts';
-import { checked } from '../kernel/options.ts';
-import type { Checks } from '../kernel/options.ts';
 
 export interface Delivery {
   readonly dir: string;

@@ -4,9 +4,9 @@
 
 import { ZkError } from '@corral/client/core';
 import type { Acl, AclName, Client, Multi } from '@corral/client/core';
+import { join } from '../kernel/paths.ts';
 import { insist } from '../kernel/retry.ts';
 import { timedOut } from '../kernel/timeouts.ts';
-import { join } from '../kernel/paths.ts';
 
 export class Producer {
   readonly #zk: Client;

@@ -1,8 +1,8 @@
 // The behaviour of a queue: order, delays, keys, limits, dead letters.
 
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { text } from '@corral/client';
 import type { Codec } from '@corral/client';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { QueueFullError } from '../kernel/errors.ts';
 import { semaphore } from '../locks/semaphore.ts';
 import { Stage } from '../testing/stage.ts';

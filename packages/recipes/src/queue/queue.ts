@@ -9,28 +9,28 @@
 
 import { ZkError, checkOptions, json, kinds } from '@corral/client/core';
 import type { Client, Codec } from '@corral/client/core';
-import { QueueFullError } from '../kernel/errors.ts';
 import { namesIn } from '../kernel/children.ts';
+import { awaitCleanup } from '../kernel/cleanup.ts';
+import { QueueFullError } from '../kernel/errors.ts';
 import type { HoldOptions } from '../kernel/hold.ts';
-import { insist } from '../kernel/retry.ts';
 import { protectedName } from '../kernel/names.ts';
+import { aclChecks, checkRecipe, checked, holdChecks, signalChecks, signalOf } from '../kernel/options.ts';
+import type { Checks } from '../kernel/options.ts';
 import type { AclOption, CallSignal } from '../kernel/parents.ts';
+import { join } from '../kernel/paths.ts';
+import { insist } from '../kernel/retry.ts';
+import { ServerTime } from '../kernel/server-time.ts';
 import { patient, quietly } from '../kernel/timeouts.ts';
 import type { LoopOptions } from '../kernel/timeouts.ts';
-import { join } from '../kernel/paths.ts';
-import { ServerTime } from '../kernel/server-time.ts';
 import { abortable } from '../kernel/waiter.ts';
 import { Consumer } from './consumer.ts';
 import { decodeEnvelope, encodeEnvelope, isPriority, itemBase, keyName, parseItem } from './item.ts';
+import { Places } from './layout.ts';
 import { Message } from './message.ts';
 import type { QueueContext } from './message.ts';
-import { Places } from './layout.ts';
-import { Producer } from './producer.ts';
 import { decodeOrNull, waitingItems } from './peek.ts';
 import type { WaitingItem } from './peek.ts';
-import { aclChecks, checkRecipe, checked, holdChecks, signalChecks, signalOf } from '../kernel/options.ts';
-import type { Checks } from '../kernel/options.ts';
-import { awaitCleanup } from '../kernel/cleanup.ts';
+import { Producer } from './producer.ts';
 
 /** Options of a queue. */
 export interface QueueOptions<T> extends AclOption, HoldOptions {

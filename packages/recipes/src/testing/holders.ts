@@ -5,9 +5,9 @@ import { doubleBarrier } from '../barriers/double-barrier.ts';
 import { election } from '../election/election.ts';
 import type { Hold } from '../kernel/hold.ts';
 import { lock } from '../locks/lock.ts';
-import { queue } from '../queue/queue.ts';
 import { rwLock } from '../locks/rw-lock.ts';
 import { semaphore } from '../locks/semaphore.ts';
+import { queue } from '../queue/queue.ts';
 
 export interface AnyHeld {
   readonly signal: AbortSignal;

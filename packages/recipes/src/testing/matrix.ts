@@ -2,9 +2,9 @@
 // `matrix(...)` in the test file of its recipe.
 
 import { describe, expect, it } from 'vitest';
+import { toError } from '../kernel/errors.ts';
 import { denied, faults } from './faults.ts';
 import type { MatrixFault } from './faults.ts';
-import { toError } from '../kernel/errors.ts';
 import { Stage } from './stage.ts';
 
 export interface Scenario {

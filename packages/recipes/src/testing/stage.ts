@@ -1,9 +1,9 @@
 // Where a scenario of the fault matrix plays: a server in memory, a client that the faults strike, a second one that they
 // leave alone, and time that passes only when told to.
 
+import type { Client } from '@corral/client';
 import { startServer } from '@corral/testing';
 import type { TestServer } from '@corral/testing';
-import type { Client } from '@corral/client';
 
 export const sessionTimeout = 10_000;
 

@@ -14,9 +14,19 @@ import {
   lease,
   lock,
   lockAll,
+  migrate,
+  once,
+  partitions,
+  persistentNode,
+  persistentTtlNode,
+  queue,
+  rateLimiter,
+  rwLock,
+  semaphore,
+  services,
+  step,
+  treeCache,
 } from '../index.ts';
-import { migrate, once, partitions, persistentNode, persistentTtlNode, queue, rateLimiter, rwLock } from '../index.ts';
-import { semaphore, services, step, treeCache } from '../index.ts';
 import type { AclOption } from '../index.ts';
 
 type Use = (zk: Client, path: string, options: AclOption) => Promise<unknown>;

@@ -1,19 +1,20 @@
 // Migrations of the tree: steps that are applied once and in order. Each step leaves a hash of its operations, so that a
 // later change of the step is noticed.
 
-import type NodeCrypto from 'node:crypto';
 import { kinds, ZkError } from '@corral/client/core';
 import type { Client, CreateOptions, DataInput, Multi, VersionOptions } from '@corral/client/core';
-import { ConflictError } from '../kernel/errors.ts';
 import { namesIn } from '../kernel/children.ts';
+import { ConflictError } from '../kernel/errors.ts';
 import { builtin } from '../kernel/identity.ts';
-import { insist } from '../kernel/retry.ts';
-import type { AclOption, CallSignal } from '../kernel/parents.ts';
-import { childName, join } from '../kernel/paths.ts';
-import { lock } from '../locks/lock.ts';
-import type { HeldLock } from '../locks/lock.ts';
 import { aclChecks, checkRecipe, signalChecks } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
+import type { AclOption, CallSignal } from '../kernel/parents.ts';
+import { childName, join } from '../kernel/paths.ts';
+import { insist } from '../kernel/retry.ts';
+import { lock } from '../locks/lock.ts';
+import type { HeldLock } from '../locks/lock.ts';
+
+import type NodeCrypto from 'node:crypto';
 
 /** Operations of a migration step. */
 export interface StepBuilder {

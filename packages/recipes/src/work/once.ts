@@ -3,17 +3,17 @@
 
 import { ZkError, decodeData, json, kinds, onAbort } from '@corral/client/core';
 import type { Client, Codec } from '@corral/client/core';
+import { awaitCleanup } from '../kernel/cleanup.ts';
 import { AmbiguousError, isAmbiguous } from '../kernel/errors.ts';
-import { insist } from '../kernel/retry.ts';
-import { commitBelowContainers } from '../kernel/parents.ts';
-import type { AclOption, CallSignal } from '../kernel/parents.ts';
-import { patient } from '../kernel/timeouts.ts';
-import { join } from '../kernel/paths.ts';
-import { lock } from '../locks/lock.ts';
-import type { HeldLock } from '../locks/lock.ts';
 import { aclChecks, checkRecipe, checked, signalChecks, signalOf, withoutSignal } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
-import { awaitCleanup } from '../kernel/cleanup.ts';
+import { commitBelowContainers } from '../kernel/parents.ts';
+import type { AclOption, CallSignal } from '../kernel/parents.ts';
+import { join } from '../kernel/paths.ts';
+import { insist } from '../kernel/retry.ts';
+import { patient } from '../kernel/timeouts.ts';
+import { lock } from '../locks/lock.ts';
+import type { HeldLock } from '../locks/lock.ts';
 
 /** Options of `once(…).do`. */
 export interface OnceOptions<R> extends CallSignal {

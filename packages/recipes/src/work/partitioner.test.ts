@@ -1,14 +1,14 @@
 // Guarantees for members that share partitions, whatever the coordinator writes and whenever it changes.
 
-import type { Client } from '@corral/client';
 import { ZkError } from '@corral/client';
+import type { Client } from '@corral/client';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { LostError } from '../kernel/errors.ts';
 import { lock } from '../locks/lock.ts';
+import { Stage } from '../testing/stage.ts';
 import { partitions } from './partitioner.ts';
 import type { Partition } from './partitioner.ts';
 import { rendezvous } from './rendezvous.ts';
-import { Stage } from '../testing/stage.ts';
 
 const root = '/parts';
 const parts = Array.from({ length: 8 }, (_, n) => `p${n}`);

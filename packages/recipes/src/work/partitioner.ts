@@ -4,24 +4,23 @@
 
 import { kinds, onAbort, ZkError } from '@corral/client/core';
 import type { Client } from '@corral/client/core';
-import { LostError, toError } from '../kernel/errors.ts';
+import { group } from '../discovery/group.ts';
 import { election } from '../election/election.ts';
 import type { Term } from '../election/election.ts';
-import { group } from '../discovery/group.ts';
-import { Bell } from '../kernel/notifier.ts';
+import { awaitCleanup } from '../kernel/cleanup.ts';
+import { LostError, toError } from '../kernel/errors.ts';
 import type { HoldOptions } from '../kernel/hold.ts';
-import { insist } from '../kernel/retry.ts';
+import { aclChecks, checkRecipe, holdChecks, renameOption, signalOf } from '../kernel/options.ts';
+import type { Checks } from '../kernel/options.ts';
 import type { AclOption } from '../kernel/parents.ts';
+import { join } from '../kernel/paths.ts';
+import { insist } from '../kernel/retry.ts';
 import { patient, quietly } from '../kernel/timeouts.ts';
 import type { LoopOptions } from '../kernel/timeouts.ts';
-import { join } from '../kernel/paths.ts';
-import { Vigil } from '../kernel/waiter.ts';
+import { Bell, Vigil } from '../kernel/waiter.ts';
 import { lock } from '../locks/lock.ts';
 import type { HeldLock } from '../locks/lock.ts';
 import { rendezvous } from './rendezvous.ts';
-import { aclChecks, checkRecipe, holdChecks, renameOption, signalOf } from '../kernel/options.ts';
-import type { Checks } from '../kernel/options.ts';
-import { awaitCleanup } from '../kernel/cleanup.ts';
 
 /** Options of `partitions`. */
 export interface PartitionOptions extends AclOption, HoldOptions {

@@ -1,13 +1,13 @@
 // The behaviour of the recipes for shared work without faults.
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { rateLimiter } from '../counters/rate-limiter.ts';
 import { AmbiguousError, ConflictError } from '../kernel/errors.ts';
+import { Stage } from '../testing/stage.ts';
 import { migrate, step } from './migrations.ts';
 import { once } from './once.ts';
 import { partitions } from './partitioner.ts';
-import { rateLimiter } from '../counters/rate-limiter.ts';
 import { rendezvous } from './rendezvous.ts';
-import { Stage } from '../testing/stage.ts';
 
 let stage: Stage;
 beforeEach(async () => void (stage = await Stage.open()));

@@ -1,17 +1,15 @@
 // The common part of server and ensemble: clients, sessions, faults, time, and access to the state.
 
-import type { Engine } from '@corral/core';
-import type { Client, ClientOptions, ConnectOptions, DataInput, WithOptionalUuid } from '@corral/client';
 import { ZkError } from '@corral/client';
-import { dumpOf, drawingOf, sessionsOf, watchersOf } from './inspect.ts';
-import type { NodeFacts, SessionFacts, WatcherFacts } from './inspect.ts';
-import { describeLeaks } from './leaks.ts';
+import type { Client, ClientOptions, ConnectOptions, DataInput, WithOptionalUuid } from '@corral/client';
+import type { Engine } from '@corral/core';
 import type { FaultInjector } from '../faults/faults.ts';
-import type { LeakPolicy, LeakReport } from './leaks.ts';
-import { TestScope } from './scope.ts';
-import { streamOf } from './event-stream.ts';
-import type { VirtualClock } from '../time/time.ts';
 import type { ClientRef, TestEvent, TestListener, World } from '../servers/world.ts';
+import type { VirtualClock } from '../time/time.ts';
+import { streamOf } from './event-stream.ts';
+import { dumpOf, drawingOf, sessionsOf, watchersOf, describeLeaks } from './inspect.ts';
+import type { NodeFacts, SessionFacts, WatcherFacts, LeakPolicy, LeakReport } from './inspect.ts';
+import { TestScope } from './scope.ts';
 
 /** Data of nodes by path. */
 export type Seed = Readonly<Record<string, DataInput>>;

@@ -1,19 +1,19 @@
 // Starts servers and ensembles on Node, which adds files, TCP ports, TLS and all settings to the servers in memory.
 
-import { mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { coreOptions } from '@corral/server/embedded';
+import { mkdirSync, writeFileSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
 import type { HeldPorts } from '@corral/server';
-import type { PlatformWithPorts } from '../servers/platform.ts';
-import { secured } from './security.ts';
-import { folderOf } from './storage.ts';
-import type { Folder } from './storage.ts';
+import { coreOptions } from '@corral/server/embedded';
+import type { FlatSettings } from '@corral/server/embedded';
 import { TcpPort } from '../network/tcp-port.ts';
+import type { PlatformWithPorts } from '../servers/platform.ts';
+import { World } from '../servers/world.ts';
+import type { VirtualClock } from '../time/time.ts';
 import { TestEnsemble, checkSize, ensembleInMemory, launchEnsemble, plansOf } from './test-ensemble.ts';
 import type { EnsembleOptions } from './test-ensemble.ts';
 import { TestServer, launchServer, serverInMemory, standalone, testSettings } from './test-server.ts';
 import type { ServerOptions } from './test-server.ts';
-import { World } from '../servers/world.ts';
 
 const node: PlatformWithPorts = {
   coreOptions,
@@ -77,4 +77,59 @@ async function ensembleOnDisk(world: World, options: EnsembleOptions, { dir, rem
     return new DiskServer(world, { sid, host, dir: own, settings, held: held[at] });
   });
   return new TestEnsemble(world, servers, undefined, options);
+}
+
+// The options `tls` and `users` of a test server.
+
+interface SecurityOptions {
+  readonly tls?: string;
+  readonly users?: Readonly<Record<string, string>>;
+  readonly tcp?: boolean;
+  readonly config?: FlatSettings;
+}
+
+/** Makes the certificate and the users file, and returns the options with what these imply. */
+async function secured<Options extends SecurityOptions>(world: World, options: Options): Promise<Options> {
+  const { tls, users, tcp = tls !== undefined, config } = options;
+  if (tls === 'self-signed') world.tls = await (await import('@corral/server/authority')).localCredentials();
+  else if (tls !== undefined) throw new TypeError("tls is 'self-signed' or undefined");
+  if (users === undefined) return { ...options, tcp };
+  const { usersFileLine } = await import('@corral/server');
+  const { dir, remove } = folderOf({ storage: 'tmp' })!;
+  const file = join(dir, 'users');
+  world.cleanUps.push(remove);
+  writeFileSync(
+    file,
+    Object.entries(users)
+      .map(([username, password]) => usersFileLine({ username, password }))
+      .join(''),
+  );
+  return { ...options, tcp, config: { ...config, 'sasl.usersFile': file } };
+}
+
+// Where the servers of a test keep their data.
+
+interface StorageOptions {
+  readonly storage?: string;
+  readonly clock?: 'real' | 'virtual' | VirtualClock;
+}
+
+/** A folder for real files, and how to remove it. */
+interface Folder {
+  readonly dir: string;
+  readonly remove: () => void;
+}
+
+/** The folder for real files; undefined for memory. Throws when the options contradict each other. */
+function folderOf({ storage = 'memory', clock }: StorageOptions): Folder | undefined {
+  if (storage === 'memory') return undefined;
+  if (clock !== undefined && clock !== 'real')
+    throw new Error("files and sockets take the time they take: virtual time needs storage: 'memory'");
+  if (storage !== 'tmp') {
+    const dir = resolve(storage);
+    mkdirSync(dir, { recursive: true });
+    return { dir, remove: () => undefined };
+  }
+  const dir = mkdtempSync(join(tmpdir(), 'corral-test-'));
+  return { dir, remove: () => rmSync(dir, { recursive: true, force: true }) };
 }

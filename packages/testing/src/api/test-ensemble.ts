@@ -1,18 +1,18 @@
 // An ensemble in this process. Its members talk over a simulated network, or over sockets.
 
-import type { Engine } from '@corral/core';
 import type { Client, ClientOptions, ConnectOptions, WithOptionalUuid } from '@corral/client';
+import type { Engine } from '@corral/core';
 import type { FlatSettings } from '@corral/server/embedded';
 import type { CoreOptions } from '../machine/machine.ts';
-import { MemoryServer } from '../servers/memory-server.ts';
 import { PeerNetwork, hostOf } from '../network/peer-network.ts';
+import { MemoryServer } from '../servers/memory-server.ts';
+import type { TestedServer, World } from '../servers/world.ts';
+import { milliseconds } from '../time/time.ts';
+import type { Duration } from '../time/time.ts';
 import { TestService } from './service.ts';
 import { TestMember } from './test-member.ts';
 import { testSettings } from './test-server.ts';
 import type { ServerOptions } from './test-server.ts';
-import { milliseconds } from '../time/time.ts';
-import type { Duration } from '../time/time.ts';
-import type { TestedServer, World } from '../servers/world.ts';
 
 /** Options of `startEnsemble`. */
 export interface EnsembleOptions extends ServerOptions {

@@ -2,11 +2,11 @@
 
 import type { Engine } from '@corral/core';
 import { formatZxid } from '@corral/protocol';
-import { drawingOf, dumpOf } from './inspect.ts';
-import type { NodeFacts } from './inspect.ts';
+import type { ServerRole, TestedServer } from '../servers/world.ts';
 import { milliseconds } from '../time/time.ts';
 import type { Duration } from '../time/time.ts';
-import type { ServerRole, TestedServer } from '../servers/world.ts';
+import { drawingOf, dumpOf } from './inspect.ts';
+import type { NodeFacts } from './inspect.ts';
 
 /** A member of a test ensemble. */
 export class TestMember {

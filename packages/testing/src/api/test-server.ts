@@ -1,13 +1,13 @@
 // A standalone server in this process.
 
+import type { Client } from '@corral/client';
 import type { Engine } from '@corral/core';
 import type { FlatSettings } from '@corral/server/embedded';
-import type { LeakPolicy } from './leaks.ts';
-import type { Client } from '@corral/client';
 import { MemoryServer } from '../servers/memory-server.ts';
-import { TestService } from './service.ts';
-import type { VirtualClock } from '../time/time.ts';
 import type { TestedServer, World } from '../servers/world.ts';
+import type { VirtualClock } from '../time/time.ts';
+import type { LeakPolicy } from './inspect.ts';
+import { TestService } from './service.ts';
 
 /** Options of `startServer`. */
 export interface ServerOptions {

@@ -1,9 +1,9 @@
 // Faults on demand: which request they affect, when, and how. Nothing is random, so a failing test can be repeated.
 
 import type { ErrorName } from '@corral/protocol';
-import type { FrameFacts, FrameOp } from './frames.ts';
 import { milliseconds } from '../time/time.ts';
 import type { Duration } from '../time/time.ts';
+import type { FrameFacts, FrameOp } from './frames.ts';
 
 /**
  * Operation for a fault: one of the protocol, or a group of them. `create` stands for every way to create a node, `write` for

@@ -27,8 +27,8 @@ import type {
   ReplicaOptions,
   Restored,
 } from '@corral/core';
-import { DiskPace } from './disk-latency.ts';
 import type { Time } from '../time/time.ts';
+import { DiskPace } from './disk-latency.ts';
 
 /** The options of `@corral/core` for one life of a server. */
 export interface CoreOptions {

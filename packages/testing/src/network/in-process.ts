@@ -1,9 +1,9 @@
 // The client's transport without a network: names lead to doors, bytes are handed over in later turns of the event loop.
 
 import type { Link, LinkEvents, Target, Transport } from '@corral/client';
+import type { Turns } from '../time/time.ts';
 import type { Door } from './acceptor.ts';
 import type { ClientEnd, ServedConnection } from './served-connection.ts';
-import type { Turns } from '../time/time.ts';
 
 /** A server that clients of this process can reach by name. */
 export interface Reachable {

@@ -2,9 +2,9 @@
 // on their way, as TCP does, and delivers them when it heals.
 
 import type { PeerAddress, PeerLink, PeerPort } from '@corral/core';
-import { Lane } from './pipe.ts';
 import type { Machine } from '../machine/machine.ts';
 import type { Time } from '../time/time.ts';
+import { Lane } from './pipe.ts';
 
 /** A member that cannot be reached is given up after this time. */
 const dialTimeoutMs = 500;

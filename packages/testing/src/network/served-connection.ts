@@ -15,9 +15,9 @@ import {
   requestFacts,
 } from '../faults/frames.ts';
 import type { FrameFacts } from '../faults/frames.ts';
+import type { Time } from '../time/time.ts';
 import { Lane } from './pipe.ts';
 import type { Holder } from './pipe.ts';
-import type { Time } from '../time/time.ts';
 
 /** The client's end. Calls come from inside of others: whoever implements it lets them happen later. */
 export interface ClientEnd {

@@ -2,10 +2,10 @@
 // processes, and facts about the running core.
 
 import type { Engine } from '@corral/core';
+import { formatZxid } from '@corral/protocol';
 import type { Credentials } from '@corral/server/authority';
 import type { Door } from '../network/acceptor.ts';
 import type { PlatformWithPorts, Port } from './platform.ts';
-import { srvrText } from './srvr.ts';
 import type { ServerRole } from './world.ts';
 
 export abstract class AnyServer {
@@ -48,4 +48,34 @@ export abstract class AnyServer {
   protected async closePort(): Promise<void> {
     await this.#tcp?.close();
   }
+}
+
+// The one four-letter word that servers in memory answer on their TCP ports: tools ask it to see who leads and how far a
+// server is.
+
+const modes: Readonly<Partial<Record<ServerRole, string>>> = {
+  alone: 'standalone',
+  leading: 'leader',
+  following: 'follower',
+  observing: 'observer',
+};
+
+/** As a server writes it. Latencies are not measured here: time is what the test makes it. */
+function srvrText(engine: Engine | undefined, role: ServerRole, isServing: boolean, clients: number): string {
+  const mode = modes[role];
+  if (engine === undefined || mode === undefined || !isServing)
+    return 'This ZooKeeper instance is not currently serving requests\n';
+  const { stats, tree } = engine.inspect();
+  return [
+    'Zookeeper version: corral-testing, in memory',
+    'Latency min/avg/max: 0/0/0',
+    `Received: ${stats.packetsReceived}`,
+    `Sent: ${stats.packetsSent}`,
+    `Connections: ${clients}`,
+    `Outstanding: ${engine.outstandingCount}`,
+    `Zxid: ${formatZxid(tree.lastZxid)}`,
+    `Mode: ${mode}`,
+    `Node count: ${tree.count}`,
+    '',
+  ].join('\n');
 }

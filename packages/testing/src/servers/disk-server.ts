@@ -1,17 +1,17 @@
 // One server of a test with real files and real sockets: packages/server, in this process. Clients come in through a door
 // in front of its port, so that connections can be dropped, cut and struck by faults as those of a server in memory.
 
+import { cpSync, renameSync, rmSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import type { AddressInfo, Server } from 'node:net';
-import { cpSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Engine } from '@corral/core';
 import type { SessionId } from '@corral/protocol';
 import { startServer } from '@corral/server';
 import type { FlatSettings, HeldPorts, RunningServer } from '@corral/server';
-import { AnyServer } from './base-server.ts';
 import { Door } from '../network/acceptor.ts';
 import type { Opener } from '../network/acceptor.ts';
+import { AnyServer } from './base-server.ts';
 import type { TestedServer, World } from './world.ts';
 
 export interface DiskServerParts {

@@ -1,9 +1,9 @@
 // One server of a test in memory: a machine behind a door.
 
-import { AnyServer } from './base-server.ts';
-import { Door, openerOf } from '../network/acceptor.ts';
 import { Machine } from '../machine/machine.ts';
 import type { CoreOptions, Surroundings } from '../machine/machine.ts';
+import { Door, openerOf } from '../network/acceptor.ts';
+import { AnyServer } from './base-server.ts';
 import type { TestedServer, World } from './world.ts';
 
 export interface MemoryServerParts {

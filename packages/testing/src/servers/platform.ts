@@ -1,9 +1,9 @@
 // The little that servers in memory need from the platform. start.ts has Node's answer; a web page brings its own.
 
-import type { FlatSettings } from '@corral/server/embedded';
 import type { Credentials } from '@corral/server/authority';
-import type { Door } from '../network/acceptor.ts';
+import type { FlatSettings } from '@corral/server/embedded';
 import type { CoreOptions } from '../machine/machine.ts';
+import type { Door } from '../network/acceptor.ts';
 
 /** A TCP port in front of a server. */
 export interface Port {

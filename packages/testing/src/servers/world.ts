@@ -1,18 +1,18 @@
 // The shared part of the servers of one test: time, faults, clients and listeners.
 
-import type { Engine } from '@corral/core';
 import { connect, createClient } from '@corral/client';
 import type { Client, ClientOptions, ConnectOptions, WithOptionalUuid } from '@corral/client';
+import type { Engine } from '@corral/core';
 import type { Credentials } from '@corral/server/authority';
 import { Faults } from '../faults/faults.ts';
 import type { FaultInjector } from '../faults/faults.ts';
 import type { FrameFacts, FrameOp } from '../faults/frames.ts';
 import { InProcessNetwork } from '../network/in-process.ts';
 import type { Reachable } from '../network/in-process.ts';
-import type { PlatformWithPorts } from './platform.ts';
 import type { ServedConnection, Traffic } from '../network/served-connection.ts';
 import { RealTime, VirtualClock } from '../time/time.ts';
 import type { Time } from '../time/time.ts';
+import type { PlatformWithPorts } from './platform.ts';
 
 /** An event of a server, see `on`. `halted` means that the server has stopped by itself because of a bug. */
 export type TestEvent =
