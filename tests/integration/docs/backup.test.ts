@@ -37,7 +37,7 @@ async function prepare(properties: readonly string[] = []) {
   return { ensemble, adminOf, place, backup, start };
 }
 
-it('the runbook takes an ensemble back to a moment, and a member that missed it cannot undo that', async () => {
+it('the runbook restores an ensemble to a point in time, and a member that missed it cannot undo that', async () => {
   const { ensemble, adminOf, place, backup, start } = await prepare();
   const { members } = ensemble;
   const client = await clientAt(await start(), { timeoutMs: 300_000 });
@@ -90,7 +90,7 @@ it('the runbook takes an ensemble back to a moment, and a member that missed it 
   expect(await textAt(late, '/value')).toBe('good');
 });
 
-it('a write that a leader has logged and no quorum has decided is never shipped', async () => {
+it('a write that a leader has logged but not committed is never shipped', async () => {
   const { ensemble, adminOf, backup, start } = await prepare(['readonlymode.enabled=true']);
   const leader = await start();
   const followers = ensemble.others(leader);
@@ -102,7 +102,7 @@ it('a write that a leader has logged and no quorum has decided is never shipped'
   const folder = join(leader.dataDir, 'version-2');
   const files = (): string[] => readdirSync(folder).filter((name) => name.startsWith('log.'));
   await until(() => files().some((name) => readFileSync(join(folder, name)).includes('a ghost')));
-  // It succeeds or fails, depending on whether the leader has noticed that it is alone.
+  // It succeeds or fails, depending on whether the leader has noticed the loss of its quorum.
   await backup('run', '--admin', adminOf(leader));
   for (const member of [...followers, leader]) await member.stop('SIGKILL');
 

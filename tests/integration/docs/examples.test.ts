@@ -1,7 +1,6 @@
-// Every example in README and guide that is marked `sh run` is run here, in the order of its page, in an empty folder and
-// beside a fresh server; a `text` block right behind it is what it prints. `js run` blocks are programs. Ports 2181 and
-// 8080 stand for those of the test's server, 2281 and 8443 for free ones. `sh continued` blocks of the security guide run
-// after the production guide.
+// Runs the `sh run` and `js run` blocks of each README and guide page in order, in an empty directory against a fresh
+// server. A `text` block directly after one is its expected output. Ports 2181 and 8080 are replaced by the server's,
+// 2281 and 8443 by free ones. The `sh continued` blocks of the security page run after the production page.
 // Uses the compiled command: `npm test` compiles first.
 
 import { spawn } from 'node:child_process';
@@ -37,7 +36,7 @@ function examplesOf(page: string): Example[] {
   }));
 }
 
-/** Stand-ins for what the examples call, so that nothing but Node is needed. */
+/** Substitutes for the programs that examples call, so that only Node is needed. */
 const tools = {
   corral: `#!/bin/sh\nexec '${process.execPath}' '${join(root, 'packages/cli/bin/corral.js')}' "$@"\n`,
   curl: `#!${process.execPath}
@@ -56,21 +55,21 @@ socket.on('close', () => process.exit());\n`,
 };
 
 const [sparePort, httpsPort] = await freePorts(2);
-let folder = '';
+let directory = '';
 let server: RunningServer | undefined;
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'corral-examples-'));
-  await mkdir(join(folder, 'bin'));
+  directory = await mkdtemp(join(tmpdir(), 'corral-examples-'));
+  await mkdir(join(directory, 'bin'));
   for (const [name, script] of Object.entries(tools)) {
-    await writeFile(join(folder, 'bin', name), script);
-    await chmod(join(folder, 'bin', name), 0o755);
+    await writeFile(join(directory, 'bin', name), script);
+    await chmod(join(directory, 'bin', name), 0o755);
   }
-  await mkdir(join(folder, 'work'));
-  await symlink(join(root, 'node_modules'), join(folder, 'work', 'node_modules'));
-  const dataDir = join(folder, 'work', 'data');
+  await mkdir(join(directory, 'work'));
+  await symlink(join(root, 'node_modules'), join(directory, 'work', 'node_modules'));
+  const dataDir = join(directory, 'work', 'data');
   server = await startServer({ clientPort: 0, dataDir, 'admin.enableServer': true, 'admin.serverPort': 0 });
-  // So that there is a transaction log to look at.
+  // Some examples read the transaction log, so it must not be empty.
   const client = await connect(`127.0.0.1:${server.port}`);
   await client.create('/examples');
   await client.close();
@@ -79,28 +78,28 @@ afterEach(async () => {
   // A page that fails half way has not stopped its own server.
   await run({ language: 'sh', code: '[ ! -f secure.cfg ] || corral server stop secure.cfg' });
   await server?.stop();
-  await rm(folder, { recursive: true, force: true });
+  await rm(directory, { recursive: true, force: true });
 });
 
 async function run({ language, code }: Pick<Example, 'language' | 'code'>): Promise<string> {
   const adminPort = new URL(server!.adminUrls[0]).port;
   const ports: Record<string, unknown> = { 2181: server!.port, 8080: adminPort, 2281: sparePort, 8443: httpsPort };
   const text = code.replaceAll(/\b(2181|8080|2281|8443)\b/g, (port) => String(ports[port]));
-  const script = join(folder, 'work', language === 'sh' ? 'example.sh' : 'example.mjs');
+  const script = join(directory, 'work', language === 'sh' ? 'example.sh' : 'example.mjs');
   await writeFile(script, text);
   const [command, args] = language === 'sh' ? ['sh', ['-eu', script]] : [process.execPath, [script]];
   const env = {
-    PATH: `${join(folder, 'bin')}:${process.env['PATH'] ?? ''}`,
-    CORRAL_CONFIG: join(folder, 'contexts.json'),
+    PATH: `${join(directory, 'bin')}:${process.env['PATH'] ?? ''}`,
+    CORRAL_CONFIG: join(directory, 'contexts.json'),
     CORRAL_SERVER: `127.0.0.1:${server!.port}`,
   };
-  const child = spawn(command, args, { cwd: join(folder, 'work'), env });
+  const child = spawn(command, args, { cwd: join(directory, 'work'), env });
   let output = '';
-  let complaints = '';
+  let stderr = '';
   child.stdout.on('data', (chunk: Buffer) => (output += chunk.toString()));
-  child.stderr.on('data', (chunk: Buffer) => (complaints += chunk.toString()));
+  child.stderr.on('data', (chunk: Buffer) => (stderr += chunk.toString()));
   const status = await new Promise<number | null>((resolve) => child.on('close', resolve));
-  expect(status, `${code}\n${complaints}`).toBe(0);
+  expect(status, `${code}\n${stderr}`).toBe(0);
   return output;
 }
 
@@ -115,14 +114,14 @@ for (const page of pages) {
   runs.set(key, { names: [...(runs.get(key)?.names ?? []), page], examples });
 }
 
-it('finds examples in every folder of the guide', () => {
+it('finds examples in every directory of the guide', () => {
   const names = [...runs.values()].flatMap((entry) => entry.names).join();
   for (const group of ['concepts', 'develop', 'operate', 'migrate']) expect(names).toContain(`docs/guide/${group}/`);
 });
 
 describe('the examples of', () => {
   for (const { names, examples } of runs.values()) {
-    it(`${names.join(' and ')} do what they say`, async () => {
+    it(`${names.join(' and ')} print the documented output`, async () => {
       for (const example of examples) {
         const output = await run(example);
         if (example.prints !== undefined) expect(output.trim(), `line ${example.line}`).toBe(example.prints.trim());

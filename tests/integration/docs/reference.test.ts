@@ -1,4 +1,4 @@
-// The pages in docs/reference say what the tables say.
+// The pages in docs/reference match the tables that they are generated from.
 
 import { readFile } from 'node:fs/promises';
 import { describe, expect, it } from 'vitest';

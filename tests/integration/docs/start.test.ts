@@ -1,4 +1,4 @@
-// The first command of the README, and what it says to try next.
+// The first command of the README, and the commands that it suggests.
 
 import { execFile, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -9,23 +9,23 @@ import { expect, test } from 'vitest';
 import { freePorts } from '../../harness/ports.ts';
 import { root } from '../../harness/places.ts';
 
-test('`npm start` says where the server is, and what it says to try works', async () => {
+test('`npm start` prints the server addresses and suggests working commands', async () => {
   const dataDir = mkdtempSync(join(tmpdir(), 'corral-start-'));
   const [client, admin] = await freePorts(2);
   const args = ['--client-port', `${client}`, '--admin-port', `${admin}`, '--data-dir', dataDir];
   const started = spawn(process.execPath, [join(root, 'tools/start.mjs'), ...args], { cwd: root });
   const ended = new Promise((resolve) => started.once('close', resolve));
   try {
-    let said = '';
+    let output = '';
     for await (const chunk of started.stdout) {
-      said += String(chunk);
-      if (said.includes(' get /hello\n')) break;
+      output += String(chunk);
+      if (output.includes(' get /hello\n')) break;
     }
-    expect(said).toContain(`0.0.0.0:${client}\n`);
-    expect(said).toContain(`http://127.0.0.1:${admin}/commands`);
-    expect(said).toContain(`http://127.0.0.1:${admin}/ui/`);
-    expect(said).toContain('read-only');
-    const advised = said.split('\n').filter((line) => line.startsWith('  node_modules/.bin/corral '));
+    expect(output).toContain(`0.0.0.0:${client}\n`);
+    expect(output).toContain(`http://127.0.0.1:${admin}/commands`);
+    expect(output).toContain(`http://127.0.0.1:${admin}/ui/`);
+    expect(output).toContain('read-only');
+    const advised = output.split('\n').filter((line) => line.startsWith('  node_modules/.bin/corral '));
     const answers: string[] = [];
     for (const line of advised) {
       const [command, ...words] = line.trim().split(' ');
