@@ -1,4 +1,4 @@
-// `npm run site [-- FOLDER]`: builds the documentation as static pages, by default into dist/site.
+// `npm run site [-- DIRECTORY]`: builds the documentation as static pages, by default into dist/site.
 
 import { join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
@@ -7,12 +7,12 @@ import { bundleScripts } from './build/scripts.ts';
 import { SiteError, makeSite, writeSite } from './build/site.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
-const folder = resolve(process.argv[2] ?? join(root, 'dist', 'site'));
+const directory = resolve(process.argv[2] ?? join(root, 'dist', 'site'));
 
 try {
   const files = makeSite(root, await bundleScripts(join(root, 'packages', 'site')), await apiPages(root));
-  writeSite(files, folder);
-  console.log(`${files.size} files, no dead links. Open ${pathToFileURL(join(folder, 'index.html')).href}`);
+  writeSite(files, directory);
+  console.log(`${files.size} files, no dead links. Open ${pathToFileURL(join(directory, 'index.html')).href}`);
 } catch (error) {
   if (!(error instanceof SiteError)) throw error;
   console.error(error.message);

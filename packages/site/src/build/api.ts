@@ -60,7 +60,7 @@ export async function apiPages(root: string): Promise<Map<string, string>> {
       module.name = entries.find(({ file }) => file.includes(`/${module.name}`))!.page;
     if (project !== undefined) await app.generateOutputs(project);
     if (app.logger.hasErrors()) throw new SiteError('TypeDoc could not write the API reference');
-    // The site shows HTML as text.
+    // Removes TypeDoc's HTML anchors, which the site would escape and display.
     const read = (page: string): string =>
       readFileSync(join(out, `${page}.md`), 'utf8').replaceAll(/<a id="[^"]*"><\/a> ?/g, '');
     return new Map(

@@ -4,7 +4,7 @@ import { pageModules } from '../common/runs.ts';
 import { say } from '../common/strings.ts';
 import type { Language } from '../common/strings.ts';
 
-/** The reason why a program in JavaScript or TypeScript needs more than a page has; undefined when it runs there. */
+/** The reason why an example cannot run in a browser; undefined if it can. */
 export function obstacleOf(code: string, language: Language): string | undefined {
   const imports = [...code.matchAll(/^(?:import|\}).*?['"]([^'"]+)['"];?$/gm)].map(([, name]) => name);
   const missing = [

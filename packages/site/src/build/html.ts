@@ -1,4 +1,4 @@
-// Text as HTML, plain and with syntax colours.
+// HTML escaping and syntax highlighting.
 
 import hljs from 'highlight.js';
 
@@ -6,7 +6,7 @@ const entities: Record<string, string> = { '&': '&amp;', '<': '&lt;', '>': '&gt;
 
 export const escape = (text: string): string => text.replaceAll(/[&<>"]/g, (char) => entities[char]);
 
-/** A block of code. It can take the focus, so that the keyboard can scroll it. */
+/** The block is focusable, so that it scrolls by keyboard. */
 export function codeBlock(code: string, syntax: string): string {
   const html = hljs.getLanguage(syntax) === undefined ? escape(code) : hljs.highlight(code, { language: syntax }).value;
   return `<div class="code" tabindex="0"><pre><code>${html}</code></pre></div>`;

@@ -1,4 +1,4 @@
-// The frame around every page: header, menu, table of contents, and the links to its neighbours.
+// The frame around every page: header, menu, table of contents, and the links to its neighbors.
 
 import { say } from '../common/strings.ts';
 import type { Language, StringName } from '../common/strings.ts';
@@ -8,10 +8,10 @@ import type { MenuGroup } from './navigation.ts';
 import { pageOf, urlBetween } from './places.ts';
 
 export interface Page {
-  /** The English file that it shows, or `explorerSource`. */
+  /** The English source file, or `explorerSource`. */
   readonly source: string;
   readonly language: Language;
-  /** Differs from `language` for documents without a Chinese twin. */
+  /** Differs from `language` for documents without a Chinese translation. */
   readonly contentLanguage: Language;
   readonly html: string;
   readonly headings: readonly Heading[];
@@ -74,7 +74,7 @@ function columns(page: Page, menu: readonly MenuGroup[]): string {
 <nav id="site-menu" aria-label="${say(language, 'pages')}">${menu.map((group) => menuGroup(page, group)).join('')}</nav>
 <main id="site-content">${notice}
 <article lang="${contentLanguage}">${isHome ? page.html.replace('</h1>', `</h1>${welcome(page, menu)}`) : page.html}</article>
-${neighbours(page, menu)}
+${neighbors(page, menu)}
 </main>
 ${contents(page)}
 </div>`;
@@ -104,7 +104,7 @@ function contents({ headings, language, contentLanguage }: Page): string {
   return `<nav class="contents" aria-label="${label}"><p>${label}</p><ul lang="${contentLanguage}">${items.join('')}</ul></nav>`;
 }
 
-function neighbours(page: Page, menu: readonly MenuGroup[]): string {
+function neighbors(page: Page, menu: readonly MenuGroup[]): string {
   const entries = menu.flatMap((group) => group.entries);
   const at = entries.findIndex(({ source }) => source === page.source);
   if (at < 0) return '';
@@ -113,5 +113,5 @@ function neighbours(page: Page, menu: readonly MenuGroup[]): string {
       ? ''
       : `<a class="${way}" href="${linkTo(page, entry.source)}"><small>${say(page.language, way)}</small>${escape(entry.title)}</a>`;
   const links = link('previous', entries[at - 1]) + link('next', entries[at + 1]);
-  return `<nav class="neighbours" aria-label="${say(page.language, 'neighbours')}">${links}</nav>`;
+  return `<nav class="neighbors" aria-label="${say(page.language, 'neighbors')}">${links}</nav>`;
 }

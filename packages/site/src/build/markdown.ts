@@ -12,7 +12,7 @@ export interface Heading {
   readonly level: number;
   readonly id: string;
   readonly title: string;
-  /** Everything up to the next heading, without mark-up. */
+  /** Everything up to the next heading, without markup. */
   text: string;
 }
 
@@ -44,7 +44,7 @@ export function renderMarkdown(source: string, rendering: Rendering): Rendered {
       if (link !== null) token.attrSet(name, rendering.urlOf(String(link)));
     }
   }
-  // An empty corner of a table heads nothing, and screen readers would announce it.
+  // Empty header cells become data cells, or screen readers would announce them as headers.
   tokens.forEach((token, at) => {
     if (token.type === 'th_open' && tokens[at + 1].content === '') token.tag = tokens[at + 2].tag = 'td';
   });
@@ -52,10 +52,10 @@ export function renderMarkdown(source: string, rendering: Rendering): Rendered {
   return { html: markdown.renderer.render(tokens, markdown.options, {}), headings };
 }
 
-/** Drops the link to the twin, because the site has a switch, and the comments. Blocks of code stay as they are. */
+/** Drops the translation link (the site has a switch) and HTML comments outside code; lesson comments become fences. */
 const forTheSite = (source: string): string =>
   source
-    .replace(/^\[(中文|中文说明|English)\]\([^)]+\)$/m, '')
+    .replace(/^\[(中文|English)\]\([^)]+\)$/m, '')
     .replaceAll(/^ *```[^]*?^ *```|^<!--(?: explorer: (.+?) |[^]*?)-->$/gm, (found, lesson?: string) => {
       if (lesson !== undefined) return `\`\`\`explorer ${lesson}\n\`\`\``;
       return found.startsWith('<') ? '' : found;
@@ -73,7 +73,7 @@ function takeAnchor({ children }: Token): string | undefined {
   return found[1];
 }
 
-/** Gives headings the anchors that they have in the repository's viewers, so that one link serves both. */
+/** Assigns GitHub-style anchors, so that links work in both the repository and the site. */
 function nameHeadings(tokens: readonly Token[]): Heading[] {
   const headings: Heading[] = [];
   const uses = new Map<string, number>();

@@ -1,8 +1,8 @@
-// The menu of the site is the README's table of documentation, so that there is one list of pages to maintain. Pages of
-// the guide and the reference that the table lacks come last, under "More".
+// Builds the menu from the guide's index, so that there is one list of pages to maintain. Guide and reference pages
+// that the index omits come last, under "More".
 
 import { readFileSync, readdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, sep } from 'node:path';
 import { say } from '../common/strings.ts';
 import type { Language } from '../common/strings.ts';
 import { englishOf, isFile, sourceIn, targetOf } from './places.ts';
@@ -13,32 +13,33 @@ export interface MenuGroup {
   readonly entries: readonly { readonly source: string; readonly title: string }[];
 }
 
-const capitalised = (text: string): string => text[0].toUpperCase() + text.slice(1);
+const index = 'docs/guide/README.md';
 
 export function menuOf(root: string, language: Language): MenuGroup[] {
   const read = (source: string): string => readFileSync(join(root, sourceIn(root, source, language)), 'utf8');
-  /** A link's words fit its sentence, so the page's own title is better, unless that is in another language. */
+  /** Uses the page's title, or the link text if the page is not translated. */
   const entryOf = (source: string, words: string) => {
     const isTranslated = language === 'en' || sourceIn(root, source, language) !== source;
     const title = isTranslated ? /^# (.+)$/m.exec(read(source))?.[1] : undefined;
     return { source, title: (title ?? words).replaceAll('`', '') };
   };
-  const listed = new Set<string>();
-  const rows = read('README.md')
-    .split(/^## /m)
-    .at(-1)!
-    .matchAll(/^\| ([^|]+?) +\|(.*\]\(.*)$/gm);
-  const groups = [...rows].map(([, title, cell]) => ({
-    title: capitalised(title),
-    entries: [...cell.matchAll(/\[([^\]]+)\]\(([^)]+)\)/g)].flatMap(([, words, link]) => {
-      const source = englishOf(targetOf(root, 'README.md', link)?.source ?? '');
+  const listed = new Set([index]);
+  const sections = read(index).split(/^## /m).slice(1);
+  const groups = sections.map((section) => ({
+    title: section.split('\n')[0],
+    entries: [...section.matchAll(/\[([^\]]+)\]\(([^)]+)\)/g)].flatMap(([, words, link]) => {
+      const source = englishOf(targetOf(root, index, link)?.source ?? '');
       if (!isFile(root, source) || listed.has(source)) return [];
       listed.add(source);
       return entryOf(source, words);
     }),
   }));
   const others = ['docs/guide', 'docs/reference']
-    .flatMap((folder) => readdirSync(join(root, folder)).map((name) => `${folder}/${name}`))
+    .flatMap((folder) =>
+      readdirSync(join(root, folder), { recursive: folder === 'docs/guide', encoding: 'utf8' }).map(
+        (name) => `${folder}/${name.replaceAll(sep, '/')}`,
+      ),
+    )
     .filter((source) => source.endsWith('.md') && source === englishOf(source) && !listed.has(source));
   const more = others.sort().map((source) => entryOf(source, /^# (.+)$/m.exec(read(source))?.[1] ?? source));
   return [...groups, { title: say(language, 'more'), entries: more }].filter(({ entries }) => entries.length > 0);

@@ -1,5 +1,5 @@
-// Where the files of the repository appear in the site. The site mirrors the repository's folders, and has every page in
-// both languages: a document without a Chinese twin appears in English between Chinese menus.
+// Maps repository files to site paths. The site mirrors the repository's directories and has every page in
+// both languages: an untranslated document appears in English with Chinese menus.
 
 import { existsSync, statSync } from 'node:fs';
 import { join, posix } from 'node:path';
@@ -7,16 +7,16 @@ import type { Language } from '../common/strings.ts';
 
 export const isImage = (source: string): boolean => /\.(svg|png)$/.test(source);
 export const languageOf = (source: string): Language => (source.endsWith('.zh-CN.md') ? 'zh-CN' : 'en');
-/** The English twin of a Chinese document; any other file itself. */
+/** The English original of a Chinese document. Other paths are returned unchanged. */
 export const englishOf = (source: string): string => source.replace(/\.zh-CN\.md$/, '.md');
 
-/** Files outside of the repository do not count: they must not get into the site. */
+/** False for paths outside the repository, which must not be published. */
 export const exists = (root: string, source: string): boolean =>
   !source.startsWith('..') && existsSync(join(root, source));
 export const isFile = (root: string, source: string): boolean =>
   exists(root, source) && statSync(join(root, source)).isFile();
 
-/** The file that a reader of this language gets. */
+/** The document in this language, falling back to English. */
 export function sourceIn(root: string, source: string, language: Language): string {
   const twin = englishOf(source).replace(/\.md$/, '.zh-CN.md');
   return language === 'zh-CN' && isFile(root, twin) ? twin : englishOf(source);
@@ -30,10 +30,10 @@ export function pageOf(source: string, language: Language): string {
   return `${stem}${language === 'en' ? '' : `.${language}`}.html`;
 }
 
-/** A relative URL from one file of the site to another. Absolute ones would not work from a folder. */
+/** A relative URL from one file of the site to another. Absolute ones would not work under file://. */
 export const urlBetween = (from: string, to: string): string => posix.relative(posix.dirname(from), to);
 
-/** The file and the anchor that a link in a document means; undefined for links to other sites. */
+/** Resolves a link to a file and an anchor; undefined for external links. */
 export function targetOf(root: string, source: string, link: string): { source: string; anchor: string } | undefined {
   if (/^[a-z][a-z+.-]*:/i.test(link)) return undefined;
   const [path, anchor = ''] = link.split(/(?=#)/);

@@ -1,39 +1,39 @@
-// Bundles what runs in the browser. A page that was opened from a folder may load neither modules nor workers nor data by
-// URL, only classic scripts. So everything is one of those, and the worker's code travels as a string.
+// Bundles the browser code. Under file://, a page cannot load modules, workers or data by URL. So every asset is a
+// classic script, and the worker's code is embedded as a string.
 
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import type { Files } from './links.ts';
 
-/** A script that hands a value to the page, which reads it with `load(name)`. */
+/** A script that exports a value to the page, which reads it with `load(name)`. */
 export const dataScript = (name: string, value: unknown): [path: string, content: string] => [
   `assets/${name}.js`,
-  handOver(name, JSON.stringify(value)),
+  exportScript(name, JSON.stringify(value)),
 ];
 
-const handOver = (name: string, expression: string): string =>
+const exportScript = (name: string, expression: string): string =>
   `\n(globalThis.corralSite ??= {})['${name}'] = ${expression};\n`;
 
-/** The scripts and styles of the site, from the sources of the package in `folder`. */
-export async function bundleScripts(folder: string): Promise<Files> {
-  const page = await bundle(folder, 'page/main.ts', 'site');
-  const runner = await bundle(folder, 'runner/worker.ts', 'runner');
-  const icon = readFileSync(join(folder, '../console/icon.svg'));
+/** The scripts and styles of the site, from the sources of the package in `directory`. */
+export async function bundleScripts(directory: string): Promise<Files> {
+  const page = await bundle(directory, 'page/main.ts', 'site');
+  const runner = await bundle(directory, 'runner/worker.ts', 'runner');
+  const icon = readFileSync(join(directory, '../console/icon.svg'));
   const require = createRequire(import.meta.url);
   const explorer = readFileSync(require.resolve('@corral/console/explorer.js'), 'utf8');
   return new Map([
     ...page,
     ['assets/icon.svg', icon],
-    ['assets/explorer.js', explorer + handOver('explorer', 'CorralExplorer')],
+    ['assets/explorer.js', explorer + exportScript('explorer', 'CorralExplorer')],
     dataScript('runner', runner.get('assets/runner.js')),
   ]);
 }
 
-async function bundle(folder: string, entry: string, name: string): Promise<Files> {
+async function bundle(directory: string, entry: string, name: string): Promise<Files> {
   const { build } = await import('vite');
   const built = await build({
-    root: folder,
+    root: directory,
     configFile: false,
     logLevel: 'warn',
     resolve: {
@@ -46,7 +46,7 @@ async function bundle(folder: string, entry: string, name: string): Promise<File
       // Examples print the names of errors and classes.
       rolldownOptions: { output: { keepNames: name === 'runner' } },
       lib: {
-        entry: join(folder, 'src/browser', entry),
+        entry: join(directory, 'src/browser', entry),
         formats: ['iife'],
         name,
         fileName: () => `${name}.js`,

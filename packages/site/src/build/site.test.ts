@@ -6,12 +6,13 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { obstacleOf } from './examples.ts';
+import { movedPages } from './redirects.ts';
 import { makeSite, writeSite } from './site.ts';
 
 const scripts = new Map(['site.js', 'site.css', 'icon.svg'].map((name) => [`assets/${name}`, '']));
-const readme = '# Home\n\n## Documentation\n\n| to | read |\n| - | - |\n| learn | [one](docs/guide/a.md) |\n';
+const indexes = { 'README.md': '# Home', 'docs/guide/README.md': '# Guide\n\n## Learn\n\n- [one](a.md)\n' };
 
-function folderWith(files: Record<string, string>): string {
+function directoryWith(files: Record<string, string>): string {
   const root = mkdtempSync(join(tmpdir(), 'corral-site-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
   for (const [path, text] of Object.entries(files)) {
@@ -22,8 +23,8 @@ function folderWith(files: Record<string, string>): string {
 }
 
 function siteOf(page: string, others: Record<string, string> = {}): Record<string, string> {
-  const files = { 'README.md': readme, 'docs/guide/a.md': page, 'docs/reference/r.md': '# R\n\n## Part', ...others };
-  return Object.fromEntries([...makeSite(folderWith(files), scripts)].map(([path, text]) => [path, String(text)]));
+  const files = { ...indexes, 'docs/guide/a.md': page, 'docs/reference/r.md': '# R\n\n## Part', ...others };
+  return Object.fromEntries([...makeSite(directoryWith(files), scripts)].map(([path, text]) => [path, String(text)]));
 }
 
 describe('the site', () => {
@@ -35,13 +36,13 @@ describe('the site', () => {
     expect(() => siteOf(page)).not.toThrow(/#part/);
   });
 
-  it('takes in no file from outside of the repository', () => {
+  it('includes no file from outside the repository', () => {
     expect(() => siteOf(`# A\n\n[x](${'../'.repeat(12)}etc/passwd)`)).toThrow(/passwd\.html leads to no file/);
   });
 
-  it('has a place in the menu for a page that nobody has listed', () => {
-    expect(siteOf('# A', { 'docs/guide/new.md': '# Brand new' })['index.html']).toMatch(
-      /Learn.*href="docs\/guide\/a\.html">A<[^]*More.*href="docs\/guide\/new\.html">Brand new</,
+  it('adds a page that the index omits to the menu', () => {
+    expect(siteOf('# A', { 'docs/guide/develop/new.md': '# Brand new' })['index.html']).toMatch(
+      /Learn.*href="docs\/guide\/a\.html">A<[^]*More.*href="docs\/guide\/develop\/new\.html">Brand new</,
     );
   });
 
@@ -53,7 +54,7 @@ describe('the site', () => {
     expect(site['docs/reference/r.zh-CN.html']).toMatch(/>甲<[^]*本页只有英文版[^]*<article lang="en">/);
   });
 
-  it('shows mark-up in a document as text, and linked files as pages', () => {
+  it('shows markup in a document as text, and linked files as pages', () => {
     const site = siteOf('# <img src=x>\n\n<script>a</script> [j](javascript:a) [f](f.yaml)', {
       'docs/guide/f.yaml': '<b>',
     });
@@ -66,7 +67,7 @@ describe('the site', () => {
   });
 
   it('prefers generated documents, and keeps their anchors', () => {
-    const root = folderWith({ 'README.md': readme, 'docs/guide/a.md': '# A', 'docs/reference/r.md': '# R' });
+    const root = directoryWith({ ...indexes, 'docs/guide/a.md': '# A', 'docs/reference/r.md': '# R' });
     const generated = new Map([
       ['docs/reference/r.md', '# R\n\n[more](s.md#own)'],
       ['docs/reference/s.md', '# S\n\n## Part {#own}'],
@@ -74,20 +75,30 @@ describe('the site', () => {
     expect(makeSite(root, scripts, generated).get('docs/reference/s.html')).toContain('<h2 id="own">Part</h2>');
   });
 
-  it('replaces an earlier site, but never a folder with other files', () => {
-    const folder = folderWith({ 'thesis.txt': 'mine' });
-    expect(() => writeSite(scripts, folder)).toThrow(/holds other files/);
-    expect(readFileSync(join(folder, 'thesis.txt'), 'utf8')).toBe('mine');
-    const earlier = folderWith({ 'assets/search.zh-CN.js': '', 'stale.html': '' });
+  it('replaces an earlier site, but never a directory with other files', () => {
+    const directory = directoryWith({ 'thesis.txt': 'mine' });
+    expect(() => writeSite(scripts, directory)).toThrow(/holds other files/);
+    expect(readFileSync(join(directory, 'thesis.txt'), 'utf8')).toBe('mine');
+    const earlier = directoryWith({ 'assets/search.zh-CN.js': '', 'stale.html': '' });
     writeSite(scripts, earlier);
     expect(readdirSync(earlier)).toEqual(['assets']);
   });
 
-  it('of this repository has no dead link, and every page of the guide in its menu', () => {
+  it('of this repository has no dead link, a complete guide index, and a redirect for every moved page', () => {
     const root = fileURLToPath(new URL('../../../..', import.meta.url));
-    const menu = /<nav id="site-menu"[^]*?<\/nav>/.exec(String(makeSite(root, scripts).get('index.html')))![0];
-    const pages = readdirSync(join(root, 'docs/guide')).filter((name) => /^[^.]+\.md$/.test(name));
+    const site = makeSite(root, scripts);
+    const menu = /<nav id="site-menu"[^]*?<\/nav>/.exec(String(site.get('index.html')))![0];
+    const pages = readdirSync(join(root, 'docs/guide'), { recursive: true, encoding: 'utf8' }).filter((name) =>
+      /\/[^.]+\.md$/.test(name),
+    );
+    expect(pages).toContain('develop/lock.md');
     expect(pages.filter((name) => !menu.includes(`docs/guide/${name.replace('.md', '.html')}`))).toEqual([]);
+    for (const extension of ['.html', '.zh-CN.html']) {
+      const index = String(site.get(`docs/guide/index${extension}`)).split('<article')[1];
+      expect(pages.filter((name) => !index.includes(`"${name.replace('.md', extension)}"`))).toEqual([]);
+      for (const [from, to] of movedPages)
+        expect(site.get(`docs/guide/${from}${extension}`), from).toContain(`location.replace('${to}${extension}'`);
+    }
   });
 });
 

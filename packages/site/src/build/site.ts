@@ -1,5 +1,5 @@
 // Builds the site: starts at the README and the menu, and follows every link. Documents become pages, other linked files
-// and folders become pages that show their content, and images are copied.
+// and directories become pages that show their content, and images are copied.
 
 import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, extname, join } from 'node:path';
@@ -14,12 +14,13 @@ import type { Files } from './links.ts';
 import { renderMarkdown } from './markdown.ts';
 import { menuOf } from './navigation.ts';
 import { englishOf, exists, isFile, isImage, languageOf, pageOf, sourceIn, targetOf, urlBetween } from './places.ts';
+import { addRedirects } from './redirects.ts';
 import { dataScript } from './scripts.ts';
 
 /** Markdown by path in the repository. */
 type Documents = ReadonlyMap<string, string>;
 
-/** A fault of the documents or of the command line; its message is for the reader. */
+/** An error in the documents or the arguments, printed without a stack trace. */
 export class SiteError extends Error {}
 
 /**
@@ -33,7 +34,7 @@ export function makeSite(root: string, scripts: Files, generated: Documents = ne
     const menu = menuOf(root, language);
     const pages = [explorerPage(language)];
     const sources = new Set(['README.md', ...menu.flatMap(({ entries }) => entries.map(({ source }) => source))]);
-    // The loop also visits what is added to the set on the way.
+    // Iteration includes the linked sources that pageFor adds.
     for (const source of sources) {
       if (isImage(source)) files.set(source, readFileSync(join(root, source)));
       else pages.push(pageFor(root, generated, source, language, (linked) => sources.add(englishOf(linked))));
@@ -41,22 +42,25 @@ export function makeSite(root: string, scripts: Files, generated: Documents = ne
     for (const page of pages) files.set(pageOf(page.source, language), layOut(page, menu));
     files.set(...dataScript(`search.${language}`, pages.flatMap(sectionsOf)));
   }
+  addRedirects(files);
   const dead = deadLinks(files);
   if (dead.length > 0) throw new SiteError(`dead links; correct them in the documents:\n  ${dead.join('\n  ')}`);
   return files;
 }
 
 /**
- * Replaces the site in a folder.
- * @throws SiteError when the folder holds something else
+ * Replaces the site in a directory.
+ * @throws SiteError when the directory contains anything but an earlier site
  */
-export function writeSite(files: Files, folder: string): void {
-  const isForeign = existsSync(folder) && readdirSync(folder).length > 0 && !isFile(folder, 'assets/search.zh-CN.js');
-  if (isForeign) throw new SiteError(`${folder} holds other files, which would be removed: name a new or empty folder`);
-  rmSync(folder, { recursive: true, force: true });
+export function writeSite(files: Files, directory: string): void {
+  const isForeign =
+    existsSync(directory) && readdirSync(directory).length > 0 && !isFile(directory, 'assets/search.zh-CN.js');
+  if (isForeign)
+    throw new SiteError(`${directory} holds other files, which would be removed: name a new or empty directory`);
+  rmSync(directory, { recursive: true, force: true });
   for (const [path, content] of files) {
-    mkdirSync(dirname(join(folder, path)), { recursive: true });
-    writeFileSync(join(folder, path), content);
+    mkdirSync(dirname(join(directory, path)), { recursive: true });
+    writeFileSync(join(directory, path), content);
   }
 }
 
@@ -82,7 +86,7 @@ function pageFor(
     if (target === undefined) return link;
     if (generated.has(target.source) || exists(root, target.source)) found(target.source);
     if (isImage(target.source)) return urlTo(target.source);
-    // Twins have different anchors, so a link to one of them decides the language.
+    // Translations have different anchors, so the link's target determines the language.
     const hasTwin = sourceIn(root, target.source, 'zh-CN') !== englishOf(target.source);
     return urlTo(pageOf(target.source, hasTwin ? languageOf(target.source) : language)) + target.anchor;
   };

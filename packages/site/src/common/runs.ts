@@ -1,4 +1,4 @@
-// The agreement between builder, page and worker about running an example.
+// Definitions for running examples, shared by builder, page and worker.
 
 /** Modules that an example may import in a page. */
 export const pageModules = ['@corral/client', '@corral/recipes', '@corral/testing'] as const;

@@ -1,4 +1,4 @@
-// Search in both languages. Chinese has no spaces between words, so it is indexed by pairs of neighbouring characters,
+// Search in both languages. Chinese has no spaces between words, so it is indexed by pairs of adjacent characters,
 // which needs no dictionary and finds terms that no dictionary has.
 
 import MiniSearch from 'minisearch';

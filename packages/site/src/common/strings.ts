@@ -1,4 +1,4 @@
-// Every text of the site that is not in a document, in both languages.
+// The site's UI strings, in both languages.
 
 export const languages = ['en', 'zh-CN'] as const;
 export type Language = (typeof languages)[number];
@@ -11,12 +11,13 @@ const table = {
   pages: ['Pages', '全部页面'],
   more: ['More', '其他'],
   onThisPage: ['On this page', '本页内容'],
-  neighbours: ['Previous and next page', '上一页和下一页'],
+  neighbors: ['Previous and next page', '上一页和下一页'],
   previous: ['Previous', '上一页'],
   next: ['Next', '下一页'],
   otherLanguage: ['中文', 'English'],
   theme: ['Switch between light and dark', '切换浅色和深色'],
   englishOnly: ['This page is in English only.', '本页只有英文版。'],
+  moved: ['This page has moved.', '页面已迁移。'],
   explorer: ['Consensus explorer', '共识探索器'],
   explorerShort: ['Explorer', '探索器'],
   explorerPitch: [
@@ -24,7 +25,7 @@ const table = {
     '动手试一试：这一课在你的浏览器里运行服务器的代码，可以逐个查看数据包。',
   ],
   startLesson: ['Start the lesson', '开始这一课'],
-  ownPage: ['Open on a page of its own', '在单独的页面打开'],
+  ownPage: ['Open in a separate page', '在单独的页面打开'],
   search: ['Search', '搜索'],
   searchHint: ['Search the documentation', '搜索文档'],
   close: ['Close', '关闭'],
@@ -32,7 +33,7 @@ const table = {
   found: ['Showing {shown} of {all} results', '共 {all} 条结果，显示 {shown} 条'],
   copy: ['Copy', '复制'],
   copied: ['Copied', '已复制'],
-  prints: ['Prints', '输出'],
+  prints: ['Output', '输出'],
   run: ['Run', '运行'],
   stop: ['Stop', '停止'],
   edit: ['Edit', '编辑'],
@@ -44,8 +45,8 @@ const table = {
   failed: ['Failed', '运行失败'],
   stopped: ['Stopped', '已停止'],
   tooLong: [
-    'Stopped after a minute. Note that in a browser, a lock that is taken inside its own run() waits for itself.',
-    '一分钟后仍未结束，已停止。请注意：在浏览器里，在一把锁的 run() 里再次获取它，会一直等待自己。',
+    'Timed out after one minute. In a browser, locks are not reentrant: a nested run() deadlocks.',
+    '运行超过一分钟，已停止。浏览器中的锁不可重入，嵌套调用 run() 会死锁。',
   ],
   tooMuch: ['Stopped: the example prints too much', '输出太多，已停止'],
   noWorker: [
@@ -53,7 +54,7 @@ const table = {
     '这个浏览器无法启动 Web Worker。请复制示例，用 Node 运行。',
   ],
   notLoaded: [
-    'A file of this site could not be loaded: {file}. Check that the folder is complete, and try again.',
+    'A file of this site could not be loaded: {file}. Check that the site directory is complete, and try again.',
     '无法加载本站的文件 {file}。请确认文件夹完整，然后重试。',
   ],
   needsNode: ['Runs only on Node: it needs {what}.', '只能在 Node 上运行：需要 {what}。'],
@@ -61,7 +62,7 @@ const table = {
     'Runs only on Node: it needs TLS, sockets or files, which a page does not have.',
     '只能在 Node 上运行：需要 TLS、套接字或文件，而网页里没有这些。',
   ],
-  isExcerpt: ['An excerpt of a larger program: it does not run by itself.', '这是程序的片段，不能单独运行。'],
+  isExcerpt: ['An excerpt of a larger program: it cannot run alone.', '这是程序的片段，不能单独运行。'],
 } as const satisfies Record<string, readonly [english: string, chinese: string]>;
 
 export type StringName = keyof typeof table;

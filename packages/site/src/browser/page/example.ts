@@ -8,7 +8,7 @@ import type { Outcome } from './run.ts';
 
 hljs.registerLanguage('ts', typescript);
 
-/** `data-state` of the block tells styles and tests how the last run went. */
+/** The block's `data-state` holds the outcome of the last run, for styles and tests. */
 export function makeRunnable(block: HTMLElement): void {
   const code = block.querySelector('code')!;
   const runButton = element('button', { className: 'primary' }, text('run'));
@@ -34,7 +34,7 @@ export function makeRunnable(block: HTMLElement): void {
   block.append(element('div', { className: 'bar' }, runButton, editButton(code, run), status), output);
 }
 
-/** The editor is a transparent text area on top of the coloured code: selection, undo and input methods are the browser's. */
+/** The editor is a transparent text area on top of the highlighted code: selection, undo and input methods are the browser's. */
 function editButton(code: HTMLElement, run: () => void): HTMLButtonElement {
   const original = code.textContent;
   const button = element('button', {}, text('edit'));
@@ -47,7 +47,7 @@ function editButton(code: HTMLElement, run: () => void): HTMLButtonElement {
   const paint = (source: string): void => {
     code.innerHTML = hljs.highlight(source, { language: 'ts' }).value;
   };
-  // The last line break of a `pre` takes no room.
+  // A `pre` does not render its final newline, so add one to match the editor's height.
   editor.oninput = () => paint(`${editor.value}\n`);
   editor.onkeydown = (event) => {
     if (event.key !== 'Enter' || !(event.ctrlKey || event.metaKey)) return;

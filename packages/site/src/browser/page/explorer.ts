@@ -1,5 +1,5 @@
 // The consensus explorer: on its own page, and in the lessons that documents embed. It is large and starts a simulator, so a
-// lesson waits for its button.
+// lesson loads only on a click.
 
 import { element, language, load } from './page.ts';
 
@@ -34,7 +34,7 @@ export function offerLesson(card: HTMLElement): void {
 
 export function showExplorer(host: HTMLElement): void {
   void mount(host, new URLSearchParams(location.search).get('lesson') ?? undefined, true);
-  // The run is in the address, so it survives a change of language.
+  // The URL holds the run: carry it over to the other language.
   const link = document.querySelector<HTMLAnchorElement>('#site-language')!;
   link.addEventListener('click', () => Object.assign(link, { search: location.search, hash: location.hash }));
 }

@@ -28,7 +28,7 @@ if (menu !== null && menuButton !== null) {
   menu.scrollTop = (menu.querySelector<HTMLElement>('[aria-current]')?.offsetTop ?? 0) - menu.clientHeight / 2;
 }
 
-// Only pages from a folder, from this machine or over TLS have a clipboard.
+// The clipboard API needs a secure context: file://, localhost or HTTPS.
 for (const block of isSecureContext ? document.querySelectorAll('.block:not(.prints)') : []) {
   const button = element('button', { className: 'copy' }, text('copy'));
   button.onclick = async () => {

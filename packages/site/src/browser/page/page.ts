@@ -1,15 +1,15 @@
-// The basics for every script of a page: its language, the place of the site, and the files that load on demand.
+// Shared by the page scripts: language, site root, DOM creation and lazy loading of assets.
 
 import { say } from '../../common/strings.ts';
 import type { Language, StringName } from '../../common/strings.ts';
 
 export const language = document.documentElement.lang as Language;
-/** URL of the site's root folder. */
+/** URL of the site's root directory. */
 export const root = new URL('..', (document.currentScript as HTMLScriptElement).src);
 
 export const text = (name: StringName, values?: Record<string, string | number>): string => say(language, name, values);
 
-/** Makes an element. Strings among the children become text, never mark-up. */
+/** Makes an element. Strings among the children become text, never markup. */
 export function element<Tag extends keyof HTMLElementTagNameMap>(
   tag: Tag,
   properties: Partial<HTMLElementTagNameMap[Tag]> = {},
@@ -20,7 +20,7 @@ export function element<Tag extends keyof HTMLElementTagNameMap>(
   return made;
 }
 
-/** Values that the scripts in `assets` have handed over, by name. */
+/** Values that the scripts in `assets` have exported, by name. */
 const loaded = ((globalThis as { corralSite?: Record<string, unknown> }).corralSite ??= {});
 
 /** Loads the value of a script in `assets`. Rejects with a message for the reader. */

@@ -39,7 +39,7 @@ export function offerSearch(button: HTMLElement): void {
   input.oninput = show;
   button.onclick = open;
   dialog.addEventListener('click', ({ target }) => target === dialog && dialog.close());
-  dialog.onkeydown = (event) => steer(event, [input, ...list.querySelectorAll('a')]);
+  dialog.onkeydown = (event) => navigateResults(event, [input, ...list.querySelectorAll('a')]);
   addEventListener('keydown', (event) => {
     const isTyping = (event.composedPath()[0] as Element).matches('input, textarea, select');
     if (!(event.key === '/' && !isTyping) && !(event.key === 'k' && (event.ctrlKey || event.metaKey))) return;
@@ -49,7 +49,7 @@ export function offerSearch(button: HTMLElement): void {
 }
 
 /** Arrows move between the input and the results; Enter in the input opens the first result. */
-function steer(event: KeyboardEvent, stops: readonly HTMLElement[]): void {
+function navigateResults(event: KeyboardEvent, stops: readonly HTMLElement[]): void {
   // An input method for Chinese uses the same keys.
   if (event.isComposing) return;
   const at = stops.indexOf(event.target as HTMLElement);

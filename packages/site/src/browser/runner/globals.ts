@@ -1,4 +1,4 @@
-// Two things of Node that the test servers use and that browsers may lack. The worker imports this file first.
+// Polyfills setImmediate and the dispose symbols for the test servers. The worker imports this file first.
 
 const tasks: (() => void)[] = [];
 const { port1, port2 } = new MessageChannel();

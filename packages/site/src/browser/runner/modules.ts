@@ -1,4 +1,4 @@
-// The packages as an example sees them in a page. They are the real ones; only the way to the servers differs.
+// The modules that an example can import: the real packages, with an in-memory transport.
 
 import * as client from '@corral/client/core';
 import type { AddressInput, CommonClientOptions, ConnectLimits, Transport } from '@corral/client/core';
@@ -11,8 +11,8 @@ const firstPort = 2181;
 
 /** Starts three servers, and returns the modules by name. */
 export async function startModules(): Promise<Record<(typeof pageModules)[number], object>> {
-  // Browsers have no AsyncLocalStorage. A substitute that guessed could let two callers into one lock, so there is none: a
-  // `run` inside of a `run` of the same lock waits for itself.
+  // Browsers have no AsyncLocalStorage. An approximation could admit two callers to one lock, so locks are not
+  // reentrant here: a nested `run` deadlocks.
   recipes.setAsyncStorage(null);
   const ensemble = await startEnsembleOn(pagePlatform);
   const transport = onLoopback(ensemble.clientOptions.transport!, ensemble.address);
@@ -33,7 +33,7 @@ export async function startModules(): Promise<Record<(typeof pageModules)[number
   };
 }
 
-/** Puts the members at ports 2181 to 2183 of this machine, as `npm run ensemble` does. */
+/** Maps 127.0.0.1:2181 to 2183, the addresses of `npm run ensemble`, to the in-memory members. */
 function onLoopback(transport: Transport, members: string): Transport {
   const hosts = client.parseAddress(members).endpoints.map(({ host }) => host);
   const hint = `the servers of this page are at 127.0.0.1:${firstPort} to ${firstPort + hosts.length - 1}`;

@@ -1,5 +1,5 @@
-// The platform for servers in a page. The server's own reading of settings needs Node, so a page knows only the settings that
-// test servers have anyway; a test compares the options below with the server's.
+// The platform for servers in a browser. The configuration loader needs Node, so only the default test settings are
+// supported. A test compares the options below with the server's.
 
 import { hmac } from '@noble/hashes/hmac.js';
 import { sha1 } from '@noble/hashes/legacy.js';

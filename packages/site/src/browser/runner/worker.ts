@@ -6,11 +6,11 @@ import { transform } from 'sucrase';
 import type { RunEvent } from '../../common/runs.ts';
 import { startModules } from './modules.ts';
 
-/** The page has to show everything that is printed. */
+/** Output limits, because the page renders every line. */
 const linesMax = 1000;
 const charactersMax = 100_000;
 
-const tell = (event: RunEvent): void => postMessage(event);
+const send = (event: RunEvent): void => postMessage(event);
 let lines = 0;
 let characters = 0;
 let isSilenced = false;
@@ -20,13 +20,13 @@ function print(...values: unknown[]): void {
   const text = format(...values);
   characters += text.length;
   isSilenced = ++lines > linesMax || characters > charactersMax;
-  tell(isSilenced ? { kind: 'tooMuch' } : { kind: 'printed', text });
+  send(isSilenced ? { kind: 'tooMuch' } : { kind: 'printed', text });
 }
 
-/** The stack would show the bundle, which helps nobody. */
+/** Omits the stack, which points into the bundle and not the example. */
 function fail(error: unknown): void {
   const text = error instanceof Error ? `${error.name}: ${error.message}` : format(error);
-  tell({ kind: 'failed', text: text.slice(0, charactersMax) });
+  send({ kind: 'failed', text: text.slice(0, charactersMax) });
 }
 
 async function run(source: string): Promise<void> {
@@ -48,5 +48,5 @@ addEventListener('unhandledrejection', (event) => {
   fail(event.reason);
 });
 addEventListener('message', ({ data }: MessageEvent<string>) => {
-  run(data).then(() => tell({ kind: 'finished' }), fail);
+  run(data).then(() => send({ kind: 'finished' }), fail);
 });
