@@ -6,8 +6,8 @@ import { group, queue } from '@corral/recipes';
 import { paths } from './settings.js';
 import { sleep } from './sleep.js';
 
-/** New settings count after this time at the latest. */
-const lookAgainMs = 1000;
+/** Maximum delay until new settings take effect. */
+const pollMs = 1000;
 
 /**
  * @typedef {import('@corral/client').Client} Client
@@ -15,7 +15,7 @@ const lookAgainMs = 1000;
  */
 
 /**
- * Until the signal aborts.
+ * Schedules runs until the signal aborts.
  * @param {Client} zk
  * @param {{
  *   readonly settings: import('@corral/recipes').Config<import('./settings.js').Settings>,
@@ -33,9 +33,9 @@ export async function lead(zk, { settings, now, log, signal }) {
     /** @type {Map<string, number>} */
     const planned = new Map();
     for (;;) {
-      let waitMs = lookAgainMs;
+      let waitMs = pollMs;
       for (const [kind, { everyMs }] of Object.entries(settings.value.jobs)) {
-        // A run that nobody was there to plan is left out; only the newest one counts.
+        // Runs that were missed while there was no leader are skipped.
         const due = Math.floor(now() / everyMs) * everyMs;
         if (planned.get(kind) !== due) await runs.put({ kind, due }, { key: `${kind} ${due}`, signal });
         planned.set(kind, due);

@@ -24,7 +24,7 @@ try {
 log('has stopped');
 
 /**
- * Stands for the real work.
+ * Placeholder for the real work.
  * @type {import('./worker.js').Handler}
  */
 async function doTheJob({ kind, due, token }, signal) {

@@ -1,4 +1,4 @@
-// One member of the scheduler: it shows itself in the group, works on runs, and stands for election. All members are the
+// One member of the scheduler: it joins the group, processes runs, and is a candidate for leader. All members run the
 // same program.
 
 import { ZkError } from '@corral/client';
@@ -15,7 +15,7 @@ import { work } from './worker.js';
  *   readonly now?: () => number,
  *   readonly log?: (text: string) => void,
  *   readonly signal: AbortSignal,
- * }} options `signal` stops it; what is under way is given back
+ * }} options `signal` stops it; unfinished runs return to the queue
  */
 export async function runMember(zk, { id, handler, now = Date.now, log = console.log, signal: stop }) {
   const failed = new AbortController();
@@ -23,16 +23,16 @@ export async function runMember(zk, { id, handler, now = Date.now, log = console
   const settings = await openSettings(zk, { signal, onInvalid: ({ message }) => log(`settings ignored: ${message}`) });
   const membership = await group(zk, paths.workers).join(id, { doing: null }, { signal });
   /** @param {string | null} doing */
-  const tell = (doing) => membership.set(JSON.stringify({ doing }), { signal }).catch(unlessNobodyAnswers);
+  const setStatus = (doing) => membership.set(JSON.stringify({ doing }), { signal }).catch(ignoreTimeout);
 
-  const parts = [work(zk, { id, handler, tell, log, signal }), standForElection(), watchSettings()];
-  // When one part fails, the member does: half a member would look like a whole one.
+  const parts = [work(zk, { id, handler, setStatus, log, signal }), standForElection(), watchSettings()];
+  // Stop everything if one task fails, so that a broken member does not look healthy.
   for (const part of parts) part.catch((error) => failed.abort(error));
   try {
     await Promise.allSettled(parts);
     if (!stop.aborted) throw failed.signal.reason;
   } finally {
-    await membership.close().catch(unlessNobodyAnswers);
+    await membership.close().catch(ignoreTimeout);
     await settings.close();
   }
 
@@ -61,6 +61,6 @@ export async function runMember(zk, { id, handler, now = Date.now, log = console
  * session.
  * @param {unknown} error
  */
-function unlessNobodyAnswers(error) {
+function ignoreTimeout(error) {
   if (!ZkError.is(error, 'OperationTimeout')) throw error;
 }

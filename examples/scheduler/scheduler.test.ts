@@ -21,7 +21,7 @@ interface Job {
 }
 
 /** Members, and what they did. */
-class Company {
+class Scheduler {
   readonly jobs: Job[] = [];
   readonly log: string[] = [];
   readonly #stop = new AbortController();
@@ -36,7 +36,7 @@ class Company {
     return this.#place.clock;
   }
 
-  async hire(id: string): Promise<Client> {
+  async addMember(id: string): Promise<Client> {
     const zk = await this.#place.connect({ sessionTimeout: 10_000 });
     const member = runMember(zk, {
       id,
@@ -70,8 +70,8 @@ class Company {
 }
 
 /**
- * At most one at a time, each run done once, later runs with higher tokens. Only what `silent` has finished while it could
- * not say so is done again.
+ * Checks that runs do not overlap or repeat, and that their tokens increase. Only a run that the partitioned member
+ * `silent` could not record may repeat.
  */
 function expectOneAtATime(jobs: readonly Job[], silent?: string): void {
   for (const [at, job] of jobs.entries()) {
@@ -86,14 +86,14 @@ function expectOneAtATime(jobs: readonly Job[], silent?: string): void {
 
 const closing: (() => Promise<void>)[] = [];
 let server: TestServer;
-let company: Company;
+let scheduler: Scheduler;
 
 beforeEach(async () => {
   server = await startServer({ clock: 'virtual', leaks: 'ignore' });
-  company = new Company(server);
+  scheduler = new Scheduler(server);
   closing.push(
     () => server.close(),
-    () => company.close(),
+    () => scheduler.close(),
   );
 });
 afterEach(async () => {
@@ -101,63 +101,63 @@ afterEach(async () => {
 });
 
 it('does every job when it is due, once, on any of the workers', async () => {
-  for (const id of ['one', 'two', 'three']) await company.hire(id);
+  for (const id of ['one', 'two', 'three']) await scheduler.addMember(id);
   await server.clock.advance('2m');
-  const reports = company.done('report');
+  const reports = scheduler.done('report');
   expect(reports.length).toBeGreaterThanOrEqual(11);
   expectOneAtATime(reports);
   for (const [at, { due }] of reports.entries()) if (at > 0) expect(due - reports[at - 1].due).toBe(10_000);
-  expect(company.done('mail').length).toBeGreaterThanOrEqual(28);
-  expectOneAtATime(company.done('mail'));
-  expect(new Set(company.jobs.map(({ by }) => by)).size).toBeGreaterThan(1);
+  expect(scheduler.done('mail').length).toBeGreaterThanOrEqual(28);
+  expectOneAtATime(scheduler.done('mail'));
+  expect(new Set(scheduler.jobs.map(({ by }) => by)).size).toBeGreaterThan(1);
 });
 
-it('goes on under another leader when the leader is killed, and stands that it was not dead', async () => {
+it('elects another leader when the leader is partitioned, and tolerates its return', async () => {
   const clients = new Map<string, Client>();
-  for (const id of ['one', 'two', 'three']) clients.set(id, await company.hire(id));
+  for (const id of ['one', 'two', 'three']) clients.set(id, await scheduler.addMember(id));
   await server.clock.advance('30s');
-  const silent = company.leader()!;
-  // In the middle of a job: it has something to tell, and nobody hears it for longer than a call may take.
-  await server.clock.until(() => company.jobs.some(({ by, to }) => by === silent && to === null));
+  const silent = scheduler.leader()!;
+  // Partition it in the middle of a job, so that its next write times out.
+  await server.clock.until(() => scheduler.jobs.some(({ by, to }) => by === silent && to === null));
   server.cutOff(clients.get(silent)!);
-  await server.clock.until(() => company.leader() !== silent);
-  const leader = company.leader()!;
-  const before = company.done('report').length;
+  await server.clock.until(() => scheduler.leader() !== silent);
+  const leader = scheduler.leader()!;
+  const before = scheduler.done('report').length;
   await server.clock.advance('1m');
-  expect(company.done('report').length).toBeGreaterThanOrEqual(before + 5);
-  expect(company.log).toContain(`${leader} ${leader} is here, one of 2`);
+  expect(scheduler.done('report').length).toBeGreaterThanOrEqual(before + 5);
+  expect(scheduler.log).toContain(`${leader} ${leader} is here, one of 2`);
 
   server.heal();
-  await server.clock.until(() => company.log.includes(`${leader} ${silent} is here, one of 3`));
+  await server.clock.until(() => scheduler.log.includes(`${leader} ${silent} is here, one of 3`));
   await server.clock.advance('1m');
-  expect(company.leader()).toBe(leader);
-  expect(company.log).toContain(`${silent} leads no more`);
-  for (const kind of ['report', 'mail']) expectOneAtATime(company.done(kind), silent);
+  expect(scheduler.leader()).toBe(leader);
+  expect(scheduler.log).toContain(`${silent} leads no more`);
+  for (const kind of ['report', 'mail']) expectOneAtATime(scheduler.done(kind), silent);
 });
 
-it('takes new settings while it runs, and ignores nonsense', async () => {
-  await company.hire('one');
+it('applies new settings at run time, and ignores invalid ones', async () => {
+  await scheduler.addMember('one');
   const admin = await server.connect();
-  await server.clock.until(() => company.jobs.length > 0);
+  await server.clock.until(() => scheduler.jobs.length > 0);
   await admin.set('/scheduler/settings', '{"jobs":{"report":{"everyMs":-1}}}');
   await server.clock.settle();
-  expect(company.log.some((line) => line.includes('settings ignored'))).toBe(true);
+  expect(scheduler.log.some((line) => line.includes('settings ignored'))).toBe(true);
   await admin.set('/scheduler/settings', '{"jobs":{"backup":{"everyMs":5000,"takesMs":10}}}');
-  await server.clock.until(() => company.done('backup').length >= 3);
-  const others = company.jobs.filter(({ kind }) => kind !== 'backup').length;
+  await server.clock.until(() => scheduler.done('backup').length >= 3);
+  const others = scheduler.jobs.filter(({ kind }) => kind !== 'backup').length;
   await server.clock.advance('1m');
-  expect(company.jobs.filter(({ kind }) => kind !== 'backup').length).toBe(others);
+  expect(scheduler.jobs.filter(({ kind }) => kind !== 'backup').length).toBe(others);
   await admin.close();
 });
 
 it('goes on when the leader of the ensemble is killed', async () => {
   const ensemble = await startEnsemble({ clock: 'virtual', leaks: 'ignore' });
-  const staff = new Company(ensemble);
+  const staff = new Scheduler(ensemble);
   closing.push(
     () => ensemble.close(),
     () => staff.close(),
   );
-  for (const id of ['one', 'two']) await staff.hire(id);
+  for (const id of ['one', 'two']) await staff.addMember(id);
   await ensemble.clock.advance('20s');
   const former = ensemble.leader;
   await former.kill();
@@ -168,7 +168,7 @@ it('goes on when the leader of the ensemble is killed', async () => {
   for (const kind of ['report', 'mail']) expectOneAtATime(staff.done(kind));
 });
 
-it('runs as a process, and stops in order', async () => {
+it('runs as a process, and shuts down gracefully', async () => {
   const real = await startServer({ tcp: true });
   closing.push(() => real.close());
   const zk = await real.connect();
@@ -179,8 +179,8 @@ it('runs as a process, and stops in order', async () => {
   let output = '';
   while (!/one \w+ of .* begins/.test(output)) output += String((await once(member.stdout, 'data'))[0]);
   const status = spawn(process.execPath, [file('status.js')], { env, stdio: ['ignore', 'pipe', 'inherit'] });
-  const told = (await status.stdout.toArray()).join('');
-  expect(told).toContain('leader   one');
+  const printed = (await status.stdout.toArray()).join('');
+  expect(printed).toContain('leader   one');
   member.kill('SIGTERM');
   expect(await once(member, 'exit')).toEqual([0, null]);
   await settings.close();

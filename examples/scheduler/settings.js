@@ -4,7 +4,7 @@
 import { json } from '@corral/client';
 import { openConfig } from '@corral/recipes';
 
-/** Where the scheduler keeps things. */
+/** The nodes of the scheduler. */
 export const paths = {
   settings: '/scheduler/settings',
   leader: '/scheduler/leader',
@@ -36,9 +36,9 @@ const codec = {
   async decode(data) {
     const settings = /** @type {Settings} */ (await plain.decode(data));
     for (const [kind, job] of Object.entries(settings.jobs)) {
-      if (kind.includes('/')) throw new Error(`${kind}: the name of a job becomes the name of a node`);
+      if (kind.includes('/')) throw new Error(`${kind}: a job name must not contain a slash`);
       if (!isDuration(job.everyMs) || !isDuration(job.takesMs))
-        throw new Error(`${kind}: everyMs and takesMs, above 0`);
+        throw new Error(`${kind}: everyMs and takesMs must be positive`);
     }
     return settings;
   },

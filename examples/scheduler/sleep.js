@@ -1,4 +1,4 @@
-// Waiting by the clock of the client, which in a test is a virtual one.
+// Sleeps on the client's clock, which is virtual in tests.
 
 /**
  * Rejects with the signal's reason when that aborts.

@@ -15,34 +15,34 @@ import { paths } from './settings.js';
  */
 
 /**
- * Until the signal aborts.
+ * Processes runs until the signal aborts.
  * @param {Client} zk
  * @param {{
  *   readonly id: string,
  *   readonly handler: Handler,
- *   readonly tell: (doing: string | null) => Promise<void>,
+ *   readonly setStatus: (doing: string | null) => Promise<void>,
  *   readonly log: (text: string) => void,
  *   readonly signal: AbortSignal,
  * }} options
  */
-export async function work(zk, { id, handler, tell, log, signal }) {
+export async function work(zk, { id, handler, setStatus, log, signal }) {
   /** @type {import('@corral/recipes').Queue<Run>} */
   const runs = queue(zk, paths.runs);
   for await (const message of runs.consume({ signal })) {
     const { kind } = message.value;
     const over = AbortSignal.any([message.signal, signal]);
     try {
-      await tell(kind);
+      await setStatus(kind);
       const job = lock(zk, `${paths.locks}/${kind}`, { id });
       await job.run((held) => runOnce(message.value, held, over), { signal: over });
       await message.ack();
     } catch (error) {
       const why = error instanceof Error ? error.message : String(error);
       log(over.aborted ? `${kind} is given up` : `${kind} failed: ${why}`);
-      // Handed out again, to whomever; not ours any more if the session was lost.
+      // Requeue the run. After a session expiry, the queue has already done that.
       await message.nack({ delay: 1000 }).catch(unlessLost);
     }
-    await tell(null);
+    await setStatus(null);
   }
 
   /**

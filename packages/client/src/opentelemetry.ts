@@ -1,6 +1,6 @@
-// Spans for OpenTelemetry, made from the diagnostics channels: one for every request and every attempt to connect. A Corral
-// server that traces is told of a request's span, and links its own to it. This is a separate entry,
-// so that other users do not need `@opentelemetry/api`.
+// OpenTelemetry spans for requests and connection attempts, built from the diagnostics channels. A Corral server with
+// tracing on receives the span context and links its own span to it. This is a separate entry point, so that
+// `@opentelemetry/api` stays optional.
 
 import type { TracingChannel, TracingChannelSubscribers } from 'node:diagnostics_channel';
 import { SpanKind, SpanStatusCode, TraceFlags, isSpanContextValid, trace } from '@opentelemetry/api';
@@ -16,15 +16,16 @@ export interface OpenTelemetryOptions {
    */
   readonly tracer?: Tracer;
   /**
-   * Whether to tell Corral servers that trace of each sampled span. Other servers are never told.
+   * Whether to send the context of sampled spans to Corral servers that have tracing on. Other servers never receive
+   * it.
    * @default true
    */
   readonly propagate?: boolean;
 }
 
 /**
- * Creates spans for all clients in this process. Call it before they connect: a connection that is open already does not
- * tell its server of them.
+ * Creates spans for all clients in this process. Call it before they connect: propagation is negotiated in the
+ * handshake.
  * @returns a function that stops it
  */
 export function traceWithOpenTelemetry(options: OpenTelemetryOptions = {}): () => void {

@@ -1,4 +1,4 @@
-// Programs written before the API had one word for each thing keep working.
+// The deprecated names and the option values of earlier releases keep working.
 /* oxlint-disable typescript/no-deprecated -- these are the deprecated names */
 
 import { text } from '@corral/client';

@@ -1,5 +1,4 @@
-// Without a server, calls that somebody waits for time out. Waiting for other processes and background work outlast the
-// outage.
+// During an outage, one-shot operations time out. Background work and waits for other processes continue.
 
 import { ZkError, json } from '@corral/client';
 import type { Client } from '@corral/client';
@@ -37,7 +36,7 @@ beforeEach(async () => {
 afterEach(() => server.close());
 
 const oneShots: Readonly<Record<string, (zk: Client) => Promise<unknown>>> = {
-  'lock.acquire of a lock that nobody has': (client) => lock(client, '/r').acquire(),
+  'lock.acquire of a free lock': (client) => lock(client, '/r').acquire(),
   'lock.tryAcquire': (client) => lock(client, '/r').tryAcquire(),
   'lock.contenders': (client) => lock(client, '/r').contenders(),
   'rwLock.acquireWrite': (client) => rwLock(client, '/r').acquireWrite(),
@@ -62,7 +61,7 @@ const oneShots: Readonly<Record<string, (zk: Client) => Promise<unknown>>> = {
   migrate: (client) => migrate(client, 'app', [step('1', (tx) => tx.create('/m'))]),
 };
 
-describe('with no server there', () => {
+describe('during an outage', () => {
   for (const [name, work] of Object.entries(oneShots)) {
     it(`${name} ends with OperationTimeout`, async () => {
       server.cutOff(zk);
@@ -72,7 +71,7 @@ describe('with no server there', () => {
           () => 'done',
           (error: unknown) => error,
         ),
-        // A client that hears nothing needs some time to see that it is cut off.
+        // The client detects the partition only after its read timeout.
         '90s',
       );
       expect(ZkError.is(end, 'OperationTimeout'), String(end)).toBe(true);
@@ -80,7 +79,7 @@ describe('with no server there', () => {
   }
 });
 
-/** Loops, and what ends each of them. */
+/** Every loop of the recipes. */
 const loops: Readonly<Record<string, (zk: Client, signal: AbortSignal) => AsyncGenerator<unknown, void>>> = {
   'election.terms': (client, signal) => election(client, '/r').terms({ signal }),
   'election.observe': (client, signal) => election(client, '/r').observe({ signal }),
@@ -138,7 +137,7 @@ describe('a loop', () => {
   });
 });
 
-it('a hold is lost when its session is, not when a look takes longer than a call may', async () => {
+it('a hold survives a verify that takes longer than callTimeout', async () => {
   const quick = zk.scope('/', { callTimeout: 100 });
   const held = await server.clock.until(lock(quick, '/r', { onSuspend: 'keep' }).acquire());
   server.cutOff(zk);

@@ -56,7 +56,7 @@ const names = { names: noNames };
 
 interface Row {
   readonly make: Make;
-  /** Options without which there is nothing to make. */
+  /** Required options. */
   readonly needed?: Options;
   readonly wrong: Readonly<Record<string, readonly unknown[]>>;
 }
@@ -124,7 +124,7 @@ const made: Readonly<Record<string, Row>> = {
 };
 /** Exports without options. */
 const others = ['setAsyncStorage', 'step'];
-/** Second names of what is in the table; earlier-names.test.ts compares them. */
+/** Deprecated aliases of entries in the table; aliases.test.ts covers them. */
 const earlier = [
   ...['config', 'configSet', 'Lock.tryLock', 'RwLock.read', 'RwLock.write', 'RwLock.tryRead', 'RwLock.tryWrite'],
   ...['Lease.acquire', 'RateLimiter.take', 'RateLimiter.tryTake'],
@@ -258,7 +258,7 @@ describe('the table', () => {
 for (const [name, { make, needed = {}, wrong }] of Object.entries({ ...made, ...methods })) {
   describe(name, () => {
     for (const [option, values] of Object.entries(wrong)) {
-      it(`refuses what cannot be meant by ${option}`, async () => {
+      it(`rejects invalid values of ${option}`, async () => {
         for (const value of values) {
           const refusal = await refusalOf(() => make({ ...needed, [option]: value } as never));
           expect(isRefusal(refusal), `${option}: ${String(value)}: ${String(refusal)}`).toBe(true);
@@ -267,7 +267,7 @@ for (const [name, { make, needed = {}, wrong }] of Object.entries({ ...made, ...
       });
     }
 
-    it('refuses an option that it does not have, and what are no options', async () => {
+    it('rejects unknown options and non-objects', async () => {
       for (const options of [{ ...needed, nonsense: 1 }, { ...needed, timeout: 5 }, null, 5, 'x']) {
         const refusal = await refusalOf(() => make(options as never));
         expect(isRefusal(refusal), `${JSON.stringify(options)}: ${String(refusal)}`).toBe(true);
@@ -287,7 +287,7 @@ for (const [name, { make, needed = {}, wrong }] of Object.entries({ ...made, ...
 
 describe('an argument', () => {
   const wrong: Readonly<Record<string, () => unknown>> = {
-    'a path that is none': () => lock(zk, 'o'),
+    'a path that is invalid': () => lock(zk, 'o'),
     'no path': () => lock(zk, undefined as never),
     'no client': () => lock('/o' as never, '/o'),
     'a path that ends in a slash': () => queue(zk, '/o/'),
@@ -301,15 +301,15 @@ describe('an argument', () => {
     'locks that are no list': () => lockAll(zk, '/o' as never),
     'a port beyond all ports': () => lazily.services().register({ name: 's', port: 65_536 }),
     'a misspelt field of an instance': () => lazily.services().register({ name: 's', adress: 'x' } as never),
-    'a strategy that is none': () =>
+    'a strategy that is invalid': () =>
       lazily
         .services()
         .of('s')
         .pick('fastest' as never),
-    'a codec that is none': () => openConfig(zk, '/o', {} as never),
+    'a codec that is invalid': () => openConfig(zk, '/o', {} as never),
     'a part without a codec': () => openConfigSet(zk, { a: { path: '/o' } } as never),
     'a migration whose name is a path': () => migrate(zk, 'a/b', []),
-    'a time of a mark that is none': () => lazily.services().of('s').markDown({ id: 'a' }, { ttl: NaN }),
+    'a time of a mark that is invalid': () => lazily.services().of('s').markDown({ id: 'a' }, { ttl: NaN }),
   };
   for (const [what, work] of Object.entries(wrong)) {
     it(`is refused: ${what}`, async () => expect(isRefusal(await refusalOf(work)), what).toBe(true));

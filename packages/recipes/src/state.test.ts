@@ -1,4 +1,4 @@
-// The behaviour of the recipes for shared state without faults.
+// The behavior of the recipes for shared state without faults.
 
 import { json } from '@corral/client';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -23,7 +23,7 @@ const number = json<number>();
 const bytes = async (path: string): Promise<number[]> => [...(await stage.other.get(path)).data];
 
 describe('a semaphore', () => {
-  it('can be made larger and smaller while it is used, and refuses what it can never give', async () => {
+  it('can be resized while in use, and rejects a request above its size', async () => {
     const [mine, theirs] = [stage.zk, stage.other].map((client) => semaphore(client, '/s', { permits: 2 }));
     const held = await mine.acquire({ permits: 2 });
     const waiting = theirs.acquire();
@@ -36,13 +36,13 @@ describe('a semaphore', () => {
     await more.release();
     await (await mine.acquire()).release();
     await expect(mine.acquire({ permits: 2 })).rejects.toBeInstanceOf(RangeError);
-    // The size is everybody's: what somebody else says later does not count.
+    // The stored size overrides the option of a later client.
     expect(await semaphore(stage.other, '/s', { permits: 9 }).size()).toBe(1);
   });
 });
 
 describe('a counter', () => {
-  it('begins with the bytes of Curator, and goes on from what Curator wrote', async () => {
+  it('reads and writes the formats of Curator and kazoo', async () => {
     await stage.other.create('/n', new Uint8Array([0, 0, 0, 0, 0, 0, 0, 41]));
     expect(await counter(stage.zk, '/n').add(1n)).toEqual({ before: 41n, after: 42n });
     expect(await bytes('/n')).toEqual([0, 0, 0, 0, 0, 0, 0, 42]);
@@ -53,14 +53,14 @@ describe('a counter', () => {
     expect(stage.text('/t')).toBe('-2');
   });
 
-  it('counts every addition of many that race', async () => {
+  it('loses no concurrent addition', async () => {
     const add = (n: number) => counter([stage.zk, stage.other][n % 2], '/n').add(1n);
     const changes = await stage.until(Promise.all(Array.from({ length: 40 }, (_, n) => add(n))));
     expect(new Set(changes.map(({ after }) => after)).size).toBe(40);
     expect(await counter(stage.zk, '/n').value()).toBe(40n);
   });
 
-  it('is not sure of an addition whose mark is gone, with sixteen later ones or with its node', async () => {
+  it('fails as ambiguous if 16 later writes or a deletion removed its mark', async () => {
     const lateAnswer = (meanwhile: () => Promise<unknown>): Promise<unknown> => {
       const cut = async (): Promise<void> => {
         await meanwhile();
@@ -109,29 +109,29 @@ describe('a persistent node', () => {
     await stage.server.clock.settle();
     expect(stage.text('/me')).toBe('two');
     stage.server.expireSession(stage.zk);
-    await stage.calm();
+    await stage.quiesce();
     expect(stage.text('/me')).toBe('two');
   });
 
-  it('waits for somebody else, takes over or fails, as it is told', async () => {
+  it('waits, takes over or fails according to onConflict', async () => {
     const { path } = await stage.other.create('/me', 'theirs', { mode: 'ephemeral' });
     const failing = persistentNode(stage.zk, path, 'mine', { onConflict: 'fail' });
     await expect(failing.ready).rejects.toBeInstanceOf(ConflictError);
     await failing.close();
-    const patient = persistentNode(stage.zk, path, 'mine');
+    const waiting = persistentNode(stage.zk, path, 'mine');
     await stage.server.clock.settle();
     expect(stage.text(path)).toBe('theirs');
     await stage.other.delete(path);
-    await patient.ready;
+    await waiting.ready;
     expect(stage.text(path)).toBe('mine');
     await using robber = persistentNode(stage.other, path, 'robbed', { onConflict: 'takeOver' });
     await robber.ready;
     expect(stage.text(path)).toBe('robbed');
-    await patient.close();
+    await waiting.close();
     expect(stage.text(path)).toBe('robbed');
   });
 
-  it('with a time to live outlasts its owner by that, and no session', async () => {
+  it('with a TTL outlives its session until the TTL expires', async () => {
     const node = persistentTtlNode(stage.zk, '/ttl/me', 'here', { ttl: 10_000 });
     await node.ready;
     await stage.server.clock.advance('5m');
@@ -145,7 +145,7 @@ describe('a persistent node', () => {
 });
 
 describe('a group', () => {
-  it('tells who joined and who left', async () => {
+  it('reports joins and leaves', async () => {
     const [mine, theirs] = [stage.zk, stage.other].map((client) => group<number>(client, '/g'));
     const a = await mine.join('a', 1);
     const seen: string[] = [];
@@ -165,12 +165,12 @@ describe('a group', () => {
     await b.close();
   });
 
-  it.each(['', 'a/b', '..'])('has no member called "%s": it would be no node of the group', async (id) => {
+  it.each(['', 'a/b', '..'])('rejects the member id "%s", which is not a node name', async (id) => {
     await expect(group(stage.zk, '/p').join(id, null)).rejects.toThrow(RangeError);
     expect(await stage.zk.exists('/p')).toBeNull();
   });
 
-  it("is kazoo's party when told to", async () => {
+  it("uses the format of kazoo's Party with names: 'kazoo'", async () => {
     await using me = await group(stage.zk, '/p', { names: 'kazoo' }).join('host-1', null);
     expect(me.path).toMatch(/^\/p\/[0-9a-f]{32}__party__$/);
     expect((await group(stage.other, '/p').members()).map(({ id }) => id)).toEqual(['host-1']);
@@ -193,7 +193,7 @@ describe('services', () => {
     await web.close();
   });
 
-  it('and their instances have names of one step', async () => {
+  it('reject names and ids that contain a slash', async () => {
     const at = services(stage.zk, '/services');
     await expect(at.register({ name: 'web', id: 'host/1' })).rejects.toThrow(RangeError);
     await expect(at.register({ name: 'a/b' })).rejects.toThrow(RangeError);
@@ -201,7 +201,7 @@ describe('services', () => {
     expect(await stage.zk.exists('/services')).toBeNull();
   });
 
-  it('are picked in turn, stuck to, and left alone while they are down', async () => {
+  it('are picked round-robin or sticky, and skipped while marked down', async () => {
     const at = services(stage.zk, '/services');
     const registered = await Promise.all(['a', 'b', 'c'].map((id) => at.register({ name: 'web', id })));
     await using web = services(stage.other, '/services').of('web');
@@ -227,7 +227,7 @@ describe('services', () => {
 });
 
 describe('configuration', () => {
-  it('keeps the last good value when somebody writes nonsense', async () => {
+  it('keeps the last valid value after an invalid write', async () => {
     const invalid: string[] = [];
     await using cfg = await openConfig(stage.zk, '/cfg', number, {
       seed: 1,
@@ -241,14 +241,14 @@ describe('configuration', () => {
     expect([cfg.value, cfg.version]).toEqual([7, 2]);
   });
 
-  it('counts every update of many that race', async () => {
+  it('loses no concurrent update', async () => {
     await using cfg = await openConfig(stage.zk, '/cfg', number, { seed: 0 });
     await using theirs = await openConfig(stage.other, '/cfg', number);
     await Promise.all(Array.from({ length: 10 }, (_, n) => [cfg, theirs][n % 2].update((value) => value + 1)));
     expect(stage.text('/cfg')).toBe('10');
   });
 
-  it('of several nodes is never written over a change of one of them', async () => {
+  it('of several nodes retries when any of them changes', async () => {
     await stage.server.seed({ '/a': '1', '/b': '1' });
     const part = (path: string) => ({ path, codec: number });
     await using set = await openConfigSet(stage.zk, { a: part('/a'), b: part('/b') });
@@ -268,7 +268,7 @@ describe('configuration', () => {
 });
 
 describe('a tree cache', () => {
-  it('keeps what it is asked to keep, and tells what was replaced', async () => {
+  it('applies its filter, and reports a replaced node', async () => {
     await stage.server.seed({ '/t/a/deep': 'x', '/t/skip/me': 'x', '/t/b': '1' });
     await using cache = treeCache(stage.zk, '/t', { filter: (path) => path !== '/t/skip' });
     await cache.ready;
@@ -290,7 +290,7 @@ describe('a tree cache', () => {
     expect(changes.sort()).toEqual(['added /t/end', 'changed /t/a', 'replaced /t/b']);
   });
 
-  it('finds after a reconnect what it missed, and says that it is stale until then', async () => {
+  it('is stale while disconnected, and catches up after the reconnect', async () => {
     await stage.server.seed({ '/t/a': '1', '/t/b': '1' });
     await using cache = treeCache(stage.zk, '/t');
     await cache.ready;
@@ -300,12 +300,12 @@ describe('a tree cache', () => {
     await stage.other.multi().delete('/t/a').set('/t/b', '2').create('/t/c').commit();
     expect(cache.children('/t')).toEqual(['a', 'b']);
     stage.server.heal();
-    await stage.calm();
+    await stage.quiesce();
     expect([cache.stale, cache.children('/t')]).toEqual([false, ['b', 'c']]);
     expect(new TextDecoder().decode(cache.get('/t/b')!.data)).toBe('2');
   });
 
-  it('fails rather than grow without end', async () => {
+  it('fails above maxNodes', async () => {
     await stage.server.seed({ '/t/a': '', '/t/b': '', '/t/c': '' });
     await using cache = treeCache(stage.zk, '/t', { maxNodes: 2 });
     await expect(cache.ready).rejects.toBeInstanceOf(RangeError);

@@ -1,4 +1,4 @@
-// Corral servers inside of a test, with virtual time and faults on demand.
+// Corral servers inside a test, with virtual time and faults on demand.
 
 export { startEnsemble, startServer } from './api/start.ts';
 export type { ServerOptions, TestServer } from './api/test-server.ts';

@@ -16,7 +16,7 @@ export interface TestLife {
   after(work: () => Promise<void>): void;
 }
 
-/** Closes the clients of a test. Sessions that are still open then let the test fail. */
+/** Closes the test's clients, then the servers. Sessions that are still open fail the test. */
 async function finish(service: TestService | undefined): Promise<void> {
   await service?.closeClients();
   await service?.close();
@@ -43,12 +43,12 @@ export async function ensembleFor(t: TestLife, options: EnsembleOptions = {}): P
   return ensemble;
 }
 
-/** Starts one server for all tests of the current suite or file. Use its `server` inside of the tests. */
+/** Starts one server for all tests of the current suite or file. Use its `server` inside the tests. */
 export function useServer(options: ServerOptions = {}): { readonly server: TestServer } {
   return forAll('server', () => startServer({ leaks: 'throw', ...options }));
 }
 
-/** Starts one ensemble for all tests of the current suite or file. Use its `ensemble` inside of the tests. */
+/** Starts one ensemble for all tests of the current suite or file. Use its `ensemble` inside the tests. */
 export function useEnsemble(options: EnsembleOptions = {}): { readonly ensemble: TestEnsemble } {
   return forAll('ensemble', () => startEnsemble({ leaks: 'throw', ...options }));
 }
@@ -61,7 +61,7 @@ function forAll<N extends string, S extends TestService>(name: N, start: () => P
   after(() => finish(service));
   const holder = {
     get [name](): S {
-      if (service === undefined) throw new Error(`the ${name} is there when the first test begins`);
+      if (service === undefined) throw new Error(`the ${name} is only available inside tests`);
       return service;
     },
   };

@@ -29,7 +29,7 @@ export async function startEnsembleOn(platform: Platform, options: EnsembleOptio
 
 function withoutPorts(platform: Platform): PlatformWithPorts {
   return {
-    coreOptions: (settings, life) => platform.coreOptions(settings, life),
+    coreOptions: (settings, incarnation) => platform.coreOptions(settings, incarnation),
     warn: (problem) => platform.warn(problem),
     portFor() {
       throw new Error('this platform has no TCP ports: use connect() of the server, or run this on Node');

@@ -30,7 +30,7 @@ describe('the fixtures', () => {
     expect(ensemble.leader.dump()).toHaveProperty('/a');
   });
 
-  test('leave a paused server and a cut network behind in good order', async ({ server, zk }) => {
+  test('clean up after a paused server and a partition', async ({ server, zk }) => {
     await server.connect();
     server.cutOff(zk);
     server.pause();

@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
 import { tcpTransport } from '../../../packages/client/src/transport/tcp.ts';
 
-it('bytes that have arrived stay as they are when more arrive', async () => {
+it('received bytes are not overwritten by later reads', async () => {
   const echo = createServer((socket) => socket.on('error', () => undefined).pipe(socket));
   onTestFinished(() => void echo.close());
   await once(echo.listen(0, '127.0.0.1'), 'listening');

@@ -7,7 +7,7 @@ import type { Server, TlsOptions } from 'node:tls';
 import { afterEach, describe, expect, it } from 'vitest';
 import { connect } from '../../../packages/client/src/api/node.ts';
 import { tcpTransport } from '../../../packages/client/src/transport/tcp.ts';
-import { agreeable, FakeEnsemble } from '../../../packages/client/src/testing/fake-ensemble.ts';
+import { replyOk, FakeEnsemble } from '../../../packages/client/src/testing/fake-ensemble.ts';
 import { rejection } from '../../../packages/client/src/testing/setup.ts';
 
 const pem = (name: string): Buffer =>
@@ -22,7 +22,7 @@ const sockets = new Set<Socket>();
 /** The ensemble in memory behind a real TLS port. */
 async function listen(options: TlsOptions): Promise<number> {
   const ensemble = new FakeEnsemble();
-  ensemble.handler = agreeable;
+  ensemble.handler = replyOk;
   const target = { host: 'memory', address: 'memory', port: 0 };
   server = createServer({ ...ofServer, ...options }, (socket) => {
     sockets.add(socket);
@@ -74,7 +74,7 @@ describe('TLS', () => {
     expect(await client.getText('/x')).toBe('hi');
   });
 
-  it('refuses a server that no known authority vouches for', async () => {
+  it('rejects a certificate from an unknown CA', async () => {
     const port = await listen({});
     const error = await rejection(connect(`zks://127.0.0.1:${port}`, { retry: () => null }));
     expect(error).toMatchObject({ code: 'ConnectFailed', attempts: [{ endpoint: `127.0.0.1:${port}` }] });

@@ -63,11 +63,10 @@ matrix({
       await partner;
     }
   },
-  // A party whose session ends when the round is full has left it. The others continue, and nobody is missing in the
-  // next round.
+  // A party whose session expires in a full round has left it. It then waits alone in the next round, and times out.
   mayFailWith: (error, fault) => fault.name.includes('expires') && error instanceof DOMException,
   check: async (stage) => {
-    // The next round is clean: nobody of the last one is counted.
+    // The next round must not count parties of the previous one.
     const enter = (client: typeof stage.zk) => doubleBarrier(client, '/round', { parties: 2 }).enter();
     const third = await stage.server.connect();
     const [a, b] = await Promise.all([enter(stage.other), enter(third)]);

@@ -120,7 +120,7 @@ matrix({
       return 'result';
     });
     const result = await again.catch((error: unknown) => error);
-    // Done, and then its result is there; begun, and then that is said; or not begun.
+    // Either the first attempt was interrupted and this one is ambiguous, or the work ran exactly once.
     if (result instanceof AmbiguousError) expect(count()).toBeLessThanOrEqual(1);
     else expect([result, count()]).toEqual(['result', 1]);
   },

@@ -1,4 +1,4 @@
-// The row of the fault matrix that needs many: two hundred contenders whose connections, sessions and servers come and go.
+// Two hundred contenders under connection loss, session expiry and server crashes.
 
 import type { Client } from '@corral/client';
 import { ZkError } from '@corral/client';
@@ -18,7 +18,7 @@ import { semaphore } from '../../../packages/recipes/src/locks/semaphore.ts';
 const sessionTimeout = 10_000;
 const contenders = 200;
 const sessions = 20;
-const patienceMs = 120_000;
+const testTimeoutMs = 120_000;
 const each = Array.from({ length: contenders }, (_, n) => n);
 
 /** An exclusive right: its token, which grows with every holder, and a guard. */
@@ -44,7 +44,7 @@ const exclusives: Readonly<Record<string, Take>> = {
   },
 };
 
-describe('two hundred contenders in peace', () => {
+describe('two hundred contenders without faults', () => {
   it.each(['lock', 'write lock', 'election'])(
     'for a %s are let in one by one, in their order, and each release wakes one of them',
     async (recipe) => {
@@ -83,18 +83,18 @@ describe('two hundred contenders in peace', () => {
   );
 });
 
-const trouble = fc.record({
+const plannedFault = fc.record({
   at: fc.integer({ min: 0, max: 20_000 }),
   what: fc.constantFrom('drop', 'lose an answer', 'expire', 'kill', 'cut off'),
   whom: fc.nat({ max: sessions - 1 }),
 });
-const plans = fc.array(trouble, { minLength: 5, maxLength: 15 });
+const plans = fc.array(plannedFault, { minLength: 5, maxLength: 15 });
 const runs = { numRuns: 2, seed: 20260704, includeErrorInReport: true };
 
-/** An ensemble in which everything goes wrong that is in the plan, and what must be true when it is over. */
+/** Runs a scenario on an ensemble under the planned faults, then checks for leaked nodes and watches. */
 async function play(
-  plan: readonly { readonly at: number; readonly what: Trouble; readonly whom: number }[],
-  story: (clients: readonly Client[], ensemble: TestEnsemble) => Promise<void>,
+  plan: readonly { readonly at: number; readonly what: FaultKind; readonly whom: number }[],
+  scenario: (clients: readonly Client[], ensemble: TestEnsemble) => Promise<void>,
 ): Promise<void> {
   await using ensemble = await startEnsemble({ size: 3, clock: 'virtual', leaks: 'ignore' });
   const { clock } = ensemble;
@@ -102,7 +102,7 @@ async function play(
   const clients = await clock.until(Promise.all(connecting));
   await clock.until(clients[0].create('/value', ''));
   for (const { at, what, whom } of plan) clock.after(at, () => strike(ensemble, what, clients[whom], whom));
-  await clock.until(story(clients, ensemble), '1h');
+  await clock.until(scenario(clients, ensemble), '1h');
   ensemble.heal();
   await clock.advance('1m');
   const ephemerals = Object.entries(ensemble.dump()).filter(([, { ephemeralOwner }]) => ephemeralOwner !== undefined);
@@ -110,7 +110,7 @@ async function play(
   expect(ensemble.watchers()).toEqual([]);
 }
 
-/** Again until it works: what trouble brings about is no reason to give up. */
+/** Retries the work after the errors that faults cause. */
 async function untilDone(work: () => Promise<void>): Promise<void> {
   for (;;) {
     try {
@@ -129,7 +129,7 @@ describe('two hundred contenders, whatever is dropped, expired, cut off or kille
   it.each(Object.entries(exclusives))(
     'for a %s write under guard in the order of their tokens',
     async (_, take) => {
-      const story = async (clients: readonly Client[], ensemble: TestEnsemble): Promise<void> => {
+      const scenario = async (clients: readonly Client[], ensemble: TestEnsemble): Promise<void> => {
         const written: { readonly token: bigint; readonly zxid: bigint }[] = [];
         const contend = (client: Client): Promise<void> =>
           untilDone(async () => {
@@ -148,18 +148,18 @@ describe('two hundred contenders, whatever is dropped, expired, cut off or kille
         expect(tokens).toEqual(tokens.toSorted(ascending));
       };
       await fc.assert(
-        fc.asyncProperty(plans, (plan) => play(plan, story)),
+        fc.asyncProperty(plans, (plan) => play(plan, scenario)),
         runs,
       );
     },
-    patienceMs,
+    testTimeoutMs,
   );
 
   it(
     'for three permits never hold more than three',
     async () => {
-      const story = async (clients: readonly Client[], ensemble: TestEnsemble): Promise<void> => {
-        // A lease is there from its own transaction to that of a write under its guard.
+      const scenario = async (clients: readonly Client[], ensemble: TestEnsemble): Promise<void> => {
+        // Permits are provably held from the zxid that created them to the zxid of the guarded write.
         const steps: { readonly zxid: bigint; readonly by: number }[] = [];
         const contend = (client: Client, permits: number): Promise<void> =>
           untilDone(async () => {
@@ -175,17 +175,17 @@ describe('two hundred contenders, whatever is dropped, expired, cut off or kille
         expect([steps.length, out, most]).toEqual([2 * contenders, 0, 3]);
       };
       await fc.assert(
-        fc.asyncProperty(plans, (plan) => play(plan, story)),
+        fc.asyncProperty(plans, (plan) => play(plan, scenario)),
         runs,
       );
     },
-    patienceMs,
+    testTimeoutMs,
   );
 
   it(
     'for the items of a queue lose none and acknowledge none twice',
     async () => {
-      const story = async (clients: readonly Client[], ensemble: TestEnsemble): Promise<void> => {
+      const scenario = async (clients: readonly Client[], ensemble: TestEnsemble): Promise<void> => {
         const end = new AbortController();
         const jobs = clients.map((client) => queue<string>(client, '/q', { maxAttempts: 1000 }));
         const [sure, acked, inDoubt]: string[][] = [[], [], []];
@@ -199,10 +199,10 @@ describe('two hundred contenders, whatever is dropped, expired, cut off or kille
             list.push(message.value);
           }
         };
-        // Every attempt puts a value of its own: what became of one in doubt is not asked for.
+        // Each attempt puts a distinct value, so ambiguous puts need no check.
         const put = async (n: number): Promise<void> => {
           let attempt = 0;
-          // So that something goes wrong while they are put.
+          // Spread the puts over the period of the faults.
           await pauseIn(ensemble, 100 * n);
           return untilDone(async () => {
             const value = `${n}, attempt ${++attempt}`;
@@ -224,17 +224,17 @@ describe('two hundred contenders, whatever is dropped, expired, cut off or kille
         ]);
       };
       await fc.assert(
-        fc.asyncProperty(plans, (plan) => play(plan, story)),
+        fc.asyncProperty(plans, (plan) => play(plan, scenario)),
         runs,
       );
     },
-    patienceMs,
+    testTimeoutMs,
   );
 
   it(
     'for a counter count once each',
     async () => {
-      const story = async (clients: readonly Client[], ensemble: TestEnsemble): Promise<void> => {
+      const scenario = async (clients: readonly Client[], ensemble: TestEnsemble): Promise<void> => {
         const results: bigint[] = [];
         let inDoubt = 0n;
         const add = async (n: number): Promise<void> => {
@@ -252,17 +252,17 @@ describe('two hundred contenders, whatever is dropped, expired, cut off or kille
         expect(BigInt(results.length) <= value && value <= BigInt(results.length) + inDoubt).toBe(true);
       };
       await fc.assert(
-        fc.asyncProperty(plans, (plan) => play(plan, story)),
+        fc.asyncProperty(plans, (plan) => play(plan, scenario)),
         runs,
       );
     },
-    patienceMs,
+    testTimeoutMs,
   );
 });
 
-type Trouble = 'drop' | 'lose an answer' | 'expire' | 'kill' | 'cut off';
+type FaultKind = 'drop' | 'lose an answer' | 'expire' | 'kill' | 'cut off';
 
-function strike(ensemble: TestEnsemble, what: Trouble, client: Client, whom: number): void {
+function strike(ensemble: TestEnsemble, what: FaultKind, client: Client, whom: number): void {
   const { clock } = ensemble;
   switch (what) {
     case 'drop':
@@ -282,7 +282,7 @@ function strike(ensemble: TestEnsemble, what: Trouble, client: Client, whom: num
       return void clock.after(15_000, () => ensemble.heal());
     case 'kill': {
       const member = ensemble.members[whom % 3];
-      // Two of three must stay.
+      // Keep a quorum running.
       if (ensemble.members.some((each) => !each.isServing)) return;
       void member.kill();
       return void clock.after(3000, () => void member.start());

@@ -22,7 +22,7 @@ for (const format of ['int64', 'int32', 'text'] as const) {
     check: async ({ other, notes }, outcome) => {
       const value = await counter(other, '/n', { format }).value();
       const added = (notes.get('added') ?? 0n) as bigint;
-      // A caller who gives up during a request is told so, and leaves no doubt for others.
+      // Only an aborted addition may or may not have been committed.
       if (ZkError.is(outcome, 'Aborted')) expect([added, added + 10n]).toContain(value);
       else expect(value).toBe(added);
     },

@@ -54,14 +54,14 @@ matrix({
       if (leader === null) break;
     }
     stage.signal.throwIfAborted();
-    // Only states are promised, not each of them: a new session may come too late for the first.
+    // Only the last state is guaranteed: the observer may miss the first one while it renews its session.
     expect(seen.at(-1)).toBeNull();
   },
   check: isVacant,
 });
 
 describe('work of a leader', () => {
-  it('that fails because the term is over is taken up again with the next one, also before the news of that', async () => {
+  it('is retried in the next term if its guard fails before the watch event arrives', async () => {
     await using stage = await Stage.open();
     const { zk, other, server } = stage;
     await other.create('/value', '');
@@ -78,7 +78,7 @@ describe('work of a leader', () => {
     expect([terms.length, stage.text('/value')]).toEqual([2, String(terms[1])]);
   });
 
-  it('that fails by itself ends the run and the term', async () => {
+  it('that throws its own error ends the run and the term', async () => {
     await using stage = await Stage.open();
     const running = election(stage.zk, path).run(() => Promise.reject(new Error('my own fault')));
     await expect(stage.until(running)).rejects.toThrow('my own fault');

@@ -15,8 +15,8 @@ const sessionTimeout = 10_000;
 
 describe('after a lost answer, at a follower that lags', () => {
   /**
-   * The answer to the first write on such a path is lost, and the only server left to go to has not heard of it when the
-   * client looks. `first` is done before, in peace.
+   * Loses the reply to the first write that matches `path`, and forces the client to a follower that has not applied
+   * that write. `first` runs beforehand, without faults.
    */
   async function play(
     path: RegExp,
@@ -25,7 +25,7 @@ describe('after a lost answer, at a follower that lags', () => {
   ): Promise<TestEnsemble> {
     const ensemble = await startEnsemble({ size: 3, clock: 'virtual', leaks: 'ignore' });
     const { clock } = ensemble;
-    // Quick to leave servers that it cannot reach: a follower may not lag for long.
+    // A short attempt timeout gets the client to the follower before the leader drops it for lagging.
     const zk = await clock.until(ensemble.connect({ sessionTimeout, attemptTimeout: 500 }));
     await clock.until(first(zk));
     await clock.advance('1s');
@@ -36,7 +36,7 @@ describe('after a lost answer, at a follower that lags', () => {
     const fault = ensemble.faults.inject({ session, op: 'write', path, when: 'afterApply', do: 'disconnect' });
     void fault.struck.then(() => {
       ensemble.cutOff(zk, others);
-      // Long enough to check here. A waiter that learned of the write by an event was not let in too early.
+      // The follower lags long enough for the client to search for its write there.
       clock.after(4000, () => late.catchUp());
     });
     let isHeld = false;

@@ -1,4 +1,4 @@
-// The rows of the fault matrix about what is held: for everything that can be held.
+// Faults that end a hold, for every recipe that has one.
 
 import { describe, expect, it } from 'vitest';
 import { LostError } from '../../../packages/recipes/src/kernel/errors.ts';
@@ -6,7 +6,7 @@ import { holders } from '../../../packages/recipes/src/testing/holders.ts';
 import type { AnyHeld } from '../../../packages/recipes/src/testing/holders.ts';
 import { Stage, sessionTimeout } from '../../../packages/recipes/src/testing/stage.ts';
 
-/** The nodes of the struck client's session below a path. */
+/** The ephemeral nodes of `stage.zk` below a path. */
 const ownNodes = (stage: Stage, path: string): string[] =>
   Object.entries(stage.server.dump())
     .filter(([each, node]) => each.startsWith(`${path}/`) && node.ephemeralOwner === stage.zk.session?.id)
@@ -17,7 +17,7 @@ function expectLost(held: AnyHeld): void {
   expect(held.signal.reason).toBeInstanceOf(LostError);
 }
 
-describe.each(holders)('what is held of $recipe', ({ path, hold }) => {
+describe.each(holders)('a hold of $recipe', ({ path, hold }) => {
   it('is lost when an operator deletes its node, and says so', async () => {
     await using stage = await Stage.open();
     const held = await stage.until(hold(stage.zk));
@@ -41,12 +41,12 @@ describe.each(holders)('what is held of $recipe', ({ path, hold }) => {
     expect(stage.text('/value')).toBe('old');
   });
 
-  it('is lost on the first line after the process stood still for two session timeouts', async () => {
+  it('is lost immediately after a process pause of two session timeouts', async () => {
     await using stage = await Stage.open();
     const held = await stage.until(hold(stage.zk));
     held.throwIfLost();
     stage.server.clock.jump(2 * sessionTimeout);
-    // Nothing has run since: no timer, no event. Only the clock can tell.
+    // No timer or event has run since, so throwIfLost must check the clock.
     expect(() => held.throwIfLost()).toThrow(LostError);
   });
 
@@ -77,7 +77,7 @@ describe.each(holders)('what is held of $recipe', ({ path, hold }) => {
     await stage.server.start();
   });
 
-  it('is kept to the last moment when told to, and no longer', async () => {
+  it("lasts exactly until the session deadline with onSuspend: 'keep'", async () => {
     await using stage = await Stage.open();
     const held = await stage.until(hold(stage.zk, 'keep'));
     const deadlineOf = (): number => stage.zk.sessionDeadline;

@@ -1,4 +1,4 @@
-// The behaviour of a lease, and its fault matrix.
+// The behavior of a lease, and its fault matrix.
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { ConflictError, LostError } from '../../../packages/recipes/src/kernel/errors.ts';
@@ -20,7 +20,7 @@ matrix({
     await held!.guard(zk.multi().set('/value', 'written')).commit().catch(unlessAmbiguous);
     await held!.release({ signal });
   },
-  // A release that was not carried out, and a call that nobody waited for, cost the rest of the time.
+  // After a failed release or an aborted acquire, the lease stays held until it expires.
   check: async (stage, outcome) => {
     if (outcome !== null) await stage.server.clock.advance('5s');
     const next = await lease(stage.other, path, { id: 'other' }).tryAcquire(1000);
@@ -38,7 +38,7 @@ matrix({
     await new Promise<void>((resolve) => stage.after(4000, resolve));
     const second = await mine.tryAcquire(1000, { signal: stage.signal });
     expect(second).not.toBeNull();
-    // Nobody gets it early; a lost session may have taken its time to find out.
+    // The first attempt can succeed if session recovery delayed it beyond the other lease.
     if (first !== null) expect(first.until.getTime()).toBeLessThan(second!.until.getTime());
   },
   check: () => undefined,
@@ -50,7 +50,7 @@ describe('a lease', () => {
   afterEach(() => stage[Symbol.asyncDispose]());
   const both = () => [lease(stage.zk, path, { id: 'me' }), lease(stage.other, path, { id: 'other' })] as const;
 
-  it('is had by one at a time, to its end by the servers and not a moment less', async () => {
+  it('is exclusive for its full duration by the server clock', async () => {
     const [mine, theirs] = both();
     const held = (await mine.tryAcquire(10_000))!;
     expect(await theirs.tryAcquire(10_000)).toBeNull();
@@ -65,7 +65,7 @@ describe('a lease', () => {
     expect(await mine.tryAcquire(10_000)).toBeNull();
   });
 
-  it('is not taken from whoever was faster', async () => {
+  it('is not taken from a concurrent winner', async () => {
     const [mine, theirs] = both();
     await (await mine.tryAcquire(1000))!.release();
     const overtake = async (): Promise<void> => void (await theirs.tryAcquire(5000));
@@ -84,7 +84,7 @@ describe('a lease', () => {
     expect(await theirs.tryAcquire(1000)).not.toBeNull();
   });
 
-  it('begins anew for the one who has it, and is free at once when it is given back', async () => {
+  it('is renewed by its holder, and free at once after release', async () => {
     const [mine, theirs] = both();
     const first = (await mine.tryAcquire(1000))!;
     const second = (await mine.tryAcquire(20_000))!;
@@ -97,7 +97,7 @@ describe('a lease', () => {
     expect(await theirs.tryAcquire(1000)).not.toBeNull();
   });
 
-  it('is over for its holder no later than for the others, however late the answer came', async () => {
+  it('expires for its holder no later than for others, even after a slow reply', async () => {
     const [mine] = both();
     stage.server.faults.inject({ op: 'create', path, when: 'afterApply', do: { delay: '3s' } });
     const begin = stage.server.clock.now();
@@ -108,7 +108,7 @@ describe('a lease', () => {
     expect(end).toBe(5000);
   });
 
-  it('is over on the first line after the process stood still for longer', async () => {
+  it('is lost immediately after a process pause beyond its duration', async () => {
     const held = (await both()[0].tryAcquire(5000))!;
     held.throwIfLost();
     stage.server.clock.jump('6s');
@@ -116,7 +116,7 @@ describe('a lease', () => {
     expect(() => held.guard(stage.zk.multi())).toThrow(LostError);
   });
 
-  it('refuses what is not a lease, and no time at all', async () => {
+  it('rejects foreign data and a duration of 0', async () => {
     await stage.server.seed({ [path]: 'something else' });
     await expect(both()[0].tryAcquire(1000)).rejects.toBeInstanceOf(ConflictError);
     await expect(both()[0].tryAcquire(0)).rejects.toBeInstanceOf(RangeError);

@@ -8,7 +8,7 @@ import type { Stage } from '../../../packages/recipes/src/testing/stage.ts';
 
 const path = '/locks/db';
 
-/** Nobody is left in line, and the lock can be had. */
+/** Checks that no contender is left and the lock can be acquired. */
 async function isFree(stage: Stage): Promise<void> {
   expect(stage.below(path)).toEqual([]);
   await (await lock(stage.other, path).acquire()).release();

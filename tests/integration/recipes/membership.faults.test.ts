@@ -1,4 +1,4 @@
-// The fault matrix of what keeps nodes alive: persistent nodes, groups and services.
+// The fault matrix of persistent nodes, groups and services.
 
 import { expect } from 'vitest';
 import { services } from '../../../packages/recipes/src/discovery/services.ts';

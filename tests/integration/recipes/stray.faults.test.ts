@@ -1,5 +1,4 @@
-// Nothing that goes wrong in the background escapes: every failure has somebody who holds its promise, or is dealt with. A
-// stray rejection would end the whole process of whoever uses a recipe.
+// Background work never causes an unhandled rejection, which would end the application's process.
 
 import { json, text } from '@corral/client';
 import type { Client } from '@corral/client';
@@ -49,12 +48,12 @@ afterEach(async () => {
   process.off('unhandledRejection', note).off('uncaughtException', note);
 });
 
-/** Reads a loop until it ends, and keeps what it fails with. */
+/** Consumes a loop to its end. */
 async function drain(loop: AsyncGenerator<unknown, void>): Promise<void> {
   while ((await loop.next()).done !== true);
 }
 
-/** Operations that a program starts without awaiting them. Nobody else holds the promise. */
+/** Operations that a program starts without awaiting them. */
 const work: Readonly<Record<string, (client: Client) => Promise<unknown>>> = {
   lock: (client) => lock(client, '/r').acquire(),
   'lock.run': (client) => lock(client, '/r').run(() => new Promise(() => undefined)),
@@ -130,7 +129,7 @@ const faults: Readonly<Record<string, (client: Client) => void | Promise<void>>>
   'every request is refused': (client) => {
     server.faults.inject({ session: client.session!.id, times: Infinity, do: { error: 'NoAuth' } });
   },
-  'all nodes are deleted by somebody': async () => {
+  'all nodes are deleted by another client': async () => {
     const other = await server.connect({ sessionTimeout });
     await server.clock.until(other.deleteTree('/r'));
     await server.clock.until(other.close());
@@ -150,7 +149,7 @@ describe('a failure in the background never escapes', () => {
       it(`of ${name}, when ${fault}`, async () => {
         for (const moment of ['0s', '1s'] as const) {
           const client = await server.connect({ sessionTimeout });
-          // The caller has a handle, and looks at it much later.
+          // The caller handles the returned promise; only other rejections count.
           const held = start(client);
           held.catch(() => undefined);
           await server.clock.advance(moment);
@@ -161,7 +160,7 @@ describe('a failure in the background never escapes', () => {
           await server.clock.until(zk.deleteTree('/r'), '2m');
           await server.clock.advance('30s');
         }
-        // Node tells of stray rejections between two turns of its loop.
+        // Node reports unhandled rejections between turns of the event loop.
         await new Promise((resolve) => setImmediate(resolve));
         expect(stray.map(String)).toEqual([]);
       });

@@ -1,5 +1,5 @@
-// Every recipe in a hostile environment: its nodes have the given ACL and stay in place, and neither foreign children,
-// nonsense, a deleted folder nor a closed client leave a caller waiting.
+// Every recipe applies its ACL and stays in its scope. Foreign children, invalid data, a deleted subtree or a closed
+// client never make it hang.
 
 import type { Client } from '@corral/client';
 import { ZkError } from '@corral/client';
@@ -29,7 +29,7 @@ const outcome = (use: Promise<unknown>): Promise<unknown> =>
     ),
   );
 
-/** Nodes that are there before those of the caller can be made. */
+/** Creates the node that the read-only recipes need. */
 async function seed(zk: Client, name: string): Promise<void> {
   if (name === 'openConfigSet' || name === 'treeCache') await zk.create(path, 'text', { parents: 'persistent' });
 }
@@ -40,14 +40,14 @@ const bring: Readonly<Record<string, (zk: Client) => Promise<unknown>>> = {
   openConfigSet: (zk) => seed(zk, 'openConfigSet'),
 };
 
-/** Not a test: a row that has no such thing. */
+/** Replaces `it` for a test that does not apply to the recipe. */
 const none = (): void => undefined;
 
 const below = (): string[] => Object.keys(stage.server.dump()).filter((each) => each.startsWith(path));
 
 function expectWords(error: unknown): void {
   if (error === null) return;
-  if (!(error instanceof Error)) throw new TypeError('thrown is what is not an error');
+  if (!(error instanceof Error)) throw new TypeError('the thrown value is not an Error');
   expect(error.name).toMatch(known);
   expect(
     ofTheRuntime.some((kind) => error instanceof kind),
@@ -58,25 +58,25 @@ function expectWords(error: unknown): void {
 describe.each(recipes)('%s', (name, use) => {
   const makesNodes = name !== 'openConfigSet' && name !== 'treeCache';
 
-  (makesNodes ? it : none)('gives every node that it makes the access list that it was told', async () => {
+  (makesNodes ? it : none)('applies the given ACL to every node that it creates', async () => {
     const auth = [{ scheme: 'digest', id: 'ann:pw' }];
     const owner = await stage.server.connect({ sessionTimeout, auth });
     const looker = await stage.server.connect({ sessionTimeout, auth });
     const seen = new Map<string, string>();
-    const look = async (): Promise<void> => {
+    const poll = async (): Promise<void> => {
       for (const each of below()) {
         const read = await looker.getAcl(each).catch(() => null);
         if (read !== null) seen.set(each, read.acl.map(({ scheme }) => scheme).join());
       }
     };
     const { id } = owner.session!;
-    stage.server.faults.inject({ session: id, op: 'write', when: 'afterApply', times: Infinity, do: look });
+    stage.server.faults.inject({ session: id, op: 'write', when: 'afterApply', times: Infinity, do: poll });
     expect(await outcome(use(owner, path, { acl: 'creatorAll' }))).toBeNull();
     expect(seen.size).toBeGreaterThan(0);
     expect([...seen].filter(([, schemes]) => schemes !== 'digest')).toEqual([]);
   });
 
-  it('stays inside of its scope', async () => {
+  it('stays inside its scope', async () => {
     await stage.zk.create('/tenant');
     const inside = stage.zk.scope('/tenant');
     await seed(inside, name);
@@ -84,8 +84,8 @@ describe.each(recipes)('%s', (name, use) => {
     expect(Object.keys(stage.server.dump()).filter((each) => !each.startsWith('/tenant'))).toEqual([]);
   });
 
-  // The node of a barrier is the barrier: nobody else has anything to keep below it, and `lift` says so.
-  (name === 'barrier' ? none : it)('works beside children that are not its own', async () => {
+  // A barrier with children cannot be deleted, so `lift` rightly fails.
+  (name === 'barrier' ? none : it)('tolerates foreign children', async () => {
     await seed(stage.other, name);
     expect(await outcome(use(stage.other, path, {}))).toBeNull();
     for (const each of ['/u', path, ...below()])
@@ -94,7 +94,7 @@ describe.each(recipes)('%s', (name, use) => {
     expect(await outcome(use(stage.zk, path, {}))).toBeNull();
   });
 
-  it('says what is wrong with nonsense in its nodes, or works all the same', async () => {
+  it('works or fails with a clear error when its nodes hold invalid data', async () => {
     for (const nonsense of ['', '{', 'null', '[]', '5', '{"a":1}', '\ufffd\u0000', '-1']) {
       await seed(stage.other, name);
       await outcome(use(stage.other, path, {}));
@@ -104,17 +104,17 @@ describe.each(recipes)('%s', (name, use) => {
     }
   });
 
-  it.each(['its folder is deleted', 'its client is closed'])('ends when %s at any request', async (what) => {
+  it.each(['its subtree is deleted', 'its client is closed'])('ends when %s at any request', async (what) => {
     for (let nth = 1; ; nth++) {
       await seed(stage.other, name);
       const zk = await stage.server.connect({ sessionTimeout });
       const strike = async (): Promise<void> => {
-        if (what === 'its folder is deleted') await stage.other.deleteTree('/u');
+        if (what === 'its subtree is deleted') await stage.other.deleteTree('/u');
         else void zk.close();
       };
       const fault = stage.server.faults.inject({ session: zk.session!.id, nth, when: 'beforeApply', do: strike });
       // The item is gone, or the awaited node: a new one lets the recipe continue.
-      if (what === 'its folder is deleted')
+      if (what === 'its subtree is deleted')
         stage.after(60_000, () => bring[name]?.(stage.other).catch(() => undefined));
       const error = await outcome(use(zk, path, {}));
       expectWords(error);
@@ -122,7 +122,7 @@ describe.each(recipes)('%s', (name, use) => {
       await stage.until(zk.close());
       await stage.server.clock.advance('1s');
       // The next user is not blocked.
-      if (what === 'its folder is deleted') await seed(stage.other, name).catch(() => undefined);
+      if (what === 'its subtree is deleted') await seed(stage.other, name).catch(() => undefined);
       expect(await outcome(use(stage.other, path, {})), `after request ${nth}`).toBeNull();
       await stage.until(stage.other.deleteTree('/u'));
       if (fault.hits.length === 0) break;

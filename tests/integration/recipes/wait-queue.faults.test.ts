@@ -1,4 +1,4 @@
-// The rows of the fault matrix about standing in line: for every recipe whose parties do.
+// Faults during the wait, for every recipe with a wait queue.
 
 import type { Client } from '@corral/client';
 import { describe, expect, it } from 'vitest';
@@ -51,16 +51,16 @@ const lines: readonly Line[] = [
   },
 ];
 
-/** Names in the line, first come first by their creation. */
+/** Names of the direct children of `dir`. */
 const inLine = (stage: Stage, dir: string): string[] => stage.below(dir).filter((name) => !name.includes('/'));
 
-describe.each(lines)('in the line of $recipe', ({ dir, base, take }) => {
-  it('nobody gets in when the numbers are used up: those that follow could not be told apart', async () => {
+describe.each(lines)('in the wait queue of $recipe', ({ dir, base, take }) => {
+  it('acquiring fails when the sequence numbers are exhausted', async () => {
     await using stage = await Stage.open();
     await stage.other.create(`${dir}/keeps`, '', { parents: 'container' });
     stage.server.setSequence(dir, 2147483647);
     await expect(stage.until(take(stage.zk))).rejects.toThrow('used up');
-    await stage.calm();
+    await stage.quiesce();
     expect(inLine(stage, dir).filter((name) => sequenceOf(name, base) !== null)).toEqual([]);
   });
 
@@ -91,7 +91,7 @@ describe.each(lines)('in the line of $recipe', ({ dir, base, take }) => {
     expect(order).toEqual([0, 1, 2, 3, 4, 5]);
   });
 
-  it('a node of the last session that the new one still sees grants nothing', async () => {
+  it('a leftover node of the previous session grants nothing', async () => {
     await using stage = await Stage.open();
     const { zk, other, server } = stage;
     const first = await stage.until(take(other));
@@ -102,7 +102,7 @@ describe.each(lines)('in the line of $recipe', ({ dir, base, take }) => {
     server.on((event) => {
       if (event.type === 'expired' && event.session === old) expiredAt = server.clock.now();
     });
-    // The client gives its session up by its own clock; for the server it lives on for a moment.
+    // The client expires its session locally, shortly before the server does.
     server.cutOff(zk);
     await server.clock.until(() => zk.state === 'lost', '1m');
     server.heal();
@@ -117,7 +117,7 @@ describe.each(lines)('in the line of $recipe', ({ dir, base, take }) => {
     await held.release();
   });
 
-  it('a waiter whose session expires stands again, once, at the end', async () => {
+  it('a waiter whose session expires rejoins once, at the end', async () => {
     await using stage = await Stage.open();
     const first = await stage.until(take(stage.other));
     const waiting = take(stage.zk);
@@ -147,11 +147,11 @@ describe.each(lines)('in the line of $recipe', ({ dir, base, take }) => {
       server.faults.inject({ session, op, path, do: removeOwn });
     }
 
-    it('before it was seen in the line, nothing is granted', async () => {
+    it('before the contenders are listed, nothing is granted', async () => {
       await using stage = await Stage.open();
       await removeAt(stage, 'children', dir);
       await expect(stage.until(take(stage.zk))).rejects.toBeInstanceOf(LostError);
-      await stage.calm();
+      await stage.quiesce();
       expect(stage.server.watchers()).toEqual([]);
     });
 
@@ -159,13 +159,13 @@ describe.each(lines)('in the line of $recipe', ({ dir, base, take }) => {
       await using stage = await Stage.open();
       await removeAt(stage, 'exists', `${dir}/*`);
       const taken = await stage.until(take(stage.zk).catch((error: unknown) => error));
-      // A semaphore has its permits to take after its turn: there the loss comes first.
+      // A semaphore still has to take its permits, so its acquire fails instead.
       if (!(taken instanceof LostError)) {
         const { signal } = taken as Awaited<ReturnType<Line['take']>>;
         await stage.server.clock.until(() => signal.aborted);
         expect(signal.reason).toBeInstanceOf(LostError);
       }
-      await stage.calm();
+      await stage.quiesce();
       expect(stage.server.watchers()).toEqual([]);
     });
   });
@@ -202,7 +202,7 @@ describe.each(lines)('in the line of $recipe', ({ dir, base, take }) => {
     await (await stage.until(take(stage.zk))).release();
   });
 
-  it('a waiter that gives up leaves the line, and the one behind it waits on', async () => {
+  it('an aborted waiter leaves the queue, and its successor keeps waiting', async () => {
     await using stage = await Stage.open();
     const third = await stage.server.connect({ sessionTimeout });
     const first = await stage.until(take(stage.other));
@@ -212,7 +212,7 @@ describe.each(lines)('in the line of $recipe', ({ dir, base, take }) => {
     await stage.server.clock.settle();
     stage.controller.abort(new Error('enough'));
     expect(await stage.until(second)).toEqual(new Error('enough'));
-    await stage.calm();
+    await stage.quiesce();
     expect(inLine(stage, dir).filter((name) => name.includes(base))).toHaveLength(dir === '/l/locks' ? 1 : 2);
     await first.release();
     await (await stage.until(last)).release();

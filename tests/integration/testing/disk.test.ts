@@ -1,4 +1,4 @@
-// Servers with real files and real sockets, behind the same doors.
+// Test servers with real files and sockets.
 
 import { existsSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,25 +8,25 @@ import { describe, expect, it } from 'vitest';
 import { startEnsemble, startServer } from '../../../packages/testing/src/index.ts';
 
 describe('a server with files', () => {
-  it('keeps its data in a folder that goes at the end', async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'corral-own-'));
+  it('removes its temporary data directory on close', async () => {
+    const directory = mkdtempSync(join(tmpdir(), 'corral-own-'));
     const before = process.env['TMPDIR'];
-    process.env['TMPDIR'] = folder;
+    process.env['TMPDIR'] = directory;
     const server = await startServer({ storage: 'tmp', tcp: true });
     await using zk = await connect(server.connectString);
     await zk.create('/a', 'kept');
-    expect(readdirSync(folder)).toHaveLength(1);
+    expect(readdirSync(directory)).toHaveLength(1);
     await server.restart();
     expect(await zk.getText('/a')).toBe('kept');
     await zk.close();
     await server.close();
-    expect(readdirSync(folder)).toEqual([]);
+    expect(readdirSync(directory)).toEqual([]);
     if (before === undefined) delete process.env['TMPDIR'];
     else process.env['TMPDIR'] = before;
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   });
 
-  it('keeps its data in the folder it is given', async () => {
+  it('keeps its data in the given directory', async () => {
     const storage = mkdtempSync(join(tmpdir(), 'corral-kept-'));
     for (const round of [1, 2]) {
       await using server = await startServer({ storage });
@@ -38,7 +38,7 @@ describe('a server with files', () => {
     rmSync(storage, { recursive: true });
   });
 
-  it('is struck by faults, expires sessions and can be wiped, as in memory', async () => {
+  it('supports faults, session expiry and wiping, as in memory', async () => {
     await using server = await startServer({ storage: 'tmp' });
     await using zk = await server.connect();
     server.faults.inject({ op: 'create', when: 'afterApply', do: 'disconnect' });
@@ -65,7 +65,7 @@ describe('a server with files', () => {
     expect(await late).toMatchObject({ code: 'ConnectionLoss' });
     expect(server.isUp).toBe(false);
     expect(readdirSync(storage)).toEqual(['version-2']);
-    // An orderly stop cuts the log to its data; this one is as long as it was reserved.
+    // A graceful stop truncates the log; after a kill it still has its preallocated size.
     const [log] = readdirSync(join(storage, 'version-2')).filter((name) => name.startsWith('log.'));
     expect(statSync(join(storage, 'version-2', log)).size).toBeGreaterThan(1 << 16);
     await server.start();
@@ -77,7 +77,7 @@ describe('a server with files', () => {
     rmSync(storage, { recursive: true });
   });
 
-  it('says what it cannot do', async () => {
+  it('rejects features that need in-memory storage', async () => {
     await expect(startServer({ storage: 'tmp', clock: 'virtual' })).rejects.toThrow(/virtual time needs/);
     await using server = await startServer({ storage: 'tmp' });
     expect(() => server.pause()).toThrow(/storage: 'memory'/);
@@ -85,7 +85,7 @@ describe('a server with files', () => {
 });
 
 describe('an ensemble with files', () => {
-  it('elects over sockets, survives its leader and gives a wiped member everything back', async () => {
+  it('elects over sockets, survives the loss of its leader and resyncs a wiped member', async () => {
     await using ensemble = await startEnsemble({ storage: 'tmp' });
     const former = ensemble.leader;
     await using zk = await ensemble.connect();

@@ -1,4 +1,4 @@
-// An ensemble without ports: members die, are cut off and lag; clients find their way. Time is virtual where it matters.
+// An in-memory ensemble whose members crash, lag and are partitioned.
 
 import { connect } from '@corral/client';
 import { describe, expect, it } from 'vitest';
@@ -37,10 +37,10 @@ describe('an ensemble in memory', () => {
     await using zk = await connect(ensemble.connectString);
     await zk.create('/a', 'over the wire');
     expect(ensemble.leader.dump()['/a'].data).toBe('over the wire');
-    // Tools go to the members by what the configuration says of them.
+    // Tools find the members through /zookeeper/config.
     const config = await zk.getText('/zookeeper/config');
-    const told = config.split('\n').flatMap((line) => /^server\.\d+=.*;(.*)$/.exec(line)?.[1] ?? []);
-    expect(told.join()).toBe(ensemble.connectString);
+    const advertised = config.split('\n').flatMap((line) => /^server\.\d+=.*;(.*)$/.exec(line)?.[1] ?? []);
+    expect(advertised.join()).toBe(ensemble.connectString);
   });
 
   it('survives its leader: another one leads, nothing is lost, clients move', async () => {
@@ -60,7 +60,7 @@ describe('an ensemble in memory', () => {
     expect(await zk.getText('/a')).toBe('kept');
   });
 
-  it('gives a member with an empty disk everything back', async () => {
+  it('resyncs a wiped member', async () => {
     await using ensemble = await startEnsemble();
     await ensemble.seed({ '/a': 'one', '/b': 'two' });
     const [follower] = ensemble.followers;
@@ -81,7 +81,7 @@ describe('an ensemble in memory', () => {
     expect(await zk.exists('/e')).toBeNull();
   });
 
-  it('strikes faults at whatever member the client is connected to', async () => {
+  it('injects faults at the member that the client is connected to', async () => {
     await using ensemble = await startEnsemble();
     const [follower] = ensemble.followers;
     await using zk = await ensemble.connect({ server: follower });
@@ -125,11 +125,11 @@ describe('an ensemble under virtual time', () => {
     expect(ensemble.members.map((member) => member.dump()['/a'].data)).toEqual(['three', 'three', 'three']);
   });
 
-  it('has no leader while no majority can talk, and one again when it heals', async () => {
+  it('has no leader without a quorum, and elects one after the partition heals', async () => {
     await using ensemble = await startEnsemble({ clock: 'virtual' });
     ensemble.partition([[1], [2], [3]]);
     await ensemble.clock.advance('1m');
-    expect(() => ensemble.leader).toThrow(/nobody leads/);
+    expect(() => ensemble.leader).toThrow(/the ensemble has no leader/);
     ensemble.heal();
     await ensemble.waitForLeader();
   });
@@ -171,7 +171,7 @@ describe('an ensemble under virtual time', () => {
     expect(await zk.exists('/a')).not.toBeNull();
   });
 
-  it('replaces a leader that stands still', async () => {
+  it('replaces a paused leader', async () => {
     await using ensemble = await startEnsemble({ clock: 'virtual' });
     const former = ensemble.leader;
     former.pause();
@@ -181,7 +181,7 @@ describe('an ensemble under virtual time', () => {
     expect(former.role).toBe('following');
   });
 
-  it('keeps sessions while time flies', async () => {
+  it('keeps sessions alive as time advances', async () => {
     await using ensemble = await startEnsemble({ clock: 'virtual' });
     await using zk = await ensemble.connect({ server: ensemble.followers[0], sessionTimeout: 10_000 });
     const { id } = zk.session!;

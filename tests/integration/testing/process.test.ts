@@ -14,7 +14,7 @@ it('the hooks for node:test start and end servers', async () => {
   expect(stdout).toMatch(/# pass 5\n# fail 0/);
 });
 
-it('a process ends although nobody has closed its servers', async () => {
+it('a process exits although its servers are still open', async () => {
   const program = `
     import { startEnsemble, startServer } from '@corral/testing';
     await startServer({ tcp: true });
@@ -38,7 +38,7 @@ it('a process ends when its ensemble with files is closed', async () => {
   expect(stdout).toBe('done\n');
 });
 
-it('a process ends although a client that brought the transport along was forgotten', async () => {
+it('a process exits although a client made with clientOptions is still open', async () => {
   const program = `
     import { connect } from '@corral/client';
     import { startServer } from '@corral/testing';

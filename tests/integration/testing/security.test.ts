@@ -21,7 +21,7 @@ it.each([
   await expect(connect(connectString, { tls: {} })).rejects.toThrow('not trusted');
 });
 
-it('a server in memory refuses settings that it cannot honour', async () => {
+it('a server in memory refuses settings that it cannot honor', async () => {
   await expect(startServer({ config: { 'audit.enable': true } })).rejects.toThrow(
     'need a server with sockets and files',
   );

@@ -1,4 +1,4 @@
-// A server without ports: clients, lives, faults, leaks. Time is real here; virtual time has a file of its own.
+// An in-memory server in real time: clients, restarts, faults and leaks.
 
 import { connect } from '@corral/client';
 import type { Client } from '@corral/client';
@@ -33,7 +33,7 @@ describe('a server in memory', () => {
     expect(() => server.connectString).toThrow(/no port/);
   });
 
-  it('serves clients that bring the transport along', async () => {
+  it('serves clients that use clientOptions', async () => {
     await using other = await connect(server.address, { ...server.clientOptions });
     await other.create('/a', 'one');
     expect(await zk.getText('/a')).toBe('one');
@@ -66,7 +66,7 @@ describe('a server in memory', () => {
     expect((await zk.children('/')).children).toHaveLength(101);
   });
 
-  it('begins anew when it is wiped', async () => {
+  it('starts empty after a wipe', async () => {
     await zk.create('/a');
     await server.restart({ wipe: true });
     expect(server.dump()).toEqual({});
@@ -107,7 +107,7 @@ describe('sessions and connections', () => {
     expect(zk.session!.id).toBe(id);
   });
 
-  it('hear nothing while the network is cut, in either direction, until it heals', async () => {
+  it('stall in both directions until a partition heals', async () => {
     server.cutOff(zk);
     const answer = zk.create('/a');
     await using other = await server.connect();
@@ -133,7 +133,7 @@ describe('faults', () => {
     expect(await zk.exists('/a')).not.toBeNull();
   });
 
-  it('strike the nth write that fits its path, and only so many', async () => {
+  it('hit only the nth write that matches the path', async () => {
     const fault = server.faults.inject({ op: 'write', path: '/q/*', nth: 2, do: { error: 'NoAuth' } });
     await zk.create('/q');
     await zk.create('/q/1');
@@ -149,10 +149,10 @@ describe('faults', () => {
     expect(Object.keys(server.dump())).toEqual(['/a', '/b']);
   });
 
-  it('are refused at once when they name nothing that can be done', async () => {
+  it('with an unknown action are rejected on injection', async () => {
     await using server = await startServer();
     for (const bad of [undefined, null, 'explode', {}]) {
-      expect(() => server.faults.inject({ op: 'get', do: bad as never })).toThrow('a fault cannot do');
+      expect(() => server.faults.inject({ op: 'get', do: bad as never })).toThrow('unknown fault action');
     }
   });
 
@@ -174,7 +174,7 @@ describe('faults', () => {
     expect(await other.getText('/a')).toBe('two');
   });
 
-  it('call a function in between, and answer behind it', async () => {
+  it('run a callback before the request is applied', async () => {
     const order: string[] = [];
     await using other = await server.connect();
     const spoil = async (): Promise<void> => {
@@ -195,7 +195,7 @@ describe('faults', () => {
     expect(await zk.getText('/a')).toBe('one');
   });
 
-  it('lose a session that a connection has just got', async () => {
+  it('drop the connect response of a new session', async () => {
     const fault = server.faults.inject({ op: 'connect', when: 'afterApply', do: 'disconnect' });
     await using other = await server.connect();
     expect(fault.hits).toHaveLength(1);
@@ -217,7 +217,7 @@ describe('faults', () => {
   });
 });
 
-describe('a look inside', () => {
+describe('inspection', () => {
   it('shows nodes, sessions and watchers', async () => {
     await server.seed({ '/app/config': 'x', '/app-2': '' });
     await zk.create('/app/me', 'here', { mode: 'ephemeral' });
@@ -230,7 +230,7 @@ describe('a look inside', () => {
     expect(server.watchers('/app')).toEqual([{ path: '/app', session: zk.session!.id, kinds: ['children'] }]);
   });
 
-  it('tells what happens, to listeners and in a loop', async () => {
+  it('reports events to listeners and iterators', async () => {
     const seen: TestEvent[] = [];
     const stop = server.on((event) => seen.push(event));
     const loop = server.events();
@@ -246,16 +246,16 @@ describe('a look inside', () => {
 });
 
 describe('sequence numbers', () => {
-  it('can be set, to see them end', async () => {
+  it('can be set to test overflow', async () => {
     await zk.create('/q');
     const next = async (): Promise<string> => (await zk.create('/q/n', '', { mode: 'persistentSequential' })).path;
     server.setSequence('/q', 2_147_483_646);
     expect([await next(), await next()]).toEqual(['/q/n2147483646', '/q/n2147483647']);
-    // The counter stands still, as that of ZooKeeper does.
+    // The counter is stuck at its maximum, as in ZooKeeper.
     expect(await codeOf(next())).toBe('NodeExists');
     server.setSequence('/q', -1);
     expect([await next(), await next()]).toEqual(['/q/n-000000001', '/q/n0000000000']);
-    expect(() => server.setSequence('/none', 1)).toThrow('/none is not there');
+    expect(() => server.setSequence('/none', 1)).toThrow('/none does not exist');
   });
 });
 
@@ -291,7 +291,7 @@ describe('the end of a test', () => {
     expect(() => server.createClient()).toThrow('closed');
   });
 
-  it('can be made to fail for them', async () => {
+  it("throws for open sessions with leaks: 'throw'", async () => {
     const leaky = await startServer({ leaks: 'throw' });
     await leaky.connect();
     await expect(leaky[Symbol.asyncDispose]()).rejects.toThrow(/1 open session/);

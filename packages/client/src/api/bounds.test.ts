@@ -1,9 +1,9 @@
-// Calls and nodes that the client cleans up by itself: nodes beside its scope, and calls that get no answer.
+// Limits of a scope: the nodes that it sees, and the timeout of its calls.
 
 import { expect, it } from 'vitest';
 import { rejection, setUp } from '../testing/setup.ts';
 
-it('a scope tells of no ephemerals beside it, whose paths begin with the same text', async () => {
+it('a scope omits ephemerals of a sibling with the same prefix', async () => {
   const { client, ensemble } = await setUp();
   ensemble.handler = (received, link) =>
     link.reply(received, 'getEphemerals', { ephemerals: ['/a', '/ab', '/a/x', '/a/xy', '/a-1/x'] });
@@ -11,7 +11,7 @@ it('a scope tells of no ephemerals beside it, whose paths begin with the same te
   expect(await client.ephemerals('/a')).toHaveLength(5);
 });
 
-it('a call that names no limit ends after 15 seconds, or after what its scope says', async () => {
+it('a call times out after 15 seconds, or after the callTimeout of its scope', async () => {
   const { client, ensemble, clock } = await setUp();
   ensemble.handler = () => undefined;
   const ends: string[] = [];
@@ -23,15 +23,15 @@ it('a call that names no limit ends after 15 seconds, or after what its scope sa
   endOf('call', client.get('/a', { timeout: Infinity }));
   await clock.advance(100);
   expect(ends).toEqual(['scope: OperationTimeout: get /a: no server answered within 100 ms']);
-  ensemble.manners.set('a', 'refuses');
+  ensemble.behaviors.set('a', 'refuses');
   await clock.advance(14_900);
   expect(ends.slice(1)).toEqual(['default: OperationTimeout: get /a: no server answered within 15000 ms']);
   await clock.advance(100_000);
   expect(ends).toHaveLength(2);
 });
 
-it('a scope refuses a limit that is none', async () => {
+it('a scope rejects an invalid callTimeout', async () => {
   const { client } = await setUp();
   for (const callTimeout of [NaN, -1])
-    expect(() => client.scope('/', { callTimeout })).toThrow('callTimeout is a number');
+    expect(() => client.scope('/', { callTimeout })).toThrow('callTimeout must be a number');
 });

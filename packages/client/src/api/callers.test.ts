@@ -13,7 +13,7 @@ async function setUpTree() {
   return { ...setup, tree };
 }
 
-/** Its name is what the stack of its error must lead to. */
+/** Error stacks must contain the name of this function. */
 async function applicationCode(work: () => Promise<unknown>): Promise<void> {
   await work();
 }
@@ -43,7 +43,7 @@ describe('the stack of an error', () => {
     });
   }
 
-  it('of somebody else is left alone', async () => {
+  it('is unchanged for an abort reason', async () => {
     const { client } = await setUp();
     const reason = new Error('mine');
     const before = reason.stack;
@@ -53,7 +53,7 @@ describe('the stack of an error', () => {
 });
 
 describe('the message of an error', () => {
-  it('names the method that was called, and op what the protocol calls it', async () => {
+  it('names the client method, while op has the protocol name', async () => {
     const { client } = await setUpTree();
     const message = 'NoNode: get /none: the node does not exist';
     expect(await rejection(client.get('/none'))).toMatchObject({ message, op: 'getData' });
@@ -61,7 +61,7 @@ describe('the message of an error', () => {
     expect((await rejection(client.set('/none', ''))).message).toContain('set /none');
   });
 
-  it('says which parent a create lacks, and how to get it', async () => {
+  it('names the missing parent and the option that creates it', async () => {
     const { client, tree } = await setUpTree();
     const hint = "the parent /x/y does not exist; the option 'parents' creates it as well";
     expect((await rejection(client.create('/x/y/z'))).message).toBe(`NoNode: create /x/y/z: ${hint}`);

@@ -34,14 +34,14 @@ import type { View } from '../operations/view.ts';
 import { openWatchStream } from '../watches/watch-stream.ts';
 import type { WatchStream, WatchStreamOptions } from '../watches/watch-stream.ts';
 import type { PersistentKind, WatchEvent, WatchListener } from '../calls/watch-registry.ts';
-import type { RemoveKind, Watching } from '../watches/watch-manager.ts';
+import type { RemoveKind, WatchManager } from '../watches/watch-manager.ts';
 
 /** The parts that all scopes of a client share. */
 export interface Shared {
   readonly connection: Connection;
   readonly clock: Clock;
   readonly lifecycle: Lifecycle;
-  readonly watching: Watching;
+  readonly watchManager: WatchManager;
   readonly background: Background;
 }
 
@@ -53,23 +53,22 @@ export interface ScopeOptions {
    */
   readonly callTimeout?: number | undefined;
   /**
-   * Whether `set`, `put` and `delete` are sent again when the connection broke before their answer came.
-   * See `RepeatOptions`.
+   * Whether `set`, `put` and `delete` are retried after a connection loss. See `RepeatOptions`.
    * @default false
    */
   readonly idempotent?: boolean | undefined;
 }
 
-/** The options of a scope, complete. */
+/** Scope options with the default timeout filled in. */
 export interface Defaults extends ScopeOptions {
   readonly callTimeout: number;
 }
 
 /**
- * A session with an ensemble. Created by `connect` or `createClient`. The client reconnects by itself, and calls wait for
- * the connection meanwhile.
+ * A session with an ensemble, created by `connect` or `createClient`. The client reconnects automatically, and queues
+ * calls while it is disconnected.
  *
- * Failed calls reject with a `ZkError`. Options that make no sense are a TypeError or a RangeError.
+ * Failed calls reject with a `ZkError`. Invalid options cause a TypeError or a RangeError.
  * @example
  * await using zk = await connect('localhost:2181');
  * await zk.create('/greeting', 'hello');
@@ -116,7 +115,7 @@ export class Client implements AsyncDisposable {
     return this.#defaults.callTimeout;
   }
 
-  /** Highest zxid in any answer so far. Servers that are behind it refuse this client's connections. */
+  /** Highest zxid that this client has seen. A server with an older zxid refuses its connections. */
   get lastZxid(): bigint {
     return this.#connection.machine.lastZxid;
   }
@@ -145,15 +144,13 @@ export class Client implements AsyncDisposable {
     await this.#shared.lifecycle.connect(options);
   }
 
-  /**
-   * Closes the session, which deletes its ephemeral nodes. Calls in flight are answered first. Closing twice does no harm.
-   */
-  /** Same as `close()`, for `await using`. */
+  /** Closes the session, which deletes its ephemeral nodes. Calls in flight complete first. Idempotent. */
   async close(options: CloseOptions = {}): Promise<void> {
     checkMethod('close', options);
     await this.#shared.lifecycle.close(options);
   }
 
+  /** Same as `close()`, for `await using`. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
@@ -306,10 +303,10 @@ export class Client implements AsyncDisposable {
   /**
    * Creates a node.
    *
-   * With `protected`, the name begins with `_c_<uuid>-`. When the connection breaks before the answer comes, the client
-   * looks for a node with this mark instead of failing with `ambiguous`, and creates it again if there is none. This is
-   * safe only if nobody else deletes such a node before its creator knows of it: right for the ephemeral nodes of a lock,
-   * wrong for an item of a queue, which a consumer may have processed already.
+   * With `protected`, the name begins with `_c_<uuid>-`. After a connection loss, the client searches for this prefix
+   * instead of failing with `ambiguous`, and retries the create if it finds no node. This is safe only if no other
+   * client deletes the node in between. It suits the ephemeral nodes of a lock, but not a queue item, which a consumer
+   * may have processed already.
    * @returns the path, which ends in the sequence number if the node is sequential, and the Stat
    * @throws NodeExistsError when the node exists
    * @throws NoNodeError when the parent does not exist; `parents` creates it
@@ -326,7 +323,7 @@ export class Client implements AsyncDisposable {
   /**
    * Replaces the data of a node. Without a `version`, the last write wins.
    * @throws NoNodeError when the node does not exist
-   * @throws BadVersionError when the node has another version
+   * @throws BadVersionError when the node has a different version
    */
   async set(path: string, data: DataInput, options: VersionOptions & RepeatOptions & CallOptions = {}): Promise<Stat> {
     return await setData(this.#view, path, data, this.#repeated(this.#limited('set', options)));
@@ -345,7 +342,7 @@ export class Client implements AsyncDisposable {
   /**
    * Reads a value, passes it to `change` and writes the result. When another client wrote in between, it starts over with
    * the new value, so `change` may run several times.
-   * @throws BadVersionError when all attempts met another write
+   * @throws BadVersionError when every attempt conflicted with another write
    * @example
    * await zk.update('/settings', json<{ limit: number }>(), (settings) => ({ ...settings, limit: 10 }));
    */
@@ -362,7 +359,7 @@ export class Client implements AsyncDisposable {
    * Deletes a node.
    * @throws NoNodeError when the node does not exist
    * @throws NotEmptyError when it has children
-   * @throws BadVersionError when it has another version than `version`
+   * @throws BadVersionError when its version differs from `version`
    */
   async delete(path: string, options: VersionOptions & RepeatOptions & CallOptions = {}): Promise<void> {
     return await deleteNode(this.#view, path, this.#repeated(this.#limited('delete', options)));
@@ -451,7 +448,7 @@ export class Client implements AsyncDisposable {
   ): Promise<void> {
     checkNeeded('addWatch', options, 'mode', 'listener');
     const { mode: kind, listener } = options;
-    await this.#view.watching.addPersistent(
+    await this.#view.watchManager.addPersistent(
       { root: this.#view.root, path, kind, listener },
       this.#limited('addWatch', options),
     );
@@ -463,7 +460,12 @@ export class Client implements AsyncDisposable {
    */
   async removeWatches(path: string, options: CallOptions & { readonly kind: RemoveKind }): Promise<void> {
     checkNeeded('removeWatches', options, 'kind');
-    await this.#view.watching.removeAll(this.#view.root, path, options.kind, this.#limited('removeWatches', options));
+    await this.#view.watchManager.removeAll(
+      this.#view.root,
+      path,
+      options.kind,
+      this.#limited('removeWatches', options),
+    );
   }
 
   // The ensemble

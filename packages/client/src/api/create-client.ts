@@ -21,7 +21,7 @@ import { hostSource, readAddress } from '../transport/connection-string.ts';
 import type { AddressInput, Address } from '../transport/connection-string.ts';
 import { requireTls } from '../transport/required-tls.ts';
 import type { Transport } from '../transport/transport.ts';
-import { Watching } from '../watches/watch-manager.ts';
+import { WatchManager } from '../watches/watch-manager.ts';
 import { Client } from './client.ts';
 import type { ScopeOptions } from './client.ts';
 
@@ -37,13 +37,13 @@ export interface CommonClientOptions extends ScopeOptions {
    * @default the session timeout divided by the number of hosts (by 3 if there are fewer), at least 1000
    */
   readonly attemptTimeout?: number;
-  /** Identities to prove on every connection: `{ scheme: 'digest', id: 'user:password' }`. */
+  /** Credentials to send on every connection: `{ scheme: 'digest', id: 'user:password' }`. */
   readonly auth?: readonly { readonly scheme: string; readonly id: string | Uint8Array }[];
   /** SASL mechanism to authenticate with: `digestMd5({ username, password })`. */
   readonly sasl?: SaslMechanism;
   /**
-   * Whether to accept a server that has lost its majority and serves reads only. The client then keeps looking for one
-   * that takes writes.
+   * Whether to accept a read-only server, which has lost its quorum. The client then keeps probing for a read-write
+   * server.
    * @default 'refuse'
    */
   readonly readOnly?: 'refuse' | 'allow';
@@ -69,11 +69,11 @@ export interface CommonClientOptions extends ScopeOptions {
    */
   readonly maxRequestBytes?: number;
   /**
-   * Largest reply in bytes. A call with a larger one fails with `TooLarge`; the connection stays.
+   * Largest reply in bytes. A call with a larger one fails with `TooLarge`; the connection stays open.
    * @default 4_194_304
    */
   readonly maxReplyBytes?: number;
-  /** Prefix of all paths, like the path in the address; an address provider cannot name one. */
+  /** Prefix of all paths, like the chroot in a connection string. An address provider cannot return a chroot. */
   readonly chroot?: string;
   /** Time and randomness, for tests. */
   readonly clock?: Clock;
@@ -81,9 +81,9 @@ export interface CommonClientOptions extends ScopeOptions {
   readonly tracer?: Tracer;
 }
 
-/** Facilities that a client needs on a platform without TCP. */
+/** The option that `@corral/client/core` requires, because it has no default transport. */
 export interface TransportOption {
-  /** How to connect to a server. */
+  /** Opens the connections to servers. */
   readonly transport: Transport;
 }
 
@@ -123,7 +123,7 @@ const known: Readonly<Record<keyof CommonClientOptions | keyof ConnectLimits | '
 
 /**
  * Creates a client that connects in the background. Its calls wait for the connection; so does `client.connect()`.
- * @throws TypeError for an address or an option that makes no sense
+ * @throws TypeError for an invalid address or option
  */
 export function createClient(
   address: AddressInput,
@@ -132,7 +132,7 @@ export function createClient(
   checkOptions(
     'createClient',
     { signal: (options as ConnectLimits | undefined)?.signal },
-    { signal: kinds.ignoredSignal },
+    { signal: { ...known.signal, ignored: true } },
   );
   return startClient(address, options);
 }
@@ -161,10 +161,10 @@ export function startClient(
   connection.start();
   const background = new Background();
   const lifecycle = new Lifecycle({ connection, clock, background, emitter });
-  const watching = new Watching(connection);
+  const watchManager = new WatchManager(connection);
   const { callTimeout = defaultCallTimeoutMs, idempotent } = options;
   return new Client(
-    { connection, clock, lifecycle, watching, background },
+    { connection, clock, lifecycle, watchManager, background },
     new Root(parsed.chroot).below(options.chroot ?? '/'),
     { callTimeout, idempotent },
   );
@@ -174,7 +174,7 @@ export function startClient(
  * Connects to an ensemble. Without a `timeout`, it gives up as soon as every server has refused, or after 30 seconds when
  * some do not answer. With one, it keeps trying for that long, unless `failFast` is set.
  * @throws ConnectError with the failure of every address
- * @throws TypeError for an address or an option that makes no sense
+ * @throws TypeError for an invalid address or option
  */
 export async function connect(
   address: AddressInput,
@@ -184,7 +184,7 @@ export async function connect(
   return await connected(startClient(address, options), options);
 }
 
-/** Waits for the session of a new client, and closes the client when there will be none. */
+/** Waits for the first session of a new client, and closes the client if connecting fails. */
 export async function connected(client: Client, options: ConnectLimits): Promise<Client> {
   try {
     const { timeout, signal, failFast = timeout === undefined } = options;

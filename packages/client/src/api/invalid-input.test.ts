@@ -84,7 +84,7 @@ describe('an address', () => {
     'h1/app?what',
     'zk://u%40x:p%3Aw@h1/app?tls=1',
   ];
-  it.each(right)('"%s" is taken', (address) => {
+  it.each(right)('"%s" is accepted', (address) => {
     expect(parseAddress(address).endpoints.length).toBeGreaterThan(0);
   });
 });
@@ -93,20 +93,20 @@ describe('an option', () => {
   const wrong: readonly (readonly [object, string])[] = [
     [{ sesionTimeout: 1 }, 'a client has no option "sesionTimeout"; did you mean "sessionTimeout"?'],
     [{ nonsense: 1 }, 'a client has no option "nonsense"'],
-    [{ sessionTimeout: 0 }, 'sessionTimeout is a number of milliseconds'],
+    [{ sessionTimeout: 0 }, 'sessionTimeout must be a number of milliseconds'],
     [{ sessionTimeout: NaN }, 'not NaN'],
     [{ sessionTimeout: '10s' }, 'not "10s"'],
     [{ sessionTimeout: 2 ** 31 }, 'to 2147483647'],
     [{ sessionTimeout: null }, 'not null'],
-    [{ callTimeout: -1 }, 'callTimeout is a number of milliseconds, or Infinity'],
+    [{ callTimeout: -1 }, 'callTimeout must be a number of milliseconds, or Infinity'],
     [{ attemptTimeout: NaN }, 'attemptTimeout'],
-    [{ readOnly: true }, "readOnly is 'refuse' or 'allow', not true"],
-    [{ sessionRecovery: 'never' }, "sessionRecovery is 'renew' or 'fail'"],
-    [{ retry: 100 }, 'retry is a function'],
-    [{ offlineQueue: true }, 'offlineQueue is false, or an object'],
-    [{ auth: 'digest:u:p' }, 'auth is an array'],
-    [{ idempotent: 'yes' }, 'idempotent is true or false'],
-    [{ maxReplyBytes: 0 }, 'maxReplyBytes is a positive number of bytes'],
+    [{ readOnly: true }, "readOnly must be 'refuse' or 'allow', not true"],
+    [{ sessionRecovery: 'never' }, "sessionRecovery must be 'renew' or 'fail'"],
+    [{ retry: 100 }, 'retry must be a function'],
+    [{ offlineQueue: true }, 'offlineQueue must be false, or an object'],
+    [{ auth: 'digest:u:p' }, 'auth must be an array'],
+    [{ idempotent: 'yes' }, 'idempotent must be true or false'],
+    [{ maxReplyBytes: 0 }, 'maxReplyBytes must be a positive number of bytes'],
   ];
   it.each(wrong)('%j is refused: %s', async (options, words) => {
     expect(() => createClient('a', options)).toThrow(words);
@@ -118,7 +118,7 @@ describe('an option', () => {
       expect(await rejection(connect('a', { timeout }))).toBeInstanceOf(TypeError);
   });
 
-  it('of a call: a limit that is none, and one beyond every timer', async () => {
+  it('timeout rejects invalid values, and accepts values above the setTimeout limit', async () => {
     const { client, clock } = await setUp();
     for (const timeout of [NaN, -1, '5' as unknown as number])
       expect(await rejection(client.get('/a', { timeout }))).toBeInstanceOf(TypeError);
@@ -130,44 +130,44 @@ describe('an option', () => {
 });
 
 describe('connect', () => {
-  /** As Node's sockets and resolver put it. */
+  /** An error with a code, as from Node's sockets and resolver. */
   const failure = (code: string): Error => Object.assign(new Error(`connect ${code}`), { code });
 
   it('gives up at once when every server has refused, and says what that means', async () => {
     const ensemble = new FakeEnsemble();
-    ensemble.manners.set('a', failure('ECONNREFUSED')).set('b', failure('ENOTFOUND'));
+    ensemble.behaviors.set('a', failure('ECONNREFUSED')).set('b', failure('ENOTFOUND'));
     const clock = new ManualClock();
-    const verdict = rejection(connect('a,b', { transport: ensemble, clock }));
+    const outcome = rejection(connect('a,b', { transport: ensemble, clock }));
     await clock.advance(100);
-    const error = await verdict;
+    const error = await outcome;
     expect(error).toBeInstanceOf(ConnectError);
     expect(error).toMatchObject({ code: 'ConnectFailed' });
     expect(error.message).toContain('a:2181: connect ECONNREFUSED (nothing listens there');
-    expect(error.message).toContain('b:2181: connect ENOTFOUND (there is no host of this name)');
+    expect(error.message).toContain('b:2181: connect ENOTFOUND (the host name does not resolve)');
   });
 
-  it('waits for a server that is silent beside one that refuses', async () => {
+  it('keeps waiting if one server refuses and another does not respond', async () => {
     const ensemble = new FakeEnsemble();
-    ensemble.manners.set('a', failure('ECONNREFUSED')).set('b', 'accepts and says nothing');
+    ensemble.behaviors.set('a', failure('ECONNREFUSED')).set('b', 'accepts and says nothing');
     const clock = new ManualClock();
-    const verdict = rejection(connect('a,b', { transport: ensemble, clock }));
+    const outcome = rejection(connect('a,b', { transport: ensemble, clock }));
     let isOver = false;
-    void verdict.then(() => (isOver = true));
+    void outcome.then(() => (isOver = true));
     await clock.advance(29_000);
     expect(isOver).toBe(false);
     await clock.advance(1000);
-    expect(await verdict).toMatchObject({ code: 'OperationTimeout' });
+    expect(await outcome).toMatchObject({ code: 'OperationTimeout' });
   });
 
-  it('with a time limit tries until that is over, and is in time for a server that starts late', async () => {
+  it('retries until its timeout, and reaches a server that starts late', async () => {
     const ensemble = new FakeEnsemble();
-    ensemble.manners.set('a', failure('ECONNREFUSED'));
+    ensemble.behaviors.set('a', failure('ECONNREFUSED'));
     const { client, clock } = start(ensemble, 'a');
-    const verdict = rejection(client.connect({ timeout: 5000 }));
+    const outcome = rejection(client.connect({ timeout: 5000 }));
     await clock.advance(5000);
-    expect(await verdict).toMatchObject({ code: 'ConnectFailed' });
+    expect(await outcome).toMatchObject({ code: 'ConnectFailed' });
     const late = client.connect({ timeout: 60_000 });
-    ensemble.manners.delete('a');
+    ensemble.behaviors.delete('a');
     await clock.advance(60_000);
     await late;
     await client.close();

@@ -1,4 +1,4 @@
-// Common complaints about other clients, with one test for each that shows the behaviour of this one.
+// Common complaints about other clients, with one test for each that shows the behavior of this one.
 
 import { readFileSync, readdirSync } from 'node:fs';
 import { runInNewContext } from 'node:vm';
@@ -15,13 +15,13 @@ const silent = (): void => undefined;
 const here = new URL('..', import.meta.url);
 
 describe('complaints', () => {
-  it('A2 #1 a server that accepts and never speaks, or falls silent later, is left by the clock', async () => {
+  it('an unresponsive server times out, during and after the handshake', async () => {
     const ensemble = new FakeEnsemble();
-    ensemble.manners.set('mute', 'accepts and says nothing').set('deaf', 'greets and says nothing');
+    ensemble.behaviors.set('mute', 'accepts and says nothing').set('deaf', 'greets and says nothing');
     const mute = start(ensemble, 'mute', { attemptTimeout: 1000, retry: () => 1000 });
-    const verdict = rejection(mute.client.connect({ timeout: 1500 }));
+    const outcome = rejection(mute.client.connect({ timeout: 1500 }));
     await mute.clock.advance(1500);
-    expect(await verdict).toMatchObject({ attempts: [{ cause: { message: expect.stringContaining('1000 ms') } }] });
+    expect(await outcome).toMatchObject({ attempts: [{ cause: { message: expect.stringContaining('1000 ms') } }] });
 
     const deaf = start(ensemble, 'deaf');
     const read = rejection(deaf.client.set('/x', ''));
@@ -32,7 +32,7 @@ describe('complaints', () => {
     expect(await read).toMatchObject({ code: 'ConnectionLoss', ambiguous: true });
   });
 
-  it('A2 #2 version 0 is version 0 everywhere, also in transactions', async () => {
+  it('version 0 is checked, also in transactions', async () => {
     const { client, ensemble } = await setUp();
     const tree = new FakeTree();
     ensemble.handler = tree.handler;
@@ -46,14 +46,14 @@ describe('complaints', () => {
       client.multi().delete('/x', { version: 0 }).commit(),
     ];
     for (const write of wrong) expect(await rejection(write)).toMatchObject({ code: 'BadVersion' });
-    // No default that a falsy value would fall into.
+    // A default written with || would replace version 0.
     const sources = readdirSync(here, { recursive: true, encoding: 'utf8' }).filter(
       (name) => name.endsWith('.ts') && !name.endsWith('.test.ts'),
     );
     for (const name of sources) expect(readFileSync(new URL(name, here), 'utf8'), name).not.toMatch(/[vV]ersion \|\|/);
   });
 
-  it('A2 #3 identities go out before everything that waited for the connection', async () => {
+  it('credentials are sent before queued calls', async () => {
     const { client, ensemble, clock } = await setUp({ auth: [{ scheme: 'digest', id: 'u:p' }] });
     await client.get('/x', { watch: silent });
     ensemble.link.fail();
@@ -63,7 +63,7 @@ describe('complaints', () => {
     expect(ensemble.link.ops).toEqual(['auth', 'auth', 'setWatches', 'getData', 'setData']);
   });
 
-  it('A2 #4 an expired session is followed by a new one, and said so', async () => {
+  it('session expiry is reported, and a new session follows', async () => {
     const { client, ensemble, clock, log } = await setUp();
     ensemble.expired.add(1n);
     ensemble.link.fail();
@@ -72,14 +72,14 @@ describe('complaints', () => {
     expect((await client.get('/x')).hasData).toBe(true);
   });
 
-  it('A2 #5 connect ends, and says what happened at every address', async () => {
+  it('connect times out and reports the failure of every address', async () => {
     const ensemble = new FakeEnsemble();
     ensemble.names.set('nowhere', null);
-    ensemble.manners.set('a', 'refuses').set('mute', 'accepts and says nothing');
+    ensemble.behaviors.set('a', 'refuses').set('mute', 'accepts and says nothing');
     const { client, clock } = start(ensemble, 'a,mute:5,nowhere', { attemptTimeout: 100 });
-    const verdict = rejection(client.connect({ timeout: 2000 }));
+    const outcome = rejection(client.connect({ timeout: 2000 }));
     await clock.advance(2000);
-    const error = await verdict;
+    const error = await outcome;
     if (!(error instanceof ConnectError)) throw error;
     const endpoints = error.attempts.map(({ endpoint }) => endpoint).sort();
     expect(endpoints).toEqual(['a:2181', 'mute:5', 'nowhere:2181']);
@@ -93,19 +93,19 @@ describe('complaints', () => {
     expect((await given).message).toBe('enough');
   });
 
-  it('A2 #6 losing everything costs no tight loop, and a large reply fails its own call', async () => {
+  it('reconnects back off, and an oversized reply fails only its call', async () => {
     const { client, ensemble, clock, log } = await setUp({ maxReplyBytes: 1000 });
     ensemble.handler = (received, link) =>
       link.reply(received, 'getData', { data: new Uint8Array(5000), stat: stat() });
     expect(await rejection(client.get('/big'))).toMatchObject({ code: 'TooLarge' });
     expect(log).toEqual(['session null -> 1', 'connected']);
-    ensemble.manners.set('a', 'refuses');
+    ensemble.behaviors.set('a', 'refuses');
     ensemble.link.fail();
     await clock.advance(60_000);
-    expect(ensemble.dialled.length).toBeLessThan(40);
+    expect(ensemble.dialed.length).toBeLessThan(40);
   });
 
-  it('A2 #7 there is no native code to crash the process', () => {
+  it('the package has no native code', () => {
     const manifest = readFileSync(new URL('../package.json', here), 'utf8');
     expect(manifest).not.toMatch(/gyp|node-addon|prebuild|nan"/);
     const files = readdirSync(new URL('..', here), { recursive: true }).map(String);
@@ -114,13 +114,13 @@ describe('complaints', () => {
     );
   });
 
-  it('A2 #8 nothing is run at installation', () => {
+  it('the package has no install scripts', () => {
     const manifest = JSON.parse(readFileSync(new URL('../package.json', here), 'utf8')) as { scripts?: object };
     const scripts = Object.keys(manifest.scripts ?? {});
     expect(scripts.filter((name) => /install|^prepare/.test(name))).toEqual([]);
   });
 
-  it('A2 #9 watches go away with their signal, here and on the server', async () => {
+  it('an abort removes watches from client and server', async () => {
     const { client, ensemble, clock } = await setUp();
     const controller = new AbortController();
     const { signal } = controller;
@@ -135,7 +135,7 @@ describe('complaints', () => {
     expect(ensemble.link.ops.filter((op) => op === 'removeWatches')).toHaveLength(4);
   });
 
-  it('A2 #10 no reconnect doubles a callback', async () => {
+  it('a reconnect never duplicates a watch callback', async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(fc.constantFrom('break', 'watch', 'expire'), { maxLength: 6 }), async (script) => {
         const { client, ensemble, clock } = await setUp();
@@ -159,7 +159,7 @@ describe('complaints', () => {
     );
   });
 
-  it('A2 #11 a storm of events neither grows without bounds nor hides', async () => {
+  it('a burst of events is bounded, and the overflow is reported', async () => {
     const { client, ensemble } = await setUp();
     const slow: number[] = [];
     client.on('slow', ({ dropped }) => slow.push(dropped));
@@ -178,7 +178,7 @@ describe('complaints', () => {
     expect(slow.length).toBeGreaterThan(10);
   });
 
-  it('A2 #12 bytes, text and null are data everywhere', async () => {
+  it('writes accept bytes, text and null', async () => {
     const { client, ensemble } = await setUp();
     const foreign = runInNewContext('new Uint8Array([1])') as Uint8Array;
     for (const data of [foreign, 'ü', '', null]) {
@@ -191,7 +191,7 @@ describe('complaints', () => {
     expect(foreign).not.toBeInstanceOf(Uint8Array);
   });
 
-  it('A2 #13 the size limits are options both ways, and their errors name them', async () => {
+  it('request and reply limits are options, which their errors name', async () => {
     const { client, ensemble } = await setUp({ maxRequestBytes: 3 << 20, maxReplyBytes: 100 });
     await client.set('/x', 'x'.repeat(2 << 20));
     const out = await rejection(client.set('/x', 'x'.repeat(4 << 20)));
@@ -200,14 +200,14 @@ describe('complaints', () => {
     expect((await rejection(client.get('/x'))).message).toMatch(/maxReplyBytes 100/);
   });
 
-  it('A2 #14 times are dates', async () => {
+  it('Stat times are Dates', async () => {
     const { client } = await setUp();
     const found = await client.exists('/x');
     expect([found?.ctime, found?.mtime]).toEqual([new Date(1000), new Date(2000)]);
     expect(found).toMatchObject({ ctimeMs: 1000, mtimeMs: 2000, ephemeral: false });
   });
 
-  it('A2 #15 the end of a session is told before what its end did to the nodes', async () => {
+  it('session expiry is reported before the deletion of its ephemerals', async () => {
     const { client, ensemble, clock, log } = await setUp();
     await client.get('/mine', { watch: ({ type }) => void log.push(type) });
     ensemble.expired.add(1n);
@@ -218,7 +218,7 @@ describe('complaints', () => {
     expect(log.slice(2)).toEqual(['suspended', 'lost', 'session 1 -> 2', 'connected', 'deleted']);
   });
 
-  it('A2 #16 isolation is visible on every iterator, and what it hid is announced', async () => {
+  it('a watch stream reports a disconnect, and a reset after it', async () => {
     const setup = await setUp();
     const { client, ensemble, clock } = setup;
     const stream = client.watch('/x');
@@ -234,7 +234,7 @@ describe('complaints', () => {
     expect(events).toEqual(['suspended']);
     await clock.advance(1000);
     expect(events).toEqual(['suspended', 'reset']);
-    // One-shot watches are set again with the last transaction seen: the server tells what happened meanwhile.
+    // One-shot watches are restored with the last zxid, so the server sends the missed events.
     expect(ensemble.link.received[0]).toMatchObject({
       op: 'setWatches2',
       request: { data: ['/y'], relativeZxid: 100n },
@@ -246,7 +246,7 @@ describe('complaints', () => {
   });
 });
 
-/** Lets the next server speak as soon as it has been given the watches. */
+/** Calls back once the next connection has received setWatches. */
 async function afterRearm(ensemble: FakeEnsemble, speak: (link: FakeEnsemble['link']) => void): Promise<void> {
   const before = ensemble.links.length;
   for (let turn = 0; turn < 1000; turn++) {

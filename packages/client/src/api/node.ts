@@ -16,7 +16,7 @@ export interface ClientOptions extends CommonClientOptions {
   /** Options for TLS, as Node's `tls.connect` takes them: `ca`, `cert` and `key` as PEM, or `pfx`. */
   readonly tls?: ConnectionOptions;
   /**
-   * How to connect to a server. With TLS, it receives `tls` in each target and must return `secure` links.
+   * Opens the connections to servers. With TLS, it receives `tls` in each target and must return `secure` links.
    * @default tcpTransport({ tls })
    */
   readonly transport?: Transport;
@@ -26,7 +26,7 @@ export interface ConnectOptions extends ClientOptions, ConnectLimits {}
 
 /**
  * Creates a client that connects in the background. Its calls wait for the connection; so does `client.connect()`.
- * @throws TypeError for an address or an option that makes no sense
+ * @throws TypeError for an invalid address or option
  */
 export function createClient(address: AddressInput, options: WithOptionalUuid<ClientOptions> = {}): Client {
   return portable.createClient(address, withNodeDefaults(options));
@@ -40,7 +40,7 @@ function withNodeDefaults(options: WithOptionalUuid<ClientOptions>): Parameters<
  * Connects to an ensemble. Without a `timeout`, it gives up as soon as every server has refused, or after 30 seconds when
  * some do not answer. With one, it keeps trying for that long, unless `failFast` is set.
  * @throws ConnectError with the failure of every address
- * @throws TypeError for an address or an option that makes no sense
+ * @throws TypeError for an invalid address or option
  * @example
  * const zk = await connect('zk1:2181,zk2:2181,zk3:2181/app', { sessionTimeout: 10_000 });
  */

@@ -1,4 +1,4 @@
-// The small parts on their own.
+// Address parsing, the system clock, backoff, framing and queues.
 
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { systemClock } from '../lib/clock.ts';
@@ -55,9 +55,9 @@ describe('addresses', () => {
     expect(parseAddress('zk://h?tls=0').tls).toBe(false);
   });
 
-  it('are refused with words when JavaScript hands over something else', () => {
+  it('of the wrong type get a clear error', () => {
     for (const bad of [undefined, null, 5, {}])
-      expect(() => parseAddress(bad as string)).toThrow(/^an address is a string/);
+      expect(() => parseAddress(bad as string)).toThrow(/^an address must be a string/);
   });
 });
 
@@ -89,7 +89,7 @@ describe('backoff', () => {
 });
 
 describe('frames', () => {
-  it('come out whole however the bytes were cut, and long ones by their head', () => {
+  it('are reassembled from any chunks, and oversized ones keep only their header', () => {
     const frames = fc.array(fc.uint8Array({ minLength: 16, maxLength: 60 }), { maxLength: 8 });
     fc.assert(
       fc.property(frames, fc.array(fc.integer({ min: 1, max: 30 }), { minLength: 1 }), (bodies, cuts) => {
@@ -116,7 +116,7 @@ describe('frames', () => {
 });
 
 describe('queues', () => {
-  it('give back what they took, in order', () => {
+  it('preserve FIFO order', () => {
     const fifo = new Fifo<number>();
     const out: number[] = [];
     for (let i = 0; i < 5000; i++) {
@@ -128,7 +128,7 @@ describe('queues', () => {
     expect([fifo.size, fifo.shift()]).toEqual([0, undefined]);
   });
 
-  it('hand events over before the end or the failure', async () => {
+  it('deliver buffered events before the end or the error', async () => {
     const queue = new EventQueue<number>();
     const first = queue.next();
     queue.push(1);

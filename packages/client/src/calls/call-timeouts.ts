@@ -1,8 +1,8 @@
-// Giving up calls: their time is over, or their caller has changed his mind.
+// Call timeouts and cancellation.
 //
-// A timer for each call would cost a tenth of the call. Most calls have the same timeout, so they are due in the order in
-// which they were made: they stand in one line, and the connection's alarm rings for the first. Only a call that is due before
-// the last one in the line gets a timer of its own.
+// A timer per call would add a tenth to its cost. Most calls have the same timeout, so their deadlines form a FIFO
+// queue, and the connection's timer fires for the first. Only a call that is due before the last queued one gets its
+// own timer.
 
 import { onAbort } from '../lib/abort.ts';
 import type { Clock } from '../lib/clock.ts';
@@ -20,10 +20,10 @@ interface Deadline {
   readonly timeout: number;
 }
 
-export class CallLimits {
+export class CallTimeouts {
   readonly #clock: Clock;
   readonly #cancel: (cancellation: Cancellation) => void;
-  readonly #line = new Map<Call, Deadline>();
+  readonly #queue = new Map<Call, Deadline>();
   #firstAt = Infinity;
   #lastAt = -Infinity;
 
@@ -32,44 +32,44 @@ export class CallLimits {
     this.#cancel = cancel;
   }
 
-  /** When to call `expire`. No call in the line is due earlier; the one that was due then may have been answered. */
+  /** Time at which to call `expire`. Never later than the first deadline; earlier if that call has completed. */
   get dueAt(): number {
-    return this.#line.size === 0 ? Infinity : this.#firstAt;
+    return this.#queue.size === 0 ? Infinity : this.#firstAt;
   }
 
-  /** Cancels the call when it comes to a limit before `clear`. */
+  /** Cancels the call when its timeout expires or its signal aborts, unless `clear` is called first. */
   set(call: Call, { signal, timeout = Infinity }: Limits, process: 'held' | 'released'): void {
     if (signal !== undefined) call.forgetSignal = onAbort(signal, () => this.#aborted(call, signal.reason));
     if (timeout === Infinity) return;
     const at = this.#clock.now() + timeout;
-    if (this.#line.size === 0) this.#firstAt = at;
+    if (this.#queue.size === 0) this.#firstAt = at;
     else if (at < this.#lastAt) return this.#startTimer(call, timeout, timeout, process);
     this.#lastAt = at;
-    this.#line.set(call, { at, timeout });
+    this.#queue.set(call, { at, timeout });
   }
 
-  /** The call has its outcome. */
+  /** Removes the timeout and the abort listener of a completed call. */
   clear(call: Call): void {
-    this.#line.delete(call);
+    this.#queue.delete(call);
     call.cancelTimer?.();
     call.forgetSignal?.();
   }
 
-  /** Cancels the calls in the line that were due by then. */
+  /** Times out the queued calls whose deadline is at or before `until`. */
   expire(until: number): void {
-    for (const [call, { at, timeout }] of this.#line) {
+    for (const [call, { at, timeout }] of this.#queue) {
       this.#firstAt = at;
       if (at > until) return;
-      this.#line.delete(call);
+      this.#queue.delete(call);
       this.#timedOut(call, timeout);
     }
   }
 
-  /** The alarm no longer keeps the process alive; the calls that were made while it did still do. */
+  /** For `unref`: gives each pending call its own timer, so that these calls still keep the process alive. */
   holdProcess(): void {
     const now = this.#clock.now();
-    for (const [call, { at, timeout }] of this.#line) this.#startTimer(call, at - now, timeout, 'held');
-    this.#line.clear();
+    for (const [call, { at, timeout }] of this.#queue) this.#startTimer(call, at - now, timeout, 'held');
+    this.#queue.clear();
   }
 
   #startTimer(call: Call, left: number, timeout: number, process: 'held' | 'released'): void {

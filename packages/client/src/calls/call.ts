@@ -1,14 +1,13 @@
-// A call: one request on its way through the client. Its frame is encoded once, when it is made; only the xid is filled
-// in for each connection that it is sent on.
+// A call: one encoded request and its state in the client.
 
 import { JuteWriter, opcodes, ops } from '@corral/protocol';
 import type { JuteReader, OpName, OpRequest, OpResponse, OpRow } from '@corral/protocol';
 import type { ZkError } from '../lib/errors.ts';
 import type { Watcher } from './watch-registry.ts';
 
-/** Facts about an answer besides its record. */
+/** Metadata of a reply. */
 export interface Answer {
-  /** For a write, its transaction. */
+  /** For a write, the zxid of its transaction. */
   readonly zxid: bigint;
   readonly session: bigint;
 }
@@ -21,9 +20,9 @@ export interface CallSpec<T> {
   readonly frame: Uint8Array;
   /** Reads the response record. May throw a ZkError of its own. */
   readonly decode: (from: JuteReader, answer: Answer) => T;
-  /** A read is repeated on the next connection when its answer is lost; a write is sent at most once. */
+  /** True for reads, which are retried after a connection loss. A write is sent at most once. */
   readonly repeatable: boolean;
-  /** Watcher that a successful answer sets. */
+  /** Watcher to register when the call succeeds. */
   readonly watcher: Watcher | null;
   /** The version that the node must have; -1 for any. */
   readonly expected?: number | undefined;
@@ -31,27 +30,27 @@ export interface CallSpec<T> {
 
 export interface Call<T = unknown> extends CallSpec<T> {
   settled: boolean;
-  /** Waits for a connection whatever the limits say: it finishes what another call has begun. */
-  readonly patient: boolean;
-  /** Number of the session that the call is pinned to; null when it may run under any. */
+  /** Exempt from the limits of the offline queue, because it completes an operation that has already started. */
+  readonly alwaysQueue: boolean;
+  /** Generation of the session that the call is pinned to; null if it may run in any session. */
   readonly generation: number | null;
   /** The caller's span, if it is sampled. */
   readonly traceparent: string | undefined;
   xid: number;
   sentAt: number;
-  /** Set by `CallLimits`, which calls them when the call is over. */
+  /** Cleanup functions that `CallTimeouts` sets, and calls when the call completes. */
   cancelTimer: (() => void) | null;
   forgetSignal: (() => void) | null;
   resolve(value: T): void;
   reject(error: unknown): void;
 }
 
-/** Every call has the same shape, field by field: copying the spec with a spread costs more than sending it. */
+/** Copies field by field, so that all calls share one V8 shape. A spread costs more than sending the call. */
 export const newCall = <T>(
   spec: CallSpec<T>,
   parts: {
     readonly generation: number | null;
-    readonly patient: boolean;
+    readonly alwaysQueue: boolean;
     readonly traceparent?: string | undefined;
     readonly resolve: (value: T) => void;
     readonly reject: (error: unknown) => void;
@@ -65,7 +64,7 @@ export const newCall = <T>(
   watcher: spec.watcher,
   expected: spec.expected,
   settled: false,
-  patient: parts.patient,
+  alwaysQueue: parts.alwaysQueue,
   generation: parts.generation,
   traceparent: parts.traceparent,
   xid: 0,
@@ -92,7 +91,7 @@ export function encodeFrame(code: number, write: (to: JuteWriter) => void, xid =
   return scratch.length > scratchBytesMax ? scratch.detach(4096) : scratch.toBytes();
 }
 
-/** Byte by byte: asking a small array for its `buffer` moves it out of the heap. */
+/** Writes byte by byte: reading `buffer` of a small typed array makes V8 move it off the heap. */
 export function setXid(frame: Uint8Array, xid: number): void {
   for (let at = 0; at < 4; at++) frame[xidAt + at] = xid >> (24 - 8 * at);
 }
@@ -104,7 +103,7 @@ export interface CallParts<N extends OpName, T> {
   readonly watcher?: Watcher | null;
 }
 
-/** A call of one row of the operation table. */
+/** Encodes a request once. Only the xid is filled in each time that it is sent. */
 export function makeCall<N extends OpName, T>(op: N, parts: CallParts<N, T>): CallSpec<T> {
   const row: OpRow<OpRequest<N>, OpResponse<N>> = ops[op] as unknown as OpRow<OpRequest<N>, OpResponse<N>>;
   return {
@@ -118,11 +117,11 @@ export function makeCall<N extends OpName, T>(op: N, parts: CallParts<N, T>): Ca
   };
 }
 
-/** Errors for a call that ends before its answer. */
+/** The possible errors of a call that is canceled before its reply. */
 export interface Cancellation {
   readonly call: Call;
   /** Error for a call whose outcome is certain: not sent, or a read. */
   readonly plain: unknown;
-  /** Error for a write that has left. */
+  /** Error for a write that has been sent. */
   readonly ambiguous: ZkError;
 }

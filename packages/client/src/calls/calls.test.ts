@@ -1,10 +1,10 @@
-// The possible ends of a call: answered, refused, repeated, cancelled.
+// Outcomes of a call: success, rejection, retry and cancellation.
 
 import { records } from '@corral/protocol';
 import type { JuteWriter } from '@corral/protocol';
 import { describe, expect, it } from 'vitest';
 import { MultiError, ZkError } from '../lib/errors.ts';
-import { agreeable, frameOf, stat } from '../testing/fake-ensemble.ts';
+import { replyOk, frameOf, stat } from '../testing/fake-ensemble.ts';
 import { rejection, sessionTimeout, setUp } from '../testing/setup.ts';
 
 const silent = (): void => undefined;
@@ -17,7 +17,7 @@ describe('calls', () => {
     expect([hasData, found.czxid, found.mtime]).toEqual([true, 1n, new Date(2000)]);
   });
 
-  it('tells null data from empty data, both ways', async () => {
+  it('distinguishes null from empty data in requests and replies', async () => {
     const { client, ensemble } = await setUp();
     await client.set('/x', null);
     await client.set('/x', '');
@@ -68,7 +68,7 @@ describe('calls', () => {
     expect(ensemble.link.received.map(({ request }) => request['path'])).toEqual(['/app/t/x', '/app/t']);
   });
 
-  it('refuses what cannot be sent and names the limit', async () => {
+  it('rejects an oversized request or invalid path locally', async () => {
     const { client, ensemble } = await setUp({ maxRequestBytes: 1000 });
     const error = await rejection(client.set('/x', 'y'.repeat(1000)));
     expect(error).toMatchObject({ code: 'TooLarge' });
@@ -80,7 +80,7 @@ describe('calls', () => {
   it('lets a reply above the limit fail its own call and nothing else', async () => {
     const { client, ensemble, log } = await setUp({ maxReplyBytes: 1000 });
     ensemble.handler = (received, link) => {
-      if (received.request['path'] !== '/big') return agreeable(received, link);
+      if (received.request['path'] !== '/big') return replyOk(received, link);
       link.reply(received, 'getData', { data: new Uint8Array(5000), stat: stat() });
     };
     const [big, small] = await Promise.all([rejection(client.get('/big')), client.get('/small')]);
@@ -89,18 +89,18 @@ describe('calls', () => {
     expect(log).toEqual(['session null -> 1', 'connected']);
   });
 
-  it('drops a server that answers out of turn', async () => {
+  it('disconnects after an out-of-order reply', async () => {
     const { client, ensemble, clock, log } = await setUp();
     ensemble.handler = (received, link) => link.raw(received.xid + 5, 0);
     const read = client.get('/x');
-    ensemble.handler = agreeable;
+    ensemble.handler = replyOk;
     await clock.advance(1000);
     expect(log.slice(2)).toEqual(['suspended', 'connected']);
     expect((await read).hasData).toBe(true);
   });
 });
 
-describe('a broken link', () => {
+describe('connection loss', () => {
   it('repeats reads on the next connection and rejects sent writes as ambiguous', async () => {
     const { client, ensemble, clock } = await setUp();
     ensemble.handler = silent;
@@ -110,13 +110,13 @@ describe('a broken link', () => {
     const error = await write;
     expect(error).toMatchObject({ code: 'ConnectionLoss', ambiguous: true, retryable: true });
     expect((error.cause as Error).message).toBe('cable');
-    ensemble.handler = agreeable;
+    ensemble.handler = replyOk;
     await clock.advance(1000);
     expect((await read).hasData).toBe(true);
     expect(ensemble.link.ops).toEqual(['getData']);
   });
 
-  it('sends writes that had not left when the same session is back', async () => {
+  it('sends queued writes after reconnecting to the same session', async () => {
     const { client, ensemble, clock } = await setUp();
     ensemble.link.fail();
     const write = client.set('/w', 'x');
@@ -138,7 +138,7 @@ describe('a broken link', () => {
     expect(ensemble.link.ops).toEqual(['getData']);
   });
 
-  it('limits what waits for a connection', async () => {
+  it('limits the number of calls in the offline queue', async () => {
     const { client, ensemble } = await setUp({ offlineQueue: { calls: 2 } });
     ensemble.link.fail();
     const waiting = [client.get('/1'), client.get('/2')];
@@ -148,7 +148,7 @@ describe('a broken link', () => {
     await client.close();
   });
 
-  it('limits the bytes that wait for a connection', async () => {
+  it('limits the bytes in the offline queue', async () => {
     const { client, ensemble } = await setUp({ offlineQueue: { bytes: 2000 } });
     ensemble.link.fail();
     const controller = new AbortController();
@@ -156,24 +156,24 @@ describe('a broken link', () => {
     expect(await rejection(client.set('/2', 'x'.repeat(1500)))).toMatchObject({ code: 'QueueFull' });
     controller.abort(new Error('enough'));
     await waiting;
-    // Calls that were given up make room.
+    // Canceled calls free their space.
     const other = rejection(client.set('/2', 'x'.repeat(1500)));
     await client.close();
     expect(await other).toMatchObject({ code: 'Closing' });
   });
 
-  it('refuses to wait when told so, but finishes what it has begun', async () => {
+  it('rejects new calls with offlineQueue: false, but retries started ones', async () => {
     const { client, ensemble, clock } = await setUp({ offlineQueue: false });
     ensemble.handler = silent;
     const begun = client.set('/x', '', { idempotent: true });
     ensemble.link.fail();
     expect(await rejection(client.get('/x'))).toMatchObject({ code: 'ConnectionLoss', ambiguous: false });
-    ensemble.handler = agreeable;
+    ensemble.handler = replyOk;
     await clock.advance(1000);
     expect((await begun).version).toBe(1);
   });
 
-  it('sends identities first, then watches, then what waited', async () => {
+  it('sends credentials, then watches, then queued calls', async () => {
     const { client, ensemble, clock } = await setUp({ auth: [{ scheme: 'digest', id: 'u:p' }] });
     await client.addAuth('ip', '');
     await client.get('/x', { watch: silent });
@@ -194,7 +194,7 @@ describe('a broken link', () => {
   });
 });
 
-describe('giving up', () => {
+describe('cancellation', () => {
   it('rejects a read with the reason of its signal', async () => {
     const { client, ensemble } = await setUp();
     ensemble.handler = silent;
@@ -205,7 +205,7 @@ describe('giving up', () => {
     expect((await rejection(client.get('/x', { signal: controller.signal }))).message).toBe('enough');
   });
 
-  it('says that an aborted write is ambiguous once it has left, and certain before', async () => {
+  it('marks an aborted write as ambiguous only if it was sent', async () => {
     const { client, ensemble } = await setUp();
     ensemble.handler = silent;
     const controller = new AbortController();
@@ -223,7 +223,7 @@ describe('giving up', () => {
     expect(await left).toMatchObject({ code: 'Aborted', ambiguous: true, cause: { message: 'enough' } });
   });
 
-  it('times out, and takes the late answer without harm', async () => {
+  it('times out, and ignores the late reply', async () => {
     const { client, ensemble, clock, log } = await setUp();
     ensemble.handler = silent;
     const read = rejection(client.get('/x', { timeout: 100 }));
@@ -231,18 +231,18 @@ describe('giving up', () => {
     await clock.advance(100);
     expect(await read).toMatchObject({ code: 'OperationTimeout', ambiguous: false });
     expect(await write).toMatchObject({ code: 'OperationTimeout', ambiguous: true });
-    for (const received of ensemble.link.received) agreeable(received, ensemble.link);
-    ensemble.handler = agreeable;
+    for (const received of ensemble.link.received) replyOk(received, ensemble.link);
+    ensemble.handler = replyOk;
     await client.get('/x');
     expect(log).toEqual(['session null -> 1', 'connected']);
   });
 });
 
-describe('several operations at once', () => {
+describe('multi and multiRead', () => {
   const header = (to: JuteWriter, type: number, done: boolean, err: number): void =>
     records.multiHeader.write(to, { type, done, err });
 
-  it('rejects with the index of the operation to blame', async () => {
+  it('rejects with the index of the failed operation', async () => {
     const { client, ensemble } = await setUp();
     ensemble.handler = (received, link) =>
       link.raw(received.xid, 0, (to) => {
@@ -257,7 +257,7 @@ describe('several operations at once', () => {
     expect(error).toMatchObject({ code: 'BadVersion', index: 1, path: '/b', ambiguous: false });
   });
 
-  it('answers an empty multi with nothing', async () => {
+  it('returns no results for an empty multi', async () => {
     const { client, ensemble } = await setUp();
     ensemble.handler = (received, link) => link.raw(received.xid, 0, (to) => header(to, -1, true, -1));
     expect(await client.multi().commit()).toEqual([]);

@@ -1,5 +1,4 @@
-// Calls that wait for a connection and calls that wait for an answer, in order. This file alone decides their fate when
-// the connection breaks or the session ends.
+// The queues of unsent calls and of calls in flight, and the rules for both on connection loss and session expiry.
 
 import { traceContext } from '@corral/protocol';
 import { makeError } from '../lib/errors.ts';
@@ -13,7 +12,7 @@ export interface Rejection {
   readonly error: ZkError;
 }
 
-/** The xids above are for traced calls. */
+/** Higher xids are reserved for traced calls. */
 const xidMax = traceContext.firstXid - 1;
 const tracedXids = 2 ** 31 - traceContext.firstXid;
 
@@ -23,7 +22,7 @@ export class Outbox {
   #waitingBytes = 0;
   #xid = 0;
 
-  /** Calls that have not left. */
+  /** Number of unsent calls. */
   get waiting(): number {
     return this.#waiting.size;
   }
@@ -39,12 +38,12 @@ export class Outbox {
     this.#waitingBytes += call.frame.length;
   }
 
-  /** Forgets the waiting calls whose callers gave up. */
+  /** Drops the unsent calls that were canceled. */
   prune(): void {
     this.#wait(this.#waiting.drain().filter((call) => !call.settled));
   }
 
-  /** Gives the next waiting call its xid and moves it to the ones in flight. `marksTraced`: see `traceContext`. */
+  /** Assigns an xid to the next unsent call and marks it in flight. With `marksTraced`, traced calls get reserved xids. */
   takeNext(now: number, marksTraced = false): Call | undefined {
     for (let call = this.#waiting.shift(); call !== undefined; call = this.#waiting.shift()) {
       this.#waitingBytes -= call.frame.length;
@@ -60,7 +59,7 @@ export class Outbox {
     return undefined;
   }
 
-  /** The call that this xid answers; undefined when it is not the one whose turn it is. */
+  /** Removes and returns the oldest call in flight; undefined if its xid differs. */
   answered(xid: number): Call | undefined {
     return this.#inFlight.peek()?.xid === xid ? this.#inFlight.shift() : undefined;
   }
@@ -73,8 +72,8 @@ export class Outbox {
     return calls.filter((call) => call.op === op);
   }
 
-  /** The link broke: writes that had left fail with an open outcome, reads queue up again in front. */
-  linkBroke(cause: unknown): Rejection[] {
+  /** On connection loss, writes in flight fail as ambiguous, and reads return to the front of the queue. */
+  connectionLost(cause: unknown): Rejection[] {
     const rejections: Rejection[] = [];
     const again: Call[] = [];
     for (const call of this.#inFlight.drain()) {
@@ -86,7 +85,7 @@ export class Outbox {
     return rejections;
   }
 
-  /** The session is over: calls pinned to it that wait for a connection fail, and for certain. */
+  /** On session expiry, unsent calls that are pinned to the session fail. They are not ambiguous. */
   sessionEnded(generation: number): Rejection[] {
     const kept: Call[] = [];
     const rejections: Rejection[] = [];
@@ -98,7 +97,7 @@ export class Outbox {
     return rejections;
   }
 
-  /** Everything that has not left fails with the error made for it. */
+  /** Removes all unsent calls, and pairs each with its error. */
   clearWaiting(errorOf: (call: Call) => ZkError): Rejection[] {
     this.#waitingBytes = 0;
     return this.#waiting.drain().map((call) => ({ call, error: errorOf(call) }));

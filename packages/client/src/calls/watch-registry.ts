@@ -36,7 +36,10 @@ export interface Watcher {
   readonly listener: WatchListener;
   /** Turns the server's path into the one the listener knows. */
   readonly root: Root;
-  /** A persistent watch counts from the server's answer on; until then a reconnect repeats the request itself. */
+  /**
+   * True once the server has confirmed a persistent watch. Until then, a reconnect retries addWatch instead of
+   * restoring it.
+   */
   armed: boolean;
   /** Called when a one-shot watch has fired. */
   release: (() => void) | null;
@@ -102,7 +105,7 @@ export class WatchRegistry {
     this.#awaited.add(watcher);
   }
 
-  /** Forgets such a watcher, because its read failed or was cancelled. False when it was not registered. */
+  /** Undoes `expect` after the read failed or was canceled. Returns false if the watcher was not expected. */
   unexpect(watcher: Watcher): boolean {
     return this.#awaited.delete(watcher);
   }

@@ -15,14 +15,14 @@ describe('connecting', () => {
   it('rejects with the cause at every address, names that do not resolve included', async () => {
     const ensemble = new FakeEnsemble();
     ensemble.names.set('nowhere', null).set('b', ['10.0.0.1', '10.0.0.2']);
-    ensemble.manners
+    ensemble.behaviors
       .set('a', 'refuses')
       .set('10.0.0.1', 'accepts and closes')
       .set('10.0.0.2', 'accepts and says nothing');
     const { client, clock } = start(ensemble, 'a:1,b:2,nowhere:3', { attemptTimeout: 500 });
-    const verdict = rejection(client.connect({ timeout: 5000 }));
+    const outcome = rejection(client.connect({ timeout: 5000 }));
     await clock.advance(5000);
-    const error = await verdict;
+    const error = await outcome;
     if (!(error instanceof ConnectError)) throw error;
     const causes = Object.fromEntries(error.attempts.map(({ endpoint, cause }) => [endpoint, cause.message]));
     expect(Object.keys(causes).sort()).toEqual(['a:1', 'b:2', 'nowhere:3']);
@@ -30,9 +30,9 @@ describe('connecting', () => {
     expect(causes['nowhere:3']).toBe('nowhere does not resolve');
   });
 
-  it('leaves a server that accepts and never speaks, and tries the next address', async () => {
+  it('tries the next address after a handshake timeout', async () => {
     const ensemble = new FakeEnsemble();
-    ensemble.manners.set('mute', 'accepts and says nothing');
+    ensemble.behaviors.set('mute', 'accepts and says nothing');
     const { clock, client, log } = start(ensemble, 'mute,good', { attemptTimeout: 1000 });
     await clock.advance(3000);
     expect(client.state).toBe('connected');
@@ -41,10 +41,10 @@ describe('connecting', () => {
 
   it('has time for another attempt within the session timeout when its only server stays silent once', async () => {
     const ensemble = new FakeEnsemble();
-    ensemble.manners.set('only', 'accepts and says nothing');
+    ensemble.behaviors.set('only', 'accepts and says nothing');
     const { clock, client } = start(ensemble, 'only');
     await clock.advance(100);
-    ensemble.manners.delete('only');
+    ensemble.behaviors.delete('only');
     await clock.advance(sessionTimeout / 2);
     expect(client.state).toBe('connected');
   });
@@ -52,39 +52,39 @@ describe('connecting', () => {
   it('resolves the name again for every attempt', async () => {
     const ensemble = new FakeEnsemble();
     ensemble.names.set('h', ['old']);
-    ensemble.manners.set('old', 'refuses');
+    ensemble.behaviors.set('old', 'refuses');
     const { clock, client } = start(ensemble, 'h');
     await clock.advance(100);
     ensemble.names.set('h', ['new']);
     await clock.advance(1000);
     expect(client.state).toBe('connected');
-    expect(ensemble.dialled.at(-1)).toBe('new:2181');
+    expect(ensemble.dialed.at(-1)).toBe('new:2181');
   });
 
   it('backs off: ten seconds of refusals are a handful of attempts', async () => {
     const ensemble = new FakeEnsemble();
-    ensemble.manners.set('a', 'refuses');
+    ensemble.behaviors.set('a', 'refuses');
     const { clock } = start(ensemble, 'a');
     await clock.advance(10_000);
-    expect(ensemble.dialled.length).toBeLessThan(14);
+    expect(ensemble.dialed.length).toBeLessThan(14);
   });
 
-  it('backs off from a server that greets and hangs up', async () => {
+  it('backs off from a server that disconnects after the handshake', async () => {
     const { ensemble, clock } = await setUp();
-    const before = ensemble.dialled.length;
-    ensemble.manners.set('a', 'greets and closes');
+    const before = ensemble.dialed.length;
+    ensemble.behaviors.set('a', 'greets and closes');
     ensemble.link.fail();
     await clock.advance(10_000);
-    expect(ensemble.dialled.length - before).toBeLessThan(14);
+    expect(ensemble.dialed.length - before).toBeLessThan(14);
   });
 
   it('gives up when its retry function says so', async () => {
     const ensemble = new FakeEnsemble();
-    ensemble.manners.set('a', 'refuses').set('b', 'refuses');
+    ensemble.behaviors.set('a', 'refuses').set('b', 'refuses');
     const { clock, client } = start(ensemble, 'a,b', { retry: () => null });
-    const verdict = rejection(client.connect());
+    const outcome = rejection(client.connect());
     await clock.settle();
-    expect(await verdict).toMatchObject({ code: 'ConnectFailed', attempts: [{}, {}] });
+    expect(await outcome).toMatchObject({ code: 'ConnectFailed', attempts: [{}, {}] });
     expect(client.state).toBe('closed');
   });
 
@@ -92,16 +92,16 @@ describe('connecting', () => {
     const ensemble = new FakeEnsemble();
     ensemble.refusedSchemes.add('digest');
     const { clock, client } = start(ensemble, 'zk://u:wrong@a');
-    const verdict = rejection(client.connect());
+    const outcome = rejection(client.connect());
     await clock.settle();
-    expect(await verdict).toMatchObject({ code: 'AuthFailed' });
+    expect(await outcome).toMatchObject({ code: 'AuthFailed' });
   });
 });
 
 describe('keeping a session', () => {
   it('pings after a third of the timeout and leaves a server that is silent for two thirds', async () => {
     const ensemble = new FakeEnsemble();
-    ensemble.manners.set('a', 'greets and says nothing');
+    ensemble.behaviors.set('a', 'greets and says nothing');
     const { clock, log } = start(ensemble, 'a');
     await clock.advance(sessionTimeout / 3 - 1);
     expect(ensemble.link.ops).toEqual([]);
@@ -120,7 +120,7 @@ describe('keeping a session', () => {
     expect(ensemble.links).toHaveLength(1);
   });
 
-  it('reads before it judges when this process was stopped', async () => {
+  it('does not time out the server after this process was paused', async () => {
     const { clock, log } = await setUp();
     clock.freeze(sessionTimeout);
     await clock.advance(1);
@@ -136,22 +136,22 @@ describe('keeping a session', () => {
     expect(client.session?.id).toBe(1n);
   });
 
-  it('decides by its own clock that the session is lost, counted from the last request that was answered', async () => {
+  it('expires the session locally, one timeout after the last request that got a reply', async () => {
     const { clock, log, ensemble, client } = await setUp();
     await clock.advance(2000);
     await client.get('/x');
-    ensemble.manners.set('a', 'refuses');
+    ensemble.behaviors.set('a', 'refuses');
     ensemble.link.fail(new Error('cable'));
     await clock.advance(sessionTimeout - 1);
     expect(log.at(-1)).toBe('suspended');
     await clock.advance(1);
     expect(log.at(-1)).toBe('lost');
-    ensemble.manners.set('a', 'serves');
+    ensemble.behaviors.set('a', 'serves');
     await clock.advance(10_000);
     expect(log.slice(2)).toEqual(['suspended', 'lost', 'session 1 -> 2', 'connected']);
   });
 
-  it('goes on with a new session when the server has forgotten the old one', async () => {
+  it('starts a new session when the server reports expiry', async () => {
     const { clock, log, ensemble } = await setUp();
     ensemble.expired.add(1n);
     ensemble.link.fail();
@@ -159,7 +159,7 @@ describe('keeping a session', () => {
     expect(log.slice(2)).toEqual(['suspended', 'lost', 'session 1 -> 2', 'connected']);
   });
 
-  it('closes instead when told to fail', async () => {
+  it("closes on expiry with sessionRecovery: 'fail'", async () => {
     const { clock, client, log, ensemble } = await setUp({ sessionRecovery: 'fail' });
     ensemble.expired.add(1n);
     ensemble.link.fail();
@@ -183,7 +183,7 @@ describe('closing', () => {
 
   it('does not wait for a server that has fallen silent', async () => {
     const ensemble = new FakeEnsemble();
-    ensemble.manners.set('a', 'greets and says nothing');
+    ensemble.behaviors.set('a', 'greets and says nothing');
     const { client, clock } = start(ensemble, 'a');
     await clock.settle();
     const closed = client.close();
@@ -205,7 +205,7 @@ describe('closing', () => {
     expect(seen).toEqual(['connected', 'suspended', 'reconnecting', 'connected', 'closed']);
   });
 
-  it('waits for what is under way when asked to drain, connection or not', async () => {
+  it('waits for pending calls with drain, even while disconnected', async () => {
     const { client, clock, ensemble, log } = await setUp();
     ensemble.link.fail();
     const write = client.set('/x', '');
@@ -218,7 +218,7 @@ describe('closing', () => {
 
   it('drains no longer than its time limit', async () => {
     const { client, clock, ensemble } = await setUp();
-    ensemble.manners.set('a', 'refuses');
+    ensemble.behaviors.set('a', 'refuses');
     ensemble.link.fail();
     const write = rejection(client.set('/x', ''));
     const closing = client.close({ drain: true, timeout: 200 });

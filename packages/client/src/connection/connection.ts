@@ -1,7 +1,7 @@
-// Carries out the effects of the session machine: dials, writes, sets the timer, settles promises, calls listeners.
-// Everything that can fail or wait is here; all decisions are in session.ts.
+// Performs the effects of the session machine: connects, sends, sets the timer, settles promises and calls listeners.
+// All I/O is here, and all decisions are in session/session.ts.
 
-import { CallLimits } from '../calls/call-timeouts.ts';
+import { CallTimeouts } from '../calls/call-timeouts.ts';
 import { newCall } from '../calls/call.ts';
 import type { Call, CallSpec } from '../calls/call.ts';
 import type { WatchEvent, Watcher } from '../calls/watch-registry.ts';
@@ -12,7 +12,7 @@ import type { AttemptFailure } from '../lib/errors.ts';
 import { deferred, guarded } from '../lib/util.ts';
 import type { Deferred } from '../lib/util.ts';
 import type { SaslExchange, SaslMechanism } from '../sasl/mechanism.ts';
-import { AuthVerdicts } from '../session/auth.ts';
+import { PendingAuths } from '../session/auth.ts';
 import type { Credential, AddedCredential } from '../session/handshake.ts';
 import type { ClientState, Effect, Input, SessionOptions } from '../session/session-events.ts';
 import { SessionMachine } from '../session/session.ts';
@@ -21,17 +21,17 @@ import { FrameSplitter } from '../transport/frames.ts';
 import type { Frame } from '../transport/frames.ts';
 import { HostRound } from '../transport/hosts.ts';
 import type { HostSource } from '../transport/hosts.ts';
-import { takesWrites } from '../transport/read-only-probe.ts';
+import { isWritable } from '../transport/read-only-probe.ts';
 import type { Link, Target, Transport } from '../transport/transport.ts';
 import { Inbox } from './inbox.ts';
-import { Alarm } from './timer.ts';
+import { ConnectionTimer } from './timer.ts';
 
 /** Options of every request. */
 export interface CallOptions {
   /** Signal that cancels the call, and removes the watch that it set. */
   readonly signal?: AbortSignal | undefined;
   /**
-   * Milliseconds to wait for the answer; `Infinity` disables the limit.
+   * Milliseconds to wait for the reply; `Infinity` disables the limit.
    * @default the `callTimeout` of the client or scope
    */
   readonly timeout?: number | undefined;
@@ -47,7 +47,7 @@ export interface CallOptions {
 export interface SubmitOptions extends CallOptions {
   /** Result of `generationOf`; takes precedence over `pin`. */
   readonly generation?: number | null | undefined;
-  readonly patient?: boolean | undefined;
+  readonly alwaysQueue?: boolean | undefined;
 }
 
 /** A generation that no session has. */
@@ -57,11 +57,11 @@ const noGeneration = -1;
 export interface ConnectionStats {
   /** Watches that are set, persistent ones included. */
   readonly watches: number;
-  /** Calls that wait for a connection. */
+  /** Calls that are queued until there is a connection. */
   readonly waiting: number;
-  /** Size of these calls in bytes. */
+  /** Total size of the queued calls in bytes. */
   readonly waitingBytes: number;
-  /** Calls that were sent and not answered yet. */
+  /** Calls that were sent and await their reply. */
   readonly inFlight: number;
   /** Successful connections so far. */
   readonly connections: number;
@@ -81,8 +81,8 @@ interface OpenLink {
   readonly splitter: FrameSplitter;
   link: Link | null;
   exchange: SaslExchange | null;
-  /** Settles when a server has taken the session, or the link ends before. */
-  readonly verdict: Deferred<void>;
+  /** Resolves when the handshake completes; rejects if the connection ends first. */
+  readonly outcome: Deferred<void>;
 }
 
 export class Connection {
@@ -90,20 +90,20 @@ export class Connection {
   readonly #transport: Transport;
   readonly #clock: Clock;
   readonly #hosts: HostRound;
-  /** The servers asked whether they take writes. */
+  /** Servers to probe for write access while the client is read-only. */
   readonly #probed: HostRound;
   readonly #tracer: Tracer;
   readonly #sasl: SaslMechanism | null;
   readonly #attemptTimeoutMs: number;
   readonly #listeners: ConnectionListeners;
   readonly #replyBytesMax: number;
-  readonly #auths = new AuthVerdicts();
+  readonly #auths = new PendingAuths();
   readonly #inputs: Input[] = [];
   #stepping = false;
   #open: OpenLink | null = null;
-  readonly #limits: CallLimits;
+  readonly #timeouts: CallTimeouts;
   readonly #inbox: Inbox;
-  readonly #alarm: Alarm;
+  readonly #timer: ConnectionTimer;
   #cause: Error | null = null;
   #connections = 0;
   #requests = 0;
@@ -131,12 +131,12 @@ export class Connection {
     this.#hosts = new HostRound(parts.hosts, parts.transport, parts.clock, this.#attemptTimeoutMs);
     this.#probed = new HostRound(parts.hosts, parts.transport, parts.clock, this.#attemptTimeoutMs);
     this.machine = new SessionMachine(parts.options, parts.credentials);
-    this.#limits = new CallLimits(parts.clock, (cancellation) => this.#step({ kind: 'cancel', ...cancellation }));
+    this.#timeouts = new CallTimeouts(parts.clock, (cancellation) => this.#step({ kind: 'cancel', ...cancellation }));
     this.#inbox = new Inbox(parts.clock, (frame) => this.#handle(frame));
-    this.#alarm = new Alarm(parts.clock, () => this.#ring());
+    this.#timer = new ConnectionTimer(parts.clock, () => this.#onFire());
   }
 
-  /** Why the client closed by itself, if it did. */
+  /** The error that closed the client; null while it is open, and after `close`. */
   get cause(): Error | null {
     return this.#cause;
   }
@@ -153,14 +153,14 @@ export class Connection {
     this.#step({ kind: 'close' });
   }
 
-  /** Sends a call and waits for its answer, its time limit or the caller's change of mind. */
+  /** Sends a call and waits for its reply, its timeout or an abort. */
   async submit<T>(spec: CallSpec<T>, options: SubmitOptions): Promise<T> {
     const { op, path } = spec;
     const trace: RequestTrace = { op, path, session: this.machine.session?.id ?? null };
     try {
       return await this.#tracer.request(trace, () => this.#submit(spec, options, trace));
     } catch (error) {
-      // The reason of a signal is its owner's.
+      // The abort reason belongs to the caller, so leave its stack unchanged.
       throw error === options.signal?.reason ? error : withCallersStack(error);
     }
   }
@@ -173,9 +173,9 @@ export class Connection {
     const generation = this.generationOf(options, spec.repeatable ? null : this.machine.generation);
     let call!: Call<T>;
     const promise = new Promise<T>((resolve, reject) => {
-      call = newCall<T>(spec, { generation, patient: options.patient ?? false, traceparent, resolve, reject });
+      call = newCall<T>(spec, { generation, alwaysQueue: options.alwaysQueue ?? false, traceparent, resolve, reject });
     });
-    this.#limits.set(call, options, this.#held);
+    this.#timeouts.set(call, options, this.#held);
     this.#step({ kind: 'submit', call });
     return promise;
   }
@@ -186,14 +186,14 @@ export class Connection {
   }
 
   unref(): void {
-    if (this.#held === 'held') this.#limits.holdProcess();
+    if (this.#held === 'held') this.#timeouts.holdProcess();
     this.#held = 'released';
     this.#open?.link?.unref?.();
-    this.#alarm.forget();
-    this.#setAlarm();
+    this.#timer.forget();
+    this.#setTimer();
   }
 
-  /** Resolves when no call is under way. */
+  /** Resolves when no call is queued or in flight. */
   async idle(): Promise<void> {
     while (this.#busy) await new Promise<void>((resolve) => this.#idleWaiters.push(resolve));
   }
@@ -203,7 +203,7 @@ export class Connection {
     return waiting > 0 || inFlight > 0;
   }
 
-  /** Number of the session that a call with these options belongs to, null for any; `otherwise` when they do not say. */
+  /** The session generation that these options pin a call to; null for any session, `otherwise` if unspecified. */
   generationOf({ pin, generation }: SubmitOptions, otherwise: number | null = this.machine.generation): number | null {
     if (generation !== undefined) return generation;
     if (pin === undefined) return otherwise;
@@ -213,9 +213,9 @@ export class Connection {
 
   addAuth(credential: Credential): Promise<void> {
     const added: AddedCredential = { ...credential, awaited: true };
-    const verdict = this.#auths.expect(added);
+    const outcome = this.#auths.expect(added);
     this.#step({ kind: 'addAuth', added });
-    return verdict;
+    return outcome;
   }
 
   /**
@@ -234,7 +234,7 @@ export class Connection {
       this.#stepping = false;
     }
     if (this.#idleWaiters.length > 0 && !this.#busy) for (const resolve of this.#idleWaiters.splice(0)) resolve();
-    this.#setAlarm();
+    this.#setTimer();
   }
 
   #perform(effect: Effect): void {
@@ -244,8 +244,8 @@ export class Connection {
       case 'send':
         if (this.#open?.number === effect.link) this.#open.link?.send(effect.bytes);
         return;
-      case 'hangUp':
-        return this.#hangUp(effect.link, effect.cause);
+      case 'disconnect':
+        return this.#disconnect(effect.link, effect.cause);
       case 'resolve':
         this.#settled(effect.call);
         return effect.call.resolve(effect.value);
@@ -277,7 +277,7 @@ export class Connection {
 
   #settled(call: Call): void {
     this.#inbox.settled();
-    this.#limits.clear(call);
+    this.#timeouts.clear(call);
   }
 
   #fire(watcher: Watcher, event: WatchEvent): void {
@@ -285,24 +285,24 @@ export class Connection {
     this.#tracer.watch({ ...local }, () => guarded(() => watcher.listener(local)));
   }
 
-  /** Mechanisms may take their time; the machine knows whether the connection is still the one that asked. */
+  /** Runs one SASL step. It may be slow; the session machine ignores the result if the connection has changed. */
   async #challenge(link: number, challenge: Uint8Array): Promise<void> {
     const open = this.#open;
     if (open?.number !== link || this.#sasl === null) return;
     try {
       open.exchange ??= this.#sasl.start(open.target.host);
       const token = await open.exchange.step(challenge);
-      this.#step({ kind: 'proof', link, token });
+      this.#step({ kind: 'saslResponse', link, token });
     } catch (thrown) {
       const cause = thrown instanceof Error ? thrown : new Error(String(thrown));
-      this.#step({ kind: 'unproved', link, cause });
+      this.#step({ kind: 'saslFailed', link, cause });
     }
   }
 
-  /** Asks the next server whether it takes writes. */
+  /** Probes the next server, and moves the session to it if it accepts writes. */
   async #probe(): Promise<void> {
     const target = await this.#probed.next();
-    if (!(await takesWrites(this.#transport, this.#clock, target, this.#attemptTimeoutMs))) return;
+    if (!(await isWritable(this.#transport, this.#clock, target, this.#attemptTimeoutMs))) return;
     if (this.machine.state !== 'readonly') return;
     this.#hosts.prefer(target);
     this.#step({ kind: 'writableFound' });
@@ -322,11 +322,11 @@ export class Connection {
     // The machine may have moved on, or closed, while the name was being resolved.
     if (this.#open !== null || !this.machine.awaits(number)) return;
     const splitter = new FrameSplitter(this.#replyBytesMax);
-    const open: OpenLink = { number, target, splitter, link: null, exchange: null, verdict: deferred<void>() };
+    const open: OpenLink = { number, target, splitter, link: null, exchange: null, outcome: deferred<void>() };
     this.#open = open;
     this.#inbox.clear();
     const trace: ConnectTrace = { ...target };
-    this.#tracer.connect(trace, () => open.verdict.promise).catch(() => undefined);
+    this.#tracer.connect(trace, () => open.outcome.promise).catch(() => undefined);
     open.link = this.#transport.open(target, {
       opened: () => this.#step({ kind: 'opened', link: number, offersContext: trace.propagates === true }),
       received: (bytes) => {
@@ -340,12 +340,12 @@ export class Connection {
   #accepted(): void {
     this.#connections += 1;
     this.#hosts.restart();
-    this.#open?.verdict.resolve();
+    this.#open?.outcome.resolve();
   }
 
-  #hangUp(number: number, cause: Error | null): void {
+  #disconnect(number: number, cause: Error | null): void {
     if (this.#open?.number === number) {
-      this.#open.verdict.reject(cause ?? new Error('the client left'));
+      this.#open.outcome.reject(cause ?? new Error('the client closed the connection'));
       this.#open.link?.close();
       this.#inbox.clear();
     }
@@ -360,7 +360,7 @@ export class Connection {
       if (this.#open.number !== number) return;
       const why = cause ?? new Error('the server closed the connection');
       this.#hosts.failed(this.#open.target, why);
-      this.#open.verdict.reject(why);
+      this.#open.outcome.reject(why);
       this.#open = null;
     }
     this.#step({ kind: 'broken', link: number, cause, roundFinished: this.#hosts.finished });
@@ -373,16 +373,16 @@ export class Connection {
     this.#step(frame.kind === 'frame' ? { kind: 'frame', link, bytes: frame.bytes } : { ...frame, link });
   }
 
-  #setAlarm(): void {
-    this.#alarm.set(Math.min(this.machine.wakeAt, this.#limits.dueAt), this.#held);
+  #setTimer(): void {
+    this.#timer.set(Math.min(this.machine.wakeAt, this.#timeouts.dueAt), this.#held);
   }
 
-  #ring(): void {
+  #onFire(): void {
     const now = this.#clock.now();
-    // When the alarm is late, things still happen in the order in which they were due.
-    this.#limits.expire(Math.min(now, this.machine.wakeAt));
+    // If the timer fired late, still handle the deadlines in order.
+    this.#timeouts.expire(Math.min(now, this.machine.wakeAt));
     if (now >= this.machine.wakeAt) this.#step({ kind: 'wake' });
-    else this.#setAlarm();
+    else this.#setTimer();
   }
 }
 

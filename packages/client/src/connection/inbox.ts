@@ -1,4 +1,4 @@
-// Frames that have arrived, in the order of the wire.
+// Queue of received frames. It makes the application see replies and watch events in wire order.
 
 import { JuteReader, xids } from '@corral/protocol';
 import type { Clock } from '../lib/clock.ts';
@@ -21,12 +21,12 @@ export class Inbox {
     if (!this.#drainPlanned) this.#drain();
   }
 
-  /** The link is another one now. */
+  /** Discards the frames of the previous connection. */
   clear(): void {
     this.#frames = [];
   }
 
-  /** A frame has settled a promise: whoever awaits it has not run yet. */
+  /** Notes that a promise was settled in this turn, so its continuation has not run yet. */
   settled(): void {
     this.#settledThisTurn = true;
   }
@@ -48,7 +48,7 @@ export class Inbox {
     }
   }
 
-  /** Handles all of them at once: no more will come. */
+  /** Handles all remaining frames without yielding, because the connection has closed. */
   drainAll(): void {
     const frames = this.#frames;
     this.#frames = [];

@@ -1,4 +1,4 @@
-// The life of a client, shared by all of its scopes: connecting, reporting changes of state, closing.
+// Connecting, state events and closing. All scopes of a client share one lifecycle.
 
 import { onAbort } from '../lib/abort.ts';
 import { checkLimit } from '../lib/check-options.ts';
@@ -12,9 +12,9 @@ import type { CallOptions, Connection, ConnectionListeners } from './connection.
 
 /** A new session. The ephemeral nodes of the old one are gone, or will be. */
 export interface SessionChange {
-  /** Id of the session before; null for the first one. */
+  /** Id of the previous session; null if there was none. */
   readonly old: bigint | null;
-  /** Id of the session that began. */
+  /** Id of the new session. */
   readonly new: bigint;
 }
 /** An attempt to reconnect that is about to follow. */
@@ -36,7 +36,7 @@ export interface SlowStream {
 
 /** Events for `client.on`, with the arguments of their listeners. */
 export interface ClientEvents {
-  /** The state changed; `cause` is the error behind it, if there was one. */
+  /** The state changed; `cause` is the error that led to it, if there was one. */
   state: (state: ClientState, cause: Error | null) => void;
   /** A session began. */
   session: (change: SessionChange) => void;
@@ -53,15 +53,15 @@ export type StatusEvent =
   | ({ readonly type: 'reconnecting' } & Reconnecting)
   | ({ readonly type: 'slow' } & SlowStream);
 
-/** When `connect` gives up. */
+/** Limits on how long `connect` tries. */
 export interface ConnectLimits {
-  /** Milliseconds after which it gives up. */
+  /** Timeout in milliseconds. */
   readonly timeout?: number | undefined;
   /** Signal that ends the wait. */
   readonly signal?: AbortSignal | undefined;
   /**
    * Whether to give up as soon as every server has refused: nothing listens on the port, the host does not exist, the
-   * certificate is invalid. Servers that do not answer, or have no leader yet, still get their time.
+   * certificate is invalid. Servers that do not answer, or have no leader yet, are retried until the timeout.
    * @default true for `connect` without a `timeout`
    */
   readonly failFast?: boolean | undefined;
@@ -155,7 +155,7 @@ export class Lifecycle {
     }
   }
 
-  /** Whether every server has answered, and refused. */
+  /** Whether every address has failed in a way that an immediate retry would not fix. */
   get #isRefused(): boolean {
     const failures = this.#connection.failures();
     return failures.length > 0 && failures.every(({ cause }) => isRefusal(cause));
@@ -174,7 +174,7 @@ export class Lifecycle {
     }
     if (this.state === 'closed') return;
     const closed = this.#next(['closed'], new AbortController().signal);
-    // This comes first, so that nobody relies on a lock whose session is about to end.
+    // Abort first, so that lock holders stop before the session ends.
     this.#closing.abort(closedBy(null));
     this.#connection.close();
     await closed;

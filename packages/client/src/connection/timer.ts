@@ -1,20 +1,20 @@
-// The one timer of a connection: it rings when the session machine wants to be woken.
+// The single timer of a connection. It fires for the session machine and for call timeouts.
 
 import type { Clock } from '../lib/clock.ts';
 
-export class Alarm {
+export class ConnectionTimer {
   readonly #clock: Clock;
-  readonly #ring: () => void;
+  readonly #onFire: () => void;
   #cancel: () => void = () => undefined;
   #at = Infinity;
 
-  /** `ring` may come a little early; it sets the alarm again then. */
-  constructor(clock: Clock, ring: () => void) {
+  /** `onFire` may be called early, and must then set the timer again. */
+  constructor(clock: Clock, onFire: () => void) {
     this.#clock = clock;
-    this.#ring = ring;
+    this.#onFire = onFire;
   }
 
-  /** Rings at `at` by the clock; Infinity: not at all. `process` says whether it keeps the process alive. */
+  /** Fires at clock time `at`; Infinity cancels. `process` says whether the timer keeps the process alive. */
   set(at: number, process: 'held' | 'released'): void {
     // Moving the timer for every request would cost more than one early wake-up now and then.
     if (at >= this.#at && at !== Infinity) return;
@@ -24,13 +24,13 @@ export class Alarm {
     this.#cancel = this.#clock.after(at - this.#clock.now(), () => this.#fired(), process);
   }
 
-  /** The next `set` counts, whatever came before. */
+  /** Makes the next `set` restart the timer, even for a later time. */
   forget(): void {
     this.#at = Infinity;
   }
 
   #fired(): void {
     this.#at = Infinity;
-    this.#ring();
+    this.#onFire();
   }
 }

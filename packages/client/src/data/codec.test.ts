@@ -1,4 +1,4 @@
-// Values instead of bytes: codecs, schemas, and updates that nobody can get lost in.
+// Codecs, schemas, and compare-and-set updates.
 
 import { describe, expect, expectTypeOf, it } from 'vitest';
 import { createClient } from '../api/create-client.ts';
@@ -44,7 +44,7 @@ describe('codecs', () => {
     expect((await client.get('/limits', { codec: text })).data).toBe('{"rate":3,"more":1}');
   });
 
-  it('refuse what does not fit, and say where', async () => {
+  it('reject invalid data and name the field', async () => {
     const { client, tree } = await setUpTree();
     tree.write('/limits', '{"rate":"fast"}');
     const error = await rejection(client.get('/limits', { codec: json(limits) }));
@@ -55,30 +55,32 @@ describe('codecs', () => {
     expect(await rejection(client.get('/limits', { codec: json() }))).toMatchObject({ code: 'InvalidData' });
   });
 
-  it('write nothing that they could not read: a change that forgets to return leaves the data alone', async () => {
+  it('reject undefined, so an update without a return value writes nothing', async () => {
     const { client, tree } = await setUpTree();
     tree.write('/n', '{"count":1}');
     const error = await rejection(client.update('/n', json(), () => undefined));
-    expect(error.message).toBe('JSON has no undefined');
+    expect(error.message).toBe('JSON cannot encode undefined');
     expect((await client.get('/n')).stat.version).toBe(0);
     expect(() => json({ parse: () => 1 } as never)).toThrow('Standard Schema');
   });
 });
 
-describe('what JavaScript may hand over', () => {
-  it('is refused before a server sees it, never taken for something weaker', async () => {
+describe('invalid input from JavaScript', () => {
+  it('is rejected locally instead of falling back to a default', async () => {
     const { client } = await setUpTree();
-    const modes = { mode: 'ephemeral_sequential', acl: 'nobody' } as never;
-    expect((await rejection(client.create('/n', '', modes))).message).toMatch(/^a mode is one of persistent, /);
+    const modes = { mode: 'ephemeral_sequential', acl: 'unknown' } as never;
+    expect((await rejection(client.create('/n', '', modes))).message).toMatch(/^mode must be one of persistent, /);
     const lost = { ttl: 1000 } as never;
     expect((await rejection(client.create('/n', '', lost))).message).toContain("'sequentialTtl'");
-    expect((await rejection(client.setAcl('/n', 'nobody' as never))).message).toMatch(
-      /^an ACL is a list or one of open/,
+    expect((await rejection(client.setAcl('/n', 'unknown' as never))).message).toMatch(
+      /^an ACL must be a list or one of open/,
     );
-    expect((await rejection(client.create('/n', 5 as never))).message).toBe('data is text, bytes or null, not number');
+    expect((await rejection(client.create('/n', 5 as never))).message).toBe(
+      'data must be text, bytes or null, not number',
+    );
     expect(() => client.addAuth({ scheme: 'digest', id: 'a:b' } as never, undefined as never)).toThrow(TypeError);
     expect(() => createClient('h', { sessionTimeout: NaN, transport: {} as never })).toThrow(
-      /^sessionTimeout is a number/,
+      /^sessionTimeout must be a number/,
     );
     expect(() => createClient('h', { auth: [{ scheme: 'digest' }] as never, transport: {} as never })).toThrow(
       TypeError,
@@ -87,7 +89,7 @@ describe('what JavaScript may hand over', () => {
 });
 
 describe('update', () => {
-  it('starts over when somebody else was faster', async () => {
+  it('retries after a concurrent write', async () => {
     const { client, tree } = await setUpTree();
     tree.write('/n', '1');
     let meddle = 2;
@@ -110,7 +112,7 @@ describe('update', () => {
     expect(await lost).toMatchObject({ code: 'BadVersion', ambiguous: false });
   });
 
-  it('counts once over a lost answer, and never guesses', async () => {
+  it('applies once after a lost reply, or fails as ambiguous', async () => {
     const { client, tree, clock } = await setUpTree();
     tree.write('/n', '1');
     let cut = true;
@@ -133,7 +135,7 @@ describe('update', () => {
   });
 });
 
-describe('several operations at once', () => {
+describe('multi and multiRead', () => {
   it('have the types of their results', async () => {
     const { client, tree } = await setUpTree();
     const results = await client.multi().create('/a', 'x').set('/a', 'y').check('/a', 1).delete('/a').commit();
@@ -145,7 +147,7 @@ describe('several operations at once', () => {
   });
 });
 
-describe('limits of time', () => {
+describe('timeouts', () => {
   it('come from the scope unless the call has its own', async () => {
     const { client, ensemble, clock } = await setUp({ callTimeout: 500 });
     ensemble.handler = () => undefined;

@@ -66,12 +66,12 @@ export function json<T = unknown>(): Codec<T>;
 export function json<Input, Output>(schema: StandardSchema<Input, Output>): Codec<Output>;
 export function json(schema?: StandardSchema): Codec<unknown> {
   if (schema !== undefined && !('~standard' in schema)) {
-    throw new TypeError('json() takes a schema that follows Standard Schema: an older library does not');
+    throw new TypeError('json() needs a schema that implements Standard Schema; upgrade the schema library');
   }
   return {
     encode(value) {
       const written = JSON.stringify(value) as string | undefined;
-      if (written === undefined) throw new TypeError(`JSON has no ${typeof value}`);
+      if (written === undefined) throw new TypeError(`JSON cannot encode ${typeof value}`);
       return encodeText(written);
     },
     async decode(data) {

@@ -51,9 +51,9 @@ export interface Acl {
 
 /**
  * Name of a common access control list:
- * - `open`: everybody may do everything
- * - `readOnly`: everybody may read
- * - `creatorAll`: only the identities of this client may do anything
+ * - `open`: all permissions for all clients
+ * - `readOnly`: read permission for all clients
+ * - `creatorAll`: all permissions, only for the identities of this client
  */
 export type AclName = 'open' | 'readOnly' | 'creatorAll';
 
@@ -107,13 +107,13 @@ const namedAcls: Readonly<Record<AclName, readonly Acl[]>> = {
 
 export const toWireAcl = (acl: AclName | readonly Acl[]): WireAcl[] =>
   (typeof acl === 'string' ? namedAcl(acl) : acl).map(({ scheme, id, perms: bits }) => {
-    if (!isInt32(bits)) throw new TypeError(`the perms of an ACL are a sum of bits, not ${String(bits)}`);
+    if (!isInt32(bits)) throw new TypeError(`the perms of an ACL must be a bit mask, not ${String(bits)}`);
     return { perms: bits, id: { scheme, id } };
   });
 
 function namedAcl(name: AclName): readonly Acl[] {
   if (Object.hasOwn(namedAcls, name)) return namedAcls[name];
-  throw new TypeError(`an ACL is a list or one of ${Object.keys(namedAcls).join(', ')}, not ${name}`);
+  throw new TypeError(`an ACL must be a list or one of ${Object.keys(namedAcls).join(', ')}, not ${name}`);
 }
 
 export const fromWireAcl = (acl: readonly WireAcl[] | null): Acl[] =>
@@ -126,7 +126,7 @@ export const isBytes = (value: unknown): value is Uint8Array =>
 export function toBytes(data: DataInput): Uint8Array | null {
   if (typeof data === 'string') return encodeText(data);
   if (data === null || isBytes(data)) return data;
-  throw new TypeError(`data is text, bytes or null, not ${typeof data}`);
+  throw new TypeError(`data must be text, bytes or null, not ${typeof data}`);
 }
 export const toText = (data: Uint8Array): string => decodeText(data, 0, data.length);
 
@@ -141,14 +141,14 @@ const anyVersion = -1;
 export function toWireVersion(version: Version): number {
   if (version === 'any') return anyVersion;
   // More than 32 bits would be cut on the wire, and match another version or any.
-  if (!isInt32(version)) throw new TypeError(`a version is a 32-bit integer or 'any', not ${String(version)}`);
+  if (!isInt32(version)) throw new TypeError(`a version must be a 32-bit integer or 'any', not ${String(version)}`);
   // On the wire, -1 means "any". A caller who read the version -1 did not ask for that.
-  if (version === anyVersion) throw new TypeError("version -1 cannot be matched; say 'any' to match every version");
+  if (version === anyVersion) throw new TypeError("version -1 cannot be matched; pass 'any' to match every version");
   return version;
 }
 
 export function toStat(wire: WireStat): Stat {
-  // Field by field, because a spread takes several times as long, and nearly every answer has a Stat.
+  // Field by field, because a spread takes several times as long, and nearly every reply has a Stat.
   return {
     czxid: wire.czxid,
     mzxid: wire.mzxid,
@@ -177,6 +177,6 @@ export const toNames = (names: readonly (string | null)[] | null): string[] =>
   (names ?? []).map((name) => present(name, 'a name'));
 
 export function present<T>(value: T | null, what: string): T {
-  if (value === null) throw new ProtocolError(`the server left out ${what}`);
+  if (value === null) throw new ProtocolError(`the reply lacks ${what}`);
   return value;
 }

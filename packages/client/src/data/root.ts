@@ -10,7 +10,7 @@ export class Root {
     this.prefix = prefix;
   }
 
-  /** The server's path. Throws a TypeError for one that no server would accept. */
+  /** Converts a client path to a server path. Throws a TypeError if it is invalid. */
   full(path: string, sequential = false): string {
     // A sequential name may end in a slash: the number is the whole name then.
     const problem = pathProblem(sequential ? `${path}0` : path);
@@ -20,12 +20,12 @@ export class Root {
     return path === '/' && !sequential ? this.prefix : this.prefix + path;
   }
 
-  /** The caller's path; one outside of the prefix stays as it is. */
+  /** Converts a server path to a client path. A path outside the prefix is returned unchanged. */
   local(path: string): string {
     return this.prefix === '' || !this.holds(path) ? path : path.slice(this.prefix.length) || '/';
   }
 
-  /** Whether a server's path is inside of the prefix. */
+  /** Whether a server's path is inside the prefix. */
   holds(path: string): boolean {
     return this.prefix === '' || path === this.prefix || path.startsWith(`${this.prefix}/`);
   }

@@ -1,4 +1,4 @@
-// Checks of options at runtime. Without them, a JavaScript caller would not notice a misspelt option before it matters.
+// Runtime validation of options, so that JavaScript callers notice a misspelled one at once.
 
 /** Check of one option. */
 export interface OptionCheck {
@@ -11,6 +11,8 @@ export interface OptionCheck {
    * @default TypeError
    */
   readonly refusal?: new (message: string) => Error;
+  /** True for an option that is accepted but has no effect here, such as a `signal`. Passing it causes one warning. */
+  readonly ignored?: boolean;
 }
 
 const check = (expected: string, accepts: (value: unknown) => boolean): OptionCheck => ({ expected, accepts });
@@ -32,13 +34,11 @@ const has = (value: unknown, ...methods: readonly string[]): boolean =>
 /** Checks for the common kinds of option. */
 export const kinds = {
   anything: check('anything', () => true),
-  /** A signal for a function that cannot be canceled. It is accepted, so that calls can share options, but warns once. */
-  ignoredSignal: check('anything', () => true),
-  /** A number of things. */
+  /** A positive integer. */
   count: range('a whole number of at least 1', (v) => Number.isSafeInteger(v) && v >= 1),
-  /** A maximum number of things. */
+  /** A maximum count; Infinity means no limit. */
   bound: range('a number of at least 1, or Infinity', (v) => v >= 1),
-  /** A negative one is already due, as in `due - Date.now()`. */
+  /** A delay in milliseconds. It may be negative, as `due - Date.now()` can be. */
   delay: range(`a number of milliseconds up to ${spanMax}`, (v) => v <= spanMax),
   positive: range('a positive number', (v) => v > 0 && v !== Infinity),
   /** A duration that is stored, so Infinity is invalid. */
@@ -52,7 +52,10 @@ export const kinds = {
   /** An upper limit. */
   most: range('a number of at least 0, or Infinity', (v) => v >= 0),
   /** The entries of a list are checked when it is encoded. */
-  acl: check('a list of entries, or the name of one', (v) => typeof v === 'string' || Array.isArray(v)),
+  acl: check(
+    'a list of ACL entries, or the name of a predefined ACL',
+    (v) => typeof v === 'string' || Array.isArray(v),
+  ),
   /** A duration that is sent as a 32-bit integer. */
   timeout: check(`a number of milliseconds from 1 to ${intMax}`, (v) => isNumber(v) && v > 0 && v <= intMax),
   /** A timeout. */
@@ -78,23 +81,24 @@ export const kinds = {
  */
 export function checkOptions(what: string, options: unknown, known: Readonly<Record<string, OptionCheck>>): void {
   if (!kinds.object.accepts(options))
-    throw new TypeError(`the options of ${what} are an object, not ${shown(options)}`);
+    throw new TypeError(`the options of ${what} must be an object, not ${shown(options)}`);
   for (const name of Object.keys(options as object)) {
     if (!Object.hasOwn(known, name)) {
       throw new TypeError(`${what} has no option "${name}"${suggestion(name, Object.keys(known))}`);
     }
     const value = (options as Record<string, unknown>)[name];
-    if (value !== undefined && known[name] === kinds.ignoredSignal)
-      warnOnce(`${what} ignores the option "${name}": pass it to each call that it should cancel`);
-    if (value === undefined || known[name].accepts(value)) continue;
-    const { expected, refusal = TypeError } = known[name];
-    throw new refusal(`${name} is ${expected}, not ${shown(value)}`);
+    if (value === undefined) continue;
+    if (!known[name].accepts(value)) {
+      const { expected, refusal = TypeError } = known[name];
+      throw new refusal(`${name} must be ${expected}, not ${shown(value)}`);
+    }
+    if (known[name].ignored === true) warnOnce(`${what} ignores the option "${name}": pass it to each call that needs it`);
   }
 }
 
 /** Throws a TypeError unless the value is a valid timeout. */
 export function checkLimit(name: string, value: number): void {
-  if (!kinds.limit.accepts(value)) throw new TypeError(`${name} is ${kinds.limit.expected}, not ${shown(value)}`);
+  if (!kinds.limit.accepts(value)) throw new TypeError(`${name} must be ${kinds.limit.expected}, not ${shown(value)}`);
 }
 
 const warnings = new Set<string>();

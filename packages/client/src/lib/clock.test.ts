@@ -1,4 +1,4 @@
-// The clock of the system, under the timers of the test.
+// systemClock under fake timers.
 
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { systemClock } from './clock.ts';
@@ -13,14 +13,14 @@ it.each([2 ** 31 - 1, 2 ** 31, 60 * day])('a timer of %d ms fires after that tim
   systemClock.after(ms, fired);
   vi.advanceTimersByTime(ms - 1);
   expect(fired).not.toHaveBeenCalled();
-  // Not one timer for every millisecond either.
+  // A long delay uses one timer at a time.
   expect(vi.getTimerCount()).toBe(1);
   vi.advanceTimersByTime(1);
   expect(fired).toHaveBeenCalledTimes(1);
   expect(vi.getTimerCount()).toBe(0);
 });
 
-it('a timer that never fires can be cancelled', () => {
+it('a timer that never fires can be canceled', () => {
   const cancel = systemClock.after(Infinity, () => expect.unreachable());
   vi.advanceTimersByTime(60 * day);
   expect(vi.getTimerCount()).toBe(1);

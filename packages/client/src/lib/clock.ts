@@ -7,7 +7,7 @@ export interface Clock {
   now(): number;
   /**
    * Calls back after `ms` milliseconds, never earlier as measured by `now()`.
-   * @param process `released` lets the process exit before
+   * @param process `released` lets the process exit while the timer is pending
    * @returns a function that cancels the timer
    */
   after(ms: number, callback: () => void, process?: 'held' | 'released'): () => void;
@@ -24,7 +24,7 @@ export type WithOptionalUuid<Options> = Omit<Options, 'clock'> & {
   readonly clock?: Omit<Clock, 'uuid'> & Partial<Clock>;
 };
 
-/** Longest timer of the platforms: a longer one would fire at once. `fired` starts the timer again for the rest. */
+/** Longest delay that setTimeout accepts; a longer one fires at once. Longer waits use several timers. */
 const timerMsMax = 2 ** 31 - 1;
 
 /** The clock, timers and random numbers of the platform. */

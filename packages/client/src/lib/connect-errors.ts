@@ -1,22 +1,22 @@
-// Failures to connect that trying again at once will not cure, by the codes that platforms give them, and what they mean.
+// Connection errors that an immediate retry will not fix, by Node's error code, with a hint for each.
 
 const meanings: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'nothing listens there: is the server running, and is this its client port?',
-  ENOTFOUND: 'there is no host of this name',
-  EHOSTUNREACH: 'there is no way to this host',
-  ENETUNREACH: 'there is no way to this network',
-  EADDRNOTAVAIL: 'there is no way to this address',
-  ERR_TLS_CERT_ALTNAME_INVALID: 'its certificate is for another name',
+  ENOTFOUND: 'the host name does not resolve',
+  EHOSTUNREACH: 'no route to host',
+  ENETUNREACH: 'the network is unreachable',
+  EADDRNOTAVAIL: 'the address is not available',
+  ERR_TLS_CERT_ALTNAME_INVALID: 'the server certificate does not match the host name',
   ERR_TLS_REFUSED: 'check the TLS options of this client',
   ERR_SSL_WRONG_VERSION_NUMBER: 'this port does not use TLS',
   ERR_SSL_PACKET_LENGTH_TOO_LONG: 'this port does not use TLS',
-  ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED: 'the server wants a certificate of this client: give tls.cert and tls.key',
-  INVALID_PURPOSE: 'its certificate was issued for a client, not for a server',
-  CERT_HAS_EXPIRED: 'its certificate has expired',
-  DEPTH_ZERO_SELF_SIGNED_CERT: 'its certificate is not trusted: name its authority with tls.ca',
-  SELF_SIGNED_CERT_IN_CHAIN: 'its certificate is not trusted: name its authority with tls.ca',
-  UNABLE_TO_VERIFY_LEAF_SIGNATURE: 'its certificate is not trusted: name its authority with tls.ca',
-  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: 'its certificate is not trusted: name its authority with tls.ca',
+  ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED: 'the server requires a client certificate: set tls.cert and tls.key',
+  INVALID_PURPOSE: 'the server certificate is not valid for server authentication',
+  CERT_HAS_EXPIRED: 'the server certificate has expired',
+  DEPTH_ZERO_SELF_SIGNED_CERT: 'the server certificate is not trusted: set tls.ca to its CA',
+  SELF_SIGNED_CERT_IN_CHAIN: 'the server certificate is not trusted: set tls.ca to its CA',
+  UNABLE_TO_VERIFY_LEAF_SIGNATURE: 'the server certificate is not trusted: set tls.ca to its CA',
+  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: 'the server certificate is not trusted: set tls.ca to its CA',
 };
 
 const meaningOf = (cause: Error): string | undefined => {
@@ -24,10 +24,10 @@ const meaningOf = (cause: Error): string | undefined => {
   return typeof code === 'string' && Object.hasOwn(meanings, code) ? meanings[code] : undefined;
 };
 
-/** Whether this is an answer. Silence, and a server that hangs up while it looks for a leader, may be over in a moment. */
+/** Whether the failure is definite. A timeout, or a disconnect during leader election, may be transient. */
 export const isRefusal = (cause: Error): boolean => meaningOf(cause) !== undefined;
 
-/** The failure in words. */
+/** The error's message, followed by a hint if there is one. */
 export function explained(cause: Error): string {
   const meaning = meaningOf(cause);
   // The messages of OpenSSL hold addresses and source files; their reason is the readable part.

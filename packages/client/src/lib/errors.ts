@@ -8,9 +8,9 @@ import { explained } from './connect-errors.ts';
 /** Failures that only the client can detect. */
 type LocalErrorCode = Exclude<ZkErrorCode, ErrorName>;
 const localErrors: Readonly<Record<LocalErrorCode, string>> = {
-  Aborted: 'the caller gave up after the request had left',
+  Aborted: 'the call was aborted after the request was sent',
   ConnectFailed: 'no server could be reached',
-  InvalidData: 'the data is not what its codec expects',
+  InvalidData: 'the codec cannot decode the data',
   QueueFull: 'too many requests are waiting for a connection',
   TooLarge: 'the frame exceeds its limit',
 };
@@ -31,11 +31,11 @@ export interface ZkErrorDetails {
   readonly ambiguous?: boolean;
   /** Explanation that replaces the usual one of the code. */
   readonly message?: string;
-  /** Error behind this one. */
+  /** Underlying error. */
   readonly cause?: unknown;
   /** Index of the failed operation in its transaction. */
   readonly opIndex?: number;
-  /** Version that the node should have had. */
+  /** Version that the caller expected. */
   readonly expected?: number | undefined;
 }
 
@@ -50,7 +50,7 @@ const retryableCodes: ReadonlySet<ZkErrorCode> = new Set<ZkErrorCode>([
   'NewConfigNoQuorum',
 ]);
 
-// A registered symbol, so that two copies of this package in one process recognise each other's errors.
+// A registered symbol, so that two copies of this package in one process recognize each other's errors.
 const brand = Symbol.for('corral.ZkError');
 
 const meaningOf = (code: ZkErrorCode): string =>
@@ -77,7 +77,7 @@ const methodOf = (op: ZkErrorOp): string => methods[op] ?? op;
 /** Explains an error, and says what to do where the code alone would mislead. */
 function problem(code: ZkErrorCode, op: ZkErrorOp, path: string | null | undefined): string {
   const method = methodOf(op);
-  if (code === 'BadArguments' && method === 'delete') return 'the server keeps this node: it is one of its own';
+  if (code === 'BadArguments' && method === 'delete') return 'system nodes cannot be deleted';
   if (code !== 'NoNode' || method !== 'create' || typeof path !== 'string') return meaningOf(code);
   const parent = parentPath(path);
   if (parent === '/') return 'the chroot or scope of this client does not exist';
@@ -101,11 +101,11 @@ export class ZkError extends Error {
   readonly op: ZkErrorOp;
   /** Path that the operation was about, as the caller wrote it. */
   readonly path: string | null;
-  /** True when a write was sent and its answer was lost: it may or may not have happened. */
+  /** True if a write was sent and no reply arrived, so it may or may not have been committed. */
   readonly ambiguous: boolean;
-  /** Whether the same call may succeed later. If it is `ambiguous` too, a repetition may apply the write twice. */
+  /** Whether the same call may succeed later. If it is `ambiguous` too, a retry may apply the write twice. */
   readonly retryable: boolean;
-  /** Index of the failed operation in its transaction; null outside of transactions. */
+  /** Index of the failed operation in its transaction; null outside transactions. */
   readonly opIndex: number | null;
 
   /** Creates an error as the client would, for tests. */
@@ -114,9 +114,9 @@ export class ZkError extends Error {
     // Recipes give their path with `connect` when no single request has failed.
     const subject =
       path === undefined || path === null ? methodOf(op) : op === 'connect' ? path : `${methodOf(op)} ${path}`;
-    const doubt = details.ambiguous === true ? ' (the request may have been carried out)' : '';
+    const lossError = details.ambiguous === true ? ' (the request may have been applied)' : '';
     super(
-      `${code}: ${subject}: ${details.message ?? problem(code, op, path)}${doubt}`,
+      `${code}: ${subject}: ${details.message ?? problem(code, op, path)}${lossError}`,
       details.cause === undefined ? undefined : { cause: details.cause },
     );
     this.code = code;
@@ -129,7 +129,7 @@ export class ZkError extends Error {
   }
 
   /**
-   * Whether this is a ZkError, and has that code if one is given. Unlike `instanceof`, this also recognises errors of
+   * Whether this is a ZkError, and has that code if one is given. Unlike `instanceof`, this also recognizes errors of
    * another copy of this package.
    */
   static is<C extends ZkErrorCode = ZkErrorCode>(error: unknown, code?: C): error is ZkError & { readonly code: C } {
@@ -148,11 +148,11 @@ export class NodeExistsError extends ZkError {
   override name = 'NodeExistsError';
   declare readonly code: 'NodeExists';
 }
-/** The node has another version than the expected one. */
+/** The version of the node differs from the expected one. */
 export class BadVersionError extends ZkError {
   override name = 'BadVersionError';
   declare readonly code: 'BadVersion';
-  /** Version that the node should have had. */
+  /** Version that the caller expected. */
   readonly expected: number | null;
 
   /** Creates an error as the client would, for tests. */
@@ -176,7 +176,7 @@ export class AuthFailedError extends ZkError {
   override name = 'AuthFailedError';
   declare readonly code: 'AuthFailed';
 }
-/** The connection broke before the answer came. Check `ambiguous` before you repeat a write. */
+/** The connection was lost before the reply arrived. Check `ambiguous` before you retry a write. */
 export class ConnectionLossError extends ZkError {
   override name = 'ConnectionLossError';
   declare readonly code: 'ConnectionLoss';
@@ -186,7 +186,7 @@ export class SessionExpiredError extends ZkError {
   override name = 'SessionExpiredError';
   declare readonly code: 'SessionExpired';
 }
-/** No answer came within the timeout. */
+/** No reply arrived within the timeout. */
 export class OperationTimeoutError extends ZkError {
   override name = 'OperationTimeoutError';
   declare readonly code: 'OperationTimeout';
@@ -263,7 +263,7 @@ const classes: { readonly [C in ZkErrorCode]?: new (code: C, details: ZkErrorDet
 };
 
 /**
- * Gives an error the stack of the caller. Errors are created when an answer arrives, with no application code on the
+ * Gives an error the stack of the caller. Errors are created when a reply arrives, with no application code on the
  * stack. Captured again after the `await` of an async function, the stack leads to its callers. Success costs nothing.
  */
 export function withCallersStack(error: unknown): unknown {

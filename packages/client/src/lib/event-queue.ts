@@ -1,10 +1,10 @@
-// From listeners to `for await`: events wait here until the loop asks for the next one.
+// Adapts a listener to `for await` by buffering its events.
 
 import { deferred } from './util.ts';
 import type { Deferred } from './util.ts';
 
 export class EventQueue<T> implements AsyncIterableIterator<T, undefined> {
-  /** By key, in the order of their first arrival: an event with a key that waits already takes its place. */
+  /** Buffered events by key, in order of first arrival. A new event replaces the one with the same key. */
   readonly #waiting = new Map<unknown, T>();
   readonly #readers: Deferred<IteratorResult<T, undefined>>[] = [];
   readonly #onReturn: () => void;
@@ -18,17 +18,17 @@ export class EventQueue<T> implements AsyncIterableIterator<T, undefined> {
     this.#max = max;
   }
 
-  /** Events that wait for the loop. */
+  /** Number of buffered events. */
   get size(): number {
     return this.#waiting.size;
   }
 
-  /** The event that waits under this key. */
+  /** The buffered event with this key. */
   waiting(key: unknown): T | undefined {
     return this.#waiting.get(key);
   }
 
-  /** Without a key, an event waits for itself. */
+  /** An event without a key is never coalesced. */
   push(item: T, key: unknown = {}): void {
     if (this.#ended) return;
     const reader = this.#readers.shift();
@@ -37,7 +37,6 @@ export class EventQueue<T> implements AsyncIterableIterator<T, undefined> {
     if (this.#waiting.size > this.#max) this.#take();
   }
 
-  /** Drops everything that waits. */
   clear(): void {
     this.#waiting.clear();
   }

@@ -1,4 +1,4 @@
-// A queue whose removal at the front costs the same however long it is.
+// A FIFO queue with amortized constant-time `shift`.
 
 export class Fifo<T> {
   #items: (T | undefined)[] = [];
@@ -19,7 +19,7 @@ export class Fifo<T> {
   shift(): T | undefined {
     const item = this.#items[this.#head];
     if (this.#head === this.#items.length) return undefined;
-    // An answered call leads to its result, which must not stay alive here.
+    // Clear the slot, so that the item can be garbage collected.
     this.#items[this.#head] = undefined;
     this.#head += 1;
     if (this.#head > 1024 && this.#head * 2 > this.#items.length) {

@@ -1,12 +1,10 @@
 // Small helpers that know nothing of ZooKeeper.
 
 /**
- * The same as `{ ...base, ...more }`, for code that runs with every call. When a field is added behind a spread, V8 gives
+ * The same as `{ ...base, ...more }`, for code that runs with every call. When a field is added after a spread, V8 gives
  * each result a hidden class of its own, and every function that reads such an object afterwards takes its slowest path.
  */
 export const amended = <B extends object, M extends object>(base: B, more: M): B & M => Object.assign({}, base, more);
-
-// A promise with its two ends in hand.
 
 export interface Deferred<T> {
   readonly promise: Promise<T>;
@@ -23,8 +21,6 @@ export function deferred<T>(): Deferred<T> {
   });
   return { promise, resolve, reject };
 }
-
-// Runs the application's code inside the client.
 
 /** A listener that throws is the application's bug: it surfaces as an uncaught exception and leaves the client intact. */
 export function guarded(listener: () => void): void {

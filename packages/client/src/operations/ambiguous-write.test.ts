@@ -1,4 +1,4 @@
-// Writes whose answer was lost: which session they run under, and how the client finds out whether they happened.
+// Ambiguous writes: session pinning, and how the client finds out whether a write was committed.
 
 import type { OpName } from '@corral/protocol';
 import { describe, expect, it } from 'vitest';
@@ -28,7 +28,7 @@ function once(tree: FakeTree, op: OpName, fault: Fault, also: () => void = silen
 }
 
 describe('pins', () => {
-  it('let a write that had not left run under the next session when it asks for any', async () => {
+  it('let an unsent write with pin: false run in the next session', async () => {
     const { client, ensemble, clock } = await setUp();
     ensemble.expired.add(1n);
     ensemble.link.fail();
@@ -50,7 +50,7 @@ describe('pins', () => {
     expect(ensemble.link.ops).toEqual([]);
   });
 
-  it('refuse calls of a session that is over, reads included', async () => {
+  it('reject calls of an expired session, including reads', async () => {
     const { client, ensemble, clock } = await setUp();
     const old = client.session!.id;
     await client.get('/x', { pin: old });
@@ -65,8 +65,8 @@ describe('pins', () => {
   });
 });
 
-describe('an answer that cannot be read', () => {
-  it('is a lost one: the link is given up, and a write may have happened', async () => {
+describe('an undecodable reply', () => {
+  it('counts as a connection loss, so a write is ambiguous', async () => {
     const { client, ensemble, clock } = await setUp();
     const { handler } = ensemble;
     ensemble.handler = (received, link) => link.raw(received.xid, 0);
@@ -80,7 +80,7 @@ describe('an answer that cannot be read', () => {
     expect(ensemble.links).toHaveLength(3);
   });
 
-  it('costs a protected create no second node', async () => {
+  it('does not duplicate the node of a protected create', async () => {
     const { client, tree, ensemble, clock } = await setUpTree();
     tree.write('/d', '');
     let isFirst = true;
@@ -143,7 +143,7 @@ describe('a protected create', () => {
     expect(tree.paths).toEqual(['/d']);
   });
 
-  it('that may run under any session makes its node under the next one', async () => {
+  it('with pin: false creates its node in the next session', async () => {
     const { client, tree, clock, ensemble } = await setUpTree();
     tree.write('/d', '');
     once(tree, 'create2', 'cut after', () => ensemble.expired.add(1n));
@@ -154,7 +154,7 @@ describe('a protected create', () => {
     expect(tree.paths).toEqual(['/d', path]);
   });
 
-  it('that was given up is removed, whether it happened or not', async () => {
+  it('that is aborted leaves no node', async () => {
     const { client, tree, clock, ensemble } = await setUpTree();
     tree.write('/d', '');
     const controller = new AbortController();
@@ -162,7 +162,7 @@ describe('a protected create', () => {
     const made = rejection(client.create('/d/n-', 'x', { ...options, signal: controller.signal }));
     controller.abort(new Error('enough'));
     expect(await made).toMatchObject({ code: 'Aborted', ambiguous: true });
-    // The server was slow, not deaf.
+    // The server now handles the delayed requests.
     ensemble.handler = tree.handler;
     for (const received of ensemble.link.received.splice(0)) tree.handler(received, ensemble.link);
     await clock.settle();
@@ -170,7 +170,7 @@ describe('a protected create', () => {
     await clock.settle();
   });
 
-  it('that is given up during the look-up is removed as well', async () => {
+  it('that is aborted during the lookup leaves no node', async () => {
     const { client, tree, clock } = await setUpTree();
     tree.write('/d', '');
     const controller = new AbortController();
@@ -185,7 +185,7 @@ describe('a protected create', () => {
     expect(tree.paths).toEqual(['/d']);
   });
 
-  it('whose look-up is refused says so once, without trying for ever', async () => {
+  it('fails without retrying when its lookup is rejected', async () => {
     const { client, tree, clock, ensemble } = await setUpTree();
     tree.write('/d', '');
     tree.unknown.add('getChildren');
@@ -198,9 +198,9 @@ describe('a protected create', () => {
   });
 });
 
-describe('a protected create of a node that stays', () => {
-  // As the docstring of `create` says: whoever cannot have that writes a receipt, as the queue does.
-  it('makes it again when somebody else has taken it away before its maker knows of it', async () => {
+describe('a protected create of a persistent node', () => {
+  // A documented limit of `create`. The queue recipe avoids it with a receipt node.
+  it('creates a second node if another client deletes the first before the lookup', async () => {
     const { client, tree, clock } = await setUpTree();
     tree.write('/d', '');
     const options = { mode: 'persistentSequential', protected: true } as const;
@@ -234,7 +234,7 @@ describe('an idempotent set', () => {
     expect(tree.text('/a')).toBe('new');
   });
 
-  it.each(['other', 'new'])('that somebody followed with "%s" cannot tell whether it happened', async (data) => {
+  it.each(['other', 'new'])('stays ambiguous after another client wrote "%s" twice', async (data) => {
     const { client, tree, clock } = await setUpTree();
     tree.write('/a', 'old');
     tree.write('/a', 'older');
@@ -254,7 +254,7 @@ describe('an idempotent set', () => {
     expect(await set).toMatchObject({ name: 'BadVersionError', ambiguous: false, expected: 7, path: '/a' });
   });
 
-  it('knows its version over the wrap of 32 bits', async () => {
+  it('handles the 32-bit wrap of the version', async () => {
     const { client, clock, ensemble } = await setUp();
     const stat = (version: number) => ({
       ...{ czxid: 1n, mzxid: 2n, pzxid: 1n, ctime: 0, mtime: 0, cversion: 0, aversion: 0 },
@@ -285,7 +285,7 @@ describe('an idempotent set', () => {
 });
 
 describe('a scope', () => {
-  it('may have its writes sent again without being told each time', async () => {
+  it('can make its writes idempotent by default', async () => {
     const { client, tree, clock } = await setUpTree();
     tree.write('/s', '');
     tree.write('/s/a', 'old');
@@ -301,7 +301,7 @@ describe('a scope', () => {
     expect(tree.paths).toEqual(['/s']);
   });
 
-  it('leaves the last word to the call, and other views as they are', async () => {
+  it('lets a call override its default, and does not affect the parent client', async () => {
     const { client, tree, clock } = await setUpTree();
     tree.write('/a', 'old');
     const scope = client.scope('/', { idempotent: true });
@@ -325,7 +325,7 @@ describe('an idempotent delete', () => {
     expect(tree.paths).toEqual([]);
   });
 
-  it('of a node that never was is still an error', async () => {
+  it('of a node that never existed fails with NoNode', async () => {
     const { client } = await setUpTree();
     expect(await rejection(client.delete('/a', { idempotent: true }))).toMatchObject({ code: 'NoNode' });
   });
@@ -340,7 +340,7 @@ describe('missing parents', () => {
     expect([...tree.containers]).toEqual(['/a', '/a/b']);
   });
 
-  it('that somebody else makes, or the server reaps, meanwhile are no failure', async () => {
+  it('may be created or deleted concurrently', async () => {
     const { client, tree } = await setUpTree();
     let step = 0;
     tree.fault = ({ op }) => {
@@ -355,7 +355,7 @@ describe('missing parents', () => {
     expect(tree.paths).toEqual(['/a', '/a/b']);
   });
 
-  it('leave the node itself to blame when it exists', async () => {
+  it('do not hide NodeExists for the node itself', async () => {
     const { client, tree } = await setUpTree();
     tree.write('/a', '');
     tree.write('/a/b', '');
@@ -365,7 +365,7 @@ describe('missing parents', () => {
     });
   });
 
-  it('are made under the mark of a protected create, too', async () => {
+  it('are created by a protected create too', async () => {
     const { client, tree, clock } = await setUpTree();
     once(tree, 'multi', 'cut after');
     const made = client.create('/a/n-', '', { mode: 'ephemeralSequential', parents: 'container', protected: true });

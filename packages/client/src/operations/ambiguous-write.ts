@@ -1,13 +1,14 @@
-// After a write that may have happened: what later calls of the same operation may say, and what they may not.
+// Ambiguous writes: the request was sent and no reply arrived, so it may or may not have been committed.
 
 import { BadVersionError, makeError, ZkError } from '../lib/errors.ts';
 
-/** The link broke after the write had left: the one doubt that asking again can remove. */
-export const isInDoubt = (error: unknown): error is ZkError => ZkError.is(error, 'ConnectionLoss') && error.ambiguous;
+/** Whether the connection was lost after a write was sent. A retry or a read can resolve this case. */
+export const isAmbiguousLoss = (error: unknown): error is ZkError =>
+  ZkError.is(error, 'ConnectionLoss') && error.ambiguous;
 
-/** A failure after a doubt that was never removed: whatever went wrong now, the write may have happened before. */
-export function stillInDoubt(error: unknown, doubt: ZkError): ZkError {
-  const { op, path } = doubt;
+/** Marks the error of a retry as ambiguous, because the first attempt may have been committed. */
+export function stillAmbiguous(error: unknown, lossError: ZkError): ZkError {
+  const { op, path } = lossError;
   if (!ZkError.is(error)) return makeError('Aborted', { op, path, ambiguous: true, cause: error });
   if (error.code === 'Aborted') return error;
   const expected = error instanceof BadVersionError ? (error.expected ?? undefined) : undefined;

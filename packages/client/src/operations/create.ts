@@ -10,11 +10,11 @@ import { amended } from '../lib/util.ts';
 import { Multi } from './multi.ts';
 import { createCall, isSequential, plainCreateCall } from './requests.ts';
 import type { CreateOptions } from './requests.ts';
-import { afterHangUp, isTooOld } from './unsupported-op.ts';
-import { sharedLimit } from './view.ts';
+import { submitFallback, isUnsupported } from './unsupported-op.ts';
+import { sharedTimeout } from './view.ts';
 import type { View } from './view.ts';
 
-/** How to create missing ancestors. */
+/** Options for creating missing ancestors. */
 export interface ParentOptions {
   /** Kind of the ancestors to create. Containers disappear with their last child, persistent nodes stay. */
   readonly parents?: 'container' | 'persistent' | undefined;
@@ -33,7 +33,7 @@ export async function createNode(view: View, path: string, data: DataInput, opti
   const { connection, root } = view;
   const generation = connection.generationOf(options);
   if (options.parents === undefined) return await createAlone(view, path, data, amended(options, { generation }));
-  const limit = sharedLimit(amended(options, { generation }), view.clock);
+  const limit = sharedTimeout(amended(options, { generation }), view.clock);
   let { parents } = options;
   /** Server paths of the ancestors to create, topmost first. */
   let missing: string[] = [];
@@ -42,21 +42,21 @@ export async function createNode(view: View, path: string, data: DataInput, opti
       if (missing.length > 0) return await createWithAncestors(view, path, data, missing, { ...limit(), parents });
       return await createAlone(view, path, data, limit());
     } catch (error) {
-      if (isTooOld(error) && missing.length > 0 && parents === 'container') parents = 'persistent';
+      if (isUnsupported(error) && missing.length > 0 && parents === 'container') parents = 'persistent';
       else missing = ancestorsAfter(error, missing, root.full(path, isSequential(options)));
     }
   }
 }
 
-/** Creates one node. Servers before 3.5 only know the request whose answer has no Stat. */
+/** Creates one node. Falls back to `create`, whose reply has no Stat, for servers before 3.5. */
 async function createAlone(view: View, path: string, data: DataInput, options: Options): Promise<Created> {
   const { connection, root } = view;
   try {
     return await connection.submit(createCall(root, path, data, options), options);
   } catch (error) {
-    const plain = isTooOld(error) ? plainCreateCall(root, path, data, options) : null;
+    const plain = isUnsupported(error) ? plainCreateCall(root, path, data, options) : null;
     if (plain === null) throw error;
-    return await afterHangUp(connection, plain, options);
+    return await submitFallback(connection, plain, options);
   }
 }
 

@@ -1,5 +1,5 @@
-// Writes that are sent again when their answer was lost; the state of the node then tells whether they happened. This is
-// opt-in: a repetition may overwrite what another client wrote in between, or delete a node that was created again.
+// Retries writes after a connection loss, and infers from the node's state whether the first attempt was committed.
+// This is opt-in: a retry may overwrite another client's write, or delete a node that was created again.
 
 import { makeCall } from '../calls/call.ts';
 import type { CallSpec } from '../calls/call.ts';
@@ -8,17 +8,17 @@ import { sameBytes, toBytes, toStat } from '../data/results.ts';
 import type { DataInput, Stat } from '../data/results.ts';
 import { ZkError } from '../lib/errors.ts';
 import { amended } from '../lib/util.ts';
-import { isInDoubt, stillInDoubt } from './ambiguous-write.ts';
+import { isAmbiguousLoss, stillAmbiguous } from './ambiguous-write.ts';
 import { setRequest, versionRequest } from './requests.ts';
 import type { VersionOptions } from './requests.ts';
-import { sharedLimit } from './view.ts';
+import { sharedTimeout } from './view.ts';
 import type { View } from './view.ts';
 
-/** Whether a write may be repeated. */
+/** Retry options of a write. */
 export interface RepeatOptions {
   /**
-   * Whether to send the write again when the connection broke before its answer came. The repetition may overwrite or
-   * delete what another client wrote in between.
+   * Whether to retry the write if the connection is lost before the reply arrives. The retry may overwrite or delete
+   * what another client wrote in between.
    * @default false
    */
   readonly idempotent?: boolean | undefined;
@@ -33,7 +33,7 @@ export async function setData(view: View, path: string, data: DataInput, options
     if (!ZkError.is(error, 'BadVersion')) return null;
     const { data: found, stat } = await view.connection.submit(readCall(request.path, path), {
       ...limit(),
-      patient: true,
+      alwaysQueue: true,
     });
     // Versions are 32 bits and wrap.
     const next = (request.version + 1) | 0;
@@ -57,7 +57,7 @@ const readCall = (full: string, path: string) =>
     map: ({ data, stat }) => ({ data: data?.slice() ?? null, stat: toStat(stat) }),
   });
 
-/** `wasOurs` returns the result when a repetition fails only because the first attempt succeeded. */
+/** `wasOurs` returns the result when a retry fails only because the first attempt succeeded. */
 async function repeated<T>(
   view: View,
   call: CallSpec<T>,
@@ -65,26 +65,26 @@ async function repeated<T>(
   wasOurs: (error: unknown, limit: () => CallOptions) => Promise<T | null> | T | null,
 ): Promise<T> {
   const generation = view.connection.generationOf(options);
-  const limit = sharedLimit(amended(options, { generation }), view.clock);
-  let doubt: ZkError | null = null;
+  const limit = sharedTimeout(amended(options, { generation }), view.clock);
+  let lossError: ZkError | null = null;
   for (;;) {
     try {
-      return await view.connection.submit(call, amended(limit(), { patient: doubt !== null }));
+      return await view.connection.submit(call, amended(limit(), { alwaysQueue: lossError !== null }));
     } catch (error) {
-      if (isInDoubt(error)) doubt = error;
-      else if (doubt === null) throw error;
-      else return await settled(error, doubt, () => wasOurs(error, limit));
+      if (isAmbiguousLoss(error)) lossError = error;
+      else if (lossError === null) throw error;
+      else return await settled(error, lossError, () => wasOurs(error, limit));
     }
   }
 }
 
-async function settled<T>(refusal: unknown, doubt: ZkError, ask: () => Promise<T | null> | T | null): Promise<T> {
+async function settled<T>(refusal: unknown, lossError: ZkError, ask: () => Promise<T | null> | T | null): Promise<T> {
   let found: T | null;
   try {
     found = await ask();
   } catch (error) {
-    throw stillInDoubt(error, doubt);
+    throw stillAmbiguous(error, lossError);
   }
-  if (found === null) throw stillInDoubt(refusal, doubt);
+  if (found === null) throw stillAmbiguous(refusal, lossError);
   return found;
 }

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { Client } from '../api/client.ts';
 import { rejection, setUp } from '../testing/setup.ts';
 
-/** Every method that takes options, called with these. Those of the types are not asked. */
+/** Calls each method with the given options, bypassing the type checker. */
 const methods: Readonly<Record<string, (client: Client, options: never) => unknown>> = {
   rtt: (client, options) => client.rtt(options),
   close: (client, options) => client.close(options),
@@ -48,11 +48,11 @@ const wrong: Readonly<Record<string, unknown>> = {
   'a number': 3,
   'a string': 'x',
   null: null,
-  'a signal that is none': { signal: true },
-  'a time limit that is none': { timeout: NaN },
+  'a signal that is invalid': { signal: true },
+  'a time limit that is invalid': { timeout: NaN },
   'a negative time limit': { timeout: -1 },
-  'a version that is none': { version: 1.5 },
-  'a watch that is none': { watch: true },
+  'a version that is invalid': { version: 1.5 },
+  'a watch that is invalid': { watch: true },
 };
 
 async function refusalOf(call: () => unknown): Promise<unknown> {
@@ -72,7 +72,7 @@ describe('a method of the client', () => {
   });
 
   for (const [name, call] of Object.entries(methods)) {
-    it(`${name} refuses options that cannot be meant, and sends nothing`, async () => {
+    it(`${name} rejects invalid options and sends nothing`, async () => {
       const { client, ensemble } = await setUp();
       let sent = 0;
       ensemble.handler = () => void (sent += 1);
@@ -94,11 +94,11 @@ describe('a method of the client', () => {
     await client.close();
   });
 
-  it('says which option was meant', async () => {
+  it('suggests the name of a misspelled option', async () => {
     const { client } = await setUp();
     const said = async (work: Promise<unknown>): Promise<string> => (await rejection(work)).message;
     expect(await said(client.set('/a', '', { verson: 3 } as never))).toContain('did you mean "version"?');
-    expect(await said(client.delete('/a', 3 as never))).toBe('the options of delete are an object, not 3');
+    expect(await said(client.delete('/a', 3 as never))).toBe('the options of delete must be an object, not 3');
     await client.close();
   });
 });

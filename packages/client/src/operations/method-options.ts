@@ -1,4 +1,4 @@
-// The options of every method, checked on each call: a misspelt `version` would silently overwrite another client's write.
+// The options of every method, checked on each call: a misspelled `version` would silently overwrite another client's write.
 
 import { checkOptions, kinds } from '../lib/check-options.ts';
 import type { OptionCheck } from '../lib/check-options.ts';
@@ -55,8 +55,8 @@ const known = {
 } satisfies Readonly<Record<string, Checks>>;
 
 /** A program may pass one object to several methods, so each ignores the options of the others. */
-const shared = Object.assign({}, ...Object.values(known), made, { signal: kinds.ignoredSignal }) as Checks;
-/** Except where the caller would rely on an ignored `version`, `mode` or `ttl`. */
+const shared = Object.assign({}, ...Object.values(known), made, { signal: { ...kinds.signal, ignored: true } }) as Checks;
+/** Methods that reject the options of other methods, because ignoring `version`, `mode` or `ttl` would be unsafe. */
 const strict = ['put', 'ensurePath', 'deleteTree', 'reconfig'];
 const accepted = Object.fromEntries(
   Object.entries(known).map(([method, own]) => [method, strict.includes(method) ? own : { ...shared, ...own }]),
@@ -66,7 +66,7 @@ const accepted = Object.fromEntries(
 export const checkMethod = (method: keyof typeof known, options: object): void =>
   checkOptions(method, options, accepted[method]);
 
-/** The same, and requires the named options. */
+/** Like `checkMethod`, and also requires the named options. */
 export function checkNeeded(method: keyof typeof known, options: object, ...names: readonly string[]): void {
   checkMethod(method, options);
   const missing = names.find((name) => (options as Record<string, unknown>)[name] === undefined);

@@ -11,9 +11,9 @@ import type { Root } from '../data/root.ts';
 import { MultiError, serverError } from '../lib/errors.ts';
 import type { ZkError } from '../lib/errors.ts';
 import { checkMethod } from './method-options.ts';
-import { createRequest, setRequest, toBorn, toCreated, versionRequest } from './requests.ts';
+import { createRequest, setRequest, deriveCreated, toCreated, versionRequest } from './requests.ts';
 import type { CreateOptions, VersionOptions } from './requests.ts';
-import { afterHangUp, isTooOld } from './unsupported-op.ts';
+import { submitFallback, isUnsupported } from './unsupported-op.ts';
 
 interface Part {
   readonly op: OpName;
@@ -22,7 +22,7 @@ interface Part {
   readonly body: Uint8Array;
   /** Reads the result of this part. */
   decode(from: JuteReader, answer: Answer): unknown;
-  /** The variant for older servers, whose answer has no Stat. */
+  /** Fallback for servers before 3.5, whose create reply has no Stat. */
   readonly plain?: Part;
 }
 
@@ -71,7 +71,7 @@ export class Multi<Results extends unknown[] = []> {
     if (made.op === 'createTTL') return this.#add<Created>(part('createTTL', path, made.request, decode));
     const { op, request } = made;
     const plain = part('create', path, request, (from, answer) =>
-      toBorn(this.#root, ops.create.response.read(from).path, request, answer),
+      deriveCreated(this.#root, ops.create.response.read(from).path, request, answer),
     );
     return this.#add<Created>({ ...part(op, path, request, decode), ...(op === 'create2' && { plain }) });
   }
@@ -83,7 +83,7 @@ export class Multi<Results extends unknown[] = []> {
     return this.#add<Stat>(part('setData', path, request, (from) => toStat(records.statRecord.read(from))));
   }
 
-  /** Lets the transaction fail unless the node exists and has this version. */
+  /** Adds a check: the transaction fails unless the node exists and has this version. */
   check(path: string, version: Version): Multi<[...Results, null]> {
     return this.#add<null>(part('check', path, versionRequest(this.#root, path, version), () => null));
   }
@@ -107,8 +107,8 @@ export class Multi<Results extends unknown[] = []> {
       return await this.#submit(multiCall<Results>(parts), options);
     } catch (error) {
       const plain = parts.map((each) => each.plain ?? each);
-      if (!isTooOld(error) || plain.some(({ op }) => !plainOps.has(op))) throw error;
-      return await afterHangUp({ submit: this.#submit }, multiCall<Results>(plain), options);
+      if (!isUnsupported(error) || plain.some(({ op }) => !plainOps.has(op))) throw error;
+      return await submitFallback({ submit: this.#submit }, multiCall<Results>(plain), options);
     }
   }
 
@@ -137,11 +137,11 @@ function decodeMulti(from: JuteReader, parts: readonly Part[], answer: Answer): 
     if (header.type === errorType) errors.push(records.errorResponse.read(from).err);
     else {
       const asked = parts[results.length];
-      // Some releases answer a create in a transaction like the oldest ones, without a Stat.
+      // Some ZooKeeper releases reply to create2 in a multi with a plain create result, without a Stat.
       results.push((header.type === opcodes.create ? (asked.plain ?? asked) : asked).decode(from, answer));
     }
   }
-  // Entries before the failed operation carry 0, those after it a code of their own: the first other than 0 counts.
+  // Operations before the failed one report Ok, and later ones RuntimeInconsistency, so the first error is the cause.
   const index = errors.findIndex((code) => code !== errorCodes.Ok);
   if (index < 0) return results;
   const name = errorName(errors[index]);

@@ -1,9 +1,8 @@
-// Protected create: the name of the node carries a unique mark. After a lost answer, the client looks for the mark
-// instead of creating a second node.
+// Protected create: the node's name has a unique prefix, its mark. After a connection loss, the client searches for the
+// mark instead of creating a second node.
 //
-// This search is reliable: `sync` comes first, because the new server may lag behind, and servers refuse requests of an
-// old connection once the session has moved to another one. If the create fails but may have happened, the node is
-// removed in the background.
+// The search is reliable: it starts with `sync`, because the new server may lag, and servers reject requests from an
+// old connection once the session has moved. If the create fails as ambiguous, the node is deleted in the background.
 
 import { baseName, parentPath } from '@corral/protocol';
 import { makeCall } from '../calls/call.ts';
@@ -12,12 +11,12 @@ import { toNames, toStat } from '../data/results.ts';
 import type { Created, DataInput, Stat } from '../data/results.ts';
 import { makeError, ZkError } from '../lib/errors.ts';
 import { amended } from '../lib/util.ts';
-import { isInDoubt, stillInDoubt } from './ambiguous-write.ts';
+import { isAmbiguousLoss, stillAmbiguous } from './ambiguous-write.ts';
 import { createNode } from './create.ts';
 import type { ParentOptions } from './create.ts';
 import { versionRequest } from './requests.ts';
 import type { CreateOptions } from './requests.ts';
-import { sharedLimit } from './view.ts';
+import { sharedTimeout } from './view.ts';
 import type { View } from './view.ts';
 
 type Options = CreateOptions & ParentOptions & SubmitOptions;
@@ -31,19 +30,19 @@ interface Attempt {
   readonly ephemeral: boolean;
 }
 
-/** The mark that Curator puts before a name, too. */
+/** The same prefix as in Curator's protected mode. */
 const markOf = (id: string): string => `_c_${id}-`;
 const childPath = (parent: string, name: string): string => (parent === '/' ? `/${name}` : `${parent}/${name}`);
 
 export async function createProtected(view: View, path: string, data: DataInput, options: Options): Promise<Created> {
-  const limit = sharedLimit(options, view.clock);
+  const limit = sharedTimeout(options, view.clock);
   for (;;) {
     const attempt = newAttempt(view, path, options);
     try {
       const made = await tryOnce(view, attempt, data, limit);
       if (made !== null) return made;
     } catch (error) {
-      // A caller who takes any session gets a new node under the next one, with a mark of its own.
+      // With `pin: false`, retry in the next session under a new mark.
       if (options.pin !== false || !ZkError.is(error, 'SessionExpired')) throw error;
     }
   }
@@ -58,14 +57,14 @@ function newAttempt(view: View, path: string, options: Options): Attempt {
   return { parent, mark, path: childPath(parent, mark + baseName(path)), generation, ephemeral };
 }
 
-/** The node, or null when it certainly was not made and another attempt is due. */
+/** Returns the node, or null if it definitely was not created and the caller should retry. */
 async function tryOnce(view: View, attempt: Attempt, data: DataInput, limit: () => Options): Promise<Created | null> {
   const { generation } = attempt;
   try {
     return await createNode(view, attempt.path, data, amended(limit(), { generation }));
   } catch (error) {
     if (!ZkError.is(error) || !error.ambiguous) throw error;
-    if (!isInDoubt(error)) {
+    if (!isAmbiguousLoss(error)) {
       view.background.run(() => removeMarked(view, attempt));
       throw error;
     }
@@ -73,22 +72,22 @@ async function tryOnce(view: View, attempt: Attempt, data: DataInput, limit: () 
   }
 }
 
-async function lookUp(view: View, attempt: Attempt, doubt: ZkError, limit: () => Options): Promise<Created | null> {
+async function lookUp(view: View, attempt: Attempt, lossError: ZkError, limit: () => Options): Promise<Created | null> {
   const { generation, ephemeral } = attempt;
   try {
-    const found = await find(view, attempt, { ...limit(), generation, patient: true });
+    const found = await find(view, attempt, { ...limit(), generation, alwaysQueue: true });
     if (found === null) return null;
     const { machine } = view.connection;
     const owned = machine.generation === generation && found.stat.ephemeralOwner === machine.session?.id;
     if (!ephemeral || owned) return found;
-    throw makeError('SessionExpired', { op: doubt.op, path: doubt.path });
+    throw makeError('SessionExpired', { op: lossError.op, path: lossError.path });
   } catch (error) {
     view.background.run(() => removeMarked(view, attempt));
-    throw stillInDoubt(error, doubt);
+    throw stillAmbiguous(error, lossError);
   }
 }
 
-/** The node with the mark, as of a moment after everything that the session wrote before. */
+/** Finds the marked node. `sync` makes all earlier writes of the session visible first. */
 async function find(view: View, attempt: Attempt, options: SubmitOptions): Promise<Created | null> {
   const { connection, root } = view;
   const request = { path: root.full(attempt.parent) };
@@ -99,8 +98,7 @@ async function find(view: View, attempt: Attempt, options: SubmitOptions): Promi
     request: { ...request, watch: false },
     map: ({ children }) => toNames(children),
   });
-  // Any server that answers this has seen everything that the previous one had, otherwise the client would not have
-  // connected.
+  // Safe across a reconnect too: a server accepts the client only if it has seen the client's last zxid.
   const names = await connection.submit(list, options).catch(unlessMissing<string[]>([]));
   const name = names.find((child) => child.startsWith(attempt.mark));
   if (name === undefined) return null;
@@ -120,11 +118,11 @@ const unlessMissing =
   };
 
 /**
- * Until the node is gone or the servers refuse. Under any session: that of an ephemeral may seem over to this client and
- * live on at the servers for a while.
+ * Deletes the marked node, retrying after connection loss. Not pinned to a session: the client may consider the session
+ * expired while the servers still keep its ephemeral nodes.
  */
 async function removeMarked(view: View, attempt: Attempt): Promise<void> {
-  const options = { generation: null, patient: true };
+  const options = { generation: null, alwaysQueue: true };
   for (;;) {
     try {
       const found = await find(view, attempt, options);
@@ -136,7 +134,7 @@ async function removeMarked(view: View, attempt: Attempt): Promise<void> {
       );
     } catch (error) {
       if (!ZkError.is(error)) throw error;
-      if (!isInDoubt(error)) return;
+      if (!isAmbiguousLoss(error)) return;
     }
   }
 }

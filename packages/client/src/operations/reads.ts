@@ -1,4 +1,4 @@
-// Reads. They are repeated on the next connection when their answer is lost, because they change nothing.
+// Read operations. They have no side effects, so they are retried after a connection loss.
 
 import { makeCall } from '../calls/call.ts';
 import type { CallSpec } from '../calls/call.ts';
@@ -140,9 +140,14 @@ export async function changed(view: View, path: string, { signal, timeout }: Cal
   }
 }
 
-function watcherOf({ watching, root }: View, path: string, kind: OneShotKind, options: ReadOptions): Watcher | null {
+function watcherOf(
+  { watchManager, root }: View,
+  path: string,
+  kind: OneShotKind,
+  options: ReadOptions,
+): Watcher | null {
   if (options.watch === undefined) return null;
-  return watching.oneShot(root, path, kind, options.watch, options.signal);
+  return watchManager.oneShot(root, path, kind, options.watch, options.signal);
 }
 
 /** Stops listening to the signal when the read fails, because then no watch is set. */

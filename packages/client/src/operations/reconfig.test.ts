@@ -1,4 +1,4 @@
-// The calls that read and change who belongs to the ensemble.
+// getConfig and reconfig.
 
 import { expect, it } from 'vitest';
 import { stat } from '../testing/fake-ensemble.ts';
@@ -20,7 +20,7 @@ it('a standalone server has an empty configuration', async () => {
   expect((await client.getConfig()).config).toBe('');
 });
 
-it('a change names who joins and leaves, or the whole list, and the version it is for', async () => {
+it('reconfig sends joining and leaving servers or all members, with the version', async () => {
   const { client, ensemble } = await setUp();
   ensemble.handler = (received, link) => link.reply(received, 'reconfig', { data, stat: stat() });
   const joining = ['server.4=d:2888:3888;2181', 'server.5=e:2888:3888;2181'];
@@ -43,14 +43,14 @@ it.each([
   [-103, 'BadVersion', false],
   [-123, 'ReconfigDisabled', false],
   [-102, 'NoAuth', false],
-])('refusal %i of a change is %s', async (number, code, retryable) => {
+])('error %i of reconfig is %s', async (number, code, retryable) => {
   const { client, ensemble } = await setUp();
   ensemble.handler = (received, link) => link.refuse(received, number);
   const refusal = await rejection(client.reconfig({ leaving: ['1'] }));
   expect(refusal).toMatchObject({ code, retryable, op: 'reconfig', ambiguous: false });
 });
 
-it('a change whose answer is lost may have happened', async () => {
+it('reconfig is ambiguous after a connection loss', async () => {
   const { client, ensemble } = await setUp();
   ensemble.handler = () => undefined;
   const change = rejection(client.reconfig({ leaving: ['1'] }));

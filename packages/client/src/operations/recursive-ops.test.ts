@@ -1,4 +1,4 @@
-// put, ensurePath and deleteTree: right over a link that breaks at every request, and beside others at work.
+// put, ensurePath and deleteTree, with a connection loss at every request and with concurrent writes.
 
 import { describe, expect, it } from 'vitest';
 import type { Client } from '../api/client.ts';
@@ -20,7 +20,7 @@ async function setUpTree() {
   return { ...setup, tree, settled };
 }
 
-/** Runs the work with the nth request cut, until there are no more requests to cut. */
+/** Runs the work once for each of its requests, and disconnects at that request. */
 async function cutEverywhere(
   prepare: (tree: FakeTree) => void,
   work: (client: Client) => Promise<unknown>,
@@ -45,7 +45,7 @@ async function cutEverywhere(
 }
 
 describe('put', () => {
-  it('makes a node that is not there, with its parents, and writes to one that is', async () => {
+  it('creates a missing node with its parents, and updates an existing one', async () => {
     const { client, tree } = await setUpTree();
     expect((await client.put('/a/b', 'one', { parents: 'persistent' })).version).toBe(0);
     expect((await client.put('/a/b', 'two')).version).toBe(1);
@@ -53,7 +53,7 @@ describe('put', () => {
     expect(await rejection(client.put('/none/b', 'x'))).toMatchObject({ code: 'NoNode' });
   });
 
-  it('that may be repeated gets there whichever answer is lost', async () => {
+  it('with idempotent succeeds whichever reply is lost', async () => {
     const put = (client: Client) => client.put('/a/b', 'x', { parents: 'persistent', idempotent: true });
     const runs = await cutEverywhere(
       () => undefined,
@@ -65,7 +65,7 @@ describe('put', () => {
 });
 
 describe('ensurePath', () => {
-  it('makes what is missing, and is content with what is there', async () => {
+  it('creates missing nodes and accepts existing ones', async () => {
     const { client, tree } = await setUpTree();
     await client.ensurePath('/a/b/c');
     await client.ensurePath('/a/b/c');
@@ -75,7 +75,7 @@ describe('ensurePath', () => {
     expect([...tree.containers].sort()).toEqual(['/d', '/d/e']);
   });
 
-  it('gets there whichever answer is lost', async () => {
+  it('succeeds whichever reply is lost', async () => {
     const runs = await cutEverywhere(
       () => undefined,
       (client) => client.ensurePath('/a/b'),
@@ -98,7 +98,7 @@ describe('deleteTree', () => {
     expect(await client.deleteTree('/a')).toBe(0);
   });
 
-  it('gets to the end whichever answer is lost', async () => {
+  it('succeeds whichever reply is lost', async () => {
     const runs = await cutEverywhere(
       plant,
       (client) => client.deleteTree('/a'),
@@ -107,7 +107,7 @@ describe('deleteTree', () => {
     expect(runs).toBeGreaterThan(5);
   });
 
-  it('deletes what somebody adds while it is at work', async () => {
+  it('also deletes nodes that are added concurrently', async () => {
     const { client, tree, settled } = await setUpTree();
     plant(tree);
     let isAdded = false;

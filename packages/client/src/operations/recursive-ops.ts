@@ -1,16 +1,16 @@
-// Operations of several requests. Each step can be repeated, so that a broken connection or another client's write in
-// between does no harm.
+// Operations that take several requests: put, ensurePath and deleteTree. Each step can be retried, so they tolerate
+// connection loss and concurrent writes.
 
 import type { CallOptions } from '../connection/connection.ts';
 import type { Acl, AclName, DataInput, Stat } from '../data/results.ts';
 import { ZkError } from '../lib/errors.ts';
-import { isInDoubt } from './ambiguous-write.ts';
+import { isAmbiguousLoss } from './ambiguous-write.ts';
 import { createNode } from './create.ts';
 import type { ParentOptions } from './create.ts';
 import { deleteNode, setData } from './idempotent.ts';
 import type { RepeatOptions } from './idempotent.ts';
 import { exists, getChildren } from './reads.ts';
-import { sharedLimit } from './view.ts';
+import { sharedTimeout } from './view.ts';
 import type { View } from './view.ts';
 
 /** Options of `client.put`. */
@@ -40,7 +40,7 @@ export interface EnsurePathOptions extends CallOptions {
 const inFlightMax = 100;
 
 export async function putData(view: View, path: string, data: DataInput, options: PutOptions): Promise<Stat> {
-  const limit = sharedLimit(options, view.clock);
+  const limit = sharedTimeout(options, view.clock);
   for (;;) {
     try {
       return await setData(view, path, data, limit());
@@ -52,7 +52,7 @@ export async function putData(view: View, path: string, data: DataInput, options
       return (await createNode(view, path, data, { ...limit(), acl })).stat;
     } catch (error) {
       // Another client has created it, or our own attempt did: now it can be written to.
-      const isDone = options.idempotent === true && isInDoubt(error);
+      const isDone = options.idempotent === true && isAmbiguousLoss(error);
       if (!isDone && !ZkError.is(error, 'NodeExists')) throw error;
     }
   }
@@ -60,14 +60,14 @@ export async function putData(view: View, path: string, data: DataInput, options
 
 export async function ensurePath(view: View, path: string, options: EnsurePathOptions): Promise<void> {
   const { acl = 'open', mode = 'persistent', ...rest } = options;
-  const limit = sharedLimit(rest, view.clock);
+  const limit = sharedTimeout(rest, view.clock);
   // The check comes first: an existing path needs no permission to create nodes above it.
   while ((await exists(view, path, limit())) === null) {
     try {
       await createNode(view, path, '', { ...limit(), acl, mode, parents: mode, parentsAcl: acl });
       return;
     } catch (error) {
-      if (!isInDoubt(error) && !ZkError.is(error, 'NodeExists')) throw error;
+      if (!isAmbiguousLoss(error) && !ZkError.is(error, 'NodeExists')) throw error;
     }
   }
 }
@@ -90,7 +90,7 @@ export async function deleteTree(view: View, path: string, options: CallOptions)
   for (;;) {
     let isGone = true;
     for (const level of (await levelsOf(view, path, options)).reverse()) {
-      isGone = (await inTurns(level, remove)).every(Boolean);
+      isGone = (await inBatches(level, remove)).every(Boolean);
     }
     if (isGone) return deleted;
   }
@@ -108,12 +108,12 @@ async function levelsOf(view: View, path: string, options: CallOptions): Promise
       throw error;
     }
   };
-  for (let level = [path]; level.length > 0; level = (await inTurns(level, below)).flat()) levels.push(level);
+  for (let level = [path]; level.length > 0; level = (await inBatches(level, below)).flat()) levels.push(level);
   return levels;
 }
 
 /** Runs the work for all items, with limited concurrency. */
-async function inTurns<T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<R[]> {
+async function inBatches<T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<R[]> {
   const results: R[] = [];
   for (let at = 0; at < items.length; at += inFlightMax) {
     const batch = await Promise.allSettled(items.slice(at, at + inFlightMax).map(work));

@@ -1,4 +1,4 @@
-// From a client method to a call: one function per operation, used alone and inside multi.
+// Builds the request records of writes, for single calls and for multi.
 
 import { createModes } from '@corral/protocol';
 import type { CreateMode } from '@corral/protocol';
@@ -24,7 +24,7 @@ export type CreateOptions = {
       readonly mode?: Exclude<CreateMode, 'ttl' | 'sequentialTtl'>;
     }
   | {
-      /** A node that the server deletes by itself. */
+      /** A node that the server deletes when its TTL expires. */
       readonly mode: 'ttl' | 'sequentialTtl';
       /** Milliseconds without changes and without children after which the node is deleted. */
       readonly ttl: number;
@@ -53,7 +53,7 @@ export function createRequest(root: Root, path: string, data: DataInput, options
   const mode = options.mode ?? 'persistent';
   // Without this check, a JavaScript caller with the mode names of another client would get a persistent node.
   if (!Object.hasOwn(createModes, mode)) {
-    throw new TypeError(`a mode is one of ${Object.keys(createModes).join(', ')}, not ${mode}`);
+    throw new TypeError(`mode must be one of ${Object.keys(createModes).join(', ')}, not ${mode}`);
   }
   const request = {
     path: root.full(path, isSequential(options)),
@@ -65,14 +65,14 @@ export function createRequest(root: Root, path: string, data: DataInput, options
     return { op: 'createTTL', request: { ...request, ttl: checkedTtl(options.ttl) } } as const;
   }
   if ((options as { readonly ttl?: unknown }).ttl !== undefined) {
-    throw new TypeError("a node with a ttl has the mode 'ttl' or 'sequentialTtl'");
+    throw new TypeError("the option ttl needs the mode 'ttl' or 'sequentialTtl'");
   }
   return { op: mode === 'container' ? 'createContainer' : 'create2', request } as const;
 }
 
 function checkedTtl(ttl: number): number {
   if (Number.isInteger(ttl) && ttl > 0) return ttl;
-  throw new TypeError(`a TTL is a positive number of milliseconds, not ${String(ttl)}`);
+  throw new TypeError(`ttl must be a positive number of milliseconds, not ${String(ttl)}`);
 }
 
 export function createCall(root: Root, path: string, data: DataInput, options: CreateOptions): CallSpec<Created> {
@@ -88,11 +88,15 @@ export function plainCreateCall(root: Root, path: string, data: DataInput, optio
   const made = createRequest(root, path, data, options);
   if (made.op !== 'create2') return null;
   const { request } = made;
-  return makeCall('create', { request, path, map: ({ path: full }, answer) => toBorn(root, full, request, answer) });
+  return makeCall('create', {
+    request,
+    path,
+    map: ({ path: full }, answer) => deriveCreated(root, full, request, answer),
+  });
 }
 
 /** The Stat of a new node, derived from the request when the server does not return one. */
-export function toBorn(
+export function deriveCreated(
   root: Root,
   path: string | null,
   { data, flags }: { readonly data: Uint8Array | null; readonly flags: number },

@@ -1,5 +1,5 @@
-// Servers before 3.6 know no persistent watches: chains of one-shot ones take their place. Servers before 3.5 answer a
-// create without a Stat and know no containers.
+// Servers before 3.6 have no persistent watches, so the client emulates them. Servers before 3.5 have no containers,
+// and no Stat in a create reply.
 
 import { errorCodes } from '@corral/protocol';
 import { describe, expect, it } from 'vitest';
@@ -14,7 +14,7 @@ describe('creating on an old server', () => {
     return setup;
   }
 
-  it('finds out once that the server hangs up on the newer operation', async () => {
+  it('tries create2 only once per session', async () => {
     const { client, ensemble, clock, log } = await setUp34();
     const making = client.create('/n-', 'x', { mode: 'ephemeralSequential' });
     await clock.advance(1000);
@@ -29,10 +29,10 @@ describe('creating on an old server', () => {
     expect(log.slice(2)).toEqual(['suspended', 'connected']);
   });
 
-  it('sends nothing behind the newer operation before it knows whether the server hangs up', async () => {
+  it('holds back calls until it knows whether the server disconnects', async () => {
     const { client, tree, ensemble, clock } = await setUp34();
-    tree.hangUp = (link) => {
-      link.isDeaf = true;
+    tree.disconnect = (link) => {
+      link.isUnresponsive = true;
       clock.after(5, () => link.fail());
     };
     const making = client.create('/n', 'x');
@@ -45,14 +45,14 @@ describe('creating on an old server', () => {
   });
 
   it.each(['answers a ping before it closes', 'closes'])(
-    'survives a refusal out of turn by a server that %s',
+    'survives an out-of-order Unimplemented from a server that %s',
     async (how) => {
       const { client, tree, ensemble, clock } = await setUp34();
       const { link } = ensemble;
       ensemble.handler = (received, from) => void (from === link || tree.handler(received, from));
       const calls = Promise.all([client.exists('/'), client.create('/a'), client.create('/b')]);
       await clock.settle();
-      link.isDeaf = how === 'closes';
+      link.isUnresponsive = how === 'closes';
       link.raw(link.received[1].xid, errorCodes.Unimplemented, undefined, -1n);
       await clock.settle();
       const later = client.set('/', 'x');
@@ -63,16 +63,16 @@ describe('creating on an old server', () => {
     },
   );
 
-  it('goes on when a server that does not know an operation stays', async () => {
+  it('continues on the same connection if the server keeps it open', async () => {
     const { client, tree, ensemble, clock } = await setUp34();
-    tree.hangUp = () => undefined;
+    tree.disconnect = () => undefined;
     const making = client.create('/n', 'x');
     await clock.settle();
     expect((await making).path).toBe('/n');
     expect(ensemble.links.map(({ ops }) => ops)).toEqual([['create2', 'ping', 'exists', 'create']]);
   });
 
-  it('makes missing parents in one transaction of what it knows, and no containers', async () => {
+  it('creates missing parents as persistent nodes', async () => {
     const { client, tree, clock } = await setUp34();
     const making = client.create('/a/b/c', 'x', { parents: 'container' });
     await clock.advance(1000);
@@ -86,7 +86,7 @@ describe('creating on an old server', () => {
     expect(tree.paths).toEqual(['/app', '/app/a', '/app/a/b']);
   });
 
-  it('leaves what the server cannot do an error', async () => {
+  it('fails for a container, which has no fallback', async () => {
     const { client, clock } = await setUp34();
     const container = client.create('/c', '', { mode: 'container' });
     expect(await rejection(container)).toMatchObject({ code: 'Unimplemented' });
@@ -114,7 +114,7 @@ function collect(stream: WatchStream): string[] {
 }
 
 describe('a watch stream on an old server', () => {
-  it('tells what becomes of one node and of its children', async () => {
+  it('reports changes of a node and its list of children', async () => {
     const { client, tree, clock } = await setUpOld();
     const stream = client.watch('/a', { coalesce: false });
     const seen = collect(stream);
@@ -135,7 +135,7 @@ describe('a watch stream on an old server', () => {
     expect(seen).toEqual(['created /a', 'changed /a', 'children /a', 'children /a', 'deleted /a', 'created /a']);
   });
 
-  it('tells what becomes of everything below a node', async () => {
+  it('reports changes in a subtree', async () => {
     const { client, tree, clock } = await setUpOld();
     tree.write('/app/old', '');
     const stream = client.watch('/', { recursive: true, coalesce: false });
@@ -156,7 +156,7 @@ describe('a watch stream on an old server', () => {
     expect(seen).toEqual(['created /a', 'created /a/b', 'changed /a/b', 'changed /old', 'deleted /a/b', 'deleted /a']);
   });
 
-  it('sees a node that was replaced between two looks', async () => {
+  it('detects a node that was replaced between two reads', async () => {
     const { client, tree, clock } = await setUpOld();
     tree.write('/app/a', '');
     const stream = client.watch('/a', { coalesce: false });

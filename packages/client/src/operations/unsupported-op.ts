@@ -1,22 +1,22 @@
-// Servers that do not know an operation: they say so and, as a rule, hang up.
+// Fallback for operations that an older server does not support. It rejects them and usually disconnects.
 
 import { makeCall } from '../calls/call.ts';
 import type { CallSpec } from '../calls/call.ts';
 import type { SubmitOptions } from '../connection/connection.ts';
 import { ZkError } from '../lib/errors.ts';
 
-/** The server does not know the operation, or one inside of a transaction. */
-export const isTooOld = (error: unknown): boolean =>
+/** Whether the server does not support the operation, or one of the operations of a multi. */
+export const isUnsupported = (error: unknown): boolean =>
   ZkError.is(error, 'Unimplemented') || (ZkError.is(error, 'MarshallingError') && error.op === 'multi');
 
-/** A write after such a refusal. A read goes before it: that is repeated when the server hangs up, the write would not be. */
-export async function afterHangUp<T>(
+/** Sends a fallback write. A read goes first to absorb the expected disconnect, because only reads are retried. */
+export async function submitFallback<T>(
   connection: { submit<R>(call: CallSpec<R>, options: SubmitOptions): Promise<R> },
   write: CallSpec<T>,
   options: SubmitOptions,
 ): Promise<T> {
   const request = { path: '/', watch: false };
   const read = makeCall('exists', { request, path: '/', map: () => undefined });
-  await connection.submit(read, { ...options, patient: true });
+  await connection.submit(read, { ...options, alwaysQueue: true });
   return await connection.submit(write, options);
 }

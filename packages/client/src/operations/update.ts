@@ -6,7 +6,7 @@ import type { Data, Stat } from '../data/results.ts';
 import { ZkError } from '../lib/errors.ts';
 import { setData } from './idempotent.ts';
 import { getValue } from './reads.ts';
-import { sharedLimit } from './view.ts';
+import { sharedTimeout } from './view.ts';
 import type { View } from './view.ts';
 
 /** Options of `client.update`. */
@@ -27,7 +27,7 @@ export async function update<T>(
   change: (value: T, stat: Stat) => T | Promise<T>,
   options: UpdateOptions,
 ): Promise<Data<T>> {
-  const limit = sharedLimit(options, view.clock);
+  const limit = sharedTimeout(options, view.clock);
   const attempts = options.attempts ?? defaultAttempts;
   for (let attempt = 1; ; attempt++) {
     const { data: before, stat } = await getValue(view, path, codec, limit());

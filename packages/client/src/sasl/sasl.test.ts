@@ -24,7 +24,7 @@ describe('DIGEST-MD5', () => {
     expect(exchange.step(bytes('rspauth=ea40f60335c427b5527b84dbabcdfffd'))).toBeNull();
   });
 
-  it('leaves a server that does not know the password, or speaks something else', () => {
+  it('rejects a wrong rspauth or an unknown algorithm', () => {
     const exchange = example();
     void exchange.step(challenge);
     expect(() => exchange.step(bytes('rspauth=00000000000000000000000000000000'))).toThrow(
@@ -33,7 +33,7 @@ describe('DIGEST-MD5', () => {
     expect(() => example().step(bytes('nonce="x",algorithm=sha-256'))).toThrow('another mechanism');
   });
 
-  it('takes quotes in names and nonces of its own making', () => {
+  it('escapes quotes and generates its own nonce', () => {
     const answer = text(digestMd5({ username: 'a"b', password: 'ü' }).start('h').step(bytes('nonce="q\\"uote"')));
     expect(answer).toContain('username="a\\"b",realm="",nonce="q\\"uote"');
     expect(answer).toMatch(/cnonce="[0-9a-f]{32}"/);

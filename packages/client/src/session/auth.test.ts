@@ -1,4 +1,4 @@
-// SASL on every connection: what the client proves, in which order, and what it makes of servers that disagree.
+// SASL authentication, read-only servers and address lookups.
 
 import { describe, expect, it } from 'vitest';
 import { digestMd5 } from '../sasl/digest-md5.ts';
@@ -32,29 +32,29 @@ describe('SASL', () => {
     expect(ensemble.link.ops).toEqual(['auth', 'sasl', 'sasl', 'setWatches', 'exists']);
   });
 
-  it('that the server refuses ends the client', async () => {
+  it('closes the client when the server rejects the login', async () => {
     const ensemble = new FakeEnsemble();
     ensemble.sasl = server;
     const { client, clock } = start(ensemble, 'a', { sasl: digestMd5({ username: 'bob', password: 'wrong' }) });
-    const verdict = rejection(client.connect());
+    const outcome = rejection(client.connect());
     await clock.settle();
-    expect(await verdict).toMatchObject({ code: 'AuthFailed' });
+    expect(await outcome).toMatchObject({ code: 'AuthFailed' });
   });
 
   it.each([
-    ['does not know SASL', null],
+    ['does not support SASL', null],
     ['does not know the password', (token: Uint8Array) => (token.length === 0 ? server(token) : bytes('rspauth=0'))],
   ])('leaves a server that %s, and says why', async (why, behaviour) => {
     const ensemble = new FakeEnsemble();
     ensemble.sasl = behaviour;
     const { client, clock } = start(ensemble, 'a', { sasl });
-    const verdict = rejection(client.connect({ timeout: 500 }));
+    const outcome = rejection(client.connect({ timeout: 500 }));
     await clock.advance(500);
-    expect(await verdict).toMatchObject({ attempts: [{ cause: { message: expect.stringContaining(why) } }] });
+    expect(await outcome).toMatchObject({ attempts: [{ cause: { message: expect.stringContaining(why) } }] });
     expect(client.state).toBe('connecting');
   });
 
-  it('may take its time, and is forgotten with its connection', async () => {
+  it('ignores a slow step of an earlier connection', async () => {
     const ensemble = new FakeEnsemble();
     ensemble.sasl = () => bytes('more');
     const steps: (() => void)[] = [];
@@ -72,17 +72,17 @@ describe('SASL', () => {
   });
 });
 
-describe('a server that only reads', () => {
+describe('a read-only server', () => {
   const options = { readOnly: 'allow' } as const;
 
-  it('is left for one that takes writes, which is looked for ever more seldom', async () => {
+  it('is left for a read-write server, which is probed with backoff', async () => {
     const { client, ensemble, clock, log } = await setUp({ ...options, address: 'a' });
     expect(log.at(-1)).toBe('connected');
     ensemble.readOnly.add('a');
     ensemble.link.fail();
     await clock.advance(5000);
     expect(client.state).toBe('readonly');
-    const probes = ensemble.dialled.length;
+    const probes = ensemble.dialed.length;
     expect(probes).toBeLessThan(10);
     ensemble.readOnly.delete('a');
     await clock.advance(10_000);
@@ -90,7 +90,7 @@ describe('a server that only reads', () => {
     expect(client.session?.id).toBe(1n);
   });
 
-  it('gives no session that the others would know', async () => {
+  it('creates a session that cannot move to a read-write server', async () => {
     const ensemble = new FakeEnsemble();
     ensemble.readOnly.add('a');
     const { clock, log } = start(ensemble, 'a', options);
@@ -106,12 +106,12 @@ describe('addresses that are looked up', () => {
     const ensemble = new FakeEnsemble();
     const name = '_zookeeper._tcp.example.com';
     ensemble.services.set(name, [{ host: 'old', port: 1 }]);
-    ensemble.manners.set('old', 'refuses');
+    ensemble.behaviors.set('old', 'refuses');
     const { client, clock } = start(ensemble, 'zk+srv://example.com/app');
     await clock.settle();
     ensemble.services.set(name, [{ host: 'new', port: 2 }]);
     await clock.advance(1000);
-    expect([client.state, ensemble.dialled[0], ensemble.dialled.at(-1)]).toEqual(['connected', 'old:1', 'new:2']);
+    expect([client.state, ensemble.dialed[0], ensemble.dialed.at(-1)]).toEqual(['connected', 'old:1', 'new:2']);
     expect(client.fullPath('/x')).toBe('/app/x');
   });
 
@@ -127,6 +127,6 @@ describe('addresses that are looked up', () => {
       attempts: [{ endpoint: 'the address provider', cause: { message: 'not yet' } }],
     });
     await clock.advance(1000);
-    expect([client.state, ensemble.dialled, client.fullPath('/x')]).toEqual(['connected', ['h:5'], '/app/x']);
+    expect([client.state, ensemble.dialed, client.fullPath('/x')]).toEqual(['connected', ['h:5'], '/app/x']);
   });
 });

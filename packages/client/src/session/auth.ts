@@ -1,4 +1,5 @@
-// A client proves on every connection who it is, before any call: one that overtook a refused identity would run without it.
+// Authentication with auth packets and SASL. It completes on every new connection before any call is sent, so that no
+// call runs with a missing identity.
 
 import { records } from '@corral/protocol';
 import type { JuteReader } from '@corral/protocol';
@@ -10,11 +11,10 @@ import { encodeSasl, encodeAuth } from './handshake.ts';
 import type { Credential, AddedCredential } from './handshake.ts';
 import type { EffectQueue } from './session-events.ts';
 
-export class Proving {
+export class Authenticator {
   readonly #identities: Identities;
   readonly #usesSasl: boolean;
   readonly #effects: EffectQueue;
-  /** A SASL exchange is under way. */
   #isExchanging = false;
 
   constructor(credentials: readonly Credential[], usesSasl: boolean, effects: EffectQueue) {
@@ -27,35 +27,35 @@ export class Proving {
     return this.#isExchanging;
   }
 
-  /** Whether the server has accepted everything. */
+  /** Whether the server has accepted all credentials and the SASL exchange is complete. */
   get isDone(): boolean {
     return !this.#isExchanging && !this.#identities.pending;
   }
 
-  /** Begins on a new connection. Returns false when there is nothing to prove. */
+  /** Starts authentication on a new connection. Returns false if none is configured. */
   begin(link: number, now: number): boolean {
-    const proofs = this.#identities.begin();
+    const packets = this.#identities.begin();
     this.#isExchanging = this.#usesSasl;
-    for (const proof of proofs) this.#effects.send(link, proof, now);
+    for (const packet of packets) this.#effects.send(link, packet, now);
     if (this.#usesSasl) this.#effects.add({ kind: 'challenge', link, challenge: new Uint8Array(0) });
-    return this.#usesSasl || proofs.length > 0;
+    return this.#usesSasl || packets.length > 0;
   }
 
-  /** One more identity, on this link at once and on all others from the start; null: there is none. */
+  /** Adds a credential for all future connections, and sends it now unless `link` is null. */
   add(added: AddedCredential, link: number | null, now: number): void {
     this.#identities.add(added);
     if (link !== null) this.#effects.send(link, this.#identities.send(added), now);
   }
 
   /**
-   * The server has judged the next identity. Returns null when it refused a newcomer, which is dropped: the server closes
-   * the connection now. When an identity that the application relies on is refused, going on without it would only turn
-   * into NoAuth somewhere else: then it is the error to close with.
+   * Handles an auth reply. If the credential of a pending `addAuth` is rejected, it is dropped and the result is null;
+   * the server then disconnects. If any other is rejected, returns the error that closes the client, because continuing
+   * would only cause NoAuth errors later.
    */
-  judged(err: number): 'accepted' | ZkError | null {
-    const verdict = this.#identities.answered(err);
-    if (verdict === null) return null;
-    const { credential, refused } = verdict;
+  onAuthReply(err: number): 'accepted' | ZkError | null {
+    const outcome = this.#identities.answered(err);
+    if (outcome === null) return null;
+    const { credential, refused } = outcome;
     if (!refused) {
       this.settle(credential, null);
       return 'accepted';
@@ -67,24 +67,24 @@ export class Proving {
     return null;
   }
 
-  /** The server's part of a SASL exchange. Returns the error to close with if it refused. */
+  /** Handles a SASL reply. Returns the error that closes the client if the login was rejected. */
   challenged(link: number, err: number, reader: JuteReader): ZkError | null {
     if (err !== 0)
       return makeError('AuthFailed', { op: 'sasl', message: 'the server refused the login: wrong user or password?' });
     const { token } = records.saslToken.read(reader);
-    // Going on without the identity would only turn into NoAuth somewhere else.
-    if (token === null) this.#effects.hangUp(link, new Error('the server does not know SASL'));
+    // Continuing without SASL would only cause NoAuth errors later.
+    if (token === null) this.#effects.disconnect(link, new Error('the server does not support SASL'));
     else this.#effects.add({ kind: 'challenge', link, challenge: token.slice() });
     return null;
   }
 
-  /** The client's part; null ends the exchange. */
+  /** Sends the client's SASL token; null ends the exchange. */
   answer(link: number, token: Uint8Array | null, now: number): void {
     if (token === null) this.#isExchanging = false;
     else this.#effects.send(link, encodeSasl(token), now);
   }
 
-  /** Tells whoever waits for the verdict on an identity; null: it was accepted. */
+  /** Settles the promise of `addAuth`. A null code means success. */
   settle(added: AddedCredential, code: 'AuthFailed' | 'Closing' | null): void {
     if (!added.awaited) return;
     added.awaited = false;
@@ -97,9 +97,7 @@ export class Proving {
   }
 }
 
-// The identities of a client. They are the first thing on every connection, so that no call runs without them.
-
-interface Verdict {
+interface AuthResult {
   readonly credential: AddedCredential;
   readonly refused: boolean;
 }
@@ -115,12 +113,12 @@ class Identities {
   get all(): readonly AddedCredential[] {
     return this.#all;
   }
-  /** True until the server has judged every identity sent on this connection. */
+  /** True until the server has replied to every auth packet on this connection. */
   get pending(): boolean {
     return this.#inFlight.length > 0;
   }
 
-  /** The frames of a new connection. */
+  /** Returns the auth packets for a new connection. */
   begin(): Uint8Array[] {
     this.#inFlight = [...this.#all];
     return this.#all.map(encodeAuth);
@@ -130,14 +128,14 @@ class Identities {
     this.#all.push(credential);
   }
 
-  /** The frame of a newcomer on a connection that lives already. */
+  /** Returns the auth packet for a credential that is added to an open connection. */
   send(credential: AddedCredential): Uint8Array {
     this.#inFlight.push(credential);
     return encodeAuth(credential);
   }
 
-  /** Servers answer in order, without saying which identity they mean. */
-  answered(err: number): Verdict | null {
+  /** Matches an auth reply to the oldest pending credential: replies arrive in order and all have the same xid. */
+  answered(err: number): AuthResult | null {
     const credential = this.#inFlight.shift();
     return credential === undefined ? null : { credential, refused: err !== 0 };
   }
@@ -147,21 +145,19 @@ class Identities {
   }
 }
 
-// The callers of `addAuth` who wait for a server's verdict.
-
-export class AuthVerdicts {
+export class PendingAuths {
   readonly #awaited = new Map<AddedCredential, Deferred<void>>();
 
   expect(added: AddedCredential): Promise<void> {
-    const verdict = deferred<void>();
-    this.#awaited.set(added, verdict);
-    return verdict.promise;
+    const outcome = deferred<void>();
+    this.#awaited.set(added, outcome);
+    return outcome.promise;
   }
 
   settle(added: AddedCredential, error: Error | null): void {
-    const verdict = this.#awaited.get(added);
+    const outcome = this.#awaited.get(added);
     this.#awaited.delete(added);
-    if (error === null) verdict?.resolve();
-    else verdict?.reject(error);
+    if (error === null) outcome?.resolve();
+    else outcome?.reject(error);
   }
 }

@@ -1,5 +1,5 @@
-// The calls of the session machine: on their way out, in flight, answered. Knows nothing of connections; session.ts says
-// when there is one, and what the call table decides leaves as effects.
+// Tracks calls from submission to reply, and dispatches watch events. session.ts reports the connection state; results
+// leave as effects.
 
 import { errorCodes, records, syncConnected } from '@corral/protocol';
 import type { Infer, JuteReader, OpName } from '@corral/protocol';
@@ -13,12 +13,12 @@ import type { Effect, SessionOptions } from './session-events.ts';
 
 type ReplyHeader = Infer<typeof records.replyHeader>;
 
-/** The link is given up with it, and a write is in the same doubt as after any other answer that was lost. */
+/** Error for a reply that cannot be decoded. It counts as a connection loss, so a write is ambiguous. */
 const unreadable = ({ op, path, repeatable }: Call, cause: unknown): ZkError =>
   makeError('ConnectionLoss', {
     op,
     path,
-    message: `the answer cannot be read: ${cause instanceof Error ? cause.message : String(cause)}`,
+    message: `cannot decode the reply: ${cause instanceof Error ? cause.message : String(cause)}`,
     ambiguous: !repeatable,
     cause,
   });
@@ -28,13 +28,13 @@ export class CallTable {
   readonly #options: SessionOptions;
   readonly #effect: (effect: Effect) => void;
   readonly #outbox = new Outbox();
-  /** Counts sessions; a pinned call carries the number of its own. */
+  /** Number of sessions that have ended. A pinned call runs only while its `generation` equals this. */
   #generation = 0;
   #lastZxid = 0n;
-  /** An operation that was answered as unknown; whether the server hangs up because of it is not known yet. */
+  /** An operation that got Unimplemented, until a ping reply or a disconnect shows whether the connection survives. */
   #unknown: OpName | null = null;
-  /** Operations that the servers of this session do not know. */
-  readonly #lacking = new Set<OpName>();
+  /** Operations that made a server disconnect. They fail locally for the rest of the session. */
+  readonly #unsupported = new Set<OpName>();
 
   constructor(options: SessionOptions, effect: (effect: Effect) => void) {
     this.#options = options;
@@ -52,10 +52,10 @@ export class CallTable {
     return { waiting, waitingBytes, inFlight };
   }
 
-  // Out
+  // Sending
 
-  /** Takes a call in, or rejects it. */
-  submit(call: Call, link: 'live' | 'away' | 'closed'): void {
+  /** Queues a call, or rejects it. */
+  submit(call: Call, link: 'live' | 'disconnected' | 'closed'): void {
     const { op, path } = call;
     if (link === 'closed') return this.reject(call, makeError('Closing', { op, path }));
     if (call.frame.length - 4 > this.#options.requestBytesMax) {
@@ -66,22 +66,22 @@ export class CallTable {
     if (call.generation !== null && call.generation !== this.#generation) {
       return this.reject(call, makeError('SessionExpired', { op, path }));
     }
-    if (this.#lacking.has(call.op)) return this.reject(call, makeError('Unimplemented', { op, path }));
-    if (link === 'away' && !call.patient) {
+    if (this.#unsupported.has(call.op)) return this.reject(call, makeError('Unimplemented', { op, path }));
+    if (link === 'disconnected' && !call.alwaysQueue) {
       const refusal = this.#refusal(call);
       if (refusal !== null) return this.reject(call, refusal);
     }
     this.#outbox.push(call);
   }
 
-  /** Why a call may not wait for a connection, or null. */
+  /** The error for a call that cannot join the offline queue; null if it can. */
   #refusal({ op, path, frame }: Call): ZkError | null {
     const { offlineQueue } = this.#options;
     if (offlineQueue === null) {
       return makeError('ConnectionLoss', {
         op,
         path,
-        message: 'there is no connection, and calls do not wait for one',
+        message: 'the client is disconnected, and offlineQueue is false',
       });
     }
     const full = (): boolean =>
@@ -90,19 +90,19 @@ export class CallTable {
     return full() ? makeError('QueueFull', { op, path }) : null;
   }
 
-  /** The next call to send. None while the server may be about to hang up: nobody would know what became of it. */
+  /** The next call to send. None while a disconnect is expected, because a write sent then would be ambiguous. */
   next(now: number, marksTraced: boolean): Call | undefined {
-    if (this.isInDoubt) return undefined;
+    if (this.expectsDisconnect) return undefined;
     return this.#outbox.takeNext(now, marksTraced);
   }
 
-  /** Whether the server may hang up on an operation that it does not know. */
-  get isInDoubt(): boolean {
+  /** Whether the server may be about to disconnect because of an unsupported operation. */
+  get expectsDisconnect(): boolean {
     return this.#unknown !== null;
   }
 
-  /** The server has gone on behind everything that it was asked before. */
-  linkStays(): void {
+  /** A ping reply has shown that the server kept the connection open. */
+  connectionSurvived(): void {
     this.#unknown = null;
   }
 
@@ -116,9 +116,9 @@ export class CallTable {
     this.#effect({ kind: 'reject', call, error });
   }
 
-  // In
+  // Receiving
 
-  /** The call whose turn it is to be answered, if this is its number. */
+  /** Removes and returns the oldest call in flight, if it has this xid. */
   answered(xid: number): Call | undefined {
     return this.#outbox.answered(xid);
   }
@@ -168,7 +168,7 @@ export class CallTable {
     for (const watcher of this.watches.take(name, path)) this.#effect({ kind: 'fire', watcher, event });
   }
 
-  /** Servers replay nothing for persistent watches; their owners must look again. */
+  /** Sends `reset` to persistent watchers after a reconnect, because servers do not replay their missed events. */
   reset(): void {
     for (const watcher of this.watches.armedPersistent()) {
       this.#effect({ kind: 'fire', watcher, event: { type: 'reset', path: watcher.path, zxid: null } });
@@ -179,22 +179,22 @@ export class CallTable {
     if (zxid > this.#lastZxid) this.#lastZxid = zxid;
   }
 
-  // Ends
+  // Disconnect, expiry and close
 
-  linkBroke(cause: Error | null): void {
-    // Servers refuse an operation that they have never heard of and hang up. Once in a session is enough.
-    if (this.#unknown !== null) this.#lacking.add(this.#unknown);
+  connectionLost(cause: Error | null): void {
+    // Servers disconnect after an unsupported operation, so do not send it again in this session.
+    if (this.#unknown !== null) this.#unsupported.add(this.#unknown);
     this.#unknown = null;
-    this.#rejectAll(this.#outbox.linkBroke(cause ?? undefined));
+    this.#rejectAll(this.#outbox.connectionLost(cause ?? undefined));
   }
 
   sessionEnded(): void {
     this.#rejectAll(this.#outbox.sessionEnded(this.#generation));
     this.#generation += 1;
-    this.#lacking.clear();
+    this.#unsupported.clear();
   }
 
-  /** Calls that wait are refused; the ones in flight are still answered. */
+  /** Rejects the unsent calls. Calls in flight still get their replies. */
   closing(cause: Error | null): void {
     this.#rejectAll(this.#outbox.clearWaiting(({ op, path }) => makeError('Closing', { op, path, cause })));
   }

@@ -1,5 +1,4 @@
-// The conversation with a server that has taken the session: calls and their answers, events, and pings when there is nothing
-// else to say.
+// Traffic on an established connection: sends calls and pings, and dispatches replies and watch events.
 
 import { JuteReader, errorCodes, xids } from '@corral/protocol';
 import type { Infer, records } from '@corral/protocol';
@@ -7,35 +6,35 @@ import { makeError, serverError } from '../lib/errors.ts';
 import type { CallTable } from './call-table.ts';
 import { encodeContext, encodePing, encodeRearm } from './handshake.ts';
 import type { Liveness } from './liveness.ts';
-import type { Search } from './server-selection.ts';
+import type { ServerSelection } from './server-selection.ts';
 import type { EffectQueue, Input } from './session-events.ts';
 
 type ReplyHeader = Infer<typeof records.replyHeader>;
 
-/** How often to look for a server that takes writes while this one only reads: seldom, the longer it takes. */
+/** Backoff range for probing for a read-write server while connected to a read-only one. */
 const probeMsMin = 100;
 const probeMsMax = 60_000;
 
-export class Conversation {
-  readonly #search: Search;
+export class Dispatcher {
+  readonly #selection: ServerSelection;
   readonly #calls: CallTable;
   readonly #liveness: Liveness;
   readonly #effects: EffectQueue;
-  /** Whether the present server takes trace contexts; each handshake decides anew. */
+  /** Whether the current server accepts trace contexts. Negotiated in each handshake. */
   sendsContext = false;
   #probeAt = Infinity;
   #probeDelay = 0;
   /** The link that its server is about to close. */
   #closingLink: number | null = null;
 
-  constructor(search: Search, calls: CallTable, liveness: Liveness, effects: EffectQueue) {
-    this.#search = search;
+  constructor(selection: ServerSelection, calls: CallTable, liveness: Liveness, effects: EffectQueue) {
+    this.#selection = selection;
     this.#calls = calls;
     this.#liveness = liveness;
     this.#effects = effects;
   }
 
-  /** Watches first, then calls: a caller that reads again must not miss what happens after. */
+  /** Restores the watches before it sends queued calls, so that no change after a read is missed. */
   begin(link: number, readOnly: boolean, now: number): void {
     this.#probeDelay = probeMsMin;
     this.#probeAt = readOnly ? now + probeMsMin : Infinity;
@@ -45,9 +44,9 @@ export class Conversation {
     this.flush(now);
   }
 
-  /** Sends the calls that wait, if there is a server that answers them. */
+  /** Sends the queued calls if the connection is established. */
   flush(now: number): void {
-    const { phase } = this.#search;
+    const { phase } = this.#selection;
     if (phase.kind !== 'live') return;
     const { sendsContext } = this;
     for (
@@ -61,8 +60,8 @@ export class Conversation {
     }
   }
 
-  /** Hears a message that is no answer to a call. Returns false for any other. */
-  hear(link: number, { xid, zxid, err }: ReplyHeader, reader: JuteReader, now: number): boolean {
+  /** Handles a watch event, ping reply or setWatches reply. Returns false for any other frame. */
+  onControlFrame(link: number, { xid, zxid, err }: ReplyHeader, reader: JuteReader, now: number): boolean {
     switch (xid) {
       case xids.watchEvent:
         this.#calls.event(reader, zxid);
@@ -70,20 +69,20 @@ export class Conversation {
       case xids.ping:
         this.#liveness.ponged();
         if (link === this.#closingLink)
-          this.#effects.hangUp(link, new Error('the server closes the connection after an unknown operation'));
-        else this.#calls.linkStays();
+          this.#effects.disconnect(link, new Error('the server closes the connection after an unknown operation'));
+        else this.#calls.connectionSurvived();
         this.flush(now);
         return true;
       case xids.setWatches:
-        // A server that is older than the last one may not know how. One that cannot watch is of no use.
-        if (err !== 0) this.#effects.hangUp(link, serverError(err, { op: 'setWatches2' }));
+        // An older server may not support setWatches2. Try another one instead of losing the watches.
+        if (err !== 0) this.#effects.disconnect(link, serverError(err, { op: 'setWatches2' }));
         return true;
       default:
         return false;
     }
   }
 
-  /** The answer to a call, which was made in this session. */
+  /** Handles the reply to a call. */
   answered(link: number, header: ReplyHeader, reader: JuteReader, session: bigint, now: number): void {
     // ZooKeeper refuses an unknown operation outside its pipeline, without a zxid. The refusal can overtake earlier replies,
     // and a ping can still be answered before the connection closes.
@@ -94,19 +93,19 @@ export class Conversation {
     }
     const call = this.#calls.answered(header.xid);
     if (call === undefined)
-      return this.#effects.hangUp(link, new Error(`the server answered out of turn (xid ${header.xid})`));
+      return this.#effects.disconnect(link, new Error(`the server replied out of order (xid ${header.xid})`));
     this.#liveness.answered(call.sentAt);
     this.#calls.settle(call, header, reader, session);
-    if (this.#calls.isInDoubt) this.#ping(link, now);
+    if (this.#calls.expectsDisconnect) this.#ping(link, now);
   }
 
-  /** An answer was longer than `bytesMax` and is not kept. */
+  /** Rejects the call whose reply exceeded `bytesMax` and was discarded. */
   oversized({ link, head, length }: Extract<Input, { kind: 'oversized' }>, bytesMax: number, now: number): void {
-    if (this.#search.phaseOf(link)?.kind !== 'live') return;
+    if (this.#selection.phaseOf(link)?.kind !== 'live') return;
     const call = this.#calls.answered(new JuteReader(head).int());
     const message = `a reply of ${length} bytes exceeds maxReplyBytes ${bytesMax}`;
-    if (call === undefined) return this.#effects.hangUp(link, new Error(message));
-    this.#liveness.heard(now);
+    if (call === undefined) return this.#effects.disconnect(link, new Error(message));
+    this.#liveness.received(now);
     this.#liveness.answered(call.sentAt);
     this.#calls.reject(call, makeError('TooLarge', { op: call.op, path: call.path, message }));
   }
@@ -116,16 +115,20 @@ export class Conversation {
     this.#effects.send(link, encodePing(), now);
   }
 
-  /** When something is due. */
+  /** Time of the next ping, read timeout or probe. */
   get wakeAt(): number {
-    return Math.min(this.#liveness.pingAt, this.#liveness.silenceAt, this.#probeAt);
+    return Math.min(this.#liveness.pingAt, this.#liveness.readTimeoutAt, this.#probeAt);
   }
 
-  /** `isLate`: this process was not woken when it should have been. */
+  /** `isLate`: the timer fired late because this process was paused. */
   wake(link: number, now: number, isLate: boolean): void {
-    if (now >= this.#liveness.silenceAt) {
-      if (!isLate) return this.#effects.hangUp(link, new Error('the server fell silent'));
-      this.#liveness.excuse(now);
+    if (now >= this.#liveness.readTimeoutAt) {
+      if (!isLate)
+        return this.#effects.disconnect(
+          link,
+          new Error('no data from the server for two thirds of the session timeout'),
+        );
+      this.#liveness.extendReadTimeout(now);
     }
     if (now >= this.#probeAt) {
       this.#probeDelay = Math.min(this.#probeDelay * 2, probeMsMax);

@@ -1,5 +1,5 @@
-// The first frames of a connection, in the order that keeps every promise: session, identities, watches. Only then may
-// user traffic follow; an operation sent before its identity would be refused.
+// The first frames of a connection, in order: connect request, authentication, setWatches. Calls follow only then,
+// because they need the identities.
 
 import { JuteReader, encodeText, opcodes, records, traceContext, xids } from '@corral/protocol';
 import { encodeFrame } from '../calls/call.ts';
@@ -27,16 +27,16 @@ export interface AddedCredential extends Credential {
   awaited: boolean;
 }
 
-/** Rejects an identity that is neither text nor bytes here, before any connection would. */
+/** Validates a credential early, so that the caller gets the TypeError. */
 export function toCredential(scheme: string, auth: Uint8Array | string): Credential {
   const bytes = typeof auth === 'string' ? encodeText(auth) : auth;
   if (typeof scheme === 'string' && isBytes(bytes)) return { scheme, auth: bytes };
-  throw new TypeError('an identity is the name of a scheme and an id, which is text or bytes');
+  throw new TypeError('a credential needs a scheme (a string) and an id (a string or bytes)');
 }
 
 const noPassword = new Uint8Array(16);
 
-export interface Greeting {
+export interface ConnectRequest {
   readonly lastZxid: bigint;
   readonly timeoutMs: number;
   readonly session: SessionState | null;
@@ -44,36 +44,36 @@ export interface Greeting {
   readonly offersContext?: boolean;
 }
 
-export function encodeGreeting(greeting: Greeting): Uint8Array {
-  // The greeting has no request header: the frame is built with one and the eight bytes are cut out again.
+export function encodeConnectRequest(connectRequest: ConnectRequest): Uint8Array {
+  // A connect request has no request header, so the eight bytes that encodeFrame adds are removed.
   const framed = encodeFrame(0, (to) => {
     records.connectRequest.write(to, {
       protocolVersion: 0,
-      lastZxidSeen: greeting.lastZxid,
-      timeOut: greeting.timeoutMs,
-      sessionId: greeting.session?.id ?? 0n,
-      passwd: greeting.session?.password ?? noPassword,
+      lastZxidSeen: connectRequest.lastZxid,
+      timeOut: connectRequest.timeoutMs,
+      sessionId: connectRequest.session?.id ?? 0n,
+      passwd: connectRequest.session?.password ?? noPassword,
     });
-    to.bool(greeting.acceptReadOnly);
-    if (greeting.offersContext === true) to.int(traceContext.mark);
+    to.bool(connectRequest.acceptReadOnly);
+    if (connectRequest.offersContext === true) to.int(traceContext.mark);
   });
   const frame = framed.slice(records.requestHeaderBytes);
   new DataView(frame.buffer).setInt32(0, frame.length - 4);
   return frame;
 }
 
-export interface Welcome {
+export interface ConnectResponse {
   readonly session: SessionState;
-  /** The session offered is gone. */
+  /** The session that the client tried to resume has expired. */
   readonly expired: boolean;
   readonly readOnly: boolean;
-  /** Only a Corral server that traces says so, and only if it was asked. */
+  /** True only if the client offered trace contexts and the server is a Corral server with tracing on. */
   readonly takesContext: boolean;
 }
 
-export function decodeWelcome(frame: Uint8Array): Welcome {
+export function decodeConnectResponse(frame: Uint8Array): ConnectResponse {
   const reader = new JuteReader(frame);
-  // A server that only reads, and may not make sessions of its own, answers as if to a request.
+  // A read-only server that cannot create local sessions sends a reply header with an error instead.
   if (frame.length === records.replyHeaderBytes) {
     throw serverError(records.replyHeader.read(reader).err, { op: 'connect' });
   }
@@ -89,7 +89,7 @@ export function decodeWelcome(frame: Uint8Array): Welcome {
 export const encodeAuth = ({ scheme, auth }: Credential): Uint8Array =>
   encodeFrame(opcodes.auth, (to) => records.authPacket.write(to, { type: 0, scheme, auth }), xids.auth);
 
-/** Nothing else is in flight while identities are proved, so that the number needs no turn among the calls. */
+/** No call is in flight during authentication, so a fixed xid cannot collide. */
 const saslXid = 1;
 export const encodeSasl = (token: Uint8Array): Uint8Array =>
   encodeFrame(opcodes.sasl, (to) => records.saslToken.write(to, { token }), saslXid);

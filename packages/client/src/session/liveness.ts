@@ -1,30 +1,30 @@
-// Detects dead connections and sessions, by three monotonic timers. A ping is sent after a third of the session timeout
-// without traffic. A server that is silent for two thirds is abandoned. A session whose last answered request is a
-// whole timeout old counts as expired, whatever a server would say.
+// Detects dead connections and sessions. The client pings after a third of the session timeout without sending, and
+// disconnects after two thirds without receiving. It treats the session as expired one full timeout after it sent the
+// last request that got a reply.
 
 export class Liveness {
   #timeoutMs: number;
   #lastSent = 0;
-  #lastHeard = 0;
+  #lastReceived = 0;
   #pingsInFlight: number[] = [];
-  /** When the request left whose answer last proved the session alive. */
+  /** Send time of the latest request that got a reply. The session was alive at that time. */
   #confirmedAt = 0;
 
   constructor(timeoutMs: number) {
     this.#timeoutMs = timeoutMs;
   }
 
-  /** A server took the session; its greeting left at that moment. */
-  welcomed(greetedAt: number, timeoutMs: number): void {
-    this.#confirmedAt = greetedAt;
+  /** Records a successful handshake, whose connect request was sent at `requestedAt`. */
+  onConnectResponse(requestedAt: number, timeoutMs: number): void {
+    this.#confirmedAt = requestedAt;
     this.#timeoutMs = timeoutMs;
     this.#pingsInFlight = [];
   }
   sent(now: number): void {
     this.#lastSent = now;
   }
-  heard(now: number): void {
-    this.#lastHeard = now;
+  received(now: number): void {
+    this.#lastReceived = now;
   }
   pinged(now: number): void {
     this.#pingsInFlight.push(now);
@@ -35,16 +35,16 @@ export class Liveness {
   answered(sentAt: number): void {
     this.#confirmedAt = Math.max(this.#confirmedAt, sentAt);
   }
-  /** This process was stopped: what the server said meanwhile lies unread. Read first, judge later. */
-  excuse(now: number): void {
-    this.#lastHeard = now - this.#timeoutMs / 2;
+  /** Extends the read timeout after this process was paused, because replies may be waiting in the socket. */
+  extendReadTimeout(now: number): void {
+    this.#lastReceived = now - this.#timeoutMs / 2;
   }
 
   get pingAt(): number {
     return this.#lastSent + this.#timeoutMs / 3;
   }
-  get silenceAt(): number {
-    return this.#lastHeard + (this.#timeoutMs * 2) / 3;
+  get readTimeoutAt(): number {
+    return this.#lastReceived + (this.#timeoutMs * 2) / 3;
   }
   get deadline(): number {
     return this.#confirmedAt + this.#timeoutMs;

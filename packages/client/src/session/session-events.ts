@@ -9,18 +9,18 @@ import type { Liveness } from './liveness.ts';
 
 /**
  * State of a client:
- * - `connecting`: there was no session yet
- * - `connected`: a server answers
- * - `readonly`: a server answers that serves reads only
- * - `suspended`: the connection broke; the session may still exist
- * - `lost`: the session has expired; a new one is on its way, unless `sessionRecovery` forbids it
- * - `closed`: the client is of no further use
+ * - `connecting`: no session has been established yet
+ * - `connected`: connected to a read-write server
+ * - `readonly`: connected to a read-only server
+ * - `suspended`: the connection is lost; the session may still exist
+ * - `lost`: the session has expired; a new one follows, unless `sessionRecovery` forbids it
+ * - `closed`: final; all calls fail
  */
 export type ClientState = 'connecting' | 'connected' | 'readonly' | 'suspended' | 'lost' | 'closed';
 
 export type Input =
   | { readonly kind: 'start' }
-  /** `offersContext`: the server is asked whether it takes trace contexts. */
+  /** `offersContext`: the connect request offers trace contexts to the server. */
   | { readonly kind: 'opened'; readonly link: number; readonly offersContext?: boolean }
   | { readonly kind: 'frame'; readonly link: number; readonly bytes: Uint8Array }
   | { readonly kind: 'oversized'; readonly link: number; readonly head: Uint8Array; readonly length: number }
@@ -28,11 +28,11 @@ export type Input =
   | { readonly kind: 'submit'; readonly call: Call }
   | ({ readonly kind: 'cancel' } & Cancellation)
   | { readonly kind: 'addAuth'; readonly added: AddedCredential }
-  /** The answer to a `challenge`; null when nothing is left to prove. */
-  | { readonly kind: 'proof'; readonly link: number; readonly token: Uint8Array | null }
-  /** An error while proving who we are, or checking who they are. */
-  | { readonly kind: 'unproved'; readonly link: number; readonly cause: Error }
-  /** A server that takes writes was found while this one only reads. */
+  /** The SASL response to a `challenge`; null when the exchange is complete. */
+  | { readonly kind: 'saslResponse'; readonly link: number; readonly token: Uint8Array | null }
+  /** The SASL mechanism threw, for example because the server failed to authenticate. */
+  | { readonly kind: 'saslFailed'; readonly link: number; readonly cause: Error }
+  /** A probe found a read-write server while the client is connected to a read-only one. */
   | { readonly kind: 'writableFound' }
   | { readonly kind: 'close' }
   | { readonly kind: 'wake' };
@@ -41,10 +41,10 @@ export type Effect =
   | { readonly kind: 'dial'; readonly link: number }
   | { readonly kind: 'send'; readonly link: number; readonly bytes: Uint8Array }
   /** End the link. With a cause, report it as broken by that cause. */
-  | { readonly kind: 'hangUp'; readonly link: number; readonly cause: Error | null }
+  | { readonly kind: 'disconnect'; readonly link: number; readonly cause: Error | null }
   /** Have the SASL mechanism answer this; an empty challenge starts the exchange. */
   | { readonly kind: 'challenge'; readonly link: number; readonly challenge: Uint8Array }
-  /** Look for a server that takes writes. */
+  /** Probe for a read-write server. */
   | { readonly kind: 'probe' }
   | { readonly kind: 'resolve'; readonly call: Call; readonly value: unknown }
   | { readonly kind: 'reject'; readonly call: Call; readonly error: unknown }
@@ -56,14 +56,14 @@ export type Effect =
 
 export interface SessionOptions {
   readonly sessionTimeoutMs: number;
-  /** For one address: TCP, TLS and the greeting together. */
+  /** Timeout for one address, covering TCP, TLS and the session handshake. */
   readonly attemptTimeoutMs: number;
   /** Limits for calls that wait for a connection; null when no call may wait. */
   readonly offlineQueue: { readonly calls: number; readonly bytes: number } | null;
   readonly requestBytesMax: number;
   readonly replyBytesMax: number;
   readonly acceptReadOnly: boolean;
-  /** Identities are not all: a SASL exchange follows. */
+  /** Whether a SASL exchange follows the auth packets. */
   readonly sasl: boolean;
   readonly sessionRecovery: 'renew' | 'fail';
   readonly retry: RetryDelay;
@@ -84,15 +84,15 @@ export class EffectQueue {
     this.#effects.push(effect);
   }
 
-  /** Everything that is sent is a sign of life as well. */
+  /** Sends a frame, which postpones the next ping. */
   send(link: number, bytes: Uint8Array, now: number): void {
     this.#liveness.sent(now);
     this.#effects.push({ kind: 'send', link, bytes });
   }
 
-  /** Leaves a link. With a cause, the host answers with `broken`, because it knows whether the round is over. */
-  hangUp(link: number, cause: Error | null): void {
-    this.#effects.push({ kind: 'hangUp', link, cause });
+  /** Closes a connection. If there is a cause, the host follows with the input `broken`, which starts the reconnect. */
+  disconnect(link: number, cause: Error | null): void {
+    this.#effects.push({ kind: 'disconnect', link, cause });
   }
 
   take(): Effect[] {

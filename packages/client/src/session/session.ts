@@ -1,26 +1,25 @@
-// The session machine: what the client does next, as a pure function of what happened. It owns the session, and has the search
-// for a server (search.ts), the proof of who it is (proving.ts) and the conversation (conversation.ts) with all calls and watches
-// (call-table.ts). It never dials, waits or calls back itself: connection.ts performs its effects.
+// The session state machine: a pure function from inputs to effects. It owns the session and coordinates server
+// selection, authentication and the dispatcher. It does no I/O: connection/connection.ts performs its effects.
 
 import { JuteReader, opcodes, records, xids } from '@corral/protocol';
 import { encodeFrame } from '../calls/call.ts';
 import type { WatchRegistry } from '../calls/watch-registry.ts';
 import { makeError } from '../lib/errors.ts';
-import { Proving } from './auth.ts';
+import { Authenticator } from './auth.ts';
 import { CallTable } from './call-table.ts';
-import { Conversation } from './dispatcher.ts';
-import { decodeWelcome, encodeGreeting } from './handshake.ts';
+import { Dispatcher } from './dispatcher.ts';
+import { decodeConnectResponse, encodeConnectRequest } from './handshake.ts';
 import type { Credential, SessionState, AddedCredential } from './handshake.ts';
 import { Liveness } from './liveness.ts';
-import { Search } from './server-selection.ts';
+import { ServerSelection } from './server-selection.ts';
 import { EffectQueue } from './session-events.ts';
 import type { ClientState, Effect, Input, SessionOptions } from './session-events.ts';
 
-/** How late a wake-up must be before a silent server gets the benefit of the doubt. */
+/** A timer this late means that the process was paused, so the read timeout is extended. */
 const lateMs = 100;
-/** How long `close` waits for the server to confirm. */
+/** Time that `close` waits for the reply to closeSession. */
 const closeMs = 1000;
-/** closeSession needs no turn of its own among the calls: it is the last one. Servers echo any xid. */
+/** A fixed xid for closeSession, which no call uses. Servers echo any xid. */
 const closeXid = 0;
 
 export class SessionMachine {
@@ -28,13 +27,13 @@ export class SessionMachine {
   readonly #liveness: Liveness;
   readonly #effects: EffectQueue;
   readonly #calls: CallTable;
-  readonly #search: Search;
-  readonly #proving: Proving;
-  readonly #conversation: Conversation;
+  readonly #selection: ServerSelection;
+  readonly #auth: Authenticator;
+  readonly #dispatcher: Dispatcher;
   #state: ClientState = 'connecting';
   #session: SessionState | null = null;
   #previousId: bigint | null = null;
-  /** Some server has taken this session for writing. */
+  /** Whether a read-write server has accepted the current session. */
   #seenWritable = false;
   #closingSince: number | null = null;
   #wakeAt = Infinity;
@@ -44,9 +43,9 @@ export class SessionMachine {
     this.#liveness = new Liveness(options.sessionTimeoutMs);
     this.#effects = new EffectQueue(this.#liveness);
     this.#calls = new CallTable(options, (effect) => this.#effects.add(effect));
-    this.#search = new Search(options, this.#effects);
-    this.#proving = new Proving(credentials, options.sasl, this.#effects);
-    this.#conversation = new Conversation(this.#search, this.#calls, this.#liveness, this.#effects);
+    this.#selection = new ServerSelection(options, this.#effects);
+    this.#auth = new Authenticator(credentials, options.sasl, this.#effects);
+    this.#dispatcher = new Dispatcher(this.#selection, this.#calls, this.#liveness, this.#effects);
   }
 
   get state(): ClientState {
@@ -61,20 +60,20 @@ export class SessionMachine {
   get lastZxid(): bigint {
     return this.#calls.lastZxid;
   }
-  /** Monotonic moment until which the session is known to live, unless a server closed it. */
+  /** Monotonic time before which the session cannot expire, although a server may close it. */
   get deadline(): number {
     return this.#session === null ? -Infinity : this.#liveness.deadline;
   }
-  /** Number of the session that calls made now belong to, also before it has begun. */
+  /** Generation of the current session, or of the next one while there is none. */
   get generation(): number {
     return this.#calls.generation;
   }
   get counts(): CallTable['counts'] {
     return this.#calls.counts;
   }
-  /** True while this link is the one being dialled: a name that resolves too late opens nothing. */
+  /** True while this link is being dialed. A DNS result that arrives later must not open a connection. */
   awaits(link: number): boolean {
-    return this.#search.awaits(link);
+    return this.#selection.awaits(link);
   }
   /** Monotonic moment at which a `wake` is due. */
   get wakeAt(): number {
@@ -96,20 +95,20 @@ export class SessionMachine {
       case 'frame':
         return this.#received(input.link, input.bytes, now);
       case 'oversized':
-        return this.#conversation.oversized(input, this.#options.replyBytesMax, now);
+        return this.#dispatcher.oversized(input, this.#options.replyBytesMax, now);
       case 'broken':
         return this.#broken(input.link, input.cause, input.roundFinished, now);
       case 'submit':
         this.#calls.submit(input.call, this.#linkState());
-        return this.#conversation.flush(now);
+        return this.#dispatcher.flush(now);
       case 'cancel':
         return this.#calls.cancel(input);
       case 'addAuth':
         return this.#addAuth(input.added, now);
-      case 'proof':
-        return this.#proof(input.link, input.token, now);
-      case 'unproved':
-        return this.#isExchanging(input.link) ? this.#effects.hangUp(input.link, input.cause) : undefined;
+      case 'saslResponse':
+        return this.#saslResponse(input.link, input.token, now);
+      case 'saslFailed':
+        return this.#isExchanging(input.link) ? this.#effects.disconnect(input.link, input.cause) : undefined;
       case 'writableFound':
         return this.#writableFound(now);
       case 'close':
@@ -124,89 +123,95 @@ export class SessionMachine {
   // Connecting
 
   #dial(now: number): void {
-    if (this.#state !== 'closed') this.#search.dial(now);
+    if (this.#state !== 'closed') this.#selection.dial(now);
   }
 
   #opened({ link, offersContext = false }: Extract<Input, { kind: 'opened' }>, now: number): void {
-    if (!this.#search.awaits(link)) return;
+    if (!this.#selection.awaits(link)) return;
     const { sessionTimeoutMs, acceptReadOnly } = this.#options;
-    // A session that only read-only servers have seen means nothing to the others.
+    // A session created by a read-only server is unknown to the quorum, so it cannot be resumed.
     const session = this.#seenWritable ? this.#session : null;
-    const greeting = { lastZxid: this.lastZxid, timeoutMs: sessionTimeoutMs, session, acceptReadOnly, offersContext };
-    this.#search.greet(encodeGreeting(greeting), now);
+    const connectRequest = {
+      lastZxid: this.lastZxid,
+      timeoutMs: sessionTimeoutMs,
+      session,
+      acceptReadOnly,
+      offersContext,
+    };
+    this.#selection.handshake(encodeConnectRequest(connectRequest), now);
   }
 
-  #welcomed(link: number, since: number, frame: Uint8Array, now: number): void {
-    const { expired, session, readOnly, takesContext } = decodeWelcome(frame);
+  #onConnectResponse(link: number, since: number, frame: Uint8Array, now: number): void {
+    const { expired, session, readOnly, takesContext } = decodeConnectResponse(frame);
     if (expired) {
-      if (this.#session === null) return this.#effects.hangUp(link, new Error('the server refused a new session'));
-      this.#effects.hangUp(link, null);
+      if (this.#session === null) return this.#effects.disconnect(link, new Error('the server refused a new session'));
+      this.#effects.disconnect(link, null);
       this.#sessionEnded(null, now);
       return this.#dial(now);
     }
     if (this.#session !== null && this.#session.id !== session.id) this.#sessionEnded(null, now);
     if (this.#state === 'closed') return;
     this.#session = session;
-    this.#conversation.sendsContext = takesContext;
+    this.#dispatcher.sendsContext = takesContext;
     if (!readOnly) this.#seenWritable = true;
-    this.#liveness.welcomed(since, session.timeoutMs);
-    if (this.#proving.begin(link, now)) this.#search.authenticate(link, readOnly, now);
+    this.#liveness.onConnectResponse(since, session.timeoutMs);
+    if (this.#auth.begin(link, now)) this.#selection.authenticate(link, readOnly, now);
     else this.#goLive(link, readOnly, now);
   }
 
   #goLive(link: number, readOnly: boolean, now: number): void {
-    this.#search.found(link, readOnly, now);
+    this.#selection.found(link, readOnly, now);
     const { id } = this.#session!;
     if (id !== this.#previousId) this.#effects.add({ kind: 'session', old: this.#previousId, new: id });
     this.#previousId = id;
     this.#enter(readOnly ? 'readonly' : 'connected', null);
-    this.#conversation.begin(link, readOnly, now);
+    this.#dispatcher.begin(link, readOnly, now);
   }
 
   #broken(link: number, cause: Error | null, roundFinished: boolean, now: number): void {
-    const phase = this.#search.phaseOf(link);
+    const phase = this.#selection.phaseOf(link);
     if (phase === undefined) return;
     if (this.#closingSince !== null) return this.#closed(null);
     if (phase.kind === 'live') this.#suspend(cause);
     else if (!roundFinished) return this.#dial(now);
-    if (!this.#search.rest(cause, now)) this.#closed(cause ?? new Error('no server left to try'));
+    if (!this.#selection.backOff(cause, now)) this.#closed(cause ?? new Error('no server left to try'));
   }
 
   #suspend(cause: Error | null): void {
-    this.#calls.linkBroke(cause);
+    this.#calls.connectionLost(cause);
     this.#enter('suspended', cause);
   }
 
-  /** This server only reads; the connection knows where one is that takes writes. */
+  /** Leaves the read-only server for the read-write server that a probe has found. */
   #writableFound(now: number): void {
-    const { phase } = this.#search;
+    const { phase } = this.#selection;
     if (phase.kind !== 'live' || !phase.readOnly || this.#closingSince !== null) return;
-    this.#effects.hangUp(phase.link, null);
-    this.#suspend(new Error('a server that takes writes was found'));
+    this.#effects.disconnect(phase.link, null);
+    this.#suspend(new Error('reconnecting to a read-write server'));
     this.#dial(now);
   }
 
-  /** The session is gone, by the server's word or by our own clock. */
+  /** Handles session expiry, reported by a server or detected by the local deadline. */
   #sessionEnded(cause: Error | null, now: number): void {
     this.#session = null;
     this.#seenWritable = false;
     this.#enter('lost', cause);
     this.#calls.sessionEnded();
     if (this.#options.sessionRecovery === 'fail') this.#closed(makeError('SessionExpired', { op: 'connect' }));
-    else this.#search.hurry(now);
+    else this.#selection.skipBackoff(now);
   }
 
   // Frames
 
   #received(link: number, bytes: Uint8Array, now: number): void {
-    const phase = this.#search.phaseOf(link);
+    const phase = this.#selection.phaseOf(link);
     if (phase === undefined || phase.kind === 'dialing') return;
-    this.#liveness.heard(now);
+    this.#liveness.received(now);
     try {
-      if (phase.kind === 'greeting') this.#welcomed(link, phase.since, bytes, now);
+      if (phase.kind === 'handshaking') this.#onConnectResponse(link, phase.since, bytes, now);
       else this.#reply(link, bytes, now);
     } catch (thrown) {
-      if (thrown instanceof Error) this.#effects.hangUp(link, thrown);
+      if (thrown instanceof Error) this.#effects.disconnect(link, thrown);
       else throw thrown;
     }
   }
@@ -215,94 +220,94 @@ export class SessionMachine {
     const reader = new JuteReader(bytes, 0, bytes.length, this.#options.replyBytesMax);
     const header = records.replyHeader.read(reader);
     if (header.xid === closeXid) return this.#closed(null);
-    if (header.xid === xids.auth) return this.#judged(header.err, now);
-    if (this.#conversation.hear(link, header, reader, now)) return;
-    if (this.#search.phase.kind !== 'authenticating')
-      return this.#conversation.answered(link, header, reader, this.#session?.id ?? 0n, now);
-    const refusal = this.#proving.challenged(link, header.err, reader);
+    if (header.xid === xids.auth) return this.#onAuthReply(header.err, now);
+    if (this.#dispatcher.onControlFrame(link, header, reader, now)) return;
+    if (this.#selection.phase.kind !== 'authenticating')
+      return this.#dispatcher.answered(link, header, reader, this.#session?.id ?? 0n, now);
+    const refusal = this.#auth.challenged(link, header.err, reader);
     if (refusal !== null) this.#closed(refusal);
   }
 
-  #linkState(): 'live' | 'away' | 'closed' {
+  #linkState(): 'live' | 'disconnected' | 'closed' {
     if (this.#state === 'closed' || this.#closingSince !== null) return 'closed';
-    return this.#search.phase.kind === 'live' ? 'live' : 'away';
+    return this.#selection.phase.kind === 'live' ? 'live' : 'disconnected';
   }
 
-  // Identities
+  // Authentication
 
   #addAuth(added: AddedCredential, now: number): void {
-    if (this.#linkState() === 'closed') return this.#proving.settle(added, 'Closing');
-    const { phase } = this.#search;
-    this.#proving.add(added, phase.kind === 'live' || phase.kind === 'authenticating' ? phase.link : null, now);
+    if (this.#linkState() === 'closed') return this.#auth.settle(added, 'Closing');
+    const { phase } = this.#selection;
+    this.#auth.add(added, phase.kind === 'live' || phase.kind === 'authenticating' ? phase.link : null, now);
   }
 
-  #judged(err: number, now: number): void {
-    const verdict = this.#proving.judged(err);
-    if (verdict === 'accepted') this.#proceed(now);
-    else if (verdict !== null) this.#closed(verdict);
+  #onAuthReply(err: number, now: number): void {
+    const outcome = this.#auth.onAuthReply(err);
+    if (outcome === 'accepted') this.#proceed(now);
+    else if (outcome !== null) this.#closed(outcome);
   }
 
-  /** On to the calls, once every identity is accepted. */
+  /** Starts sending calls once authentication is complete. */
   #proceed(now: number): void {
-    const { phase } = this.#search;
-    if (phase.kind === 'authenticating' && this.#proving.isDone) this.#goLive(phase.link, phase.readOnly, now);
+    const { phase } = this.#selection;
+    if (phase.kind === 'authenticating' && this.#auth.isDone) this.#goLive(phase.link, phase.readOnly, now);
   }
 
   #isExchanging(link: number): boolean {
-    return this.#search.phaseOf(link)?.kind === 'authenticating' && this.#proving.isExchanging;
+    return this.#selection.phaseOf(link)?.kind === 'authenticating' && this.#auth.isExchanging;
   }
 
-  #proof(link: number, token: Uint8Array | null, now: number): void {
+  #saslResponse(link: number, token: Uint8Array | null, now: number): void {
     if (!this.#isExchanging(link)) return;
-    this.#proving.answer(link, token, now);
+    this.#auth.answer(link, token, now);
     this.#proceed(now);
   }
 
   // Time
 
   #nextWake(): number {
-    const { phase } = this.#search;
+    const { phase } = this.#selection;
     if (this.#closingSince !== null && phase.kind !== 'closed') return this.#closingSince + closeMs;
-    if (phase.kind === 'live') return this.#conversation.wakeAt;
+    if (phase.kind === 'live') return this.#dispatcher.wakeAt;
     return 'until' in phase ? Math.min(phase.until, this.#session === null ? Infinity : this.deadline) : Infinity;
   }
 
   #wake(now: number): void {
-    const { phase } = this.#search;
+    const { phase } = this.#selection;
     if (phase.kind === 'closed') return;
     if (this.#closingSince !== null) {
       if (now >= this.#closingSince + closeMs) this.#closed(null);
       return;
     }
-    if (phase.kind === 'live') return this.#conversation.wake(phase.link, now, now - this.#wakeAt > lateMs);
+    if (phase.kind === 'live') return this.#dispatcher.wake(phase.link, now, now - this.#wakeAt > lateMs);
     if (this.#session !== null && now >= this.deadline) {
       this.#sessionEnded(new Error('no server confirmed the session within its timeout'), now);
-      // A greeting under way still offers the old session: start over without it.
-      if ((phase.kind === 'greeting' || phase.kind === 'authenticating') && this.#search.phase === phase) {
-        this.#effects.hangUp(phase.link, null);
+      // A handshake in progress still uses the expired session, so start a new one.
+      if ((phase.kind === 'handshaking' || phase.kind === 'authenticating') && this.#selection.phase === phase) {
+        this.#effects.disconnect(phase.link, null);
         return this.#dial(now);
       }
     }
-    this.#search.wake(now);
+    this.#selection.wake(now);
   }
 
-  // Ending
+  // Closing
 
   #close(now: number): void {
     if (this.#linkState() === 'closed') return;
     this.#calls.closing(null);
-    const { phase } = this.#search;
+    const { phase } = this.#selection;
     if (phase.kind !== 'live') return this.#closed(null);
     this.#closingSince = now;
-    // closeSession queues behind the calls in flight, so that they are still answered.
+    // The server handles closeSession after the calls in flight, so they still get their replies.
     const frame = encodeFrame(opcodes.closeSession, () => undefined, closeXid);
     this.#effects.send(phase.link, frame, now);
   }
 
   #closed(cause: Error | null): void {
-    if (!this.#search.end()) return;
+    if (!this.#selection.end()) return;
     this.#calls.closed(cause);
-    this.#proving.end();
+    this.#auth.end();
     this.#enter('closed', cause);
   }
 

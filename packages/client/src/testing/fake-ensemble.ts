@@ -1,5 +1,4 @@
-// An ensemble in memory: scripted servers behind the client's own Transport interface. It speaks real frames, records
-// what it is sent, and misbehaves on request.
+// Scripted in-memory servers that implement Transport. They exchange real frames, record requests and simulate faults.
 
 import { JuteReader, JuteWriter, opName, ops, records, xids } from '@corral/protocol';
 import type { OpName, OpResponse, OpRow } from '@corral/protocol';
@@ -15,8 +14,8 @@ export interface Received {
   readonly body: Uint8Array;
 }
 
-/** Behaviour of a server on a connection. */
-export type Manner =
+/** Behavior of a server on a connection. */
+export type Behavior =
   | 'serves'
   | 'refuses'
   /** Refuses with this failure. */
@@ -29,22 +28,21 @@ export type Manner =
 export class FakeEnsemble implements Transport {
   /** Addresses by host name; a host that is not listed is its own address, null does not resolve. */
   readonly names = new Map<string, readonly string[] | null>();
-  readonly manners = new Map<string, Manner>();
+  readonly behaviors = new Map<string, Behavior>();
   readonly links: FakeServerLink[] = [];
-  readonly dialled: string[] = [];
+  readonly dialed: string[] = [];
   /** Service records. */
   readonly services = new Map<string, readonly Endpoint[]>();
-  /** Addresses of servers that are cut off from their majority. */
+  /** Addresses of read-only servers. */
   readonly readOnly = new Set<string>();
-  /** Answers a SASL token; null as an answer ends the exchange with a refusal. Without one servers do not know SASL. */
+  /** Replies to a SASL token, or returns null to reject the login. If unset, the servers do not support SASL. */
   sasl: ((token: Uint8Array) => Uint8Array | null) | null = null;
-  /** Sessions that the ensemble has forgotten. */
   readonly expired = new Set<bigint>();
   readonly refusedSchemes = new Set<string>();
   nextSessionId = 1n;
   timeoutMs: number | null = null;
   zxid = 100n;
-  /** Answers a request; without one the server stays silent on ordinary operations. */
+  /** Replies to a request. By default, ordinary operations get no reply. */
   handler: (received: Received, link: FakeServerLink) => void = () => undefined;
 
   resolve(host: string): Promise<readonly string[]> {
@@ -58,11 +56,11 @@ export class FakeEnsemble implements Transport {
   }
 
   open(target: Target, events: LinkEvents): Link {
-    this.dialled.push(`${target.address}:${target.port}`);
-    const manner = this.manners.get(target.address) ?? 'serves';
-    const link = new FakeServerLink(this, events, { manner, readOnly: this.readOnly.has(target.address) });
-    if (manner === 'refuses') queueMicrotask(() => link.fail(new Error('connection refused')));
-    else if (manner instanceof Error) queueMicrotask(() => link.fail(manner));
+    this.dialed.push(`${target.address}:${target.port}`);
+    const behavior = this.behaviors.get(target.address) ?? 'serves';
+    const link = new FakeServerLink(this, events, { behavior, readOnly: this.readOnly.has(target.address) });
+    if (behavior === 'refuses') queueMicrotask(() => link.fail(new Error('connection refused')));
+    else if (behavior instanceof Error) queueMicrotask(() => link.fail(behavior));
     else {
       this.links.push(link);
       queueMicrotask(() => link.begin());
@@ -80,10 +78,10 @@ export class FakeServerLink implements Link {
   readonly received: Received[] = [];
   readonly #ensemble: FakeEnsemble;
   readonly #events: LinkEvents;
-  readonly #manner: Manner;
+  readonly #behavior: Behavior;
   readonly #readOnly: boolean;
   readonly #splitter = new FrameSplitter(1 << 24);
-  #greeted = false;
+  #isConnected = false;
   #over = false;
   closedByClient = false;
   /** The session that this connection carries. */
@@ -92,16 +90,16 @@ export class FakeServerLink implements Link {
   constructor(
     ensemble: FakeEnsemble,
     events: LinkEvents,
-    kind: { readonly manner: Manner; readonly readOnly: boolean },
+    kind: { readonly behavior: Behavior; readonly readOnly: boolean },
   ) {
     this.#ensemble = ensemble;
     this.#events = events;
-    this.#manner = kind.manner;
+    this.#behavior = kind.behavior;
     this.#readOnly = kind.readOnly;
   }
 
   /** Records requests without answering them. */
-  isDeaf = false;
+  isUnresponsive = false;
 
   get ops(): OpName[] {
     return this.received.map(({ op }) => op);
@@ -110,7 +108,7 @@ export class FakeServerLink implements Link {
   begin(): void {
     if (this.#over) return;
     this.#events.opened();
-    if (this.#manner === 'accepts and closes' || this.#manner === 'greets and closes') this.fail();
+    if (this.#behavior === 'accepts and closes' || this.#behavior === 'greets and closes') this.fail();
   }
 
   /** Ends the connection from the server's side. */
@@ -129,9 +127,9 @@ export class FakeServerLink implements Link {
       return this.fail();
     }
     for (const frame of this.#splitter.push(bytes.slice())) {
-      if (frame.kind !== 'frame' || String(this.#manner).startsWith('accepts')) continue;
-      if (this.#greeted) this.#request(frame.bytes);
-      else this.#greet(frame.bytes);
+      if (frame.kind !== 'frame' || String(this.#behavior).startsWith('accepts')) continue;
+      if (this.#isConnected) this.#request(frame.bytes);
+      else this.#handshake(frame.bytes);
     }
   }
   close(): void {
@@ -141,9 +139,9 @@ export class FakeServerLink implements Link {
 
   // The server's end
 
-  #greet(bytes: Uint8Array): void {
+  #handshake(bytes: Uint8Array): void {
     const { sessionId, timeOut } = records.connectRequest.read(new JuteReader(bytes));
-    this.#greeted = true;
+    this.#isConnected = true;
     const gone = this.#ensemble.expired.has(sessionId);
     const id = sessionId === 0n ? this.#ensemble.nextSessionId++ : sessionId;
     this.sessionId = id;
@@ -169,7 +167,7 @@ export class FakeServerLink implements Link {
     const request = (ops[op] as OpRow).request.read(reader) as Record<string, unknown>;
     const received: Received = { op, xid, request: structuredClone(request), body };
     this.received.push(received);
-    if (this.isDeaf || this.#manner === 'greets and says nothing') return;
+    if (this.isUnresponsive || this.#behavior === 'greets and says nothing') return;
     if (op === 'ping') return this.raw(xids.ping, 0);
     if (op === 'sasl') return this.#prove(xid, request['token'] as Uint8Array);
     if (op === 'auth') return this.#authenticate(String(request['scheme']));
@@ -247,7 +245,7 @@ export const stat = (version = 0) => ({
 });
 
 /** Answers every read and write as if all went well. */
-export function agreeable(received: Received, link: FakeServerLink): void {
+export function replyOk(received: Received, link: FakeServerLink): void {
   const { path } = received.request as { readonly path?: string };
   switch (received.op) {
     case 'getData':

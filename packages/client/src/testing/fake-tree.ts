@@ -1,5 +1,4 @@
-// A tree behind the ensemble in memory: enough of a real server's to see what a client's writes add up to, and a place to
-// cut the link before or after one of them.
+// A minimal data tree for FakeEnsemble. It applies writes, and can disconnect before or after any request.
 
 import { JuteReader, errorCodes, eventTypes, opName, ops, records } from '@corral/protocol';
 import type { JuteWriter, OpName, OpRow } from '@corral/protocol';
@@ -51,10 +50,10 @@ export class FakeTree {
   #watches: { readonly table: 'data' | 'children'; readonly path: string; readonly link: FakeServerLink }[] = [];
   /** Paths made as containers. */
   readonly containers = new Set<string>();
-  /** Operations that this server does not know; it hangs up on who wants one. */
+  /** Unsupported operations. The server rejects them and disconnects. */
   readonly unknown = new Set<OpName>();
   /** When the server closes the connection after the refusal; at once by default. */
-  hangUp: (link: FakeServerLink) => void = (link) => link.fail();
+  disconnect: (link: FakeServerLink) => void = (link) => link.fail();
   /** Called for every request. */
   fault: (received: Received, link: FakeServerLink) => Fault = () => undefined;
 
@@ -65,7 +64,7 @@ export class FakeTree {
     const found = this.#nodes.get(path);
     return found && new TextDecoder().decode(found.data ?? new Uint8Array(0));
   }
-  /** A change by somebody else. */
+  /** Simulates a write by another client; null deletes the node. */
   write(path: string, data: string | null): void {
     if (data === null) this.#delete({ path, version: -1, data: null, flags: 0 });
     else if (this.#nodes.has(path)) this.#set({ path, data: new TextEncoder().encode(data), version: -1, flags: 0 });
@@ -87,7 +86,7 @@ export class FakeTree {
     }
     if (fault === 'cut after') return link.fail();
     link.raw(received.xid, code, answer, this.#zxid);
-    if (this.unknown.has(received.op)) this.hangUp(link);
+    if (this.unknown.has(received.op)) this.disconnect(link);
   };
 
   #apply({ op, request }: { op: OpName; request: object }, session: bigint): (to: JuteWriter) => void {
@@ -194,7 +193,7 @@ export class FakeTree {
     this.#fire(eventTypes.nodeChildrenChanged, parentOf(path), ['children']);
   }
 
-  // One-shot watches; a new connection has none until the client sets them again, which this tree does not answer.
+  // One-shot watches. This tree ignores setWatches, so they do not survive a reconnect.
 
   #watch(received: { readonly op: OpName; readonly request: object }, link: FakeServerLink): void {
     const { path, watch } = received.request as { readonly path: string; readonly watch?: boolean };

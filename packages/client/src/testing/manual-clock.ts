@@ -1,4 +1,4 @@
-// Time that passes when a test says so.
+// A clock that only the test advances.
 
 import type { Clock } from '../lib/clock.ts';
 
@@ -29,7 +29,7 @@ export class ManualClock implements Clock {
     return crypto.randomUUID();
   }
 
-  /** Lets everything run that waits for no more than promises. */
+  /** Runs pending promise callbacks without advancing the time. */
   async settle(): Promise<void> {
     for (let turn = 0; turn < 3; turn++) await new Promise<void>((resolve) => setImmediate(resolve));
   }
@@ -49,7 +49,7 @@ export class ManualClock implements Clock {
     await this.settle();
   }
 
-  /** Time that passes while this process is stopped: timers are late. */
+  /** Advances the time without firing timers, as if the process had been paused. */
   freeze(ms: number): void {
     this.#now += ms;
   }

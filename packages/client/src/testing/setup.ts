@@ -1,10 +1,10 @@
-// A client on an ensemble in memory, under a clock that stands still until told otherwise.
+// A client connected to a FakeEnsemble, with a manual clock.
 
 import type { Client } from '../api/client.ts';
 import { createClient } from '../api/node.ts';
 import type { ClientOptions } from '../api/node.ts';
 import type { AddressInput } from '../transport/connection-string.ts';
-import { agreeable, FakeEnsemble } from './fake-ensemble.ts';
+import { replyOk, FakeEnsemble } from './fake-ensemble.ts';
 import { ManualClock } from './manual-clock.ts';
 
 export interface Setup {
@@ -20,7 +20,7 @@ export const sessionTimeout = 9000;
 export async function setUp(options: ClientOptions & { readonly address?: string } = {}): Promise<Setup> {
   const { address = 'a:1', ...rest } = options;
   const ensemble = new FakeEnsemble();
-  ensemble.handler = agreeable;
+  ensemble.handler = replyOk;
   const made = start(ensemble, address, rest);
   await made.clock.settle();
   return made;

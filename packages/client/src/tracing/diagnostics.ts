@@ -15,12 +15,18 @@ export const diagnosticsTracer: Tracer = {
   request: (trace, run) => traced(channels.request, trace, run),
   connect: (trace, run) => traced(channels.connect, trace, run),
   watch(trace, run) {
-    if (heard(channels.watch)) channels.watch.traceSync(run, trace);
+    if (hasSubscribers(channels.watch)) channels.watch.traceSync(run, trace);
     else run();
   },
 };
 
-const heard = <C extends object>({ start, end, asyncStart, asyncEnd, error }: TracingChannel<object, C>): boolean =>
+const hasSubscribers = <C extends object>({
+  start,
+  end,
+  asyncStart,
+  asyncEnd,
+  error,
+}: TracingChannel<object, C>): boolean =>
   start.hasSubscribers ||
   end.hasSubscribers ||
   asyncStart.hasSubscribers ||
@@ -28,7 +34,7 @@ const heard = <C extends object>({ start, end, asyncStart, asyncEnd, error }: Tr
   error.hasSubscribers;
 
 function traced<C extends object, T>(channel: TracingChannel<object, C>, trace: C, run: () => Promise<T>): Promise<T> {
-  if (!heard(channel)) return run();
+  if (!hasSubscribers(channel)) return run();
   // The channel publishes the result of its promise, and traces must not contain data.
   let outcome!: Promise<T>;
   const shown = channel.tracePromise(() => {

@@ -50,7 +50,7 @@ async function connected(takesContext: readonly boolean[], using = tracer) {
 }
 
 describe('a client that traces', () => {
-  it('sends a server that has not agreed the same bytes as any client, but for the question in its handshake', async () => {
+  it('differs only in the handshake if the server does not accept trace contexts', async () => {
     const [traced, plain] = [await connected([false]), await connected([false], untraced)];
     for (const { client } of [traced, plain]) await Promise.all([client.get('/a'), client.delete('/a')]);
     expect(traced.sent[0].slice(1)).toEqual(plain.sent[0].slice(1));
@@ -69,10 +69,10 @@ describe('a client that traces', () => {
     ]);
   });
 
-  it('asks again at every server, also for a read that it repeats there', async () => {
+  it('negotiates with each server, also for a retried read', async () => {
     const { client, ensemble, clock, sent } = await connected([true, false, true]);
     for (let moves = 0; moves < 2; moves++) {
-      ensemble.link.isDeaf = true;
+      ensemble.link.isUnresponsive = true;
       const repeated = client.get('/a');
       ensemble.link.fail();
       await clock.advance(2000);

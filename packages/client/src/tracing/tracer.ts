@@ -3,7 +3,7 @@
 import type { OpName } from '@corral/protocol';
 import type { WatchEventType } from '../calls/watch-registry.ts';
 
-/** Facts about a request. */
+/** Attributes of a request. */
 export interface RequestTrace {
   /** Operation, by its name in the protocol. */
   readonly op: OpName;
@@ -17,7 +17,7 @@ export interface RequestTrace {
    */
   traceparent?: string;
 }
-/** Facts about an attempt to connect. */
+/** Attributes of a connection attempt. */
 export interface ConnectTrace {
   /** Host name from the connection string. */
   readonly host: string;
@@ -25,10 +25,10 @@ export interface ConnectTrace {
   readonly address: string;
   /** Client port. */
   readonly port: number;
-  /** A tracer that sets `traceparent` on requests sets this before it calls `run`: the client then asks the server. */
+  /** A tracer sets this before it calls `run` to negotiate `traceparent` propagation with the server. */
   propagates?: boolean;
 }
-/** Facts about a watch event. */
+/** Attributes of a watch event. */
 export interface WatchTrace {
   /** Kind of the event. */
   readonly type: WatchEventType;
@@ -40,7 +40,7 @@ export interface WatchTrace {
 
 /** Wraps the client's operations. Each method must call `run` and return what it returns. */
 export interface Tracer {
-  /** Wraps a request, from the call to its answer. This includes the wait for a connection. */
+  /** Wraps a request, from the call to its reply. This includes the wait for a connection. */
   request<T>(trace: RequestTrace, run: () => Promise<T>): Promise<T>;
   /** Wraps an attempt to connect, until the server has accepted session and identities. */
   connect(trace: ConnectTrace, run: () => Promise<void>): Promise<void>;

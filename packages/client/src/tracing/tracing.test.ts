@@ -16,15 +16,15 @@ afterEach(() => {
 });
 
 function listen(name: string): { readonly stage: string; readonly context: object }[] {
-  const heard: { stage: string; context: object }[] = [];
+  const published: { stage: string; context: object }[] = [];
   const channel = tracingChannel<object, object>(name);
-  const hear = (stage: string) => (context: object) => void heard.push({ stage, context: { ...context } });
+  const record = (stage: string) => (context: object) => void published.push({ stage, context: { ...context } });
   const subscribers = Object.fromEntries(
-    ['start', 'end', 'asyncStart', 'asyncEnd', 'error'].map((stage) => [stage, hear(stage)]),
+    ['start', 'end', 'asyncStart', 'asyncEnd', 'error'].map((stage) => [stage, record(stage)]),
   ) as unknown as TracingChannelSubscribers<object>;
   channel.subscribe(subscribers);
   stops.push(() => channel.unsubscribe(subscribers));
-  return heard;
+  return published;
 }
 
 async function setUpTree() {
@@ -36,29 +36,29 @@ async function setUpTree() {
 }
 
 describe('the tracing channels', () => {
-  it('tell of requests and their ends, never of data', async () => {
-    const heard = listen('corral:request');
+  it('publish requests and outcomes, but no data', async () => {
+    const published = listen('corral:request');
     const { client } = await setUpTree();
     expect(await client.getText('/x')).toBe('secret');
     await client.set('/x', 'more secret');
     await rejection(client.delete('/missing'));
     const stages = (op: string): string[] =>
-      heard.filter(({ context }) => (context as { op: string }).op === op).map(({ stage }) => stage);
+      published.filter(({ context }) => (context as { op: string }).op === op).map(({ stage }) => stage);
     expect(stages('getData')).toEqual(['start', 'end', 'asyncStart', 'asyncEnd']);
     expect(stages('delete')).toEqual(['start', 'end', 'error', 'asyncStart', 'asyncEnd']);
-    expect(heard[0].context).toMatchObject({ op: 'getData', path: '/x', session: 1n });
-    expect(heard.at(-1)!.context).toMatchObject({ error: { code: 'NoNode' } });
-    const told = heard.map(({ context }) => Object.values(context).map(String).join());
-    expect(told.join()).not.toContain('secret');
+    expect(published[0].context).toMatchObject({ op: 'getData', path: '/x', session: 1n });
+    expect(published.at(-1)!.context).toMatchObject({ error: { code: 'NoNode' } });
+    const texts = published.map(({ context }) => Object.values(context).map(String).join());
+    expect(texts.join()).not.toContain('secret');
   });
 
-  it('tell of attempts to connect and of watches that fire', async () => {
+  it('publish connection attempts and watch events', async () => {
     const connects = listen('corral:connect');
     const watches = listen('corral:watch');
     const { client, ensemble, clock, tree } = await setUpTree();
     await client.get('/x', { watch: () => undefined });
     tree.write('/x', 'secret');
-    ensemble.manners.set('a', 'refuses');
+    ensemble.behaviors.set('a', 'refuses');
     ensemble.link.fail();
     await clock.advance(60);
     expect(connects.map(({ stage }) => stage)).toEqual([
@@ -95,7 +95,7 @@ describe('the bridge to OpenTelemetry', () => {
     return { tracer: { startSpan } as unknown as Tracer, spans };
   }
 
-  it('makes a span of every request and connection until it is taken away', async () => {
+  it('creates a span for every request and connection until it is stopped', async () => {
     const { tracer, spans } = recorder();
     const stop = traceWithOpenTelemetry({ tracer });
     const { client } = await setUpTree();

@@ -31,7 +31,7 @@ const schemePattern = /^(zks?)(\+srv)?:\/\//;
 export function parseAddress(input: string | readonly string[]): Address {
   // In JavaScript, this is often an environment variable that is not set.
   if (typeof input !== 'string' && !Array.isArray(input)) {
-    throw new TypeError(`an address is a string, a list of hosts or a function, not ${String(input)}`);
+    throw new TypeError(`an address must be a string, a list of hosts or a function, not ${String(input)}`);
   }
   if (
     typeof input !== 'string' &&
@@ -69,11 +69,11 @@ function cut(text: string, mark: string): [string, string] {
 }
 
 function parseCredentials(text: string): string {
-  if (!text.includes(':')) throw new TypeError('credentials in an address are user:password');
+  if (!text.includes(':')) throw new TypeError('credentials in an address must be user:password');
   try {
     return decodeURIComponent(text);
   } catch {
-    throw new TypeError('credentials in an address escape @, : and / as %40, %3A and %2F, and % itself as %25');
+    throw new TypeError('credentials in an address must escape @, : and / as %40, %3A and %2F, and % itself as %25');
   }
 }
 
@@ -87,11 +87,11 @@ function parseTls(query: string): boolean {
 
 const hidePassword = (text: string): string => text.replace(/:[^:@/]*@/, ':***@');
 
-/** Takes the name of a record, or a domain, whose record has the usual name. */
+/** Accepts the name of an SRV record, or a domain, which stands for `_zookeeper._tcp.<domain>`. */
 function parseService(hosts: readonly string[]): string {
   const [name] = hosts;
   if (hosts.length > 1 || name.includes(':'))
-    throw new TypeError(`a service has one name and no port, not "${hosts.join()}"`);
+    throw new TypeError(`a zk+srv address must have one name and no port, not "${hosts.join()}"`);
   if (!isName(name)) throw new TypeError(`"${name}" is not the name of a service`);
   return name.startsWith('_') ? name : `_zookeeper._tcp.${name}`;
 }
@@ -156,7 +156,7 @@ function containsHost(chroot: string, endpoints: readonly Endpoint[]): boolean {
 }
 
 function parseChroot(path: string, hasScheme: boolean, endpoints: readonly Endpoint[]): string {
-  // Without a scheme there are no options, and a question mark belongs to the path. Nobody means this one.
+  // Without a scheme, `?tls=1` would become part of the chroot and leave the connection unencrypted.
   if (!hasScheme && /\?(tls|ssl)=/.test(path)) throw new TypeError(`options need the form zk://: "${path}"`);
   const trimmed = path.replace(/\/+$/, '');
   if (trimmed === '') return '';
@@ -169,8 +169,6 @@ function parseChroot(path: string, hasScheme: boolean, endpoints: readonly Endpo
   return trimmed;
 }
 
-// From the address that the user gave to a list of servers: written out, looked up in DNS, or asked of a function.
-
 /**
  * Address of an ensemble:
  * - `host1:2181,host2:2181/chroot`, or the hosts as an array
@@ -182,7 +180,7 @@ export type AddressInput = string | readonly string[] | AddressProvider;
 /** Returns the hosts of the ensemble. Called before every round of attempts to connect. */
 export type AddressProvider = () => string | readonly string[] | Promise<string | readonly string[]>;
 
-/** The parts of an address that are known without asking anybody. */
+/** The parts of an address that are known without a DNS lookup or a call of the provider. */
 export function readAddress(input: AddressInput): Address {
   if (typeof input === 'function') return { endpoints: [], chroot: '', credentials: null, tls: false };
   const address = parseAddress(input);
@@ -207,7 +205,8 @@ export function hostSource(
 
 async function ask(provider: AddressProvider, useTls: () => void): Promise<readonly Endpoint[]> {
   const { endpoints, chroot, credentials, tls } = parseAddress(await provider());
-  if (chroot !== '' || credentials !== null) throw new TypeError('an address provider returns hosts and ports only');
+  if (chroot !== '' || credentials !== null)
+    throw new TypeError('an address provider must return only hosts and ports, without chroot or credentials');
   if (tls) useTls();
   return endpoints;
 }

@@ -1,5 +1,5 @@
-// Cuts the byte stream into frames. A frame above the limit is skipped: its header still names the call, so one
-// oversized reply does not cost the session.
+// Splits the byte stream into frames. An oversized frame is skipped except for its header, so that only its call fails
+// and the connection survives.
 
 import { records } from '@corral/protocol';
 
@@ -21,7 +21,7 @@ export class FrameSplitter {
     this.#frameBytesMax = frameBytesMax;
   }
 
-  /** Takes what arrived and returns the frames that are complete now. */
+  /** Appends received bytes and returns the frames that are now complete. */
   push(chunk: Uint8Array): Frame[] {
     const frames: Frame[] = [];
     const skipped = Math.min(this.#skip, chunk.length);

@@ -26,11 +26,11 @@ it.each(['good,slow1,slow2', 'slow1,good,slow2', 'slow1,slow2,good'])(
 
 it.each(['server', 'name'])('a refusing server and a slow name: connects when the %s is back', async (what) => {
   const { ensemble, answers } = withSlowNames();
-  ensemble.manners.set('good', 'refuses');
+  ensemble.behaviors.set('good', 'refuses');
   const { client, clock } = start(ensemble, 'slow,good', { attemptTimeout: 10_000 });
   const connected = client.connect({ failFast: true });
   await clock.advance(2000);
-  if (what === 'server') ensemble.manners.clear();
+  if (what === 'server') ensemble.behaviors.clear();
   else answers[0]();
   await clock.advance(700);
   expect(client.state).toBe('connected');
@@ -39,7 +39,7 @@ it.each(['server', 'name'])('a refusing server and a slow name: connects when th
 
 it.each(['slow', 'slow,slow2,good'])('a round ends although a lookup hangs: %s', async (hosts) => {
   const { ensemble } = withSlowNames();
-  ensemble.manners.set('good', 'refuses');
+  ensemble.behaviors.set('good', 'refuses');
   const { client, clock } = start(ensemble, hosts, { attemptTimeout: 1000, retry: () => null });
   const error = rejection(client.connect());
   await clock.advance(2000);

@@ -1,5 +1,5 @@
 // Chooses the next server. A round resolves all names at once, and visits every server in random order, with all of its
-// addresses. A slow name loses its turn. The session machine waits between rounds, never between addresses.
+// addresses. Slow lookups go last. The session machine waits between rounds, never between addresses.
 
 import type { Clock } from '../lib/clock.ts';
 import type { AttemptFailure } from '../lib/errors.ts';
@@ -8,36 +8,36 @@ import type { Endpoint, Target, Transport } from './transport.ts';
 export const formatEndpoint = ({ host, port }: Endpoint): string =>
   host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 
-/** Addresses of the servers, resolved anew for every round, because ensembles move. */
+/** Supplies the server list. It is queried for every round, because servers may move. */
 export interface HostSource {
   /** Name for error messages. */
   readonly name: string;
   list(): Promise<readonly Endpoint[]>;
 }
 
-/** How long a host keeps its turn while its name resolves. Without this, all clients would pick the fastest name. */
-export const turnMs = 100;
+/** Time to wait for the next host's lookup before skipping it. Otherwise all clients would pick the fastest name. */
+export const lookupWaitMs = 100;
 /** While only slow names are left in a round, the other hosts are tried again at this interval. */
 const revisitMs = 500;
 
-interface Visit {
+interface Lookup {
   readonly endpoint: Endpoint;
   readonly since: number;
   result?: readonly string[] | Error;
 }
 
-const isAnswered = ({ result }: Visit): boolean => result !== undefined;
+const isAnswered = ({ result }: Lookup): boolean => result !== undefined;
 
 export class HostRound {
   readonly #source: HostSource;
   readonly #transport: Transport;
   readonly #clock: Clock;
   readonly #timeoutMs: number;
-  #hosts: Visit[] = [];
+  #hosts: Lookup[] = [];
   #visited: Endpoint[] = [];
   #targets: Target[] = [];
   readonly #failures = new Map<string, Error>();
-  /** The address that was dialled last, unless it has failed. */
+  /** The address that was dialed last, unless it has failed. */
   #tried: Target | null = null;
   #waiting: { readonly check: () => void; readonly cancel: () => void } | undefined;
   #calls = 0;
@@ -71,7 +71,7 @@ export class HostRound {
       if (this.#hosts.length === 0) this.#begin(this.#shuffle(endpoints));
     }
     if (!this.#hosts.some(isAnswered)) this.#expire();
-    await this.#until(call, turnMs, () => this.#hosts.slice(0, 1).some(isAnswered));
+    await this.#until(call, lookupWaitMs, () => this.#hosts.slice(0, 1).some(isAnswered));
     while (!this.#hosts.some(isAnswered)) {
       await this.#until(call, revisitMs, () => this.#hosts.some(isAnswered));
       if (!this.#hosts.some(isAnswered) && !this.#expire()) this.#begin(this.#visited);
@@ -91,13 +91,13 @@ export class HostRound {
     // Hosts that are tried again share the deadline of the round, so that it ends.
     const since = this.#hosts.at(0)?.since ?? this.#clock.now();
     for (const endpoint of endpoints) {
-      const visit: Visit = { endpoint, since };
+      const visit: Lookup = { endpoint, since };
       this.#hosts.push(visit);
       void this.#resolve(visit);
     }
   }
 
-  async #resolve(visit: Visit): Promise<void> {
+  async #resolve(visit: Lookup): Promise<void> {
     try {
       const found = await this.#transport.resolve(visit.endpoint.host);
       visit.result = found.length > 0 ? found : new Error(`${formatEndpoint(visit.endpoint)} has no address`);
@@ -107,7 +107,7 @@ export class HostRound {
     this.#waiting?.check();
   }
 
-  /** Fails the lookups that have had the time of an attempt. Returns whether there were any. */
+  /** Fails the lookups that have exceeded the attempt timeout. Returns whether there were any. */
   #expire(): boolean {
     const late = this.#hosts.filter(({ since }) => this.#clock.now() - since >= this.#timeoutMs);
     for (const visit of late) visit.result = new Error(`the name did not resolve within ${this.#timeoutMs} ms`);
@@ -129,7 +129,7 @@ export class HostRound {
     });
   }
 
-  /** At least one, or a failure on record. */
+  /** Returns a non-empty lookup result, or records the failure and throws. */
   async #found<T>(where: string, look: () => Promise<readonly T[]>): Promise<readonly T[]> {
     try {
       const found = await look();
@@ -142,12 +142,12 @@ export class HostRound {
     }
   }
 
-  /** True when every server has had its turn. */
+  /** True when every server of this round has been tried. */
   get finished(): boolean {
     return this.#hosts.length === 0 && this.#targets.length === 0;
   }
 
-  /** After a good connection the next search starts with a whole round. */
+  /** Called after a successful connection, so that the next reconnect starts a full round. */
   restart(): void {
     this.cancel();
     this.#hosts = [];
@@ -155,7 +155,7 @@ export class HostRound {
     this.#failures.clear();
   }
 
-  /** The next search starts here. */
+  /** Makes this address the next one to try. */
   prefer(target: Target): void {
     this.#targets = [target];
   }
@@ -165,7 +165,7 @@ export class HostRound {
     this.#failures.set(formatEndpoint(where), cause);
   }
 
-  /** The last failure at every address since the last good connection, and where there is no answer yet. */
+  /** The last failure of each address since the last successful connection, including attempts that are still pending. */
   failures(): AttemptFailure[] {
     const causes = new Map(this.#failures);
     for (const { endpoint, result } of this.#hosts)

@@ -6,7 +6,7 @@ import type { ConnectionOptions } from 'node:tls';
 import { NameResolver, systemNames, tlsRefusalIn } from '@corral/protocol';
 import type { NameAnswer } from '@corral/protocol';
 import { systemClock } from '../lib/clock.ts';
-import { turnMs } from './hosts.ts';
+import { lookupWaitMs } from './hosts.ts';
 import { appliedTls } from './required-tls.ts';
 import type { Endpoint, Link, LinkEvents, Target, Transport } from './transport.ts';
 
@@ -37,7 +37,7 @@ export function tcpTransport(options: TcpOptions = {}): Transport {
         systemNames(process).resolve(host, done, failed),
       );
       // The last address of a deleted host may drop packets, so hosts that still resolve go first.
-      if (error !== undefined) await new Promise<void>((resolve) => systemClock.after(2 * turnMs, resolve));
+      if (error !== undefined) await new Promise<void>((resolve) => systemClock.after(2 * lookupWaitMs, resolve));
       return addresses;
     },
     async resolveService(service) {
@@ -53,7 +53,7 @@ export function tcpTransport(options: TcpOptions = {}): Transport {
   };
 }
 
-/** An array up to this size lies in the heap. Copying it to Node's pool costs less than moving it out for the socket. */
+/** V8 keeps typed arrays up to this size on its heap. Copying one to Node's pool is cheaper than moving it off the heap. */
 const copiedBytesMax = 64;
 
 function openSocket(target: Target, events: LinkEvents, tls: ConnectionOptions | undefined): Link {

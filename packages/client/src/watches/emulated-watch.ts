@@ -1,6 +1,5 @@
-// A persistent watch made of one-shot ones, for servers before 3.6. Every event is followed by a new look that sets the
-// next watch; what changed is told by comparing what is seen with what was seen before. Several changes between two
-// looks are told as one.
+// Emulates a persistent watch with one-shot watches, for servers before 3.6. After each event, it reads the node again,
+// which sets the next watch, and compares it with the previous state. Changes between two reads become one event.
 
 import { makeCall } from '../calls/call.ts';
 import type { NodeEventType, OneShotKind, WatchEvent, WatchListener, Watcher } from '../calls/watch-registry.ts';
@@ -21,39 +20,39 @@ interface Seen {
 
 const wholeTree = new Root('');
 
-export class WatchChain {
+export class EmulatedWatch {
   readonly #connection: Connection;
   readonly #watchers: OneShots;
   readonly #path: string;
   readonly #recursive: boolean;
-  readonly #tell: WatchListener;
+  readonly #emit: WatchListener;
   readonly #over = new AbortController();
-  /** By server path. */
+  /** Last known state of each node, by server path. */
   readonly #seen = new Map<string, Seen>();
 
   constructor(
     connection: Connection,
     watchers: OneShots,
-    parts: { readonly path: string; readonly recursive: boolean; readonly tell: WatchListener },
+    parts: { readonly path: string; readonly recursive: boolean; readonly emit: WatchListener },
   ) {
     this.#connection = connection;
     this.#watchers = watchers;
     this.#path = parts.path;
     this.#recursive = parts.recursive;
-    this.#tell = parts.tell;
+    this.#emit = parts.emit;
   }
 
-  /** Resolves when everything that is there is watched. */
+  /** Resolves when all existing nodes are watched. */
   start(): Promise<void> {
-    return this.#look(this.#path, 'silent');
+    return this.#refresh(this.#path, 'silent');
   }
 
   stop(): void {
     this.#over.abort();
   }
 
-  /** Looks at a node, tells what became of it, and watches it and its children from now on. */
-  async #look(path: string, news: 'silent' | 'told'): Promise<void> {
+  /** Reads a node, emits events for its changes, and watches it and its children. */
+  async #refresh(path: string, mode: 'silent' | 'emit'): Promise<void> {
     const found = await this.#stat(path);
     const before = this.#seen.get(path);
     const replaced = found !== null && before !== undefined && found.czxid !== before.czxid;
@@ -64,15 +63,15 @@ export class WatchChain {
     }
     this.#seen.set(path, found);
     if (before === undefined || replaced) {
-      if (news === 'told') this.#event('created', path);
-      await this.#list(path, news);
+      if (mode === 'emit') this.#event('created', path);
+      await this.#list(path, mode);
     } else if (found.mzxid !== before.mzxid) this.#event('changed', path);
   }
 
-  /** A node's birth and its last change. The root of the chain is awaited when it is missing; others their parent tells. */
+  /** Reads czxid and mzxid and sets a watch. Only the root is watched while missing; child watches find new descendants. */
   async #stat(path: string): Promise<Seen | null> {
     const root = path === this.#path;
-    const watcher = this.#watch(path, root ? 'exists' : 'data', () => this.#again(() => this.#look(path, 'told')));
+    const watcher = this.#watch(path, root ? 'exists' : 'data', () => this.#again(() => this.#refresh(path, 'emit')));
     const details = { path, request: { path, watch: true }, watcher };
     const call = root
       ? makeCall('exists', { ...details, map: ({ stat }) => stat })
@@ -87,12 +86,12 @@ export class WatchChain {
     }
   }
 
-  async #list(path: string, news: 'silent' | 'told'): Promise<void> {
+  async #list(path: string, mode: 'silent' | 'emit'): Promise<void> {
     const watcher = this.#watch(path, 'children', ({ type }) => {
-      // The end of the node is told by its other watch.
+      // The node's data watch reports its deletion.
       if (type !== 'children') return;
       if (!this.#recursive) this.#event('children', path);
-      this.#again(() => this.#list(path, 'told'));
+      this.#again(() => this.#list(path, 'emit'));
     });
     const request = { path, watch: true };
     const call = makeCall('getChildren', { path, request, watcher, map: ({ children }) => toNames(children) });
@@ -101,13 +100,13 @@ export class WatchChain {
       names = await this.#connection.submit(call, { signal: this.#over.signal });
     } catch (error) {
       watcher.release?.();
-      // Gone again, or not ours to see.
+      // The node was deleted meanwhile, or its ACL denies reading.
       if (ZkError.is(error, 'NoNode') || ZkError.is(error, 'NoAuth')) return;
       throw error;
     }
     if (!this.#recursive) return;
     const children = names.map((name) => (path === '/' ? `/${name}` : `${path}/${name}`));
-    await Promise.all(children.filter((child) => !this.#seen.has(child)).map((child) => this.#look(child, news)));
+    await Promise.all(children.filter((child) => !this.#seen.has(child)).map((child) => this.#refresh(child, mode)));
   }
 
   #watch(path: string, kind: OneShotKind, listener: WatchListener): Watcher {
@@ -116,13 +115,13 @@ export class WatchChain {
 
   #again(step: () => Promise<void>): void {
     step().catch((error: unknown) => {
-      // The end of the chain or of the client, or a node that must not be read any more.
+      // Expected when the watch is removed, the client closes, or an ACL now denies the read.
       if (!ZkError.is(error) && !this.#over.signal.aborted) throw error;
     });
   }
 
   #event(type: NodeEventType, path: string): void {
     const event: WatchEvent = { type, path, zxid: null };
-    if (!this.#over.signal.aborted) this.#tell(event);
+    if (!this.#over.signal.aborted) this.#emit(event);
   }
 }

@@ -7,7 +7,7 @@ import type { CallOptions, Connection } from '../connection/connection.ts';
 import type { Root } from '../data/root.ts';
 import { onAbort } from '../lib/abort.ts';
 import { ZkError } from '../lib/errors.ts';
-import { WatchChain } from './emulated-watch.ts';
+import { EmulatedWatch } from './emulated-watch.ts';
 
 /** Kind of watch to remove. */
 export type RemoveKind = 'data' | 'children' | 'any' | PersistentKind;
@@ -30,7 +30,7 @@ export interface PersistentWatch {
   readonly listener: WatchListener;
 }
 
-export class Watching {
+export class WatchManager {
   readonly #connection: Connection;
 
   constructor(connection: Connection) {
@@ -58,7 +58,7 @@ export class Watching {
     } catch (error) {
       if (!ZkError.is(error, 'Unimplemented')) throw error;
       // Servers before 3.6 have only one-shot watches.
-      return await this.#chain(wanted, options);
+      return await this.#emulate(wanted, options);
     }
   }
 
@@ -78,19 +78,19 @@ export class Watching {
     return watcher;
   }
 
-  async #chain({ root, path, kind, listener }: PersistentWatch, { signal }: CallOptions): Promise<() => void> {
+  async #emulate({ root, path, kind, listener }: PersistentWatch, { signal }: CallOptions): Promise<() => void> {
     signal?.throwIfAborted();
-    const chain = new WatchChain(this.#connection, this, {
+    const emulated = new EmulatedWatch(this.#connection, this, {
       path: root.full(path),
       recursive: kind === 'persistentRecursive',
-      tell: (event) => listener({ ...event, path: root.local(event.path) }),
+      emit: (event) => listener({ ...event, path: root.local(event.path) }),
     });
-    const forget = onAbort(signal, () => chain.stop());
+    const forget = onAbort(signal, () => emulated.stop());
     const stop = (): void => {
       forget();
-      chain.stop();
+      emulated.stop();
     };
-    await chain.start().catch((error: unknown) => {
+    await emulated.start().catch((error: unknown) => {
       stop();
       signal?.throwIfAborted();
       throw error;
@@ -101,7 +101,7 @@ export class Watching {
   /** Removes a watcher, and the server's watch if no other watcher needs it. */
   remove(watcher: Watcher): void {
     const { machine } = this.#connection;
-    // A cancelled read may still set its watch. The removal follows it on the same connection.
+    // A canceled read may still set its watch. The removal follows it on the same connection.
     const isUnderWay = machine.watches.unexpect(watcher);
     watcher.release?.();
     if (!machine.watches.remove(watcher) && !isUnderWay) return;

@@ -7,7 +7,7 @@ import type { Root } from '../data/root.ts';
 import { onAbort } from '../lib/abort.ts';
 import { EventQueue } from '../lib/event-queue.ts';
 import type { ClientState } from '../session/session-events.ts';
-import type { Watching } from './watch-manager.ts';
+import type { WatchManager } from './watch-manager.ts';
 
 /** Options of `client.watch`. */
 export interface WatchStreamOptions {
@@ -17,7 +17,7 @@ export interface WatchStreamOptions {
    */
   readonly coalesce?: boolean | undefined;
   /**
-   * Unread events at which all of them are replaced by one `reset`.
+   * Maximum number of unread events. On overflow, one `reset` replaces them all.
    * @default 10_000
    */
   readonly bufferMax?: number | undefined;
@@ -41,7 +41,7 @@ export class WatchStream implements AsyncIterable<StreamEvent> {
   readonly #bufferMax: number;
   readonly #parts: StreamParts;
   #set = false;
-  #away = false;
+  #isDisconnected = false;
 
   /** @internal */
   constructor(path: string, options: WatchStreamOptions, parts: StreamParts) {
@@ -71,10 +71,10 @@ export class WatchStream implements AsyncIterable<StreamEvent> {
   stateChanged(state: ClientState): void {
     if (state === 'closed') return this.close();
     if (!this.#set) return;
-    const away = state !== 'connected' && state !== 'readonly';
-    if (away && !this.#away) this.#mark('suspended');
-    if (!away && this.#away) this.#mark('reset');
-    this.#away = away;
+    const isDisconnected = state !== 'connected' && state !== 'readonly';
+    if (isDisconnected && !this.#isDisconnected) this.#mark('suspended');
+    if (!isDisconnected && this.#isDisconnected) this.#mark('reset');
+    this.#isDisconnected = isDisconnected;
   }
 
   #mark(type: 'suspended' | 'reset'): void {
@@ -102,10 +102,8 @@ export interface StreamParts {
 /** Changes of a node and of its list of children do not replace each other. */
 const keyOf = ({ type, path }: WatchEvent): string => (type === 'children' ? `children ${path}` : `node ${path}`);
 
-// Joins a watch stream with what feeds it: the persistent watch, the state of the client, the caller's signal.
-
 export function openWatchStream(
-  view: { readonly root: Root; readonly watching: Watching },
+  view: { readonly root: Root; readonly watchManager: WatchManager },
   emitter: Emitter,
   path: string,
   options: WatchStreamOptions & { readonly recursive?: boolean; readonly signal?: AbortSignal | undefined },
@@ -114,13 +112,16 @@ export function openWatchStream(
   let remove: (() => void) | null = null;
   let stopped = false;
   const start = async (stream: WatchStream): Promise<void> => {
-    // The stream marks a reset by itself, together with the suspension before it.
+    // Drop the watcher's `reset`: the stream emits its own, paired with `suspended`.
     const listener: WatchListener = (event) => void (event.type === 'reset' || stream.push(event));
     try {
-      remove = await view.watching.addPersistent({ root: view.root, path, kind, listener }, { signal: options.signal });
+      remove = await view.watchManager.addPersistent(
+        { root: view.root, path, kind, listener },
+        { signal: options.signal },
+      );
       if (stopped) remove();
     } catch (error) {
-      // An abort ends the stream without an error, and so the wait for `ready`.
+      // An abort ends the stream without an error, and resolves `ready`.
       if (options.signal?.aborted !== true) throw error;
     }
   };

@@ -1,8 +1,8 @@
-// Watches: fired once or for long, set again after every reconnect, removed when nobody listens.
+// One-shot and persistent watches: firing, restoring after a reconnect, and removal.
 
 import { describe, expect, it } from 'vitest';
 import type { WatchEvent } from '../calls/watch-registry.ts';
-import { agreeable } from '../testing/fake-ensemble.ts';
+import { replyOk } from '../testing/fake-ensemble.ts';
 import { rejection, setUp } from '../testing/setup.ts';
 import type { Setup } from '../testing/setup.ts';
 
@@ -46,7 +46,7 @@ describe('one-shot watches', () => {
     await client.children('/child', { watch });
     ensemble.handler = (received, link) => link.refuse(received, -101);
     await client.exists('/missing', { watch });
-    ensemble.handler = agreeable;
+    ensemble.handler = replyOk;
     await reconnect(setup);
     expect(ensemble.link.received.map(({ op, request }) => ({ op, ...request }))).toEqual([
       { op: 'setWatches', relativeZxid: 100n, data: ['/data'], exist: ['/missing'], child: ['/child'] },
@@ -98,7 +98,7 @@ describe('one-shot watches', () => {
     expect([count, client.stats().watches]).toEqual([0, 1]);
   });
 
-  it('leave nothing on the server when their read is given up under way', async () => {
+  it('are removed from the server when their read is aborted in flight', async () => {
     const { client, ensemble, clock } = await setUp();
     ensemble.handler = () => undefined;
     const controller = new AbortController();
@@ -110,7 +110,7 @@ describe('one-shot watches', () => {
     expect(ensemble.link.ops).toEqual(['getData', 'removeWatches']);
   });
 
-  it('are not taken from a read that is under way when another one ends', async () => {
+  it('stay on the server while another read of the path is in flight', async () => {
     const { client, ensemble, clock } = await setUp();
     const controller = new AbortController();
     const events: string[] = [];
@@ -164,7 +164,7 @@ describe('persistent watches', () => {
     expect(paths).toEqual(['/', '/a', '/a/b']);
   });
 
-  it('stream events until the loop ends, then leave the server', async () => {
+  it('stream events, and are removed when the loop ends', async () => {
     const { client, ensemble, clock } = await setUp();
     const stream = client.watch('/a');
     await stream.ready;
@@ -182,7 +182,7 @@ describe('persistent watches', () => {
     expect(client.stats().watches).toBe(0);
   });
 
-  it('collapse into a reset when nobody keeps up, and say so', async () => {
+  it('collapse into a reset on overflow, and emit slow', async () => {
     const { client, ensemble } = await setUp();
     const controller = new AbortController();
     const slow: unknown[] = [];
@@ -197,7 +197,7 @@ describe('persistent watches', () => {
     expect(slow).toEqual([{ path: '/a', dropped: 4 }]);
   });
 
-  it('show when the connection is away and when to look again', async () => {
+  it('report suspended on disconnect and reset on reconnect', async () => {
     const setup = await setUp({ address: 'a/app' });
     const { client, log } = setup;
     const stream = client.watch('/a');
@@ -216,7 +216,7 @@ describe('persistent watches', () => {
     await loop;
   });
 
-  it('deliver every event when told not to coalesce', async () => {
+  it('deliver every event with coalesce: false', async () => {
     const { client, ensemble } = await setUp();
     const stream = client.watch('/a', { coalesce: false });
     await stream.ready;
@@ -226,7 +226,7 @@ describe('persistent watches', () => {
     expect(seen).toEqual(['created', 'changed', 'changed', 'children', 'deleted']);
   });
 
-  it('tell the loop when the server refuses', async () => {
+  it('throw in the loop when the server rejects addWatch', async () => {
     const { client, ensemble } = await setUp();
     ensemble.handler = (received, link) => link.refuse(received, -5);
     await expect(async () => {
@@ -257,7 +257,7 @@ describe('the next change of a node', () => {
     expect(setup.client.stats().watches).toBe(0);
   });
 
-  it('is given up with its signal, its time limit and its client', async () => {
+  it('rejects on abort, timeout and close', async () => {
     const { client, clock, ensemble } = await setUp();
     const controller = new AbortController();
     const aborted = rejection(client.changed('/x', { signal: controller.signal }));

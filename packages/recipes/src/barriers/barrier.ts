@@ -4,9 +4,9 @@ import { ZkError } from '@corral/client/core';
 import type { Client } from '@corral/client/core';
 import { aclChecks, checkRecipe, signalOf } from '../kernel/options.ts';
 import type { AclOption, CallSignal } from '../kernel/parents.ts';
-import { insist } from '../kernel/retry.ts';
-import { patient } from '../kernel/timeouts.ts';
-import { Vigil } from '../kernel/waiter.ts';
+import { retry } from '../kernel/retry.ts';
+import { withoutTimeout } from '../kernel/timeouts.ts';
+import { Waiter } from '../kernel/waiter.ts';
 
 /** A barrier that holds processes back, see `barrier`. */
 export class Barrier {
@@ -40,14 +40,14 @@ export class Barrier {
   /** Waits until the barrier is removed. Returns at once if there is none. */
   async wait(options: CallSignal = {}): Promise<void> {
     const signal = signalOf('wait', options);
-    using vigil = new Vigil(this.#zk, this.path, signal);
-    while (await this.#isUp(vigil)) await vigil.rung();
+    using waiter = new Waiter(this.#zk, this.path, signal);
+    while (await this.#isUp(waiter)) await waiter.wait();
   }
 
-  /** Uses `get` instead of `exists`, because a missing barrier needs no watch. */
-  async #isUp({ ring, signal }: Vigil): Promise<boolean> {
+  /** Uses `get`, because `exists` would leave a watch on a missing barrier. */
+  async #isUp({ notify, signal }: Waiter): Promise<boolean> {
     try {
-      await patient(this.#zk).get(this.path, { watch: ring, signal });
+      await withoutTimeout(this.#zk).get(this.path, { watch: notify, signal });
       return true;
     } catch (error) {
       if (ZkError.is(error, 'NoNode')) return false;
@@ -57,7 +57,7 @@ export class Barrier {
 
   async #set(work: () => Promise<unknown>, already: 'NodeExists' | 'NoNode', signal?: AbortSignal): Promise<void> {
     try {
-      await insist(this.#zk, work, signal);
+      await retry(this.#zk, work, signal);
     } catch (error) {
       if (!ZkError.is(error, already)) throw error;
     }

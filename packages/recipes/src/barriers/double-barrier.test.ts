@@ -1,4 +1,4 @@
-// Exactly the required number of parties are inside of a double barrier, however many come.
+// Exactly the required number of parties are inside a double barrier, however many come.
 
 import type { Client } from '@corral/client';
 import { startServer } from '@corral/testing';
@@ -12,13 +12,13 @@ let server: TestServer;
 beforeEach(async () => void (server = await startServer({ clock: 'virtual', leaks: 'ignore' })));
 afterEach(() => server.close());
 
-/** One party that is in. */
+/** A party that has entered. */
 interface Party {
   readonly zk: Client;
   readonly entered: Entered;
 }
 
-/** Clients that come at once; `inside` lists those that are in, in the order in which they learned it. */
+/** Makes all clients call `enter`. `inside` lists those whose call has resolved, in order. */
 async function come(clients: readonly Client[], signal?: AbortSignal) {
   const inside: Party[] = [];
   const all = clients.map(async (zk) => {
@@ -59,7 +59,7 @@ it('lets exactly three in, thirty rounds of six that come together', async () =>
   }
 });
 
-it('lets the others leave when one that is inside vanishes, and whoever was one too many goes on waiting', async () => {
+it('lets the others leave when a party closes, while a surplus party keeps waiting', async () => {
   const { inside } = await come(await connected(4));
   const [gone, ...others] = inside.splice(0);
   await gone.zk.close();

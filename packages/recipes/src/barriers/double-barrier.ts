@@ -12,20 +12,20 @@ import { namesIn } from '../kernel/children.ts';
 import { LostError, isAmbiguous } from '../kernel/errors.ts';
 import { Hold } from '../kernel/hold.ts';
 import { identityOf } from '../kernel/identity.ts';
-import { checkRecipe, lineChecks, signalOf } from '../kernel/options.ts';
+import { checkRecipe, contenderChecks, signalOf } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
 import { abandon, abandonAttempt, findAttempt, ownNode, removeOwn } from '../kernel/own-node.ts';
 import type { OwnNode } from '../kernel/own-node.ts';
 import type { CallSignal } from '../kernel/parents.ts';
 import { join, nameOf, parentOf } from '../kernel/paths.ts';
-import { insist } from '../kernel/retry.ts';
+import { retry } from '../kernel/retry.ts';
 import { inOrder } from '../kernel/sequence.ts';
-import { patient } from '../kernel/timeouts.ts';
+import { withoutTimeout } from '../kernel/timeouts.ts';
 import type { LineOptions } from '../kernel/wait-queue.ts';
-import { Vigil, abortable } from '../kernel/waiter.ts';
+import { Waiter, abortable } from '../kernel/waiter.ts';
 
-/** Between the id of a party and the number of its node. */
-const behindId = '-party-';
+/** Separates the id of a party from the sequence number in its node name. */
+const partySeparator = '-party-';
 
 /** Options of a double barrier. */
 export interface DoubleBarrierOptions extends LineOptions {
@@ -41,9 +41,9 @@ interface Round {
   readonly members: string;
 }
 
-const known: Checks<DoubleBarrierOptions> = { ...lineChecks, parties: kinds.count };
+const known: Checks<DoubleBarrierOptions> = { ...contenderChecks, parties: kinds.count };
 
-/** This process inside of the barrier, between `enter` and `leave`. */
+/** Membership in a round of the barrier, from `enter` to `leave`. */
 export class Entered implements AsyncDisposable {
   readonly #hold: Hold;
   readonly #leave: (signal: AbortSignal | undefined) => Promise<void>;
@@ -58,7 +58,7 @@ export class Entered implements AsyncDisposable {
   get signal(): AbortSignal {
     return this.#hold.signal;
   }
-  /** Throws a LostError unless it is still held. Also works after a long blocking operation. */
+  /** Throws a LostError if this process has lost its place. Reliable even after the event loop was blocked. */
   throwIfLost(): void {
     this.#hold.throwIfLost();
   }
@@ -80,7 +80,7 @@ export class Entered implements AsyncDisposable {
 export class DoubleBarrier {
   /** Path of the barrier. */
   readonly path: string;
-  /** Used to join a round, with the usual timeout. After that, the party outlasts an outage. */
+  /** Has the caller's timeout, for joining a round. Later calls have none, so that they survive an outage. */
   readonly #caller: Client;
   readonly #zk: Client;
   readonly #options: DoubleBarrierOptions;
@@ -89,7 +89,7 @@ export class DoubleBarrier {
   constructor(zk: Client, path: string, options: DoubleBarrierOptions) {
     checkRecipe('a double barrier', { zk, path, options }, known, ['parties']);
     this.#caller = zk;
-    this.#zk = patient(zk);
+    this.#zk = withoutTimeout(zk);
     this.path = path;
     this.#options = options;
   }
@@ -114,7 +114,7 @@ export class DoubleBarrier {
         abandon(this.#zk, own);
         throw error;
       }
-      // Our place is lost with its session: join again.
+      // The session expired and took our node with it: join again.
     }
   }
 
@@ -147,7 +147,9 @@ export class DoubleBarrier {
       try {
         const tx = this.#zk.multi().check(round.path, 0);
         const mode = 'ephemeralSequential';
-        const [, made] = await tx.create(join(round.members, id + behindId), data, { mode, acl }).commit({ signal });
+        const [, made] = await tx
+          .create(join(round.members, id + partySeparator), data, { mode, acl })
+          .commit({ signal });
         return ownNode(round.members, nameOf(made.path), made.stat);
       } catch (error) {
         if (ZkError.is(error, 'BadVersion')) return null;
@@ -202,39 +204,39 @@ export class DoubleBarrier {
 
   /** Waits until the round is full. `surplus`: it is full without us. null: our session has expired. */
   async #untilReady(round: Round, own: OwnNode, signal?: AbortSignal): Promise<Hold | 'surplus' | null> {
-    using vigil = new Vigil(this.#zk, this.path, signal);
+    using waiter = new Waiter(this.#zk, this.path, signal);
     const ready = join(round.path, 'ready');
     const hold = new Hold(this.#zk, own, this.#options);
     for (;;) {
       if (this.#zk.session?.id !== own.session) return null;
       // The watch is set before the list is read, so that no change in between is missed.
-      if ((await this.#zk.exists(ready, { watch: vigil.ring, signal: vigil.signal })) !== null) break;
-      const { children } = await this.#zk.children(round.members, { signal: vigil.signal });
+      if ((await this.#zk.exists(ready, { watch: waiter.notify, signal: waiter.signal })) !== null) break;
+      const { children } = await this.#zk.children(round.members, { signal: waiter.signal });
       if (!children.includes(own.name)) {
         if (this.#zk.session?.id !== own.session) return null;
         throw new LostError(own.path, 'deleted', 'its node was deleted while it waited');
       }
-      const first = inOrder(children, [behindId]).slice(0, this.#options.parties);
-      if (first.length < this.#options.parties) await vigil.rung();
+      const first = inOrder(children, [partySeparator]).slice(0, this.#options.parties);
+      if (first.length < this.#options.parties) await waiter.wait();
       else
         await this.#fill(
           round,
           first.map(({ name }) => name),
-          vigil.signal,
+          waiter.signal,
         );
     }
-    if (!(await this.#isAmongThem(ready, own, vigil.signal))) return 'surplus';
-    if (await hold.confirm(vigil.signal)) return hold;
+    if (!(await this.#isParty(ready, own, waiter.signal))) return 'surplus';
+    if (await hold.confirm(waiter.signal)) return hold;
     if (this.#zk.session?.id !== own.session) return null;
     throw hold.signal.reason;
   }
 
-  async #isAmongThem(ready: string, own: OwnNode, signal: AbortSignal): Promise<boolean> {
+  async #isParty(ready: string, own: OwnNode, signal: AbortSignal): Promise<boolean> {
     try {
       const { data } = await this.#zk.get(ready, { signal });
       return (JSON.parse(new TextDecoder().decode(data)) as unknown[]).includes(own.name);
     } catch (error) {
-      // The parties have left already, which they would not have done without us.
+      // The round is over. It would have waited for us if we had been one of its parties.
       if (ZkError.is(error, 'NoNode')) return false;
       throw error;
     }
@@ -251,19 +253,19 @@ export class DoubleBarrier {
 
   async #leave(round: Round, own: OwnNode, hold: Hold, signal?: AbortSignal): Promise<void> {
     try {
-      using vigil = new Vigil(this.#zk, this.path, signal);
+      using waiter = new Waiter(this.#zk, this.path, signal);
       for (;;) {
-        const names = await this.#members(round, vigil.signal);
+        const names = await this.#members(round, waiter.signal);
         const [first] = names;
         const isIn = names.includes(own.name) && hold.state === 'held';
         if (isIn && names.length > 1 && first === own.name) {
           // The first party leaves last, so that the others watch only its node.
-          await this.#untilGone(join(round.members, names.at(-1)!), vigil);
+          await this.#untilGone(join(round.members, names.at(-1)!), waiter);
           continue;
         }
         if (isIn) await abortable(hold.release(), signal);
-        if (names.length === 0 || (isIn && names.length === 1)) return await this.#close(round, vigil.signal);
-        if (first !== own.name) await this.#untilGone(join(round.members, first), vigil);
+        if (names.length === 0 || (isIn && names.length === 1)) return await this.#close(round, waiter.signal);
+        if (first !== own.name) await this.#untilGone(join(round.members, first), waiter);
       }
     } finally {
       hold.abandon();
@@ -274,28 +276,28 @@ export class DoubleBarrier {
     return (await namesIn(this.#zk, round.members, signal)).toSorted();
   }
 
-  async #untilGone(path: string, vigil: Vigil): Promise<void> {
+  async #untilGone(path: string, waiter: Waiter): Promise<void> {
     try {
-      await this.#zk.get(path, { watch: vigil.ring, signal: vigil.signal });
+      await this.#zk.get(path, { watch: waiter.notify, signal: waiter.signal });
     } catch (error) {
       if (ZkError.is(error, 'NoNode')) return;
       throw error;
     }
-    await vigil.rung();
+    await waiter.wait();
   }
 
   /** Waits until a full round is over, and ends it if no party is left to do so. */
   async #roundOver(round: Round, signal?: AbortSignal): Promise<void> {
-    using vigil = new Vigil(this.#zk, this.path, signal);
+    using waiter = new Waiter(this.#zk, this.path, signal);
     for (;;) {
       try {
-        const { children } = await this.#zk.children(round.members, { watch: vigil.ring, signal: vigil.signal });
-        if (children.length === 0) return await this.#close(round, vigil.signal);
+        const { children } = await this.#zk.children(round.members, { watch: waiter.notify, signal: waiter.signal });
+        if (children.length === 0) return await this.#close(round, waiter.signal);
       } catch (error) {
         if (ZkError.is(error, 'NoNode')) return;
         throw error;
       }
-      await vigil.rung();
+      await waiter.wait();
     }
   }
 
@@ -315,7 +317,7 @@ export class DoubleBarrier {
     signal?: AbortSignal,
   ): Promise<void> {
     try {
-      await insist(this.#zk, work, signal);
+      await retry(this.#zk, work, signal);
     } catch (error) {
       if (!codes.some((code) => ZkError.is(error, code))) throw error;
     }

@@ -2,26 +2,26 @@
 
 import { MultiError, ZkError, decodeData, kinds } from '@corral/client/core';
 import type { Client, Codec, Data } from '@corral/client/core';
-import { Upkeep } from '../kernel/background-task.ts';
+import { BackgroundTask } from '../kernel/background-task.ts';
 import { isAmbiguous, toError } from '../kernel/errors.ts';
 import { checkRecipe, signalChecks, signalOf } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
 import type { CallSignal } from '../kernel/parents.ts';
-import { patient, quietly, whileServed } from '../kernel/timeouts.ts';
+import { withoutTimeout, endOnAbort, withOutageTimeout } from '../kernel/timeouts.ts';
 import type { LoopOptions } from '../kernel/timeouts.ts';
 import { abortable } from '../kernel/waiter.ts';
-import type { Vigil } from '../kernel/waiter.ts';
+import type { Waiter } from '../kernel/waiter.ts';
 
-/** One node of a set of configuration. */
+/** One node of a configuration set. */
 export interface ConfigPart<T> {
   /** Path of the node. */
   readonly path: string;
   /** Format of its value. */
   readonly codec: Codec<T>;
 }
-/** Nodes of a set of configuration, by the names of their values. */
+/** The nodes of a configuration set, by value name. */
 export type ConfigParts = Readonly<Record<string, ConfigPart<unknown>>>;
-/** Values of a set of configuration. */
+/** The values of a configuration set. */
 export type ConfigValues<P extends ConfigParts> = {
   readonly [K in keyof P]: P[K] extends ConfigPart<infer T> ? T : never;
 };
@@ -40,7 +40,7 @@ export class ConfigSet<P extends ConfigParts> implements AsyncDisposable {
   readonly #parts: P;
   readonly #options: ConfigSetOptions;
   readonly #names: readonly (keyof P & string)[];
-  readonly #upkeep: Upkeep;
+  readonly #task: BackgroundTask;
   #values: ConfigValues<P> | null = null;
   #mzxid = -1n;
 
@@ -50,7 +50,7 @@ export class ConfigSet<P extends ConfigParts> implements AsyncDisposable {
     this.#parts = parts;
     this.#options = options;
     this.#names = Object.keys(parts);
-    this.#upkeep = new Upkeep(zk, '/', (vigil) => this.#step(vigil));
+    this.#task = new BackgroundTask(zk, '/', (waiter) => this.#step(waiter));
   }
 
   /** Latest valid values, all from the same state of the tree. */
@@ -60,7 +60,7 @@ export class ConfigSet<P extends ConfigParts> implements AsyncDisposable {
   }
 
   /**
-   * Replaces the values that `change` returns, in one transaction. When another process is faster, `change` is called again
+   * Replaces the values that `change` returns, in one transaction. After a concurrent write, `change` is called again
    * with the new values.
    */
   async update(
@@ -92,45 +92,45 @@ export class ConfigSet<P extends ConfigParts> implements AsyncDisposable {
   async *changes(options: LoopOptions = {}): AsyncGenerator<ConfigValues<P>, void> {
     const signal = signalOf('changes', options);
     let last: ConfigValues<P> | null = null;
-    const look = (): ConfigValues<P>[] => {
+    const poll = (): ConfigValues<P>[] => {
       if (this.#values === null || this.#values === last) return [];
       last = this.#values;
       return [this.#values];
     };
-    yield* quietly(options, this.#upkeep.bell.each(this.#zk, '/', signal, look));
+    yield* endOnAbort(options, this.#task.notifier.each(this.#zk, '/', signal, poll));
   }
 
-  /** Waits until it is loaded. It already is when opening it has resolved. */
+  /** Waits for the first read. That has already happened when the function that opened it has resolved. */
   async ready(signal?: AbortSignal): Promise<this> {
     for await (const _ of this.changes({ signal })) return this;
     signal?.throwIfAborted();
-    throw this.#upkeep.failure ?? new Error('the configuration was closed');
+    throw this.#task.failure ?? new Error('the configuration was closed');
   }
 
   /** Stops following the nodes. */
   close(): Promise<void> {
-    return this.#upkeep.end();
+    return this.#task.end();
   }
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
 
-  async #step(vigil: Vigil): Promise<void> {
+  async #step(waiter: Waiter): Promise<void> {
     // The watches come first, so that no change between them and the read is missed.
-    const watched = { watch: vigil.ring, signal: vigil.signal };
+    const watched = { watch: waiter.notify, signal: waiter.signal };
     const stats = await Promise.all(
-      this.#names.map((name) => patient(this.#zk).exists(this.#parts[name].path, watched)),
+      this.#names.map((name) => withoutTimeout(this.#zk).exists(this.#parts[name].path, watched)),
     );
-    if (!stats.includes(null)) await this.#look(vigil.signal);
-    await vigil.rung();
+    if (!stats.includes(null)) await this.#refresh(waiter.signal);
+    await waiter.wait();
   }
 
-  async #look(signal: AbortSignal): Promise<void> {
+  async #refresh(signal: AbortSignal): Promise<void> {
     let read: readonly Data[];
     try {
       read = await this.#read(signal, Infinity);
     } catch (error) {
-      // Deleted since the watches were set, which has triggered the next look.
+      // A node was deleted after its watch was set, so another read is already due.
       if (ZkError.is(error, 'NoNode')) return;
       throw error;
     }
@@ -139,7 +139,7 @@ export class ConfigSet<P extends ConfigParts> implements AsyncDisposable {
     this.#mzxid = mzxid;
     try {
       this.#values = await this.#decode(read);
-      this.#upkeep.bell.ring();
+      this.#task.notifier.notify();
     } catch (error) {
       if (this.#values === null) throw error;
       this.#options.onInvalid?.(toError(error));
@@ -186,7 +186,7 @@ export async function openConfigSet<const P extends ConfigParts>(
   }
   const made = new ConfigSet(zk, parts, options);
   try {
-    return await whileServed(zk, '/', options.signal, (signal) => abortable(made.ready(signal), signal));
+    return await withOutageTimeout(zk, '/', options.signal, (signal) => abortable(made.ready(signal), signal));
   } catch (error) {
     await made.close();
     throw error;

@@ -2,15 +2,15 @@
 
 import { ZkError, decodeData, kinds } from '@corral/client/core';
 import type { Client, Codec } from '@corral/client/core';
-import { Upkeep } from '../kernel/background-task.ts';
+import { BackgroundTask } from '../kernel/background-task.ts';
 import { isAmbiguous, toError } from '../kernel/errors.ts';
 import { aclChecks, checkRecipe, signalChecks, signalOf } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
 import type { AclOption, CallSignal } from '../kernel/parents.ts';
-import { patient, quietly, whileServed } from '../kernel/timeouts.ts';
+import { withoutTimeout, endOnAbort, withOutageTimeout } from '../kernel/timeouts.ts';
 import type { LoopOptions } from '../kernel/timeouts.ts';
 import { abortable } from '../kernel/waiter.ts';
-import type { Vigil } from '../kernel/waiter.ts';
+import type { Waiter } from '../kernel/waiter.ts';
 
 /** Options of `openConfig`. */
 export interface ConfigOptions<T> extends AclOption, CallSignal {
@@ -40,7 +40,7 @@ export class Config<T> implements AsyncDisposable {
   readonly #zk: Client;
   readonly #codec: Codec<T>;
   readonly #options: ConfigOptions<T>;
-  readonly #upkeep: Upkeep;
+  readonly #task: BackgroundTask;
   #seen: Seen<T> | null = null;
   #invalidAt: bigint | null = null;
 
@@ -50,8 +50,8 @@ export class Config<T> implements AsyncDisposable {
     this.path = path;
     this.#codec = codec;
     this.#options = options;
-    this.#upkeep = new Upkeep(zk, path, async (vigil) => {
-      if (await this.#look(vigil)) await vigil.rung();
+    this.#task = new BackgroundTask(zk, path, async (waiter) => {
+      if (await this.#refresh(waiter)) await waiter.wait();
     });
   }
 
@@ -68,7 +68,7 @@ export class Config<T> implements AsyncDisposable {
     return this.#seen;
   }
 
-  /** Replaces the value by `change(value)`. When another process is faster, `change` is called again with the new value. */
+  /** Replaces the value by `change(value)`. After a concurrent write, `change` is called again with the new value. */
   async update(change: (value: T) => T | Promise<T>, options: CallSignal = {}): Promise<T> {
     const signal = signalOf('update', options);
     for (;;) {
@@ -77,7 +77,7 @@ export class Config<T> implements AsyncDisposable {
       try {
         const { version } = stat;
         await this.#zk.set(this.path, this.#codec.encode(next), { version, idempotent: true, signal });
-        this.#upkeep.wake();
+        this.#task.wake();
         return next;
       } catch (error) {
         if (isAmbiguous(error) || !ZkError.is(error, 'BadVersion')) throw error;
@@ -89,43 +89,43 @@ export class Config<T> implements AsyncDisposable {
   async *changes(options: LoopOptions = {}): AsyncGenerator<T, void> {
     const signal = signalOf('changes', options);
     let last = -1n;
-    const look = (): T[] => {
+    const poll = (): T[] => {
       if (this.#seen === null || this.#seen.mzxid <= last) return [];
       last = this.#seen.mzxid;
       return [this.#seen.value];
     };
-    yield* quietly(options, this.#upkeep.bell.each(this.#zk, this.path, signal, look));
+    yield* endOnAbort(options, this.#task.notifier.each(this.#zk, this.path, signal, poll));
   }
 
-  /** Waits until it is loaded. It already is when opening it has resolved. */
+  /** Waits for the first read. That has already happened when the function that opened it has resolved. */
   async ready(signal?: AbortSignal): Promise<this> {
     for await (const _ of this.changes({ signal })) return this;
     signal?.throwIfAborted();
-    throw this.#upkeep.failure ?? new Error(`${this.path} was closed`);
+    throw this.#task.failure ?? new Error(`${this.path} was closed`);
   }
 
   /** Stops following the node. */
   close(): Promise<void> {
-    return this.#upkeep.end();
+    return this.#task.end();
   }
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
 
   /** Reads the node and watches it. False when it must be read again at once. */
-  async #look({ ring, signal }: Vigil): Promise<boolean> {
-    const zk = patient(this.#zk);
+  async #refresh({ notify, signal }: Waiter): Promise<boolean> {
+    const zk = withoutTimeout(this.#zk);
     try {
-      const { data, stat } = await zk.get(this.path, { watch: ring, signal });
+      const { data, stat } = await zk.get(this.path, { watch: notify, signal });
       await this.#accept(data, stat.version, stat.mzxid);
       return true;
     } catch (error) {
       if (!ZkError.is(error, 'NoNode')) throw error;
     }
     const { seed, acl = 'open' } = this.#options;
-    // The seed is used only once: a node that somebody deletes later is not created again.
+    // The seed applies only at the start: a node that is deleted later is not created again.
     if (seed === undefined || this.#seen !== null) {
-      return (await zk.exists(this.path, { watch: ring, signal })) === null;
+      return (await zk.exists(this.path, { watch: notify, signal })) === null;
     }
     try {
       const parents = { parents: 'container', parentsAcl: acl } as const;
@@ -140,7 +140,7 @@ export class Config<T> implements AsyncDisposable {
     if (this.#seen !== null && mzxid <= this.#seen.mzxid) return;
     try {
       this.#seen = { value: await decodeData(this.#codec, data, this.path), version, mzxid };
-      this.#upkeep.bell.ring();
+      this.#task.notifier.notify();
     } catch (error) {
       if (this.#seen === null) throw error;
       if (this.#invalidAt !== mzxid) this.#options.onInvalid?.(toError(error));
@@ -165,7 +165,7 @@ export async function openConfig<T>(
   checkRecipe('openConfig', { zk, path, options: { codec } }, { codec: kinds.codec }, ['codec']);
   const made = new Config(zk, path, codec, options);
   try {
-    return await whileServed(zk, path, options.signal, (signal) => abortable(made.ready(signal), signal));
+    return await withOutageTimeout(zk, path, options.signal, (signal) => abortable(made.ready(signal), signal));
   } catch (error) {
     await made.close();
     throw error;

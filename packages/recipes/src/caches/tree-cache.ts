@@ -8,9 +8,9 @@ import { toError } from '../kernel/errors.ts';
 import { checkRecipe, signalOf } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
 import { join, nameOf, parentOf } from '../kernel/paths.ts';
-import { patient, quietly } from '../kernel/timeouts.ts';
+import { withoutTimeout, endOnAbort } from '../kernel/timeouts.ts';
 import type { LoopOptions } from '../kernel/timeouts.ts';
-import { Bell, Vigil, abortable } from '../kernel/waiter.ts';
+import { Notifier, Waiter, abortable } from '../kernel/waiter.ts';
 
 /** Options of a tree cache. */
 export interface CacheOptions {
@@ -72,7 +72,7 @@ export class TreeCache implements AsyncDisposable {
   readonly #options: CacheOptions;
   readonly #nodes = new Map<string, CachedNode>();
   readonly #names = new Map<string, Set<string>>();
-  readonly #bell = new Bell();
+  readonly #notifier = new Notifier();
   readonly #stop = new AbortController();
   readonly #done: Promise<void>;
   readonly #dirty = new Set<string>();
@@ -86,7 +86,7 @@ export class TreeCache implements AsyncDisposable {
   /** @internal */
   constructor(zk: Client, path: string, options: CacheOptions = {}) {
     checkRecipe('a tree cache', { zk, path, options }, known);
-    this.#zk = patient(zk);
+    this.#zk = withoutTimeout(zk);
     this.path = path;
     this.#options = options;
     let settle: (error: Error | null) => void = () => undefined;
@@ -135,21 +135,21 @@ export class TreeCache implements AsyncDisposable {
     for await (const batch of this.batches(options)) yield* batch;
   }
 
-  /** The same, with simultaneous changes in one list. */
+  /** Like `changes`, but yields simultaneous changes as one list. */
   async *batches(options: LoopOptions = {}): AsyncGenerator<readonly CacheChange[], void> {
     const signal = signalOf('batches', options);
     const known = new Map<string, Stat>();
     const unseen = new Set(this.#nodes.keys());
     this.#unseen.add(unseen);
     let isFirst = true;
-    const look = (): (readonly CacheChange[])[] => {
+    const poll = (): (readonly CacheChange[])[] => {
       const changes = this.#compare(known, unseen);
       if (changes.length === 0 && !isFirst) return [];
       isFirst = false;
       return [changes];
     };
     try {
-      yield* quietly(options, this.#bell.each(this.#zk, this.path, signal, look));
+      yield* endOnAbort(options, this.#notifier.each(this.#zk, this.path, signal, poll));
     } finally {
       this.#unseen.delete(unseen);
     }
@@ -167,25 +167,25 @@ export class TreeCache implements AsyncDisposable {
   #finish(error: Error | null, settle: (error: Error | null) => void): void {
     const failure = this.#stop.signal.aborted ? null : error;
     settle(failure ?? new Error(`the cache of ${this.path} is closed`));
-    this.#bell.finish(failure);
+    this.#notifier.finish(failure);
   }
 
   async #run(ready: () => void): Promise<void> {
-    using vigil = new Vigil(this.#zk, this.path, this.#stop.signal);
-    const stream = this.#zk.watch(this.path, { recursive: true, signal: vigil.signal });
+    using waiter = new Waiter(this.#zk, this.path, this.#stop.signal);
+    const stream = this.#zk.watch(this.path, { recursive: true, signal: waiter.signal });
     let failure: { readonly error: unknown } | null = null;
-    const listening = this.#listen(stream, vigil).catch((error: unknown) => {
+    const listening = this.#listen(stream, waiter).catch((error: unknown) => {
       failure = { error };
-      vigil.ring();
+      waiter.notify();
     });
     try {
-      await abortable(stream.ready, vigil.signal);
+      await abortable(stream.ready, waiter.signal);
       for (;;) {
         if (failure !== null) throw (failure as { readonly error: unknown }).error;
-        await this.#catchUp(vigil.signal);
+        await this.#catchUp(waiter.signal);
         if (this.#isFresh) ready();
-        this.#bell.ring();
-        if (this.#dirty.size === 0 && !this.#mustScan) await vigil.rung();
+        this.#notifier.notify();
+        if (this.#dirty.size === 0 && !this.#mustScan) await waiter.wait();
       }
     } finally {
       stream.close();
@@ -193,14 +193,14 @@ export class TreeCache implements AsyncDisposable {
     }
   }
 
-  async #listen(stream: WatchStream, vigil: Vigil): Promise<void> {
+  async #listen(stream: WatchStream, waiter: Waiter): Promise<void> {
     for await (const { type, path } of stream) {
       if (type === 'reset') {
         this.#resets += 1;
         this.#mustScan = true;
         this.#isFresh = false;
       } else this.#dirty.add(path);
-      vigil.ring();
+      waiter.notify();
     }
   }
 

@@ -1,8 +1,8 @@
 // A counter, changed by compare-and-set, or under a lock when many compete (like Curator's PromotedToLock). Its formats are
 // those of Curator's DistributedAtomicLong (int64), its SharedCount (int32) and kazoo's Counter (text).
 //
-// After a lost answer, adding again could count twice. So every write leaves a mark below the counter, in the same
-// transaction, and the client looks for its mark before it repeats the write.
+// After a connection loss, adding again could count twice. So every write leaves a mark below the counter, in the same
+// transaction, and the client looks for its mark before it retries the write.
 
 import { ZkError, checkOptions, kinds } from '@corral/client/core';
 import type { Client, Multi, Stat } from '@corral/client/core';
@@ -11,7 +11,7 @@ import { aclChecks, checkRecipe, signalOf } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
 import type { AclOption, CallSignal } from '../kernel/parents.ts';
 import { join } from '../kernel/paths.ts';
-import { timedOut, whileServed } from '../kernel/timeouts.ts';
+import { timedOut, withOutageTimeout } from '../kernel/timeouts.ts';
 import { pause } from '../kernel/waiter.ts';
 import { lock } from '../locks/lock.ts';
 import type { HeldLock } from '../locks/lock.ts';
@@ -29,7 +29,7 @@ export interface CounterOptions extends AclOption {
    */
   readonly initial?: bigint | undefined;
   /**
-   * Conflicts with other processes after which it uses a lock.
+   * Number of failed compare-and-set attempts after which the counter takes a lock.
    * @default 5
    */
   readonly attempts?: number | undefined;
@@ -43,8 +43,8 @@ export interface CounterChange {
   readonly after: bigint;
 }
 
-/** A write whose answer was lost. */
-interface Doubt {
+/** A write that was sent and got no reply. */
+interface AmbiguousWrite {
   readonly mark: Mark;
   /** State that the write was based on. */
   readonly read: Read;
@@ -74,7 +74,7 @@ const known: Checks<CounterOptions> = {
   attempts: kinds.bound,
 };
 
-/** A number that all processes share, see `counter`. */
+/** A shared atomic counter, see `counter`. */
 export class Counter {
   /** Path of the counter. */
   readonly path: string;
@@ -110,23 +110,29 @@ export class Counter {
     return await this.update((value) => value + amount, options);
   }
 
-  /** Replaces the value by `next(value)`. When another process is faster, `next` is called again with the new value. */
+  /** Replaces the value by `next(value)`. After a concurrent write, `next` is called again with the new value. */
   async update(next: (value: bigint) => bigint, options: CallSignal = {}): Promise<CounterChange> {
     const signal = signalOf('update', options);
-    const doubts: Doubt[] = [];
+    const ambiguousWrites: AmbiguousWrite[] = [];
     try {
-      return await whileServed(this.#zk, this.path, signal, (inner) => this.#update(next, doubts, inner));
+      return await withOutageTimeout(this.#zk, this.path, signal, (inner) =>
+        this.#update(next, ambiguousWrites, inner),
+      );
     } catch (error) {
       // No server answered, so it is still unknown whether the write happened.
-      if (doubts.length > 0 && ZkError.is(error, 'OperationTimeout'))
-        throw timedOut(this.#zk, this.path, doubts[0].error);
+      if (ambiguousWrites.length > 0 && ZkError.is(error, 'OperationTimeout'))
+        throw timedOut(this.#zk, this.path, ambiguousWrites[0].error);
       throw error;
     }
   }
 
-  async #update(next: (value: bigint) => bigint, doubts: Doubt[], signal: AbortSignal): Promise<CounterChange> {
+  async #update(
+    next: (value: bigint) => bigint,
+    ambiguousWrites: AmbiguousWrite[],
+    signal: AbortSignal,
+  ): Promise<CounterChange> {
     for (let lost = 0; lost < this.#attempts; lost++) {
-      const change = await this.#attempt(next, doubts, null, signal);
+      const change = await this.#attempt(next, ambiguousWrites, null, signal);
       if (change === 'locked') break;
       if (change !== null) return change;
       await pause(this.#zk, this.#zk.clock.random() * racePauseMs * lost, signal);
@@ -134,7 +140,7 @@ export class Counter {
     return await lock(this.#zk, join(this.path, 'lock'), { acl: this.#acl }).run(
       async (held) => {
         for (;;) {
-          const change = await this.#attempt(next, doubts, held, signal);
+          const change = await this.#attempt(next, ambiguousWrites, held, signal);
           if (change !== null && change !== 'locked') return change;
         }
       },
@@ -145,13 +151,13 @@ export class Counter {
   /** One compare-and-set. Returns null to try again, `locked` if that needs the lock. */
   async #attempt(
     next: (value: bigint) => bigint,
-    doubts: Doubt[],
+    ambiguousWrites: AmbiguousWrite[],
     held: HeldLock | null,
     signal?: AbortSignal,
   ): Promise<CounterChange | 'locked' | null> {
     signal?.throwIfAborted();
     const read = await this.#read(signal);
-    const settled = resolveDoubts(doubts, read);
+    const settled = resolveAmbiguous(ambiguousWrites, read);
     if (settled !== null) return settled;
     if (read === null) return await this.#create(signal);
     if (read.version === unmatchable && held === null) return 'locked';
@@ -163,7 +169,7 @@ export class Counter {
     } catch (error) {
       if (isAmbiguous(error)) {
         if (signal?.aborted === true || ZkError.is(error, 'OperationTimeout')) throw error;
-        doubts.push({ mark, read, change, error });
+        ambiguousWrites.push({ mark, read, change, error });
       } else if (!isLostRace(error)) throw error;
       return null;
     }
@@ -183,7 +189,7 @@ export class Counter {
     for (;;) {
       const session = this.#zk.session?.id;
       const [number, marks] = await Promise.all([this.#get(this.path, signal), this.#get(this.#marks, signal)]);
-      // After a change of session, the two answers may come from two servers, and the marks could be older.
+      // After a change of session, the two replies may come from two servers, and the marks could be older.
       if (session === undefined || session !== this.#zk.session?.id) continue;
       if (number === null) return null;
       return {
@@ -218,29 +224,29 @@ export class Counter {
   }
 }
 
-/** Settles lost answers by the new state. Returns the change if it turns out to have happened. */
-function resolveDoubts(doubts: Doubt[], now: Read | null): CounterChange | null {
-  for (const doubt of [...doubts]) {
-    if (now?.czxid !== doubt.read.czxid) throw doubt.error;
+/** Resolves ambiguous writes against the current state. Returns the change if one of them was committed. */
+function resolveAmbiguous(ambiguousWrites: AmbiguousWrite[], now: Read | null): CounterChange | null {
+  for (const ambiguousWrite of [...ambiguousWrites]) {
+    if (now?.czxid !== ambiguousWrite.read.czxid) throw ambiguousWrite.error;
     // Nothing was written since. The lost write may still arrive, but fails after our next one.
-    if (now.version === doubt.read.version) continue;
-    const made = wasMade(now.marks, doubt.mark);
-    if (made === 'yes') return doubt.change;
-    if (made === 'unknown') throw doubt.error;
-    doubts.splice(doubts.indexOf(doubt), 1);
+    if (now.version === ambiguousWrite.read.version) continue;
+    const made = wasCommitted(now.marks, ambiguousWrite.mark);
+    if (made === 'yes') return ambiguousWrite.change;
+    if (made === 'unknown') throw ambiguousWrite.error;
+    ambiguousWrites.splice(ambiguousWrites.indexOf(ambiguousWrite), 1);
   }
   return null;
 }
 
 /**
- * A number that all processes share.
+ * A shared atomic counter.
  * @example
  * const { after } = await counter(zk, '/orders/count').add(1n);
  */
 export const counter = (zk: Client, path: string, options: CounterOptions = {}): Counter =>
   new Counter(zk, path, options);
 
-// Formats of a counter, as Curator and kazoo write it.
+// Number formats, compatible with Curator and kazoo.
 
 /** Format of a counter: that of Curator's DistributedAtomicLong, its SharedCount, or kazoo's Counter. */
 export type CounterFormat = 'int64' | 'int32' | 'text';
@@ -260,7 +266,7 @@ function encodeCounter(format: CounterFormat, value: bigint): Uint8Array {
 }
 
 function decodeCounter(format: CounterFormat, data: Uint8Array, path: string): bigint {
-  // Curator and kazoo create a new counter like this.
+  // Curator and kazoo create a new counter with empty data.
   if (data.length === 0) return 0n;
   if (format === 'text') return decodeText(data, path);
   if (data.length !== widths[format]) {
@@ -276,16 +282,16 @@ function decodeText(data: Uint8Array, path: string): bigint {
   throw new ConflictError(`${path} holds "${text.slice(0, 40)}", which is not a number`);
 }
 
-// The marks of a counter's last writes, as lines of a node below it. The node of the number holds the number alone: Curator's
-// compareAndSet and kazoo look at every byte of it.
+// Marks identify the latest writes. They are lines in a child node, because Curator's compareAndSet and kazoo require
+// the counter's node to hold only the number.
 
 interface Mark {
   readonly id: string;
-  /** That the number has after this write. */
+  /** Version of the counter's node after this write. */
   readonly version: number;
 }
 
-/** Number of marks to keep. A lost write can be recognised until this many others have followed. */
+/** Number of marks to keep. An ambiguous write can be resolved until this many writes have followed it. */
 const marksMax = 16;
 
 const newMark = ({ clock }: Client, versionBefore: number): Mark => ({
@@ -293,7 +299,7 @@ const newMark = ({ clock }: Client, versionBefore: number): Mark => ({
   version: (versionBefore + 1) | 0,
 });
 
-/** The newest first. */
+/** Marks are ordered newest first. */
 const addMark = (marks: readonly Mark[], mark: Mark): Mark[] => [mark, ...marks].slice(0, marksMax);
 
 const encodeMarks = (marks: readonly Mark[]): string => marks.map(({ id, version }) => `${version} ${id}`).join('\n');
@@ -303,10 +309,10 @@ function decodeMarks(data: Uint8Array): Mark[] {
   return lines.map((line) => line.split(' ')).map(([version, id]) => ({ version: Number(version), id }));
 }
 
-/** Whether a write happened, by marks that were read after something was written. */
-function wasMade(marks: readonly Mark[], { id, version }: Mark): 'yes' | 'no' | 'unknown' {
+/** Whether an ambiguous write was committed. `marks` must have been read after the counter's version changed. */
+function wasCommitted(marks: readonly Mark[], { id, version }: Mark): 'yes' | 'no' | 'unknown' {
   if (marks.some((mark) => mark.id === id)) return 'yes';
-  // Only the oldest ones are dropped: what is younger than one that is there would be there, too.
+  // Marks are dropped oldest first, so a write at least as new as the oldest mark would still be listed.
   if (marks.length < marksMax || ((version - marks[marksMax - 1].version) | 0) >= 0) return 'no';
   return 'unknown';
 }

@@ -26,7 +26,7 @@ const defaultBlock = 100;
 
 const known: Checks<IdOptions> = { ...aclChecks, block: kinds.count, first: kinds.bigint };
 
-/** Unique numbers, see `ids`. */
+/** A generator of unique ids, see `ids`. */
 export class Ids {
   readonly #counter: Counter;
   readonly #block: bigint;
@@ -62,7 +62,7 @@ export class Ids {
 }
 
 /**
- * Unique numbers for all processes.
+ * Generates ids that are unique across all processes.
  * @example
  * const orderId = await ids(zk, '/orders/ids').next();
  */

@@ -9,7 +9,7 @@ import type { Checks } from '../kernel/options.ts';
 import type { AclOption, CallSignal } from '../kernel/parents.ts';
 import { ServerTime } from '../kernel/server-time.ts';
 import { storedFields } from '../kernel/stored-json.ts';
-import { Vigil, abortable } from '../kernel/waiter.ts';
+import { Waiter, abortable } from '../kernel/waiter.ts';
 
 /** Options of a rate limiter. */
 export interface RateLimiterOptions extends AclOption {
@@ -77,7 +77,8 @@ export class RateLimiter implements AsyncDisposable {
   async acquire(count = 1, options: CallSignal = {}): Promise<void> {
     const signal = signalOf('acquire', options);
     checkOptions('this call', { count }, { count: kinds.most });
-    if (count > this.#options.limit) throw new RangeError(`${count} at once is more than the limit`);
+    if (count > this.#options.limit)
+      throw new RangeError(`cannot acquire ${count} tokens of ${this.path}: the limit is ${this.#options.limit}`);
     const turn = this.#queue.then(() => this.#take(count, signal));
     this.#queue = turn.catch(() => undefined);
     await abortable(turn, signal);
@@ -105,7 +106,7 @@ export class RateLimiter implements AsyncDisposable {
     return this.tryAcquire(count, options);
   }
 
-  /** Returns the operations that this process reserved and did not use. */
+  /** Gives the unused tokens of this process back to the shared bucket. */
   async close(): Promise<void> {
     await this.#queue;
     const unused = this.#local;
@@ -117,12 +118,12 @@ export class RateLimiter implements AsyncDisposable {
   }
 
   async #take(count: number, signal?: AbortSignal): Promise<void> {
-    using vigil = new Vigil(this.#zk, this.path, signal);
+    using waiter = new Waiter(this.#zk, this.path, signal);
     for (;;) {
-      const waitMs = await this.#fill(count, vigil.signal);
+      const waitMs = await this.#fill(count, waiter.signal);
       if (waitMs === 0) return;
-      const cancel = vigil.ringAfter(waitMs);
-      await vigil.rung();
+      const cancel = waiter.notifyAfter(waitMs);
+      await waiter.wait();
       cancel();
     }
   }
@@ -150,7 +151,10 @@ export class RateLimiter implements AsyncDisposable {
     return 0;
   }
 
-  /** Compare-and-set. After a lost answer, taking is repeated and returning is not: the limit holds, some tokens may be lost. */
+  /**
+   * Compare-and-set. An ambiguous take is retried and an ambiguous return is not, so tokens may be lost but the limit
+   * holds.
+   */
   async #change(next: (bucket: Bucket) => number, inDoubt: 'again' | 'done', signal?: AbortSignal): Promise<void> {
     for (let round = 0; ; round++) {
       const now = await this.#time.now();
@@ -170,9 +174,9 @@ export class RateLimiter implements AsyncDisposable {
         if (!isAmbiguous(error) && !isLostRace(error)) throw error;
       }
       const pauseMs = this.#zk.clock.random() * racePauseMs * Math.min(round, 10);
-      using vigil = new Vigil(this.#zk, this.path, signal);
-      vigil.ringAfter(pauseMs);
-      await vigil.rung();
+      using waiter = new Waiter(this.#zk, this.path, signal);
+      waiter.notifyAfter(pauseMs);
+      await waiter.wait();
     }
   }
 
@@ -184,7 +188,7 @@ export class RateLimiter implements AsyncDisposable {
     try {
       const { data, stat } = await this.#zk.get(this.path, { signal });
       const text = new TextDecoder().decode(data);
-      // The node for the clock was created first; the bucket is full.
+      // The node was created empty, as the parent of the clock node. The bucket starts full.
       if (text === '') return { bucket: { tokens: limit, at: now }, version: stat.version };
       const { tokens, at } = parseBucket(text, this.path);
       const refilled = Math.min(limit, tokens + (Math.max(0, now - at) * limit) / this.#interval);

@@ -11,7 +11,7 @@ import { aclChecks, checkRecipe, namesCheck, signalOf } from '../kernel/options.
 import type { Checks } from '../kernel/options.ts';
 import type { AclOption, CallSignal } from '../kernel/parents.ts';
 import { childName, join, nameOf } from '../kernel/paths.ts';
-import { quietly, whileServed } from '../kernel/timeouts.ts';
+import { endOnAbort, withOutageTimeout } from '../kernel/timeouts.ts';
 import type { LoopOptions } from '../kernel/timeouts.ts';
 import { abortable } from '../kernel/waiter.ts';
 import { PersistentNode } from '../nodes/persistent-node.ts';
@@ -24,7 +24,7 @@ export interface GroupOptions<T> extends AclOption {
    */
   readonly codec?: Codec<T> | undefined;
   /**
-   * Names of the nodes.
+   * Naming scheme of the nodes, for compatibility with Curator or kazoo.
    * @default 'curator'
    */
   readonly names?: NodeNames | undefined;
@@ -56,7 +56,7 @@ const known: Checks<GroupOptions<unknown>> = { ...aclChecks, codec: kinds.codec,
 
 /** A group of processes, see `group`. */
 export class Group<T> {
-  /** Path of its node. */
+  /** Path of the group. */
   readonly path: string;
   readonly #zk: Client;
   readonly #codec: Codec<T>;
@@ -85,7 +85,7 @@ export class Group<T> {
     const bytes = asParty ? id : this.#codec.encode(data);
     const node = new PersistentNode(this.#zk, join(this.path, name), bytes, { acl: this.#options.acl });
     try {
-      await whileServed(this.#zk, node.path, signal, (inner) => abortable(node.ready, inner));
+      await withOutageTimeout(this.#zk, node.path, signal, (inner) => abortable(node.ready, inner));
       return node;
     } catch (error) {
       await awaitCleanup(this.#zk, node.abandon(), signal);
@@ -96,7 +96,7 @@ export class Group<T> {
   /** Lists the current members, ordered by id. */
   async members(options: CallSignal = {}): Promise<GroupMember<T>[]> {
     const signal = signalOf('members', options);
-    return await whileServed(this.#zk, this.path, signal, async (inner) => {
+    return await withOutageTimeout(this.#zk, this.path, signal, async (inner) => {
       for await (const { members } of this.changes({ signal: inner })) return [...members];
       inner.throwIfAborted();
       return [];
@@ -106,7 +106,7 @@ export class Group<T> {
   /** Yields the current members as `joined`, and then every change, until `signal` aborts. */
   changes(options: LoopOptions = {}): AsyncGenerator<GroupChange<T>, void> {
     const signal = signalOf('changes', options);
-    return quietly(options, this.#changes(signal));
+    return endOnAbort(options, this.#changes(signal));
   }
 
   async *#changes(signal: AbortSignal | undefined): AsyncGenerator<GroupChange<T>, void> {
@@ -145,7 +145,7 @@ export class Group<T> {
 }
 
 /**
- * A group of processes that know of each other.
+ * Group membership: processes join a group and watch its members.
  * @example
  * const workers = group<{ host: string }>(zk, '/workers');
  * await using membership = await workers.join('worker-7', { host });

@@ -23,7 +23,7 @@ export interface ServiceInstance<P = unknown> {
   readonly serviceType: 'DYNAMIC' | 'STATIC' | 'PERMANENT' | 'DYNAMIC_SEQUENTIAL';
   /** Curator's template of a URI. */
   readonly uriSpec: unknown;
-  /** Whether the instance takes work; missing when it was not written. */
+  /** Whether the instance accepts requests; absent if it was registered without this field. */
   readonly enabled?: boolean;
 }
 

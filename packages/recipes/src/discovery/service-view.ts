@@ -7,13 +7,13 @@ import type { CacheChange } from '../caches/tree-cache.ts';
 import { checked, signalOf } from '../kernel/options.ts';
 import type { CallSignal } from '../kernel/parents.ts';
 import { nameOf } from '../kernel/paths.ts';
-import { quietly, whileServed } from '../kernel/timeouts.ts';
+import { endOnAbort, withOutageTimeout } from '../kernel/timeouts.ts';
 import type { LoopOptions } from '../kernel/timeouts.ts';
-import { Bell, abortable } from '../kernel/waiter.ts';
+import { Notifier, abortable } from '../kernel/waiter.ts';
 import { decodeInstance } from './instance.ts';
 import type { ServiceInstance, PayloadCodec } from './instance.ts';
 
-/** How `pick` chooses an instance. `sticky` returns the same one for as long as it exists. */
+/** Load-balancing strategy of `pick`. `sticky` returns the same instance for as long as it exists. */
 export type PickStrategy<P> =
   'roundRobin' | 'random' | 'sticky' | ((instances: readonly ServiceInstance<P>[]) => ServiceInstance<P> | null);
 
@@ -29,9 +29,9 @@ export class ServiceView<P> implements AsyncDisposable {
   readonly #path: string;
   readonly #cache: TreeCache;
   readonly #payloads: PayloadCodec<P> | undefined;
-  /** By the names of their nodes, which are their ids. */
+  /** Instances by id, which is the name of their node. */
   readonly #instances = new Map<string, ServiceInstance<P>>();
-  readonly #bell = new Bell();
+  readonly #notifier = new Notifier();
   readonly #downUntil = new Map<string, number>();
   readonly #done: Promise<void>;
   #turn = 0;
@@ -66,7 +66,7 @@ export class ServiceView<P> implements AsyncDisposable {
   async pick(strategy: PickStrategy<P> = 'roundRobin', options: CallSignal = {}): Promise<ServiceInstance<P> | null> {
     const signal = signalOf('pick', options);
     checkOptions('pick', { strategy }, { strategy: strategies });
-    await whileServed(this.#zk, this.#path, signal, (inner) => abortable(this.ready, inner));
+    await withOutageTimeout(this.#zk, this.#path, signal, (inner) => abortable(this.ready, inner));
     const instances = this.instances();
     const picked = typeof strategy === 'function' ? strategy(instances) : this.#choose(strategy, instances);
     this.#last = picked?.id ?? null;
@@ -74,7 +74,7 @@ export class ServiceView<P> implements AsyncDisposable {
   }
 
   /**
-   * Leaves out an instance that you could not reach.
+   * Temporarily excludes an instance that you could not reach.
    * @param options `ttl` is the time in milliseconds, 30 000 by default
    */
   markDown({ id }: Pick<ServiceInstance, 'id'>, options: { readonly ttl?: number } = {}): void {
@@ -85,12 +85,12 @@ export class ServiceView<P> implements AsyncDisposable {
   /** Yields the list now and after every change, until `signal` aborts. */
   changes(options: LoopOptions = {}): AsyncGenerator<readonly ServiceInstance<P>[], void> {
     const signal = signalOf('changes', options);
-    return quietly(options, this.#changes(signal));
+    return endOnAbort(options, this.#changes(signal));
   }
 
   async *#changes(signal: AbortSignal | undefined): AsyncGenerator<readonly ServiceInstance<P>[], void> {
     await abortable(this.ready, signal);
-    yield* this.#bell.each(this.#zk, this.#path, signal, () => [this.instances()]);
+    yield* this.#notifier.each(this.#zk, this.#path, signal, () => [this.instances()]);
   }
 
   /** Stops following the service. */
@@ -120,10 +120,10 @@ export class ServiceView<P> implements AsyncDisposable {
       for await (const changes of this.#cache.batches()) {
         await Promise.all(changes.map((change) => this.#apply(change)));
         isRead();
-        this.#bell.ring();
+        this.#notifier.notify();
       }
     } finally {
-      this.#bell.finish();
+      this.#notifier.finish();
     }
   }
 

@@ -7,8 +7,8 @@ import { aclChecks, checkRecipe, checked, signalOf, withoutSignal } from '../ker
 import type { Checks } from '../kernel/options.ts';
 import type { AclOption, CallSignal } from '../kernel/parents.ts';
 import { childName, join } from '../kernel/paths.ts';
-import { insist } from '../kernel/retry.ts';
-import { whileServed } from '../kernel/timeouts.ts';
+import { retry } from '../kernel/retry.ts';
+import { withOutageTimeout } from '../kernel/timeouts.ts';
 import { abortable } from '../kernel/waiter.ts';
 import { PersistentNode } from '../nodes/persistent-node.ts';
 import { encodeInstance } from './instance.ts';
@@ -34,7 +34,7 @@ export interface InstanceInput<P> {
   readonly payload?: P;
   /** Curator's template of a URI. */
   readonly uriSpec?: unknown;
-  /** Whether the instance takes work. Older versions of Curator cannot read this field, so it is written only if given. */
+  /** Whether the instance accepts requests. Older versions of Curator cannot read this field, so it is written only if given. */
   readonly enabled?: boolean;
 }
 
@@ -121,7 +121,7 @@ export class Services {
     const path = join(join(this.base, childName('a service', name)), childName('the id of an instance', id));
     const node = new PersistentNode(this.#zk, path, encodeInstance(instance), this.#options);
     try {
-      await whileServed(this.#zk, path, signal, (inner) => abortable(node.ready, inner));
+      await withOutageTimeout(this.#zk, path, signal, (inner) => abortable(node.ready, inner));
     } catch (error) {
       await awaitCleanup(this.#zk, node.abandon(), signal);
       throw error;
@@ -132,7 +132,7 @@ export class Services {
   /** Lists the services that have instances, or had some recently. */
   async names(options: CallSignal = {}): Promise<string[]> {
     const signal = signalOf('names', options);
-    const stat = await insist(this.#zk, () => this.#zk.exists(this.base, { signal }), signal);
+    const stat = await retry(this.#zk, () => this.#zk.exists(this.base, { signal }), signal);
     return stat === null ? [] : [...(await this.#zk.children(this.base, { signal })).children].sort();
   }
 

@@ -1,4 +1,4 @@
-// Leader election: candidates wait in line, and the first one leads. Compatible with Curator's LeaderLatch.
+// Leader election: the candidate with the lowest sequence number leads. Compatible with Curator's LeaderLatch.
 
 import { ZkError } from '@corral/client/core';
 import type { Client } from '@corral/client/core';
@@ -7,26 +7,26 @@ import { Hold } from '../kernel/hold.ts';
 import type { Contender } from '../kernel/identity.ts';
 import { electionNames } from '../kernel/names.ts';
 import type { NodeNames } from '../kernel/names.ts';
-import { checkRecipe, lineChecks, namesCheck, signalOf } from '../kernel/options.ts';
+import { checkRecipe, contenderChecks, namesCheck, signalOf } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
 import type { CallSignal } from '../kernel/parents.ts';
 import { join } from '../kernel/paths.ts';
-import { patient, quietly } from '../kernel/timeouts.ts';
+import { withoutTimeout, endOnAbort } from '../kernel/timeouts.ts';
 import type { LoopOptions } from '../kernel/timeouts.ts';
-import { contendersOf, takeTurn } from '../kernel/wait-queue.ts';
-import type { LineOptions, LineSpec } from '../kernel/wait-queue.ts';
-import { Vigil, abortable } from '../kernel/waiter.ts';
+import { contendersOf, acquireInOrder } from '../kernel/wait-queue.ts';
+import type { LineOptions, WaitQueueSpec } from '../kernel/wait-queue.ts';
+import { Waiter, abortable } from '../kernel/waiter.ts';
 
 /** Options of an election. */
 export interface ElectionOptions extends LineOptions {
   /**
-   * Names of the nodes.
+   * Naming scheme of the nodes, for compatibility with Curator or kazoo.
    * @default 'curator'
    */
   readonly names?: NodeNames | undefined;
 }
 
-const known: Checks<ElectionOptions> = { ...lineChecks, names: namesCheck };
+const known: Checks<ElectionOptions> = { ...contenderChecks, names: namesCheck };
 
 /** A term as leader. Stop leading as soon as `signal` aborts. */
 export class Term implements AsyncDisposable {
@@ -49,7 +49,7 @@ export class Term implements AsyncDisposable {
   get signal(): AbortSignal {
     return this.#hold.signal;
   }
-  /** Throws a LostError unless it is still held. Also works after a long blocking operation. */
+  /** Throws a LostError if the term has ended. Reliable even after the event loop was blocked. */
   throwIfLost(): void {
     this.#hold.throwIfLost();
   }
@@ -75,7 +75,7 @@ export class Election {
   /** Path of the election. */
   readonly path: string;
   readonly #zk: Client;
-  readonly #spec: LineSpec;
+  readonly #spec: WaitQueueSpec;
 
   /** @internal */
   constructor(zk: Client, path: string, options: ElectionOptions = {}) {
@@ -89,7 +89,7 @@ export class Election {
   /** Waits until this process is the leader. */
   async campaign(options: CallSignal = {}): Promise<Term> {
     const signal = signalOf('campaign', options);
-    return new Term(await takeTurn(this.#zk, this.#spec, signal));
+    return new Term(await acquireInOrder(this.#zk, this.#spec, signal));
   }
 
   /**
@@ -100,12 +100,16 @@ export class Election {
    */
   terms(options: LoopOptions = {}): AsyncGenerator<Term, void> {
     const signal = signalOf('terms', options);
-    return quietly(options, this.#terms(signal));
+    return endOnAbort(options, this.#terms(signal));
   }
 
   async *#terms(signal: AbortSignal | undefined): AsyncGenerator<Term, void> {
     for (;;) {
-      await using turn = releasing(this.#zk, new Term(await takeTurn(patient(this.#zk), this.#spec, signal)), signal);
+      await using turn = releasing(
+        this.#zk,
+        new Term(await acquireInOrder(withoutTimeout(this.#zk), this.#spec, signal)),
+        signal,
+      );
       yield turn.held;
     }
   }
@@ -117,8 +121,8 @@ export class Election {
    */
   async run<R>(work: (term: Term) => Promise<R> | R, options: CallSignal = {}): Promise<R> {
     const signal = signalOf('run', options);
-    for (let zk = this.#zk; ; zk = patient(zk)) {
-      await using turn = releasing(this.#zk, new Term(await takeTurn(zk, this.#spec, signal)), signal);
+    for (let zk = this.#zk; ; zk = withoutTimeout(zk)) {
+      await using turn = releasing(this.#zk, new Term(await acquireInOrder(zk, this.#spec, signal)), signal);
       try {
         return await work(turn.held);
       } catch (error) {
@@ -143,28 +147,28 @@ export class Election {
   /** Yields the current leader and then every new one, until `signal` aborts. Yields null while there is none. */
   observe(options: LoopOptions = {}): AsyncGenerator<Contender | null, void> {
     const signal = signalOf('observe', options);
-    return quietly(options, this.#observe(signal));
+    return endOnAbort(options, this.#observe(signal));
   }
 
   async *#observe(signal: AbortSignal | undefined): AsyncGenerator<Contender | null, void> {
-    using vigil = new Vigil(this.#zk, this.path, signal);
+    using waiter = new Waiter(this.#zk, this.path, signal);
     let last: string | null | undefined;
     for (;;) {
-      const leader = await this.#look(vigil);
+      const leader = await this.#refresh(waiter);
       if ((leader?.node ?? null) !== last) {
         last = leader?.node ?? null;
         yield leader;
       }
-      await vigil.rung();
+      await waiter.wait();
     }
   }
 
-  /** Finds the leader and watches its node, or the whole line while there is none. */
-  async #look(vigil: Vigil): Promise<Contender | null> {
-    const watched = { watch: vigil.ring, signal: vigil.signal };
-    const zk = patient(this.#zk);
+  /** Finds the leader and watches its node. If there is none, watches the list of candidates. */
+  async #refresh(waiter: Waiter): Promise<Contender | null> {
+    const watched = { watch: waiter.notify, signal: waiter.signal };
+    const zk = withoutTimeout(this.#zk);
     const current = async (): Promise<Contender | null> =>
-      (await contendersOf(zk, this.path, this.#spec.names.bases, vigil.signal))[0] ?? null;
+      (await contendersOf(zk, this.path, this.#spec.names.bases, waiter.signal))[0] ?? null;
     for (;;) {
       const leader = await current();
       try {

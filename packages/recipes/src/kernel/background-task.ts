@@ -1,20 +1,19 @@
-// Background work of a recipe: it repeats one step until its owner ends it, or until it fails. Both ends are reported
-// to waiting callers.
+// A background task of a recipe. It repeats one step until it is stopped or fails, and then notifies waiting callers.
 
 import type { Client } from '@corral/client/core';
 import { toError } from './errors.ts';
-import { Bell, Vigil } from './waiter.ts';
+import { Notifier, Waiter } from './waiter.ts';
 
-export class Upkeep {
-  /** For the step to say that there is news; the last ring is the end. */
-  readonly bell = new Bell();
+export class BackgroundTask {
+  /** The step notifies after each change. The notifier finishes when the task ends. */
+  readonly notifier = new Notifier();
   readonly #stop = new AbortController();
   readonly #done: Promise<void>;
   #wake: () => void = () => undefined;
   #failure: Error | null = null;
 
-  /** Begins at once. The step waits for the next ring of its vigil itself, so that it may also look again without one. */
-  constructor(zk: Client, path: string, step: (vigil: Vigil) => Promise<void>) {
+  /** Starts at once. `step` must wait on the Waiter itself, or return without waiting to run again immediately. */
+  constructor(zk: Client, path: string, step: (waiter: Waiter) => Promise<void>) {
     this.#done = this.#run(zk, path, step);
   }
 
@@ -23,25 +22,25 @@ export class Upkeep {
     return this.#failure;
   }
 
-  /** Its owner has changed something. */
+  /** Wakes the waiting step. */
   wake(): void {
     this.#wake();
   }
 
-  /** Resolves when nothing of it runs any more. */
+  /** Stops the task and waits for it to end. */
   async end(): Promise<void> {
     this.#stop.abort();
     await this.#done;
   }
 
-  async #run(zk: Client, path: string, step: (vigil: Vigil) => Promise<void>): Promise<void> {
+  async #run(zk: Client, path: string, step: (waiter: Waiter) => Promise<void>): Promise<void> {
     try {
-      using vigil = new Vigil(zk, path, this.#stop.signal);
-      this.#wake = vigil.ring;
-      for (;;) await step(vigil);
+      using waiter = new Waiter(zk, path, this.#stop.signal);
+      this.#wake = waiter.notify;
+      for (;;) await step(waiter);
     } catch (error) {
       this.#failure = this.#stop.signal.aborted ? null : toError(error);
     }
-    this.bell.finish(this.#failure);
+    this.notifier.finish(this.#failure);
   }
 }

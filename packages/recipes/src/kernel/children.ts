@@ -1,11 +1,11 @@
-// The children of a node that may not be there: to a recipe both mean that nobody has come yet.
+// Lists and watches the children of a node. A missing node counts as empty.
 
 import { ZkError } from '@corral/client/core';
 import type { Client, WatchStream } from '@corral/client/core';
 import { nameOf, parentOf } from './paths.ts';
 import { abortable } from './waiter.ts';
 
-/** Names, in no order; none when the node is not there. */
+/** Names of the children, unordered; empty if the node does not exist. */
 export async function namesIn(zk: Client, dir: string, signal?: AbortSignal): Promise<readonly string[]> {
   try {
     return (await zk.children(dir, { signal })).children;
@@ -18,7 +18,7 @@ export async function namesIn(zk: Client, dir: string, signal?: AbortSignal): Pr
 // The names of the children of one node, kept up to date event by event: a long list is read once, and again only after a
 // reconnect.
 
-export class Directory implements AsyncDisposable {
+export class WatchedChildren implements AsyncDisposable {
   readonly names = new Set<string>();
   readonly path: string;
   readonly #zk: Client;
@@ -27,7 +27,7 @@ export class Directory implements AsyncDisposable {
   readonly #onChange: () => void;
   #failure: { readonly error: unknown } | null = null;
 
-  /** `onChange` is called whenever `names` may be different, and when it cannot be kept any more: see `throwIfFailed`. */
+  /** `onChange` is called when `names` may have changed, and when watching fails: see `throwIfFailed`. */
   constructor(zk: Client, path: string, onChange: () => void, signal: AbortSignal) {
     this.#zk = zk;
     this.path = path;

@@ -5,7 +5,7 @@ import { ZkError } from '@corral/client/core';
 /** Code of a recipe's error. */
 export type RecipeErrorCode = 'Ambiguous' | 'Conflict' | 'Deadlock' | 'Lost' | 'QueueFull';
 
-// A registered symbol, so that two copies of this package in one process recognise each other's errors.
+// A registered symbol, so that two copies of this package in one process recognize each other's errors.
 const brand = Symbol.for('corral.RecipeError');
 
 /** A failure of a recipe. Branch on its `code` with `RecipeError.is`. */
@@ -20,7 +20,7 @@ export abstract class RecipeError extends Error {
   }
 
   /**
-   * Whether this is an error of a recipe, and has that code if one is given. Unlike `instanceof`, this also recognises errors
+   * Whether this is an error of a recipe, and has that code if one is given. Unlike `instanceof`, this also recognizes errors
    * of another copy of this package.
    * @example
    * if (RecipeError.is(error, 'Lost')) return; // another process continues
@@ -35,8 +35,8 @@ export abstract class RecipeError extends Error {
 }
 
 /**
- * Why something is no longer held:
- * - `deleted`: somebody deleted its node
+ * Reason why a lock or other hold has ended:
+ * - `deleted`: another client deleted its node
  * - `session`: the session has expired, or no server has confirmed it in time
  * - `released`: it was released
  */
@@ -44,7 +44,7 @@ export type LossReason = 'deleted' | 'session' | 'released';
 
 const reasons: Readonly<Record<LossReason, string>> = {
   deleted: 'its node was deleted',
-  session: 'its session is over',
+  session: 'its session has ended',
   released: 'it was released',
 };
 
@@ -52,7 +52,7 @@ const reasons: Readonly<Record<LossReason, string>> = {
 export class LostError extends RecipeError {
   override name = 'LostError';
   override readonly code = 'Lost';
-  /** Node that stood for the hold. */
+  /** Path of the node that represents the hold. */
   readonly path: string;
   /** Why it was lost. */
   readonly reason: LossReason;
@@ -80,13 +80,13 @@ export class QueueFullError extends RecipeError {
   override readonly code = 'QueueFull';
 }
 
-/** A node holds something that this recipe did not write, or another process has changed the rules. */
+/** The stored state conflicts with the recipe: a node has unexpected data, or belongs to another client. */
 export class ConflictError extends RecipeError {
   override name = 'ConflictError';
   override readonly code = 'Conflict';
 }
 
-/** Nobody knows whether the work was done: a process disappeared between the work and the record of its result. */
+/** The work may or may not have been done: a process failed after it started the work and before it stored the result. */
 export class AmbiguousError extends RecipeError {
   override name = 'AmbiguousError';
   override readonly code = 'Ambiguous';

@@ -5,17 +5,17 @@ import { ZkError, onAbort } from '@corral/client/core';
 import type { Client, Multi, Stat } from '@corral/client/core';
 import { LostError } from './errors.ts';
 import type { LossReason } from './errors.ts';
-import { Latch } from './lazy-abort.ts';
+import { LazyAbortController } from './lazy-abort.ts';
 import { removeOwn } from './own-node.ts';
 import type { OwnNode } from './own-node.ts';
-import { patient } from './timeouts.ts';
-import { watchesOver } from './waiter.ts';
+import { withoutTimeout } from './timeouts.ts';
+import { watchesCanceled } from './waiter.ts';
 
-/** Behaviour of a hold while the connection is broken. */
+/** Behavior of a hold while the connection is broken. */
 export interface HoldOptions {
   /**
    * When to give the hold up:
-   * - `lose`: after two thirds of the session timeout without an answer, well before others can get it
+   * - `lose`: after two thirds of the session timeout without a reply, well before others can get it
    * - `keep`: after the whole session timeout
    * @default 'lose'
    */
@@ -26,9 +26,9 @@ export interface HoldOptions {
 export type HoldState = 'unconfirmed' | 'held' | 'lost' | 'releasing' | 'released';
 
 /**
- * Something that this process holds, until `release` or the end of `await using`. It can be lost before, when the session
- * expires or somebody deletes its node: `signal` aborts then. Pass `signal` to your work, and `token` to the systems it
- * writes to.
+ * A lock or permit that this process holds, until `release` or the end of `await using`. It is lost earlier if the
+ * session expires or its node is deleted, and `signal` then aborts. Pass `signal` to your work, and `token` to the
+ * systems that it writes to.
  */
 export class Hold implements AsyncDisposable {
   /**
@@ -36,13 +36,13 @@ export class Hold implements AsyncDisposable {
    * a former holder.
    */
   readonly token: bigint;
-  /** Node that stands for the hold. */
+  /** Path of the node that represents the hold. */
   readonly path: string;
   /** Id of the session that the hold belongs to. */
   readonly session: bigint;
   readonly #zk: Client;
   readonly #paths: readonly string[];
-  readonly #over = new Latch();
+  readonly #over = new LazyAbortController();
   readonly #watching = new AbortController();
   readonly #onSuspend: 'lose' | 'keep';
   readonly #stops: (() => void)[] = [];
@@ -51,13 +51,13 @@ export class Hold implements AsyncDisposable {
   #state: HoldState = 'unconfirmed';
 
   /**
-   * The hold begins with `confirm` or `confirmSeen`. `onChange` is called when somebody writes to the first node.
+   * The hold begins with `confirm` or `confirmSeen`. `onChange` is called when the data of the first node changes.
    * @internal
    */
   constructor(zk: Client, own: OwnNode | readonly OwnNode[], options: HoldOptions = {}, onChange?: () => void) {
     const nodes: readonly OwnNode[] = 'path' in own ? [own] : own;
-    // Checks outlast an outage: if the session expires meanwhile, the deadline decides.
-    this.#zk = patient(zk);
+    // These reads need no timeout: during an outage, the session deadline ends the hold.
+    this.#zk = withoutTimeout(zk);
     this.#paths = nodes.map(({ path }) => path);
     this.path = nodes[0].path;
     this.session = nodes[0].session;
@@ -82,9 +82,9 @@ export class Hold implements AsyncDisposable {
    */
   async confirm(signal?: AbortSignal): Promise<boolean> {
     signal?.throwIfAborted();
-    const forget = onAbort(signal, () => this.#watching.abort(watchesOver));
+    const forget = onAbort(signal, () => this.#watching.abort(watchesCanceled));
     try {
-      const stats = await Promise.all(this.#paths.map((path) => this.#look(path)));
+      const stats = await Promise.all(this.#paths.map((path) => this.#refresh(path)));
       signal?.throwIfAborted();
       if (this.#lossNow() === null && !stats.every((stat) => this.#isOurs(stat))) this.lose('deleted');
     } catch (error) {
@@ -98,12 +98,12 @@ export class Hold implements AsyncDisposable {
   }
 
   /**
-   * The same for a caller who has just seen the nodes in a list of children, which proves as much. The watches are set in
-   * the background, and notice every change since that list.
+   * Like `confirm`, without a round trip, for a caller that has just seen the nodes in a list of children. The watches
+   * are set in the background, and detect any change since that list.
    */
   confirmSeen(): boolean {
     const isHeld = this.#begin();
-    if (isHeld) for (const path of this.#paths) this.#keepLooking(path);
+    if (isHeld) for (const path of this.#paths) this.#checkAndWatch(path);
     return isHeld;
   }
 
@@ -119,10 +119,7 @@ export class Hold implements AsyncDisposable {
     return this.state === 'held';
   }
 
-  /**
-   * Throws a LostError unless it is still held. This also works after a long blocking operation, when no timer had a chance
-   * to run.
-   */
+  /** Throws a LostError if the hold has ended. Checks the clock, so it is reliable even after the event loop was blocked. */
   throwIfLost(): void {
     this.#check();
     this.#over.throwIfAborted();
@@ -204,7 +201,7 @@ export class Hold implements AsyncDisposable {
     this.#over.abort(() => new LostError(this.path, reason, why));
   }
 
-  async #look(path: string): Promise<Stat | null> {
+  async #refresh(path: string): Promise<Stat | null> {
     return await this.#zk.exists(path, { signal: this.#watching.signal, watch: () => this.#touched(path) });
   }
 
@@ -214,14 +211,14 @@ export class Hold implements AsyncDisposable {
 
   /** An event only triggers another check, which also sets the watch again. */
   #touched(path: string): void {
-    if (this.#state === 'held' || this.#state === 'unconfirmed') this.#keepLooking(path);
+    if (this.#state === 'held' || this.#state === 'unconfirmed') this.#checkAndWatch(path);
   }
 
-  #keepLooking(path: string): void {
-    this.#look(path).then(
+  #checkAndWatch(path: string): void {
+    this.#refresh(path).then(
       (stat) => {
         if (!this.#isOurs(stat)) this.lose('deleted');
-        // Somebody wrote to it, perhaps before the first watch was set.
+        // The node's data has changed, possibly before the first watch was set.
         else if (path === this.path && stat?.version !== 0) this.#onChange?.();
       },
       (error: unknown) => {
@@ -241,7 +238,7 @@ export class Hold implements AsyncDisposable {
 
   #lossNow(): string | null {
     if (this.#zk.closing.aborted) return 'its client was closed';
-    if (this.#zk.session?.id !== this.session) return 'its session is over';
+    if (this.#zk.session?.id !== this.session) return 'its session has ended';
     return this.#zk.clock.now() < this.#deadline() ? null : 'no server has confirmed its session in time';
   }
 
@@ -256,6 +253,6 @@ export class Hold implements AsyncDisposable {
     this.#cancelTimer?.();
     this.#cancelTimer = null;
     for (const stop of this.#stops.splice(0)) stop();
-    this.#watching.abort(watchesOver);
+    this.#watching.abort(watchesCanceled);
   }
 }

@@ -2,7 +2,10 @@
 
 import type { Client } from '@corral/client/core';
 
-/** A process that holds something, or waits for it. For processes with another client, only `id` and `node` are known. */
+/**
+ * A process that holds or waits for a lock, permit or leadership. For other client libraries, only `id` and `node` are
+ * set.
+ */
 export interface Contender {
   /** Name of the process; for other clients, the text in its node. */
   readonly id: string;
@@ -18,7 +21,7 @@ export interface Contender {
   readonly node: string;
 }
 
-/** How this process presents itself to others. */
+/** The identity that other contenders see. */
 export interface IdentityOptions {
   /**
    * Name of this process.

@@ -1,7 +1,7 @@
-// An AbortController whose signal and reason are made when somebody asks for them. Most holders of a lock never do, and on
-// Node 20 a signal and the stack of an error cost as much as a request.
+// An AbortController that creates its signal and reason lazily. Most lock holders never read them, and on Node 20 a
+// signal and a stack trace cost as much as a request.
 
-export class Latch {
+export class LazyAbortController {
   #controller: AbortController | null = null;
   #reason: (() => unknown) | null = null;
 

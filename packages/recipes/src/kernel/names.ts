@@ -1,32 +1,33 @@
-// Names of nodes, chosen so that our processes can share a line with those of Curator or kazoo. Curator puts `_c_<uuid>-`
+// Names of nodes, chosen so that our processes can share a lock with those of Curator or kazoo. Curator puts `_c_<uuid>-`
 // before a name, kazoo a plain uuid; both ignore this prefix when they sort.
 
-/** Names of the nodes: compatible with Curator, or with kazoo. All processes on a path must use the same. */
+/** Naming scheme of the nodes: Curator's or kazoo's. All processes on a path must use the same one. */
 export type NodeNames = 'curator' | 'kazoo';
 
-export interface LineNames {
-  /** End of our own names, before the number. */
+export interface ContenderNames {
+  /** Text before the sequence number in the nodes that we create. */
   readonly own: string;
-  /** Ends of all names that count as contenders, before the number. */
+  /** Texts before the sequence number that identify a node as a contender. */
   readonly bases: readonly string[];
 }
 
 export const protectedName = (id: string, base: string): string => `_c_${id}-${base}`;
 
-const lineOf = (own: string, bases: readonly string[] = [own]): LineNames => ({ own, bases });
+const lineOf = (own: string, bases: readonly string[] = [own]): ContenderNames => ({ own, bases });
 /** kazoo compares only the end of a name. */
 const kazooLine = lineOf('__lock__');
 
-export const lockNames = (names: NodeNames = 'curator'): LineNames => (names === 'kazoo' ? kazooLine : lineOf('lock-'));
-export const electionNames = (names: NodeNames = 'curator'): LineNames =>
+export const lockNames = (names: NodeNames = 'curator'): ContenderNames =>
+  names === 'kazoo' ? kazooLine : lineOf('lock-');
+export const electionNames = (names: NodeNames = 'curator'): ContenderNames =>
   names === 'kazoo' ? kazooLine : lineOf('latch-');
 
 /** Data that is written to the holder's node to ask for the lock. */
 export const revokeMark = '__REVOKE__';
 
 export interface RwNames {
-  readonly read: LineNames;
-  readonly write: LineNames;
+  readonly read: ContenderNames;
+  readonly write: ContenderNames;
 }
 
 export const rwNames = (names: NodeNames = 'curator'): RwNames =>

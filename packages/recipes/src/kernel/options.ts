@@ -1,4 +1,4 @@
-// Checks of options. Without them, a JavaScript caller who passes `timeout` to a lock would wait for ever. Each recipe has
+// Checks of options. Without them, a JavaScript caller who passes `timeout` to a lock would wait forever. Each recipe has
 // a table of its options, which the compiler keeps complete.
 
 import { checkOptions, kinds } from '@corral/client/core';
@@ -14,7 +14,7 @@ export type Checks<O> = { readonly [K in keyof Required<O>]: OptionCheck };
 export const aclChecks: Checks<AclOption> = { acl: kinds.acl };
 export const holdChecks: Checks<HoldOptions> = { onSuspend: kinds.oneOf('lose', 'keep') };
 const identityChecks: Checks<IdentityOptions> = { id: kinds.text, data: kinds.anything };
-export const lineChecks: Checks<LineOptions> = { ...aclChecks, ...holdChecks, ...identityChecks };
+export const contenderChecks: Checks<LineOptions> = { ...aclChecks, ...holdChecks, ...identityChecks };
 export const signalChecks: Checks<CallSignal> = { signal: kinds.signal };
 export const namesCheck = kinds.oneOf('curator', 'kazoo');
 
@@ -24,7 +24,7 @@ const sharedNames = new Set(
   key limit maxAttempts maxItems maxNodes mode names onConflict onInvalid onSuspend parties parts perMs permits priority
   recursive seed settleDelay settleMs shards signal throwOnAbort ttl`.split(/\s+/),
 );
-const sharedChecks: Partial<Record<string, OptionCheck>> = { signal: kinds.ignoredSignal, throwOnAbort: kinds.boolean };
+const sharedChecks: Partial<Record<string, OptionCheck>> = { signal: { ...kinds.anything, ignored: true }, throwOnAbort: kinds.boolean };
 
 function checkOwn(what: string, options: unknown, known: Readonly<Record<string, OptionCheck>>): void {
   const others = Object.keys(options ?? {}).filter((name) => !Object.hasOwn(known, name) && sharedNames.has(name));
@@ -58,7 +58,7 @@ export function checkRecipe<O>(
   if (typeof (zk as Partial<Client> | undefined)?.fullPath !== 'function') {
     throw new TypeError(`${what} takes a client first, then a path`);
   }
-  if (typeof path !== 'string') throw new TypeError(`the path of ${what} is a string, not ${String(path)}`);
+  if (typeof path !== 'string') throw new TypeError(`the path of ${what} must be a string, not ${String(path)}`);
   zk.fullPath(path);
   checkOwn(what, options, known);
   for (const name of needed) {
@@ -69,7 +69,7 @@ export function checkRecipe<O>(
 /** Checks the options of a method and returns them. */
 export function checked<O extends object>(method: string, options: O, known: Checks<O>): O {
   if (typeof options === 'object' && Object.hasOwn(options, 'timeout') && !Object.hasOwn(known, 'timeout')) {
-    throw new TypeError(`${method} has no option "timeout": a time limit is a signal, AbortSignal.timeout(5000)`);
+    throw new TypeError(`${method} has no option "timeout": pass signal: AbortSignal.timeout(ms)`);
   }
   checkOwn(method, options, known);
   return options;

@@ -1,17 +1,17 @@
-// K1 and K5: making a node that is ours for certain, and taking it away for certain. The client's protected create finds
-// out after a lost answer whether the node is there; the session that owns it says whether it counts.
+// Creates and deletes a recipe's ephemeral nodes reliably across connection loss. A protected create finds its node
+// after a lost reply. A node is valid only while its session is the current one.
 
 import { ZkError } from '@corral/client/core';
 import type { Client, CreateMode, DataInput, Stat } from '@corral/client/core';
 import { isRetryable } from './errors.ts';
 import type { AclOption } from './parents.ts';
 import { join, nameOf } from './paths.ts';
-import { patient } from './timeouts.ts';
+import { withoutTimeout } from './timeouts.ts';
 import { pause } from './waiter.ts';
 
 export interface OwnSpec extends AclOption {
   readonly dir: string;
-  /** End of the name; a mark of this attempt comes before it, and the number of a sequential node behind it. */
+  /** Middle of the name, after the protected prefix and before the sequence number. */
   readonly base: string;
   readonly data: DataInput;
   readonly mode: Extract<CreateMode, 'ephemeral' | 'ephemeralSequential'>;
@@ -22,14 +22,14 @@ export interface OwnNode {
   readonly dir: string;
   readonly name: string;
   readonly path: string;
-  /** Session that it lives with. */
+  /** Session that owns the node. */
   readonly session: bigint;
   readonly czxid: bigint;
 }
 
 const retryPauseMs = 50;
 
-/** Creates the node exactly once for the session that is the client's when this returns. */
+/** Creates the node exactly once. If the session expires meanwhile, creates it in the next one. */
 export async function createOwn(zk: Client, spec: OwnSpec, signal?: AbortSignal): Promise<OwnNode> {
   const { dir, base, data, mode, acl = 'open' } = spec;
   const options = { mode, acl, protected: true, parents: 'container', parentsAcl: acl, pin: false, signal } as const;
@@ -38,20 +38,17 @@ export async function createOwn(zk: Client, spec: OwnSpec, signal?: AbortSignal)
       const { path, stat } = await zk.create(join(dir, base), data, options);
       return ownNode(dir, nameOf(path), stat);
     } catch (error) {
-      if (!wasRefusedForNow(error)) throw error;
+      if (!isTransientRejection(error)) throw error;
       await pause(zk, retryPauseMs, signal);
     }
   }
 }
 
-/** The server did not carry it out, and says that this is not for good. */
-const wasRefusedForNow = (error: unknown): boolean =>
+/** Whether the server rejected the request with a transient error, without applying it. */
+const isTransientRejection = (error: unknown): boolean =>
   ZkError.is(error, 'SessionMoved') || ZkError.is(error, 'ThrottledOp');
 
-/**
- * The nodes that an attempt made. The server we are connected to now may not have heard of what the last one did for us:
- * sync before looking.
- */
+/** Finds the nodes whose names contain `id`. Syncs first, because the current server may lag the previous one. */
 export async function findAttempt(zk: Client, dir: string, id: string, signal?: AbortSignal): Promise<OwnNode[]> {
   try {
     await zk.sync(dir, { signal });
@@ -80,34 +77,31 @@ export const ownNode = (dir: string, name: string, stat: Stat): OwnNode => ({
 /** Deletes what an attempt may have left behind, in the background, until that is done or the session is over. */
 export function abandonAttempt(client: Client, dir: string, id: string, session: bigint | null): void {
   if (session === null) return;
-  const zk = patient(client);
+  const zk = withoutTimeout(client);
   inBackground(zk, async () => {
     for (const { path } of await findAttempt(zk, dir, id)) await zk.delete(path, { pin: session });
   });
 }
 
-/** Deletes nodes of ours in the background; nobody waits for it. */
+/** Deletes our nodes in the background. */
 export function abandonAll(client: Client, nodes: readonly Pick<OwnNode, 'path' | 'session'>[]): void {
-  const zk = patient(client);
+  const zk = withoutTimeout(client);
   for (const { path, session } of nodes) inBackground(zk, () => zk.delete(path, { pin: session }));
 }
 export const abandon = (zk: Client, own: Pick<OwnNode, 'path' | 'session'>): void => abandonAll(zk, [own]);
 
 function inBackground(zk: Client, work: () => Promise<void>): void {
   repeatWhileOurs(zk, work).catch((error: unknown) => {
-    // Refused for good, by an ACL for instance: the node goes with its session.
+    // After a permanent error such as NoAuth, the node stays until its session ends.
     if (!ZkError.is(error)) throw error;
   });
 }
 
-/** Deletes a node of ours. Resolves when it is gone or its session is; rejects when the server refuses for good. */
+/** Deletes our node. Resolves when the node or its session is gone; rejects on a permanent error. */
 export const removeOwn = (zk: Client, { path, session }: Pick<OwnNode, 'path' | 'session'>): Promise<void> =>
   repeatWhileOurs(zk, () => zk.delete(path, { pin: session, timeout: Infinity }));
 
-/**
- * Repeats a write that is pinned to a session until it has worked, nothing is left to do, or that session is over: then the
- * server takes its ephemerals away.
- */
+/** Retries a pinned delete until it succeeds, the node is gone, or the session has ended and the server deletes the node. */
 async function repeatWhileOurs(zk: Client, work: () => Promise<void>): Promise<void> {
   for (;;) {
     try {
@@ -115,7 +109,7 @@ async function repeatWhileOurs(zk: Client, work: () => Promise<void>): Promise<v
     } catch (error) {
       if (ZkError.is(error, 'NoNode') || ZkError.is(error, 'SessionExpired') || ZkError.is(error, 'Closing')) return;
       if (!isRetryable(error)) throw error;
-      // After a lost connection the next request waits for the next one; anything else is given a moment.
+      // After ConnectionLoss, the retry waits for the next connection anyway. Other errors need a pause.
       if (!ZkError.is(error, 'ConnectionLoss')) await new Promise<void>((done) => zk.clock.after(retryPauseMs, done));
     }
   }

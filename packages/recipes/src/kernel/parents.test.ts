@@ -1,4 +1,4 @@
-// K7: parents come with what they are made for, and go with it.
+// Parents are created together with their nodes, and deleted after them.
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { holders } from '../testing/holders.ts';
@@ -21,7 +21,7 @@ describe('a transaction below containers', () => {
   const make = async (path: string): Promise<void> => void (await stage.other.create(path));
   const create = (): Promise<unknown> => commitBelowContainers(stage.zk, '/p/q', (tx) => tx.create('/p/q/n'));
 
-  it('makes the missing parents in itself, or nothing at all', async () => {
+  it('creates the missing parents atomically with the nodes', async () => {
     const failing = commitBelowContainers(stage.zk, '/p/q', (tx) => tx.create('/p/q/n').check('/', 77));
     await expect(failing).rejects.toMatchObject({ code: 'BadVersion' });
     expect(kinds()).toEqual({});
@@ -29,14 +29,14 @@ describe('a transaction below containers', () => {
     expect(kinds()).toEqual({ '/p': 'container', '/p/q': 'container', '/p/q/n': 'persistent' });
   });
 
-  it('goes on when somebody else makes one of the parents meanwhile', async () => {
+  it('succeeds when another client creates a parent concurrently', async () => {
     const session = stage.zk.session!.id;
     stage.server.faults.inject({ session, op: 'create', path: '/p', do: () => make('/p') });
     await create();
     expect(kinds()).toEqual({ '/p': 'persistent', '/p/q': 'container', '/p/q/n': 'persistent' });
   });
 
-  it('goes on when the server takes one of the parents away meanwhile', async () => {
+  it('succeeds when a parent is deleted concurrently', async () => {
     await stage.other.create('/p');
     const session = stage.zk.session!.id;
     stage.server.faults.inject({ session, op: 'create', path: '/p/q', do: () => stage.other.delete('/p') });
@@ -44,7 +44,7 @@ describe('a transaction below containers', () => {
     expect(kinds()).toEqual({ '/p': 'container', '/p/q': 'container', '/p/q/n': 'persistent' });
   });
 
-  it('fails when the rest of it does, parents or not', async () => {
+  it('does not retry a NoNode that is unrelated to the parents', async () => {
     const lost = commitBelowContainers(stage.zk, '/p', (tx) => tx.create('/p/n').set('/other/place', ''));
     await expect(lost).rejects.toMatchObject({ code: 'NoNode', path: '/other/place' });
     expect(kinds()).toEqual({});
@@ -52,14 +52,14 @@ describe('a transaction below containers', () => {
 });
 
 /** A queue stays when it is empty, and the round of a barrier until the next one begins. */
-const passing = holders.filter(({ recipe }) => recipe !== 'queue' && recipe !== 'double barrier');
+const transient = holders.filter(({ recipe }) => recipe !== 'queue' && recipe !== 'double barrier');
 
-describe.each(passing)('the parents of $recipe', ({ recipe, hold }) => {
-  it('are containers, and the server takes them away when the last one has left', async () => {
+describe.each(transient)('the parents of $recipe', ({ recipe, hold }) => {
+  it('are containers, which the server deletes once they are empty', async () => {
     await stage.until(hold(stage.zk));
     await stage.zk.close();
     await stage.server.clock.advance('10m');
-    // The number of permits is everybody's.
+    // The semaphore's root stays, because it stores the number of permits.
     expect(Object.keys(kinds())).toEqual(recipe === 'semaphore' ? ['/s'] : []);
   });
 });

@@ -1,12 +1,12 @@
-// Creating several nodes below missing parents. The parents are containers, created in the same transaction as the nodes:
-// the server may remove an empty container at any moment, and keeps one that never had children for ever. For a single
-// node, the client does this by itself.
+// Creates several nodes below missing parents. The parents are containers, created in the same transaction: the server
+// may delete an empty container at any time, but never one that has had no children. For a single node, use the
+// client's `parents` option.
 
 import { ZkError } from '@corral/client/core';
 import type { Acl, AclName, Client, Multi } from '@corral/client/core';
 import { parentOf } from './paths.ts';
 
-/** How to end a wait. */
+/** Cancellation of an operation. */
 export interface CallSignal {
   /** Signal that cancels the operation. For a timeout, pass `AbortSignal.timeout(5000)`. */
   readonly signal?: AbortSignal | undefined;

@@ -1,4 +1,4 @@
-// Remembers what the calling code already holds, so that `run` inside of `run` does not wait for itself. Uses Node's
+// Remembers what the calling code already holds, so that `run` inside `run` does not wait for itself. Uses Node's
 // AsyncLocalStorage or a substitute.
 
 import type { Client } from '@corral/client/core';
@@ -25,7 +25,7 @@ let storage: AsyncStorage<Frame> | null | undefined;
 
 /**
  * Sets a substitute for AsyncLocalStorage on platforms without `node:async_hooks`.
- * @param provided with null, nested calls of `run` are not recognised; undefined restores the platform's own
+ * @param provided with null, nested calls of `run` are not recognized; undefined restores the platform's own
  */
 export function setAsyncStorage(provided: AsyncStorage<unknown> | null | undefined): void {
   storage = provided as AsyncStorage<Frame> | null | undefined;

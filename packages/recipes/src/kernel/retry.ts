@@ -1,4 +1,4 @@
-// Writes that may happen twice without harm: repeated over broken connections and lost sessions until they are answered.
+// Retries idempotent writes across connection loss and session expiry.
 
 import { ZkError } from '@corral/client/core';
 import type { Client } from '@corral/client/core';
@@ -7,8 +7,8 @@ import { pause } from './waiter.ts';
 
 const retryPauseMs = 50;
 
-/** Repeats `work` while its failures only say that nobody answered, for as long as one call may take. */
-export async function insist<T>(zk: Client, work: () => Promise<T>, signal?: AbortSignal): Promise<T> {
+/** Retries `work` after transient errors, for up to the client's `callTimeout`. */
+export async function retry<T>(zk: Client, work: () => Promise<T>, signal?: AbortSignal): Promise<T> {
   const end = zk.clock.now() + zk.callTimeout;
   for (;;) {
     signal?.throwIfAborted();
@@ -16,13 +16,13 @@ export async function insist<T>(zk: Client, work: () => Promise<T>, signal?: Abo
       return await work();
     } catch (error) {
       signal?.throwIfAborted();
-      if (!isPassing(error)) throw error;
+      if (!isTransient(error)) throw error;
       if (zk.clock.now() >= end) throw timedOut(zk, (error as ZkError).path ?? '/', error);
-      // The next request waits for the next connection or session; a server that is too busy is given a moment.
+      // Only these errors need a pause. After the others, the retry waits for the next connection anyway.
       if (ZkError.is(error, 'ThrottledOp') || ZkError.is(error, 'SessionMoved')) await pause(zk, retryPauseMs, signal);
     }
   }
 }
 
-const passing = ['ConnectionLoss', 'SessionExpired', 'ThrottledOp', 'SessionMoved'] as const;
-const isPassing = (error: unknown): boolean => passing.some((code) => ZkError.is(error, code));
+const transient = ['ConnectionLoss', 'SessionExpired', 'ThrottledOp', 'SessionMoved'] as const;
+const isTransient = (error: unknown): boolean => transient.some((code) => ZkError.is(error, code));

@@ -1,4 +1,4 @@
-// K2: order across the wrap of the counter.
+// Ordering across the wrap of the sequence counter.
 
 import { describe, expect, it } from 'vitest';
 import { compareSequences, formatSequence, inOrder, sequenceOf } from './sequence.ts';
@@ -8,7 +8,7 @@ import fc from 'fast-check';
 const int32 = fc.integer({ min: -0x80000000, max: 0x7fffffff });
 
 describe('sequence numbers', () => {
-  it('are read behind the base, with their sign and not with the dash of the base', () => {
+  it('are parsed after the base, whose dash is not a sign', () => {
     expect(sequenceOf('_c_f00-lock-0000000012', 'lock-')).toBe(12);
     expect(sequenceOf('_c_f00-lock--000000005', 'lock-')).toBe(-5);
     expect(sequenceOf('_c_f00-lock--2147483648', 'lock-')).toBe(-2147483648);

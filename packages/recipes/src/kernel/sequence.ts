@@ -1,11 +1,10 @@
-// K2: the order of sequential nodes. The number is the parent's counter, a signed 32-bit integer that wraps: after
-// 2147483647 comes -2147483648, written with nine digits and a minus. Neither the text nor the plain number tells who
-// came first; the wrapped difference does.
+// Ordering of sequential nodes. The sequence number is the parent's counter, a signed 32-bit integer that can wrap from
+// 2147483647 to -2147483648. So nodes are compared by the wrapped difference, not by text or value.
 
-/** Where the counter of a parent stands still: all later names have this number, so it says nothing about order. */
+/** A parent's counter can get stuck at this value. Later nodes then share the number, and their order is unknown. */
 export const sequenceMax = 2 ** 31 - 1;
 
-/** The number behind the last `base` in a name; null when the name was made by something else. */
+/** The sequence number after the last `base` in a name; null if the name has another format. */
 export function sequenceOf(name: string, base: string): number | null {
   const at = name.lastIndexOf(base);
   if (at < 0) return null;
@@ -13,21 +12,21 @@ export function sequenceOf(name: string, base: string): number | null {
   return /^(\d{10}|-\d{9,10})$/.test(digits) ? Number(digits) | 0 : null;
 }
 
-/** Negative when `a` was created before `b`. Right as long as both are less than two thousand million apart. */
+/** Negative if `a` was created before `b`. Correct while they are less than 2^31 apart. */
 export const compareSequences = (a: number, b: number): number => (a - b) | 0;
 
-/** A number as servers write it: ten characters, filled with zeros behind the sign. */
+/** Formats a sequence number as servers do (`%010d`). */
 export const formatSequence = (sequence: number): string =>
   sequence < 0 ? `-${String(-sequence).padStart(9, '0')}` : String(sequence).padStart(10, '0');
 
 export interface Ranked {
   readonly name: string;
-  /** The one of the bases that it was made with. */
+  /** Text before the sequence number, such as `lock-`. */
   readonly base: string;
   readonly sequence: number;
 }
 
-/** The names that were made with one of these bases, first come first. */
+/** The names that match one of the bases, in order of creation. */
 export function inOrder(names: readonly string[], bases: readonly string[]): Ranked[] {
   const ranked: Ranked[] = [];
   for (const name of names) {

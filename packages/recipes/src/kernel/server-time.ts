@@ -1,16 +1,16 @@
-// The servers' wall clock, by which delays and limits are measured: clocks of clients differ, and only servers stamp nodes.
+// Estimates the servers' wall clock from the mtime of a write. Delays and leases use it, because client clocks differ.
 
 import { ZkError } from '@corral/client/core';
 import type { Client, Stat } from '@corral/client/core';
 import type { AclOption } from './parents.ts';
-import { insist } from './retry.ts';
+import { retry } from './retry.ts';
 
-/** An estimate older than this is made again: clocks drift. */
+/** Maximum age of an estimate, because clocks drift. */
 const freshMs = 60_000;
 
 interface Seen {
   readonly wall: number;
-  /** The client's time before and after the write that `wall` is of. */
+  /** Client time before and after the write whose mtime is `wall`. */
   readonly before: number;
   readonly after: number;
 }
@@ -26,24 +26,24 @@ export class ServerTime {
     this.#stamp = stamp;
   }
 
-  /** By a node that is there for nothing else, and made when it is missing. */
+  /** Uses a dedicated node at `path`, which is created on demand. */
   static at(zk: Client, path: string, options: AclOption): ServerTime {
     return new ServerTime(zk, () => touch(zk, path, options));
   }
 
-  /** Milliseconds since 1970, right to within the time that a write takes. */
+  /** Server time in milliseconds since 1970, accurate to the latency of one write. */
   async now(): Promise<number> {
-    const { wall, before, after } = await this.#look();
+    const { wall, before, after } = await this.#refresh();
     return wall + (this.#zk.clock.now() - (before + after) / 2);
   }
 
-  /** The same, and never ahead of the servers. */
+  /** A lower bound of the server time. */
   async atLeast(): Promise<number> {
-    const { wall, after } = await this.#look();
+    const { wall, after } = await this.#refresh();
     return wall + (this.#zk.clock.now() - after);
   }
 
-  async #look(): Promise<Seen> {
+  async #refresh(): Promise<Seen> {
     const { clock } = this.#zk;
     if (this.#seen === null || clock.now() - this.#seen.after > freshMs) {
       const before = clock.now();
@@ -57,12 +57,12 @@ export class ServerTime {
 async function touch(zk: Client, path: string, { acl = 'open' }: AclOption): Promise<Stat> {
   for (;;) {
     try {
-      return await insist(zk, () => zk.set(path, ''));
+      return await retry(zk, () => zk.set(path, ''));
     } catch (error) {
       if (!ZkError.is(error, 'NoNode')) throw error;
     }
     try {
-      await insist(zk, () => zk.create(path, '', { acl, parents: 'persistent', parentsAcl: acl }));
+      await retry(zk, () => zk.create(path, '', { acl, parents: 'persistent', parentsAcl: acl }));
     } catch (error) {
       if (!ZkError.is(error, 'NodeExists')) throw error;
     }

@@ -1,17 +1,17 @@
-// Timeouts of recipes. A call that somebody waits for fails with OperationTimeout when no server answers within the client's
-// `callTimeout`. Work that waits for others, or runs in the background, outlasts an outage: it uses a scope without timeout.
+// Timeouts of recipes. A one-shot operation fails with OperationTimeout after the client's `callTimeout`. Background
+// work, and waits for other processes, use a scope without a timeout so that they survive an outage.
 
 import { OperationTimeoutError, ZkError, onAbort } from '@corral/client/core';
 import type { Client } from '@corral/client/core';
 import type { CallSignal } from './parents.ts';
 
-const patients = new WeakMap<Client, Client>();
+const untimedScopes = new WeakMap<Client, Client>();
 
 /** The same client without a timeout. */
-export function patient(zk: Client): Client {
+export function withoutTimeout(zk: Client): Client {
   if (zk.callTimeout === Infinity) return zk;
-  const scope = patients.get(zk) ?? zk.scope('/', { callTimeout: Infinity });
-  patients.set(zk, scope);
+  const scope = untimedScopes.get(zk) ?? zk.scope('/', { callTimeout: Infinity });
+  untimedScopes.set(zk, scope);
   return scope;
 }
 
@@ -26,10 +26,10 @@ export const timedOut = (zk: Client, path: string, cause?: unknown): ZkError =>
   });
 
 /**
- * Runs work whose end depends on other processes. It may take any time while there is a connection, and fails with
- * OperationTimeout when there was none for as long as a call may take.
+ * Runs work that waits for other processes. It has no time limit while the client is connected, and fails with
+ * OperationTimeout once the client has been disconnected for `callTimeout`.
  */
-export async function whileServed<T>(
+export async function withOutageTimeout<T>(
   zk: Client,
   path: string,
   caller: AbortSignal | undefined,
@@ -38,7 +38,7 @@ export async function whileServed<T>(
   caller?.throwIfAborted();
   const over = new AbortController();
   let cancel: (() => void) | null = null;
-  const look = (): void => {
+  const poll = (): void => {
     const isServed = zk.state === 'connected' || zk.state === 'readonly';
     if (isServed) {
       cancel?.();
@@ -47,8 +47,8 @@ export async function whileServed<T>(
       cancel ??= zk.clock.after(zk.callTimeout, () => over.abort(timedOut(zk, path)));
     }
   };
-  const stops = [zk.on('state', look), onAbort(caller, () => over.abort(caller?.reason))];
-  look();
+  const stops = [zk.on('state', poll), onAbort(caller, () => over.abort(caller?.reason))];
+  poll();
   try {
     return await work(over.signal);
   } finally {
@@ -67,7 +67,7 @@ export interface LoopOptions extends CallSignal {
 }
 
 /** Ends a loop without an error when the caller's signal aborts. */
-export async function* quietly<T>(
+export async function* endOnAbort<T>(
   { signal, throwOnAbort = false }: LoopOptions,
   loop: AsyncGenerator<T, void>,
 ): AsyncGenerator<T, void> {

@@ -1,6 +1,6 @@
-// The waiting line behind lock, read/write lock, semaphore and election. Each contender has a sequential node and watches
-// only its predecessor. It is our turn when the list of children has our node, under the session that created it, and
-// nobody before it.
+// The wait queue of locks, semaphores and elections. Each contender creates an ephemeral sequential node and watches
+// only its predecessor. It acquires when no node blocks its own, and the session that created the node is still
+// current.
 
 import { ZkError } from '@corral/client/core';
 import type { Client } from '@corral/client/core';
@@ -9,41 +9,45 @@ import { LostError } from './errors.ts';
 import type { Hold, HoldOptions } from './hold.ts';
 import { identityOf, readContender } from './identity.ts';
 import type { Contender, IdentityOptions } from './identity.ts';
-import type { LineNames } from './names.ts';
+import type { ContenderNames } from './names.ts';
 import { abandon, createOwn } from './own-node.ts';
 import type { OwnNode } from './own-node.ts';
 import type { AclOption } from './parents.ts';
 import { join } from './paths.ts';
 import { inOrder, sequenceMax, sequenceOf } from './sequence.ts';
 import type { Ranked } from './sequence.ts';
-import { patient } from './timeouts.ts';
-import { Vigil, abortable } from './waiter.ts';
+import { withoutTimeout } from './timeouts.ts';
+import { Waiter, abortable } from './waiter.ts';
 
-/** Options of recipes whose contenders wait in line. */
+/** Common options of locks, semaphores, elections and double barriers. */
 export interface LineOptions extends HoldOptions, IdentityOptions, AclOption {}
 
-export interface LineSpec<H extends Hold = Hold> extends LineOptions {
+export interface WaitQueueSpec<H extends Hold = Hold> extends LineOptions {
   readonly dir: string;
-  readonly names: LineNames;
-  /** Returns the contender to wait for, given the line and one's own index. By default, the predecessor. */
+  readonly names: ContenderNames;
+  /** Returns the contender to wait for, given all contenders and our index. Defaults to the predecessor. */
   readonly blocker?: (line: readonly Ranked[], mine: number) => Ranked | undefined;
   /** Creates the hold for the caller. */
   readonly hold: (zk: Client, own: OwnNode) => H;
 }
 
-const directlyInFront = (line: readonly Ranked[], mine: number): Ranked | undefined => line[mine - 1];
+const predecessor = (line: readonly Ranked[], mine: number): Ranked | undefined => line[mine - 1];
 
-/** Our place in the line. */
-interface Place<H extends Hold> {
+/** Our entry in the wait queue. */
+interface Entry<H extends Hold> {
   readonly own: OwnNode;
   readonly hold: H;
-  /** The line, requested together with the create. */
+  /** The list of contenders, requested right after the create. */
   readonly names: Promise<readonly string[]>;
 }
 
-/** Waits for our turn. Joining the line takes no longer than one call; the wait itself outlasts an outage. */
-export async function takeTurn<H extends Hold>(client: Client, spec: LineSpec<H>, signal?: AbortSignal): Promise<H> {
-  const zk = patient(client);
+/** Joins the queue and waits to acquire. Joining is limited by `callTimeout`; waiting survives an outage. */
+export async function acquireInOrder<H extends Hold>(
+  client: Client,
+  spec: WaitQueueSpec<H>,
+  signal?: AbortSignal,
+): Promise<H> {
+  const zk = withoutTimeout(client);
   for (let entering = client; ; entering = zk) {
     const place = await enter(entering, spec, signal);
     try {
@@ -54,17 +58,21 @@ export async function takeTurn<H extends Hold>(client: Client, spec: LineSpec<H>
       place.hold.abandon();
       throw error;
     }
-    // Our place is lost with its session, or may be. Give it up and start again at the end of the line.
+    // The session has expired, or may have. Drop our node and rejoin at the end of the queue.
     place.hold.abandon();
   }
 }
 
-/** Takes the turn if nobody is in front. Otherwise leaves the line and returns null. */
-export async function tryTurn<H extends Hold>(zk: Client, spec: LineSpec<H>, signal?: AbortSignal): Promise<H | null> {
+/** Acquires if no contender blocks us. Otherwise leaves the queue and returns null. */
+export async function tryAcquireInOrder<H extends Hold>(
+  zk: Client,
+  spec: WaitQueueSpec<H>,
+  signal?: AbortSignal,
+): Promise<H | null> {
   for (;;) {
     const { own, hold, names } = await enter(zk, spec, signal);
     try {
-      const where = await whereIs(zk, spec, own, names, signal);
+      const where = await findBlocker(zk, spec, own, names, signal);
       signal?.throwIfAborted();
       if (where !== 'gone' && where.blocker !== undefined) {
         await abortable(hold.release(), signal);
@@ -79,49 +87,49 @@ export async function tryTurn<H extends Hold>(zk: Client, spec: LineSpec<H>, sig
   }
 }
 
-/** Joins the line at its end. */
-async function enter<H extends Hold>(zk: Client, spec: LineSpec<H>, signal?: AbortSignal): Promise<Place<H>> {
+/** Creates our node at the end of the queue. */
+async function enter<H extends Hold>(zk: Client, spec: WaitQueueSpec<H>, signal?: AbortSignal): Promise<Entry<H>> {
   const { dir, names, acl, hold } = spec;
   const data = JSON.stringify(identityOf(zk, spec));
   const creating = createOwn(zk, { dir, base: names.own, data, mode: 'ephemeralSequential', acl }, signal);
   // The session processes this right after the create, so an uncontended lock takes one round trip.
-  const listing = namesIn(patient(zk), dir, signal);
+  const listing = namesIn(withoutTimeout(zk), dir, signal);
   listing.catch(() => undefined); // handled later, or irrelevant because the create failed
   const own = await creating;
   if (sequenceOf(own.name, names.own) === sequenceMax) {
     abandon(zk, own);
-    throw new Error(`${dir}: its sequence numbers are used up; delete it while nobody is in line, and it starts again`);
+    throw new Error(`${dir}: its sequence numbers are used up; delete it while it has no contenders to reset them`);
   }
   return { own, hold: hold(zk, own), names: listing };
 }
 
-/** Waits for our turn. False when our place was lost with its session. */
+/** Waits until no contender blocks us. Returns false if the session expired. */
 async function waitForTurn<H extends Hold>(
   zk: Client,
-  spec: LineSpec<H>,
-  { own, hold, names }: Place<H>,
+  spec: WaitQueueSpec<H>,
+  { own, hold, names }: Entry<H>,
   signal?: AbortSignal,
 ): Promise<boolean> {
   const listed = await names;
   signal?.throwIfAborted();
-  // A contender who is alone in the line needs no vigil. The hold checks the session.
+  // Fast path: the only contender needs no Waiter. The hold checks the session.
   if (listed.length === 1 && listed[0] === own.name) return hold.confirmSeen();
-  using vigil = new Vigil(zk, own.path, signal);
+  using waiter = new Waiter(zk, own.path, signal);
   for (let known: Promise<readonly string[]> | null = names; ; known = null) {
-    const where = await whereIs(zk, spec, own, known, vigil.signal);
+    const where = await findBlocker(zk, spec, own, known, waiter.signal);
     if (where === 'gone') return false;
     if (where.blocker === undefined) return hold.confirmSeen();
-    await untilRung(zk, join(spec.dir, where.blocker.name), vigil);
+    await waitForChange(zk, join(spec.dir, where.blocker.name), waiter);
   }
 }
 
 /**
- * Finds our place. `gone`: our session has expired, and our node is about to disappear if it has not yet. A list without
- * our node is outdated and read again.
+ * Finds the contender that blocks us. `gone` means that our session has expired. A list without our node is stale, and
+ * is read again.
  */
-async function whereIs(
+async function findBlocker(
   zk: Client,
-  spec: LineSpec,
+  spec: WaitQueueSpec,
   own: OwnNode,
   known: Promise<readonly string[]> | null,
   signal?: AbortSignal,
@@ -132,19 +140,19 @@ async function whereIs(
   const mine = line.findIndex(({ name }) => name === own.name);
   if (zk.session?.id !== own.session) return 'gone';
   if (mine < 0) throw new LostError(own.path, 'deleted', 'its node was deleted while it waited');
-  return { blocker: (spec.blocker ?? directlyInFront)(line, mine) };
+  return { blocker: (spec.blocker ?? predecessor)(line, mine) };
 }
 
-/** Waits until something happens to a node or to our session. The caller then checks the line again. */
-async function untilRung(zk: Client, path: string, vigil: Vigil): Promise<void> {
+/** Waits until the node changes or a new session begins. */
+async function waitForChange(zk: Client, path: string, waiter: Waiter): Promise<void> {
   try {
-    // Reading sets the watch only if the node is there: `exists` would leave one behind on a node that never returns.
-    await zk.get(path, { watch: vigil.ring, signal: vigil.signal });
+    // Use `get`: `exists` would leak a watch if the node is already gone.
+    await zk.get(path, { watch: waiter.notify, signal: waiter.signal });
   } catch (error) {
     if (ZkError.is(error, 'NoNode')) return;
     throw error;
   }
-  await vigil.rung();
+  await waiter.wait();
 }
 
 /** Reads all contenders, the holder first. */

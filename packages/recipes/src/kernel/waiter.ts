@@ -1,25 +1,25 @@
-// How recipes wait. A vigil hears of everything that may matter (a watch that fires, a new session, a moment that has
-// come) as one kind of ring, and its owner looks at the real state again after each: no recipe believes an event.
+// Waiting and notification. A Waiter merges watch events, new sessions and timers into one wake-up, like a condition
+// variable. Recipes read the state again after each wake-up, and never rely on an event's content.
 
 import { onAbort } from '@corral/client/core';
 import type { Client } from '@corral/client/core';
 import { closedError } from './errors.ts';
 
-/** Ends watches that nobody waits for any more. One for all: an error of its own for each would cost more than a request. */
-export const watchesOver = new Error('nobody waits for this any more');
+/** Abort reason for watches that are no longer needed. Shared, because creating an Error costs more than a request. */
+export const watchesCanceled = new Error('the watch is no longer needed');
 
-export class Vigil implements Disposable {
-  /** Ends the reads and watches of this vigil: the caller gave up, the client is closed, or it is over. */
+export class Waiter implements Disposable {
+  /** Cancels reads and watches when the caller aborts, the client closes, or the waiter is disposed. */
   readonly signal: AbortSignal;
-  /** To be given to reads as their watch. */
-  readonly ring = (): void => {
-    this.#rung = true;
+  /** Wakes `wait`. Pass it to reads as their watch. */
+  readonly notify = (): void => {
+    this.#isNotified = true;
     this.#wake?.();
   };
   readonly #zk: Client;
   readonly #controller = new AbortController();
   readonly #stops: (() => void)[] = [];
-  #rung = false;
+  #isNotified = false;
   #wake: (() => void) | null = null;
 
   constructor(zk: Client, path: string, caller?: AbortSignal) {
@@ -29,45 +29,45 @@ export class Vigil implements Disposable {
     this.signal = this.#controller.signal;
     this.#stops.push(
       onAbort(caller, () => this.#controller.abort(caller?.reason)),
-      zk.on('session', this.ring),
+      zk.on('session', this.notify),
       onAbort(zk.closing, () => this.#controller.abort(closedError(path))),
     );
     this.signal.addEventListener('abort', () => this.#wake?.());
   }
 
-  /** Rings after `ms` milliseconds; the result cancels that. */
-  ringAfter(ms: number): () => void {
-    const cancel = this.#zk.clock.after(ms, this.ring);
+  /** Notifies after `ms` milliseconds. Returns a function that cancels the timer. */
+  notifyAfter(ms: number): () => void {
+    const cancel = this.#zk.clock.after(ms, this.notify);
     this.#stops.push(cancel);
     return cancel;
   }
 
-  /** Waits for a ring since the last one. Rejects when the caller gives up or the client is closed. */
-  async rung(): Promise<void> {
+  /** Resolves once `notify` has been called since the last wait. Rejects if the caller aborts or the client closes. */
+  async wait(): Promise<void> {
     this.signal.throwIfAborted();
-    if (!this.#rung) await new Promise<void>((resolve) => (this.#wake = resolve));
+    if (!this.#isNotified) await new Promise<void>((resolve) => (this.#wake = resolve));
     this.signal.throwIfAborted();
-    this.#rung = false;
+    this.#isNotified = false;
   }
 
   [Symbol.dispose](): void {
     for (const stop of this.#stops.splice(0)) stop();
-    this.#controller.abort(watchesOver);
+    this.#controller.abort(watchesCanceled);
   }
 }
 
 /** Waits; rejects when the signal aborts or the client is closed. */
 export async function pause(zk: Client, ms: number, signal?: AbortSignal): Promise<void> {
-  using vigil = new Vigil(zk, '/', signal);
+  using waiter = new Waiter(zk, '/', signal);
   const until = zk.clock.now() + ms;
-  vigil.ringAfter(ms);
-  while (zk.clock.now() < until) await vigil.rung();
+  waiter.notifyAfter(ms);
+  while (zk.clock.now() < until) await waiter.wait();
 }
 
-/** The promise, or the signal's reason if that comes first. */
+/** Waits for the promise, but rejects with the signal's reason if it aborts first. */
 export async function abortable<T>(promise: Promise<T>, signal?: AbortSignal): Promise<T> {
   if (signal === undefined) return await promise;
-  // Nobody else handles a failure that comes after the abort.
+  // Prevents an unhandled rejection after the abort.
   promise.catch(() => undefined);
   signal.throwIfAborted();
   let stop: () => void = () => undefined;
@@ -81,39 +81,39 @@ export async function abortable<T>(promise: Promise<T>, signal?: AbortSignal): P
   }
 }
 
-// Tells the loops of `changes()` that there is something new. They look at the state themselves, so a slow loop misses
-// intermediate states and never the last one, and nothing piles up.
+// A Notifier wakes the loops of `changes()`. Each loop reads the state itself, so nothing is buffered: a slow loop
+// skips intermediate states but always sees the latest.
 
-export class Bell {
+export class Notifier {
   readonly #listeners = new Set<() => void>();
-  /** Why there will be no more; null for a proper end. */
+  /** Set by `finish`. Its error is null after a normal close. */
   #end: { readonly error: Error | null } | null = null;
 
-  ring(): void {
+  notify(): void {
     for (const listener of [...this.#listeners]) listener();
   }
 
-  /** The last ring: loops return, or throw the error. */
+  /** Ends all loops. They throw `error` if there is one. */
   finish(error: Error | null = null): void {
     this.#end ??= { error };
-    this.ring();
+    this.notify();
   }
 
-  /** Calls `look` now and after every ring, and hands on what it finds. */
-  async *each<T>(zk: Client, path: string, signal: AbortSignal | undefined, look: () => T[]): AsyncGenerator<T, void> {
-    using vigil = new Vigil(zk, path, signal);
-    this.#listeners.add(vigil.ring);
+  /** Yields the results of `poll`, now and after every notification. */
+  async *each<T>(zk: Client, path: string, signal: AbortSignal | undefined, poll: () => T[]): AsyncGenerator<T, void> {
+    using waiter = new Waiter(zk, path, signal);
+    this.#listeners.add(waiter.notify);
     try {
       for (;;) {
-        yield* look();
+        yield* poll();
         if (this.#end !== null) {
           if (this.#end.error !== null) throw this.#end.error;
           return;
         }
-        await vigil.rung();
+        await waiter.wait();
       }
     } finally {
-      this.#listeners.delete(vigil.ring);
+      this.#listeners.delete(waiter.notify);
     }
   }
 }

@@ -1,7 +1,7 @@
-// A lease: held for a fixed time by the servers' clock, whatever becomes of the process and its session. Nobody waits for
-// it. Similar to kazoo's NonBlockingLease, which relies on the clocks of the clients.
+// A lease: held for a fixed time by the servers' clock, independent of process and session. Acquiring never blocks.
+// Similar to kazoo's NonBlockingLease, which relies on the clocks of the clients.
 //
-//   <path>         holder and duration as JSON; the mtime is the start. Empty when nobody has it.
+//   <path>         holder and duration as JSON; the mtime is the start. Empty when released.
 //   <path>/clock   written to read the servers' time
 
 import { ZkError, checkOptions, kinds } from '@corral/client/core';
@@ -12,7 +12,7 @@ import { aclChecks, checkRecipe, signalOf } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
 import type { AclOption, CallSignal } from '../kernel/parents.ts';
 import { join } from '../kernel/paths.ts';
-import { insist } from '../kernel/retry.ts';
+import { retry } from '../kernel/retry.ts';
 import { ServerTime } from '../kernel/server-time.ts';
 import { storedFields } from '../kernel/stored-json.ts';
 import { abortable } from '../kernel/waiter.ts';
@@ -45,7 +45,7 @@ interface Read {
 
 const known: Checks<LeaseOptions> = { ...aclChecks, id: kinds.text };
 
-/** A lease that this process has. */
+/** A lease that this process holds. */
 export class HeldLease {
   /** Fencing token: larger for every later holder. */
   readonly token: bigint;
@@ -74,14 +74,14 @@ export class HeldLease {
     this.signal = this.#over.signal;
     this.#cancelTimer = zk.clock.after(
       this.#deadline - zk.clock.now(),
-      () => this.#end('its time is over'),
+      () => this.#end('the lease has expired'),
       'released',
     );
   }
 
-  /** Throws a LostError when the lease has ended. Also works after a long blocking operation. */
+  /** Throws a LostError when the lease has ended. Reliable even after the event loop was blocked. */
   throwIfLost(): void {
-    if (this.#zk.clock.now() >= this.#deadline) this.#end('its time is over');
+    if (this.#zk.clock.now() >= this.#deadline) this.#end('the lease has expired');
     this.signal.throwIfAborted();
   }
 
@@ -90,7 +90,7 @@ export class HeldLease {
     this.throwIfLost();
   }
 
-  /** Makes a transaction conditional: it fails once the lease was taken again, by whomever. */
+  /** Makes a transaction conditional: it fails once any process has acquired or renewed the lease again. */
   guard<R extends unknown[]>(tx: Multi<R>): Multi<[...R, null]> {
     this.throwIfLost();
     return tx.check(this.#path, this.#version);
@@ -101,7 +101,7 @@ export class HeldLease {
     const signal = signalOf('release', options);
     this.#end('it was released');
     try {
-      await insist(this.#zk, () => this.#zk.set(this.#path, '', { version: this.#version, signal }), signal);
+      await retry(this.#zk, () => this.#zk.set(this.#path, '', { version: this.#version, signal }), signal);
     } catch (error) {
       if (!ZkError.is(error, 'BadVersion') && !ZkError.is(error, 'NoNode')) throw error;
     }
@@ -113,7 +113,7 @@ export class HeldLease {
   }
 }
 
-/** A right that one process has for a fixed time, see `lease`. */
+/** An exclusive lease with a fixed duration, see `lease`. */
 export class Lease {
   /** Path of the lease. */
   readonly path: string;
@@ -139,7 +139,7 @@ export class Lease {
   async tryAcquire(ms: number, options: CallSignal = {}): Promise<HeldLease | null> {
     const signal = signalOf('tryAcquire', options);
     checkOptions('tryAcquire', { ms }, { ms: kinds.span });
-    if (ms === 0) throw new RangeError('a lease lasts longer than 0 ms');
+    if (ms === 0) throw new RangeError('a lease must last longer than 0 ms');
     const data = JSON.stringify({ holder: this.#id, ms } satisfies Written);
     for (;;) {
       signal?.throwIfAborted();
@@ -151,7 +151,7 @@ export class Lease {
       } catch (error) {
         signal?.throwIfAborted();
         if (ZkError.is(error, 'OperationTimeout')) throw error;
-        // After a lost answer, look again: if it is ours now, its term restarts.
+        // After an ambiguous write, read again. If the lease is ours, the next write renews it.
         if (!isAmbiguous(error) && !isLostRace(error)) throw error;
       }
     }
@@ -208,8 +208,8 @@ function parse(text: string, path: string): Written | null {
 }
 
 /**
- * A right that one process has for a fixed time, even if it ends or loses its session. Useful for work that is due once an
- * hour, no matter who does it.
+ * An exclusive lease with a fixed duration. It stays held even if the process exits or its session expires. Useful for
+ * periodic work that any one process may do.
  * @example
  * const held = await lease(zk, '/leases/report').tryAcquire(3_600_000);
  * if (held !== null) await writeReport();

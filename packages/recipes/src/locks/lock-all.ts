@@ -33,7 +33,7 @@ export class HeldLocks implements AsyncDisposable {
     return this.tokenOf(path);
   }
 
-  /** Throws a LostError unless all locks are still held. Also works after a long blocking operation. */
+  /** Throws a LostError unless all locks are still held. Reliable even after the event loop was blocked. */
   throwIfLost(): void {
     for (const held of this.#held.values()) held.throwIfLost();
   }

@@ -1,4 +1,4 @@
-// The behaviour of a lock without faults: exclusion, re-entrance, and the information for other processes.
+// The behavior of a lock without faults: exclusion, re-entrance, and the information for other processes.
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { DeadlockError, LostError } from '../kernel/errors.ts';
@@ -13,18 +13,18 @@ beforeEach(async () => void (stage = await Stage.open()));
 afterEach(() => stage[Symbol.asyncDispose]());
 
 describe('a lock', () => {
-  it('is entered again by run from inside of run, and left once', async () => {
+  it('is reentrant through run, and released once', async () => {
     const { zk, other } = stage;
     await lock(zk, '/l').run(async (outer) => {
       await lock(zk, '/l').run((inner) => expect(inner).toBe(outer));
       expect(await lock(other, '/l').tryAcquire()).toBeNull();
-      // The same place under another name.
+      // The same node through another scope.
       await lock(zk.scope('/l'), '/').run((inner) => expect(inner).toBe(outer));
     });
     expect(stage.below('/l')).toEqual([]);
   });
 
-  it('is not waited for by the code that holds it', async () => {
+  it('throws DeadlockError when its holder acquires it again', async () => {
     const { zk } = stage;
     await lock(zk, '/l').run(async () => {
       await expect(lock(zk, '/l').acquire()).rejects.toBeInstanceOf(DeadlockError);
@@ -50,7 +50,7 @@ describe('a lock', () => {
     }
   });
 
-  it('says who stands in line, and hears when somebody wants it', async () => {
+  it('lists its contenders, and signals a revoke request', async () => {
     const { zk, other } = stage;
     const held = await lock(zk, '/l', { id: 'first', data: { role: 'api' } }).acquire();
     const waiting = lock(other, '/l', { id: 'second' }).acquire();
@@ -62,7 +62,7 @@ describe('a lock', () => {
     expect(await lock(other, '/l').requestRevoke()).toBe(true);
     await stage.server.clock.settle();
     expect(held.revokeRequested.aborted).toBe(true);
-    // Being asked is not being robbed: it holds, and its guard still works.
+    // A revoke request does not release the lock.
     await held.guard(zk.multi().create('/x')).commit();
     await held.release();
     await (await waiting).release();
@@ -82,7 +82,7 @@ describe('a lock', () => {
     await held.release();
   });
 
-  it('waits for few answers: the line is asked for behind the create, and who is woken only looks at the line', async () => {
+  it('pipelines create and getChildren, and needs one read after a wake-up', async () => {
     const { zk, other, server } = stage;
     const asked: string[] = [];
     server.on((event) => {
@@ -104,7 +104,7 @@ describe('a lock', () => {
     await next.release();
   });
 
-  it('that nobody else wants is taken in one round trip, and given back in another', async () => {
+  it('takes one round trip to acquire and one to release without contention', async () => {
     const { zk, server } = stage;
     await zk.create('/l');
     const asked: string[] = [];
@@ -115,7 +115,7 @@ describe('a lock', () => {
     const held = await lock(zk, '/l').acquire();
     const before = zk.stats().requests;
     const released = held.release();
-    // The delete leaves at once, although the watch has no answer yet.
+    // The delete is sent at once, although the read that sets the watch has no reply yet.
     expect(zk.stats().requests).toBe(before + 1);
     await watch.struck;
     watch.release();
@@ -123,7 +123,7 @@ describe('a lock', () => {
     expect(asked).toEqual(['create2', 'getChildren2', 'exists', 'delete']);
   });
 
-  it('says why it ended first, also to whoever asks for its signal only afterwards', async () => {
+  it('keeps the first abort reason, even if its signal is read later', async () => {
     const { zk, other, server } = stage;
     const held = await lock(zk, '/l').acquire();
     await other.delete(held.path);
@@ -135,7 +135,7 @@ describe('a lock', () => {
     expect(() => held.throwIfLost()).toThrow(signal.reason);
   });
 
-  it('hears of a request to give it up that was written before it watches its node', async () => {
+  it('detects a revoke request that was written before its watch was set', async () => {
     const { zk, other, server } = stage;
     const watch = server.faults.inject({ op: 'exists', session: zk.session!.id, do: 'hold' });
     const held = await lock(zk, '/l').acquire();
@@ -148,7 +148,7 @@ describe('a lock', () => {
     await held.release();
   });
 
-  it('stands in one line with nodes of Curator and kazoo', async () => {
+  it('shares its queue with nodes of Curator and kazoo', async () => {
     const { zk, other } = stage;
     await other.create('/l/_c_0a4be0bd-9a4a-4c0f-8a6e-0123456789ab-lock-', '10.0.0.1', {
       mode: 'ephemeralSequential',
@@ -167,7 +167,7 @@ describe('a lock', () => {
     await held.release();
   });
 
-  it('of several is had with all the others or not at all, in whatever order they are named', async () => {
+  it('in lockAll is acquired with all others or not at all, in any order', async () => {
     const { zk, other } = stage;
     const both = await Promise.all(
       [
@@ -234,7 +234,7 @@ describe('a read/write lock', () => {
     await write.release();
   });
 
-  it('is handed from writer to reader before the writer behind can come in', async () => {
+  it('downgrades without letting a waiting writer in', async () => {
     const { zk, other } = stage;
     const write = await rwLock(zk, '/rw').acquireWrite();
     let isIn = false;
@@ -254,7 +254,7 @@ describe('a read/write lock', () => {
     await held.release();
   });
 
-  it('may be read by its writer, and not written by its reader', async () => {
+  it('allows runRead inside runWrite, but not the reverse', async () => {
     const rw = rwLock(stage.zk, '/rw');
     await rw.runWrite((outer) => rw.runRead((inner) => expect(inner).toBe(outer)));
     await rw.runRead(() => expect(rw.runWrite(() => undefined)).rejects.toBeInstanceOf(DeadlockError));

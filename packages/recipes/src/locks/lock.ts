@@ -1,4 +1,4 @@
-// A lock for one process at a time, first come first served. Compatible with Curator's InterProcessMutex and, with
+// A fair exclusive lock. Compatible with Curator's InterProcessMutex and, with
 // `names: 'kazoo'`, with kazoo's Lock.
 
 import { ZkError } from '@corral/client/core';
@@ -8,41 +8,41 @@ import { DeadlockError } from '../kernel/errors.ts';
 import { Hold } from '../kernel/hold.ts';
 import type { HoldOptions } from '../kernel/hold.ts';
 import type { Contender } from '../kernel/identity.ts';
-import { Latch } from '../kernel/lazy-abort.ts';
+import { LazyAbortController } from '../kernel/lazy-abort.ts';
 import { lockNames, revokeMark } from '../kernel/names.ts';
 import type { NodeNames } from '../kernel/names.ts';
-import { checkRecipe, lineChecks, namesCheck, signalOf } from '../kernel/options.ts';
+import { checkRecipe, contenderChecks, namesCheck, signalOf } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
 import type { OwnNode } from '../kernel/own-node.ts';
 import type { CallSignal } from '../kernel/parents.ts';
 import { join } from '../kernel/paths.ts';
 import { heldHere, runHolding } from '../kernel/reentrancy.ts';
-import { contendersOf, takeTurn, tryTurn } from '../kernel/wait-queue.ts';
-import type { LineOptions, LineSpec } from '../kernel/wait-queue.ts';
+import { contendersOf, acquireInOrder, tryAcquireInOrder } from '../kernel/wait-queue.ts';
+import type { LineOptions, WaitQueueSpec } from '../kernel/wait-queue.ts';
 
 /** Options of a lock. */
 export interface LockOptions extends LineOptions {
   /**
-   * Names of the nodes.
+   * Naming scheme of the nodes, for compatibility with Curator or kazoo.
    * @default 'curator'
    */
   readonly names?: NodeNames | undefined;
 }
 
-export const lockChecks: Checks<LockOptions> = { ...lineChecks, names: namesCheck };
+export const lockChecks: Checks<LockOptions> = { ...contenderChecks, names: namesCheck };
 
 /** A lock that this process holds. */
 export class HeldLock extends Hold {
-  readonly #asked: Latch;
+  readonly #asked: LazyAbortController;
 
   /** @internal */
   constructor(zk: Client, own: OwnNode, options: HoldOptions) {
-    const asked = new Latch();
+    const asked = new LazyAbortController();
     super(zk, own, options, () => {
       const seen = zk.get(own.path, { timeout: Infinity }).then(({ data }) => {
         if (new TextDecoder().decode(data) === revokeMark) asked.abort();
       });
-      // A failed read is not a loss; the hold reports one.
+      // Ignore a failed read: the hold detects its own loss.
       seen.catch((error: unknown) => {
         if (!ZkError.is(error)) throw error;
       });
@@ -56,12 +56,12 @@ export class HeldLock extends Hold {
   }
 }
 
-/** A lock for one process at a time, see `lock`. */
+/** An exclusive lock, see `lock`. */
 export class Lock {
   /** Path of the lock. */
   readonly path: string;
   readonly #zk: Client;
-  readonly #spec: LineSpec<HeldLock>;
+  readonly #spec: WaitQueueSpec<HeldLock>;
 
   /** @internal */
   constructor(zk: Client, path: string, options: LockOptions = {}) {
@@ -78,19 +78,19 @@ export class Lock {
 
   /**
    * Waits for the lock, in the order of the calls. To limit the wait, pass `{ signal: AbortSignal.timeout(5000) }`.
-   * @throws DeadlockError inside of `run` on the same lock
+   * @throws DeadlockError inside `run` on the same lock
    */
   async acquire(options: CallSignal = {}): Promise<HeldLock> {
     const signal = signalOf('acquire', options);
-    this.#refuseSelf();
-    return await takeTurn(this.#zk, this.#spec, signal);
+    this.#throwIfReentrant();
+    return await acquireInOrder(this.#zk, this.#spec, signal);
   }
 
   /** Takes the lock if it is free; otherwise returns null at once. */
   async tryAcquire(options: CallSignal = {}): Promise<HeldLock | null> {
     const signal = signalOf('tryAcquire', options);
-    this.#refuseSelf();
-    return await tryTurn(this.#zk, this.#spec, signal);
+    this.#throwIfReentrant();
+    return await tryAcquireInOrder(this.#zk, this.#spec, signal);
   }
 
   /** Earlier name of `tryAcquire`. @deprecated Use `tryAcquire`. */
@@ -99,8 +99,7 @@ export class Lock {
   }
 
   /**
-   * Runs `work` while holding the lock. Calls of `run` on the same lock inside of `work` do not wait: they use the lock that
-   * is held.
+   * Runs `work` while holding the lock. Reentrant: a nested `run` on the same lock does not wait.
    * @returns the result of `work`
    */
   async run<R>(work: (held: HeldLock) => Promise<R> | R, options: CallSignal = {}): Promise<R> {
@@ -122,7 +121,7 @@ export class Lock {
     return await contendersOf(this.#zk, this.path, this.#spec.names.bases, signal);
   }
 
-  /** Asks the holder to release the lock, by its `revokeRequested`. Returns false when nobody holds it. */
+  /** Asks the holder to release the lock, by aborting its `revokeRequested`. Returns false if the lock is free. */
   async requestRevoke(options: CallSignal = {}): Promise<boolean> {
     const signal = signalOf('requestRevoke', options);
     const [holder] = await this.contenders({ signal });
@@ -140,14 +139,14 @@ export class Lock {
     return `lock ${this.#zk.fullPath(this.path)}`;
   }
 
-  #refuseSelf(): void {
+  #throwIfReentrant(): void {
     if (heldHere(this.#zk, this.#key) === undefined) return;
-    throw new DeadlockError(`${this.path} is held by the code that asks for it: use run() to go in again`);
+    throw new DeadlockError(`${this.path} is already held by the calling code: use run(), which is reentrant`);
   }
 }
 
 /**
- * A lock for one process at a time.
+ * A fair exclusive lock.
  * @param path the same for all processes that compete for the lock
  * @example
  * await lock(zk, '/locks/report').run(async ({ signal }) => writeReport({ signal }));

@@ -1,4 +1,4 @@
-// A lock for many readers or one writer. Both wait in one line: a reader for the last writer before it, a writer for its
+// A lock for many readers or one writer. Both wait in one queue: a reader for the last writer before it, a writer for its
 // predecessor, so writers do not starve. Compatible with Curator's InterProcessReadWriteLock and, with `names: 'kazoo'`, with
 // kazoo's ReadLock and WriteLock.
 
@@ -11,7 +11,7 @@ import { identityOf } from '../kernel/identity.ts';
 import type { Contender } from '../kernel/identity.ts';
 import { protectedName, rwNames } from '../kernel/names.ts';
 import type { NodeNames, RwNames } from '../kernel/names.ts';
-import { checkRecipe, lineChecks, namesCheck, signalOf } from '../kernel/options.ts';
+import { checkRecipe, contenderChecks, namesCheck, signalOf } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
 import { abandon } from '../kernel/own-node.ts';
 import type { OwnNode } from '../kernel/own-node.ts';
@@ -20,14 +20,14 @@ import { join } from '../kernel/paths.ts';
 import { heldHere, runHolding } from '../kernel/reentrancy.ts';
 import { formatSequence, sequenceOf } from '../kernel/sequence.ts';
 import type { Ranked } from '../kernel/sequence.ts';
-import { contendersOf, takeTurn, tryTurn } from '../kernel/wait-queue.ts';
-import type { LineOptions, LineSpec } from '../kernel/wait-queue.ts';
+import { contendersOf, acquireInOrder, tryAcquireInOrder } from '../kernel/wait-queue.ts';
+import type { LineOptions, WaitQueueSpec } from '../kernel/wait-queue.ts';
 import { abortable } from '../kernel/waiter.ts';
 
 /** Options of a read/write lock. */
 export interface RwLockOptions extends LineOptions {
   /**
-   * Names of the nodes.
+   * Naming scheme of the nodes, for compatibility with Curator or kazoo.
    * @default 'curator'
    */
   readonly names?: NodeNames | undefined;
@@ -35,7 +35,7 @@ export interface RwLockOptions extends LineOptions {
 
 type Kind = 'read' | 'write';
 
-const known: Checks<RwLockOptions> = { ...lineChecks, names: namesCheck };
+const known: Checks<RwLockOptions> = { ...contenderChecks, names: namesCheck };
 
 /** A read/write lock that this process holds for writing. */
 export class HeldWrite extends Hold {
@@ -67,7 +67,7 @@ export class HeldWrite extends Hold {
     const node = { dir, name, path, session, czxid: this.token };
     const replaced = this.releaseWith(() => this.#replace(path, data));
     await abortable(replaced, signal).catch((error: unknown) => {
-      // The transaction may still commit, and then nobody holds the read lock.
+      // The transaction may still commit, which would leave an orphaned read lock.
       replaced.then(
         () => abandon(this.#zk, node),
         () => undefined,
@@ -94,7 +94,7 @@ export class HeldWrite extends Hold {
         await tx.commit({ pin: session, timeout: Infinity });
         return;
       } catch (error) {
-        // It exists after a lost answer: our first attempt succeeded.
+        // NodeExists on a retry means that the first attempt was committed.
         if (isInDoubt && ZkError.is(error, 'NodeExists')) return;
         if (!ZkError.is(error, 'ConnectionLoss') || this.#zk.state === 'closed') throw error;
       }
@@ -107,7 +107,7 @@ export class RwLock {
   /** Path of the lock. */
   readonly path: string;
   readonly #zk: Client;
-  readonly #specs: { readonly read: LineSpec; readonly write: LineSpec<HeldWrite> };
+  readonly #specs: { readonly read: WaitQueueSpec; readonly write: WaitQueueSpec<HeldWrite> };
 
   /** @internal */
   constructor(zk: Client, path: string, options: RwLockOptions = {}) {
@@ -137,29 +137,29 @@ export class RwLock {
   /** Waits for the lock and takes it for reading. */
   async acquireRead(options: CallSignal = {}): Promise<Hold> {
     const signal = signalOf('acquireRead', options);
-    this.#refuseSelf('read');
-    return await takeTurn(this.#zk, this.#specs.read, signal);
+    this.#throwIfReentrant('read');
+    return await acquireInOrder(this.#zk, this.#specs.read, signal);
   }
 
   /** Waits for the lock and takes it for writing. */
   async acquireWrite(options: CallSignal = {}): Promise<HeldWrite> {
     const signal = signalOf('acquireWrite', options);
-    this.#refuseSelf('write');
-    return await takeTurn(this.#zk, this.#specs.write, signal);
+    this.#throwIfReentrant('write');
+    return await acquireInOrder(this.#zk, this.#specs.write, signal);
   }
 
   /** Takes the lock for reading if no writer has it or waits for it; otherwise returns null at once. */
   async tryAcquireRead(options: CallSignal = {}): Promise<Hold | null> {
     const signal = signalOf('tryAcquireRead', options);
-    this.#refuseSelf('read');
-    return await tryTurn(this.#zk, this.#specs.read, signal);
+    this.#throwIfReentrant('read');
+    return await tryAcquireInOrder(this.#zk, this.#specs.read, signal);
   }
 
   /** Takes the lock for writing if it is free; otherwise returns null at once. */
   async tryAcquireWrite(options: CallSignal = {}): Promise<HeldWrite | null> {
     const signal = signalOf('tryAcquireWrite', options);
-    this.#refuseSelf('write');
-    return await tryTurn(this.#zk, this.#specs.write, signal);
+    this.#throwIfReentrant('write');
+    return await tryAcquireInOrder(this.#zk, this.#specs.write, signal);
   }
 
   /** Earlier name of `acquireRead`. @deprecated Use `acquireRead`. */
@@ -179,14 +179,14 @@ export class RwLock {
     return this.tryAcquireWrite(options);
   }
 
-  /** Runs `work` while holding the lock for reading. Inside of `runRead` or `runWrite`, it uses the lock that is held. */
+  /** Runs `work` while holding the lock for reading. Inside `runRead` or `runWrite`, it uses the lock that is held. */
   async runRead<R>(work: (held: Hold) => Promise<R> | R, options: CallSignal = {}): Promise<R> {
     return await this.#run('read', work, signalOf('runRead', options));
   }
 
   /**
-   * Runs `work` while holding the lock for writing. Inside of `runWrite`, it uses the lock that is held.
-   * @throws DeadlockError inside of `runRead`, because it would wait for itself
+   * Runs `work` while holding the lock for writing. Inside `runWrite`, it uses the lock that is held.
+   * @throws DeadlockError inside `runRead`, because it would wait for itself
    */
   async runWrite<R>(work: (held: Hold) => Promise<R> | R, options: CallSignal = {}): Promise<R> {
     return await this.#run('write', work, signalOf('runWrite', options));
@@ -211,10 +211,12 @@ export class RwLock {
     return await runHolding(this.#zk, this.#key, { kind, hold }, () => work(hold));
   }
 
-  #refuseSelf(kind: Kind): void {
+  #throwIfReentrant(kind: Kind): void {
     const outer = this.#heldHere();
     if (outer === undefined) return;
-    throw new DeadlockError(`${this.path} is held for ${outer.kind} by the code that asks for ${kind}`);
+    throw new DeadlockError(
+      `${this.path} is held for ${outer.kind} by the calling code, so acquiring it for ${kind} could deadlock`,
+    );
   }
 
   get #key(): string {

@@ -1,5 +1,5 @@
-// A semaphore. Processes wait in line; only the first one checks for free permits, and takes all that it needs in one
-// transaction. Compatible with Curator's InterProcessSemaphoreV2: `locks` is the line, `leases` has a node for each permit
+// A semaphore. Processes wait in a queue; only the first one checks for free permits, and takes all that it needs in one
+// transaction. Compatible with Curator's InterProcessSemaphoreV2: `locks` is the queue, `leases` has a node for each permit
 // that is taken. The root holds the number of permits.
 
 import { kinds, ZkError } from '@corral/client/core';
@@ -9,19 +9,19 @@ import { Hold } from '../kernel/hold.ts';
 import { identityOf } from '../kernel/identity.ts';
 import type { Contender } from '../kernel/identity.ts';
 import { lockNames, protectedName } from '../kernel/names.ts';
-import { checkCount, checkRecipe, checked, lineChecks, signalChecks, signalOf } from '../kernel/options.ts';
+import { checkCount, checkRecipe, checked, contenderChecks, signalChecks, signalOf } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
 import { abandonAttempt, abandonAll, findAttempt, ownNode } from '../kernel/own-node.ts';
 import type { OwnNode } from '../kernel/own-node.ts';
 import { commitBelowContainers } from '../kernel/parents.ts';
 import type { CallSignal } from '../kernel/parents.ts';
 import { join, nameOf } from '../kernel/paths.ts';
-import { insist } from '../kernel/retry.ts';
+import { retry } from '../kernel/retry.ts';
 import { inOrder } from '../kernel/sequence.ts';
-import { patient } from '../kernel/timeouts.ts';
-import { contendersOf, takeTurn, tryTurn } from '../kernel/wait-queue.ts';
-import type { LineOptions, LineSpec } from '../kernel/wait-queue.ts';
-import { Vigil } from '../kernel/waiter.ts';
+import { withoutTimeout } from '../kernel/timeouts.ts';
+import { contendersOf, acquireInOrder, tryAcquireInOrder } from '../kernel/wait-queue.ts';
+import type { LineOptions, WaitQueueSpec } from '../kernel/wait-queue.ts';
+import { Waiter } from '../kernel/waiter.ts';
 
 /** Options of a semaphore. */
 export interface SemaphoreOptions extends LineOptions {
@@ -39,16 +39,16 @@ export interface AcquireOptions extends CallSignal {
 
 const base = 'lease-';
 
-const known: Checks<SemaphoreOptions> = { ...lineChecks, permits: kinds.count };
+const known: Checks<SemaphoreOptions> = { ...contenderChecks, permits: kinds.count };
 const acquireChecks: Checks<AcquireOptions> = { ...signalChecks, permits: kinds.count };
 
-/** A limited number of permits, see `semaphore`. */
+/** A counting semaphore, see `semaphore`. */
 export class Semaphore {
   /** Path of the semaphore. */
   readonly path: string;
   readonly #zk: Client;
   readonly #options: SemaphoreOptions;
-  readonly #line: LineSpec;
+  readonly #line: WaitQueueSpec;
   readonly #leases: string;
 
   /** @internal */
@@ -69,13 +69,13 @@ export class Semaphore {
   async acquire(options: AcquireOptions = {}): Promise<Hold> {
     const { permits = 1, signal } = checked('acquire', options, acquireChecks);
     await this.size({ signal });
-    for (let zk = this.#zk; ; zk = patient(zk)) {
-      const turn = await takeTurn(zk, this.#line, signal);
+    for (let zk = this.#zk; ; zk = withoutTimeout(zk)) {
+      const turn = await acquireInOrder(zk, this.#line, signal);
       try {
         const hold = await this.#takeWhenFree(turn, permits, 'wait', signal);
         if (hold !== null) return hold;
       } catch (error) {
-        // Our place is lost with its session: join the line again.
+        // The session expired and took our node with it: rejoin the queue.
         if (!(error instanceof LostError) || error.reason !== 'session') throw error;
       } finally {
         turn.abandon();
@@ -83,11 +83,11 @@ export class Semaphore {
     }
   }
 
-  /** Takes the permits if enough are free and nobody waits; otherwise returns null at once. */
+  /** Takes the permits if enough are free and no other process is waiting; otherwise returns null at once. */
   async tryAcquire(options: AcquireOptions = {}): Promise<Hold | null> {
     const { permits = 1, signal } = checked('tryAcquire', options, acquireChecks);
     await this.size({ signal });
-    const turn = await tryTurn(this.#zk, this.#line, signal);
+    const turn = await tryAcquireInOrder(this.#zk, this.#line, signal);
     if (turn === null) return null;
     try {
       return await this.#takeWhenFree(turn, permits, 'give up', signal);
@@ -126,7 +126,7 @@ export class Semaphore {
     const signal = signalOf('resize', options);
     checkCount('permits', permits);
     await this.size({ signal });
-    await insist(this.#zk, () => this.#zk.set(this.path, String(permits), { signal }), signal);
+    await retry(this.#zk, () => this.#zk.set(this.path, String(permits), { signal }), signal);
   }
 
   async #takeWhenFree(
@@ -135,18 +135,18 @@ export class Semaphore {
     otherwise: 'wait' | 'give up',
     signal?: AbortSignal,
   ): Promise<Hold | null> {
-    const zk = otherwise === 'wait' ? patient(this.#zk) : this.#zk;
-    using vigil = new Vigil(zk, this.path, signal);
-    turn.signal.addEventListener('abort', vigil.ring, { once: true });
-    while (!(await this.#areFree(zk, permits, vigil))) {
+    const zk = otherwise === 'wait' ? withoutTimeout(this.#zk) : this.#zk;
+    using waiter = new Waiter(zk, this.path, signal);
+    turn.signal.addEventListener('abort', waiter.notify, { once: true });
+    while (!(await this.#areFree(zk, permits, waiter))) {
       if (otherwise === 'give up') return null;
-      await vigil.rung();
+      await waiter.wait();
       turn.throwIfLost();
     }
-    const leases = await this.#createLeases(zk, turn, { permits, signal: vigil.signal });
+    const leases = await this.#createLeases(zk, turn, { permits, signal: waiter.signal });
     const hold = new Hold(this.#zk, leases, this.#options);
     try {
-      if (await hold.confirm(vigil.signal)) return hold;
+      if (await hold.confirm(waiter.signal)) return hold;
       throw hold.signal.reason;
     } catch (error) {
       abandonAll(this.#zk, leases);
@@ -155,10 +155,10 @@ export class Semaphore {
   }
 
   /** Checks for free permits, and watches permits and size. */
-  async #areFree(zk: Client, permits: number, vigil: Vigil): Promise<boolean> {
-    const watched = { watch: vigil.ring, signal: vigil.signal };
+  async #areFree(zk: Client, permits: number, waiter: Waiter): Promise<boolean> {
+    const watched = { watch: waiter.notify, signal: waiter.signal };
     const size = sizeFrom((await zk.get(this.path, watched)).data) ?? this.#options.permits;
-    if (permits > size) throw new RangeError(`${permits} permits of ${this.path} cannot be had: there are ${size}`);
+    if (permits > size) throw new RangeError(`cannot acquire ${permits} permits of ${this.path}: its size is ${size}`);
     return (await this.#count(zk, watched)) + permits <= size;
   }
 
@@ -213,7 +213,7 @@ function sizeFrom(data: Uint8Array): number | null {
 }
 
 /**
- * Lets a limited number of processes do something at the same time.
+ * A counting semaphore: limits the number of concurrent holders.
  * @example
  * await using permit = await semaphore(zk, '/limits/exports', { permits: 3 }).acquire();
  */

@@ -2,15 +2,15 @@
 
 import { kinds, ZkError } from '@corral/client/core';
 import type { Client, CreateMode, DataInput, Stat } from '@corral/client/core';
-import { Upkeep } from '../kernel/background-task.ts';
+import { BackgroundTask } from '../kernel/background-task.ts';
 import { ConflictError } from '../kernel/errors.ts';
 import { aclChecks, checkRecipe, signalOf } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
 import { createOwn, removeOwn } from '../kernel/own-node.ts';
 import type { AclOption, CallSignal } from '../kernel/parents.ts';
 import { nameOf, parentOf } from '../kernel/paths.ts';
-import { patient, whileServed } from '../kernel/timeouts.ts';
-import type { Vigil } from '../kernel/waiter.ts';
+import { withoutTimeout, withOutageTimeout } from '../kernel/timeouts.ts';
+import type { Waiter } from '../kernel/waiter.ts';
 
 /** Options of `persistentNode`. */
 export interface PersistentNodeOptions extends AclOption {
@@ -28,7 +28,7 @@ export interface PersistentNodeOptions extends AclOption {
 }
 
 /** Failures after which the loop checks the node again. */
-const passing = [
+const transient = [
   'ConnectionLoss',
   'SessionExpired',
   'SessionMoved',
@@ -48,11 +48,11 @@ const known: Checks<PersistentNodeOptions> = {
 export class PersistentNode implements AsyncDisposable {
   /** Resolves when the node exists for the first time; rejects when it cannot be created. */
   readonly ready: Promise<void>;
-  /** For calls that somebody waits for; the upkeep has no timeout. */
+  /** Has the caller's timeout. The background task uses `#zk`, which has none. */
   readonly #caller: Client;
   readonly #zk: Client;
   readonly #options: PersistentNodeOptions;
-  readonly #upkeep: Upkeep;
+  readonly #task: BackgroundTask;
   readonly #sessions = new Set<bigint>();
   #path: string;
   #isNamed: boolean;
@@ -64,15 +64,15 @@ export class PersistentNode implements AsyncDisposable {
   constructor(zk: Client, path: string, data: DataInput, options: PersistentNodeOptions = {}) {
     checkRecipe('a persistent node', { zk, path, options }, known);
     this.#caller = zk;
-    this.#zk = patient(zk);
+    this.#zk = withoutTimeout(zk);
     this.#path = path;
     this.#isNamed = options.mode !== 'ephemeralSequential';
     this.#options = options;
     this.#wanted = data;
-    this.#upkeep = new Upkeep(zk, path, async (vigil) => {
-      if (!(await this.#step(vigil))) return;
-      this.#upkeep.bell.ring();
-      await vigil.rung();
+    this.#task = new BackgroundTask(zk, path, async (waiter) => {
+      if (!(await this.#step(waiter))) return;
+      this.#task.notifier.notify();
+      await waiter.wait();
     });
     this.ready = this.#untilWritten(undefined);
     this.ready.catch(() => undefined);
@@ -93,8 +93,8 @@ export class PersistentNode implements AsyncDisposable {
     const signal = signalOf('set', options);
     signal?.throwIfAborted();
     this.#wanted = data;
-    this.#upkeep.wake();
-    await whileServed(this.#caller, this.#path, signal, (inner) => this.#untilWritten(inner));
+    this.#task.wake();
+    await withOutageTimeout(this.#caller, this.#path, signal, (inner) => this.#untilWritten(inner));
   }
 
   /** Deletes the node. Resolves when it is gone, or will disappear with its session. */
@@ -103,7 +103,7 @@ export class PersistentNode implements AsyncDisposable {
   }
 
   /**
-   * The same, but does not wait while there is no connection.
+   * Like `close`, but does not wait while the client is disconnected.
    * @internal
    */
   async abandon(): Promise<void> {
@@ -114,7 +114,7 @@ export class PersistentNode implements AsyncDisposable {
   }
 
   async #remove(zk: Client): Promise<void> {
-    await this.#upkeep.end();
+    await this.#task.end();
     if (zk.state === 'closed') return;
     // An aborted create may still have happened. This check follows it on the same connection.
     const stat = await zk.exists(this.#path);
@@ -126,18 +126,18 @@ export class PersistentNode implements AsyncDisposable {
   }
 
   async #untilWritten(signal: AbortSignal | undefined): Promise<void> {
-    const look = (): true[] => (this.#written === this.#wanted ? [true] : []);
-    for await (const _ of this.#upkeep.bell.each(this.#zk, this.#path, signal, look)) return;
-    throw new ConflictError(`${this.#path} was closed before it held its data`);
+    const poll = (): true[] => (this.#written === this.#wanted ? [true] : []);
+    for await (const _ of this.#task.notifier.each(this.#zk, this.#path, signal, poll)) return;
+    throw new ConflictError(`${this.#path} was closed before its data was written`);
   }
 
   /** Checks the node and takes one step. True when there is nothing to do until something changes. */
-  async #step(vigil: Vigil): Promise<boolean> {
-    const { signal } = vigil;
+  async #step(waiter: Waiter): Promise<boolean> {
+    const { signal } = waiter;
     try {
       if (!this.#isNamed) return await this.#name(signal);
       const session = this.#zk.session?.id;
-      const stat = await this.#zk.exists(this.#path, { signal, watch: vigil.ring });
+      const stat = await this.#zk.exists(this.#path, { signal, watch: waiter.notify });
       if (stat !== null && this.#isOurs(stat)) return await this.#keep(stat, signal);
       this.#written = undefined;
       if (stat === null) await this.#create(session, signal);
@@ -147,7 +147,7 @@ export class PersistentNode implements AsyncDisposable {
         throw new ConflictError(`${this.#path} belongs to another client`);
       } else return true;
     } catch (error) {
-      if (!passing.some((code) => ZkError.is(error, code))) throw error;
+      if (!transient.some((code) => ZkError.is(error, code))) throw error;
     }
     return false;
   }

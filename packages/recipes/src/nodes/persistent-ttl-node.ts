@@ -3,15 +3,15 @@
 
 import { kinds, ZkError } from '@corral/client/core';
 import type { Client, DataInput } from '@corral/client/core';
-import { Upkeep } from '../kernel/background-task.ts';
+import { BackgroundTask } from '../kernel/background-task.ts';
 import { aclChecks, checkRecipe, signalOf } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
 import { commitBelowContainers } from '../kernel/parents.ts';
 import type { AclOption, CallSignal } from '../kernel/parents.ts';
 import { join, parentOf } from '../kernel/paths.ts';
-import { insist } from '../kernel/retry.ts';
-import { patient, whileServed } from '../kernel/timeouts.ts';
-import type { Vigil } from '../kernel/waiter.ts';
+import { retry } from '../kernel/retry.ts';
+import { withoutTimeout, withOutageTimeout } from '../kernel/timeouts.ts';
+import type { Waiter } from '../kernel/waiter.ts';
 
 /** Options of `persistentTtlNode`. */
 export interface PersistentTtlNodeOptions extends AclOption {
@@ -27,11 +27,11 @@ export class PersistentTtlNode implements AsyncDisposable {
   readonly path: string;
   /** Resolves when the node exists for the first time; rejects when it cannot be created. */
   readonly ready: Promise<void>;
-  /** For calls that somebody waits for; the upkeep has no timeout. */
+  /** Has the caller's timeout. The background task uses `#zk`, which has none. */
   readonly #caller: Client;
   readonly #zk: Client;
   readonly #options: PersistentTtlNodeOptions;
-  readonly #upkeep: Upkeep;
+  readonly #task: BackgroundTask;
   readonly #touch: string;
   #wanted: DataInput;
   #written: DataInput | undefined;
@@ -40,12 +40,12 @@ export class PersistentTtlNode implements AsyncDisposable {
   constructor(zk: Client, path: string, data: DataInput, options: PersistentTtlNodeOptions) {
     checkRecipe('a persistent node', { zk, path, options }, known, ['ttl']);
     this.#caller = zk;
-    this.#zk = patient(zk);
+    this.#zk = withoutTimeout(zk);
     this.path = path;
     this.#touch = join(path, 'touch');
     this.#options = options;
     this.#wanted = data;
-    this.#upkeep = new Upkeep(zk, path, (vigil) => this.#step(vigil));
+    this.#task = new BackgroundTask(zk, path, (waiter) => this.#step(waiter));
     this.ready = this.#untilWritten(undefined);
     this.ready.catch(() => undefined);
   }
@@ -55,17 +55,17 @@ export class PersistentTtlNode implements AsyncDisposable {
     const signal = signalOf('set', options);
     signal?.throwIfAborted();
     this.#wanted = data;
-    this.#upkeep.wake();
-    await whileServed(this.#caller, this.path, signal, (inner) => this.#untilWritten(inner));
+    this.#task.wake();
+    await withOutageTimeout(this.#caller, this.path, signal, (inner) => this.#untilWritten(inner));
   }
 
-  /** Stops the upkeep: the node disappears after its time to live, or at once with `now`. */
+  /** Stops refreshing the node. It is deleted after its TTL, or at once with `now`. */
   async close(when: 'later' | 'now' = 'later'): Promise<void> {
     if (when !== 'later' && when !== 'now') throw new TypeError(`close takes 'later' or 'now', not ${String(when)}`);
-    await this.#upkeep.end();
+    await this.#task.end();
     if (when === 'later' || this.#zk.state === 'closed') return;
     try {
-      await insist(this.#caller, () => this.#caller.multi().delete(this.#touch).delete(this.path).commit());
+      await retry(this.#caller, () => this.#caller.multi().delete(this.#touch).delete(this.path).commit());
     } catch (error) {
       if (!ZkError.is(error, 'NoNode')) throw error;
     }
@@ -75,18 +75,18 @@ export class PersistentTtlNode implements AsyncDisposable {
   }
 
   async #untilWritten(signal: AbortSignal | undefined): Promise<void> {
-    const look = (): true[] => (this.#written === this.#wanted ? [true] : []);
-    for await (const _ of this.#upkeep.bell.each(this.#zk, this.path, signal, look)) return;
-    throw new Error(`${this.path} was closed before it held its data`);
+    const poll = (): true[] => (this.#written === this.#wanted ? [true] : []);
+    for await (const _ of this.#task.notifier.each(this.#zk, this.path, signal, poll)) return;
+    throw new Error(`${this.path} was closed before its data was written`);
   }
 
-  async #step(vigil: Vigil): Promise<void> {
+  async #step(waiter: Waiter): Promise<void> {
     const data = this.#wanted;
-    await insist(this.#zk, () => this.#keep(data, vigil.signal), vigil.signal);
+    await retry(this.#zk, () => this.#keep(data, waiter.signal), waiter.signal);
     this.#written = data;
-    this.#upkeep.bell.ring();
-    const cancel = vigil.ringAfter(this.#options.ttl / 2);
-    if (this.#written === this.#wanted) await vigil.rung();
+    this.#task.notifier.notify();
+    const cancel = waiter.notifyAfter(this.#options.ttl / 2);
+    if (this.#written === this.#wanted) await waiter.wait();
     cancel();
   }
 

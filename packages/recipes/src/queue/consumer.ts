@@ -1,19 +1,19 @@
-// Finds items that are due and nobody has, and takes one. Watching costs one watch for each folder, however many items
-// come and go.
+// Finds and claims items that are due. It needs one persistent watch per parent node, regardless of the number of
+// items.
 
 import { ZkError } from '@corral/client/core';
 import type { Client } from '@corral/client/core';
-import { Directory } from '../kernel/children.ts';
+import { WatchedChildren } from '../kernel/children.ts';
 import { isAmbiguous, isLostRace } from '../kernel/errors.ts';
 import { Hold } from '../kernel/hold.ts';
 import type { HoldOptions } from '../kernel/hold.ts';
 import { ownNode } from '../kernel/own-node.ts';
 import type { OwnNode } from '../kernel/own-node.ts';
 import { join } from '../kernel/paths.ts';
-import { Vigil, abortable } from '../kernel/waiter.ts';
+import { Waiter, abortable } from '../kernel/waiter.ts';
 import { compareItems, decodeEnvelope, encodeEnvelope, parseItem } from './item.ts';
 import type { ItemName } from './item.ts';
-import { bury } from './message.ts';
+import { moveToDeadLetters } from './message.ts';
 import type { Delivery, QueueContext } from './message.ts';
 
 interface Candidate {
@@ -30,22 +30,23 @@ const spreadMax = 100;
 export class Consumer implements AsyncDisposable {
   readonly #context: QueueContext;
   readonly #options: HoldOptions;
-  readonly #vigil: Vigil;
-  readonly #items: readonly Directory[];
-  readonly #taken: Directory;
-  /** Items that another call of this consumer is just trying to take. */
+  readonly #waiter: Waiter;
+  readonly #items: readonly WatchedChildren[];
+  readonly #taken: WatchedChildren;
+  /** Items that this consumer is currently trying to claim. */
   readonly #claiming = new Set<string>();
   readonly #parsed = new Map<string, ItemName | null>();
   #stopTimer: () => void = () => undefined;
 
   constructor(context: QueueContext, options: HoldOptions, signal?: AbortSignal) {
-    const { zk, places } = context;
+    const { zk, layout } = context;
     this.#context = context;
     this.#options = options;
-    this.#vigil = new Vigil(zk, places.root, signal);
-    const watch = (path: string): Directory => new Directory(zk, path, this.#vigil.ring, this.#vigil.signal);
-    this.#items = places.items.map(watch);
-    this.#taken = watch(places.taken);
+    this.#waiter = new Waiter(zk, layout.root, signal);
+    const watch = (path: string): WatchedChildren =>
+      new WatchedChildren(zk, path, this.#waiter.notify, this.#waiter.signal);
+    this.#items = layout.items.map(watch);
+    this.#taken = watch(layout.taken);
   }
 
   /** Waits for an item and takes it. One call at a time. */
@@ -53,13 +54,13 @@ export class Consumer implements AsyncDisposable {
     for (;;) {
       const delivery = await this.#tryTake();
       if (delivery !== null) return delivery;
-      await this.#vigil.rung();
+      await this.#waiter.wait();
       for (const directory of [...this.#items, this.#taken]) directory.throwIfFailed();
     }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#vigil[Symbol.dispose]();
+    this.#waiter[Symbol.dispose]();
     await Promise.all([...this.#items, this.#taken].map((directory) => directory[Symbol.asyncDispose]()));
   }
 
@@ -79,7 +80,7 @@ export class Consumer implements AsyncDisposable {
     return null;
   }
 
-  /** Items that can be taken now, the first one first; sets a timer for the next that will be due. */
+  /** The due, unclaimed items in delivery order. Sets a timer for the next delayed item. */
   async #free(): Promise<Candidate[]> {
     const waiting: Candidate[] = [];
     for (const { path: dir, names } of this.#items) {
@@ -90,14 +91,16 @@ export class Consumer implements AsyncDisposable {
       }
     }
     this.#stopTimer();
-    // The clock is only asked when something is delayed: asking it costs a write.
-    const now = waiting.some(({ item }) => item.due > 0) ? await abortable(this.#context.now(), this.#vigil.signal) : 0;
+    // Reading the server time costs a write, so do it only if an item is delayed.
+    const now = waiting.some(({ item }) => item.due > 0)
+      ? await abortable(this.#context.now(), this.#waiter.signal)
+      : 0;
     const next = Math.min(...waiting.filter(({ item }) => item.due > now).map(({ item }) => item.due));
-    if (next !== Infinity) this.#stopTimer = this.#vigil.ringAfter(next - now);
+    if (next !== Infinity) this.#stopTimer = this.#waiter.notifyAfter(next - now);
     return waiting.filter(({ item }) => item.due <= now).sort((a, b) => compareItems(a.item, b.item));
   }
 
-  /** Names are read once, however often the list is looked through. */
+  /** Parses an item name, with a cache. */
   #parse(name: string): ItemName | null {
     let item = this.#parsed.get(name);
     if (item === undefined) {
@@ -109,25 +112,27 @@ export class Consumer implements AsyncDisposable {
     return item;
   }
 
-  /** Takes an item. Null when somebody else was faster, or it has failed too often. */
+  /** Claims an item. Returns null if another consumer won, or the item has reached `maxAttempts`. */
   async #claim(dir: string, { name }: ItemName): Promise<Delivery | null> {
-    const { zk, acl, places, maxAttempts } = this.#context;
+    const { zk, acl, layout, maxAttempts } = this.#context;
     const path = join(dir, name);
     try {
-      const { data, stat } = await zk.get(path, { signal: this.#vigil.signal });
+      const { data, stat } = await zk.get(path, { signal: this.#waiter.signal });
       const envelope = decodeEnvelope(data);
       const { version } = stat;
       if (envelope.attempts >= maxAttempts) {
-        // Its consumers vanished one after the other. If one has it still, the check of the version says so.
-        if ((await zk.exists(join(places.taken, name), { signal: this.#vigil.signal })) !== null) return null;
-        await bury(zk.multi(), places, { dir, name, version, envelope }, acl).commit({ signal: this.#vigil.signal });
+        // No attempts are left. Make it a dead letter unless it is still claimed; the version check catches a race.
+        if ((await zk.exists(join(layout.taken, name), { signal: this.#waiter.signal })) !== null) return null;
+        await moveToDeadLetters(zk.multi(), layout, { dir, name, version, envelope }, acl).commit({
+          signal: this.#waiter.signal,
+        });
         return null;
       }
       const next = { ...envelope, attempts: envelope.attempts + 1 };
       const own = await this.#commit(path, name, encodeEnvelope(next), version);
       if (own === null) return null;
       const hold = new Hold(zk, own, this.#options);
-      if (await hold.confirm(this.#vigil.signal).catch((error: unknown) => this.#giveBack(hold, error))) {
+      if (await hold.confirm(this.#waiter.signal).catch((error: unknown) => this.#giveBack(hold, error))) {
         return { dir, name, version: (version + 1) | 0, envelope: next, hold };
       }
       hold.abandon();
@@ -143,22 +148,22 @@ export class Consumer implements AsyncDisposable {
     throw error;
   }
 
-  /** Our node in `taken`; null when it was not made. */
+  /** Creates our claim node in `taken`. Returns null if the claim did not succeed. */
   async #commit(path: string, name: string, data: Uint8Array, version: number): Promise<OwnNode | null> {
-    const { zk, acl, places } = this.#context;
-    const { signal } = this.#vigil;
-    const claim = join(places.taken, name);
+    const { zk, acl, layout } = this.#context;
+    const { signal } = this.#waiter;
+    const claim = join(layout.taken, name);
     const id = zk.clock.uuid();
     const session = zk.session?.id;
     const tx = zk.multi().create(claim, id, { mode: 'ephemeral', acl }).set(path, data, { version });
     try {
       const [{ stat }] = await tx.commit({ signal });
-      return ownNode(places.taken, name, stat);
+      return ownNode(layout.taken, name, stat);
     } catch (error) {
       if (!isAmbiguous(error)) throw error;
-      const found = await abortable(findClaim(zk, places.taken, name, id), signal).catch(() => null);
+      const found = await abortable(findClaim(zk, layout.taken, name, id), signal).catch(() => null);
       if (signal.aborted || found?.session !== session) {
-        removeClaim(zk, places.taken, name, id);
+        removeClaim(zk, layout.taken, name, id);
         signal.throwIfAborted();
         return null;
       }
@@ -178,7 +183,7 @@ async function findClaim(zk: Client, dir: string, name: string, id: string): Pro
   }
 }
 
-/** In the background: a claim that may have been made and that nobody will use. */
+/** Deletes, in the background, a claim whose creation was ambiguous. */
 function removeClaim(zk: Client, dir: string, name: string, id: string): void {
   const remove = async (): Promise<void> => {
     for (;;) {
@@ -192,7 +197,7 @@ function removeClaim(zk: Client, dir: string, name: string, id: string): void {
     }
   };
   remove().catch((error: unknown) => {
-    // Its session is over, or the client is closed: then it goes by itself.
+    // The session has ended or the client is closed, so the server deletes the ephemeral claim.
     if (!ZkError.is(error)) throw error;
   });
 }

@@ -11,9 +11,9 @@ export interface ItemName {
 }
 
 export interface Envelope {
-  /** How often it was handed out. */
+  /** Number of deliveries so far. */
   readonly attempts: number;
-  /** Key that keeps equal items out as long as this one is there. */
+  /** Deduplication key: no other item with this key is added while this one is queued. */
   readonly key: string | null;
   readonly payload: Uint8Array;
 }
@@ -26,19 +26,19 @@ const newline = 10;
 export const isPriority = (value: unknown): boolean =>
   Number.isInteger(value) && Number(value) >= 0 && Number(value) <= 999;
 
-/** Separator between the mark of an attempt and the sequence number. */
+/** The part of an item's name between the protected prefix and the sequence number. */
 export function itemBase(priority: number, due: number): string {
   return `${String(priority).padStart(priorityDigits, '0')}-${String(Math.ceil(due)).padStart(dueDigits, '0')}-`;
 }
 
-/** Null for a name that no queue gave. */
+/** Returns null if the name is not that of a queue item. */
 export function parseItem(name: string): ItemName | null {
   const match = pattern.exec(name);
   if (match === null) return null;
   return { name, priority: Number(match[1]), due: Number(match[2]), sequence: Number(match[3]) | 0 };
 }
 
-/** Negative when `a` comes first, of two that are due. */
+/** Orders due items by priority, then by sequence number. */
 export const compareItems = (a: ItemName, b: ItemName): number =>
   a.priority - b.priority || (a.sequence - b.sequence) | 0;
 
@@ -52,8 +52,8 @@ export function encodeEnvelope({ attempts, key, payload }: Envelope): Uint8Array
 }
 
 /**
- * Data without such a header was overwritten by another program. All of it counts as payload, so it ends like other
- * invalid items.
+ * Data without a valid header was written by another program. All of it counts as payload, and becomes a dead letter if
+ * the codec rejects it.
  */
 export function decodeEnvelope(data: Uint8Array): Envelope {
   const end = data.indexOf(newline);
@@ -68,5 +68,5 @@ export function decodeEnvelope(data: Uint8Array): Envelope {
   return { attempts: 0, key: null, payload: data };
 }
 
-/** Node that stands for a key: any text becomes a name. */
+/** Escapes a deduplication key as a node name. */
 export const keyName = (key: string): string => `k-${encodeURIComponent(key)}`;

@@ -1,15 +1,15 @@
-// Where a queue keeps things. All of it is made once and stays: a queue is empty now and then, and must not go away then.
+// The parent nodes of a queue. They are persistent, because an empty queue must not be deleted like a container.
 
 import { ZkError } from '@corral/client/core';
 import type { Acl, AclName, Client } from '@corral/client/core';
 import { commitBelowContainers } from '../kernel/parents.ts';
 import type { CallSignal } from '../kernel/parents.ts';
 import { join, parentOf } from '../kernel/paths.ts';
-import { insist } from '../kernel/retry.ts';
+import { retry } from '../kernel/retry.ts';
 
-export class Places {
+export class QueueLayout {
   readonly root: string;
-  /** One folder unless the queue has shards: a list of children must fit into one answer. */
+  /** One parent node per shard. Shards keep each list of children within the reply size limit. */
   readonly items: readonly string[];
   readonly taken: string;
   readonly dead: string;
@@ -26,11 +26,11 @@ export class Places {
     this.producers = join(root, 'producers');
   }
 
-  /** Makes what is missing. */
+  /** Creates the missing nodes. */
   async create(zk: Client, acl: AclName | readonly Acl[], { signal }: CallSignal = {}): Promise<void> {
     const make = async (path: string): Promise<void> => {
       try {
-        await insist(
+        await retry(
           zk,
           () => commitBelowContainers(zk, parentOf(path), (tx) => tx.create(path, '', { acl }), { acl, signal }),
           signal,

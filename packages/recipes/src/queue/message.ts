@@ -1,5 +1,5 @@
-// An item that a consumer has. It is ours while our node in `taken` exists. Every delivery writes to the item, so its version
-// tells this delivery from later ones.
+// A delivered item. The consumer owns it while its claim node in `taken` exists. Every delivery writes to the item, so
+// the item's version identifies the delivery.
 
 import { kinds, ZkError } from '@corral/client/core';
 import type { Acl, AclName, Client, Multi } from '@corral/client/core';
@@ -11,7 +11,7 @@ import type { Checks } from '../kernel/options.ts';
 import { join } from '../kernel/paths.ts';
 import { encodeEnvelope, itemBase, keyName, parseItem } from './item.ts';
 import type { Envelope } from './item.ts';
-import type { Places } from './layout.ts';
+import type { QueueLayout } from './layout.ts';
 
 export interface Delivery {
   readonly dir: string;
@@ -24,7 +24,7 @@ export interface Delivery {
 
 export interface QueueContext {
   readonly zk: Client;
-  readonly places: Places;
+  readonly layout: QueueLayout;
   readonly acl: AclName | readonly Acl[];
   readonly maxAttempts: number;
   /** The servers' clock. */
@@ -73,7 +73,7 @@ export class Message<T> {
   get token(): bigint {
     return this.#delivery.hold.token;
   }
-  /** Throws a LostError unless this process still has the item. Also works after a long blocking operation. */
+  /** Throws a LostError unless this process still has the item. Reliable even after the event loop was blocked. */
   throwIfLost(): void {
     this.#delivery.hold.throwIfLost();
   }
@@ -98,11 +98,14 @@ export class Message<T> {
   async nack(options: NackOptions = {}): Promise<void> {
     const { delay = 0 } = checked('nack', options, nackChecks);
     this.#delivery.hold.throwIfLost();
-    const { zk, acl, maxAttempts, places } = this.#context;
+    const { zk, acl, maxAttempts, layout } = this.#context;
     const { dir, name, version, envelope } = this.#delivery;
     const item = join(dir, name);
     if (envelope.attempts >= maxAttempts) {
-      return await this.#finish((tx) => bury(tx, places, { dir, name, version, envelope }, acl), 'keep the key');
+      return await this.#finish(
+        (tx) => moveToDeadLetters(tx, layout, { dir, name, version, envelope }, acl),
+        'keep the key',
+      );
     }
     if (delay <= 0) return await this.#finish((tx) => tx.check(item, version), 'keep the key');
     const due = (await this.#context.now()) + delay;
@@ -123,19 +126,20 @@ export class Message<T> {
     }
   }
 
-  /** Repeats the transaction until it is answered. */
+  /** Commits the transaction, retrying after connection loss. */
   async #commit(change: (tx: Multi) => Multi<unknown[]>, then: 'remove the key' | 'keep the key'): Promise<void> {
-    const { zk, places } = this.#context;
+    const { zk, layout } = this.#context;
     const { hold, envelope } = this.#delivery;
     let isInDoubt = false;
     for (;;) {
       const tx = change(zk.multi()).delete(hold.path);
-      if (then === 'remove the key' && envelope.key !== null) tx.delete(join(places.keys, keyName(envelope.key)));
+      if (then === 'remove the key' && envelope.key !== null) tx.delete(join(layout.keys, keyName(envelope.key)));
       try {
         await tx.commit({ pin: hold.session, timeout: Infinity });
         return;
       } catch (error) {
-        // Gone after a lost answer: our first attempt succeeded, because nobody else can pass the check of the version.
+        // On a retry, these errors mean that the first attempt was committed: no other consumer can pass the version
+        // check.
         if (isInDoubt && (ZkError.is(error, 'NoNode') || ZkError.is(error, 'BadVersion'))) return;
         if (!ZkError.is(error, 'ConnectionLoss') || zk.state === 'closed') throw error;
         isInDoubt = true;
@@ -150,12 +154,12 @@ export class Message<T> {
 }
 
 /** Makes an item a dead letter, and frees its key. */
-export function bury(
+export function moveToDeadLetters(
   tx: Multi,
-  places: Places,
+  layout: QueueLayout,
   { dir, name, version, envelope }: Omit<Delivery, 'hold'>,
   acl: AclName | readonly Acl[],
 ): Multi<unknown[]> {
-  if (envelope.key !== null) tx.delete(join(places.keys, keyName(envelope.key)));
-  return tx.delete(join(dir, name), { version }).create(join(places.dead, name), encodeEnvelope(envelope), { acl });
+  if (envelope.key !== null) tx.delete(join(layout.keys, keyName(envelope.key)));
+  return tx.delete(join(dir, name), { version }).create(join(layout.dead, name), encodeEnvelope(envelope), { acl });
 }

@@ -6,7 +6,7 @@ import { namesIn } from '../kernel/children.ts';
 import { join } from '../kernel/paths.ts';
 import { compareItems, decodeEnvelope, parseItem } from './item.ts';
 import type { ItemName } from './item.ts';
-import type { Places } from './layout.ts';
+import type { QueueLayout } from './layout.ts';
 
 /** An item in a queue, as `peek` returns it. */
 export interface WaitingItem<T> {
@@ -26,14 +26,14 @@ export interface WaitingItem<T> {
 
 export async function waitingItems<T>(
   zk: Client,
-  places: Places,
+  layout: QueueLayout,
   codec: Codec<T>,
   limit: number,
   signal?: AbortSignal,
 ): Promise<WaitingItem<T>[]> {
-  const taken = new Set(await namesIn(zk, places.taken, signal));
+  const taken = new Set(await namesIn(zk, layout.taken, signal));
   const found: { readonly dir: string; readonly item: ItemName }[] = [];
-  for (const dir of places.items) {
+  for (const dir of layout.items) {
     for (const name of await namesIn(zk, dir, signal)) {
       const item = parseItem(name);
       if (item !== null) found.push({ dir, item });
@@ -50,14 +50,14 @@ export async function waitingItems<T>(
       const due = item.due === 0 ? null : new Date(item.due);
       items.push({ name, value: await decodeOrNull(codec, payload), attempts, priority, due, taken: taken.has(name) });
     } catch (error) {
-      // Done in the meantime.
+      // The item was acknowledged after it was listed.
       if (!ZkError.is(error, 'NoNode')) throw error;
     }
   }
   return items;
 }
 
-/** Null for an invalid item, so that it does not hide the others from the person who looks for it. */
+/** Returns null for an undecodable item, so that it does not make the whole listing fail. */
 export async function decodeOrNull<T>(codec: Codec<T>, payload: Uint8Array): Promise<T | null> {
   try {
     return await codec.decode(payload);

@@ -1,11 +1,11 @@
-// Puts items in exactly once. After a lost answer it is no use to look for the item: somebody may have taken it and be done
-// with it. So every put also writes its number into a node of this producer, in the same transaction; requests of one
-// session are carried out in their order, and the number that is found there says which of them were.
+// Enqueues items exactly once. Searching for the item after a lost reply would not work, because it may have been
+// consumed. So each put also writes a serial number to the producer's receipt node, in the same transaction. A
+// session's requests are applied in order, so that number shows which puts were committed.
 
 import { ZkError } from '@corral/client/core';
 import type { Acl, AclName, Client, Multi } from '@corral/client/core';
 import { join } from '../kernel/paths.ts';
-import { insist } from '../kernel/retry.ts';
+import { retry } from '../kernel/retry.ts';
 import { timedOut } from '../kernel/timeouts.ts';
 
 export class Producer {
@@ -22,10 +22,7 @@ export class Producer {
     this.#acl = acl;
   }
 
-  /**
-   * Commits what `fill` adds, once. Rejects with an `ambiguous` error when the session ends before the answer: nothing can
-   * tell then.
-   */
+  /** Commits the operations of `fill` exactly once. Rejects as `ambiguous` if the session expires before the reply. */
   async commit(fill: (tx: Multi) => Multi<unknown[]>, signal?: AbortSignal): Promise<void> {
     for (;;) {
       const session = await this.#session(signal);
@@ -36,15 +33,15 @@ export class Producer {
         await tx.commit({ signal, pin: session });
         return;
       } catch (error) {
-        if (isNever(error)) continue;
+        if (wasNotApplied(error)) continue;
         if (ZkError.is(error, 'NoNode') && error.path === receipt) await this.#begin(receipt, session, signal);
         else if (!ZkError.is(error, 'ConnectionLoss') || !error.ambiguous) throw error;
-        else if (await this.#happened(receipt, number, { session, doubt: error, signal })) return;
+        else if (await this.#happened(receipt, number, { session, ambiguousWrite: error, signal })) return;
       }
     }
   }
 
-  /** The session to put under; waits for one. */
+  /** Returns the current session id, waiting for a session if necessary. */
   async #session(signal: AbortSignal | undefined): Promise<bigint> {
     for (;;) {
       signal?.throwIfAborted();
@@ -54,11 +51,11 @@ export class Producer {
     }
   }
 
-  /** Makes this producer's node for a session. */
+  /** Creates this producer's receipt node for a session. */
   async #begin(path: string, session: bigint, signal: AbortSignal | undefined): Promise<void> {
     const options = { mode: 'ephemeral', acl: this.#acl, pin: session, signal } as const;
     try {
-      await insist(
+      await retry(
         this.#zk,
         () => (this.#zk.session?.id === session ? this.#zk.create(path, '0', options) : done),
         signal,
@@ -73,9 +70,9 @@ export class Producer {
     number: number,
     {
       session,
-      doubt,
+      ambiguousWrite,
       signal,
-    }: { readonly session: bigint; readonly doubt: ZkError; readonly signal?: AbortSignal | undefined },
+    }: { readonly session: bigint; readonly ambiguousWrite: ZkError; readonly signal?: AbortSignal | undefined },
   ): Promise<boolean> {
     let last = 0;
     try {
@@ -83,18 +80,18 @@ export class Producer {
       last = Number(await this.#zk.getText(path, { signal }));
     } catch (error) {
       signal?.throwIfAborted();
-      if (ZkError.is(error, 'OperationTimeout')) throw timedOut(this.#zk, path, doubt);
+      if (ZkError.is(error, 'OperationTimeout')) throw timedOut(this.#zk, path, ambiguousWrite);
       if (!ZkError.is(error, 'NoNode')) throw error;
     }
-    if (this.#zk.session?.id !== session) throw doubt;
+    if (this.#zk.session?.id !== session) throw ambiguousWrite;
     return last >= number;
   }
 }
 
 const done = Promise.resolve(null);
 
-/** The request did not get through, and never will. */
-const isNever = (error: unknown): boolean =>
+/** Whether the request definitely was not applied, and can be retried. */
+const wasNotApplied = (error: unknown): boolean =>
   ZkError.is(error) &&
   !error.ambiguous &&
   (error.code === 'SessionExpired' || error.code === 'SessionMoved' || error.code === 'ThrottledOp');

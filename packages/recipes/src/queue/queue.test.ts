@@ -1,4 +1,4 @@
-// The behaviour of a queue: order, delays, keys, limits, dead letters.
+// The behavior of a queue: order, delays, keys, limits, dead letters.
 
 import { text } from '@corral/client';
 import type { Codec } from '@corral/client';
@@ -25,7 +25,7 @@ async function take(from: Queue<string>, count: number): Promise<string[]> {
 }
 
 describe('a queue', () => {
-  it('hands out by priority, and within one in the order of arrival', async () => {
+  it('delivers by priority, then in FIFO order', async () => {
     const jobs = queue<string>(stage.zk, '/q');
     await jobs.putAll(['c', 'd']);
     await jobs.put('a', { priority: 1 });
@@ -55,7 +55,7 @@ describe('a queue', () => {
     expect(stage.server.clock.now() - begin).toBeLessThan(5100);
   });
 
-  it('shows what waits in the order of its going, and takes nothing', async () => {
+  it('peeks in delivery order without claiming', async () => {
     const jobs = queue<string>(stage.zk, '/q');
     await jobs.putAll(['b', 'c']);
     await jobs.put('late', { delay: 5000 });
@@ -74,13 +74,13 @@ describe('a queue', () => {
     expect(await take(jobs, 3)).toEqual(['a', 'b', 'c']);
   });
 
-  it('is not made by looking at it', async () => {
+  it('is not created by reads', async () => {
     const jobs = queue<string>(stage.zk, '/none');
     expect([await jobs.size(), await jobs.peek(), await jobs.deadLetters()]).toEqual([0, [], []]);
     expect(await stage.zk.exists('/none')).toBeNull();
   });
 
-  it('keeps equal items out as long as one is there', async () => {
+  it('deduplicates by key while an item is queued', async () => {
     const jobs = queue<string>(stage.zk, '/q');
     expect(await jobs.put('one', { key: 'a/b?' })).toBe(true);
     expect(await jobs.put('two', { key: 'a/b?' })).toBe(false);
@@ -88,7 +88,7 @@ describe('a queue', () => {
     expect(await jobs.put('three', { key: 'a/b?' })).toBe(true);
   });
 
-  it('is full at its limit, and says so', async () => {
+  it('throws QueueFullError at maxItems', async () => {
     const jobs = queue<string>(stage.zk, '/q', { maxItems: 2 });
     await jobs.putAll(['a', 'b']);
     await expect(jobs.put('c')).rejects.toBeInstanceOf(QueueFullError);
@@ -96,7 +96,7 @@ describe('a queue', () => {
     await jobs.put('c');
   });
 
-  it('gives an item back when the loop is left by an error, and buries it after its attempts', async () => {
+  it('requeues an item when the loop throws, and makes it a dead letter after maxAttempts', async () => {
     const jobs = queue<string>(stage.zk, '/q', { maxAttempts: 2 });
     await jobs.put('bad', { key: 'k' });
     for (const attempt of [1, 2]) {
@@ -116,7 +116,7 @@ describe('a queue', () => {
     expect((await take(jobs, 2)).sort()).toEqual(['bad', 'good']);
   });
 
-  it('makes a dead letter of what nobody can read, and shows it, whatever it is', async () => {
+  it('makes undecodable items dead letters, and lists them', async () => {
     const numbers: Codec<number> = {
       encode: (value) => text.encode(String(value)),
       decode(data) {
@@ -144,16 +144,16 @@ describe('a queue', () => {
     ]);
   });
 
-  it('refuses numbers with which it would wait for ever', async () => {
+  it('rejects counts that would block forever', async () => {
     for (const options of [{ shards: 0 }, { maxAttempts: 0 }, { maxItems: 1.5 }]) {
       expect(() => queue(stage.zk, '/q', options)).toThrow(RangeError);
     }
-    expect(() => queue(stage.zk, '/q').consume({ concurrency: 0 })).toThrow('concurrency is a whole');
+    expect(() => queue(stage.zk, '/q').consume({ concurrency: 0 })).toThrow('concurrency must be a whole');
     const permits = semaphore(stage.zk, '/s', { permits: 2 });
     for (const bad of [-1, 0, 1.5]) await expect(permits.acquire({ permits: bad })).rejects.toThrow(RangeError);
   });
 
-  it('hands out again later what is given back with a delay', async () => {
+  it('redelivers an item after the delay of its nack', async () => {
     const jobs = queue<string>(stage.zk, '/q');
     await jobs.put('a');
     for await (const message of jobs.consume()) {
@@ -174,7 +174,7 @@ describe('a queue', () => {
     await expect(stage.until(message!.ack())).rejects.toMatchObject({ name: 'LostError' });
   });
 
-  it('works on as many as it may at the same time', async () => {
+  it('processes up to concurrency items at once', async () => {
     const jobs = queue<number>(stage.zk, '/q');
     await jobs.putAll([1, 2, 3, 4, 5]);
     const stop = new AbortController();

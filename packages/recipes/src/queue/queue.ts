@@ -1,4 +1,4 @@
-// A queue that delivers every item until a consumer acknowledges it. Items have priorities, can be delayed, can have a key
+// A work queue with at-least-once delivery. Items have priorities, can be delayed, can have a key
 // that prevents duplicates, and become dead letters after too many attempts.
 //
 //   <path>/items      one node for each item, ordered by priority and arrival
@@ -18,14 +18,14 @@ import { aclChecks, checkRecipe, checked, holdChecks, signalChecks, signalOf } f
 import type { Checks } from '../kernel/options.ts';
 import type { AclOption, CallSignal } from '../kernel/parents.ts';
 import { join } from '../kernel/paths.ts';
-import { insist } from '../kernel/retry.ts';
+import { retry } from '../kernel/retry.ts';
 import { ServerTime } from '../kernel/server-time.ts';
-import { patient, quietly } from '../kernel/timeouts.ts';
+import { withoutTimeout, endOnAbort } from '../kernel/timeouts.ts';
 import type { LoopOptions } from '../kernel/timeouts.ts';
 import { abortable } from '../kernel/waiter.ts';
 import { Consumer } from './consumer.ts';
 import { decodeEnvelope, encodeEnvelope, isPriority, itemBase, keyName, parseItem } from './item.ts';
-import { Places } from './layout.ts';
+import { QueueLayout } from './layout.ts';
 import { Message } from './message.ts';
 import type { QueueContext } from './message.ts';
 import { decodeOrNull, waitingItems } from './peek.ts';
@@ -120,15 +120,15 @@ const consumeChecks: Checks<ConsumeOptions> = {
 };
 const peekChecks: Checks<PeekOptions> = { ...signalChecks, limit: kinds.most };
 
-/** A queue that all processes share, see `queue`. */
+/** A work queue with at-least-once delivery, see `queue`. */
 export class Queue<T> {
   /** Path of the queue. */
   readonly path: string;
   readonly #zk: Client;
   readonly #codec: Codec<T>;
   readonly #options: QueueOptions<T>;
-  readonly #places: Places;
-  /** For calls that somebody waits for. */
+  readonly #layout: QueueLayout;
+  /** Server time for `put`, read with the caller's timeout. */
   readonly #time: ServerTime;
   readonly #context: QueueContext;
   readonly #producer: Producer;
@@ -141,16 +141,16 @@ export class Queue<T> {
     this.path = path;
     this.#options = options;
     this.#codec = options.codec ?? json<T>();
-    this.#places = new Places(path, options.shards ?? 1);
+    this.#layout = new QueueLayout(path, options.shards ?? 1);
     const timeOf = (client: Client): ServerTime =>
-      new ServerTime(client, () => insist(client, () => client.set(path, '')));
+      new ServerTime(client, () => retry(client, () => client.set(path, '')));
     this.#time = timeOf(zk);
     // Consumers outlast an outage, and keep their items for as long as their session lasts.
-    const inBackground = patient(zk);
+    const inBackground = withoutTimeout(zk);
     const time = timeOf(inBackground);
     const { acl = 'open', maxAttempts = defaults.maxAttempts } = options;
-    this.#context = { zk: inBackground, places: this.#places, acl, maxAttempts, now: () => time.now() };
-    this.#producer = new Producer(zk, this.#places.producers, acl);
+    this.#context = { zk: inBackground, layout: this.#layout, acl, maxAttempts, now: () => time.now() };
+    this.#producer = new Producer(zk, this.#layout.producers, acl);
   }
 
   /**
@@ -162,7 +162,7 @@ export class Queue<T> {
     const { priority = defaults.priority, delay = 0, key, signal } = checked('put', options, putChecks);
     await this.#ensure(signal);
     const base = itemBase(priority, delay > 0 ? (await abortable(this.#time.now(), signal)) + delay : 0);
-    const dir = await this.#roomyShard(1, signal);
+    const dir = await this.#pickShard(1, signal);
     const payload = this.#codec.encode(value);
     const data = encodeEnvelope({ attempts: 0, key: key ?? null, payload });
     const { acl } = this.#context;
@@ -179,7 +179,7 @@ export class Queue<T> {
     checkOptions('putAll', { values }, { values: kinds.list });
     await this.#ensure(signal);
     const base = itemBase(priority, delay > 0 ? (await abortable(this.#time.now(), signal)) + delay : 0);
-    const dir = await this.#roomyShard(values.length, signal);
+    const dir = await this.#pickShard(values.length, signal);
     const data = values.map((value) => encodeEnvelope({ attempts: 0, key: null, payload: this.#codec.encode(value) }));
     const { acl } = this.#context;
     const path = join(dir, protectedName(this.#zk.clock.uuid(), base));
@@ -200,12 +200,12 @@ export class Queue<T> {
    */
   consume(options: ConsumeOptions = {}): AsyncGenerator<Message<T>, void> {
     const { concurrency = 1, signal } = checked('consume', options, consumeChecks);
-    return quietly(options, this.#consume(concurrency, signal));
+    return endOnAbort(options, this.#consume(concurrency, signal));
   }
 
   async *#consume(concurrency: number, signal: AbortSignal | undefined): AsyncGenerator<Message<T>, void> {
     signal?.throwIfAborted();
-    await abortable(this.#places.create(this.#context.zk, this.#context.acl), signal);
+    await abortable(this.#layout.create(this.#context.zk, this.#context.acl), signal);
     const open = new Set<Message<T>>();
     await using consumer = new Consumer(this.#context, this.#options, signal);
     try {
@@ -242,23 +242,23 @@ export class Queue<T> {
   /** Returns the number of items, including those that a consumer has. */
   async size(options: CallSignal = {}): Promise<number> {
     const signal = signalOf('size', options);
-    const lists = await Promise.all(this.#places.items.map((dir) => namesIn(this.#zk, dir, signal)));
+    const lists = await Promise.all(this.#layout.items.map((dir) => namesIn(this.#zk, dir, signal)));
     return lists.flat().filter((name) => parseItem(name) !== null).length;
   }
 
   /** Lists the items in the order of delivery, without taking them. */
   async peek(options: PeekOptions = {}): Promise<WaitingItem<T>[]> {
     const { limit = Infinity, signal } = checked('peek', options, peekChecks);
-    return await waitingItems(this.#zk, this.#places, this.#codec, limit, signal);
+    return await waitingItems(this.#zk, this.#layout, this.#codec, limit, signal);
   }
 
   /** Lists the dead letters. */
   async deadLetters(options: CallSignal = {}): Promise<DeadLetter<T>[]> {
     const signal = signalOf('deadLetters', options);
     const letters: DeadLetter<T>[] = [];
-    for (const name of await namesIn(this.#zk, this.#places.dead, signal)) {
+    for (const name of await namesIn(this.#zk, this.#layout.dead, signal)) {
       if (parseItem(name) === null) continue;
-      const path = join(this.#places.dead, name);
+      const path = join(this.#layout.dead, name);
       const { attempts, payload } = decodeEnvelope((await this.#zk.get(path, { signal })).data);
       letters.push({ name, attempts, value: await decodeOrNull(this.#codec, payload) });
     }
@@ -268,10 +268,10 @@ export class Queue<T> {
   /** Moves a dead letter back to the queue, as a new item. */
   async revive(name: string, options: CallSignal = {}): Promise<void> {
     const signal = signalOf('revive', options);
-    const path = join(this.#places.dead, name);
+    const path = join(this.#layout.dead, name);
     const { data, stat } = await this.#zk.get(path, { signal });
     const envelope = { ...decodeEnvelope(data), attempts: 0, key: null };
-    const item = join(this.#places.items[0], name);
+    const item = join(this.#layout.items[0], name);
     const { acl } = this.#context;
     const tx = this.#zk.multi().delete(path, { version: stat.version });
     await tx.create(item, encodeEnvelope(envelope), { acl }).commit({ signal });
@@ -286,7 +286,7 @@ export class Queue<T> {
     }: { readonly dir: string; readonly base: string; readonly data: Uint8Array; readonly key: string },
     signal?: AbortSignal,
   ): Promise<boolean> {
-    const marker = join(this.#places.keys, keyName(key));
+    const marker = join(this.#layout.keys, keyName(key));
     const path = join(dir, protectedName(this.#zk.clock.uuid(), base));
     const { acl } = this.#context;
     try {
@@ -301,8 +301,8 @@ export class Queue<T> {
     }
   }
 
-  async #roomyShard(count: number, signal?: AbortSignal): Promise<string> {
-    const { items } = this.#places;
+  async #pickShard(count: number, signal?: AbortSignal): Promise<string> {
+    const { items } = this.#layout;
     const dir = items[Math.floor(this.#zk.clock.random() * items.length)];
     const max = this.#options.maxItems ?? defaults.maxItems;
     const waiting = (await this.#zk.exists(dir, { signal }))?.numChildren ?? 0;
@@ -310,7 +310,7 @@ export class Queue<T> {
     return dir;
   }
 
-  /** The next message; null for one that the codec rejects. That one becomes a dead letter in the end. */
+  /** The next message; null if the codec rejects it. Such an item is nacked, and eventually becomes a dead letter. */
   async #open(consumer: Consumer): Promise<Message<T> | null> {
     const delivery = await consumer.take();
     try {
@@ -323,7 +323,7 @@ export class Queue<T> {
 
   async #ensure(signal?: AbortSignal): Promise<void> {
     signal?.throwIfAborted();
-    this.#created ??= this.#places.create(this.#zk, this.#context.acl).catch((error: unknown) => {
+    this.#created ??= this.#layout.create(this.#zk, this.#context.acl).catch((error: unknown) => {
       this.#created = null;
       throw error;
     });

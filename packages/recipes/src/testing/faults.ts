@@ -1,5 +1,4 @@
-// The faults of the matrix. Each of them strikes one request of the client, counted from the beginning of the operation; a
-// scenario is run again for every request it makes.
+// The faults of the matrix. Each hits the nth request of an operation, and a scenario runs once for every n.
 
 import { ZkError } from '@corral/client';
 import { LostError } from '../kernel/errors.ts';
@@ -7,7 +6,7 @@ import type { Stage } from './stage.ts';
 
 export interface MatrixFault {
   readonly name: string;
-  /** Prepares the fault for the nth request of the struck client. */
+  /** Injects the fault into the nth request of `stage.zk`. */
   inject(stage: Stage, nth: number): void;
   /** Whether the operation may fail like this, unless its scenario says otherwise. */
   mayFailWith(error: unknown, stage: Stage): boolean;
@@ -46,7 +45,7 @@ export const faults: readonly MatrixFault[] = whens.flatMap((when): MatrixFault[
   },
 ]);
 
-/** Both may fail, the work and then the end of what it used. */
+/** Also accepts a SuppressedError, thrown when both the work and its disposal fail. */
 function isDenied(error: unknown): boolean {
   if (error instanceof Error && error.name === 'SuppressedError') {
     const both = error as Error & { readonly error: unknown; readonly suppressed: unknown };

@@ -1,4 +1,4 @@
-// Everything that can be held, for the rows of the fault matrix that begin where something is held already.
+// Every kind of hold, for fault tests that start with one acquired.
 
 import type { Client } from '@corral/client';
 import { doubleBarrier } from '../barriers/double-barrier.ts';
@@ -17,7 +17,7 @@ export interface AnyHeld {
 
 export interface Holder {
   readonly recipe: string;
-  /** Where its own node is: the only ephemeral of the session below this path. */
+  /** The hold's node is the session's only ephemeral node below this path. */
   readonly path: string;
   readonly hold: (zk: Client, onSuspend?: 'lose' | 'keep') => Promise<AnyHeld>;
 }

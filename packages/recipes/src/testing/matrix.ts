@@ -10,18 +10,18 @@ import { Stage } from './stage.ts';
 export interface Scenario {
   readonly recipe: string;
   readonly operation: string;
-  /** Makes the scene, with clients that are not struck yet. */
+  /** Sets up the initial state, before any fault is injected. */
   readonly prepare?: (stage: Stage) => Promise<void>;
-  /** The operation: whatever `stage.zk` sends here is struck, one request in each run. */
+  /** The operation under test. Each run injects the fault into a different request of `stage.zk`. */
   readonly run: (stage: Stage) => Promise<void>;
   /** Checks the state at the end, after whatever happened. `outcome` is the error of `run`, or null. */
   readonly check: (stage: Stage, outcome: unknown, fault: MatrixFault) => Promise<void> | void;
-  /** Failures that are right for this scenario besides those of the fault. */
+  /** Errors that this scenario permits, in addition to those of the fault. */
   readonly mayFailWith?: (error: unknown, fault: MatrixFault) => boolean;
-  /** Ephemerals that stay as long as their client; all others must be gone. */
+  /** Ephemeral nodes that may remain while their client is open. All others must be gone. */
   readonly staying?: RegExp;
   /**
-   * Number of requests after which a denied operation counts as a storm.
+   * Upper bound on the requests of an operation that gets NoAuth, to detect a retry storm.
    * @default 40
    */
   readonly requestsMax?: number;
@@ -36,13 +36,13 @@ const requestsMaxDefault = 40;
 
 export function matrix(scenario: Scenario): void {
   describe(`${scenario.recipe}: ${scenario.operation}`, () => {
-    it('works when nothing happens', async () => {
+    it('succeeds without faults', async () => {
       const { outcome, requests } = await play(scenario, null, 0);
       expect(outcome).toBeNull();
       expect(requests).toBeGreaterThan(0);
     });
     for (const fault of [...faults, denied]) {
-      it(`holds when ${fault.name}, at every request`, async () => {
+      it(`stays correct when ${fault.name}, at every request`, async () => {
         const { requests } = await play(scenario, null, 0);
         for (let nth = 1; nth <= requests; nth++) await play(scenario, fault, nth);
       });
@@ -50,7 +50,7 @@ export function matrix(scenario: Scenario): void {
   });
 }
 
-/** One run. Fails with the number of the request that was struck in its message. */
+/** Runs the scenario once. A failure names the request that the fault hit. */
 async function play(scenario: Scenario, fault: MatrixFault | null, nth: number): Promise<Result> {
   await using stage = await Stage.open();
   try {
@@ -71,7 +71,7 @@ async function play(scenario: Scenario, fault: MatrixFault | null, nth: number):
       ),
     );
     const inTheOperation = requests;
-    await stage.calm();
+    await stage.quiesce();
     stop();
     if (outcome !== null && !(fault?.mayFailWith(outcome, stage) ?? false)) {
       if (fault === null || scenario.mayFailWith?.(outcome, fault) !== true) throw toError(outcome);

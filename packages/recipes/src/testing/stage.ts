@@ -1,5 +1,4 @@
-// Where a scenario of the fault matrix plays: a server in memory, a client that the faults strike, a second one that they
-// leave alone, and time that passes only when told to.
+// The fixture of recipe tests: an in-memory server with virtual time, and two clients.
 
 import type { Client } from '@corral/client';
 import { startServer } from '@corral/testing';
@@ -9,9 +8,9 @@ export const sessionTimeout = 10_000;
 
 export class Stage implements AsyncDisposable {
   readonly server: TestServer;
-  /** The client that is struck. */
+  /** The client whose requests get the faults. */
   readonly zk: Client;
-  /** The client that is not. */
+  /** A client without faults. */
   readonly other: Client;
   /** The caller's signal, which the fault `abort` aborts. */
   readonly controller = new AbortController();
@@ -40,32 +39,32 @@ export class Stage implements AsyncDisposable {
     return this.server.clock.until(promise, '10m');
   }
 
-  /** Runs `work` when so much time has passed. */
+  /** Runs `work` after `ms` of virtual time. */
   after(ms: number, work: () => unknown): void {
     this.server.clock.after(ms, () => void work());
   }
 
-  /** Inside of a scenario: waits until something is so, for a while. */
-  async eventually(isSo: () => boolean): Promise<void> {
-    for (let looks = 0; !isSo(); looks++) {
-      if (looks === 300) throw new Error('it does not become so');
+  /** Polls a condition for up to 30 s of virtual time. The caller must advance the clock. */
+  async eventually(condition: () => boolean): Promise<void> {
+    for (let looks = 0; !condition(); looks++) {
+      if (looks === 300) throw new Error('the condition did not hold within 30 s');
       await new Promise<void>((resolve) => this.server.clock.after(100, resolve));
     }
   }
 
-  /** The caller's signal, and the end of patience after so much time. */
+  /** The caller's signal, combined with a timeout of `ms`. */
   limited(ms: number): AbortSignal {
     const limit = new AbortController();
     this.after(ms, () => limit.abort(new DOMException('waited long enough', 'TimeoutError')));
     return AbortSignal.any([this.signal, limit.signal]);
   }
 
-  /** Everything is over: background work is done, dead sessions have expired. */
-  async calm(): Promise<void> {
+  /** Advances the time until background work has finished and dead sessions have expired. */
+  async quiesce(): Promise<void> {
     await this.server.clock.advance('20s');
   }
 
-  /** Names below a path, by the server's own account. */
+  /** Relative paths of all descendants, read directly from the server. */
   below(path: string): string[] {
     return Object.keys(this.server.dump())
       .filter((each) => each.startsWith(`${path}/`))

@@ -1,4 +1,4 @@
-// One whole use of every recipe, from the first request to the last: it ends by itself when nobody is in the way.
+// One complete use of each recipe. Each finishes unless another client contends.
 
 import { json, text } from '@corral/client';
 import type { Client } from '@corral/client';

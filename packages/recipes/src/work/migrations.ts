@@ -10,7 +10,7 @@ import { aclChecks, checkRecipe, signalChecks } from '../kernel/options.ts';
 import type { Checks } from '../kernel/options.ts';
 import type { AclOption, CallSignal } from '../kernel/parents.ts';
 import { childName, join } from '../kernel/paths.ts';
-import { insist } from '../kernel/retry.ts';
+import { retry } from '../kernel/retry.ts';
 import { lock } from '../locks/lock.ts';
 import type { HeldLock } from '../locks/lock.ts';
 
@@ -24,7 +24,7 @@ export interface StepBuilder {
   set(path: string, data: DataInput, options?: VersionOptions): StepBuilder;
   /** Deletes a node. */
   delete(path: string, options?: VersionOptions): StepBuilder;
-  /** Lets the migration fail unless the node exists and has this version. */
+  /** Makes the migration fail unless the node exists and has this version. */
   check(path: string, version: number | 'any'): StepBuilder;
 }
 /** One step of a migration, see `step`. */
@@ -53,7 +53,7 @@ export interface MigrateOptions extends AclOption, CallSignal {
 export interface Migration {
   /** Ids of the steps that were applied, or are pending in a dry run. */
   readonly steps: readonly string[];
-  /** Their operations, in words. */
+  /** Descriptions of the operations of these steps, such as `create /shop`. */
   readonly changes: readonly string[];
 }
 
@@ -123,9 +123,9 @@ async function apply(
     await held.guard(tx).commit({ signal });
   };
   try {
-    await insist(zk, commit, signal);
+    await retry(zk, commit, signal);
   } catch (error) {
-    // After a lost answer: our first attempt succeeded, because nobody else could write while we hold the lock.
+    // NodeExists on a retry means that the first attempt was committed: no other client writes while we hold the lock.
     if (!ZkError.is(error, 'NodeExists') || (await missing(zk, dir, steps, signal)).length > 0) throw error;
   }
   return describe(todo);
@@ -135,10 +135,13 @@ async function apply(
 async function missing(zk: Client, dir: string, steps: readonly Recorded[], signal?: AbortSignal): Promise<Recorded[]> {
   const hashes = await hashesIn(zk, dir, signal);
   if (hashes.length > steps.length) {
-    throw new ConflictError(`${dir} has ${hashes.length} steps; this program knows ${steps.length}: it is older`);
+    throw new ConflictError(
+      `${dir} has ${hashes.length} applied steps, but this program has only ${steps.length}: it is older than the data`,
+    );
   }
   hashes.forEach((hash, at) => {
-    if (hash !== steps[at].hash) throw new ConflictError(`step ${steps[at].id} of ${dir} is not the one that was done`);
+    if (hash !== steps[at].hash)
+      throw new ConflictError(`step ${steps[at].id} of ${dir} has changed since it was applied`);
   });
   return steps.slice(hashes.length);
 }

@@ -1,5 +1,5 @@
-// Work that is done once for each key. The result is stored, provided that the lock is still held. A process that disappears
-// between the work and the result leaves a mark, which the next caller finds.
+// Runs work once per key, under a lock, and stores its result. A marker node exists from the start of the work until
+// the result is stored, so the next caller can detect a crash in between.
 
 import { ZkError, decodeData, json, kinds, onAbort } from '@corral/client/core';
 import type { Client, Codec } from '@corral/client/core';
@@ -10,8 +10,8 @@ import type { Checks } from '../kernel/options.ts';
 import { commitBelowContainers } from '../kernel/parents.ts';
 import type { AclOption, CallSignal } from '../kernel/parents.ts';
 import { join } from '../kernel/paths.ts';
-import { insist } from '../kernel/retry.ts';
-import { patient } from '../kernel/timeouts.ts';
+import { retry } from '../kernel/retry.ts';
+import { withoutTimeout } from '../kernel/timeouts.ts';
 import { lock } from '../locks/lock.ts';
 import type { HeldLock } from '../locks/lock.ts';
 
@@ -23,7 +23,7 @@ export interface OnceOptions<R> extends CallSignal {
    */
   readonly ttl?: number | undefined;
   /**
-   * Whether the work can be repeated without harm. If it is unknown whether it was done, it is then done again.
+   * Whether the work is safe to repeat. If so, it runs again when an earlier attempt has an unknown outcome.
    * @default false
    */
   readonly idempotent?: boolean | undefined;
@@ -111,18 +111,18 @@ export class Once {
     try {
       result = await work(held);
     } catch (error) {
-      // A failure leaves no doubt: the next caller may try.
+      // The work definitely failed, so remove the marker and let the next caller retry.
       await this.#ignoringNoNode(() => held.guard(this.#zk.multi().delete(begun)).commit());
       throw error;
     }
     // Codecs cannot encode undefined, which most work returns.
     const data = result === undefined ? null : codec.encode(result);
     if (data !== null && data.length > resultBytesMax)
-      throw new RangeError(`a result of ${data.length} bytes is more than ${resultBytesMax}`);
+      throw new RangeError(`a result of ${data.length} bytes exceeds the limit of ${resultBytesMax}`);
     const { acl = 'open' } = this.#options;
     const mode = ttl === undefined ? { acl } : ({ acl, mode: 'ttl', ttl } as const);
     // Keep trying to store the result for as long as the lock is held.
-    const zk = patient(this.#zk);
+    const zk = withoutTimeout(this.#zk);
     const store = () =>
       commitBelowContainers(
         zk,
@@ -131,15 +131,16 @@ export class Once {
         { acl },
       );
     try {
-      await insist(zk, store);
+      await retry(zk, store);
     } catch (error) {
-      // It exists after a lost answer: nobody else can have written it while we hold the lock.
+      // NodeExists on a retry means that the first attempt was committed: no other client writes while we hold the
+      // lock.
       if (!ZkError.is(error, 'NodeExists')) throw error;
     }
     return result;
   }
 
-  /** Leaves a mark before the work begins. An existing mark is from a process that disappeared. */
+  /** Creates the marker before the work starts. Another caller's marker means that its attempt was interrupted. */
   async #begin(begun: string, held: HeldLock, idempotent: boolean): Promise<void> {
     const { acl = 'open' } = this.#options;
     const id = this.#zk.clock.uuid();
@@ -148,7 +149,7 @@ export class Once {
         acl,
       });
     try {
-      await insist(this.#zk, mark);
+      await retry(this.#zk, mark);
     } catch (error) {
       if (isAmbiguous(error) || !ZkError.is(error, 'NodeExists')) throw error;
       const isOurs = (await this.#zk.getText(begun)) === id;
@@ -157,11 +158,11 @@ export class Once {
     }
   }
 
-  /** Removes the mark of a process that disappeared, after you have found out whether the work was done. */
+  /** Clears the marker that causes an AmbiguousError. Call it after you have checked whether the work was done. */
   async settle(key: string, options: CallSignal = {}): Promise<void> {
     const signal = signalOf('settle', options);
     const begun = join(join(this.path, 'begun'), `k-${encodeURIComponent(key)}`);
-    await this.#ignoringNoNode(() => insist(this.#zk, () => this.#zk.delete(begun, { signal }), signal));
+    await this.#ignoringNoNode(() => retry(this.#zk, () => this.#zk.delete(begun, { signal }), signal));
   }
 
   async #ignoringNoNode(work: () => Promise<unknown>): Promise<void> {

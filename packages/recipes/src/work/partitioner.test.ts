@@ -17,7 +17,7 @@ let stage: Stage;
 beforeEach(async () => void (stage = await Stage.open()));
 afterEach(() => stage[Symbol.asyncDispose]());
 
-/** A member and what it has. While it is busy, its loop does not come back for more. */
+/** A member and its partitions. While it is busy, its loop does not request the next assignment. */
 class Member {
   readonly id: string;
   readonly has = new Map<string, Partition>();
@@ -31,7 +31,7 @@ class Member {
     this.end = this.#run(zk, settleDelay).catch((error: unknown) => error);
   }
 
-  /** Until the result is called. */
+  /** Blocks the loop until the returned function is called. */
   beBusy(): () => void {
     let done: () => void = () => undefined;
     this.#busy = new Promise<void>((resolve) => (done = resolve));
@@ -66,20 +66,20 @@ async function end(...members: Member[]): Promise<void> {
   expect(await stage.until(Promise.all(members.map((member) => member.end)))).toEqual(members.map(() => undefined));
 }
 
-it('every part goes to somebody, whatever it is called', () => {
+it('assigns partitions that are named like Object properties', () => {
   const names = ['__proto__', 'constructor', 'toString'];
   expect(Object.keys(rendezvous(names, ['a', 'b'])).sort()).toEqual([...names].sort());
 });
 
-describe('a part that goes to another member', () => {
-  it('is over at once for the one that had it, and taken only when that one has come back', async () => {
+describe('a reassigned partition', () => {
+  it("aborts at once for its old owner, and moves when that owner's loop continues", async () => {
     const a = new Member(stage.zk, 'a');
-    await stage.calm();
+    await stage.quiesce();
     const before = new Map(a.has);
     expect([...before.keys()].sort()).toEqual(parts);
     const comeBack = a.beBusy();
     const b = new Member(stage.other, 'b');
-    await stage.calm();
+    await stage.quiesce();
     const going = parts.filter((name) => rendezvous(parts, ['a', 'b'])[name] === 'b');
     expect(going.length).toBeGreaterThan(0);
     for (const [name, { signal, lock: held }] of before) {
@@ -88,67 +88,67 @@ describe('a part that goes to another member', () => {
     }
     expect([...b.has.keys()]).toEqual([]);
     comeBack();
-    await stage.calm();
+    await stage.quiesce();
     expect([...b.has.keys()].sort()).toEqual(going);
     expect(allOf(a, b)).toEqual(parts);
     await end(a, b);
     expect(stage.below(`${root}/locks`).filter((name) => name.includes('lock-'))).toEqual([]);
   });
 
-  it('is not waited for any longer by a member that was to have it', async () => {
+  it('is no longer awaited by its previous assignee', async () => {
     const held = await lock(stage.other, `${root}/locks/p0`).acquire();
     const a = new Member(stage.zk, 'a');
-    await stage.calm();
+    await stage.quiesce();
     expect([...a.has.keys()].sort()).toEqual(parts.slice(1));
-    const mine = { ...assigned().map, p0: 'somebody' };
+    const mine = { ...assigned().map, p0: 'other' };
     await stage.other.set(`${root}/assign`, JSON.stringify({ epoch: 9, map: mine }));
-    await stage.calm();
+    await stage.quiesce();
     expect((await lock(stage.other, `${root}/locks/p0`).contenders()).length).toBe(1);
     await held.release();
-    await stage.calm();
+    await stage.quiesce();
     expect([...a.has.keys()].sort()).toEqual(parts.slice(1));
     await end(a);
   });
 });
 
-describe('a part whose lock is deleted', () => {
-  it('is lost for its member, and taken again because the map says so', async () => {
+describe('a partition whose lock is deleted', () => {
+  it('is lost, and acquired again by its assignee', async () => {
     const a = new Member(stage.zk, 'a');
-    await stage.calm();
+    await stage.quiesce();
     const { signal, lock: held } = a.has.get('p3')!;
     a.log.length = 0;
     await stage.other.delete(held.path);
-    await stage.calm();
+    await stage.quiesce();
     expect([a.log, signal.aborted]).toEqual([['-p3', '+p3'], true]);
     expect(a.has.get('p3')!.signal.aborted).toBe(false);
     await end(a);
   });
 
-  it('ends the loop when it may not be taken at all', async () => {
+  it('ends the loop on NoAuth', async () => {
     stage.server.faults.inject({ path: `${root}/locks/p2/*`, op: 'write', times: Infinity, do: { error: 'NoAuth' } });
     const a = new Member(stage.zk, 'a');
-    await stage.calm();
+    await stage.quiesce();
     expect(ZkError.is(await stage.until(a.end), 'NoAuth')).toBe(true);
   });
 });
 
-describe('the map', () => {
-  it('is written once for members that come one soon after the other, and once more for each change', async () => {
+describe('the assignment', () => {
+  it('is written once for members that join within settleDelay, and again for each later change', async () => {
     const a = new Member(stage.zk, 'a', 5000);
     await stage.server.clock.advance('3s');
     expect(stage.text(`${root}/assign`)).toBeNull();
     const b = new Member(stage.other, 'b', 5000);
-    await stage.calm();
+    await stage.quiesce();
     expect(assigned()).toEqual({ epoch: 1, map: rendezvous(parts, ['a', 'b']) });
     await end(b);
-    await stage.calm();
+    await stage.quiesce();
     expect(assigned()).toEqual({ epoch: 2, map: rendezvous(parts, ['a']) });
     await end(a);
   });
 
-  it('is not written by a coordinator that is one no longer', async () => {
+  it('is not written by a deposed coordinator', async () => {
     const a = new Member(stage.zk, 'a');
-    await stage.calm();
+    await stage.quiesce();
     const [coordinator] = coordinatorsOf(stage.zk);
     const newer = { epoch: 7, map: rendezvous(parts, ['a', 'b']) };
     stage.server.faults.inject({
@@ -161,7 +161,7 @@ describe('the map', () => {
       },
     });
     const b = new Member(stage.other, 'b');
-    await stage.calm();
+    await stage.quiesce();
     expect(assigned()).toEqual(newer);
     // A coordinator that lost its term becomes a candidate again.
     expect([coordinatorsOf(stage.zk).length, coordinatorsOf(stage.other).length]).toEqual([1, 1]);

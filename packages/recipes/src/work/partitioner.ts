@@ -14,10 +14,10 @@ import { aclChecks, checkRecipe, holdChecks, renameOption, signalOf } from '../k
 import type { Checks } from '../kernel/options.ts';
 import type { AclOption } from '../kernel/parents.ts';
 import { join } from '../kernel/paths.ts';
-import { insist } from '../kernel/retry.ts';
-import { patient, quietly } from '../kernel/timeouts.ts';
+import { retry } from '../kernel/retry.ts';
+import { withoutTimeout, endOnAbort } from '../kernel/timeouts.ts';
 import type { LoopOptions } from '../kernel/timeouts.ts';
-import { Bell, Vigil } from '../kernel/waiter.ts';
+import { Notifier, Waiter } from '../kernel/waiter.ts';
 import { lock } from '../locks/lock.ts';
 import type { HeldLock } from '../locks/lock.ts';
 import { rendezvous } from './rendezvous.ts';
@@ -37,7 +37,7 @@ export interface PartitionOptions extends AclOption, HoldOptions {
   readonly settleMs?: number | undefined;
 }
 
-/** A partition that this member has. */
+/** A partition that this member owns. */
 export interface Partition {
   /** Name of the partition. */
   readonly name: string;
@@ -86,7 +86,7 @@ export class Partitions {
   /** @internal */
   constructor(zk: Client, path: string, options: PartitionOptions) {
     checkRecipe('partitions', { zk, path, options }, known, ['parts', 'id']);
-    this.#zk = patient(zk);
+    this.#zk = withoutTimeout(zk);
     this.path = path;
     this.#options = renameOption(options, 'settleMs', 'settleDelay');
   }
@@ -99,7 +99,7 @@ export class Partitions {
    */
   assignments(options: LoopOptions = {}): AsyncGenerator<Assignment, void> {
     const signal = signalOf('assignments', options);
-    return quietly(options, this.#assignments(signal));
+    return endOnAbort(options, this.#assignments(signal));
   }
 
   async *#assignments(signal: AbortSignal | undefined): AsyncGenerator<Assignment, void> {
@@ -121,14 +121,14 @@ export class Partitions {
   // The member
 
   async *#follow(signal: AbortSignal, fail: (error: unknown) => void): AsyncGenerator<Assignment, void> {
-    using vigil = new Vigil(this.#zk, this.path, signal);
+    using waiter = new Waiter(this.#zk, this.path, signal);
     const held = new Map<string, OwnPart>();
     /** Partitions whose locks we wait for. */
     const waiting = new Map<string, AbortController>();
     const arrived: OwnPart[] = [];
     try {
       for (;;) {
-        const wanted = await this.#mine(vigil);
+        const wanted = await this.#mine(waiter);
         for (const [name, controller] of [...waiting]) {
           if (wanted.has(name)) continue;
           waiting.delete(name);
@@ -137,7 +137,7 @@ export class Partitions {
         const lost = [...held.values()].filter(({ name, signal: over }) => !wanted.has(name) || over.aborted);
         for (const name of wanted) {
           if (held.has(name) || waiting.has(name) || arrived.some((part) => part.name === name)) continue;
-          this.#waitFor(name, waiting, arrived, { vigil, fail });
+          this.#waitFor(name, waiting, arrived, { waiter, fail });
         }
         for (const { name, lock: each, over } of lost) {
           held.delete(name);
@@ -146,14 +146,14 @@ export class Partitions {
         const gained = arrived.splice(0);
         for (const part of gained) {
           held.set(part.name, part);
-          part.signal.addEventListener('abort', vigil.ring, { once: true });
+          part.signal.addEventListener('abort', waiter.notify, { once: true });
         }
         if (gained.length > 0 || lost.length > 0) {
           yield { gained, lost: lost.map(({ name }) => name), parts: new Map(held) };
-          // The loop has asked for more, so nobody works on the lost partitions any more.
+          // The caller has requested the next assignment, so it has stopped working on the lost partitions.
           for (const { lock: each } of lost) await awaitCleanup(this.#zk, each.release(), signal);
         }
-        if (arrived.length === 0 && lost.length === 0) await vigil.rung();
+        if (arrived.length === 0 && lost.length === 0) await waiter.wait();
       }
     } finally {
       for (const controller of waiting.values()) controller.abort();
@@ -166,11 +166,11 @@ export class Partitions {
     name: string,
     waiting: Map<string, AbortController>,
     arrived: OwnPart[],
-    { vigil, fail }: { readonly vigil: Vigil; readonly fail: (error: unknown) => void },
+    { waiter, fail }: { readonly waiter: Waiter; readonly fail: (error: unknown) => void },
   ): void {
     const controller = new AbortController();
     waiting.set(name, controller);
-    const signal = AbortSignal.any([controller.signal, vigil.signal]);
+    const signal = AbortSignal.any([controller.signal, waiter.signal]);
     const { acl, id, onSuspend } = this.#options;
     lock(this.#zk, join(join(this.path, 'locks'), encodeURIComponent(name)), { acl, id, onSuspend })
       .acquire({ signal })
@@ -180,20 +180,20 @@ export class Partitions {
         const over = new AbortController();
         onAbort(held.signal, () => over.abort(held.signal.reason));
         arrived.push({ name, signal: over.signal, lock: held, over });
-        vigil.ring();
+        waiter.notify();
       })
       .catch((error: unknown) => {
         if (waiting.get(name) === controller) waiting.delete(name);
         if (signal.aborted) return;
-        // A lost lock is requested again after the next look at the assignment. Other errors would only repeat themselves.
-        if (error instanceof LostError) vigil.ring();
+        // A lost lock is requested again after the assignment is reread. Other errors are permanent.
+        if (error instanceof LostError) waiter.notify();
         else fail(error);
       });
   }
 
   /** The partitions that are assigned to this member. */
-  async #mine({ ring, signal }: Vigil): Promise<ReadonlySet<string>> {
-    const map = await this.#read({ watch: ring, signal });
+  async #mine({ notify, signal }: Waiter): Promise<ReadonlySet<string>> {
+    const map = await this.#read({ watch: notify, signal });
     return new Set(Object.keys(map?.map ?? {}).filter((name) => map!.map[name] === this.#options.id));
   }
 
@@ -229,22 +229,22 @@ export class Partitions {
 
   async #assignWhile(term: Term, signal: AbortSignal): Promise<void> {
     const { acl, settleDelay = defaultSettleMs } = this.#options;
-    const bell = new Bell();
+    const notifier = new Notifier();
     let ids: readonly string[] = [];
     const watching = (async () => {
       for await (const { members } of group(this.#zk, join(this.path, 'members'), { acl }).changes({ signal })) {
         ids = members.map((each) => each.id);
-        bell.ring();
+        notifier.notify();
       }
-    })().catch((error: unknown) => bell.finish(toError(error)));
-    using vigil = new Vigil(this.#zk, this.path, signal);
-    for await (let seen of bell.each(this.#zk, this.path, vigil.signal, () => [ids])) {
+    })().catch((error: unknown) => notifier.finish(toError(error)));
+    using waiter = new Waiter(this.#zk, this.path, signal);
+    for await (let seen of notifier.each(this.#zk, this.path, waiter.signal, () => [ids])) {
       const due = this.#zk.clock.now() + settleDelay;
-      const cancel = vigil.ringAfter(settleDelay);
-      while (this.#zk.clock.now() < due) await vigil.rung();
+      const cancel = waiter.notifyAfter(settleDelay);
+      while (this.#zk.clock.now() < due) await waiter.wait();
       cancel();
       seen = ids;
-      if (seen.length > 0) await this.#write(term, rendezvous(this.#options.parts, seen), vigil.signal);
+      if (seen.length > 0) await this.#write(term, rendezvous(this.#options.parts, seen), waiter.signal);
     }
     await watching;
   }
@@ -261,7 +261,7 @@ export class Partitions {
       return term.guard(tx).commit({ signal });
     };
     try {
-      await insist(this.#zk, write, signal);
+      await retry(this.#zk, write, signal);
     } catch (error) {
       if (!ZkError.is(error, 'NodeExists')) throw error;
     }

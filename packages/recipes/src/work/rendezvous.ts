@@ -4,7 +4,7 @@
 const offset = 0xcbf29ce484222325n;
 const prime = 0x100000001b3n;
 
-/** FNV-1a over UTF-8 with the bits mixed once more: FNV alone tells similar names apart badly in its high bits. */
+/** FNV-1a over UTF-8 with a final mix, because similar names barely change FNV's high bits. */
 function hash(text: string): bigint {
   let h = offset;
   for (const byte of new TextEncoder().encode(text)) h = BigInt.asUintN(64, (h ^ BigInt(byte)) * prime);
@@ -12,7 +12,7 @@ function hash(text: string): bigint {
   return h ^ (h >> 33n);
 }
 
-/** The part of each member. */
+/** Maps each partition to its owner. */
 export function rendezvous(parts: readonly string[], members: readonly string[]): Record<string, string> {
   const map = new Map<string, string>();
   for (const part of [...parts].sort()) {

@@ -1,4 +1,4 @@
-// The behaviour of the recipes for shared work without faults.
+// The behavior of the recipes for shared work without faults.
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { rateLimiter } from '../counters/rate-limiter.ts';
@@ -17,7 +17,7 @@ describe('migrations', () => {
   const first = step('001', (tx) => tx.create('/app', 'x'));
   const second = step('002', (tx) => tx.set('/app', 'y'));
 
-  it('are done once, in order, and told of before', async () => {
+  it('are applied once and in order, and a dry run lists them', async () => {
     expect(await migrate(stage.zk, 'app', [first], { dryRun: true })).toEqual({
       steps: ['001'],
       changes: ['create /app'],
@@ -48,7 +48,7 @@ describe('migrations', () => {
     await expect(migrate(stage.zk, 'app', [first, second, first])).rejects.toThrow('two steps have the id 001');
   });
 
-  it('know a step by its bytes, too', async () => {
+  it('detect a change in the binary data of a step', async () => {
     const bytes = (byte: number) => step('001', (tx) => tx.create('/app', new Uint8Array([byte])));
     await migrate(stage.zk, 'app', [bytes(1)]);
     await expect(migrate(stage.zk, 'app', [bytes(2)])).rejects.toBeInstanceOf(ConflictError);
@@ -70,7 +70,7 @@ describe('migrations', () => {
 });
 
 describe('a rate limiter', () => {
-  it('lets no more through than it may, over all processes', async () => {
+  it('enforces the limit across processes', async () => {
     const options = { limit: 10, interval: 10_000, batch: 1 };
     const limiters = [stage.zk, stage.other].map((client) => rateLimiter(client, '/r', options));
     let taken = 0;
@@ -81,7 +81,7 @@ describe('a rate limiter', () => {
     expect(taken).toBe(13);
   });
 
-  it('gives back what was not used', async () => {
+  it('returns unused tokens on close', async () => {
     const options = { limit: 10, interval: 1e9, batch: 10 };
     const first = rateLimiter(stage.zk, '/r', options);
     await first.acquire(3);
@@ -103,7 +103,7 @@ describe('once', () => {
     expect(await once(stage.zk, '/o').do('bad', () => 'yes')).toBe('yes');
   });
 
-  it('says when somebody began and vanished, unless the work may be done twice', async () => {
+  it('throws AmbiguousError after an interrupted attempt, unless the work is idempotent', async () => {
     const never = once(stage.zk, '/o').do('k', () => new Promise<string>(() => undefined));
     never.catch(() => undefined);
     await stage.server.clock.settle();
@@ -139,12 +139,12 @@ describe('partitions', () => {
       }
     };
     const running = [run('a'), run('b')].map((each) => each.catch((error: unknown) => error));
-    await stage.calm();
+    await stage.quiesce();
     expect(holders.size).toBe(12);
     expect(new Set(holders.values())).toEqual(new Set(['a', 'b']));
     for (const [name, id] of [...holders]) if (id === 'b') holders.delete(name);
     stops.b.abort(new Error('gone'));
-    await stage.calm();
+    await stage.quiesce();
     expect(new Set(holders.values())).toEqual(new Set(['a']));
     expect(holders.size).toBe(12);
     stops.a.abort(new Error('gone'));

@@ -1,4 +1,4 @@
-// A listener as something to loop over.
+// Adapts an event listener to an async iterator.
 
 export function streamOf<T extends object>(
   listen: (listener: (event: T) => void) => () => void,

@@ -66,7 +66,7 @@ export function dumpOf(engine: Engine): Record<string, NodeFacts> {
   return Object.fromEntries(nodes.sort(([a], [b]) => (inOrder(a) < inOrder(b) ? -1 : 1)));
 }
 
-/** The same as indented text, one line for each node. */
+/** The tree as indented text, one line per node. */
 export function drawingOf(engine: Engine): string {
   const lines = ['/'];
   for (const [path, { data, ephemeralOwner, kind }] of Object.entries(dumpOf(engine))) {
@@ -110,7 +110,7 @@ export function watchersOf(engine: Engine, path?: string): WatcherFacts[] {
     }));
 }
 
-// Leaks of a test: sessions that nobody closed, with their ephemeral nodes and watches.
+// Leak detection: sessions that a test left open, with their ephemeral nodes and watches.
 
 /** Sessions that a test did not close. */
 export interface LeakReport {

@@ -14,7 +14,7 @@ import { TestScope } from './scope.ts';
 /** Data of nodes by path. */
 export type Seed = Readonly<Record<string, DataInput>>;
 
-/** Clients whose server is down cannot close their session; it expires later. */
+/** Time to wait for clients to close. One whose server is down cannot close its session. */
 const closingMsMax = 2000;
 
 /** The common part of a test server and a test ensemble. */
@@ -47,7 +47,7 @@ export abstract class TestService implements AsyncDisposable {
   }
 
   /**
-   * The authority of the TCP ports in PEM, as the client option `tls` takes it. Throws without `tls: 'self-signed'`.
+   * The CA certificate of the TCP ports in PEM, as the client option `tls` takes it. Throws without `tls: 'self-signed'`.
    * @example
    * const zk = await connect(server.connectString, { tls: server.tls });
    */
@@ -70,7 +70,7 @@ export abstract class TestService implements AsyncDisposable {
     return this.world.createClient(this.address + chroot, rest);
   }
 
-  /** The clock has stopped, so a client would neither connect nor give up. */
+  /** After `close` the clock has stopped, so a new client would hang. */
   #refuseWhenClosed(): void {
     if (this.#disposed !== undefined) throw new Error('the server is closed');
   }
@@ -122,7 +122,7 @@ export abstract class TestService implements AsyncDisposable {
   dump(): Record<string, NodeFacts> {
     return dumpOf(this.engine);
   }
-  /** Returns the same as indented text. */
+  /** Returns the nodes of `dump` as indented text. */
   tree(): string {
     return drawingOf(this.engine);
   }
@@ -164,7 +164,7 @@ export abstract class TestService implements AsyncDisposable {
     for (const engine of this.#engines) {
       const { tree } = engine.inspect().state;
       const node = tree.find(path);
-      if (node < 0) throw new Error(`${path} is not there`);
+      if (node < 0) throw new Error(`${path} does not exist`);
       tree.setCreates(node, next, tree.pzxid(node));
       tree.digest.settle();
     }

@@ -17,7 +17,7 @@ import type { ServerOptions } from './test-server.ts';
 
 const node: PlatformWithPorts = {
   coreOptions,
-  portFor: (door, srvr, tls) => new TcpPort(door, srvr, tls),
+  portFor: (acceptor, srvr, tls) => new TcpPort(acceptor, srvr, tls),
   warn: (problem) => process.emitWarning(problem, { type: 'CorralTestLeak' }),
 };
 
@@ -31,8 +31,11 @@ const node: PlatformWithPorts = {
 export async function startServer(options: ServerOptions = {}): Promise<TestServer> {
   const world = new World(node, options);
   const all = await secured(world, options);
-  const folder = folderOf(options);
-  return launchServer(folder === undefined ? serverInMemory(world, all) : await serverOnDisk(world, all, folder), all);
+  const directory = dataDirectoryOf(options);
+  return launchServer(
+    directory === undefined ? serverInMemory(world, all) : await serverOnDisk(world, all, directory),
+    all,
+  );
 }
 
 /**
@@ -45,15 +48,16 @@ export async function startServer(options: ServerOptions = {}): Promise<TestServ
  */
 export async function startEnsemble(options: EnsembleOptions = {}): Promise<TestEnsemble> {
   checkSize(options);
-  const folder = folderOf(options);
+  const directory = dataDirectoryOf(options);
   const world = new World(node, options);
   const all = await secured(world, options);
-  const ensemble = folder === undefined ? await ensembleInMemory(world, all) : await ensembleOnDisk(world, all, folder);
+  const ensemble =
+    directory === undefined ? await ensembleInMemory(world, all) : await ensembleOnDisk(world, all, directory);
   return launchEnsemble(ensemble, all);
 }
 
 /** The real server is loaded only for a test that wants files: loading modules is most of what the first start costs. */
-async function serverOnDisk(world: World, options: ServerOptions, { dir, remove }: Folder): Promise<TestServer> {
+async function serverOnDisk(world: World, options: ServerOptions, { dir, remove }: DataDirectory): Promise<TestServer> {
   world.cleanUps.push(remove);
   const { DiskServer } = await import('../servers/disk-server.ts');
   const settings = { ...testSettings, ...options.config };
@@ -61,7 +65,11 @@ async function serverOnDisk(world: World, options: ServerOptions, { dir, remove 
 }
 
 /** Reserves all ports before it writes the configuration, so that no other process can take them in between. */
-async function ensembleOnDisk(world: World, options: EnsembleOptions, { dir, remove }: Folder): Promise<TestEnsemble> {
+async function ensembleOnDisk(
+  world: World,
+  options: EnsembleOptions,
+  { dir, remove }: DataDirectory,
+): Promise<TestEnsemble> {
   const { size = 3, observers = 0 } = options;
   world.cleanUps.push(remove);
   const { DiskServer, holdPort } = await import('../servers/disk-server.ts');
@@ -92,10 +100,10 @@ interface SecurityOptions {
 async function secured<Options extends SecurityOptions>(world: World, options: Options): Promise<Options> {
   const { tls, users, tcp = tls !== undefined, config } = options;
   if (tls === 'self-signed') world.tls = await (await import('@corral/server/authority')).localCredentials();
-  else if (tls !== undefined) throw new TypeError("tls is 'self-signed' or undefined");
+  else if (tls !== undefined) throw new TypeError("tls must be 'self-signed' or undefined");
   if (users === undefined) return { ...options, tcp };
   const { usersFileLine } = await import('@corral/server');
-  const { dir, remove } = folderOf({ storage: 'tmp' })!;
+  const { dir, remove } = dataDirectoryOf({ storage: 'tmp' })!;
   const file = join(dir, 'users');
   world.cleanUps.push(remove);
   writeFileSync(
@@ -107,24 +115,23 @@ async function secured<Options extends SecurityOptions>(world: World, options: O
   return { ...options, tcp, config: { ...config, 'sasl.usersFile': file } };
 }
 
-// Where the servers of a test keep their data.
+// The option `storage`.
 
 interface StorageOptions {
   readonly storage?: string;
   readonly clock?: 'real' | 'virtual' | VirtualClock;
 }
 
-/** A folder for real files, and how to remove it. */
-interface Folder {
+/** A data directory and its cleanup. */
+interface DataDirectory {
   readonly dir: string;
   readonly remove: () => void;
 }
 
-/** The folder for real files; undefined for memory. Throws when the options contradict each other. */
-function folderOf({ storage = 'memory', clock }: StorageOptions): Folder | undefined {
+/** The directory for real files; undefined for memory. Throws when the options contradict each other. */
+function dataDirectoryOf({ storage = 'memory', clock }: StorageOptions): DataDirectory | undefined {
   if (storage === 'memory') return undefined;
-  if (clock !== undefined && clock !== 'real')
-    throw new Error("files and sockets take the time they take: virtual time needs storage: 'memory'");
+  if (clock !== undefined && clock !== 'real') throw new Error("virtual time needs storage: 'memory'");
   if (storage !== 'tmp') {
     const dir = resolve(storage);
     mkdirSync(dir, { recursive: true });

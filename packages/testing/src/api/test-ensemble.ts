@@ -31,17 +31,17 @@ export interface EnsembleOptions extends ServerOptions {
 /** A member, or its id. */
 export type MemberRef = number | TestMember;
 
-/** The simulated network has no delay, so a server that has heard from a quorum has heard from all. */
+/** The simulated network has no latency, so an election need not wait long for further votes. */
 const electionFinalizeMs = 5;
-const defaultPatience: Duration = '30s';
+const defaultTimeout: Duration = '30s';
 
 const sidOf = (member: MemberRef): number => (typeof member === 'number' ? member : member.id);
 
-/** An ensemble inside of a test, see `startEnsemble`. */
+/** An ensemble inside a test, see `startEnsemble`. */
 export class TestEnsemble extends TestService {
   /** All members, ordered by id: `members[0]` is server 1. */
   readonly members: readonly TestMember[];
-  /** Undefined when members speak over sockets. */
+  /** Undefined if the members use real sockets. */
   readonly #peers: PeerNetwork | undefined;
 
   /** @internal */
@@ -119,7 +119,7 @@ export class TestEnsemble extends TestService {
   /** The leader. Throws when there is none: see `waitForLeader`. */
   get leader(): TestMember {
     const leader = this.#leader;
-    if (leader === undefined) throw new Error('nobody leads; `await waitForLeader()`');
+    if (leader === undefined) throw new Error('the ensemble has no leader; `await waitForLeader()`');
     return leader;
   }
 
@@ -138,7 +138,7 @@ export class TestEnsemble extends TestService {
    * default
    */
   async waitForLeader(options: { readonly not?: MemberRef; readonly within?: Duration } = {}): Promise<TestMember> {
-    const { not, within = defaultPatience } = options;
+    const { not, within = defaultTimeout } = options;
     const former = not === undefined ? undefined : sidOf(not);
     const isThere = (): boolean => this.#leader !== undefined && this.#leader.id !== former;
     await this.world.time.until(isThere, milliseconds(within), 'a leader');
@@ -146,7 +146,7 @@ export class TestEnsemble extends TestService {
   }
 
   /** Waits until all running members serve clients and have the same data. Virtual time advances meanwhile. */
-  async waitUntilSame(within: Duration = defaultPatience): Promise<void> {
+  async waitUntilSame(within: Duration = defaultTimeout): Promise<void> {
     const isSame = (): boolean => {
       const up = this.members.filter(({ isUp }) => isUp);
       return up.length > 0 && up.every((each) => each.isServing && each.lastZxid === up[0].lastZxid);
@@ -224,7 +224,7 @@ export function plansOf(
   lineOf: (address: string, role: string) => string,
   clientPorts: readonly number[] = [],
 ): Plan[] {
-  if (addresses.length !== size + observers) throw new Error('an address for each member');
+  if (addresses.length !== size + observers) throw new Error('each member needs an address');
   const roleOf = (at: number): string => (at < size ? 'participant' : 'observer');
   const lines = addresses.map((address, at) => [`server.${at + 1}`, lineOf(address, roleOf(at))] as const);
   const common = { ...testSettings, standaloneEnabled: false, ...Object.fromEntries(lines), ...config };
@@ -269,7 +269,7 @@ const quickElections = ({ replica, ensemble }: CoreOptions): CoreOptions => ({
   ensemble: ensemble && { ...ensemble, electionFinalizeMs },
 });
 
-/** Throws for numbers of members that make no ensemble. */
+/** Throws a RangeError for an invalid number of members. */
 export function checkSize({ size = 3, observers = 0 }: EnsembleOptions): void {
   const isCount = Number.isInteger(size) && size >= 1 && Number.isInteger(observers) && observers >= 0;
   if (!isCount || size + observers > serversMax) {

@@ -1,4 +1,4 @@
-// A member of an ensemble inside of a test.
+// A member of an ensemble inside a test.
 
 import type { Engine } from '@corral/core';
 import { formatZxid } from '@corral/protocol';
@@ -82,7 +82,7 @@ export class TestMember {
   dump(): Record<string, NodeFacts> {
     return dumpOf(this.#up);
   }
-  /** Returns the same as text. */
+  /** Returns the nodes of `dump` as indented text. */
   tree(): string {
     return drawingOf(this.#up);
   }

@@ -17,7 +17,7 @@ export interface ServerOptions {
    */
   readonly clock?: 'real' | 'virtual' | VirtualClock;
   /**
-   * Where to keep the data: `memory`, `tmp` for real files that are removed at the end, or the path of a folder. With real
+   * Location of the data: `memory`, `tmp` for real files that are removed at the end, or the path of a directory. With real
    * files, servers also use real sockets and real time.
    * @default 'memory'
    */
@@ -62,7 +62,7 @@ export const testSettings: FlatSettings = {
 /** Id and name of a standalone server. */
 export const standalone = { sid: 1, host: 'server' } as const;
 
-/** A standalone server inside of a test, see `startServer`. */
+/** A standalone server inside a test, see `startServer`. */
 export class TestServer extends TestService {
   readonly #server: TestedServer;
 

@@ -42,8 +42,8 @@ export interface Fault {
    */
   readonly times?: number;
   /**
-   * When it happens: before the server gets the request, or after the server has applied it and before the client gets the
-   * answer. For `connect`, the same applies to the session. Watch events are always affected before they are sent.
+   * When it happens: before the server gets the request, or after the server has applied it and before the client gets
+   * the reply. For `connect`, the same applies to the session. Watch events are always affected before they are sent.
    * @default 'beforeApply'
    */
   readonly when?: 'beforeApply' | 'afterApply';
@@ -51,8 +51,8 @@ export interface Fault {
    * The effect of the fault:
    * - `disconnect`: the connection breaks
    * - `expire`: the connection breaks, and the session has expired
-   * - `hold`: the request, or its answer, waits until `release()`
-   * - `{ delay }`: the request, or its answer, is delayed
+   * - `hold`: the request, or its reply, waits until `release()`
+   * - `{ delay }`: the request, or its reply, is delayed
    * - `{ error }`: the client gets this error
    * - a function: it is called, and the request waits for its promise
    */
@@ -82,7 +82,7 @@ export type Action =
   | { readonly kind: 'disconnect' | 'expire' }
   | { readonly kind: 'error'; readonly error: ErrorName }
   | { readonly kind: 'delay'; readonly ms: number }
-  /** Goes on when the promise is settled. */
+  /** Holds the frame until the promise of `begin` resolves. */
   | { readonly kind: 'wait'; readonly begin: () => void | Promise<void> };
 
 /** An injected fault. */
@@ -153,7 +153,7 @@ export class InjectedFault {
   }
 }
 
-/** Checked when the fault is injected, because later nobody would see the error. */
+/** Validated on injection, because a later error would not reach the test. */
 const isAction = (action: unknown): boolean =>
   typeof action === 'function' ||
   ['disconnect', 'expire', 'hold'].includes(action as string) ||
@@ -184,10 +184,10 @@ export class Faults implements FaultInjector {
 
   inject(fault: Fault): InjectedFault {
     const ops: readonly FaultOp[] = fault.op === undefined ? [] : [fault.op].flat();
-    if (!isAction(fault.do)) throw new TypeError(`a fault cannot do ${JSON.stringify(fault.do)}`);
+    if (!isAction(fault.do)) throw new TypeError(`unknown fault action ${JSON.stringify(fault.do)}`);
     const isError = typeof fault.do === 'object' && 'error' in fault.do;
     if (isError && ops.some((op) => op === 'connect' || op === 'watchEvent'))
-      throw new TypeError('only requests are answered with an error');
+      throw new TypeError('an error cannot be injected into connect or watchEvent');
     const injected = new InjectedFault(fault, (done) => this.#faults.delete(done));
     this.#faults.add(injected);
     return injected;

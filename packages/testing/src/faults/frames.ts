@@ -1,4 +1,4 @@
-// Bytes of a connection as frames, and what a frame says: which operation, on which paths.
+// Splits a connection's bytes into frames, and extracts the operation and paths of each.
 
 import { JuteReader, JuteWriter, errorCodes, opName, ops, records } from '@corral/protocol';
 import type { ErrorName, OpName, OpRow } from '@corral/protocol';
@@ -7,7 +7,7 @@ import type { ErrorName, OpName, OpRow } from '@corral/protocol';
 const lengthMax = 64 << 20;
 
 /** Cuts a stream into frames, lengths included. Invalid data is passed on unchanged. */
-export class FrameCutter {
+export class FrameSplitter {
   #rest = new Uint8Array(0);
 
   push(bytes: Uint8Array): Uint8Array[] {
@@ -45,7 +45,7 @@ export interface FrameFacts {
   readonly paths: readonly string[];
 }
 
-export const greeting: FrameFacts = { xid: 0, op: 'connect', parts: ['connect'], paths: [] };
+export const connectRequest: FrameFacts = { xid: 0, op: 'connect', parts: ['connect'], paths: [] };
 
 /** Reads a request; undefined when it is invalid. */
 export function requestFacts(frame: Uint8Array): FrameFacts | undefined {
@@ -57,7 +57,7 @@ export function requestFacts(frame: Uint8Array): FrameFacts | undefined {
     if (op === 'multi' || op === 'multiRead') return { xid, op, ...partsOf(body) };
     return { xid, op, parts: [op], paths: pathOf(op, body) };
   } catch {
-    return undefined; // the server will say so
+    return undefined; // the server rejects it
   }
 }
 
@@ -88,18 +88,18 @@ export function eventFacts(frame: Uint8Array): FrameFacts {
   return { xid, op: 'watchEvent', parts: ['watchEvent'], paths: path === null ? [] : [path] };
 }
 
-/** The session that a server's greeting gives; 0 when it refuses. */
-export const greetedSession = (frame: Uint8Array): bigint =>
+/** The session id in a connect response; 0 if the server refused the session. */
+export const sessionIdOf = (frame: Uint8Array): bigint =>
   records.connectResponse.read(new JuteReader(frame, 4)).sessionId;
 
-/** The same reply, with an error instead of what it says. */
-export function refusal(frame: Uint8Array, error: ErrorName): Uint8Array {
+/** An error reply with the xid and zxid of the given reply. */
+export function errorReply(frame: Uint8Array, error: ErrorName): Uint8Array {
   const { xid, zxid } = records.replyHeader.read(new JuteReader(frame, 4));
   return framed((to) => records.replyHeader.write(to, { xid, zxid, err: errorCodes[error] }));
 }
 
-/** A request that changes nothing and is answered in its turn. */
-export const harmless = (xid: number): Uint8Array =>
+/** A read that stands in for a request with an injected error, so that the replies stay in order. */
+export const placeholderRead = (xid: number): Uint8Array =>
   framed((to) => {
     records.requestHeader.write(to, { xid, type: ops.exists.code });
     ops.exists.request.write(to, { path: '/', watch: false });

@@ -1,16 +1,15 @@
-// How long the disk of a server in memory takes. Its cache is as quick as memory is; what is to be durable waits for a turn of
-// the event loop or, on a slow disk, longer.
+// Simulated disk latency. Cached writes complete at once; durable ones take a turn of the event loop, or a set delay.
 
 import type { Schedule } from '@corral/core';
 import type { Time } from '../time/time.ts';
 
-export class DiskPace {
+export class DiskLatency {
   readonly #time: Time;
-  /** Changes that have not happened, in the order in which they were asked for. */
+  /** Pending disk operations, in request order. */
   #waiting: (() => void)[] = [];
-  /** How long each takes; Infinity: it waits. */
+  /** Latency of each operation; Infinity stalls the disk. */
   #delayMs = 0;
-  /** Before a server serves and while it stops nobody else is there to wait for. */
+  /** True during startup and shutdown, when operations complete synchronously. */
   #isAtOnce = true;
 
   constructor(time: Time) {
@@ -34,19 +33,19 @@ export class DiskPace {
     else if (this.#delayMs < Infinity) this.#time.later(this.#delayMs, make);
   }
 
-  /** Makes everything take so long. */
+  /** Sets the latency, and resumes stalled operations. */
   slowDown(delayMs: number): void {
     const wasStuck = this.#delayMs === Infinity;
     this.#delayMs = delayMs;
     if (wasStuck) for (const change of this.#waiting) this.#await(change);
   }
 
-  /** A server is there: from now on changes take time. */
+  /** Ends startup: operations are asynchronous from now on. */
   begin(): void {
     this.#isAtOnce = false;
   }
 
-  /** The process ends. `finish`: what it has begun is done first. */
+  /** On shutdown, `finish` completes the pending operations and `drop` discards them. */
   end(how: 'finish' | 'drop'): void {
     this.#isAtOnce = true;
     const waiting = this.#waiting;

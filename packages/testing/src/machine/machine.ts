@@ -1,5 +1,5 @@
-// A server without a machine: the real core, with a disk in memory and connections within this process. Its lives come
-// and go, its disk stays. It does what packages/server does with sockets and files, and can be killed, paused and slowed.
+// A simulated machine: runs the real core on an in-memory disk that survives restarts. It takes the place of
+// packages/server, and can be killed, paused and slowed down.
 
 import {
   ConfigFiles,
@@ -28,9 +28,9 @@ import type {
   Restored,
 } from '@corral/core';
 import type { Time } from '../time/time.ts';
-import { DiskPace } from './disk-latency.ts';
+import { DiskLatency } from './disk-latency.ts';
 
-/** The options of `@corral/core` for one life of a server. */
+/** The options of `@corral/core` for one run of a server. */
 export interface CoreOptions {
   /** The options that every server has. */
   readonly replica: ReplicaOptions;
@@ -38,15 +38,15 @@ export interface CoreOptions {
   readonly ensemble: EnsembleOptions | undefined;
 }
 
-/** The surroundings of a server. */
-export interface Surroundings {
+/** Services and callbacks that a machine needs from the test. */
+export interface MachineHost {
   readonly time: Time;
-  /** Options for a life that begins now. */
+  /** Returns the options for each start. */
   options(startedAt: number): CoreOptions;
   /** Connects to another member: `peerOpened` or `dialFailed` will follow. */
   dial(dial: number, port: PeerPort, address: PeerAddress): void;
   noted(note: Note): void;
-  /** The server has stopped by itself. */
+  /** Called when the server halts on a fatal error. */
   halted(reason: string): void;
 }
 
@@ -54,27 +54,27 @@ const dataDir = '/data';
 const dirs = { snapDir: dataDir, logDir: dataDir };
 const initializeFile = `${dataDir}/initialize`;
 const snapshotsKept = 2;
-/** Memory does not decay: what cannot be read is a defect, and nothing to be set aside. */
+/** An in-memory disk is never corrupted, so an unreadable file is a bug and must not be moved aside. */
 const neverDamaged = { maySetAside: false, asideName: 'aside', settingAside: () => undefined };
 
 export class Machine {
-  readonly pace: DiskPace;
+  readonly latency: DiskLatency;
   engine: Engine | undefined;
   isPaused = false;
-  readonly #around: Surroundings;
+  readonly #host: MachineHost;
   readonly #time: Time;
   readonly #content = new MemoryDisk();
   readonly #files = new PlainFiles(this.#content);
   readonly #configs = new ConfigFiles(this.#files, dataDir);
-  /** Another object in every life. */
-  life: object = {};
+  /** Replaced at every start and stop, so that callbacks of an earlier run can be ignored. */
+  incarnation: object = {};
   #shell: Shell | undefined;
   #deferred: InputBody[] = [];
 
-  constructor(around: Surroundings) {
-    this.#around = around;
-    this.#time = around.time;
-    this.pace = new DiskPace(around.time);
+  constructor(host: MachineHost) {
+    this.#host = host;
+    this.#time = host.time;
+    this.latency = new DiskLatency(host.time);
     // The ensemble is new, so an empty disk means no loss.
     this.#files.writeDurably(initializeFile, new Uint8Array(0));
   }
@@ -83,13 +83,13 @@ export class Machine {
     return this.engine !== undefined;
   }
 
-  // Lives.
+  // Start and stop.
 
-  /** Starts on what is on the disk. */
+  /** Recovers the state from the disk and starts the server. */
   start(): void {
     if (this.isUp) return;
-    const { replica: options, ensemble } = this.#around.options(this.#time.wall());
-    const disk = new Disk(new PlainStorage(this.#files, this.pace.schedule), dirs);
+    const { replica: options, ensemble } = this.#host.options(this.#time.wall());
+    const disk = new Disk(new PlainStorage(this.#files, this.latency.schedule), dirs);
     const shell = (this.#shell = this.#shellOn(disk, options));
     const restored = this.#restored(options, ensemble);
     const engine =
@@ -97,7 +97,7 @@ export class Machine {
         ? new Replica(options, shell, restored.state, restored.replayed, restored.roster?.key)
         : new Member(options, { ...ensemble, ...this.#configs.read(ensemble.config) }, shell, restored);
     run(secureStart(disk.storage, dataDir, restored.isNew, engine, initializeFile), () => undefined);
-    this.pace.begin();
+    this.latency.begin();
     this.engine = engine;
     shell.start();
     engine.step({ kind: 'start', ...this.#moment() });
@@ -112,44 +112,44 @@ export class Machine {
 
   #shellOn(disk: Disk, options: ReplicaOptions): Shell {
     const time = this.#time;
-    const life = (this.life = {});
-    const inThisLife = (task: () => void) => () => {
-      if (life === this.life) task();
+    const incarnation = (this.incarnation = {});
+    const unlessRestarted = (task: () => void) => () => {
+      if (incarnation === this.incarnation) task();
     };
     return new Shell({
       disk,
       options,
       time: {
         moment: () => this.#moment(),
-        at: (now, task) => time.later(now - time.now(), inThisLife(task)),
-        soon: (task) => time.turns.post(inThisLife(task)),
+        at: (now, task) => time.later(now - time.now(), unlessRestarted(task)),
+        soon: (task) => time.turns.post(unlessRestarted(task)),
       },
-      net: { dial: (dial, port, [address]) => this.#around.dial(dial, port, address) },
+      net: { dial: (dial, port, [address]) => this.#host.dial(dial, port, address) },
       keepConfig: (which, config) => this.#configs.write(which, config),
-      feed: (input) => inThisLife(() => this.input(input))(),
+      feed: (input) => unlessRestarted(() => this.input(input))(),
       halted: (reason) =>
         time.turns.post(
-          inThisLife(() => {
+          unlessRestarted(() => {
             this.end('drop');
-            this.#around.halted(reason);
+            this.#host.halted(reason);
           }),
         ),
-      noted: (note) => this.#around.noted(note),
+      noted: (note) => this.#host.noted(note),
       observer: { stored: (kind) => kind === 'snapshot' && disk.purge(snapshotsKept, () => undefined) },
     });
   }
 
-  /** Ends this life. finish: what the disk has begun is done. drop: as when a process is killed. */
+  /** Stops the server. `finish` completes pending disk operations; `drop` discards them, like kill -9. */
   end(how: 'finish' | 'drop'): void {
     this.engine = undefined;
-    this.life = {};
+    this.incarnation = {};
     this.#shell?.stop();
     this.isPaused = false;
     this.#deferred = [];
-    this.pace.end(how);
+    this.latency.end(how);
   }
 
-  /** Nothing of it is left. A server on its own begins anew; a member has to ask the others. */
+  /** Erases the disk. A standalone server then starts empty, and a member must sync from the leader. */
   wipe(): void {
     this.#content.content.clear();
   }
@@ -167,15 +167,15 @@ export class Machine {
     else this.engine.step({ ...body, ...this.#moment() });
   }
 
-  /** Handles an input in its turn, unless the server was stopped before. */
+  /** Handles an input in a later turn of the event loop, unless the server has stopped by then. */
   feed(body: InputBody): void {
-    const life = this.life;
+    const incarnation = this.incarnation;
     this.#time.turns.post(() => {
-      if (life === this.life) this.input(body);
+      if (incarnation === this.incarnation) this.input(body);
     });
   }
 
-  /** Stops and continues like a process in a debugger, or on an overloaded machine. */
+  /** Defers all inputs until `resume`, like SIGSTOP. */
   pause(): void {
     if (this.isUp) this.isPaused = true;
   }
@@ -185,10 +185,10 @@ export class Machine {
     for (const body of this.#deferred.splice(0)) this.feed(body);
   }
 
-  /** Ends a session as if its time were up. False when another server decides. */
+  /** Expires a session now. Returns false if this server cannot, for example because it is not the leader. */
   expire(session: bigint): boolean {
     if (this.engine === undefined || this.isPaused) return false;
-    this.input({ kind: 'tick' }); // so that it happens now, and not at the time of the last input
+    this.input({ kind: 'tick' }); // advances the engine's clock first
     const isDone = this.engine.pipeline.sessions.expireNow(session as never);
     this.input({ kind: 'tick' });
     return isDone;

@@ -1,4 +1,4 @@
-// Where the clients of one server come in.
+// Accepts and tracks the client connections of one server.
 
 import { originOf } from '@corral/core';
 import type { Machine } from '../machine/machine.ts';
@@ -8,7 +8,7 @@ import type { ClientEnd, ServerEnd, Traffic } from './served-connection.ts';
 /** Makes the server's end of a connection. */
 export type Opener = (connection: ServedConnection, address: string) => ServerEnd;
 
-export class Door {
+export class Acceptor {
   readonly connections = new Set<ServedConnection>();
   readonly #traffic: Traffic;
   readonly #open: Opener;
@@ -21,7 +21,7 @@ export class Door {
     });
   }
 
-  /** `owner`: what the test knows this client by. */
+  /** `owner` identifies the client within the test. */
   accept(client: ClientEnd, owner?: object): ServedConnection {
     const connection = new ServedConnection(this.#traffic, client, owner);
     this.connections.add(connection);
@@ -29,14 +29,14 @@ export class Door {
     return connection;
   }
 
-  /** Nobody comes in any more, and who is in is cut off. */
+  /** Stops accepting, and drops all connections. */
   shut(): void {
     this.isOpen = false;
     for (const connection of [...this.connections]) connection.drop();
   }
 }
 
-/** Connections to a server in this process, each with a number of its own. */
+/** Opens numbered connections to an in-memory server. */
 export function openerOf(machine: Machine): Opener {
   let connections = 0;
   return (link, address) => {

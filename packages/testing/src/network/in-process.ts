@@ -1,15 +1,15 @@
-// The client's transport without a network: names lead to doors, bytes are handed over in later turns of the event loop.
+// An in-process client transport. Host names map to test servers, and bytes arrive in a later turn of the event loop.
 
 import type { Link, LinkEvents, Target, Transport } from '@corral/client';
 import type { Turns } from '../time/time.ts';
-import type { Door } from './acceptor.ts';
+import type { Acceptor } from './acceptor.ts';
 import type { ClientEnd, ServedConnection } from './served-connection.ts';
 
 /** A server that clients of this process can reach by name. */
 export interface Reachable {
   readonly sid: number;
   readonly host: string;
-  readonly door: Door;
+  readonly acceptor: Acceptor;
 }
 
 export class InProcessNetwork {
@@ -17,7 +17,7 @@ export class InProcessNetwork {
   readonly #servers: readonly Reachable[];
   /** Servers that a client cannot reach. */
   readonly #cuts = new Map<object, ReadonlySet<number>>();
-  /** Connections under way to servers that do not answer. */
+  /** Connection attempts that a partition blocks. They are retried when the partitions change. */
   #unanswered: (() => void)[] = [];
 
   constructor(turns: Turns, servers: readonly Reachable[]) {
@@ -41,8 +41,8 @@ export class InProcessNetwork {
     const dial = (): void => {
       if (end.isClosed) return;
       if (this.#isCut(owner, server.sid)) this.#unanswered.push(dial);
-      else if (!server.door.isOpen) end.refused(new Error(`connect ECONNREFUSED ${host}`));
-      else end.opened(server.door.accept(end, owner));
+      else if (!server.acceptor.isOpen) end.refused(new Error(`connect ECONNREFUSED ${host}`));
+      else end.opened(server.acceptor.accept(end, owner));
     };
     this.#turns.post(dial);
     return end;
@@ -52,7 +52,7 @@ export class InProcessNetwork {
     return this.#cuts.get(owner)?.has(sid) === true;
   }
 
-  /** From now on this client does not reach these servers; nobody tells either side. */
+  /** Partitions a client from these servers. Traffic stalls, and neither side sees a disconnect. */
   cut(owner: object, sids: readonly number[]): void {
     this.#cuts.set(owner, new Set(sids));
     this.#apply();
@@ -64,8 +64,8 @@ export class InProcessNetwork {
   }
 
   #apply(): void {
-    for (const { sid, door } of this.#servers) {
-      for (const connection of [...door.connections]) {
+    for (const { sid, acceptor } of this.#servers) {
+      for (const connection of [...acceptor.connections]) {
         if (connection.owner === undefined) continue;
         if (this.#isCut(connection.owner, sid)) connection.hold('cut');
         else connection.unhold('cut');
@@ -123,6 +123,6 @@ class InProcessEnd implements Link, ClientEnd {
 
   close(): void {
     this.isClosed = true;
-    this.#turns.post(() => this.#connection?.hungUp());
+    this.#turns.post(() => this.#connection?.clientClosed());
   }
 }

@@ -1,12 +1,12 @@
-// The network between members, without sockets: bytes arrive in order in later turns of the event loop. A cut keeps them
-// on their way, as TCP does, and delivers them when it heals.
+// The simulated network between members. Bytes arrive in order, in later turns of the event loop. During a partition
+// they are buffered, as with TCP, and delivered when it heals.
 
 import type { PeerAddress, PeerLink, PeerPort } from '@corral/core';
 import type { Machine } from '../machine/machine.ts';
 import type { Time } from '../time/time.ts';
-import { Lane } from './pipe.ts';
+import { Pipe } from './pipe.ts';
 
-/** A member that cannot be reached is given up after this time. */
+/** Connect timeout for a member on the other side of a partition. */
 const dialTimeoutMs = 500;
 
 export const hostOf = (sid: number): string => `member${sid}`;
@@ -17,22 +17,22 @@ class End {
   readonly machine: Machine;
   readonly connection: number;
   /** Data in transit to this end. */
-  readonly incoming: Lane;
+  readonly incoming: Pipe;
   other: End = this;
   isClosed = false;
-  /** The other end has seen a backlog, and waits for its end. */
+  /** The sender has seen a backlog and waits for `peerDrained`. */
   isAwaited = false;
 
   constructor(
     sid: number,
     machine: Machine,
     connection: number,
-    arrived: (end: End, piece: Uint8Array | null) => void,
+    arrived: (end: End, chunk: Uint8Array | null) => void,
   ) {
     this.sid = sid;
     this.machine = machine;
     this.connection = connection;
-    this.incoming = new Lane((piece) => arrived(this, piece));
+    this.incoming = new Pipe((chunk) => arrived(this, chunk));
   }
 }
 
@@ -67,7 +67,7 @@ export class PeerNetwork {
     return this.#groupOf.get(a) !== this.#groupOf.get(b);
   }
 
-  /** A process has ended: its system says goodbye for it. */
+  /** Closes all connections of a stopped server, as the operating system would. */
   ended(sid: number): void {
     for (const end of [...this.#ends]) {
       if (end.sid !== sid) continue;
@@ -81,41 +81,42 @@ export class PeerNetwork {
 
   dial(from: number, dial: number, port: PeerPort, { host }: PeerAddress): void {
     const to = [...this.#machines.keys()].find((sid) => hostOf(sid) === host) ?? 0;
-    const dialler = this.#machines.get(from)!;
+    const dialer = this.#machines.get(from)!;
     const acceptor = this.#machines.get(to);
-    const { life } = dialler;
+    const { incarnation } = dialer;
     this.#time.turns.post(() => {
-      if (life !== dialler.life) return;
-      const failed = (reason: string): void => dialler.feed({ kind: 'dialFailed', dial, reason });
-      if (this.#isCut(from, to)) this.#time.later(dialTimeoutMs, () => life === dialler.life && failed('no answer'));
+      if (incarnation !== dialer.incarnation) return;
+      const failed = (reason: string): void => dialer.feed({ kind: 'dialFailed', dial, reason });
+      if (this.#isCut(from, to))
+        this.#time.later(dialTimeoutMs, () => incarnation === dialer.incarnation && failed('no answer'));
       else if (acceptor?.isUp !== true) failed('connection refused');
-      else this.#connect([from, dialler, dial], [to, acceptor], port);
+      else this.#connect([from, dialer, dial], [to, acceptor], port);
     });
   }
 
   #connect(
-    [from, dialler, dial]: readonly [number, Machine, number],
+    [from, dialer, dial]: readonly [number, Machine, number],
     [to, acceptor]: readonly [number, Machine],
     port: PeerPort,
   ): void {
-    const arrived = (end: End, piece: Uint8Array | null): void => this.#arrived(end, piece);
-    const a = new End(from, dialler, ++this.#connections, arrived);
+    const arrived = (end: End, chunk: Uint8Array | null): void => this.#arrived(end, chunk);
+    const a = new End(from, dialer, ++this.#connections, arrived);
     const b = new End(to, acceptor, ++this.#connections, arrived);
     a.other = b;
     b.other = a;
     this.#ends.add(a).add(b);
     acceptor.feed({ kind: 'peerOpened', connection: b.connection, link: this.#link(b), port, dial: undefined });
-    dialler.feed({ kind: 'peerOpened', connection: a.connection, link: this.#link(a), port, dial });
+    dialer.feed({ kind: 'peerOpened', connection: a.connection, link: this.#link(a), port, dial });
   }
 
-  #arrived(end: End, piece: Uint8Array | null): void {
+  #arrived(end: End, chunk: Uint8Array | null): void {
     const { machine, connection, other } = end;
     if (end.isClosed) return;
-    if (piece === null) {
+    if (chunk === null) {
       this.#close(end);
       return machine.feed({ kind: 'peerClosed', connection });
     }
-    machine.input({ kind: 'peerReceived', connection, bytes: piece, start: 0, end: piece.length });
+    machine.input({ kind: 'peerReceived', connection, bytes: chunk, start: 0, end: chunk.length });
     if (!end.isAwaited || end.incoming.bytes > 0) return;
     end.isAwaited = false;
     if (!other.isClosed) other.machine.feed({ kind: 'peerDrained', connection: other.connection });
@@ -142,13 +143,13 @@ export class PeerNetwork {
     };
   }
 
-  /** Sends to the other end; null says that nothing more will come. */
-  #post({ isClosed, sid, other }: End, piece: Uint8Array | null): void {
+  /** Sends to the other end; null signals the end of the stream. */
+  #post({ isClosed, sid, other }: End, chunk: Uint8Array | null): void {
     if (isClosed) return;
     this.#time.turns.post(() => {
       if (other.isClosed) return;
       if (this.#isCut(sid, other.sid)) other.incoming.hold('cut');
-      other.incoming.push(piece);
+      other.incoming.push(chunk);
     });
   }
 

@@ -1,32 +1,32 @@
-// One direction of a connection: what is in it arrives in order, unless somebody holds it up.
+// One direction of a connection: delivers chunks in order, and buffers them while it is held.
 
-/** Reasons to hold up a lane. server: it stops reading. fault, cut, pause: the test does it. */
+/** Reasons to hold a pipe. `server` is backpressure; the test causes the others. */
 export type Holder = 'server' | 'fault' | 'cut' | 'pause';
 
 /** null is the end of the connection. */
-type Piece = Uint8Array | null;
+type Chunk = Uint8Array | null;
 
-export class Lane {
-  readonly #deliver: (piece: Piece) => void;
-  readonly #pieces: Piece[] = [];
+export class Pipe {
+  readonly #deliver: (chunk: Chunk) => void;
+  readonly #chunks: Chunk[] = [];
   readonly #holders = new Set<Holder>();
   #isDelivering = false;
   bytes = 0;
 
-  constructor(deliver: (piece: Piece) => void) {
+  constructor(deliver: (chunk: Chunk) => void) {
     this.#deliver = deliver;
   }
 
-  push(piece: Piece): void {
-    this.#pieces.push(piece);
-    this.bytes += piece?.length ?? 0;
+  push(chunk: Chunk): void {
+    this.#chunks.push(chunk);
+    this.bytes += chunk?.length ?? 0;
     this.#pump();
   }
 
-  /** Puts a piece in front of everything: it was taken out and held up. */
-  putBack(piece: Piece): void {
-    this.#pieces.unshift(piece);
-    this.bytes += piece?.length ?? 0;
+  /** Returns a chunk to the front of the pipe. */
+  putBack(chunk: Chunk): void {
+    this.#chunks.unshift(chunk);
+    this.bytes += chunk?.length ?? 0;
   }
 
   hold(holder: Holder): void {
@@ -38,7 +38,7 @@ export class Lane {
   }
 
   clear(): void {
-    this.#pieces.length = 0;
+    this.#chunks.length = 0;
     this.bytes = 0;
   }
 
@@ -46,10 +46,10 @@ export class Lane {
     if (this.#isDelivering) return;
     this.#isDelivering = true;
     while (this.#holders.size === 0) {
-      const piece = this.#pieces.shift();
-      if (piece === undefined) break;
-      this.bytes -= piece?.length ?? 0;
-      this.#deliver(piece);
+      const chunk = this.#chunks.shift();
+      if (chunk === undefined) break;
+      this.bytes -= chunk?.length ?? 0;
+      this.#deliver(chunk);
     }
     this.#isDelivering = false;
   }

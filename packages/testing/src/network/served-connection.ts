@@ -1,25 +1,25 @@
-// One client's connection, between its two ends: frames from the client on their way to the server, and frames back.
-// Here they can be held up, cut off or struck by a fault; neither end can tell that from a network.
+// A proxy between a client and a test server, which can delay, drop or fail frames. To both ends, its faults look like
+// network faults.
 
 import type { Link } from '@corral/core';
 import { JuteWriter } from '@corral/protocol';
 import type { Faults, InjectedFault } from '../faults/faults.ts';
 import {
-  FrameCutter,
+  FrameSplitter,
   eventFacts,
-  greetedSession,
-  greeting,
-  harmless,
-  refusal,
+  sessionIdOf,
+  connectRequest,
+  placeholderRead,
+  errorReply,
   replyXid,
   requestFacts,
 } from '../faults/frames.ts';
 import type { FrameFacts } from '../faults/frames.ts';
 import type { Time } from '../time/time.ts';
-import { Lane } from './pipe.ts';
+import { Pipe } from './pipe.ts';
 import type { Holder } from './pipe.ts';
 
-/** The client's end. Calls come from inside of others: whoever implements it lets them happen later. */
+/** The client's end. Its methods are called from inside the server, so an implementation must defer their effects. */
 export interface ClientEnd {
   /** Address without port. */
   readonly address: string;
@@ -42,7 +42,7 @@ export interface Traffic {
   readonly time: Time;
   readonly faults: Faults;
   requested(connection: ServedConnection, facts: FrameFacts): void;
-  greeted(connection: ServedConnection): void;
+  sessionOpened(connection: ServedConnection): void;
   ended(connection: ServedConnection): void;
   expire(session: bigint): void;
 }
@@ -61,32 +61,32 @@ export class ServedConnection implements Link {
   readonly owner: object | undefined;
   session = 0n;
   readonly #traffic: Traffic;
-  readonly #fromClient = new FrameCutter();
-  readonly #fromServer = new FrameCutter();
-  readonly #toServer: Lane;
-  readonly #toClient: Lane;
-  /** Requests whose answers are struck, by xid; the greeting's is 0. */
+  readonly #fromClient = new FrameSplitter();
+  readonly #fromServer = new FrameSplitter();
+  readonly #toServer: Pipe;
+  readonly #toClient: Pipe;
+  /** Requests whose replies get a fault, by xid. The connect request has xid 0. */
   readonly #awaited = new Map<number, Awaited>();
   #server: ServerEnd | undefined;
-  #isGreeting = true;
-  #isGreeted = false;
+  #isFirstRequest = true;
+  #hasConnectResponse = false;
   #isOver = false;
-  /** The server has seen a backlog, and waits for its end. */
+  /** The server has seen a backlog and waits for `drained`. */
   #isAwaited = false;
 
   constructor(traffic: Traffic, client: ClientEnd, owner: object | undefined) {
     this.#traffic = traffic;
     this.client = client;
     this.owner = owner;
-    this.#toServer = new Lane((piece) => this.#request(piece));
-    this.#toClient = new Lane((piece) => this.#reply(piece));
+    this.#toServer = new Pipe((chunk) => this.#request(chunk));
+    this.#toClient = new Pipe((chunk) => this.#reply(chunk));
   }
 
   attach(server: ServerEnd): void {
     this.#server = server;
   }
 
-  // The test.
+  // Controls for the test.
 
   hold(holder: Holder): void {
     this.#toServer.hold(holder);
@@ -98,7 +98,7 @@ export class ServedConnection implements Link {
     this.#toClient.release(holder);
   }
 
-  /** Both ends find the connection broken. */
+  /** Closes the connection at both ends, and discards frames in transit. */
   drop(): void {
     if (this.#isOver) return;
     this.#end();
@@ -120,7 +120,7 @@ export class ServedConnection implements Link {
     for (const frame of this.#fromClient.push(bytes)) this.#toServer.push(frame);
   }
 
-  hungUp(): void {
+  clientClosed(): void {
     if (!this.#isOver) this.#toServer.push(null);
   }
 
@@ -129,8 +129,8 @@ export class ServedConnection implements Link {
       this.#end();
       return this.#server?.closed();
     }
-    const facts = this.#isGreeting ? greeting : requestFacts(frame);
-    this.#isGreeting = false;
+    const facts = this.#isFirstRequest ? connectRequest : requestFacts(frame);
+    this.#isFirstRequest = false;
     if (facts === undefined) return this.#server?.received(frame);
     this.#traffic.requested(this, facts);
     const fault = this.#traffic.faults.meet(facts, this.#where);
@@ -140,20 +140,20 @@ export class ServedConnection implements Link {
       return this.#server?.received(frame);
     }
     const action = fault.strike(facts, this.#where);
-    if (action.kind !== 'error') return this.#suffer(action, this.#toServer, () => this.#server?.received(frame));
+    if (action.kind !== 'error') return this.#applyFault(action, this.#toServer, () => this.#server?.received(frame));
     this.#awaited.set(facts.xid, { facts, fault });
-    this.#server?.received(harmless(facts.xid));
+    this.#server?.received(placeholderRead(facts.xid));
   }
 
   get #where(): { readonly session: bigint; readonly server: number } {
     return { session: this.session, server: this.#traffic.server };
   }
 
-  #suffer(action: ReturnType<InjectedFault['strike']>, lane: Lane, goOn: () => void): void {
+  #applyFault(action: ReturnType<InjectedFault['strike']>, pipe: Pipe, goOn: () => void): void {
     const proceed = (): void => {
       if (this.#isOver) return;
       goOn();
-      lane.release('fault');
+      pipe.release('fault');
     };
     const { turns } = this.#traffic.time;
     switch (action.kind) {
@@ -163,10 +163,10 @@ export class ServedConnection implements Link {
         this.drop();
         return this.#traffic.expire(this.session);
       case 'delay':
-        lane.hold('fault');
+        pipe.hold('fault');
         return void this.#traffic.time.later(action.ms, proceed);
       case 'wait':
-        lane.hold('fault');
+        pipe.hold('fault');
         return turns.post(async () => {
           await action.begin();
           turns.post(proceed);
@@ -189,7 +189,7 @@ export class ServedConnection implements Link {
     this.out.clear();
   }
 
-  /** The server has sent something. */
+  /** Queues bytes from the server for the client. */
   sent(bytes: Uint8Array): void {
     if (this.#isOver) return;
     for (const frame of this.#fromServer.push(bytes)) this.#toClient.push(frame);
@@ -218,10 +218,10 @@ export class ServedConnection implements Link {
       this.client.closed();
       return this.#server?.closed();
     }
-    if (this.#isGreeted) return this.#answer(frame, replyXid(frame));
-    this.#isGreeted = true;
-    this.session = greetedSession(frame);
-    this.#answer(frame, greeting.xid);
+    if (this.#hasConnectResponse) return this.#answer(frame, replyXid(frame));
+    this.#hasConnectResponse = true;
+    this.session = sessionIdOf(frame);
+    this.#answer(frame, connectRequest.xid);
   }
 
   #answer(frame: Uint8Array, xid: number): void {
@@ -232,9 +232,9 @@ export class ServedConnection implements Link {
     const { do: what, when } = fault.fault;
     if (typeof what === 'object' && 'error' in what) {
       if (when === 'afterApply') fault.strike(facts, this.#where);
-      return this.#deliver(refusal(frame, what.error), xid);
+      return this.#deliver(errorReply(frame, what.error), xid);
     }
-    this.#suffer(fault.strike(facts, this.#where), this.#toClient, () => this.#deliver(frame, xid));
+    this.#applyFault(fault.strike(facts, this.#where), this.#toClient, () => this.#deliver(frame, xid));
   }
 
   #event(frame: Uint8Array): Awaited | undefined {
@@ -244,7 +244,7 @@ export class ServedConnection implements Link {
   }
 
   #deliver(frame: Uint8Array, xid: number): void {
-    if (xid === greeting.xid && this.session !== 0n) this.#traffic.greeted(this);
+    if (xid === connectRequest.xid && this.session !== 0n) this.#traffic.sessionOpened(this);
     this.client.received(frame);
     if (!this.#isAwaited || this.#toClient.bytes > 0) return;
     this.#isAwaited = false;

@@ -3,18 +3,18 @@
 import { createServer } from 'node:net';
 import type { AddressInfo, Server, Socket } from 'node:net';
 import type { Credentials } from '@corral/server/authority';
-import type { Door } from './acceptor.ts';
+import type { Acceptor } from './acceptor.ts';
 
 export class TcpPort {
   readonly #server: Server;
-  readonly #door: Door;
+  readonly #acceptor: Acceptor;
   readonly #srvr: (() => string) | undefined;
   #sockets = new Set<Socket>();
   port = 0;
 
-  /** `srvr` answers the word of that name; without it words are for whoever is behind the door. */
-  constructor(door: Door, srvr: (() => string) | undefined, tls: Credentials | undefined) {
-    this.#door = door;
+  /** `srvr` builds the reply to that four-letter word. Without it, the word is forwarded to the server. */
+  constructor(acceptor: Acceptor, srvr: (() => string) | undefined, tls: Credentials | undefined) {
+    this.#acceptor = acceptor;
     this.#srvr = srvr;
     const accept = (socket: Socket): void => this.#accept(socket);
     this.#server =
@@ -28,7 +28,7 @@ export class TcpPort {
     this.#server.unref();
   }
 
-  /** Takes a port that is free, or the one it had before. */
+  /** Listens on a free port, or on the same port as before. */
   listen(): Promise<number> {
     return new Promise((resolve, reject) => {
       this.#server.once('error', reject);
@@ -40,15 +40,15 @@ export class TcpPort {
     });
   }
 
-  /** The port stays its own: while it is closed, connections are refused. */
+  /** Closes the listener and its sockets. A later `listen` reuses the port number. */
   close(): Promise<void> {
     for (const socket of this.#sockets) socket.destroy();
     return new Promise((resolve) => this.#server.close(() => resolve()));
   }
 
   #accept(socket: Socket): void {
-    if (!this.#door.isOpen) return void socket.destroy();
-    const connection = this.#door.accept({
+    if (!this.#acceptor.isOpen) return void socket.destroy();
+    const connection = this.#acceptor.accept({
       address: '127.0.0.1',
       received: (bytes) => socket.write(bytes),
       closed: () => socket.destroySoon(),
@@ -60,7 +60,7 @@ export class TcpPort {
       if (isWord) socket.end(this.#srvr?.());
       else connection.received(bytes);
     });
-    socket.on('error', () => socket.destroy()); // a reset says no more than the close that follows
-    socket.on('close', () => connection.hungUp());
+    socket.on('error', () => socket.destroy()); // the close event follows
+    socket.on('close', () => connection.clientClosed());
   }
 }

@@ -1,15 +1,15 @@
-// The common part of the servers of a test, wherever they keep their data: a door for clients, a TCP port for other
-// processes, and facts about the running core.
+// Base class of the in-memory and on-disk test servers: client connections, the optional TCP port, and the current
+// role.
 
 import type { Engine } from '@corral/core';
 import { formatZxid } from '@corral/protocol';
 import type { Credentials } from '@corral/server/authority';
-import type { Door } from '../network/acceptor.ts';
+import type { Acceptor } from '../network/acceptor.ts';
 import type { PlatformWithPorts, Port } from './platform.ts';
 import type { ServerRole } from './world.ts';
 
-export abstract class AnyServer {
-  abstract readonly door: Door;
+export abstract class BaseServer {
+  abstract readonly acceptor: Acceptor;
   readonly #platform: PlatformWithPorts;
   #tcp: Port | undefined;
 
@@ -17,7 +17,7 @@ export abstract class AnyServer {
     this.#platform = platform;
   }
 
-  /** The core while it runs. */
+  /** Undefined while the server is down. */
   abstract get engine(): Engine | undefined;
 
   get role(): ServerRole {
@@ -31,9 +31,9 @@ export abstract class AnyServer {
     return this.engine?.isServing ?? false;
   }
 
-  /** Answer to `srvr` on the TCP port, for servers without an admin part. */
+  /** Builds the reply to `srvr`; undefined if the server handles four-letter words itself. */
   protected srvr: (() => string) | undefined = () =>
-    srvrText(this.engine, this.role, this.isServing, this.door.connections.size);
+    srvrText(this.engine, this.role, this.isServing, this.acceptor.connections.size);
 
   get port(): number | undefined {
     return this.#tcp?.port;
@@ -41,7 +41,7 @@ export abstract class AnyServer {
 
   async listen(tls: Credentials | undefined): Promise<number> {
     if (this.#tcp !== undefined) return this.#tcp.port;
-    this.#tcp = this.#platform.portFor(this.door, this.srvr, tls);
+    this.#tcp = this.#platform.portFor(this.acceptor, this.srvr, tls);
     return this.#tcp.listen();
   }
 
@@ -50,8 +50,7 @@ export abstract class AnyServer {
   }
 }
 
-// The one four-letter word that servers in memory answer on their TCP ports: tools ask it to see who leads and how far a
-// server is.
+// In-memory servers support one four-letter word, `srvr`, from which tools read the mode and the last zxid.
 
 const modes: Readonly<Partial<Record<ServerRole, string>>> = {
   alone: 'standalone',
@@ -60,7 +59,7 @@ const modes: Readonly<Partial<Record<ServerRole, string>>> = {
   observing: 'observer',
 };
 
-/** As a server writes it. Latencies are not measured here: time is what the test makes it. */
+/** The reply to `srvr`. Latencies are always 0, because time may be virtual. */
 function srvrText(engine: Engine | undefined, role: ServerRole, isServing: boolean, clients: number): string {
   const mode = modes[role];
   if (engine === undefined || mode === undefined || !isServing)

@@ -1,5 +1,5 @@
-// One server of a test with real files and real sockets: packages/server, in this process. Clients come in through a door
-// in front of its port, so that connections can be dropped, cut and struck by faults as those of a server in memory.
+// A test server with real files and sockets: packages/server, run in this process. Clients connect through a proxy, so
+// that faults can be injected as for an in-memory server.
 
 import { cpSync, renameSync, rmSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
@@ -9,9 +9,9 @@ import type { Engine } from '@corral/core';
 import type { SessionId } from '@corral/protocol';
 import { startServer } from '@corral/server';
 import type { FlatSettings, HeldPorts, RunningServer } from '@corral/server';
-import { Door } from '../network/acceptor.ts';
+import { Acceptor } from '../network/acceptor.ts';
 import type { Opener } from '../network/acceptor.ts';
-import { AnyServer } from './base-server.ts';
+import { BaseServer } from './base-server.ts';
 import type { TestedServer, World } from './world.ts';
 
 export interface DiskServerParts {
@@ -19,16 +19,16 @@ export interface DiskServerParts {
   readonly host: string;
   readonly dir: string;
   readonly settings: FlatSettings;
-  /** Ports of its line in the configuration, taken already. */
+  /** The quorum and election ports of its `server.N` line, already bound. */
   readonly held: HeldPorts;
 }
 
 const unsupported = (what: string): Error => new Error(`${what} needs storage: 'memory'`);
 
-export class DiskServer extends AnyServer implements TestedServer {
+export class DiskServer extends BaseServer implements TestedServer {
   readonly sid: number;
   readonly host: string;
-  readonly door: Door;
+  readonly acceptor: Acceptor;
   protected override srvr = undefined;
   readonly #parts: DiskServerParts;
   readonly #world: World;
@@ -40,7 +40,7 @@ export class DiskServer extends AnyServer implements TestedServer {
     this.#parts = parts;
     this.sid = parts.sid;
     this.host = parts.host;
-    this.door = new Door(
+    this.acceptor = new Acceptor(
       world.trafficOf(this.sid),
       forwardTo(() => this.#running!.port),
     );
@@ -55,7 +55,7 @@ export class DiskServer extends AnyServer implements TestedServer {
     const { dir: dataDir, settings, held } = this.#parts;
     const running = await startServer({ ...settings, dataDir, clientPort: 0 }, held);
     this.#running = running;
-    this.door.isOpen = true;
+    this.acceptor.isOpen = true;
     this.#world.emit({ type: 'up', server: this.sid });
     void running.server.ended.then((reason) => {
       if (reason !== undefined) this.#world.emit({ type: 'halted', server: this.sid, reason });
@@ -71,11 +71,11 @@ export class DiskServer extends AnyServer implements TestedServer {
   }
 
   /**
-   * This process cannot be killed with it, so the moment is: nobody hears of anything that happens later, and the files are
-   * afterwards what they are now.
+   * Simulates kill -9 in this process: disconnects clients and peers, copies the data files, shuts down, and restores
+   * the copy.
    */
   async #kill(running: RunningServer): Promise<void> {
-    this.door.shut();
+    this.acceptor.shut();
     const files = join(this.#parts.dir, 'version-2');
     const kept = `${files}.killed`;
     cpSync(files, kept, { recursive: true });
@@ -88,7 +88,7 @@ export class DiskServer extends AnyServer implements TestedServer {
   #ended(): void {
     if (this.#running === undefined) return;
     this.#running = undefined;
-    this.door.shut();
+    this.acceptor.shut();
     this.#world.emit({ type: 'down', server: this.sid });
   }
 
@@ -99,7 +99,7 @@ export class DiskServer extends AnyServer implements TestedServer {
     throw unsupported('pause()');
   }
   resume(): void {
-    // It never stands still.
+    // Nothing to do, because `pause` is unsupported.
   }
   slowDown(delayMs: number): void {
     if (delayMs > 0) throw unsupported('lag()');
@@ -115,19 +115,19 @@ export class DiskServer extends AnyServer implements TestedServer {
   }
 
   async dispose(): Promise<void> {
-    this.door.shut();
+    this.acceptor.shut();
     await this.end('finish');
     await this.closePort();
     for (const server of this.#parts.held.values()) server.close();
   }
 }
 
-/** Connections to a server behind a port. */
+/** Proxies each connection to the server's TCP port. */
 function forwardTo(port: () => number): Opener {
   return (connection) => {
     const socket = connect({ port: port(), host: '127.0.0.1', noDelay: true });
     socket.on('data', (bytes: Uint8Array) => connection.sent(bytes));
-    socket.on('error', () => socket.destroy()); // a reset says no more than the close that follows
+    socket.on('error', () => socket.destroy()); // the close event follows
     socket.on('close', () => connection.close());
     return {
       received: (bytes) => socket.write(bytes),
@@ -137,7 +137,7 @@ function forwardTo(port: () => number): Opener {
   };
 }
 
-/** Takes a free port of the loopback interface, for whoever listens on it next. */
+/** Binds a free loopback port and holds it until the server takes it over. */
 export async function holdPort(held: HeldPorts): Promise<number> {
   const server: Server = createServer((socket) => socket.destroy());
   server.unref();

@@ -1,24 +1,24 @@
-// One server of a test in memory: a machine behind a door.
+// An in-memory test server: a simulated machine with its client connections.
 
 import { Machine } from '../machine/machine.ts';
-import type { CoreOptions, Surroundings } from '../machine/machine.ts';
-import { Door, openerOf } from '../network/acceptor.ts';
-import { AnyServer } from './base-server.ts';
+import type { CoreOptions, MachineHost } from '../machine/machine.ts';
+import { Acceptor, openerOf } from '../network/acceptor.ts';
+import { BaseServer } from './base-server.ts';
 import type { TestedServer, World } from './world.ts';
 
 export interface MemoryServerParts {
   readonly sid: number;
   readonly host: string;
   readonly options: (startedAt: number) => CoreOptions;
-  readonly dial?: Surroundings['dial'];
-  /** A life has ended, however. */
+  readonly dial?: MachineHost['dial'];
+  /** Called when the server stops, is killed or halts. */
   readonly ended?: () => void;
 }
 
-export class MemoryServer extends AnyServer implements TestedServer {
+export class MemoryServer extends BaseServer implements TestedServer {
   readonly sid: number;
   readonly host: string;
-  readonly door: Door;
+  readonly acceptor: Acceptor;
   readonly machine: Machine;
   readonly #world: World;
   readonly #parts: MemoryServerParts;
@@ -41,7 +41,7 @@ export class MemoryServer extends AnyServer implements TestedServer {
         world.emit({ type: 'halted', server: this.sid, reason });
       },
     });
-    this.door = new Door(world.trafficOf(this.sid), openerOf(this.machine));
+    this.acceptor = new Acceptor(world.trafficOf(this.sid), openerOf(this.machine));
   }
 
   get engine(): Machine['engine'] {
@@ -51,7 +51,7 @@ export class MemoryServer extends AnyServer implements TestedServer {
   async start(): Promise<void> {
     if (this.machine.isUp) return;
     this.machine.start();
-    this.door.isOpen = true;
+    this.acceptor.isOpen = true;
     this.#world.emit({ type: 'up', server: this.sid });
   }
 
@@ -64,7 +64,7 @@ export class MemoryServer extends AnyServer implements TestedServer {
 
   #ended(): void {
     this.#parts.ended?.();
-    this.door.shut();
+    this.acceptor.shut();
   }
 
   wipe(): void {
@@ -77,7 +77,7 @@ export class MemoryServer extends AnyServer implements TestedServer {
     this.machine.resume();
   }
   slowDown(delayMs: number): void {
-    this.machine.pace.slowDown(delayMs);
+    this.machine.latency.slowDown(delayMs);
   }
   expire(session: bigint): boolean {
     return this.machine.expire(session);

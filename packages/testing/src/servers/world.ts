@@ -14,7 +14,7 @@ import { RealTime, VirtualClock } from '../time/time.ts';
 import type { Time } from '../time/time.ts';
 import type { PlatformWithPorts } from './platform.ts';
 
-/** An event of a server, see `on`. `halted` means that the server has stopped by itself because of a bug. */
+/** An event of a server, see `on`. `halted` means that the server has stopped on an internal error. */
 export type TestEvent =
   | { readonly type: 'up' | 'down'; readonly server: number }
   | { readonly type: 'halted'; readonly server: number; readonly reason: string }
@@ -49,24 +49,24 @@ export interface TestedServer extends Reachable {
   /** Its TCP port, if it has one. */
   readonly port: number | undefined;
   start(): Promise<void>;
-  /** finish: in an orderly way. drop: as when the process is killed. */
+  /** `finish` is a graceful shutdown; `drop` is like kill -9. */
   end(how: 'finish' | 'drop'): Promise<void>;
   /** Empties its disk, while it is down. */
   wipe(): void;
   pause(): void;
   resume(): void;
-  /** Makes every operation of its disk take so long. */
+  /** Sets the latency of every disk operation. */
   slowDown(delayMs: number): void;
-  /** Ends a session as if its time were up; false when another server decides. */
+  /** Expires a session now. Returns false if this server cannot, for example because it is not the leader. */
   expire(session: bigint): boolean;
   /** Opens a TCP port; the same one as long as the test lasts. */
   listen(tls: Credentials | undefined): Promise<number>;
-  /** Gives up everything, for good. */
+  /** Stops the server permanently and releases its ports. */
   dispose(): Promise<void>;
 }
 
 export interface WorldOptions {
-  /** `virtual`: time stands still until `clock.advance()`. Several servers may share one clock. */
+  /** `virtual`: time passes only with `clock.advance()`. Several servers may share one clock. */
   readonly clock?: 'real' | 'virtual' | VirtualClock;
 }
 
@@ -75,13 +75,13 @@ export class World {
   readonly time: Time;
   readonly servers: TestedServer[] = [];
   readonly network: InProcessNetwork;
-  /** Clients that were made here, with what connections know them by. */
+  /** The open clients of this test, each with the token that identifies its connections. */
   readonly clients = new Map<Client, object>();
-  /** Sessions that somebody was given and nobody here has closed, or lost. They may have ended. */
+  /** Sessions that were established, and that no client of this test has closed or lost. Some may have expired. */
   readonly openSessions = new Set<bigint>();
-  /** Functions to call when everything is closed. */
-  /** Of the TCP ports, if they use TLS. */
+  /** Certificate and key of the TCP ports, if they use TLS. */
   tls: (Credentials & { readonly ca: string }) | undefined;
+  /** Called after all servers and clients have closed. */
   readonly cleanUps: (() => void)[] = [];
   readonly #faults = new Faults();
   readonly #listeners = new Set<TestListener>();
@@ -95,7 +95,7 @@ export class World {
 
   get clock(): VirtualClock {
     if (this.time instanceof VirtualClock) return this.time;
-    throw new Error("the clock is the system's; start with { clock: 'virtual' } to move time in the test");
+    throw new Error("this server uses real time; start with { clock: 'virtual' } to move time in the test");
   }
 
   // Faults and events.
@@ -120,7 +120,7 @@ export class World {
       time: this.time,
       faults: this.#faults,
       requested: ({ session }, { op, paths }: FrameFacts) => this.emit({ type: 'request', server, session, op, paths }),
-      greeted: ({ session }) => {
+      sessionOpened: ({ session }) => {
         this.openSessions.add(session);
         this.emit({ type: 'connected', server, session });
       },
@@ -155,7 +155,7 @@ export class World {
     });
     client.on('state', (state) => {
       if (state !== 'closed') return;
-      // A client that is closed while it has no connection leaves its session to expire: that is not forgotten.
+      // A client that closes while disconnected leaves its session to expire. That is not a leak.
       if (session !== null) this.openSessions.delete(session);
       this.clients.delete(client);
     });
@@ -172,7 +172,7 @@ export class World {
     const session = typeof ref === 'bigint' ? ref : ref.session?.id;
     const owner = typeof ref === 'bigint' ? undefined : this.clients.get(ref);
     return this.servers.flatMap((server) =>
-      [...server.door.connections]
+      [...server.acceptor.connections]
         .filter((each) => (owner === undefined ? each.session === session : each.owner === owner))
         .map((connection) => ({ server, connection })),
     );
@@ -187,7 +187,7 @@ export class World {
     const session = typeof ref === 'bigint' ? ref : ref.session?.id;
     if (session === undefined) throw new Error('the client has no session');
     if (!this.servers.some((server) => server.expire(session)))
-      throw new Error(`no server can expire session 0x${session.toString(16)}: it has ended, or nobody leads`);
+      throw new Error(`no server can expire session 0x${session.toString(16)}: it has ended, or there is no leader`);
   }
 
   /** Closes all clients. Their servers are gone by now, so none of them waits for an answer. */

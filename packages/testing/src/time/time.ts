@@ -12,9 +12,9 @@ const unitMs = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 } as con
 
 export function milliseconds(duration: Duration): number {
   if (typeof duration === 'number') {
-    // A clock moved by NaN never comes to anything that is due.
+    // Also rejects NaN, with which no timer would ever fire.
     if (duration >= 0) return duration;
-    throw new TypeError(`${duration}: time passes by a number of ms that is not negative`);
+    throw new TypeError(`${duration}: a duration must be a number of ms that is not negative`);
   }
   const found = /^(\d+(?:\.\d+)?)(ms|s|m|h|d)$/.exec(duration);
   if (found === null) throw new TypeError(`${duration}: expected a number of ms, or one with a unit: 250ms, 30s, 1h`);
@@ -48,15 +48,15 @@ export interface Time {
   /** Monotonic milliseconds. */
   now(): number;
   wall(): number;
-  /** Housekeeping of a server: after so long, without keeping the process alive. The result cancels it. */
+  /** Schedules a server timer that does not keep the process alive. Returns a function that cancels it. */
   later(ms: number, task: () => void): () => void;
-  /** The servers are gone for good: whoever still waits for them in real time keeps no process alive. */
+  /** Called after the servers have closed, so that reconnecting clients do not keep the process alive. */
   end?(): void;
-  /** Resolves when `isSo` says so; under virtual time, time passes until then. */
-  until(isSo: () => boolean, limitMs: number, what: string): Promise<void>;
+  /** Resolves when the condition holds. Virtual time advances meanwhile. */
+  until(condition: () => boolean, limitMs: number, what: string): Promise<void>;
 }
 
-const lookAgainMs = 1;
+const pollMs = 1;
 
 export class RealTime implements Time {
   readonly turns = new Turns();
@@ -80,17 +80,17 @@ export class RealTime implements Time {
   end(): void {
     this.#isOver = true;
   }
-  async until(isSo: () => boolean, limitMs: number, what: string): Promise<void> {
+  async until(condition: () => boolean, limitMs: number, what: string): Promise<void> {
     const end = this.now() + limitMs;
-    while (!isSo()) {
+    while (!condition()) {
       if (this.now() > end) throw new Error(`${what}: not within ${limitMs} ms`);
-      await new Promise<void>((resolve) => setTimeout(resolve, lookAgainMs));
+      await new Promise<void>((resolve) => setTimeout(resolve, pollMs));
     }
   }
 }
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
-/** Turns in which nothing happens before everything counts as settled: code under test may wait for a turn or two itself. */
+/** Idle turns of the event loop that `settle` waits for. Code under test may itself yield for a turn or two. */
 const quietTurns = 3;
 const defaultLimit: Duration = '1h';
 
@@ -108,8 +108,8 @@ export class VirtualClock implements Clock {
   readonly #wallAtStart: number;
   /** Minimum time of the clock after a jump. */
   #floor = 0;
-  /** Something other than a server's own housekeeping has happened. */
-  #isStirred = false;
+  /** A timer of a client or of the test has fired in this step, so promises may need to settle. */
+  #hasFiredUserTimer = false;
   #moving: Promise<void> = Promise.resolve();
   #draws = 0;
 
@@ -142,7 +142,7 @@ export class VirtualClock implements Clock {
    */
   after(ms: number, callback: () => void): () => void {
     const event = this.#queue.at(this.now() + Math.max(0, ms), () => {
-      this.#isStirred = true;
+      this.#hasFiredUserTimer = true;
       callback();
     });
     return () => event.cancel();
@@ -205,7 +205,7 @@ export class VirtualClock implements Clock {
    * @param limit virtual time after which it throws, by default an hour
    * @param name what the condition stands for, for the error message
    */
-  async until(isSo: () => boolean, limit?: Duration, name?: string): Promise<void>;
+  async until(condition: () => boolean, limit?: Duration, name?: string): Promise<void>;
   async until<T>(what: Promise<T> | (() => boolean), limit: Duration = defaultLimit, name?: string): Promise<T | void> {
     if (typeof what === 'function') return this.#until(what, limit, name ?? 'the condition');
     let isSettled = false;
@@ -215,25 +215,25 @@ export class VirtualClock implements Clock {
     return what;
   }
 
-  #until(isSo: () => boolean, limit: Duration, name: string): Promise<void> {
+  #until(condition: () => boolean, limit: Duration, name: string): Promise<void> {
     return this.#move(async () => {
       const end = this.now() + milliseconds(limit);
       await this.settle();
-      while (!isSo()) {
+      while (!condition()) {
         if (this.#queue.nextTime > end) throw new Error(`${name}: not within ${limit} of virtual time`);
         await this.#step();
       }
     });
   }
 
-  /** One timer, and what comes of it. Nobody waits for a tick that leads to nothing. */
+  /** Fires the next timer and waits for its consequences. An idle server tick needs no wait. */
   async #step(): Promise<void> {
     this.#queue.step();
-    if (this.#isStirred || !this.turns.isIdle) await this.settle();
-    this.#isStirred = false;
+    if (this.#hasFiredUserTimer || !this.turns.isIdle) await this.settle();
+    this.#hasFiredUserTimer = false;
   }
 
-  /** One at a time. */
+  /** Serializes concurrent calls that advance the clock. */
   #move(work: () => Promise<void>): Promise<void> {
     const moved = this.#moving.then(work);
     this.#moving = moved.catch(() => undefined);

@@ -1,4 +1,4 @@
-// Time that the test moves: sessions, times to live and back-offs without a single sleep.
+// Session expiry, TTLs and backoff under virtual time.
 
 import type { Client } from '@corral/client';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -18,14 +18,14 @@ afterEach(async () => {
 });
 
 describe('virtual time', () => {
-  it('stands still until it is moved', async () => {
+  it('passes only when it is advanced', async () => {
     const { stat } = await zk.create('/a');
     expect(stat.ctime).toEqual(new Date('2030-01-01T00:00:00Z'));
     await server.clock.advance('90m');
     expect((await zk.set('/a', 'x')).mtime).toEqual(new Date('2030-01-01T01:30:00Z'));
   });
 
-  it('does not go back, and is not lost to a number that is none', async () => {
+  it('rejects negative durations and NaN', async () => {
     for (const bad of [NaN, -5]) await expect(async () => server.clock.advance(bad)).rejects.toThrow('not negative');
     await server.clock.advance(0);
     expect((await zk.create('/a')).stat.ctime).toEqual(new Date('2030-01-01T00:00:00Z'));
@@ -77,7 +77,7 @@ describe('virtual time', () => {
     await expect(server.clock.until(() => false, '10s', 'nothing')).rejects.toThrow('nothing: not within 10s');
   });
 
-  it('jumps over everything that was due, as a process does that stood still', async () => {
+  it('jumps without firing timers, like a paused process', async () => {
     const late: number[] = [];
     const cancel = server.clock.after(100, () => late.push(server.clock.now()));
     server.clock.jump('20s');
@@ -102,7 +102,7 @@ describe('virtual time', () => {
     expect(other.clock.now()).toBe(60_000);
   });
 
-  it('is refused by name where time is real', async () => {
+  it('is unavailable with a real clock, and the error names the option', async () => {
     await using real = await startServer();
     expect(() => real.clock).toThrow(/clock: 'virtual'/);
   });

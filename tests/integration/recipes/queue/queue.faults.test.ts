@@ -121,7 +121,7 @@ matrix({
       } catch (error) {
         if (!(error instanceof LostError)) throw error;
         notes.set('doubt', message.value);
-        // Done or not: it may never come again.
+        // The ack may have been committed, so the item may never be redelivered.
         if (message.value === 'c') break;
         continue;
       }
@@ -158,7 +158,7 @@ matrix({
       if (++count === 2) break;
     }
   },
-  // A hand-over whose answer was lost counts, and nobody got the item: then the loop waits for one that will not come.
+  // A claim whose reply was lost counts as an attempt, so the loop may time out waiting for a second delivery.
   mayFailWith: (error) => error instanceof DOMException,
   requestsMax: 60,
   check: async (stage) => {
