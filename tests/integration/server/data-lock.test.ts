@@ -35,7 +35,7 @@ it('has at most one holder of many that start at once, and one in the end', asyn
 
 it('a process that was killed holds it no more; one that stands still does', async () => {
   const script = join(dir, 'hold.mjs');
-  const lock = fileURLToPath(new URL('../../../packages/server/dist/data-lock.js', import.meta.url));
+  const lock = fileURLToPath(new URL('../../../packages/server/dist/storage/data-lock.js', import.meta.url));
   const data = join(dir, 'data');
   mkdirSync(data);
   writeFileSync(

@@ -9,7 +9,7 @@ import type { Server } from '../../harness/server.ts';
 import { until } from '../../harness/wait.ts';
 import { create, failedStart, historyOf, quick, textAt } from './members.ts';
 
-const restored = 'the files are written anew';
+const restored = 'the data files were rewritten';
 const count = (text: string): number => text.split(restored).length - 1;
 
 /** In one step, because a server that notices the loss halfway writes into the folder that is being emptied. */

@@ -68,7 +68,7 @@ it.each(Object.entries(waysAlone))('a member is not taken back with what it wrot
   const alone = await runAlone(astray);
   await alone.launch();
   await until(async () => (await alone.mode()) === 'standalone');
-  expect(alone.logText()).toContain('THIS DATA IS THAT OF A MEMBER of an ensemble');
+  expect(alone.logText()).toContain('THIS DATA BELONGS TO AN ENSEMBLE MEMBER');
   await create(alone, '/only-here', '/only-here-too');
   await alone.stop('SIGTERM');
   astray.lines = leader.lines;

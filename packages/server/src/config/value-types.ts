@@ -3,8 +3,8 @@
 // answered, where every millisecond of loading counts.
 
 import { availableParallelism } from 'node:os';
-import { isAddressOrSubnet } from '../net/peer-allowlist.ts';
-import type { AllowedPeers } from '../net/peer-allowlist.ts';
+import { isAddressOrSubnet } from '../util/addresses.ts';
+import type { AllowedPeers } from '../util/addresses.ts';
 
 /** A value that may be used but never shown: printing, logging or serialising it gives a placeholder. */
 export class Secret {

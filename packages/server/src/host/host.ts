@@ -1,5 +1,5 @@
-// Drives one engine: feeds it what sockets, disk and clock have to say, one input at a time, and carries out its
-// effects. Holds no rules of its own about requests or transactions.
+// Drives one engine: feeds it socket, disk and timer events, one at a time, and executes its effects. All protocol
+// logic is in the core.
 
 import { createHash } from 'node:crypto';
 // The global of the same name is a getter, which would run in every step.
@@ -29,7 +29,7 @@ import type { Logger } from '../logging/logger.ts';
 import { MemberPorts } from './member-ports.ts';
 import type { MemberParts } from './member-ports.ts';
 import { reporterOf } from '../logging/core-notes.ts';
-import { keepLastRestore, readLastRestore } from '../storage/last-restore.ts';
+import { writeLastRestore, readLastRestore } from '../storage/last-restore.ts';
 import { NodeFiles } from '../storage/node-files.ts';
 import { promised } from '../storage/task.ts';
 import { timerMs } from '../util/timers.ts';
@@ -49,30 +49,27 @@ export interface HostParts {
   /** Called once, when the replica has halted. */
   readonly halted: (reason: string) => void;
   readonly snapshotWritten: (ms: number) => void;
-  /** So many transactions go to the log together. */
+  /** Called before a batch of `count` transactions is appended to the log. */
   readonly appending: (count: number) => void;
   readonly appended: (ms: number) => void;
-  /** A tick came so late: the event loop was busy. */
+  /** Reports how late a tick fired because the event loop was busy. */
   readonly tickLate: (ms: number) => void;
 }
 
 /** A client's connection, through a socket or from inside this process. */
 type ClientLink = Link & { readonly id: number };
 
-const unwanted = (): never => {
-  throw new Error('this is for members of an ensemble');
+const cannotDial = (): never => {
+  throw new Error('a standalone server cannot connect to peers');
 };
 
-/** Number of recent tree digests to remember. There is one at regular intervals of transactions. */
+/** A tree digest is recorded about every `digestEvery` transactions; this many are kept. */
 const digestsKept = 64;
 const digestEvery = 128;
 
 export const moment = (): Moment => ({ now: performance.now(), wall: Date.now() });
 
-/**
- * Data that the sockets hold is read before any client counts as late, because setImmediate runs after the poll for
- * input.
- */
+/** Timers run through setImmediate, after the I/O poll, so pending heartbeats are read before a session can expire. */
 const systemTime: Time = {
   moment,
   at(now, task) {
@@ -87,19 +84,19 @@ const systemTime: Time = {
 };
 
 export class EngineHost {
-  /** Replaced only when the whole tree is. */
+  /** Replaced only by `replaceState`. */
   engine: Engine;
-  /** The zxid at which that happened last; 0 if it never has. Earlier transactions belong to another tree. */
+  /** The zxid of the last `replaceState`, or 0. Earlier transactions belong to a different tree. */
   restoredAt: number;
   readonly disk: Disk;
   readonly options: ReplicaOptions;
-  /** There when this server is a member of an ensemble. */
+  /** Undefined for a standalone server. */
   readonly ports: MemberPorts | undefined;
   readonly #shell: Shell;
   readonly #snapDir: string;
   readonly #stepped: HostParts['stepped'];
   readonly #snapshotWritten: HostParts['snapshotWritten'];
-  /** The secret behind the session passwords of a standalone server. */
+  /** The HMAC key for the session passwords of a standalone server. */
   readonly #key: string | undefined;
   #isReplacing = false;
   #idle: (() => void) | undefined;
@@ -121,7 +118,7 @@ export class EngineHost {
     this.#shell = new Shell({
       disk: this.disk,
       time: systemTime,
-      net: ports?.network ?? { dial: unwanted },
+      net: ports?.network ?? { dial: cannotDial },
       keepConfig: (which, config) => member?.dynamicConfig?.write(which, config),
       options,
       feed: (input) => this.step(input),
@@ -147,7 +144,7 @@ export class EngineHost {
         },
         // The log still holds everything, so this is an alarm and no reason to stop.
         snapshotFailed: (zxid, error) =>
-          logger.error({ zxid: formatZxid(zxid), error }, 'the snapshot could not be written; the log grows'),
+          logger.error({ zxid: formatZxid(zxid), error }, 'the snapshot could not be written; the transaction log keeps growing'),
         configured: (which, config) => ports?.configured(which, config),
       },
     });
@@ -157,7 +154,7 @@ export class EngineHost {
         : new Member(options, member.ensemble, this.#shell, restored);
   }
 
-  /** Clients can come from now on: until then no time passes, or the sessions of a server that takes long would be over. */
+  /** Starts the clock. Call it once clients can connect, so that a slow startup does not expire their sessions. */
   start(): void {
     this.#shell.start();
     this.step({ kind: 'start' });
@@ -219,21 +216,20 @@ export class EngineHost {
   }
 
   /**
-   * Serves another state instead, under a zxid beyond everything so far: the snapshot that is written of it is the newest,
-   * so a restart finds it, and no client is taken back in time. Rejects, with everything as it was, when that snapshot
-   * cannot be written.
+   * Replaces the whole state. It gets a zxid above all earlier ones, so a restart loads its snapshot and no client sees
+   * zxids go backward. If the snapshot cannot be written, rejects and keeps the old state.
    */
-  async replaceState(state: RestoredState, cutClients: () => void): Promise<Zxid> {
+  async replaceState(state: RestoredState, disconnectClients: () => void): Promise<Zxid> {
     if (this.engine.zab !== undefined)
       throw new Error('a member of an ensemble takes its state from the leader: restore on a standalone server');
-    if (this.#isReplacing) throw new Error('the tree is being replaced already');
+    if (this.#isReplacing) throw new Error('a restore is already in progress');
     this.#isReplacing = true;
     try {
-      cutClients();
+      disconnectClients();
       await this.settle();
       state.tree.lastZxid = nextZxid(Math.max(state.tree.lastZxid, this.engine.inspect().tree.lastZxid) as Zxid);
       const engine = new Replica(this.options, this.#shell, state, 0, this.#key);
-      keepLastRestore(this.#snapDir, state.tree.lastZxid);
+      writeLastRestore(this.#snapDir, state.tree.lastZxid);
       await this.storeSnapshot(engine);
       this.engine = engine;
       this.restoredAt = state.tree.lastZxid;
@@ -245,14 +241,13 @@ export class EngineHost {
     }
   }
 
-  /** A name for this history. A standalone server has no number for it, but its key lives as long as its data. */
+  /** Identifies this history. A standalone server has no history id, so it uses its key, which lives as long as its data. */
   historyName(): string {
     const number = Math.abs(readHistoryIdFile(new NodeFiles(), this.#snapDir));
     const facts = this.ports === undefined ? `alone ${this.#key} ${this.restoredAt}` : `member ${number}`;
     return createHash('sha256').update(facts).digest('hex').slice(0, 16);
   }
 
-  /** Writes the state as of now. */
   async storeSnapshot(engine: Engine = this.engine): Promise<StoredFile & { readonly zxid: Zxid }> {
     const began = performance.now();
     const source = engine.snapshotSource();

@@ -1,4 +1,4 @@
-// From configuration and disk to what a member of an ensemble starts with.
+// Builds the startup state and options of an ensemble member from its configuration and data.
 
 import { existsSync } from 'node:fs';
 import * as path from 'node:path';
@@ -12,7 +12,7 @@ import type { EnsemblePlace } from '../config/members.ts';
 import { checkMembers } from '../config/startup-mode.ts';
 import type { Logger } from '../logging/logger.ts';
 import type { MemberParts } from './member-ports.ts';
-import { KnownPeers } from '../net/peer-allowlist.ts';
+import { PeerAllowlist } from '../net/peer-allowlist.ts';
 import type { HeldPorts } from '../net/peer-network.ts';
 import { ensembleOptions } from './replica-options.ts';
 import { recoveryOptions, reportRestored } from '../storage/restore.ts';
@@ -22,7 +22,7 @@ import { NodeFiles } from '../storage/node-files.ts';
 /** This file in an empty data directory means that the ensemble is new and the server has lost nothing. */
 export const initializeFile = (dataLogDir: string): string => `${dataLogDir}/initialize`;
 
-/** Restores the state of a member. Throws RecoveryRefused when it must not start on what is on its disk. */
+/** Throws RecoveryRefused if it is unsafe to start on the data on disk. */
 export function restoreAsMember(
   config: Config,
   place: EnsemblePlace,
@@ -37,7 +37,7 @@ export function restoreAsMember(
       ...recoveryOptions(config, logger),
       initializeFile: initializeFile(config.dataLogDir),
       digestEnabled: options.digestEnabled,
-      maySetAside: config.setAsideDamage && othersAreEnough(place),
+      maySetAside: config.setAsideDamage && othersFormQuorum(place),
       asideName,
       settingAside: (facts) => reportSettingAside(logger, asideName, facts),
     },
@@ -47,7 +47,7 @@ export function restoreAsMember(
   return member;
 }
 
-/** The list of members that the data holds; undefined when it was never written by a member. */
+/** The membership stored in /zookeeper/config; undefined if it is empty or invalid. */
 export function loggedMembers({ tree }: RestoredState): EnsembleConfig | undefined {
   const node = tree.find(systemPaths.config);
   const data = node < 0 ? null : tree.data(node);
@@ -56,14 +56,11 @@ export function loggedMembers({ tree }: RestoredState): EnsembleConfig | undefin
     return parseEnsembleConfig(decodeText(data, 0, data.length));
   } catch (error) {
     if (!(error instanceof EnsembleConfigError)) throw error;
-    return undefined; // clients with the super user's rights may write there what they like
+    return undefined; // a super user can write arbitrary data to this znode
   }
 }
 
-/**
- * The place in the ensemble as files and data say it together. Throws RecoveryRefused when the list of members in the
- * files cannot be the one that this data belongs to.
- */
+/** Reconciles the membership in the configuration files with that in the data. Throws RecoveryRefused if they conflict. */
 export function agreedPlace(place: EnsemblePlace, config: Config, state: RestoredState, logger: Logger): EnsemblePlace {
   const { dynamicFile } = place;
   const { reconfigEnabled } = config;
@@ -93,14 +90,14 @@ export function agreedPlace(place: EnsemblePlace, config: Config, state: Restore
   };
 }
 
-/** Whether the other voters can decide without this server, so that it can get from them what it has lost. */
-function othersAreEnough({ sid, config, nextConfig }: EnsemblePlace): boolean {
+/** Whether the other voters form a quorum without this server, so that it can resync lost data from them. */
+function othersFormQuorum({ sid, config, nextConfig }: EnsemblePlace): boolean {
   const configs = nextConfig === undefined ? [config] : [config, nextConfig];
   return configs.every((one) => new QuorumVerifier(one).isQuorum((other) => other !== sid));
 }
 
 function reportSettingAside(logger: Logger, directory: string, facts: RefusalFacts | undefined): void {
-  if (facts === undefined) return logger.warn({ directory }, 'a damaged history was set aside; that is finished now');
+  if (facts === undefined) return logger.warn({ directory }, 'finished moving the damaged logs and snapshots aside, after an interruption');
   const { file, offset, problem, lostFrom, lostBefore } = facts;
   logger.error(
     {
@@ -111,12 +108,10 @@ function reportSettingAside(logger: Logger, directory: string, facts: RefusalFac
       ...(lostBefore !== undefined && { lostBefore: formatZxid(lostBefore) }),
       directory,
     },
-    'THE HISTORY OF THIS SERVER IS DAMAGED. All its logs and snapshots are moved into this directory beside them; nothing ' +
-      'is deleted. The server has no vote until a leader has given it the whole history again. Check its disk',
+    'THE HISTORY OF THIS SERVER IS DAMAGED. Its logs and snapshots are being moved to the named subdirectory; nothing ' + 'is deleted. The server cannot vote until it has synchronized with a leader. Check its disk',
   );
 }
 
-/** The parts of a member. */
 export function memberParts(
   { config, configFile }: LoadedConfig,
   place: EnsemblePlace,
@@ -138,8 +133,8 @@ export function memberParts(
       held,
       tls: memberTls && { ...memberTls, dials: config.sslQuorum, isUnified: config.quorumPortUnification },
       logins: memberLogins,
-      // A server that joins is in no configuration yet.
-      known: new KnownPeers(config.quorumAllowedAddresses ?? (config.reconfigEnabled ? 'any' : [])),
+      // With reconfig, a joining server is not in any configuration yet, so its address is unknown.
+      known: new PeerAllowlist(config.quorumAllowedAddresses ?? (config.reconfigEnabled ? 'any' : [])),
     },
   };
 }

@@ -1,5 +1,4 @@
-// Where a member of an ensemble listens, and whom it hears. The ports for the other members and for clients move when a
-// configuration says so.
+// The listening ports and the peer allowlist of an ensemble member. Both follow reconfigurations.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { EnsembleOptions, InputBody } from '@corral/core';
@@ -17,16 +16,16 @@ export interface MemberParts {
   readonly network: PeerNetworkOptions;
   /** Listen on every interface and not only on the address in the configuration. */
   readonly listenOnAll: boolean;
-  /** Where configurations are kept; undefined while reconfiguration is switched off. */
+  /** Writes the dynamic configuration files; undefined if reconfig is disabled. */
   readonly dynamicConfig: DynamicConfig | undefined;
-  /** Moves the client port to where a later configuration has it. */
+  /** Rebinds the client port after a reconfiguration. */
   readonly moveClients: (client: HostPort, options: MoveOptions) => Promise<void>;
 }
 
 const retryMs = 250;
 /** Retries between two log lines. The first failure is not logged: ports that are swapped are free a moment later. */
 const retriesPerLog = 120;
-/** Keeps the last known addresses current while no connection is opened. */
+/** DNS refresh interval, so that the members' last known addresses stay current without new connections. */
 const refreshMs = 30_000;
 
 export class MemberPorts {
@@ -57,16 +56,16 @@ export class MemberPorts {
         events.opened(link, port, dial);
       },
     });
-    this.#knowMembers(config, nextConfig);
+    this.#allowMembers(config, nextConfig);
   }
 
-  /** Those of both configurations may speak here while one takes the place of the other. */
-  #knowMembers(...configs: readonly (EnsembleConfig | undefined)[]): void {
+  /** During a reconfiguration, members of both the old and the new configuration may connect. */
+  #allowMembers(...configs: readonly (EnsembleConfig | undefined)[]): void {
     const members = configs.flatMap((config) => [...(config?.members.values() ?? [])]);
     this.#parts.network.known.setMembers(members.flatMap(({ addresses }) => addresses.map(({ host }) => host)));
   }
 
-  /** Opens the ports for the other members. A server that no configuration names yet is only called back, so it needs none. */
+  /** Opens the quorum and election ports. A server that is in no configuration yet needs none. */
   async listen(): Promise<void> {
     const { config, nextConfig, sid } = this.#parts.ensemble;
     const own = config.members.get(sid) ?? nextConfig?.members.get(sid);
@@ -85,7 +84,7 @@ export class MemberPorts {
     ]);
   }
 
-  /** Listens where a new configuration has this server; one that it does not name any more stays where it is. */
+  /** Rebinds to the addresses of a new configuration. A removed server keeps its ports. */
   #move(config: EnsembleConfig): void {
     const own = config.members.get(this.#parts.ensemble.sid);
     this.#moving.abort();
@@ -111,7 +110,7 @@ export class MemberPorts {
     this.#clientConfig = config;
   }
 
-  /** The configuration is committed and the others use it, so the server never gives up. */
+  /** Retries until aborted: the configuration is committed, and the other members already use the new address. */
   async #retry(what: string, signal: AbortSignal, bind: () => Promise<void>): Promise<void> {
     for (let retries = 0; !signal.aborted; retries++) {
       try {
@@ -134,11 +133,11 @@ export class MemberPorts {
       this.#activeConfig = config;
       this.#move(config);
     }
-    this.#knowMembers(this.#activeConfig, config);
+    this.#allowMembers(this.#activeConfig, config);
     this.#parts.network.known.refresh();
   }
 
-  /** While this is on, every connection to another member breaks. `corral dev` shows a partition in this way. */
+  /** Simulates a network partition for `corral dev`: while set, every peer connection is destroyed. */
   cutOff(isCutOff: boolean): void {
     this.#isCutOff = isCutOff;
     if (isCutOff) for (const { socket } of this.network.connections.values()) socket.destroy();

@@ -1,4 +1,4 @@
-// From configuration to what the core has to know.
+// Translates the configuration into the options of the core.
 
 import { createHash, createHmac, randomBytes } from 'node:crypto';
 import { crc32 } from 'node:zlib';
@@ -12,7 +12,7 @@ import type { EnsemblePlace } from '../config/members.ts';
 /** Apache gives a standalone server the number 1 in its session ids. */
 const standaloneSessionServerId = 1;
 const outputBytesMax = 1 << 20;
-/** How long a server that has a quorum for its vote waits for a better one. */
+/** Time to wait for a better vote after reaching a quorum (ZooKeeper's finalizeWait). */
 const finalizeMs = 200;
 /** Memory for transactions that learners may still need. */
 const commitLogBytes = 32 << 20;
@@ -45,7 +45,7 @@ export function ensembleOptions(
   };
 }
 
-/** A server on its own knows every session there is: none of them is local. */
+/** Local sessions are disabled on a standalone server, where every session is global. */
 export function replicaOptions(
   config: Config,
   startedAt: number,

@@ -12,7 +12,7 @@ import { endpointOf } from '../net/client.ts';
 import type { Client } from '../net/client.ts';
 import { ClientListener } from '../net/client-listener.ts';
 import { MainSockets } from '../net/main-sockets.ts';
-import type { Tls } from '../net/tls.ts';
+import type { Tls } from '../security/tls-context.ts';
 import { handshakeReporter } from '../logging/core-notes.ts';
 import { clientsMax } from '../metrics/process-gauges.ts';
 import { identitiesOf } from '../security/x509.ts';
@@ -96,6 +96,6 @@ function answerWord(facts: HostFacts, client: Client, bytes: Uint8Array): boolea
   if (word === undefined) return false;
   const argument = bytes.slice(4, 4 + argumentBytesOf(word));
   facts.wordAnswered();
-  void client.say(answerFourLetterWord(word, facts, { callerAddress: endpointOf(client), argument }));
+  void client.sendText(answerFourLetterWord(word, facts, { callerAddress: endpointOf(client), argument }));
   return true;
 }

@@ -1,4 +1,4 @@
-// Notes of the core for the log.
+// Turns the core's notes into log lines.
 
 import { RepeatedNotes } from '@corral/core';
 import type { Limit, Note } from '@corral/core';
@@ -6,14 +6,14 @@ import { formatSessionId } from '@corral/protocol';
 import type { Logger } from './logger.ts';
 
 const limitTexts: Readonly<Record<Limit, string>> = {
-  handshakes: 'a client was disconnected: sessions begin faster than connection_throttle_tokens allows',
+  handshakes: 'a client was disconnected: sessions are created faster than connection_throttle_tokens allows',
   failures: 'a client was disconnected: its address has sent more wrong passwords than auth.failuresPerMinute allows',
   budget: 'a request was refused: its client has used up budget.perAddress or budget.perIdentity',
   wait: 'a request was refused: it waited longer than throttled_op_wait_time',
   largeRequests: 'a client was disconnected: its request would exceed largeRequestMaxBytes',
 };
 
-/** Logs the failed handshakes of a port: a few a minute for each address, since anybody can cause them. */
+/** Logs failed handshakes, rate-limited per address because any remote host can cause them. */
 export function handshakeReporter(logger: Logger, port: string): (address: string, reason: string) => void {
   const notes = new RepeatedNotes((level, message, facts) => logger[level](facts, message));
   return (address, reason) =>
@@ -29,7 +29,7 @@ export function handshakeReporter(logger: Logger, port: string): (address: strin
 
 export function reporterOf(logger: Logger): (note: Note) => void {
   const repeated = (): RepeatedNotes => new RepeatedNotes((level, message, facts) => logger[level](facts, message));
-  // Warnings that any client can cause, as often as it likes. One who fills the one list hides nothing of the other.
+  // Clients can trigger these warnings at will. Separate rate limiters keep one kind from suppressing another.
   const [refusals, exceeded, throttled] = [repeated(), repeated(), repeated()];
   return (note) => {
     switch (note.kind) {

@@ -1,6 +1,5 @@
-// The log: structured lines, JSON for machines, readable text on a terminal. A logger begins by keeping lines, with their
-// times, and hands them over once `open` has loaded the library behind it. `flush` writes what is kept without the
-// library: for a process that ends before.
+// The server log: JSON lines, or readable text on a terminal. Lines are buffered until `open` has loaded pino. If the
+// process exits before that, `flush` writes them.
 
 import type { Writable } from 'node:stream';
 
@@ -15,18 +14,18 @@ export type LogFields = Readonly<Record<string, unknown>>;
 export interface LogOptions {
   readonly level: LogLevel;
   readonly format: 'json' | 'pretty';
-  /** Where lines go, usually standard output. */
+  /** Usually standard output. */
   readonly destination: Writable;
-  /** Clock time in milliseconds. */
+  /** Wall-clock time in milliseconds. */
   readonly now: () => number;
 }
 
 const levels: readonly LogLevel[] = ['trace', 'debug', 'info', 'warn', 'error', 'fatal'];
 
-/** Lines kept before `open`; a start that logs more than this has lost its head, and the newest are dropped. */
-const keptLinesMax = 1000;
+/** Limit on lines buffered before `open`. Further lines are dropped. */
+const bufferedLinesMax = 1000;
 
-interface KeptLine {
+interface LogLine {
   readonly time: number;
   readonly level: LogLevel;
   readonly fields: LogFields;
@@ -36,9 +35,9 @@ interface KeptLine {
 export class Logger {
   readonly #options: LogOptions;
   #threshold: number;
-  #kept: KeptLine[] = [];
+  #buffered: LogLine[] = [];
   #pino: PinoLogger | undefined;
-  /** Time of the line being written, which for a kept line is not now. */
+  /** Timestamp of the line being written; in the past for a buffered line. */
   #lineTime = 0;
 
   constructor(options: LogOptions) {
@@ -74,7 +73,7 @@ export class Logger {
     return levels.indexOf(level) >= this.#threshold;
   }
 
-  /** Loads the library and writes what was kept. */
+  /** Loads pino and writes the buffered lines. */
   async open(): Promise<void> {
     const { format, destination } = this.#options;
     const { pino } = await import('pino');
@@ -88,23 +87,23 @@ export class Logger {
         : destination;
     this.#pino = pino(
       {
-        level: 'trace', // `isOn` decides
+        level: 'trace', // `isOn` does the filtering
         base: null,
         formatters: { level: (label) => ({ level: label }) },
         timestamp: () => `,"time":"${new Date(this.#lineTime).toISOString()}"`,
       },
       target,
     );
-    const kept = this.#kept;
-    this.#kept = [];
-    for (const line of kept) this.#hand(line);
+    const buffered = this.#buffered;
+    this.#buffered = [];
+    for (const line of buffered) this.#emit(line);
   }
 
-  /** Writes kept lines as JSON at once; nothing to do after `open`. */
+  /** Writes buffered lines as JSON. Does nothing after `open`. */
   flush(): void {
-    const kept = this.#kept;
-    this.#kept = [];
-    for (const { level, time, fields, message } of kept) {
+    const buffered = this.#buffered;
+    this.#buffered = [];
+    for (const { level, time, fields, message } of buffered) {
       const line = { level, time: new Date(time).toISOString(), ...fields, msg: message };
       this.#options.destination.write(`${JSON.stringify(line, plainValue)}\n`);
     }
@@ -113,13 +112,13 @@ export class Logger {
   #write(level: LogLevel, fields: LogFields, message: string): void {
     if (!this.isOn(level)) return;
     const line = { time: this.#options.now(), level, fields, message };
-    if (this.#pino !== undefined) this.#hand(line);
-    else if (this.#kept.length < keptLinesMax) this.#kept.push(line);
+    if (this.#pino !== undefined) this.#emit(line);
+    else if (this.#buffered.length < bufferedLinesMax) this.#buffered.push(line);
   }
 
-  #hand(line: KeptLine): void {
+  #emit(line: LogLine): void {
     this.#lineTime = line.time;
-    // JSON escapes what clients send; the pretty form prints it as it is, so it is escaped before.
+    // pino-pretty does not escape control characters that clients send, unlike the JSON format.
     if (this.#options.format === 'json') this.#pino?.[line.level](line.fields, line.message);
     else this.#pino?.[line.level](printable(line.fields), escapeControls(line.message));
   }

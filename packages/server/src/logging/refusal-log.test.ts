@@ -18,6 +18,6 @@ it('logs each address and reason once a minute, also during a flood of another r
     [{ address: 'a' }, tooLong],
     [{ address: 'b' }, tooLong],
     [{ address: 'a', reason: 'the session password is wrong', session: '0x1' }, 'connection refused'],
-    [{ address: 'a', alsoBefore: 1 }, expect.stringContaining('no request of this protocol')],
+    [{ address: 'a', alsoBefore: 1 }, expect.stringContaining('an invalid frame length')],
   ]);
 });

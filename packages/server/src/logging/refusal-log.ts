@@ -26,7 +26,7 @@ const refusals: Readonly<Record<ClientRefusal, readonly [level: 'info' | 'warn',
 };
 
 export function refusalProbe(logger: Logger, requestBytesMax: number): Required<Pick<Probe, 'refused' | 'tooLong'>> {
-  // One table for each reason, so that the many clients of an election cannot hide a rare refusal.
+  // One rate limiter per reason, so that the many refusals during an election cannot hide a rare one.
   const tables = new Map<string, RepeatedNotes>();
   const notesOf = (kind: string): RepeatedNotes => {
     if (!tables.has(kind))
@@ -39,7 +39,7 @@ export function refusalProbe(logger: Logger, requestBytesMax: number): Required<
       notesOf(kind).tell(performance.now(), address, level, 'connection refused', { address, reason, ...facts });
     },
     tooLong(address, bytes) {
-      const announced = bytes > 0 ? `a request of ${bytes} bytes` : 'no request of this protocol';
+      const announced = bytes > 0 ? `a request of ${bytes} bytes` : 'an invalid frame length';
       const message = `a client sent ${announced}, and its connection was closed: jute.maxbuffer allows ${requestBytesMax}`;
       notesOf('tooLong').tell(performance.now(), address, 'warn', message, { address });
     },

@@ -1,14 +1,14 @@
-// A port that is taken is found out before the data directory is touched.
+// Detects a port conflict before the server touches its data directory.
 
 import { createServer } from 'node:net';
 import type { LoadedConfig } from '../config/load.ts';
 import { addressesToBind } from './listeners.ts';
 
-/** Rejects, as a server that listens would, when a port for clients cannot be bound. */
+/** Rejects with the error of `listen` if a client port cannot be bound. */
 export async function checkPortsAreFree({ config, ensemble }: LoadedConfig): Promise<void> {
   const own = ensemble?.config.members.get(ensemble.sid)?.addresses.map(({ host }) => host.toLowerCase()) ?? [];
   const failed = (error: unknown): void => {
-    // A member waits for its own name when it opens the election port.
+    // A member's own host name may not resolve yet. Binding the election port retries that lookup.
     if (!own.includes((error as { hostname?: string }).hostname?.toLowerCase() ?? '')) throw error;
   };
   await check(config.clientPortAddress, config.clientPort).catch(failed);

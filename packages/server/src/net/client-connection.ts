@@ -1,5 +1,5 @@
-// One client's socket: the host's side of a connection (Link). Replies gather in one buffer and leave with one write;
-// when the network took them at once, the buffer is used again.
+// The core's `Link` over a client socket. Replies are buffered and sent with one write. The buffer is reused if the
+// kernel accepted all of it.
 
 import type { Socket } from 'node:net';
 import { JuteWriter } from '@corral/protocol';
@@ -7,9 +7,9 @@ import type { Link } from '@corral/core';
 import { descriptorOf, writeNow } from './direct-write.ts';
 import { firstCapacity, reuse } from './grown-buffers.ts';
 
-/** Unread bytes after which a client that does not read is cut off. */
+/** A client with more unread bytes than this is disconnected. */
 const backlogBytesMax = 64 << 20;
-/** How long a client may take to read the last bytes after the server has hung up. */
+/** Time a client gets to read the remaining bytes after the server closes the connection. */
 const lingerMs = 5000;
 
 export class ClientConnection implements Link {
@@ -17,8 +17,8 @@ export class ClientConnection implements Link {
   readonly socket: Socket;
   readonly out = new JuteWriter(firstCapacity);
   isHungUp = false;
-  /** Whether the last write left bytes with the socket. The core asks before each request, and the socket is slow to ask. */
-  #wasBehind = false;
+  /** True if the last write left bytes queued. Cached because the core reads `backlog` before each request. */
+  #hasQueuedBytes = false;
   readonly #descriptor: number | undefined;
 
   constructor(id: number, socket: Socket) {
@@ -28,20 +28,20 @@ export class ClientConnection implements Link {
   }
 
   get backlog(): number {
-    return this.#wasBehind ? this.socket.writableLength : 0;
+    return this.#hasQueuedBytes ? this.socket.writableLength : 0;
   }
 
   flush(): void {
     const { out, socket } = this;
     if (out.length === 0) return;
     if (socket.destroyed) return out.clear();
-    const sent = this.#wasBehind ? 0 : writeNow(this.#descriptor, out.bytes, out.length);
+    const sent = this.#hasQueuedBytes ? 0 : writeNow(this.#descriptor, out.bytes, out.length);
     if (sent < out.length) {
       socket.write(out.bytes.subarray(sent, out.length));
-      this.#wasBehind = socket.writableLength > 0;
+      this.#hasQueuedBytes = socket.writableLength > 0;
     }
-    if (this.#wasBehind) {
-      // The socket still needs these bytes. With TLS that is so after every write.
+    if (this.#hasQueuedBytes) {
+      // The socket still references the buffer, so it cannot be reused. With TLS this is true after every write.
       out.split(firstCapacity);
       if (socket.writableLength > backlogBytesMax) socket.destroy();
     } else reuse(out);

@@ -1,5 +1,5 @@
-// The client ports: accepts connections within the limits, tells four-letter words from frames by the first four bytes,
-// and hands everything else to whoever drives the replica.
+// The client ports. Enforces the connection limits, and uses the first four bytes to separate four-letter words from
+// protocol frames.
 
 import { createServer } from 'node:net';
 import type { Socket } from 'node:net';
@@ -11,13 +11,13 @@ import { Handshakes } from './handshakes.ts';
 import type { HandshakeOptions } from './handshakes.ts';
 import { Listeners } from './listeners.ts';
 import { startsTls } from './tls.ts';
-import type { Proof } from './tls.ts';
+import type { TlsInfo } from './tls.ts';
 
 interface SecurePorts {
   readonly host: string | undefined;
-  /** Port for TLS alone. */
+  /** The TLS-only port (secureClientPort). */
   readonly port: number | undefined;
-  /** The other port accepts TLS as well. */
+  /** Port unification: the plaintext port accepts TLS too. */
   readonly isUnified: boolean;
 }
 
@@ -27,7 +27,7 @@ export interface ListenerOptions {
   readonly port: number | undefined;
   readonly secure?: SecurePorts | undefined;
   readonly handshakes: HandshakeOptions;
-  /** Connections the system keeps waiting; -1 leaves it to the system. */
+  /** Listen backlog; -1 uses the default. */
   readonly backlog: number;
   /** Limits for connections from one address and in total; 0 means no limit. */
   readonly perAddressMax: number;
@@ -44,18 +44,18 @@ export interface MoveOptions {
 
 /** Events of connections. The bytes are valid only during the call. */
 export interface ListenerEvents {
-  opened(client: Client, proof: Proof): void;
+  opened(client: Client, tlsInfo: TlsInfo): void;
   received(client: Client, bytes: Uint8Array, start: number, end: number): void;
   drained(client: Client, hadToWait: boolean): void;
   answered(client: Client, answers: CachedAnswers): void;
   closed(client: Client, wasCutOff: boolean): void;
   refused(address: string, reason: string): void;
-  /** Whether the first four bytes are a word that was answered or is being answered. */
+  /** Returns true if the bytes start with a four-letter word; the handler then responds to it. */
   word(client: Client, bytes: Uint8Array): boolean;
 }
 
-/** The kind of a connection, and its first bytes while they are too few to tell. */
-interface Beginning {
+/** Protocol detection. `bytes` is non-empty only while fewer than four have arrived. */
+interface Detection {
   state: 'waiting' | 'frames' | 'word';
   bytes: Uint8Array;
 }
@@ -73,7 +73,7 @@ export class ClientListener {
   readonly #perAddress = new Map<string, number>();
   readonly #freeIds: number[] = [];
   #nextId = 0;
-  /** Connections turned away so far. */
+  /** Total connections rejected by a connection limit. */
   rejected = 0;
   securePort: number | undefined;
 
@@ -99,7 +99,7 @@ export class ClientListener {
     return this.#connections;
   }
 
-  /** Other limits for the connections that come from now on. Those that are open stay. */
+  /** New limits apply to new connections only. */
   limit(limits: Pick<ListenerOptions, 'perAddressMax' | 'totalMax'>): void {
     this.#options = { ...this.#options, ...limits };
   }
@@ -118,20 +118,18 @@ export class ClientListener {
     return (await this.#plain.moveTo([{ host, number: port }], signal))[0];
   }
 
-  /** Accepts nobody any more. */
   stopAccepting(): void {
     this.#plain.close();
     this.#secure.close();
     this.handshakes.abortAll();
   }
 
-  /** Cuts every connection. */
   destroyAll(): void {
     for (const { link } of this.#connections.values()) link.cut();
     for (const link of this.#adopted) link.cut();
   }
 
-  /** Gives a number to a connection from inside this process. It is cut with the others until it is released. */
+  /** Allocates an id for an in-process connection. `destroyAll` closes it too, until it is released. */
   adopt(link: Link): { readonly id: number; readonly release: () => void } {
     const id = this.#freeIds.pop() ?? this.#nextId++;
     this.#adopted.add(link);
@@ -155,17 +153,17 @@ export class ClientListener {
     if (secure === undefined || (kind === 'plain' && !secure.isUnified))
       return this.#open(sockets.plain(accepted), { isSecure: false });
     const { caller, done } = sockets.handshake(accepted, kind === 'plain' ? 'either' : 'tls');
-    this.handshakes.run(caller, done, ({ open, proof }) => this.#open(open, proof));
+    this.handshakes.run(caller, done, ({ open, tlsInfo }) => this.#open(open, tlsInfo));
   }
 
-  #open(open: Open, proof: Proof): void {
+  #open(open: Open, tlsInfo: TlsInfo): void {
     const id = this.#freeIds.pop() ?? this.#nextId++;
     const events = this.#events;
-    const first: Beginning = { state: 'waiting', bytes: noBytes };
+    const first: Detection = { state: 'waiting', bytes: noBytes };
     const client = open(id, {
       received: (bytes, start, end) => {
         if (first.state === 'frames') events.received(client, bytes, start, end);
-        else if (first.state === 'waiting') this.#firstBytes(client, first, bytes.subarray(start, end));
+        else if (first.state === 'waiting') this.#detectProtocol(client, first, bytes.subarray(start, end));
       },
       drained: (hadToWait) => events.drained(client, hadToWait),
       answered: (answers) => events.answered(client, answers),
@@ -173,21 +171,20 @@ export class ClientListener {
     });
     this.#connections.set(id, client);
     this.#perAddress.set(client.address, (this.#perAddress.get(client.address) ?? 0) + 1);
-    events.opened(client, proof);
+    events.opened(client, tlsInfo);
   }
 
   #refusal(address: string): string | undefined {
     const { perAddressMax, totalMax } = this.#options;
     if (totalMax > 0 && this.#connections.size + this.handshakes.size >= totalMax)
-      return `${totalMax} connections are open, as many as maxCnxns or the file descriptors of this process allow`;
+      return `${totalMax} connections are open, the limit set by maxCnxns or by the available file descriptors`;
     const open = (this.#perAddress.get(address) ?? 0) + this.handshakes.from(address);
     if (perAddressMax > 0 && open >= perAddressMax)
       return `maxClientCnxns: ${perAddressMax} connections from this address are open`;
     return undefined;
   }
 
-  /** Until four bytes are here nobody knows what this connection is. */
-  #firstBytes(client: Client, first: Beginning, bytes: Uint8Array): void {
+  #detectProtocol(client: Client, first: Detection, bytes: Uint8Array): void {
     const all = first.bytes.length === 0 ? bytes : joined(first.bytes, bytes);
     if (all.length < 4) {
       first.bytes = joined(all, noBytes);
@@ -200,8 +197,8 @@ export class ClientListener {
 
   #refusesTls(client: Client, bytes: Uint8Array): boolean {
     if (!startsTls(bytes)) return false;
-    this.#options.handshakes.failed(client.address, 'it uses TLS, which this port does not; see secureClientPort');
-    void client.say([tlsRefusals.noTls]);
+    this.#options.handshakes.failed(client.address, 'the client uses TLS on a plaintext port; see secureClientPort');
+    void client.sendText([tlsRefusals.noTls]);
     return true;
   }
 

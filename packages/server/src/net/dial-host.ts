@@ -6,18 +6,18 @@ import { systemNames } from '@corral/protocol';
 
 const recheckMs = 1000;
 
-/** The old address of a host may drop packets. So the attempt fails as soon as the host has moved, not at its timeout. */
+/** Fails as soon as the host resolves to other addresses, because the old one may drop packets until the timeout. */
 export function dialHost(options: TcpNetConnectOpts & { readonly host: string }): Socket {
   const { host } = options;
   const { resolver, lookup } = systemNames(process);
   const socket = connect({ ...options, lookup });
   if (isIP(host) !== 0) return socket;
-  const dialled = new Set<string>();
-  socket.on('lookup', (_, address) => dialled.add(address));
+  const dialed = new Set<string>();
+  socket.on('lookup', (_, address) => dialed.add(address));
   const timer = setInterval(() => {
-    if (dialled.size === 0) return;
+    if (dialed.size === 0) return;
     resolver.refresh(host, ({ addresses, error }) => {
-      if (socket.connecting && error === undefined && !addresses.some((address) => dialled.has(address)))
+      if (socket.connecting && error === undefined && !addresses.some((address) => dialed.has(address)))
         socket.destroy(new Error(`${host} has moved to ${addresses.join(', ')}`));
     });
   }, recheckMs);

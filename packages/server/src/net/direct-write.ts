@@ -1,18 +1,18 @@
-// Short writes that go straight to the system. Node's streams spend more on one than the core spends on a read: a request
-// object, a Buffer, and a callback in the next tick. Whatever the system does not take at once goes through the stream.
+// Writes short replies directly to the file descriptor. A stream write costs more than serving a read: a request
+// object, a Buffer and a next-tick callback. Bytes that the kernel does not accept at once go through the stream.
 
 import { writeSync } from 'node:fs';
 import type { Socket } from 'node:net';
 
 /**
- * Below the smallest high-water mark of Node's sockets. A longer write has to go through the stream whole: if the stream got
- * only a short rest of it, no 'drain' would follow, and a client that was stopped for its output would stay stopped.
+ * Below the smallest high-water mark of Node's sockets. Longer writes must go through the stream in full: a short
+ * remainder would trigger no 'drain', and a client paused by backpressure would never resume.
  */
 export const directBytesMax = 16_383;
 
 /**
- * Undefined behind TLS, where the descriptor would bypass the encryption, and where Node shows none, as on Windows. It is
- * valid only until the socket is destroyed: the system gives the number to the next file or connection then.
+ * Undefined for TLS, where writing to the descriptor would bypass encryption, and where Node exposes none (Windows).
+ * Valid only until the socket is destroyed, because the kernel then reuses the number.
  */
 export function descriptorOf(socket: Socket): number | undefined {
   if ('encrypted' in socket) return undefined;
@@ -20,7 +20,7 @@ export function descriptorOf(socket: Socket): number | undefined {
   return typeof fd === 'number' && fd >= 0 ? fd : undefined;
 }
 
-/** Sends from bytes[0, length) as much as goes without waiting, and returns how much. The stream must have nothing queued. */
+/** Non-blocking write of bytes[0, length); returns the count written. The stream must have nothing queued. */
 export function writeNow(descriptor: number | undefined, bytes: Uint8Array, length: number): number {
   if (descriptor === undefined || length > directBytesMax) return 0;
   try {

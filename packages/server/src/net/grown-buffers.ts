@@ -1,10 +1,10 @@
-// Output buffers that have grown for large replies. Making one anew costs more than sending it, so a client that reads large
-// values keeps its buffer for a moment. The limits keep many such clients from taking much memory.
+// Keeps enlarged output buffers for a short time, because allocating one costs more than sending it. Their size and
+// number are capped to bound memory.
 
 import type { JuteWriter } from '@corral/protocol';
 
 export const firstCapacity = 1024;
-/** Every connection may keep a buffer of this size for good. */
+/** Buffers up to this size are never shrunk. */
 const keptCapacity = 65536;
 export const grown = { capacityMax: 256 << 10, countMax: 128, keptMs: 1000 } as const;
 
@@ -23,7 +23,7 @@ export function reuse(out: JuteWriter): void {
 }
 
 function shrink(): void {
-  // A buffer that holds replies comes back to `reuse` when they have been sent.
+  // A non-empty buffer is passed to `reuse` again after it is sent.
   for (const out of kept) if (out.length === 0) out.detach(firstCapacity);
   kept.clear();
 }

@@ -1,8 +1,8 @@
-// Callers that have not yet finished TLS or SASL. Their time and number are bounded, and those who idle cannot keep others
-// out: the oldest caller of the address with the most makes room.
+// Pending TLS and SASL handshakes, limited in duration and number. At the limit, the oldest handshake of the address
+// with the most is evicted, so idle connections cannot lock out other clients.
 
 import { plainAddress } from './client.ts';
-import type { Caller } from './client.ts';
+import type { PendingSocket } from './client.ts';
 import { NothingSent } from './tls.ts';
 
 export interface HandshakeOptions {
@@ -19,7 +19,7 @@ export class Handshakes {
   readonly #byAddress = new Map<string, Set<Abort>>();
   size = 0;
   failures = 0;
-  /** Those among the failures that had to make room. */
+  /** The subset of `failures` that were evicted. */
   displaced = 0;
 
   constructor(options: HandshakeOptions) {
@@ -31,9 +31,9 @@ export class Handshakes {
   }
 
   /** Calls `done` if `work` succeeds in time, and destroys the socket otherwise. */
-  run<T>(socket: Caller, work: Promise<T>, done: (result: T) => void): void {
+  run<T>(socket: PendingSocket, work: Promise<T>, done: (result: T) => void): void {
     const { max, timeoutMs, failed } = this.#options;
-    if (max > 0 && this.size >= max) this.#makeRoom();
+    if (max > 0 && this.size >= max) this.#evictOldest();
     const address = plainAddress(socket.remoteAddress ?? '');
     const own = this.#byAddress.get(address) ?? new Set();
     const end = (): boolean => {
@@ -50,7 +50,7 @@ export class Handshakes {
       this.failures++;
       failed(address, reason);
     };
-    const timer = setTimeout(() => abort(`it did not finish the handshake within ${timeoutMs} ms`), timeoutMs);
+    const timer = setTimeout(() => abort(`the peer did not finish the handshake within ${timeoutMs} ms`), timeoutMs);
     this.#byAddress.set(address, own.add(abort));
     this.size++;
     socket.on('error', () => socket.destroy());
@@ -60,7 +60,7 @@ export class Handshakes {
     );
   }
 
-  #makeRoom(): void {
+  #evictOldest(): void {
     const [oldest] = [...this.#byAddress.values()].reduce((most, one) => (one.size > most.size ? one : most));
     this.displaced++;
     oldest(`more than ${this.#options.max} handshakes are unfinished`);

@@ -11,14 +11,14 @@ interface Endpoint {
 }
 
 /**
- * Ports that were taken before the configuration was written, each by a server that listens and accepts nothing: whoever
- * listens first gets its socket. So no port that was free a moment ago is lost to somebody else.
+ * Sockets bound in advance to reserve free ports for a generated configuration. The first listener on such a port takes
+ * over the socket, so no other process can claim the port in between.
  */
 export type HeldPorts = Map<number, Server>;
 
 interface ListenersOptions {
   readonly create: () => Server;
-  /** An error of a socket that listens already. */
+  /** Called for errors after a successful bind. */
   readonly failed: (error: Error) => void;
   readonly backlog?: number;
   readonly held?: HeldPorts;
@@ -37,7 +37,7 @@ export async function addressesToBind(host: string | undefined): Promise<readonl
       systemNames(process).resolve(host, ({ addresses }) => done(addresses), failed),
     );
   } catch (error) {
-    // Start errors find the setting by its spelling, and the resolver uses lower case.
+    // Startup errors look up the setting by the host as configured, but the resolver lowercases it.
     throw Object.assign(error as Error, { hostname: host });
   }
 }
@@ -52,7 +52,7 @@ export class Listeners {
     this.#options = options;
   }
 
-  /** Listens there, unless it does already. An own socket that is in the way is replaced. */
+  /** Binds the endpoint unless it is already bound. Replaces a conflicting socket of this service. */
   async add({ host, number }: Endpoint, signal?: AbortSignal): Promise<Listener> {
     const addresses = await addressesToBind(host);
     const added = this.#binding.then(() => {
@@ -77,7 +77,7 @@ export class Listeners {
     try {
       return await this.#bind(addresses[0], number);
     } finally {
-      // Those that do not overlap with the new one come back.
+      // Rebind the old sockets that do not overlap with the new one.
       for (const { address } of samePort) await this.#bind(address, number).catch(() => undefined);
     }
   }
@@ -108,7 +108,7 @@ export class Listeners {
     return added.map(({ number }) => number);
   }
 
-  /** Closes all other sockets. */
+  /** Closes the sockets for which `isKept` is false. */
   keep(isKept: (listener: Listener) => boolean): void {
     for (const listener of this.#open) {
       if (isKept(listener)) continue;

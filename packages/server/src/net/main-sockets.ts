@@ -1,15 +1,16 @@
-// Sockets that the main thread serves itself, as it does when there are no client threads.
+// Serves client sockets on the main thread, when there are no client threads.
 
 import type { Socket } from 'node:net';
 import { tlsRefusals } from '@corral/protocol';
-import { placeOf } from './client.ts';
+import { remoteOf } from './client.ts';
 import type { Handshake, Open, Sockets } from './client.ts';
 import { ClientConnection } from './client-connection.ts';
 import { Pacer } from './pacer.ts';
 import { readAcceptedInto, readBufferBytes, readEvents } from './shared-reads.ts';
 import type { Received } from './shared-reads.ts';
 import { NothingSent, acceptTls } from './tls.ts';
-import type { Opening, Tls } from './tls.ts';
+import type { TlsMode } from './tls.ts';
+import type { Tls } from '../security/tls-context.ts';
 import { writeInSteps } from './write-in-steps.ts';
 
 export class MainSockets implements Sockets {
@@ -25,25 +26,25 @@ export class MainSockets implements Sockets {
     return opener(accepted, (received) => readAcceptedInto(this.#readBuffer, accepted, received));
   }
 
-  handshake(accepted: Socket, opening: Opening): Handshake {
-    const policy = { isUnified: opening === 'either', refusals: tlsRefusals, admitsProbe: true, pacer: this.#pacer };
-    const done = acceptTls(accepted, this.#tls!, policy).then(({ socket, ...proof }) => {
+  handshake(accepted: Socket, tlsMode: TlsMode): Handshake {
+    const policy = { isUnified: tlsMode === 'either', refusals: tlsRefusals, admitsProbe: true, pacer: this.#pacer };
+    const done = acceptTls(accepted, this.#tls!, policy).then(({ socket, ...tlsInfo }) => {
       if (socket.destroyed) throw new NothingSent();
-      return { proof, open: opener(socket, (received) => readEvents(socket, received)) };
+      return { tlsInfo, open: opener(socket, (received) => readEvents(socket, received)) };
     });
     return { caller: accepted, done };
   }
 }
 
-/** `read` makes the socket deliver its bytes to the function that it is given. */
+/** `read` attaches the receive callback and returns the socket to use. */
 function opener(accepted: Socket, read: (received: Received) => Socket): Open {
-  const { address, port } = placeOf(accepted);
+  const { address, port } = remoteOf(accepted);
   return (id, events) => {
     const socket = read((bytes, count) => events.received(bytes, 0, count));
-    socket.on('error', () => socket.destroy()); // a reset says no more than the close that follows
+    socket.on('error', () => socket.destroy()); // handled by the 'close' event that follows
     socket.on('drain', () => events.drained(true));
     socket.on('close', () => events.closed(false));
     socket.resume();
-    return { link: new ClientConnection(id, socket), address, port, say: (pieces) => writeInSteps(socket, pieces) };
+    return { link: new ClientConnection(id, socket), address, port, sendText: (pieces) => writeInSteps(socket, pieces) };
   };
 }

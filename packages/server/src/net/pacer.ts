@@ -1,7 +1,7 @@
-// Spreads expensive work over the turns of the event loop. A TLS handshake takes milliseconds of the only thread, so a burst
-// of them in one turn would hold up every session that is already there.
+// Spreads TLS handshakes over event loop turns. Each takes milliseconds of CPU time, so a burst in one turn would stall
+// existing sessions.
 
-/** However long the turns take, one caller goes on for each such span, so a busy server still lets new clients in. */
+/** One waiter is released per elapsed span, so a server with long turns still admits new clients. */
 const spanMs = 5;
 
 export class Pacer {
@@ -16,16 +16,16 @@ export class Pacer {
   /** Resolves in the order of the calls. */
   turn(): Promise<void> {
     return new Promise((resolve) => {
-      if (this.#waiting.push(resolve) === 1) this.#plan();
+      if (this.#waiting.push(resolve) === 1) this.#schedule();
     });
   }
 
-  #plan(): void {
+  #schedule(): void {
     this.#since = this.#now();
     setImmediate(() => {
       const count = Math.max(1, Math.floor((this.#now() - this.#since) / spanMs));
       for (const resolve of this.#waiting.splice(0, count)) resolve();
-      if (this.#waiting.length > 0) this.#plan();
+      if (this.#waiting.length > 0) this.#schedule();
     });
   }
 }

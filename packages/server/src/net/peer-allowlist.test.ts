@@ -1,6 +1,7 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { NameResolver } from '@corral/protocol';
-import { KnownPeers, isAddressOf, isAddressOrSubnet } from './peer-allowlist.ts';
+import { isAddressOrSubnet } from '../util/addresses.ts';
+import { PeerAllowlist, isAddressOf } from './peer-allowlist.ts';
 
 /** A name service that can change and fail, and counts what it is asked. */
 class Names {
@@ -16,14 +17,14 @@ class Names {
     after: () => () => undefined,
   });
 
-  peers(allowed: 'any' | readonly string[], ...members: string[]): KnownPeers {
-    const peers = new KnownPeers(allowed, this.resolver, () => this.now);
+  peers(allowed: 'any' | readonly string[], ...members: string[]): PeerAllowlist {
+    const peers = new PeerAllowlist(allowed, this.resolver, () => this.now);
     peers.setMembers(members);
     return peers;
   }
 }
 
-const admitted = async (peers: KnownPeers, address: string): Promise<boolean> =>
+const admitted = async (peers: PeerAllowlist, address: string): Promise<boolean> =>
   peers.admits(address) ?? (await peers.resolved(address));
 
 describe('addresses from which members may call', () => {

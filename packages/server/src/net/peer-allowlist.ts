@@ -1,37 +1,29 @@
-// From which addresses somebody may speak at the ports between members. This is checked before TLS and SASL, and
-// without them it is the only check: the addresses that the configuration names, and those that the operator adds.
+// The addresses that may connect to the quorum and election ports: those of the members, plus quorum.allowedAddresses.
+// Checked before TLS and SASL; without them it is the only check.
 
-import { BlockList, isIP } from 'node:net';
+import { isIP } from 'node:net';
+import type { BlockList } from 'node:net';
 import { systemNames } from '@corral/protocol';
 import type { NameAnswer, NameResolver } from '@corral/protocol';
-import { isLocalCaller } from '../util/addresses.ts';
+import { blockListOf, contains, isLocalCaller, isLoopback } from '../util/addresses.ts';
+import type { AllowedPeers } from '../util/addresses.ts';
 
-/** `any` admits everybody; otherwise the members' addresses and these addresses and subnets besides. */
-export type AllowedPeers = 'any' | readonly string[];
 
-/** A name is looked up again at most this often, however many strangers call. */
+/** Minimum interval between lookups of one name, so that unknown peers cannot flood DNS. */
 const lookupPauseMs = 2000;
-/** A caller waits this long for slow names. A member calls again, and that repeats the lookups of the other names. */
+/** Maximum wait for slow lookups. A rejected member reconnects, which triggers new lookups. */
 const waitMsMax = 2000;
 
-const loopback = blockListOf(['127.0.0.0/8', '::1']);
 
-/** Whether a text is an address or a subnet such as `10.0.0.0/16` or `fd00::/8`. */
-export function isAddressOrSubnet(text: string): boolean {
-  const [address, prefix, ...rest] = text.split('/');
-  const version = isIP(address);
-  if (version === 0 || rest.length > 0) return false;
-  return prefix === undefined || (/^\d{1,3}$/.test(prefix) && Number(prefix) <= (version === 4 ? 32 : 128));
-}
 
-export class KnownPeers {
+export class PeerAllowlist {
   readonly #added: BlockList | undefined;
   readonly #resolver: NameResolver;
   readonly #now: () => number;
   #hosts: ReadonlySet<string> = new Set();
   readonly #answeredAt = new Map<string, number>();
   readonly #inFlight = new Set<string>();
-  /** Each checks one waiting caller. */
+  /** One callback per waiting connection, run after each lookup. */
   readonly #checks = new Set<() => void>();
 
   constructor(allowed: AllowedPeers, resolver = systemNames(process).resolver, now = (): number => performance.now()) {
@@ -40,16 +32,16 @@ export class KnownPeers {
     this.#now = now;
   }
 
-  /** The host names and addresses of all members of the configurations in force and under way. */
+  /** Takes the hosts of all members of the committed and the pending configuration. */
   setMembers(hosts: Iterable<string>): void {
     this.#hosts = new Set(hosts);
     this.#answeredAt.clear();
   }
 
-  /** Whether somebody who calls from here may speak; undefined when names have to be looked up first: ask `resolved`. */
+  /** Whether the address may connect. Undefined while lookups are pending: await `resolved` then. */
   admits(address: string): boolean | undefined {
     if (this.#isMember(address)) return true;
-    // Also for a caller that is admitted anyway: it may be a member that has moved.
+    // Refresh even if the address is allowed anyway: it may belong to a member that has moved.
     this.refresh();
     if (this.#added === undefined || contains(this.#added, address)) return true;
     return this.#inFlight.size > 0 ? undefined : this.#isMember(address);
@@ -72,7 +64,7 @@ export class KnownPeers {
     });
   }
 
-  /** Looks up the members' names, each on its own. */
+  /** Resolves the members' host names independently, so that a slow one delays no other. */
   refresh(): void {
     for (const host of this.#hosts) {
       const age = this.#now() - (this.#answeredAt.get(host) ?? -Infinity);
@@ -87,7 +79,7 @@ export class KnownPeers {
   }
 
   #isMember(address: string): boolean {
-    return callsFrom(
+    return matchesSource(
       [...this.#hosts].flatMap((host) => (isIP(host) === 0 ? this.#resolver.lastKnown(host) : [host])),
       address,
     );
@@ -98,16 +90,15 @@ export class KnownPeers {
   }
 }
 
-export const isLoopback = (address: string): boolean => contains(loopback, address);
 
-/** A server that listens on one loopback address may call from another, but a sidecar's address stands for remote callers. */
-const callsFrom = (addresses: readonly string[], address: string): boolean =>
+/** A member bound to one loopback address may connect from another. A sidecar's address counts as remote. */
+const matchesSource = (addresses: readonly string[], address: string): boolean =>
   contains(blockListOf(addresses), address) ||
   (addresses.some(isLoopback) && isLocalCaller(address, { trustsLoopback: true }));
 
 /**
- * Whether one of these hosts calls from the address; the first match decides. A last known address counts only for
- * `members`: deleting the name of a client must lock it out.
+ * Whether any of the hosts resolves to the address. If a lookup fails, the last known address counts only for
+ * `members`: deleting a client's DNS record must lock it out.
  */
 export function isAddressOf(
   hosts: readonly string[],
@@ -116,7 +107,7 @@ export function isAddressOf(
   resolver = systemNames(process).resolver,
 ): Promise<boolean> {
   const pending = new Set(hosts.filter((host) => isIP(host) === 0));
-  const isListed = callsFrom(
+  const isListed = matchesSource(
     hosts.filter((host) => !pending.has(host)),
     address,
   );
@@ -125,7 +116,7 @@ export function isAddressOf(
     for (const name of pending) {
       const isMember = members.includes(name);
       const check = ({ addresses, error }: NameAnswer): void => {
-        if ((error === undefined || isMember) && callsFrom(addresses, address)) resolve(true);
+        if ((error === undefined || isMember) && matchesSource(addresses, address)) resolve(true);
       };
       if (isMember) resolver.resolve(name, check);
       resolver.refresh(name, (answer) => {
@@ -137,21 +128,3 @@ export function isAddressOf(
   });
 }
 
-function blockListOf(texts: readonly string[]): BlockList {
-  const list = new BlockList();
-  for (const text of texts) {
-    const [address, prefix] = text.split('/');
-    const family = isIP(address) === 6 ? 'ipv6' : 'ipv4';
-    if (prefix === undefined) list.addAddress(address, family);
-    else list.addSubnet(address, Number(prefix), family);
-  }
-  return list;
-}
-
-/** An IPv4 address may come in the form of an IPv6 one. */
-function contains(list: BlockList, address: string): boolean {
-  const plain = address.replace(/%.*$/, '');
-  const mapped = /^::ffff:(\d+\.\d+\.\d+\.\d+)$/i.exec(plain)?.[1];
-  if (mapped !== undefined) return list.check(mapped, 'ipv4');
-  return list.check(plain, isIP(plain) === 6 ? 'ipv6' : 'ipv4');
-}

@@ -1,5 +1,5 @@
-// A socket to another member: the host's side of a PeerLink. The first data of a step leaves at once, so that the member
-// can work on it while this server answers its clients. The rest of the step follows with one system call.
+// The core's `PeerLink` over a socket. The first write of a step is sent immediately, so the peer can process it while
+// this server replies to clients. The remaining writes are corked into one system call.
 
 import type { Socket } from 'node:net';
 import type { PeerLink } from '@corral/core';
@@ -7,9 +7,9 @@ import { formatHostPort } from '@corral/protocol';
 import { plainAddress } from './client.ts';
 import { descriptorOf, writeNow } from './direct-write.ts';
 
-/** A member with more unread bytes than this is cut off, whatever the replica thinks of it. */
+/** A peer with more unread bytes than this is disconnected, regardless of the core's flow control. */
 const backlogBytesMax = 256 << 20;
-/** How long the other end may take to read the last bytes. */
+/** Time the peer gets to read the remaining bytes after `close`. */
 const lingerMs = 2000;
 
 export class PeerConnection implements PeerLink {
@@ -17,10 +17,10 @@ export class PeerConnection implements PeerLink {
   readonly socket: Socket;
   readonly address: string;
   #isClosing = false;
-  /** The use of the socket in the present step. */
+  /** Write state of the current step; reset to 'nothing' on the next tick. */
   #step: 'nothing' | 'sent' | 'corked' = 'nothing';
   readonly #descriptor: number | undefined;
-  /** Calls that wait for SASL. */
+  /** Deferred `send` and `close` calls. Defined only while SASL is pending. */
   #held: (() => void)[] | undefined;
 
   constructor(id: number, socket: Socket) {
@@ -69,10 +69,10 @@ export class PeerConnection implements PeerLink {
   }
 
   /**
-   * Of all that `open` and later steps send, only the first message leaves before `release`: SASL on the election port
-   * follows the greeting, which the core writes. False if `open` closes the connection without one.
+   * Sends the first message that `open` writes and defers the rest until `release`, because on the election port SASL
+   * follows the initial message. Returns false if `open` closes the connection without sending one.
    */
-  holdAfterGreeting(open: () => void): boolean {
+  holdAfterInitialMessage(open: () => void): boolean {
     const held: (() => void)[] = (this.#held = []);
     open();
     this.#held = undefined;

@@ -1,6 +1,5 @@
-// The ports between members: listens for elections, and for learners in every role, and dials. The core decides who may
-// say what; this file deals with sockets, names and timeouts. Every dial runs on its own, so an unreachable peer does
-// not delay others.
+// The election and quorum ports: sockets, host names and timeouts. Both ports listen in every role; the core validates
+// the messages. Connection attempts run concurrently, so an unreachable peer delays no other.
 
 import { createServer } from 'node:net';
 import type { Socket } from 'node:net';
@@ -10,7 +9,7 @@ import type { DigestLogin } from '@corral/protocol';
 import type { MemberLogins } from '../security/users.ts';
 import { dialFailure, dialHost } from './dial-host.ts';
 import { Handshakes } from './handshakes.ts';
-import type { KnownPeers } from './peer-allowlist.ts';
+import type { PeerAllowlist } from './peer-allowlist.ts';
 import { Listeners } from './listeners.ts';
 import type { HeldPorts } from './listeners.ts';
 import { PeerConnection } from './peer-connection.ts';
@@ -19,16 +18,16 @@ import { timerMs } from '../util/timers.ts';
 import { readAcceptedInto, readEvents, readInto } from './shared-reads.ts';
 import type { Received } from './shared-reads.ts';
 import { acceptTls, dialTls, startsTls } from './tls.ts';
-import type { Tls } from './tls.ts';
+import type { Tls } from '../security/tls-context.ts';
 
 export interface PeerEvents {
   opened(connection: PeerConnection, port: PeerPort, dial: number | undefined): void;
-  /** The bytes are only borrowed. */
+  /** The bytes are valid only during the call. */
   received(connection: PeerConnection, bytes: Uint8Array): void;
   drained(connection: PeerConnection): void;
   closed(connection: PeerConnection): void;
   dialFailed(dial: number, reason: string): void;
-  /** Too many connections, one from a strange address, or one that failed before it was anything. */
+  /** A connection was rejected by the limit or the allowlist, or the listening socket failed. */
   refused(port: PeerPort, reason: string): void;
   /** TLS or SASL has failed, in either direction. */
   readonly handshakeFailed: (address: string, reason: string) => void;
@@ -38,38 +37,38 @@ export interface PeerNetworkOptions {
   readonly electionTimeoutMs: number;
   readonly quorumTimeoutMs: number;
   readonly keepAlive: boolean;
-  /** Tries to bind a port that is in use; 0 is without end. */
+  /** Bind attempts for a port that is in use; 0 means unlimited. */
   readonly bindTries: number;
-  /** Tries, one a second, to find the own name, which is not there yet when a pod starts for the first time. */
+  /** Attempts, one per second, to resolve this server's host name. A new pod has no DNS record at first. */
   readonly nameTries: number;
   readonly held: HeldPorts;
-  readonly known: KnownPeers;
-  /** `dials`: this member calls with TLS. `isUnified`: it accepts callers without. */
+  readonly known: PeerAllowlist;
+  /** `dials`: outbound connections use TLS. `isUnified`: inbound plaintext is accepted too. */
   readonly tls?: (Tls & { readonly dials: boolean; readonly isUnified: boolean }) | undefined;
   readonly logins?: (() => MemberLogins) | undefined;
 }
 
 export type { HeldPorts };
 
-/** Where a port between members is listened at. An undefined host is every interface. */
+/** The bind address of a quorum or election port. An undefined host means all interfaces. */
 export interface ListenAddress {
   readonly port: PeerPort;
   readonly host: string | undefined;
   readonly number: number;
 }
 
-/** Connections that others have opened, on each port. */
+/** Limit on inbound connections per port. */
 const inboundMax = 256;
-/** Callers that wait until the members' names are looked up; they take no place of a member. */
+/** Limit on connections that wait for DNS lookups. They do not count toward `inboundMax`. */
 const waitingMax = 64;
-/** Proposals of a thousand clients come as one read. */
+/** Large enough for the proposals of a thousand clients in one read. */
 const readBufferBytes = 256 * 1024;
 /** For TLS and SASL together; a Java server that has just started takes seconds. */
 const handshakeMs = 20_000;
-const bindAgainMs = 1000;
-const complaintPauseMs = 10_000;
+const bindRetryMs = 1000;
+const warnIntervalMs = 10_000;
 
-/** A socket after TLS and SASL, and the bytes for the core that were read with them. */
+/** A socket after TLS and SASL, with any protocol bytes that were read past the handshake. */
 interface Secured {
   readonly socket: Socket;
   readonly rest: Uint8Array;
@@ -77,21 +76,24 @@ interface Secured {
 
 const noBytes = new Uint8Array(0);
 
-/** Also for a socket that has closed already: a caller may greet and leave at once. */
+/** Also runs if the socket is already closed: a peer may send its initial message and disconnect at once. */
 function whenClosed(socket: Socket, task: () => void): void {
   if (socket.destroyed) setImmediate(task);
   else socket.once('close', task);
 }
 
-/** The core refuses TLS and SASL as garbage, and cannot say why. The empty token that opens SASL may follow a greeting. */
+/**
+ * Detects unexpected TLS or SASL, which the core would reject only as malformed. The first SASL packet may follow the
+ * initial election message in the same read.
+ */
 function mismatchIn(bytes: Uint8Array, readsBefore: number): string | undefined {
-  if (readsBefore === 0 && startsTls(bytes)) return 'it uses TLS, which needs portUnification or sslQuorum here';
+  if (readsBefore === 0 && startsTls(bytes)) return 'the peer uses TLS, which needs portUnification or sslQuorum here';
   return isAuthPacket(bytes.subarray(-16)) === true
-    ? 'it uses SASL, which needs quorum.auth.enableSasl here'
+    ? 'the peer uses SASL, which needs quorum.auth.enableSasl here'
     : undefined;
 }
 
-/** A socket reads for a connection that is made only when the socket is open. */
+/** The read callback of a socket. It must exist before the socket connects; `connection` is set afterward. */
 class Reads {
   readonly #events: PeerEvents;
   #count = 0;
@@ -110,7 +112,7 @@ class Reads {
     this.#events.received(connection, bytes);
   };
 
-  /** Begins to read after a handshake, first what that has left over. */
+  /** Resumes reading after a handshake, starting with the leftover bytes. */
   continueWith({ socket, rest }: Secured): void {
     readEvents(socket, this.received).resume();
     if (rest.length > 0) this.received(new Uint8Array(rest), rest.length);
@@ -122,16 +124,16 @@ export class PeerNetwork {
   readonly #events: PeerEvents;
   readonly #listeners: Record<PeerPort, Listeners>;
   readonly #connections = new Map<number, PeerConnection>();
-  readonly #dialling = new Set<Socket>();
+  readonly #connecting = new Set<Socket>();
   readonly #inbound: Record<PeerPort, number> = { election: 0, quorum: 0 };
-  readonly #complainedAt: Record<PeerPort, number> = { election: -Infinity, quorum: -Infinity };
+  readonly #warnedAt: Record<PeerPort, number> = { election: -Infinity, quorum: -Infinity };
   readonly #readBuffer = new Uint8Array(readBufferBytes);
   readonly #waiting = new Set<Socket>();
   readonly handshakes: Handshakes;
   #nextId = 0;
   #isClosed = false;
-  /** Connections from addresses that are no member's. */
-  strangersRefused = 0;
+  /** Total connections rejected by the allowlist. */
+  rejectedByAllowlist = 0;
 
   constructor(options: PeerNetworkOptions, events: PeerEvents) {
     this.#options = options;
@@ -178,14 +180,14 @@ export class PeerNetwork {
         const isUnknown = code === 'ENOTFOUND' || code === 'EAI_AGAIN';
         const triesMax = isUnknown ? nameTries : bindTries;
         if ((code !== 'EADDRINUSE' && !isUnknown) || (triesMax > 0 && tries >= triesMax) || this.#isClosed) throw error;
-        const reason = isUnknown ? `the own name ${host} cannot be resolved (${code})` : `port ${number} is in use`;
-        this.#complain(port, `${reason}; trying again`);
-        await new Promise((resolve) => setTimeout(resolve, bindAgainMs));
+        const reason = isUnknown ? `this server's host name ${host} cannot be resolved (${code})` : `port ${number} is in use`;
+        this.#warnRateLimited(port, `${reason}; trying again`);
+        await new Promise((resolve) => setTimeout(resolve, bindRetryMs));
       }
     }
   }
 
-  /** Nothing is read before it is known who may speak. */
+  /** Reads nothing until the address has passed the allowlist. */
   #accept(port: PeerPort, accepted: Socket): void {
     const { known } = this.#options;
     const { remoteAddress = '' } = accepted;
@@ -204,17 +206,17 @@ export class PeerNetwork {
 
   #refuse(port: PeerPort, accepted: Socket, address: string): void {
     accepted.destroy();
-    this.strangersRefused++;
-    this.#complain(
+    this.rejectedByAllowlist++;
+    this.#warnRateLimited(
       port,
-      `${address} is not the address of a member. If a member or a joining server calls from there, name it in quorum.allowedAddresses`,
+      `${address} is not the address of a member. If a member or a joining server connects from it, add it to quorum.allowedAddresses`,
     );
   }
 
-  #complain(port: PeerPort, reason: string): void {
+  #warnRateLimited(port: PeerPort, reason: string): void {
     const now = performance.now();
-    if (now - this.#complainedAt[port] < complaintPauseMs) return;
-    this.#complainedAt[port] = now;
+    if (now - this.#warnedAt[port] < warnIntervalMs) return;
+    this.#warnedAt[port] = now;
     this.#events.refused(port, reason);
   }
 
@@ -223,14 +225,14 @@ export class PeerNetwork {
     if (this.#isClosed) return void accepted.destroy();
     const reads = new Reads(this.#events);
     if (tls !== undefined || logins !== undefined)
-      return this.handshakes.run(accepted, this.#checkCaller(port, accepted), (secured) => {
+      return this.handshakes.run(accepted, this.#secureInbound(port, accepted), (secured) => {
         if (this.#openInbound(port, secured.socket, reads)) reads.continueWith(secured);
       });
     const socket = readAcceptedInto(this.#readBuffer, accepted, reads.received);
     if (this.#openInbound(port, socket, reads)) socket.resume();
   }
 
-  async #checkCaller(port: PeerPort, raw: Socket): Promise<Secured> {
+  async #secureInbound(port: PeerPort, raw: Socket): Promise<Secured> {
     const { tls, logins, known } = this.#options;
     const socket =
       tls === undefined ? raw : (await acceptTls(raw, tls, { isUnified: tls.isUnified, hosts: known.hosts })).socket;
@@ -240,7 +242,7 @@ export class PeerNetwork {
   #openInbound(port: PeerPort, socket: Socket, reads: Reads): boolean {
     if (this.#inbound[port] >= inboundMax) {
       socket.destroy();
-      this.#complain(port, `more than ${inboundMax} connections`);
+      this.#warnRateLimited(port, `more than ${inboundMax} connections`);
       return false;
     }
     this.#inbound[port]++;
@@ -249,17 +251,17 @@ export class PeerNetwork {
     return true;
   }
 
-  /** Dials all addresses at once; the first connection wins. The names are resolved now, not earlier. */
+  /** Resolves and connects to all addresses in parallel; the first connection wins. */
   dial(dial: number, port: PeerPort, addresses: readonly PeerAddress[]): void {
     const timeoutMs = port === 'election' ? this.#options.electionTimeoutMs : this.#options.quorumTimeoutMs;
     const sockets = new Set<Socket>();
-    let isDecided = false;
+    let isSettled = false;
     const failed = (socket: Socket, reason: string): void => {
       sockets.delete(socket);
-      this.#dialling.delete(socket);
+      this.#connecting.delete(socket);
       socket.destroy();
-      if (isDecided || this.#isClosed || sockets.size > 0) return;
-      isDecided = true;
+      if (isSettled || this.#isClosed || sockets.size > 0) return;
+      isSettled = true;
       this.#events.dialFailed(dial, reason);
     };
     const { keepAlive, tls, logins } = this.#options;
@@ -269,46 +271,46 @@ export class PeerNetwork {
       const sharedReads = isPlain && { onread: readInto(this.#readBuffer, reads.received) };
       const socket = dialHost({ host, port: number, noDelay: true, keepAlive, ...sharedReads });
       sockets.add(socket);
-      this.#dialling.add(socket);
-      const timer = setTimeout(() => failed(socket, `no answer within ${timeoutMs} ms`), timerMs(timeoutMs));
+      this.#connecting.add(socket);
+      const timer = setTimeout(() => failed(socket, `connection timed out after ${timeoutMs} ms`), timerMs(timeoutMs));
       const ready = (secured?: Secured): void => {
         clearTimeout(timer);
-        this.#dialling.delete(socket);
-        if (isDecided || this.#isClosed) return void socket.destroy();
-        isDecided = true;
+        this.#connecting.delete(socket);
+        if (isSettled || this.#isClosed) return void socket.destroy();
+        isSettled = true;
         for (const other of sockets) if (other !== socket) other.destroy();
         const connection = this.#register(secured?.socket ?? socket, reads);
         const login = port === 'election' ? logins?.().own : undefined;
-        if (login !== undefined) return this.#greetAndLogIn(connection, reads, dial, login);
+        if (login !== undefined) return this.#authenticateElection(connection, reads, dial, login);
         this.#events.opened(connection, port, dial);
         if (secured !== undefined) reads.continueWith(secured);
       };
       const refused = ({ message }: Error): void => {
-        if (!isDecided && !this.#isClosed) this.#events.handshakeFailed(`${host}:${number}`, message);
+        if (!isSettled && !this.#isClosed) this.#events.handshakeFailed(`${host}:${number}`, message);
         failed(socket, message);
       };
       socket.once('close', () => {
         clearTimeout(timer);
-        this.#dialling.delete(socket);
+        this.#connecting.delete(socket);
       });
       socket.on('error', (error) => failed(socket, dialFailure(error)));
       socket.once('connect', () =>
-        isPlain ? ready() : void this.#checkDialled(port, socket, host).then(ready, refused),
+        isPlain ? ready() : void this.#secureOutbound(port, socket, host).then(ready, refused),
       );
     }
   }
 
-  async #checkDialled(port: PeerPort, raw: Socket, host: string): Promise<Secured> {
+  async #secureOutbound(port: PeerPort, raw: Socket, host: string): Promise<Secured> {
     const { tls, logins } = this.#options;
     const socket = tls?.dials === true ? await dialTls(raw, tls, host) : raw;
     const login = port === 'quorum' ? logins?.().own : undefined;
     return { socket, rest: login === undefined ? noBytes : await dialSasl(socket, login) };
   }
 
-  #greetAndLogIn(connection: PeerConnection, reads: Reads, dial: number, login: DigestLogin): void {
+  #authenticateElection(connection: PeerConnection, reads: Reads, dial: number, login: DigestLogin): void {
     const { socket } = connection;
-    // The core closes it at once if the peer has connected first. That is no failed handshake.
-    if (!connection.holdAfterGreeting(() => this.#events.opened(connection, 'election', dial))) return;
+    // The core closes a duplicate connection immediately. Do not report that as a failed handshake.
+    if (!connection.holdAfterInitialMessage(() => this.#events.opened(connection, 'election', dial))) return;
     this.handshakes.run(socket, dialSasl(socket, login), (rest) => {
       connection.release();
       if (!socket.destroyed) reads.continueWith({ socket, rest });
@@ -318,7 +320,7 @@ export class PeerNetwork {
   #register(socket: Socket, reads: Reads): PeerConnection {
     const connection = (reads.connection = new PeerConnection(++this.#nextId, socket));
     this.#connections.set(connection.id, connection);
-    socket.on('error', () => socket.destroy()); // a reset says no more than the close that follows
+    socket.on('error', () => socket.destroy()); // handled by the 'close' event that follows
     socket.on('drain', () => this.#events.drained(connection));
     socket.on('end', () => socket.destroy());
     whenClosed(socket, () => {
@@ -328,12 +330,11 @@ export class PeerNetwork {
     return connection;
   }
 
-  /** Ends everything at once. */
   close(): void {
     this.#isClosed = true;
     for (const listeners of Object.values(this.#listeners)) listeners.close();
     this.handshakes.abortAll();
-    for (const socket of [...this.#dialling, ...this.#waiting]) socket.destroy();
+    for (const socket of [...this.#connecting, ...this.#waiting]) socket.destroy();
     for (const { socket } of this.#connections.values()) socket.destroy();
   }
 }

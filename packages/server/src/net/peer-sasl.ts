@@ -1,5 +1,5 @@
-// SASL between members. The caller is the client. The exchange comes first on the quorum port, and follows the caller's
-// greeting on the election port. The core hears nothing of a peer before it has ended.
+// Quorum SASL authentication; the connecting member is the SASL client. The exchange comes first on the quorum port,
+// and after the initial message on the election port. The core receives nothing until it completes.
 
 import type { Socket } from 'node:net';
 import type { PeerPort } from '@corral/core';
@@ -17,12 +17,12 @@ import { acceptorFor, newNonce } from '../security/users.ts';
 import type { MemberLogins } from '../security/users.ts';
 import { NothingSent } from './tls.ts';
 
-/** A caller without SASL may send nothing after its greeting. Where that is allowed, it is let in after this time. */
+/** A peer without SASL may send nothing after its initial message. If SASL is optional, it is admitted after this time. */
 const peekMs = 2000;
 const noBytes = new Uint8Array(0);
 
-/** The first bytes of a connection. Every parser that reads them bounds the length that it waits for. */
-class Opening {
+/** Buffers the first bytes of a connection. Each parser limits the length that it waits for. */
+class HandshakeReader {
   readonly #socket: Socket;
   #bytes: Uint8Array = noBytes;
   #isSilent: boolean;
@@ -30,7 +30,7 @@ class Opening {
 
   constructor(socket: Socket, side: 'caller' | 'listener') {
     this.#socket = socket;
-    this.#isSilent = side === 'listener'; // a caller reports every failure
+    this.#isSilent = side === 'listener'; // the connecting side reports every failure
     socket
       .on('data', this.#received)
       .on('close', () => this.#wake())
@@ -43,7 +43,7 @@ class Opening {
     this.#wake();
   };
 
-  /** Waits until `parse` has an answer. Undefined when the connection or the time ends first. */
+  /** Waits until `parse` returns a value. Undefined on disconnect or timeout. */
   async peek<T>(parse: (bytes: Uint8Array) => T | undefined, timeout?: AbortSignal): Promise<T | undefined> {
     timeout?.addEventListener('abort', () => this.#wake());
     for (;;) {
@@ -57,7 +57,7 @@ class Opening {
     parse: (bytes: Uint8Array) => T | undefined,
   ): Promise<T & { bytes: Uint8Array }> {
     const parsed = await this.peek(parse);
-    if (parsed === undefined) throw new (this.#isSilent ? NothingSent : Error)('it left before SASL was complete');
+    if (parsed === undefined) throw new (this.#isSilent ? NothingSent : Error)('the peer disconnected before SASL was complete');
     const bytes = this.#bytes.subarray(0, parsed.consumed);
     this.#bytes = this.#bytes.subarray(parsed.consumed);
     return { ...parsed, bytes };
@@ -72,34 +72,34 @@ class Opening {
 
 /** Resolves to the bytes that were read and are meant for the core; rejects with the reason. */
 export async function acceptSasl(socket: Socket, port: PeerPort, logins: MemberLogins): Promise<Uint8Array> {
-  const opening = new Opening(socket, 'listener');
-  const greeting =
-    port === 'election' ? await opening.take((bytes) => parseInitialMessage(bytes, 0, bytes.length)) : undefined;
-  if (logins.isRequired || (await opening.peek(isAuthPacket, greeting && AbortSignal.timeout(peekMs))) === true) {
+  const reader = new HandshakeReader(socket, 'listener');
+  const initialMessage =
+    port === 'election' ? await reader.take((bytes) => parseInitialMessage(bytes, 0, bytes.length)) : undefined;
+  if (logins.isRequired || (await reader.peek(isAuthPacket, initialMessage && AbortSignal.timeout(peekMs))) === true) {
     const answer = acceptorFor(saslServices.quorum, () => logins.users);
-    for (let isProven = false; !isProven;) {
-      const step = answer((await opening.take(parseAuthPacket)).token);
+    for (let isAuthenticated = false; !isAuthenticated;) {
+      const step = answer((await reader.take(parseAuthPacket)).token);
       if (step.kind === 'failed') {
         socket.write(authPacket(authStatus.error, noBytes));
-        throw new Error('its SASL user or password is wrong');
+        throw new Error('the peer\'s SASL user or password is wrong');
       }
-      isProven = step.kind === 'proven';
-      socket.write(authPacket(isProven ? authStatus.success : authStatus.inProgress, step.token));
+      isAuthenticated = step.kind === 'proven';
+      socket.write(authPacket(isAuthenticated ? authStatus.success : authStatus.inProgress, step.token));
     }
   }
-  return Buffer.concat([greeting?.bytes ?? noBytes, opening.finish()]);
+  return Buffer.concat([initialMessage?.bytes ?? noBytes, reader.finish()]);
 }
 
-/** The same for the caller. A claim of success counts only with the proof that the peer knows the password. */
+/** The client side of `acceptSasl`. A success status counts only if the peer proves that it knows the password. */
 export async function dialSasl(socket: Socket, login: DigestLogin): Promise<Uint8Array> {
-  const opening = new Opening(socket, 'caller');
+  const reader = new HandshakeReader(socket, 'caller');
   const answer = digestInitiator(login, saslServices.quorum.uri, newNonce());
   for (let token = answer(noBytes); token !== null;) {
     socket.write(authPacket(authStatus.inProgress, token));
-    const packet = await opening.take(parseAuthPacket);
+    const packet = await reader.take(parseAuthPacket);
     if (packet.status === authStatus.error || packet.token.length === 0)
-      throw new Error('it refuses the SASL user or password of this server');
+      throw new Error('the peer rejected the SASL user or password of this server');
     token = answer(packet.token);
   }
-  return opening.finish();
+  return reader.finish();
 }

@@ -1,5 +1,5 @@
-// Sockets that read into one shared buffer instead of into new memory each time: what a socket delivers is handled before
-// the next one delivers.
+// Lets sockets read into one shared buffer, to avoid an allocation per read. This is safe because each read is
+// processed before the next one starts.
 
 import { Socket } from 'node:net';
 import type { OnReadOpts, SocketConstructorOpts } from 'node:net';
@@ -7,10 +7,10 @@ import type { OnReadOpts, SocketConstructorOpts } from 'node:net';
 /** Size of the buffer that all client sockets of a thread share. */
 export const readBufferBytes = 65536;
 
-/** The first `count` of these bytes have arrived. They are only borrowed. */
+/** Receives bytes[0, count), which are valid only during the call. */
 export type Received = (bytes: Uint8Array, count: number) => void;
 
-/** For the options of a socket that is about to connect. */
+/** The `onread` option for a new socket. */
 export const readInto = (buffer: Uint8Array, received: Received): OnReadOpts => ({
   buffer,
   callback: (count, bytes) => {
@@ -20,16 +20,15 @@ export const readInto = (buffer: Uint8Array, received: Received): OnReadOpts => 
 });
 
 /**
- * Socket's constructor copies its options and adds to the copy, for which Node 20 makes new hidden classes every time. Once it has
- * seen options without a prototype it stops doing so, and every socket of the thread is made ten times as fast.
+ * Socket's constructor copies and extends its options, for which Node 20 creates new hidden classes on every call.
+ * Passing options without a prototype stops that, and makes all socket construction on the thread ten times faster.
  */
 export const fastSocket = (options: SocketConstructorOpts & { handle?: unknown; onread?: OnReadOpts }): Socket =>
   new Socket(Object.assign(Object.create(null) as object, options));
 
 /**
- * Reads into `buffer` from a socket that was accepted, with `pauseOnConnect`; reading begins with `resume`. Node offers this for
- * sockets one opens, not for accepted ones, so the accepted handle moves into a new socket; should that ever fail to
- * work, ordinary 'data' events do the same.
+ * Reads into `buffer` from a socket accepted with `pauseOnConnect`; `resume` starts reading. Node supports `onread`
+ * only in the constructor, so the handle is moved to a new socket. Falls back to 'data' events without a handle.
  */
 export function readAcceptedInto(buffer: Uint8Array, accepted: Socket, received: Received): Socket {
   const { _handle: handle } = accepted as Socket & { _handle?: unknown };
@@ -39,7 +38,7 @@ export function readAcceptedInto(buffer: Uint8Array, accepted: Socket, received:
   return socket;
 }
 
-/** For a socket that has been through a handshake, and so cannot move any more. The core gets no Buffer, as elsewhere. */
+/** For a socket whose handle cannot be moved after a handshake. Passes a plain Uint8Array, like the other read paths. */
 export const readEvents = (socket: Socket, received: Received): Socket =>
   socket.on('data', ({ buffer, byteOffset, length }: Buffer) =>
     received(new Uint8Array(buffer, byteOffset, length), length),

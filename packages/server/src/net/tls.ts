@@ -1,57 +1,45 @@
-// TLS handshakes on connected sockets, for every port. A socket comes back only after its peer was checked, and a failure
-// says in words what the peer did.
+// TLS handshakes on connected sockets, for every port. A socket is returned only after its peer is verified.
 
 import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import type { Socket } from 'node:net';
 import { TLSSocket, connect } from 'node:tls';
-import type { PeerCertificate, SecureContext, SecureContextOptions } from 'node:tls';
+import type { PeerCertificate } from 'node:tls';
 import { hostsOf, namesHost, namesOf, subjectOf } from '../security/x509.ts';
-import { isAddressOf, isLoopback } from './peer-allowlist.ts';
+import type { Tls } from '../security/tls-context.ts';
+import { isLoopback } from '../util/addresses.ts';
+import { isAddressOf } from './peer-allowlist.ts';
 import type { Pacer } from './pacer.ts';
 
-export interface Tls {
-  /** Of the settings, for messages. */
-  readonly prefix: string;
-  /** Asked for each handshake: the files may have changed. */
-  readonly context: (role?: 'dialing') => SecureContext;
-  /** The options of that context, for a thread that needs its own. */
-  readonly contextOptions: () => SecureContextOptions;
-  readonly clientAuth: 'none' | 'want' | 'need';
-  readonly verifiesHosts: boolean;
-  readonly verifiesCallers: boolean;
-  readonly firstByteMs: number;
-}
 
-/** A port takes TLS alone, or callers with and without it. */
-export type Opening = 'tls' | 'either';
+/** Whether a port requires TLS or also accepts plaintext. */
+export type TlsMode = 'tls' | 'either';
 
-/** The result of a handshake. */
-export interface Proof {
+export interface TlsInfo {
   readonly isSecure: boolean;
-  /** Of the caller's certificate. */
+  /** Subject of the peer's certificate. */
   readonly subject?: string;
 }
 
-export interface Accepted extends Proof {
-  /** Nothing has been read from it; `resume` begins. */
+export interface Accepted extends TlsInfo {
+  /** Paused, with no application data consumed. */
   readonly socket: Socket;
 }
 
 export interface PortPolicy {
-  /** Callers without TLS are let in too. */
+  /** Port unification: plaintext is accepted too. */
   readonly isUnified: boolean;
-  /** Last words to a caller that is refused. Node cannot send the alerts that TLS has for it. */
+  /** Text sent to a rejected client, because Node cannot send TLS alerts. */
   readonly refusals?: { readonly needsTls: string; readonly certificate: (reason: string) => string };
-  /** Names that a wildcard in a caller's certificate may stand for. */
+  /** Host names that a wildcard in the peer's certificate may match. */
   readonly hosts?: Iterable<string>;
-  /** A local caller with the server's own key may ask `srvr`, as `corral health` does, even if it is refused otherwise. */
+  /** Lets a local client with the server's certificate send `srvr` even if verification fails, for `corral health`. */
   readonly admitsProbe?: boolean;
-  /** Says when a handshake may begin; without it, at once. */
+  /** Schedules the start of the handshake. Without it, the handshake starts immediately. */
   readonly pacer?: Pacer;
 }
 
-/** The caller left without a byte, as the health check of a load balancer does. */
+/** The peer disconnected without sending anything, as load balancer health checks do. */
 export class NothingSent extends Error {}
 
 /** No frame, word, packet or HTTP request begins with the type of a TLS handshake record. */
@@ -63,21 +51,21 @@ export async function acceptTls(raw: Socket, tls: Tls, policy: PortPolicy): Prom
   if (!startsTls(await firstBytes(raw, tls.firstByteMs))) {
     if (policy.isUnified) return { socket: raw, isSecure: false };
     if (policy.refusals !== undefined) raw.write(policy.refusals.needsTls);
-    throw new Error('it does not use TLS, which this port requires');
+    throw new Error('the peer does not use TLS, which this port requires');
   }
   await policy.pacer?.turn();
   if (raw.destroyed) throw new Error(unfinished);
-  // Not a tls.Server, which cannot take a finished context. So the verdict on the certificate has to be read here.
+  // tls.Server cannot take an existing context, so use a bare TLSSocket and check the verification result here.
   const socket = new TLSSocket(raw, {
     isServer: true,
     secureContext: tls.context(),
     requestCert: tls.clientAuth !== 'none',
     rejectUnauthorized: tls.clientAuth === 'need',
   });
-  socket.on('_tlsError', () => socket.destroy()); // such a socket reports a damaged record in no other way
+  socket.on('_tlsError', () => socket.destroy()); // the only event that reports a corrupt record
   await handshake(socket, 'secure');
   const failure = (socket as TLSSocket & { ssl: { verifyError(): Error | null } }).ssl.verifyError();
-  // Not getPeerX509Certificate, which on Node 20 leaks the chain that the caller has sent.
+  // Avoid getPeerX509Certificate: on Node 20 it leaks the peer's certificate chain.
   const { raw: der, subject: names }: Partial<PeerCertificate> = socket.getPeerCertificate();
   if (der === undefined) {
     if (tls.clientAuth === 'need') throw new Error(noCertificate);
@@ -85,17 +73,17 @@ export async function acceptTls(raw: Socket, tls: Tls, policy: PortPolicy): Prom
   }
   const refuse = async (reason: string): Promise<Accepted> => {
     if (policy.admitsProbe === true && (await isProbe(socket, der, tls))) return { socket, isSecure: true };
-    const words = policy.refusals?.certificate(reason);
-    if (words !== undefined) await new Promise((resolve) => socket.write(words, resolve));
+    const response = policy.refusals?.certificate(reason);
+    if (response !== undefined) await new Promise((resolve) => socket.write(response, resolve));
     throw new Error(reason);
   };
   if (failure !== null) return refuse(`${reasonOf(failure)} (CN=${String(names?.CN ?? '').slice(0, 64)})`);
-  // Only a certificate that an authority has signed is parsed here.
+  // Parse the certificate only after its signature is verified.
   const subject = subjectOf({ raw: der });
   const certificate = tls.verifiesCallers && new X509Certificate(der);
-  if (certificate && !(await namesCaller(certificate, remoteAddress, policy.hosts ?? [])))
+  if (certificate && !(await matchesPeerAddress(certificate, remoteAddress, policy.hosts ?? [])))
     return refuse(
-      `${isFor(certificate)}, not for the address that it calls from (${tls.prefix}.clientHostnameVerification)`,
+      `${describeHosts(certificate)}, not for the address that it connects from (${tls.prefix}.clientHostnameVerification)`,
     );
   return { socket, isSecure: true, subject };
 }
@@ -107,40 +95,40 @@ async function isProbe(socket: TLSSocket, der: Buffer, { firstByteMs }: Tls): Pr
   return Buffer.from(await firstBytes(socket, firstByteMs)).toString() === 'srvr';
 }
 
-/** Sends no server name and offers no application protocol, as ZooKeeper does not. */
+/** Like ZooKeeper, sends neither SNI nor ALPN. */
 export async function dialTls(raw: Socket, tls: Tls, host: string): Promise<Socket> {
   const { remoteAddress = '' } = raw;
   const socket = connect({
     socket: raw,
     secureContext: tls.context('dialing'),
-    rejectUnauthorized: true, // whatever NODE_TLS_REJECT_UNAUTHORIZED says
-    checkServerIdentity: () => undefined, // it cannot wait for a lookup
+    rejectUnauthorized: true, // overrides NODE_TLS_REJECT_UNAUTHORIZED
+    checkServerIdentity: () => undefined, // verified below, because this callback cannot wait for DNS
   });
   await handshake(socket, 'secureConnect');
   if (!tls.verifiesHosts) return socket;
   const certificate = new X509Certificate(socket.getPeerCertificate().raw);
   if (namesHost(certificate, host) || namesHost(certificate, remoteAddress)) return socket;
-  // For a member that is listed by its address, ZooKeeper asks reverse DNS.
+  // For a member listed by address, ZooKeeper uses reverse DNS. Resolve the certificate's names instead.
   const names = isIP(host) === 0 ? [] : namesOf(certificate);
   if (await isAddressOf(names, remoteAddress, names)) {
     if (socket.destroyed) throw new Error(unfinished);
     return socket;
   }
   socket.destroy();
-  throw new Error(`${isFor(certificate)}, not for ${host} (${tls.prefix}.hostnameVerification)`);
+  throw new Error(`${describeHosts(certificate)}, not for ${host} (${tls.prefix}.hostnameVerification)`);
 }
 
-const isFor = (certificate: X509Certificate): string =>
-  `its certificate is for ${hostsOf(certificate).join(', ') || 'no host'}`;
+const describeHosts = (certificate: X509Certificate): string =>
+  `the peer's certificate is for ${hostsOf(certificate).join(', ') || 'no host'}`;
 
-/** Looks up the names of the certificate, never the address: its owner could forge that answer (CVE-2026-24281). */
-async function namesCaller(certificate: X509Certificate, address: string, known: Iterable<string>): Promise<boolean> {
+/** Uses forward DNS only, because the owner of an address can forge its reverse record (CVE-2026-24281). */
+async function matchesPeerAddress(certificate: X509Certificate, address: string, known: Iterable<string>): Promise<boolean> {
   const members = [...known].filter((host) => namesHost(certificate, host));
   const addresses = hostsOf(certificate).filter((host) => isIP(host) !== 0);
   return isAddressOf([...new Set([...members, ...addresses, ...namesOf(certificate)])], address, members);
 }
 
-/** Leaves the bytes in the socket. */
+/** Peeks: the bytes remain readable from the socket. */
 function firstBytes(socket: Socket, timeoutMs: number): Promise<Uint8Array> {
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => socket.destroy(), timeoutMs);
@@ -169,19 +157,19 @@ function handshake(socket: TLSSocket, event: 'secure' | 'secureConnect'): Promis
   });
 }
 
-const noCertificate = 'it has shown no certificate';
-const unfinished = 'it left during the TLS handshake: it may not use TLS, or not trust this server';
+const noCertificate = 'the peer presented no certificate';
+const unfinished = 'the peer disconnected during the TLS handshake: it may not use TLS, or not trust this server';
 
 const reasons: readonly (readonly [code: RegExp, reason: string])[] = [
   [/PEER_DID_NOT_RETURN/, noCertificate],
   [/ECONNRESET|EPIPE/, unfinished],
-  [/WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG/, 'it does not use TLS'],
-  [/SELF_SIGNED|UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)/, 'no authority of the trust store has signed the certificate'],
+  [/WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG/, 'the peer does not use TLS'],
+  [/SELF_SIGNED|UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)/, 'no CA in the trust store has signed the certificate'],
   [
     /UNABLE_TO_GET_CRL/,
-    'no authority of the trust store has signed the certificate, or crl.location has no list of that one',
+    'no CA in the trust store has signed the certificate, or crl.location has no CRL of that CA',
   ],
-  [/ALERT_(UNKNOWN_CA|BAD_CERTIFICATE|CERTIFICATE_)/, 'it does not accept the certificate of this server'],
+  [/ALERT_(UNKNOWN_CA|BAD_CERTIFICATE|CERTIFICATE_)/, 'the peer does not accept the certificate of this server'],
 ];
 
 function reasonOf({ code = '', reason, message }: Error & { code?: string; reason?: string }): string {

@@ -1,12 +1,12 @@
-// A long answer, written as the caller takes it: a million watches as text are a second of work and a hundred megabytes.
+// Writes a long response in chunks, with backpressure. A million watches take a second and 100 MB as text.
 
 import type { Socket } from 'node:net';
 
-/** Pieces that are put together before others get their turn. */
+/** Limits of one chunk. The event loop runs between chunks. */
 const piecesPerStep = 2000;
 const bytesPerStep = 65536;
 
-/** The pieces put together, as far as one step goes. */
+/** Concatenates the pieces into chunks. */
 function* steps(pieces: Iterable<string>): Generator<string> {
   let text = '';
   let count = 0;
@@ -22,7 +22,7 @@ function* steps(pieces: Iterable<string>): Generator<string> {
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-/** For who pulls: others get their turn between two steps. */
+/** Yields to the event loop after each chunk. */
 export async function* inSteps(pieces: Iterable<string>): AsyncGenerator<string> {
   for (const text of steps(pieces)) {
     if (text !== '') yield text;

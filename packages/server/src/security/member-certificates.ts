@@ -4,9 +4,8 @@ import type { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { systemNames } from '@corral/protocol';
 import type { Member } from '@corral/protocol';
-import { isLoopback } from '../net/peer-allowlist.ts';
-import type { Tls } from '../net/tls.ts';
-import type { TlsContext } from './tls-context.ts';
+import { isLoopback } from '../util/addresses.ts';
+import type { Tls, TlsContext } from './tls-context.ts';
 import { hostsOf, lacksPurpose, namesHost, namesOf } from './x509.ts';
 
 const unnamedHosts = (own: Member | undefined, certificate: X509Certificate): string[] =>

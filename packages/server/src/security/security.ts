@@ -3,16 +3,15 @@
 import { systemNames } from '@corral/protocol';
 import type { Member, SaslAcceptor } from '@corral/protocol';
 import { warningDays } from '../cluster/checks.ts';
-import { isLoopback } from '../net/peer-allowlist.ts';
+import { isLoopback } from '../util/addresses.ts';
 import { hasAdminTls, hasClientTls, hasMemberTls } from '../config/check-security.ts';
 import type { Config, LoadedConfig } from '../config/load.ts';
 import { tlsSettingsOf } from '../config/settings-security.ts';
 import type { TlsSettings } from '../config/settings-security.ts';
 import type { Logger } from '../logging/logger.ts';
-import type { Tls } from '../net/tls.ts';
 import { certificateProblems, namesToLookUp } from './member-certificates.ts';
 import { describeExpiry, loadTlsContext, skippedProtocols, storeNames } from './tls-context.ts';
-import type { Expiry, TlsContext } from './tls-context.ts';
+import type { Expiry, Tls, TlsContext } from './tls-context.ts';
 import { clientAcceptor, loadClientUsers, loadMemberLogins } from './users.ts';
 import type { MemberLogins } from './users.ts';
 import { Watched } from './watched-files.ts';

@@ -238,3 +238,18 @@ function openSslName(suite: string): string {
   if (!suite.includes('_WITH_')) return suite;
   return suite.replace(/^TLS_(RSA_)?|WITH_|CBC_|(?<=AES)_|(?<=POLY1305)_SHA256/g, '').replaceAll('_', '-');
 }
+
+/** The TLS settings of one port, as its handshakes use them. */
+export interface Tls {
+  /** The prefix of the settings, such as `ssl.quorum`, for error messages. */
+  readonly prefix: string;
+  /** Called for each handshake, because the key files may have been reloaded. */
+  readonly context: (role?: 'dialing') => SecureContext;
+  /** Lets a client thread build an equivalent context. */
+  readonly contextOptions: () => SecureContextOptions;
+  readonly clientAuth: 'none' | 'want' | 'need';
+  readonly verifiesHosts: boolean;
+  readonly verifiesCallers: boolean;
+  readonly firstByteMs: number;
+}
+

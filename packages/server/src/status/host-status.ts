@@ -214,7 +214,7 @@ export class HostFacts implements ServerFacts {
     metrics.counter('tls_handshake_exceeded').value = handshakes.displaced;
     metrics.counter('audit_events_lost').value = this.#audit?.lost ?? 0;
     if (this.#zab !== undefined) copyMemberCounters(this.#zab, metrics);
-    if (ports !== undefined) metrics.counter('strangers_refused').value = ports.network.strangersRefused;
+    if (ports !== undefined) metrics.counter('strangers_refused').value = ports.network.rejectedByAllowlist;
   }
 
   roleGauges(): Readonly<Partial<Record<RoleGaugeName, number>>> {

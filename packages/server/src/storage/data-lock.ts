@@ -3,8 +3,8 @@
 // dead process, however it ended, and reused process ids do no harm. Containers of one machine that share a volume
 // exclude each other too; machines that share a network file system do not.
 //
-// Each server first creates a socket with a unique name, then tries all others, and gives way if one of them answers.
-// If two start at the same time, the later one sees the other: at worst both try again, but never do both start.
+// Each server creates a socket with a unique name, then connects to all others, and backs off if one accepts. If two
+// start at the same time, the later one sees the other: at worst both retry, but they never both start.
 
 import { randomBytes, randomInt } from 'node:crypto';
 import * as fs from 'node:fs';
@@ -16,10 +16,10 @@ import { errorCode, temporaryName } from './node-files.ts';
 
 const prefix = 'corral-lock.';
 const tries = 5;
-/** Longer than a start takes from its socket to its look at the others. */
-const pauseMsMax = 200;
-/** A server that is busy or stopped says nothing and holds all the same. */
-const askMsMax = 1000;
+/** Maximum random backoff. Exceeds the time between creating a socket and probing the others. */
+const backoffMsMax = 200;
+/** Timeout for reading the holder's pid. A busy or suspended server does not reply, but still holds the lock. */
+const queryTimeoutMs = 1000;
 /** Longest path of a socket. */
 const pathBytesMax = 103;
 
@@ -31,34 +31,32 @@ export class DataDirInUse extends Error {
 }
 
 /**
- * Takes the lock of a directory; the result gives it back. Undefined where the file system has no sockets: nothing is
- * locked then.
- *
- * @throws DataDirInUse
+ * Locks a directory and returns the release function. Returns undefined, without locking, if the file system does not
+ * support sockets. Throws DataDirInUse.
  */
 export async function lockDataDir(dir: string): Promise<(() => void) | undefined> {
   for (let left = tries; left > 0; left--) {
-    const place = openPlace(dir);
-    if (place === undefined) return undefined;
+    const lockDir = openLockDir(dir);
+    if (lockDir === undefined) return undefined;
     try {
-      if (await isAnyHeld(place)) throw new DataDirInUse(dir);
-      const own = await putUp(place);
+      if (await isAnyHeld(lockDir)) throw new DataDirInUse(dir);
+      const own = await createLockSocket(lockDir);
       if (own === undefined) return undefined;
       const release = (): void => {
         fs.rmSync(path.join(dir, own.name), { force: true });
         own.socket.close();
       };
-      if (!(await isAnyHeld(place, own.name))) return release;
+      if (!(await isAnyHeld(lockDir, own.name))) return release;
       release();
     } finally {
-      place.close();
+      lockDir.close();
     }
-    await sleep(randomInt(pauseMsMax));
+    await sleep(randomInt(backoffMsMax));
   }
   throw new DataDirInUse(dir);
 }
 
-/** Takes the locks of several directories, all or none. `unlocked` hears of those that cannot be locked. */
+/** Locks all directories or none. Calls `unlocked` for each one that does not support locking. */
 export async function lockDataDirs(
   dirs: readonly string[],
   unlocked: (dir: string) => void = () => undefined,
@@ -79,36 +77,33 @@ export async function lockDataDirs(
 }
 
 export interface DataDirHolder {
-  /** Undefined when it cannot be told: a server in a container of its own, or one that says nothing. */
+  /** Undefined if the server runs in another pid namespace or does not reply. */
   readonly pid: number | undefined;
 }
 
-/**
- * The server that runs on a directory, as the server itself says: null when there is none, undefined where there is no lock to
- * tell.
- */
+/** The server that holds the lock. Null if there is none; undefined if locking is unsupported. */
 export async function dataDirHolder(dir: string): Promise<DataDirHolder | null | undefined> {
   if (!fs.existsSync(dir)) return null;
-  const place = openPlace(dir);
-  if (place === undefined) return undefined;
+  const lockDir = openLockDir(dir);
+  if (lockDir === undefined) return undefined;
   try {
     for (const name of fs.readdirSync(dir)) {
-      const said = name.startsWith(prefix) ? await ask(path.join(place.short, name)) : undefined;
-      if (said !== undefined) return { pid: processOf(said) };
+      const response = name.startsWith(prefix) ? await queryHolder(path.join(lockDir.short, name)) : undefined;
+      if (response !== undefined) return { pid: processOf(response) };
     }
     return null;
   } finally {
-    place.close();
+    lockDir.close();
   }
 }
 
-/** A number means another process in another container; the moment of its start tells them apart. */
-function processOf(said: string): number | undefined {
-  const [, pid, started] = /^(\d+) (\d*)\n$/.exec(said) ?? [];
+/** Compares start times, because the same pid can mean a different process in another container. */
+function processOf(response: string): number | undefined {
+  const [, pid, started] = /^(\d+) (\d*)\n$/.exec(response) ?? [];
   return pid !== undefined && startOf(pid) === started ? Number(pid) : undefined;
 }
 
-/** When a process began, in ticks since the machine did; empty where no file tells. */
+/** Process start time in clock ticks since boot; empty without /proc. */
 function startOf(pid: string): string {
   try {
     const stat = fs.readFileSync(`/proc/${pid}/stat`, 'utf8');
@@ -119,13 +114,13 @@ function startOf(pid: string): string {
 }
 
 /** A directory under a name that is short enough for sockets. */
-interface Place {
+interface LockDir {
   readonly dir: string;
   readonly short: string;
   close(): void;
 }
 
-function openPlace(dir: string): Place | undefined {
+function openLockDir(dir: string): LockDir | undefined {
   if (process.platform === 'win32') return undefined;
   if (fs.existsSync('/proc/self/fd')) {
     const fd = fs.openSync(dir, 'r');
@@ -135,14 +130,14 @@ function openPlace(dir: string): Place | undefined {
   return Buffer.byteLength(longest) > pathBytesMax ? undefined : { dir, short: dir, close: () => undefined };
 }
 
-/** Under its final name a socket has listened from the first moment: one that refuses belongs to nobody. */
-async function putUp({ dir, short }: Place): Promise<{ socket: Server; name: string } | undefined> {
+/** Listens first and renames afterward, so a socket that refuses connections under its final name is always stale. */
+async function createLockSocket({ dir, short }: LockDir): Promise<{ socket: Server; name: string } | undefined> {
   const name = prefix + randomBytes(8).toString('hex');
   const temporary = path.basename(temporaryName(name));
   const self = `${process.pid} ${startOf('self')}\n`;
-  const socket = createServer((caller) => {
-    caller.on('error', () => undefined); // whoever only looks is gone at once
-    caller.end(self);
+  const socket = createServer((connection) => {
+    connection.on('error', () => undefined); // a probe disconnects immediately
+    connection.end(self);
   });
   try {
     await new Promise<void>((resolve, reject) => {
@@ -154,49 +149,49 @@ async function putUp({ dir, short }: Place): Promise<{ socket: Server; name: str
     return undefined;
   }
   fs.renameSync(path.join(dir, temporary), path.join(dir, name));
-  socket.on('error', () => undefined); // it only has to be there
+  socket.on('error', () => undefined); // the lock holds as long as the socket exists
   socket.unref();
   return { socket, name };
 }
 
-async function isAnyHeld(place: Place, except = ''): Promise<boolean> {
-  for (const name of fs.readdirSync(place.dir)) {
+async function isAnyHeld(lockDir: LockDir, except = ''): Promise<boolean> {
+  for (const name of fs.readdirSync(lockDir.dir)) {
     if (!name.startsWith(prefix) || name === except) continue;
-    if (await answers(path.join(place.short, name))) return true;
+    if (await isListening(path.join(lockDir.short, name))) return true;
     try {
-      fs.rmSync(path.join(place.dir, name), { force: true });
+      fs.rmSync(path.join(lockDir.dir, name), { force: true });
     } catch {
-      // A socket of another user that refuses connections is left behind, too.
+      // A stale socket of another user may not be removable. It is harmless.
     }
   }
   return false;
 }
 
-function answers(socketPath: string): Promise<boolean> {
+function isListening(socketPath: string): Promise<boolean> {
   return new Promise((resolve) => {
-    const caller = connect(socketPath);
-    caller.once('connect', () => {
-      caller.destroy();
+    const connection = connect(socketPath);
+    connection.once('connect', () => {
+      connection.destroy();
       resolve(true);
     });
-    caller.once('error', (error) => resolve(!['ECONNREFUSED', 'ENOENT'].includes(errorCode(error) ?? '')));
+    connection.once('error', (error) => resolve(!['ECONNREFUSED', 'ENOENT'].includes(errorCode(error) ?? '')));
   });
 }
 
-/** Facts that the holder reports; undefined when the lock is free. */
-function ask(socketPath: string): Promise<string | undefined> {
+/** Reads the holder's pid and start time; undefined if the lock is free. */
+function queryHolder(socketPath: string): Promise<string | undefined> {
   return new Promise((resolve) => {
-    const caller = connect(socketPath);
-    let said = '';
+    const connection = connect(socketPath);
+    let response = '';
     const done = (answer: string | undefined): void => {
-      caller.destroy();
+      connection.destroy();
       resolve(answer);
     };
-    caller.setTimeout(askMsMax, () => done(said));
-    caller.setEncoding('utf8').on('data', (text: string) => (said += text));
-    caller.once('end', () => done(said));
-    caller.once('error', (error) =>
-      done(['ECONNREFUSED', 'ENOENT'].includes(errorCode(error) ?? '') ? undefined : said),
+    connection.setTimeout(queryTimeoutMs, () => done(response));
+    connection.setEncoding('utf8').on('data', (text: string) => (response += text));
+    connection.once('end', () => done(response));
+    connection.once('error', (error) =>
+      done(['ECONNREFUSED', 'ENOENT'].includes(errorCode(error) ?? '') ? undefined : response),
     );
   });
 }

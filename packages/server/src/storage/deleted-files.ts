@@ -1,6 +1,5 @@
-// Detects deleted data files, after `rm -rf` in the wrong directory or a clean-up job, and a log that was replaced by a copy,
-// as by moving the directory to another disk. Without this, the server would continue unaware and lose everything with its
-// next start. All data is still in memory, so it is written again.
+// Detects data files that were deleted (a stray `rm -rf`, a cleanup job) or replaced by a copy (a move to another
+// disk), and rewrites them from memory. Otherwise the server would keep running and lose its data on the next restart.
 
 import { SnapshotCancelled } from '@corral/core';
 import type { Disk } from '@corral/core';
@@ -8,17 +7,17 @@ import type { Logger } from '../logging/logger.ts';
 
 const checkEveryMs = 1000;
 
-/** Looks regularly whether the files are still there. The result ends that. */
+/** Checks the files periodically. Returns a function that stops the checks. */
 export function guardFiles(disk: Disk, writeSnapshot: () => Promise<unknown>, logger: Logger): () => void {
   let isBusy = false;
-  /** Deleted files whose snapshot was cancelled, so that the next check repeats it. */
-  let owed: readonly string[] = [];
+  /** Deleted files whose replacement snapshot was canceled. The next check retries it. */
+  let pending: readonly string[] = [];
   disk.rememberFiles();
   const check = (): void => {
     if (isBusy) return;
     isBusy = true;
     disk.restoreDeleted((error, found = []) => {
-      const files = [...new Set([...owed, ...found])];
+      const files = [...new Set([...pending, ...found])];
       const restored = error === undefined && files.length > 0 ? snapshotAfter(files) : Promise.resolve();
       void restored.finally(() => (isBusy = false));
     });
@@ -26,18 +25,18 @@ export function guardFiles(disk: Disk, writeSnapshot: () => Promise<unknown>, lo
   const snapshotAfter = async (files: readonly string[]): Promise<void> => {
     logger.error(
       { files },
-      'SOMEBODY HAS DELETED OR REPLACED FILES of this running server: it writes them anew from memory',
+      'DATA FILES WERE DELETED OR REPLACED while the server was running; rewriting them from memory',
     );
-    owed = [];
+    pending = [];
     try {
       await writeSnapshot();
-      logger.warn({}, 'the files are written anew: nothing is lost');
+      logger.warn({}, 'the data files were rewritten: nothing is lost');
     } catch (error) {
-      if (error instanceof SnapshotCancelled) owed = files;
+      if (error instanceof SnapshotCancelled) pending = files;
       else
         logger.error(
           { error: (error as Error).message },
-          'the files could not be written anew: back up this server now',
+          'the data files could not be rewritten: back up this server now',
         );
     }
   };

@@ -1,6 +1,6 @@
-// The files in which an ensemble that may be reconfigured keeps its configuration: `<zoo.cfg>.dynamic.next` while one is
-// proposed, `<zoo.cfg>.dynamic.<version>` once it is in force. The static file then names the latter and has no server lines
-// of its own. Each file is replaced as a whole and durably, in an order that leaves a usable set after a crash at any point.
+// Writes the dynamic configuration files: `<zoo.cfg>.dynamic.next` for a proposed configuration, and
+// `<zoo.cfg>.dynamic.<version>` once it is committed. zoo.cfg then points to the latter and loses its server lines.
+// Each file is replaced atomically and durably, in an order that survives a crash at any point.
 
 import * as path from 'node:path';
 import { formatEnsembleConfig, zxidHex } from '@corral/protocol';
@@ -45,7 +45,7 @@ export class DynamicConfig {
       this.#files.remove(next);
   }
 
-  /** The user's lines stay as they are; only what the dynamic file says now goes. */
+  /** Removes only the keys that moved to the dynamic file; all other lines are preserved. */
   #rewriteStatic(dynamicFile: string, config: EnsembleConfig): void {
     const original = this.#read(this.#staticFile) ?? Buffer.alloc(0);
     // One character for each byte, so that lines in any 8-bit encoding are written back unchanged.

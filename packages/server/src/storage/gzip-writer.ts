@@ -1,12 +1,12 @@
-// Packs the chunks of a snapshot on several threads, while the next chunk is being made. Each is deflated by itself and ends
-// on a byte boundary, so that together they are one ordinary gzip member: Java does not always notice a second one.
+// Compresses snapshot chunks in parallel. Each is deflated independently and ends on a byte boundary, so that together
+// they form a single gzip member: Java does not always detect a second one.
 
 import { promisify } from 'node:util';
 import { constants, crc32, deflateRaw } from 'node:zlib';
 
-/** Node's pool has four threads, and the transaction log must always find one. */
-const packingMax = 2;
-/** Deflate, no name, no time, fastest, unknown system. */
+/** Node's thread pool has four threads, and one must always be free for the transaction log. */
+const concurrencyMax = 2;
+/** The gzip header: deflate, no file name, no mtime, fastest level, unknown OS. */
 const header = Uint8Array.of(0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 4, 0xff);
 /** An empty block that is marked as the last. */
 const lastBlock = [3, 0];
@@ -18,8 +18,8 @@ const deflate = promisify(deflateRaw);
 /** Calls must not overlap. */
 export class GzipWriter {
   readonly #append: (bytes: Uint8Array) => Promise<void>;
-  /** Output that is not written yet, in its order. */
-  readonly #packing: Promise<Uint8Array>[] = [Promise.resolve(header)];
+  /** Compressed chunks that are not written yet, in file order. */
+  readonly #pending: Promise<Uint8Array>[] = [Promise.resolve(header)];
   #crc = 0;
   #size = 0;
 
@@ -27,25 +27,25 @@ export class GzipWriter {
     this.#append = append;
   }
 
-  /** The bytes must stay as they are until `end`. */
+  /** The caller must not modify the bytes before `end`. */
   async write(bytes: Uint8Array): Promise<void> {
     if (bytes.length === 0) return;
     this.#crc = crc32(bytes, this.#crc);
     this.#size += bytes.length;
-    const oldest = this.#packing.length === packingMax ? await this.#packing.shift() : undefined;
-    const packed = deflate(bytes, {
+    const oldest = this.#pending.length === concurrencyMax ? await this.#pending.shift() : undefined;
+    const compressed = deflate(bytes, {
       level: 1,
       finishFlush: constants.Z_SYNC_FLUSH,
       chunkSize: bytes.length + slackBytes,
     });
-    // A failure is reported when its turn comes, and not at all if the file is given up before.
-    packed.catch(() => undefined);
-    this.#packing.push(packed);
+    // Avoids an unhandled rejection. The error surfaces when this chunk is awaited.
+    compressed.catch(() => undefined);
+    this.#pending.push(compressed);
     if (oldest !== undefined) await this.#append(oldest);
   }
 
   async end(): Promise<void> {
-    for (const packed of this.#packing.splice(0)) await this.#append(await packed);
+    for (const compressed of this.#pending.splice(0)) await this.#append(await compressed);
     const trailer = Buffer.alloc(lastBlock.length + 8);
     trailer.set(lastBlock);
     trailer.writeUInt32LE(this.#crc, lastBlock.length);

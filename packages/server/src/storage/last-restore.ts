@@ -1,5 +1,5 @@
-// The file that says at which zxid a snapshot last replaced the tree. The logs from before stay, but the ACLs of the present
-// tree prove nothing about them, so the HTTP API has to know that zxid after a restart, too.
+// Persists the zxid of the last snapshot restore. Older logs remain on disk, but the ACLs of the restored tree do not
+// apply to them, so the HTTP API needs this boundary after a restart too.
 
 import { existsSync, readFileSync } from 'node:fs';
 import * as path from 'node:path';
@@ -10,12 +10,12 @@ export const lastRestoreFile = 'lastRestore';
 
 const fileIn = (snapDir: string): string => path.join(snapDir, lastRestoreFile);
 
-/** Call it before the restored tree is durable: a restore that is noted and then fails only hides some history. */
-export function keepLastRestore(snapDir: string, zxid: number): void {
+/** Call before the restored tree is durable: recording a restore that then fails only hides some history. */
+export function writeLastRestore(snapDir: string, zxid: number): void {
   new NodeFiles().writeDurably(fileIn(snapDir), encodeText(`${zxid}\n`));
 }
 
-/** 0 if there was none. If the file is damaged or names a zxid that was never reached, everything so far counts as replaced. */
+/** 0 if there was no restore. Returns `lastZxid` if the file is corrupt or holds a later zxid. */
 export function readLastRestore(snapDir: string, lastZxid: number): number {
   if (!existsSync(fileIn(snapDir))) return 0;
   const text = readFileSync(fileIn(snapDir), 'utf8');

@@ -1,5 +1,5 @@
-// One transaction log file while it is being written. Data goes to space that was filled with zeros before, so that a
-// synchronous write changes no metadata; the filling runs ahead in the background and never over data.
+// A transaction log file that is open for writing. Space is preallocated with zeros, so that a synchronous write
+// changes no metadata. Preallocation runs in the background, always past the end of the data.
 
 import * as fs from 'node:fs';
 import { stat } from 'node:fs/promises';
@@ -8,16 +8,16 @@ import { errorCode } from './node-files.ts';
 import { task } from './task.ts';
 
 export interface LogFileOptions {
-  /** Durable writes. Without it the operating system writes when it likes (forceSync=no). */
+  /** If false (forceSync=no), writes are acknowledged without waiting for the disk. */
   readonly forceSync: boolean;
-  /** Upper bound of one step of zero filling; 0 for none. */
+  /** Maximum size of one preallocation step; 0 disables preallocation. */
   readonly preallocBytes: number;
   readonly warn: (message: string) => void;
 }
 
 type Done = (error: Error | undefined) => void;
 
-/** Tells a file from a copy of it. */
+/** Distinguishes a file from a copy at the same path. */
 type Identity = Pick<fs.Stats, 'ino' | 'dev'>;
 
 const fillBytesMin = 256 * 1024;
@@ -30,16 +30,16 @@ export class NodeLogFile implements LogFile {
   readonly #identity: Identity;
   /** One hop to the thread pool per batch: O_DSYNC makes the write itself durable. */
   readonly #fd: number;
-  /** A second descriptor without O_DSYNC: zeros are written at leisure and synced once a step. */
+  /** Opened without O_DSYNC, so that preallocation syncs only once per step. */
   readonly #fillFd: number;
-  /** End of what was written. */
+  /** End offset of the written records; never above `#filledTo`. */
   #end = 0;
-  /** Every byte before is on disk, data or zeros. */
+  /** All bytes before this offset are allocated on disk, as data or zeros. */
   #filledTo = 0;
   #filling = false;
   #fillEnabled: boolean;
   #afterFilling: (() => void) | undefined;
-  /** The disk failed while it was filled: then it is not to be trusted with data either. */
+  /** An I/O error from preallocation. Once set, every write fails with it. */
   #failure: Error | undefined;
 
   private constructor(path: string, options: LogFileOptions, identity: Identity, fd: number, fillFd: number) {
@@ -51,7 +51,7 @@ export class NodeLogFile implements LogFile {
     this.#fillEnabled = options.preallocBytes > 0;
   }
 
-  /** Creates the file; one of that name must not exist. Its name is durable only after an fsync of the directory. */
+  /** Fails if the file exists. The new name is durable only after an fsync of the directory. */
   static async create(path: string, options: LogFileOptions): Promise<NodeLogFile> {
     const { O_CREAT, O_EXCL, O_RDWR, O_DSYNC } = fs.constants;
     const fd = await open(path, O_CREAT | O_EXCL | O_RDWR | (options.forceSync ? O_DSYNC : 0));
@@ -65,7 +65,7 @@ export class NodeLogFile implements LogFile {
 
   write(position: number, parts: readonly Uint8Array[]): Task {
     if (position > 0 || this.#options.forceSync) return (done) => this.#write(position, parts, done);
-    // A start takes the newest log for damaged if it has no record, so the first batch is durable even with forceSync=no.
+    // Recovery treats a newest log without records as corrupt, so sync the first batch even with forceSync=no.
     return (done) =>
       this.#write(position, parts, (error) => {
         if (error !== undefined) done(error);
@@ -76,7 +76,7 @@ export class NodeLogFile implements LogFile {
   #write(position: number, parts: readonly Uint8Array[], done: Done): void {
     const end = parts.reduce((sum, part) => sum + part.length, position);
     if (this.#filling && end > this.#filledTo) {
-      // The zeros under way would overwrite this data.
+      // The preallocation in progress would overwrite this data.
       this.#afterFilling = () => this.#write(position, parts, done);
       return;
     }
@@ -87,12 +87,12 @@ export class NodeLogFile implements LogFile {
     });
   }
 
-  /** A short write is no failure yet: the rest either follows or says why not. */
+  /** Writes the remainder after a short write. This either succeeds or yields the actual error. */
   #complete(parts: readonly Uint8Array[], position: number, from: number, done: Done): void {
     const rest = Buffer.concat(parts).subarray(from);
     fs.write(this.#fd, rest, 0, rest.length, position + from, (error, count) => {
       if (error) done(error);
-      else if (count === 0) done(new Error(`${this.path}: the disk takes no more bytes`));
+      else if (count === 0) done(new Error(`${this.path}: the write made no progress (0 bytes written)`));
       else if (count < rest.length) this.#complete(parts, position, from + count, done);
       else this.#written(position + from + count, done);
     });
@@ -101,12 +101,12 @@ export class NodeLogFile implements LogFile {
   #written(end: number, done: Done): void {
     this.#end = end;
     this.#filledTo = Math.max(this.#filledTo, end);
-    this.#fillAhead();
+    this.#preallocate();
     done(this.#failure);
   }
 
-  /** Starts the next step of zeros when less than half a step is left. */
-  #fillAhead(): void {
+  /** Preallocates the next step when less than half a step is left. */
+  #preallocate(): void {
     if (!this.#fillEnabled || this.#filling) return;
     const step = Math.min(Math.max(fillBytesMin, this.#filledTo), fillBytesMax, this.#options.preallocBytes);
     if (this.#filledTo - this.#end > step / 2) return;
@@ -131,19 +131,19 @@ export class NodeLogFile implements LogFile {
     resume?.();
   }
 
-  /** Without room for zeros there may still be room for data; any other failure is the disk's. */
+  /** A full disk only disables preallocation, since data may still fit. Any other error is fatal. */
   #fillFailed(error: Error): void {
     this.#fillEnabled = false;
     const code = errorCode(error);
     if (code === 'ENOSPC' || code === 'EDQUOT')
-      this.#options.warn(`${this.path}: no room to reserve: ${error.message}`);
+      this.#options.warn(`${this.path}: no space to preallocate the transaction log: ${error.message}`);
     else this.#failure = error;
   }
 
   isInPlace(size: number): Task<boolean> {
     return task(async () => {
-      const there = await statOf(this.path);
-      return there?.ino === this.#identity.ino && there.dev === this.#identity.dev && there.size >= size;
+      const current = await statOf(this.path);
+      return current?.ino === this.#identity.ino && current.dev === this.#identity.dev && current.size >= size;
     });
   }
 
@@ -174,7 +174,7 @@ export class NodeLogFile implements LogFile {
   }
 }
 
-/** Undefined when nothing is there. */
+/** Undefined if the file does not exist. */
 async function statOf(path: string): Promise<fs.Stats | undefined> {
   try {
     return await stat(path);

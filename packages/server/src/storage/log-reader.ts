@@ -1,5 +1,5 @@
-// Reads the transaction logs of a running server, for the live log and the history of a path. Reads are asynchronous and
-// small, so a log of gigabytes never holds the event loop. Nothing is read or remembered until somebody asks.
+// Reads the transaction logs of a running server. Reads are small and asynchronous, so large logs do not block the
+// event loop. Files are indexed on first use.
 
 import { open, readdir } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
@@ -11,9 +11,9 @@ import { errorCode } from './node-files.ts';
 
 /** Records that are read and decoded in one turn of the event loop. A single record may be larger. */
 const sliceBytes = 64 << 10;
-/** The index only hops from length to length, so it takes more at a time. */
+/** Indexing reads only record headers, so it can process more per turn. */
 const indexReadBytes = 512 << 10;
-/** Where the zxid stands in a record. */
+/** Offset of the zxid in a record. */
 const zxidAt = recordPrefixBytes + 12;
 
 /** Whole records of one file: the bytes [offset, end) hold the zxids `first` to `last`. */
@@ -27,11 +27,11 @@ interface Extent {
 /** An extent that was read. */
 export interface Slice extends Readonly<Extent> {
   readonly file: string;
-  /** A log header and the records, which is a small log of its own. */
+  /** A log header followed by the records, so that it parses as a log file. */
   readonly bytes: Buffer;
 }
 
-/** The part of the history that a walk covers: after < zxid <= upTo. */
+/** A zxid range: after < zxid <= upTo. */
 export interface Span {
   readonly after: number;
   readonly upTo: number;
@@ -52,12 +52,12 @@ export function recordsOf({ file, offset, bytes }: Slice): LogRecord[] {
   return records;
 }
 
-/** Where the records of one file are. It grows with the file. */
+/** Maps zxids to offsets in one log file. Extended as the file grows. */
 class FileIndex {
   readonly extents: Extent[] = [];
   #growing: Promise<unknown> = Promise.resolve();
 
-  /** Covers the file up to a zxid that is durable: what follows it may be half written. One caller at a time does so. */
+  /** Indexes up to `upTo`, which must be durable: later records may be half written. Calls are serialized. */
   extend(handle: FileHandle, upTo: number): Promise<void> {
     const done = this.#growing.then(() => this.#extend(handle, upTo));
     this.#growing = done.catch(() => undefined);
@@ -74,7 +74,7 @@ class FileIndex {
     }
   }
 
-  /** False when the records have ended. Only the head of a record has to be among the bytes. */
+  /** Returns false at the end of the records. `bytes` needs to contain only the header of a record. */
   #add(bytes: Buffer, offset: number, size: number, upTo: number): boolean {
     let extent = this.extents.at(-1);
     let at = 0;
@@ -93,7 +93,7 @@ class FileIndex {
   }
 }
 
-/** Valid as long as no log is cut short; the caller makes a new one when the server has replaced its state. */
+/** Invalid once a log is truncated; `readerOf` then returns a new reader. */
 export class LogReader {
   readonly #dir: string;
   readonly #indexes = new Map<string, FileIndex>();
@@ -137,7 +137,7 @@ export class LogReader {
 
 const readers = new WeakMap<object, LogReader>();
 
-/** A server cuts its log short only together with replacing its tree, so a reader lives as long as a tree. */
+/** One reader per tree, because a server replaces its tree whenever it truncates its log. */
 export function readerOf(tree: object, dir: string): LogReader {
   if (!readers.has(tree)) readers.set(tree, new LogReader(dir));
   return readers.get(tree)!;

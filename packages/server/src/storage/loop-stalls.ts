@@ -1,8 +1,8 @@
-// How long the event loop stood still while a disk operation was under way. The end of such an operation is seen by the
-// same loop: without this, code that holds the loop would be reported as a slow disk.
+// Measures event loop stalls during a disk operation. A stall delays the completion callback, and would otherwise be
+// reported as a slow disk.
 
 const stepMs = 10;
-/** Timers are this late on a loop that has nothing to do. */
+/** Normal timer lag on an idle event loop. */
 const ordinaryLagMs = 5;
 
 export class LoopStalls {
@@ -11,17 +11,17 @@ export class LoopStalls {
   #due = 0;
   #stalledMs = 0;
 
-  /** Begins to watch. One operation at a time. */
+  /** Measurements must not overlap. */
   begin(): void {
     this.#isWatching = true;
     this.#stalledMs = 0;
     this.#wait();
   }
 
-  /** Ends watching: milliseconds since `begin` in which the loop stood still. */
+  /** Returns the milliseconds stalled since `begin`. */
   end(): number {
     this.#isWatching = false;
-    this.#look();
+    this.#measureLag();
     return this.#stalledMs;
   }
 
@@ -33,11 +33,11 @@ export class LoopStalls {
 
   #tick(): void {
     if (!this.#isWatching) return;
-    this.#look();
+    this.#measureLag();
     this.#wait();
   }
 
-  #look(): void {
+  #measureLag(): void {
     const late = performance.now() - this.#due;
     if (late > ordinaryLagMs) this.#stalledMs += late;
   }

@@ -1,5 +1,5 @@
-// The disk as recovery sees it, on node:fs: synchronous, because nothing is served meanwhile. Everything that changes a
-// directory ends with an fsync of it; a name that is only in the cache can disappear with the power.
+// Synchronous file access for recovery, during which no client is served. Every directory change is followed by an
+// fsync of the directory, so that it survives a power failure.
 
 import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
@@ -71,7 +71,7 @@ export class NodeFiles implements Files {
     if (path.dirname(from) !== path.dirname(to)) this.syncDir(path.dirname(from));
   }
 
-  /** A new file with the same bytes, durable. Throws when `to` exists. */
+  /** Copies durably. Throws if `to` exists. */
   copy(from: string, to: string): void {
     fs.copyFileSync(from, to, fs.constants.COPYFILE_EXCL);
     this.sync(to);
@@ -79,12 +79,12 @@ export class NodeFiles implements Files {
   }
 
   makeDir(dir: string): void {
-    // One by one: Node's recursive mkdir never ends where a directory exists that takes no entries, as in /proc.
+    // Node's recursive mkdir loops forever under a directory that accepts no entries, such as /proc.
     const missing: string[] = [];
     for (let at = path.resolve(dir); !isDirectory(at); at = path.dirname(at)) missing.unshift(at);
     for (const made of missing) {
       fs.mkdirSync(made);
-      this.syncDir(path.dirname(made)); // of which it is an entry
+      this.syncDir(path.dirname(made));
     }
   }
 
@@ -126,7 +126,7 @@ export class NodeFiles implements Files {
   }
 }
 
-/** A name beside `file` that neither Corral nor Apache takes for data. */
+/** A name in the directory of `file` that neither Corral nor Apache treats as a data file. */
 export const temporaryName = (file: string): string =>
   path.join(path.dirname(file), `${temporaryPrefix}${path.basename(file)}.${randomBytes(4).toString('hex')}`);
 export const temporaryPrefix = '.tmp-';
@@ -136,14 +136,14 @@ export function errorCode(error: unknown): string | undefined {
   return error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : undefined;
 }
 
-/** @throws Error with the code ENOTDIR that names the file in the way */
+/** Throws ENOTDIR if the path exists but is not a directory. */
 function isDirectory(name: string): boolean {
   const found = fs.statSync(name, { throwIfNoEntry: false });
   if (found === undefined || found.isDirectory()) return found !== undefined;
   throw Object.assign(new Error(`${name} is not a directory`), { code: 'ENOTDIR', path: name });
 }
 
-/** A file that is replaced keeps who may read it: a configuration holds secrets. */
+/** Copies the owner and mode of the file being replaced, because configuration files contain secrets. */
 export function keepAccess(file: string, fd: number): void {
   const before = fs.statSync(file, { throwIfNoEntry: false });
   if (before === undefined) return;
@@ -152,7 +152,7 @@ export function keepAccess(file: string, fd: number): void {
     try {
       fs.fchownSync(fd, before.uid, before.gid);
     } catch (error) {
-      if (errorCode(error) !== 'EPERM') throw error; // only root gives files away
+      if (errorCode(error) !== 'EPERM') throw error; // only root can change the owner
     }
   }
   fs.fchmodSync(fd, before.mode & 0o777);

@@ -1,4 +1,4 @@
-// The files of a server, on node:fs: what the core asks for while it serves is done on the thread pool.
+// The core's `Storage` on node:fs. While the server is serving, I/O runs on the thread pool.
 
 import { open, readdir, rename, rm, stat, unlink } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
@@ -12,12 +12,12 @@ import { verifySnapshot } from './snapshot-files.ts';
 import { task } from './task.ts';
 
 export interface LogOptions {
-  /** Durable writes; without it the operating system writes when it likes (forceSync=no). */
+  /** If false (forceSync=no), writes are acknowledged without waiting for the disk. */
   readonly forceSync: boolean;
-  /** How far to reserve ahead, in bytes (preAllocSize). Filled in steps of at most 4 MiB; 0 for none. */
+  /** preAllocSize in bytes, applied in steps of at most 4 MiB; 0 disables preallocation. */
   readonly preallocBytes: number;
   readonly warn: (message: string) => void;
-  /** How long the disk took to make each append durable, in milliseconds; the event loop's own delays are left out. */
+  /** Reports the fsync time of each append, excluding event loop stalls. */
   readonly onSync?: (ms: number) => void;
   /** An append slower than this is warned about (fsync.warningthresholdms). */
   readonly syncWarningMs?: number;
@@ -30,7 +30,7 @@ export class NodeStorage implements Storage {
   readonly files = new NodeFiles();
   readonly #log: LogOptions;
   readonly #stalls = new LoopStalls();
-  /** Verified snapshots by path, with size and time: they are read once, not at every purge. */
+  /** Size and mtime of each verified snapshot, by path, so that a purge does not read it again. */
   readonly #verified = new Map<string, string>();
 
   constructor(log: LogOptions = plainLog) {
@@ -52,7 +52,7 @@ export class NodeStorage implements Storage {
 
   createLog(path: string): Task<LogFile> {
     return task(async () => {
-      this.#keepDirectory(path);
+      this.#ensureDirectory(path);
       const file = await NodeLogFile.create(path, this.#log);
       return {
         write: (position, parts) => this.#timed(file.write(position, parts)),
@@ -86,13 +86,13 @@ export class NodeStorage implements Storage {
 
   create(path: string): Task<NewFile> {
     return task(() => {
-      this.#keepDirectory(path);
-      return WholeFile.begin(path);
+      this.#ensureDirectory(path);
+      return AtomicFile.begin(path);
     });
   }
 
-  /** Somebody may have deleted it (deleted-files.ts): a server that stopped now would lose what only memory holds. */
-  #keepDirectory(path: string): void {
+  /** Recreates a deleted data directory (deleted-files.ts). Halting instead would lose the data that is only in memory. */
+  #ensureDirectory(path: string): void {
     this.files.makeDir(dirname(path));
   }
 
@@ -100,7 +100,7 @@ export class NodeStorage implements Storage {
     return task(() => unlink(path));
   }
 
-  /** Names are durable also where log records need not be. */
+  /** Directories are synced even with forceSync=no. */
   syncDir(dir: string): Task {
     return task(async () => {
       const handle = await open(dir, 'r');
@@ -124,8 +124,8 @@ export class NodeStorage implements Storage {
   }
 }
 
-/** A file under a temporary name, packed when its final one says so. */
-class WholeFile implements NewFile {
+/** Written under a temporary name and then renamed. Compressed if the final name ends in .gz. */
+class AtomicFile implements NewFile {
   readonly #path: string;
   readonly #temporary: string;
   readonly #handle: FileHandle;
@@ -139,11 +139,11 @@ class WholeFile implements NewFile {
     if (path.endsWith('.gz')) this.#gzip = new GzipWriter((bytes) => this.#append(bytes));
   }
 
-  static async begin(path: string): Promise<WholeFile> {
+  static async begin(path: string): Promise<AtomicFile> {
     const temporary = temporaryName(path);
     const handle = await open(temporary, 'wx');
     keepAccess(path, handle.fd);
-    return new WholeFile(path, temporary, handle);
+    return new AtomicFile(path, temporary, handle);
   }
 
   write(bytes: Uint8Array): Task {
@@ -153,19 +153,19 @@ class WholeFile implements NewFile {
   async #append(bytes: Uint8Array): Promise<void> {
     for (let done = 0; done < bytes.length;) {
       const { bytesWritten } = await this.#handle.write(bytes, done, bytes.length - done);
-      if (bytesWritten === 0) throw new Error('the disk takes no more bytes');
+      if (bytesWritten === 0) throw new Error('the write made no progress (0 bytes written)');
       done += bytesWritten;
     }
     this.#written += bytes.length;
   }
 
-  /** Looks as well whether the file is what was meant: older data may go because of it. */
+  /** Also verifies the size, because older data may be purged once this file exists. */
   sync(): Task<number> {
     return task(async () => {
       await this.#gzip?.end();
       await this.#handle.sync();
       const { size } = await this.#handle.stat();
-      if (size !== this.#written) throw new Error(`a file of ${this.#written} bytes has ${size} on disk`);
+      if (size !== this.#written) throw new Error(`wrote ${this.#written} bytes, but the file has ${size} bytes on disk`);
       return size;
     });
   }

@@ -1,10 +1,10 @@
-// The disk as it would be: changes stay in memory until they are carried out; everything else is read from the real files.
+// An in-memory overlay on the real files, for dry runs. Changes reach the disk only when they are applied.
 
 import * as path from 'node:path';
 import type { Files } from '@corral/core';
 import type { NodeFiles } from './node-files.ts';
 
-/** The file under a name after the changes: new bytes, a real file up to its `end` (a log may not fit into memory), or none. */
+/** New bytes, or the first `end` bytes of a real file, since a log may not fit in memory. */
 type Content = Uint8Array | { readonly path: string; readonly end: number };
 
 const whole = (file: string): Content => ({ path: file, end: Infinity });
@@ -18,7 +18,7 @@ export class PlannedFiles implements Files {
     this.#real = real;
   }
 
-  /** Makes all changes to the real files, in their order. */
+  /** Applies the recorded changes to the real files, in order. */
   carryOut(): void {
     for (const step of this.#steps.splice(0)) step();
   }

@@ -1,4 +1,4 @@
-// Old snapshots and logs are deleted every few hours, or by hand. Only snapshots that were read back in full count as kept.
+// Purges old snapshots and logs, periodically or on demand. Only verified snapshots count toward the retain count.
 
 import { goodSnapshots, obsoleteFiles, purge, run } from '@corral/core';
 import type { Disk, HistoryDirs } from '@corral/core';
@@ -16,7 +16,7 @@ export interface PurgeOptions extends HistoryDirs {
   readonly keep: number;
 }
 
-/** For a directory whose server may run or not. */
+/** Safe to use whether or not a server is running on the directory. */
 export class Purger {
   readonly #storage = new NodeStorage();
   readonly #dirs: HistoryDirs;
@@ -27,7 +27,7 @@ export class Purger {
     this.#keep = Math.max(snapshotsKeptMin, keep);
   }
 
-  /** Paths of what a run would delete, in that order. */
+  /** The paths that `run` would delete, in order. */
   async plan(): Promise<readonly string[]> {
     const good = await promised<ReadonlySet<string>>((done) =>
       run(goodSnapshots(this.#storage, this.#dirs, this.#keep), done),
@@ -35,7 +35,7 @@ export class Purger {
     return obsoleteFiles(this.#storage.files, this.#dirs, this.#keep, good);
   }
 
-  /** Deletes now; the paths of what is gone. */
+  /** Returns the deleted paths. */
   run(): Promise<readonly string[]> {
     return promised((done) => run(purge(this.#storage, this.#dirs, this.#keep), done));
   }
@@ -50,7 +50,7 @@ export function startPurging(intervalHours: number, purgeNow: () => void): () =>
   return () => clearInterval(timer);
 }
 
-/** Purges as the settings say; a change of the interval begins it again, with a purge. Returns a function that stops it. */
+/** Runs autopurge. Changing the interval purges immediately and restarts the timer. Returns a function that stops it. */
 export function keepPurging(settings: LiveSettings, disk: Disk, logger: Logger): () => void {
   const purgeNow = (): void =>
     disk.purge(Math.max(snapshotsKeptMin, settings.config.snapRetainCount), (error, removed = []) => {

@@ -1,4 +1,4 @@
-// Start-up: directories, lock, and the state that the disk holds.
+// Prepares the data directories and restores the state from them at startup.
 
 import { randomInt } from 'node:crypto';
 import * as path from 'node:path';
@@ -23,7 +23,7 @@ export const dataDirs = (config: Pick<Config, 'dataDir' | 'dataLogDir'>): DataDi
   logDir: path.join(config.dataLogDir, versionDir),
 });
 
-/** Creates the directories, unless that is switched off. */
+/** Creates the directories, unless datadir.autocreate is false. */
 export function ensureDirs(config: Config): void {
   const files = new NodeFiles();
   for (const dir of Object.values(dataDirs(config)) as string[]) {
@@ -32,18 +32,17 @@ export function ensureDirs(config: Config): void {
   }
 }
 
-/** The number stays, whatever the variables say at the next start, because promises and votes were given under it. */
+/** Writes `myid`. The id must not change with the environment, because epochs and votes were acknowledged under it. */
 export function keepId({ dataDir, myId }: Config): void {
   new NodeFiles().writeDurably(path.join(dataDir, 'myid'), encodeText(`${myId}\n`));
 }
 
-/** Notes the file that lists the members, so that a start can tell whether it has lost them. */
+/** Records the path of the configuration file, so that a later startup can detect a lost member list. */
 export function keepMemberConfig({ config, configFile }: LoadedConfig): void {
   if (configFile === undefined) return;
   new NodeFiles().writeDurably(memberConfigFile(config.dataDir), encodeText(`${path.resolve(configFile)}\n`));
 }
 
-/** Input of the recovery, and a callback for its progress. */
 export function recoveryOptions(config: Config, logger: Logger): RecoveryOptions {
   let shown = 0;
   return {
@@ -57,13 +56,12 @@ export function recoveryOptions(config: Config, logger: Logger): RecoveryOptions
   };
 }
 
-/** Restores the state of a server on its own. Throws RecoveryRefused when the data is damaged. */
+/** Restores the state of a standalone server. Throws RecoveryRefused if the data is corrupt. */
 export function restore(config: Config, options: ReplicaOptions, logger: Logger): Restored {
   const leftEnsemble = (): number => {
     logger.warn(
       { directory: dataDirs(config).snapDir },
-      'THIS DATA IS THAT OF A MEMBER of an ensemble, and the server is standalone now: its history is another one from ' +
-        'here on. The ensemble will not take this server back with this data; to go back, move the directory away first',
+      'THIS DATA BELONGS TO AN ENSEMBLE MEMBER, but the server is now standalone, so its history diverges. ' + 'The ensemble will reject this data; to rejoin, move the directory away first',
     );
     return randomInt(1, 2 ** 40);
   };
@@ -73,7 +71,6 @@ export function restore(config: Config, options: ReplicaOptions, logger: Logger)
   return restored;
 }
 
-/** Tells what there is. */
 export function reportRestored(result: RecoveryResult<RestoredState>, logger: Logger): void {
   const { target: state } = result;
   for (const note of result.notes) logger.warn({}, note);
@@ -83,12 +80,12 @@ export function reportRestored(result: RecoveryResult<RestoredState>, logger: Lo
   if (tree.acls.missing > 0)
     logger.warn(
       { znodes: tree.acls.missing },
-      'nodes have permissions that neither the snapshot nor the log holds: only the super user can read them or set their ACL',
+      'znodes refer to ACLs that are in neither the snapshot nor the log: only the super user can read them or set their ACL',
     );
   if (state.keptTtlNodes > 0)
     logger.warn(
       { znodes: state.keptTtlNodes },
-      'nodes with a time to live are kept but never expire: set extendedTypesEnabled=true (and emulate353TTLNodes=true for those of 3.5.3), as the server had that wrote them',
+      'TTL nodes are kept but never expire: set extendedTypesEnabled=true, and emulate353TTLNodes=true if ZooKeeper 3.5.3 wrote them',
     );
   logger.info(
     {
@@ -102,7 +99,7 @@ export function reportRestored(result: RecoveryResult<RestoredState>, logger: Lo
   );
 }
 
-/** The state that a snapshot holds, seals checked. Throws ProtocolError when it is damaged. */
+/** Loads a snapshot and verifies its checksums. Throws ProtocolError if it is corrupt. */
 export async function readState(snapshot: AsyncIterable<Uint8Array>, options: ReplicaOptions): Promise<RestoredState> {
   const state = new RestoredState(options);
   const reader = new SnapshotReader(state);

@@ -17,7 +17,7 @@ export function* unpackSnappyStream(read: ReadNext): Iterable<Uint8Array> {
   if (header.length < 16 || magic.some((byte, at) => header[at] !== byte))
     throw new ProtocolError('not a snappy stream');
   if (new JuteReader(header, 12).int() > versionsSupported)
-    throw new ProtocolError('a snappy stream of a newer version');
+    throw new ProtocolError('the snappy stream has a newer version than this release supports');
   for (let prefix = read(4); prefix.length > 0; prefix = read(4)) {
     const length = new JuteReader(prefix).int();
     if (length < 0 || length > blockBytesMax)

@@ -1,4 +1,4 @@
-// Reading snapshots beside the traffic. Older data may be purged because of one, so it counts only when it verifies.
+// Reads and verifies snapshots without blocking the event loop. Older data is purged only after a snapshot verifies.
 
 import { createReadStream } from 'node:fs';
 import * as path from 'node:path';
@@ -9,7 +9,7 @@ import type { SnapshotSink, SnapshotSummary } from '@corral/core';
 import { ProtocolError } from '@corral/protocol';
 import { NodeFiles, errorCode } from './node-files.ts';
 
-/** Reads a snapshot to its end beside the traffic. Rejects with a ProtocolError when it is damaged. */
+/** Rejects with ProtocolError if the snapshot is corrupt. */
 export async function readSnapshotFile(file: string, sink: SnapshotSink): Promise<SnapshotSummary> {
   const reader = new SnapshotReader(sink);
   for await (const chunk of openSnapshot(file)) reader.push(chunk);
@@ -19,7 +19,7 @@ export async function readSnapshotFile(file: string, sink: SnapshotSink): Promis
 async function* openSnapshot(file: string): AsyncIterable<Uint8Array> {
   const extension = path.extname(file).toLowerCase();
   if (extension === '.snappy') {
-    // Only Apache writes these, and no thread unpacks them: the clients are heard after each block.
+    // Only Apache writes snappy. It is decompressed on the main thread, so yield after each block.
     for (const block of new NodeFiles().readSnapshot(file)) yield await setImmediate(block);
     return;
   }
@@ -43,10 +43,10 @@ async function* openSnapshot(file: string): AsyncIterable<Uint8Array> {
 
 const ignored: SnapshotSink = { session: () => undefined, acl: () => undefined, node: () => undefined };
 
-/** The same, keeping nothing. */
+/** Reads a snapshot and discards its content. */
 export const checkSnapshot = (file: string): Promise<SnapshotSummary> => readSnapshotFile(file, ignored);
 
-/** Whether a snapshot file reads well to its last seal. A disk error is not an answer and rejects. */
+/** Whether all checksums of a snapshot are valid. Rejects on an I/O error. */
 export async function verifySnapshot(file: string): Promise<boolean> {
   try {
     await checkSnapshot(file);

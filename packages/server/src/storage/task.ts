@@ -1,8 +1,7 @@
-// Between promises and the tasks of the core.
+// Converts between promises and the core's callback-based tasks.
 
 import type { Task } from '@corral/core';
 
-/** Work of promises as a task. */
 export const task =
   <T>(work: () => Promise<T>): Task<T> =>
   (done) =>
@@ -11,7 +10,6 @@ export const task =
       (error: unknown) => done(error instanceof Error ? error : new Error(String(error))),
     );
 
-/** The result of a task. */
 export const promised = <T>(begin: Task<T>): Promise<T> =>
   new Promise((resolve, reject) => {
     begin((error, value) => {

@@ -1,4 +1,4 @@
-// The client threads of a server: starts and stops them, and gives each accepted socket to the one that has the fewest.
+// Starts and stops the client threads, and assigns each accepted socket to the thread with the fewest.
 
 import type { Socket } from 'node:net';
 import { getAsset, isSea } from 'node:sea';
@@ -6,10 +6,11 @@ import type { SecureContext } from 'node:tls';
 import { Worker } from 'node:worker_threads';
 import { ThreadHub, Versions } from '@corral/core';
 import type { ThreadChannel } from '@corral/core';
-import { placeOf } from '../net/client.ts';
+import { remoteOf } from '../net/client.ts';
 import type { ClientEvents, Handshake, Open, Sockets } from '../net/client.ts';
 import { NothingSent } from '../net/tls.ts';
-import type { Opening, Tls } from '../net/tls.ts';
+import type { TlsMode } from '../net/tls.ts';
+import type { Tls } from '../security/tls-context.ts';
 import { Descriptors } from './descriptors.ts';
 import type { Outcome, ThreadData, ToMain, ToThread } from './messages.ts';
 import { RemoteClient } from './remote-client.ts';
@@ -19,16 +20,16 @@ export interface ThreadOptions {
   readonly count: number;
   readonly tickMs: number;
   readonly tls: Tls | undefined;
-  /** A thread has died, and nobody knows what it has sent. */
+  /** A thread crashed. This is fatal, because it is unknown which replies it has sent. */
   readonly failed: (reason: string) => void;
 }
 
-// The compiled file, also where this one runs as a source: a worker has no loader for TypeScript.
+// Always the compiled file, even when running from source: a worker has no TypeScript loader.
 const file = new URL('../../dist/threads/worker.js', import.meta.url);
 
 function startWorker(workerData: ThreadData): Worker {
   const options = { workerData, execArgv: [], trackUnmanagedFds: false };
-  // The single executable has no files. It carries the program as text.
+  // The single executable embeds the worker's code as an asset.
   return isSea() ? new Worker(getAsset('worker.js', 'utf8'), { ...options, eval: true }) : new Worker(file, options);
 }
 
@@ -36,13 +37,13 @@ const ignore = (): void => undefined;
 
 class Thread {
   readonly channel: ThreadChannel;
-  /** Resolves when it takes sockets, and rejects if it dies before. */
+  /** Resolves when the thread accepts sockets; rejects if it crashes first. */
   readonly ready: Promise<void>;
   readonly exited: Promise<unknown>;
-  /** By serial number: what to do when a socket is closed. */
+  /** The close callback of each open socket, by serial number. */
   readonly sockets = new Map<number, () => void>();
   readonly handshakes = new Map<number, (outcome: Outcome) => void>();
-  /** The context of which it has a copy. */
+  /** The TLS context last sent to this thread. */
   context: SecureContext | undefined;
   readonly #worker: Worker;
 
@@ -69,7 +70,7 @@ class Thread {
     this.ready.then(() => worker.on('error', died), ignore);
   }
 
-  tell(message: ToThread): void {
+  post(message: ToThread): void {
     this.#worker.postMessage(message);
   }
 
@@ -105,13 +106,13 @@ export class ClientThreads implements Sockets {
     return this.#handOver(accepted, 'plain').open;
   }
 
-  handshake(accepted: Socket, opening: Opening): Handshake {
+  handshake(accepted: Socket, tlsMode: TlsMode): Handshake {
     const { remoteAddress } = accepted;
-    const { thread, serial, open } = this.#handOver(accepted, opening);
+    const { thread, serial, open } = this.#handOver(accepted, tlsMode);
     let isAborted = false;
     const destroy = (): void => {
       isAborted = true;
-      thread.tell({ kind: 'abort', serial });
+      thread.post({ kind: 'abort', serial });
     };
     const done = new Promise<Awaited<Handshake['done']>>((resolve, reject) =>
       thread.handshakes.set(serial, (outcome) => {
@@ -120,25 +121,25 @@ export class ClientThreads implements Sockets {
           thread.closed(serial);
           reject(outcome.reason === undefined ? new NothingSent() : new Error(outcome.reason));
         } else if (isAborted) open(-1, { received: ignore, drained: ignore, answered: ignore, closed: ignore });
-        else resolve({ proof: outcome.proof, open }); // its reactions run before the thread's next message is read
+        else resolve({ tlsInfo: outcome.tlsInfo, open }); // continuations run before the thread's next message is read
       }),
     );
     return { caller: { remoteAddress, destroy, on: ignore }, done };
   }
 
-  #handOver(accepted: Socket, opening: Opening | 'plain'): { thread: Thread; serial: number; open: Open } {
+  #handOver(accepted: Socket, tlsMode: TlsMode | 'plain'): { thread: Thread; serial: number; open: Open } {
     const thread = this.#threads.reduce((least, one) => (one.sockets.size < least.sockets.size ? one : least));
-    // After four billion connections the numbers come round, and one of the first may still be open.
+    // Serial numbers wrap around at 2^32, so skip those still in use.
     do this.#serial = (this.#serial + 1) | 0;
     while (thread.sockets.has(this.#serial));
     const serial = this.#serial;
-    const place = placeOf(accepted);
+    const remote = remoteOf(accepted);
     const { fd, closed } = this.#descriptors.detach(accepted);
     thread.sockets.set(serial, closed);
-    if (opening !== 'plain') this.#shareKeys(thread);
-    thread.tell({ kind: 'take', serial, fd, opening });
+    if (tlsMode !== 'plain') this.#shareKeys(thread);
+    thread.post({ kind: 'take', serial, fd, tlsMode });
     const open = (id: number, events: ClientEvents): RemoteClient =>
-      new RemoteClient(place, (all) => thread.channel.open(id, serial, all), {
+      new RemoteClient(remote, (all) => thread.channel.open(id, serial, all), {
         ...events,
         closed: (wasCutOff) => {
           thread.closed(serial);
@@ -148,19 +149,19 @@ export class ClientThreads implements Sockets {
     return { thread, serial, open };
   }
 
-  /** The main thread alone follows the files. */
+  /** Sends the TLS context if it has changed. Only the main thread watches the key files. */
   #shareKeys(thread: Thread): void {
     const { context, contextOptions, ...tls } = this.#options.tls!;
     if (thread.context === context()) return;
     thread.context = context();
-    thread.tell({ kind: 'tls', tls, options: contextOptions() });
+    thread.post({ kind: 'tls', tls, options: contextOptions() });
   }
 
-  /** Sends what is left, and closes all sockets. Call it when the files are closed, whose numbers old handles may have. */
+  /** Flushes output and closes all sockets. Close the data files first: stale handles may share their descriptor numbers. */
   async stop(): Promise<void> {
     for (const thread of this.#threads) {
       thread.channel.outbox.send();
-      thread.tell({ kind: 'stop' });
+      thread.post({ kind: 'stop' });
     }
     await Promise.all(this.#threads.map(({ exited }) => exited));
     for (const { sockets } of this.#threads) for (const closed of sockets.values()) closed();

@@ -1,7 +1,7 @@
 // Gives accepted sockets to other threads. Node cannot transfer a socket, but a thread can open one by its descriptor.
 //
-// The handle that accepted it stays behind, and closing a handle closes its descriptor's number, whoever has that by then:
-// another client, or the log. So a handle is closed only while this module holds that number itself, on the null device.
+// The accepting handle stays on the main thread. Closing it closes its descriptor number, which by then may belong to
+// another client or the log. So a handle is closed only while this module has that number open on the null device.
 
 import { closeSync, openSync } from 'node:fs';
 import type { Socket } from 'node:net';
@@ -16,9 +16,9 @@ interface Handle {
 const sweepEveryMin = 32;
 
 export class Descriptors {
-  /** By number: handles whose socket the other thread has closed. */
+  /** Stale handles by descriptor number. The other thread has closed their sockets. */
   readonly #spent = new Map<number, Handle[]>();
-  /** So many more handles begin a sweep. After a long sweep they are many, which keeps the cost per connection small. */
+  /** Handles to retire before the next sweep. Grows with the cost of the last sweep, to amortize it. */
   #untilSweep = sweepEveryMin;
 
   /** Number of handles that wait to be closed. */
@@ -43,7 +43,7 @@ export class Descriptors {
     if (--this.#untilSweep === 0) setImmediate(() => this.sweep());
   }
 
-  /** Closes the handles whose numbers are free. The system hands out the lowest free number, so the others are held meanwhile. */
+  /** Closes the handles whose numbers are free. The kernel allocates the lowest free number, so lower ones are held open. */
   sweep(): void {
     const held: number[] = [];
     let highest = -1;
@@ -57,7 +57,7 @@ export class Descriptors {
         if (handles?.length === 0) this.#spent.delete(fd);
       }
     } catch {
-      // No descriptor is free. The handles can wait.
+      // Out of file descriptors. The next sweep retries.
     }
     for (const fd of held) closeSync(fd);
     this.#untilSweep = Math.max(sweepEveryMin, held.length);

@@ -1,9 +1,9 @@
 // Messages between the main thread and a client thread, apart from the batches of the core, which travel as plain bytes.
 
 import type { SecureContextOptions } from 'node:tls';
-import type { Opening, Proof, Tls } from '../net/tls.ts';
+import type { TlsMode, TlsInfo } from '../net/tls.ts';
+import type { Tls } from '../security/tls-context.ts';
 
-/** Given to a thread at its start. */
 export interface ThreadData {
   readonly versions: SharedArrayBuffer;
   readonly transit: SharedArrayBuffer;
@@ -13,10 +13,10 @@ export interface ThreadData {
 export type ToThread =
   | Uint8Array
   /** The thread owns this socket from now on, and answers with the outcome of its handshake, if it has one. */
-  | { readonly kind: 'take'; readonly serial: number; readonly fd: number; readonly opening: Opening | 'plain' }
-  /** Ends a connection whose outcome has not arrived. */
+  | { readonly kind: 'take'; readonly serial: number; readonly fd: number; readonly tlsMode: TlsMode | 'plain' }
+  /** Aborts a pending handshake. */
   | { readonly kind: 'abort'; readonly serial: number }
-  /** For the handshakes from now on. */
+  /** The TLS settings for subsequent handshakes. */
   | {
       readonly kind: 'tls';
       readonly tls: Omit<Tls, 'context' | 'contextOptions'>;
@@ -27,6 +27,6 @@ export type ToThread =
 export type ToMain = Uint8Array | { readonly kind: 'ready' } | Outcome;
 
 export type Outcome =
-  | { readonly kind: 'opened'; readonly serial: number; readonly proof: Proof }
+  | { readonly kind: 'opened'; readonly serial: number; readonly tlsInfo: TlsInfo }
   /** The socket is closed. There is no reason if the caller has sent nothing. */
   | { readonly kind: 'failed'; readonly serial: number; readonly reason: string | undefined };

@@ -9,7 +9,7 @@ export class RemoteClient implements Client {
   readonly address: string;
   readonly port: number;
   readonly link: ThreadLink;
-  #isSaying = false;
+  #isSendingText = false;
   #progress: (() => void) | undefined;
 
   constructor(
@@ -26,7 +26,7 @@ export class RemoteClient implements Client {
         events.drained(hadToWait);
       },
       ended: () => {
-        if (!this.#isSaying) this.link.close();
+        if (!this.#isSendingText) this.link.close();
       },
       closed: (wasCutOff) => {
         this.#progress?.();
@@ -35,9 +35,9 @@ export class RemoteClient implements Client {
     });
   }
 
-  async say(pieces: Iterable<string>): Promise<void> {
+  async sendText(pieces: Iterable<string>): Promise<void> {
     const { link } = this;
-    this.#isSaying = true;
+    this.#isSendingText = true;
     for await (const text of inSteps(pieces)) {
       link.out.raw(encodeText(text));
       link.flush();

@@ -1,9 +1,9 @@
-// Counts the bytes on their way to a client thread. One step can write gigabytes of events, faster than a thread sends them,
-// so the main thread waits for it, as it would wait for its own system calls. A thread never waits for the main thread.
+// Backpressure on the bytes queued for a client thread. One step can produce gigabytes of watch events, so the main
+// thread blocks until the thread catches up. A client thread never blocks on the main thread.
 
 const bytesMax = 32 << 20;
-/** A thread that has died reports nothing, and the main thread has to get back to its event loop to learn of that. */
-const patienceMs = 1000;
+/** Bounds the wait, because the main thread learns of a crashed thread only through its event loop. */
+const waitMsMax = 1000;
 
 export class Transit {
   readonly memory: SharedArrayBuffer;
@@ -17,7 +17,7 @@ export class Transit {
   /** For the main thread, before it sends. */
   enter(bytes: number): void {
     for (let now; (now = Atomics.load(this.#bytes, 0)) > bytesMax;)
-      if (Atomics.wait(this.#bytes, 0, now, patienceMs) === 'timed-out') break;
+      if (Atomics.wait(this.#bytes, 0, now, waitMsMax) === 'timed-out') break;
     Atomics.add(this.#bytes, 0, bytes);
   }
 

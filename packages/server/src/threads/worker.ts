@@ -13,14 +13,15 @@ import { Pacer } from '../net/pacer.ts';
 import { fastSocket, readBufferBytes, readEvents, readInto } from '../net/shared-reads.ts';
 import type { Received } from '../net/shared-reads.ts';
 import { NothingSent, acceptTls } from '../net/tls.ts';
-import type { Opening, Tls } from '../net/tls.ts';
+import type { TlsMode } from '../net/tls.ts';
+import type { Tls } from '../security/tls-context.ts';
 import type { ThreadData, ToMain, ToThread } from './messages.ts';
 import { Transit } from './transit.ts';
 
 const port = parentPort!;
 const { versions, tickMs, transit: transitMemory } = workerData as ThreadData;
 const transit = new Transit(transitMemory);
-const tell = (message: ToMain): void => port.postMessage(message);
+const post = (message: ToMain): void => port.postMessage(message);
 const thread = new ClientThread({
   post: {
     send: (batch) => port.postMessage(batch, [batch.buffer as ArrayBuffer]),
@@ -34,11 +35,11 @@ const thread = new ClientThread({
 });
 const readBuffer = new Uint8Array(readBufferBytes);
 const pacer = new Pacer();
-/** By serial number, from `take` until they are closed. */
+/** Open sockets by serial number. */
 const sockets = new Map<number, Socket>();
 let tls: Tls | undefined;
 
-/** `read` makes the socket deliver its bytes to the function that it is given. */
+/** `read` attaches the receive callback and returns the socket to use. */
 function serve(serial: number, read: (received: Received) => Socket): void {
   const socket = read((bytes, count) => thread.received(client, bytes, 0, count));
   const client = thread.opened(serial, new ClientConnection(serial, socket));
@@ -54,38 +55,38 @@ function serve(serial: number, read: (received: Received) => Socket): void {
   socket.resume();
 }
 
-async function handshake(serial: number, raw: Socket, opening: Opening): Promise<void> {
+async function handshake(serial: number, raw: Socket, tlsMode: TlsMode): Promise<void> {
   sockets.set(serial, raw);
   raw.on('error', () => raw.destroy());
   try {
-    const { socket, ...proof } = await acceptTls(raw, tls!, {
-      isUnified: opening === 'either',
+    const { socket, ...tlsInfo } = await acceptTls(raw, tls!, {
+      isUnified: tlsMode === 'either',
       refusals: tlsRefusals,
       admitsProbe: true,
       pacer,
     });
     if (socket.destroyed) throw new NothingSent();
-    tell({ kind: 'opened', serial, proof });
+    post({ kind: 'opened', serial, tlsInfo });
     serve(serial, (received) => readEvents(socket, received));
   } catch (error) {
     raw.destroy();
     sockets.delete(serial);
-    tell({ kind: 'failed', serial, reason: error instanceof NothingSent ? undefined : (error as Error).message });
+    post({ kind: 'failed', serial, reason: error instanceof NothingSent ? undefined : (error as Error).message });
   }
 }
 
-function take(serial: number, fd: number, opening: Opening | 'plain'): void {
+function take(serial: number, fd: number, tlsMode: TlsMode | 'plain'): void {
   let deliver: Received | undefined;
   const onread = readInto(readBuffer, (bytes, count) => deliver!(bytes, count));
   let socket: Socket;
   try {
-    socket = fastSocket({ fd, readable: true, writable: true, ...(opening === 'plain' && { onread }) });
+    socket = fastSocket({ fd, readable: true, writable: true, ...(tlsMode === 'plain' && { onread }) });
   } catch {
-    // Some systems no longer know a connection for a socket once its client has reset it.
+    // On some systems, tlsMode the descriptor fails after the client has reset the connection.
     closeSync(fd);
-    return opening === 'plain' ? thread.lost(serial) : tell({ kind: 'failed', serial, reason: undefined });
+    return tlsMode === 'plain' ? thread.lost(serial) : post({ kind: 'failed', serial, reason: undefined });
   }
-  if (opening !== 'plain') return void handshake(serial, socket, opening);
+  if (tlsMode !== 'plain') return void handshake(serial, socket, tlsMode);
   serve(serial, (received) => {
     deliver = received;
     return socket;
@@ -96,7 +97,7 @@ port.on('message', (message: ToThread) => {
   if (message instanceof Uint8Array) {
     thread.read(message);
     transit.leave(message.length);
-  } else if (message.kind === 'take') take(message.serial, message.fd, message.opening);
+  } else if (message.kind === 'take') take(message.serial, message.fd, message.tlsMode);
   else if (message.kind === 'abort') sockets.get(message.serial)?.destroy();
   else if (message.kind === 'tls') {
     const context = createSecureContext(message.options);
@@ -106,4 +107,4 @@ port.on('message', (message: ToThread) => {
     port.close();
   }
 });
-tell({ kind: 'ready' });
+post({ kind: 'ready' });

@@ -1,6 +1,6 @@
 // Explains a failed operation on a file or directory in one sentence, with advice.
 
-/** Undefined for errors that nobody has foreseen. */
+/** Undefined for an unexpected error code. */
 export function explainFileError({
   code,
   path,
@@ -17,19 +17,19 @@ export function explainFileError({
       return `${name} is on a file system that is mounted read-only; choose another dataDir or dataLogDir`;
     case 'ENOSPC':
     case 'EDQUOT':
-      return `no space is left for ${name}; make room and start again`;
+      return `no space is left for ${name}; free up disk space and start again`;
     case 'ENOTDIR':
     case 'EEXIST':
-      return `${name}: a part of this path is a file where a directory is needed, or a link to nothing; choose another dataDir or dataLogDir, or move the file away`;
+      return `${name}: a part of this path is a file where a directory is needed, or a dangling symlink; choose another dataDir or dataLogDir, or move the file away`;
     case 'ELOOP':
     case 'ENAMETOOLONG':
-      return `${name} is no usable path (${code}); choose another one`;
+      return `${name} is not a usable path (${code}); choose another one`;
     case 'EISDIR':
       return `${name} is a directory where a file is needed; move it away or name another file`;
     case 'ENOENT':
       return `${name} does not exist${syscall === 'mkdir' ? ' and cannot be created there' : ''}; create it, or choose another dataDir or dataLogDir`;
     case 'EIO':
-      return `${name} cannot be read: the disk fails (EIO); check it before anything else`;
+      return `${name} cannot be read: I/O error (EIO); check the disk first`;
     default:
       return undefined;
   }

@@ -1,17 +1,17 @@
-// Long work in short slices. All scans of a server together get one slice in each turn of the event loop, so clients wait
-// no longer for a hundred scans than for one.
+// Runs long scans in time slices. All scans of a server share one slice per event loop turn, so a hundred scans delay
+// clients no more than one.
 
 import { ProblemError } from '@corral/api';
 
 export const scanLimits = {
   sliceMs: 1,
-  /** Scans that take turns. Each may hold some bytes for every node of the tree. */
+  /** Concurrent scans. Each may hold a few bytes per znode. */
   runningMax: 4,
   waitingMax: 256,
 } as const;
 
-/** The clock is read after so many units of work. */
-const unitsPerLook = 1000;
+/** Work units between clock reads. */
+const unitsPerClockRead = 1000;
 
 /** Work that pauses with `if (pace.isDue(units)) yield`. The tree may change during a pause. */
 export type Steps<T> = Generator<void, T, void>;
@@ -20,10 +20,10 @@ export class Pace {
   #units = 0;
   #sliceEnd = 0;
 
-  /** Counts work that was done, and tells whether the slice is over. A unit is about 20 ns, as in the core. */
+  /** Records work done and returns whether the slice is over. A unit is about 20 ns, as in the core. */
   isDue(units: number): boolean {
     this.#units += units;
-    if (this.#units < unitsPerLook) return false;
+    if (this.#units < unitsPerClockRead) return false;
     this.#units = 0;
     return performance.now() >= this.#sliceEnd;
   }
@@ -38,14 +38,14 @@ type Scan = () => boolean;
 
 export class Scans {
   readonly #pace = new Pace();
-  /** The first `runningMax` take turns. */
+  /** The first `runningMax` run round-robin; the rest wait. */
   readonly #scans: Scan[] = [];
 
   /** Resolves to the result of the work. Rejects when it throws, when the signal is aborted, or when too many wait. */
   run<T>(work: (pace: Pace) => Steps<T>, signal?: AbortSignal): Promise<T> {
     return new Promise((resolve, reject) => {
       if (this.#scans.length >= scanLimits.waitingMax)
-        throw new ProblemError('TooManyRequests', 'too many lists and searches are under way; try again');
+        throw new ProblemError('TooManyRequests', 'too many lists and searches are in progress; try again');
       let steps: Steps<T> | undefined;
       const scan = (): boolean => {
         try {

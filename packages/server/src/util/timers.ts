@@ -1,6 +1,6 @@
-// Node's timers take 31 bits of milliseconds; a longer one would go off at once, and again and again where it is set anew.
+// Node fires a timer immediately if its delay exceeds 2^31 - 1 ms, which makes a periodic timer spin.
 
 const timerMsMax = 2 ** 31 - 1;
 
-/** A delay that a timer keeps: at most some 24 days, after which whoever set it looks again. */
+/** Clamps a delay to about 24 days. A caller with a later deadline must check it again when the timer fires. */
 export const timerMs = (ms: number): number => Math.min(Math.max(0, Math.ceil(ms)), timerMsMax);

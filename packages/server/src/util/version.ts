@@ -2,6 +2,6 @@
 // ZooKeeper; Corral's own version follows.
 
 export const corralVersion = '0.1.0';
-/** Release of ZooKeeper that clients and tools may take this server for. */
+/** The ZooKeeper version reported to clients and tools. */
 export const behavesLike = '3.9.5';
 export const compatibleVersion = `${behavesLike}-corral-${corralVersion}, built on 2026-11-22 00:00 UTC`;

@@ -8,7 +8,7 @@ import { parseEnsembleConfig } from '@corral/protocol';
 import { MemberPorts } from '../../../../packages/server/src/host/member-ports.ts';
 import { ClientListener } from '../../../../packages/server/src/net/client-listener.ts';
 import { MainSockets } from '../../../../packages/server/src/net/main-sockets.ts';
-import { KnownPeers } from '../../../../packages/server/src/net/peer-allowlist.ts';
+import { PeerAllowlist } from '../../../../packages/server/src/net/peer-allowlist.ts';
 import { freePort, freePorts } from '../../../harness/ports.ts';
 import { until } from '../../../harness/wait.ts';
 import { mockLookup } from './mock-lookup.ts';
@@ -96,7 +96,7 @@ async function member(sid: number, text: string) {
   const ports = new MemberPorts(
     {
       ensemble: { sid, config } as never,
-      network: { ...limits, keepAlive: false, held: new Map(), known: new KnownPeers('any') },
+      network: { ...limits, keepAlive: false, held: new Map(), known: new PeerAllowlist('any') },
       listenOnAll: false,
       dynamicConfig: undefined,
       moveClients: async (client, options) => void (await clients.moveTo(client.host, client.port, options)),

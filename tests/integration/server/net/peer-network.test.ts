@@ -6,7 +6,7 @@ import type { Socket } from 'node:net';
 import { afterEach, expect, it } from 'vitest';
 import { NameResolver } from '@corral/protocol';
 import type { NameCallback } from '@corral/protocol';
-import { KnownPeers } from '../../../../packages/server/src/net/peer-allowlist.ts';
+import { PeerAllowlist } from '../../../../packages/server/src/net/peer-allowlist.ts';
 import { PeerNetwork } from '../../../../packages/server/src/net/peer-network.ts';
 import type { HeldPorts, PeerEvents } from '../../../../packages/server/src/net/peer-network.ts';
 import { freePorts } from '../../../harness/ports.ts';
@@ -15,7 +15,7 @@ import { until } from '../../../harness/wait.ts';
 const closing: (() => void)[] = [];
 afterEach(() => closing.splice(0).forEach((close) => close()));
 
-async function door(known: KnownPeers) {
+async function door(known: PeerAllowlist) {
   const told: string[] = [];
   const refusals: string[] = [];
   const events: PeerEvents = {
@@ -51,7 +51,7 @@ const isGone = (socket: Socket): Promise<unknown> => until(() => socket.destroye
 const isTold = (told: readonly string[], what: string): Promise<unknown> => until(() => told.includes(what));
 
 it('lets members in, also when they are known by name only', async () => {
-  const known = new KnownPeers(
+  const known = new PeerAllowlist(
     [],
     resolver((done) => void setImmediate(done, { addresses: ['127.0.0.1'] })),
   );
@@ -63,13 +63,13 @@ it('lets members in, also when they are known by name only', async () => {
 });
 
 it('hangs up on strangers before a byte of theirs is read, counts them, and says once what to do', async () => {
-  const known = new KnownPeers([]);
+  const known = new PeerAllowlist([]);
   known.setMembers(['192.0.2.1']);
   const { network, call, told, refusals } = await door(known);
   const callers = await Promise.all(Array.from({ length: 300 }, call));
   await Promise.all(callers.map(isGone));
   expect(told).toEqual([]);
-  expect(network.strangersRefused).toBe(300);
+  expect(network.rejectedByAllowlist).toBe(300);
   expect(refusals).toEqual([
     expect.stringMatching(/^127\.0\.0\.1 is not the address of a member.*quorum\.allowedAddresses$/),
   ]);
@@ -77,14 +77,14 @@ it('hangs up on strangers before a byte of theirs is read, counts them, and says
 
 it('keeps the places of members free while names are looked up, however many strangers wait', async () => {
   let answer: NameCallback = () => undefined;
-  const known = new KnownPeers(
+  const known = new PeerAllowlist(
     [],
     resolver((done) => (answer = done)),
   );
   known.setMembers(['zk1']);
   const { network, call, told } = await door(known);
   const callers = await Promise.all(Array.from({ length: 400 }, call));
-  await until(() => network.strangersRefused >= 400 - 64);
+  await until(() => network.rejectedByAllowlist >= 400 - 64);
   known.setMembers(['zk1', '127.0.0.1']);
   await call();
   await isTold(told, 'opened quorum');
@@ -94,13 +94,13 @@ it('keeps the places of members free while names are looked up, however many str
 });
 
 it('lets everybody in when it is told to', async () => {
-  const { call, told } = await door(new KnownPeers('any'));
+  const { call, told } = await door(new PeerAllowlist('any'));
   await call();
   await isTold(told, 'received 5');
 });
 
 it('looks for its own name again before it gives up, and says so', async () => {
-  const { network, refusals } = await door(new KnownPeers([]));
+  const { network, refusals } = await door(new PeerAllowlist([]));
   const [port] = await freePorts(1);
   await expect(network.listen('election', 'zk-0.nowhere.invalid', port)).rejects.toThrow(/ENOTFOUND|EAI_AGAIN/);
   expect(refusals).toEqual([

@@ -31,8 +31,8 @@ function socketOf({ socket }: WireClient): TLSSocket {
 
 describe.each(['TLSv1.2', 'TLSv1.3'] as const)('over %s', (maxVersion) => {
   it.each([
-    ['no certificate', f.anonymous, 'it has shown no certificate'],
-    ['another authority', f.stranger, 'no authority of the trust store has signed'],
+    ['no certificate', f.anonymous, 'the peer presented no certificate'],
+    ['another authority', f.stranger, 'no CA in the trust store has signed'],
     ['an expired certificate', f.expired, 'certificate has expired (CN=expired)'],
     ['a revoked certificate', f.revoked, 'certificate revoked (CN=revoked)'],
   ])('a client with %s gets no session, and the log says why', async (_, tls, reason) => {
@@ -82,7 +82,7 @@ it('a client on the wrong kind of port is told so, and so is the log', async () 
     /wrong version number|packet length/,
   );
   expect(running.log()).toMatch(
-    /it does not use TLS, which this port requires[^]*it uses TLS, which this port does not/,
+    /the peer does not use TLS, which this port requires[^]*the client uses TLS on a plaintext port/,
   );
 });
 
@@ -103,7 +103,7 @@ describe('an attacker', () => {
     await using running = await f.started({ ...f.securePort, 'nio.sessionlessCnxnTimeout': 50 });
     const socket = await f.idle(running.server.securePort!, halfHello);
     await until(() => socket.destroyed);
-    expect(running.log()).toContain('it did not finish the handshake within 50 ms');
+    expect(running.log()).toContain('the peer did not finish the handshake within 50 ms');
   });
 
   it('with many of them displaces only its own', async () => {
@@ -125,7 +125,7 @@ describe('an attacker', () => {
     const forged = await f.holder(`a${' '.repeat(40_000)}b`, { by: f.otherAuthority });
     const parse = vi.spyOn(TLSSocket.prototype, 'getPeerX509Certificate');
     expect(await running.whoIs({ ...forged, cert: forged.cert.repeat(2) })).toBe('refused');
-    await until(() => running.log().includes('no authority'));
+    await until(() => running.log().includes('no CA in the trust store'));
     expect(running.log()).not.toContain(' '.repeat(100));
     expect(parse, 'it leaks the chain on Node 20').not.toHaveBeenCalled();
   });

@@ -5,7 +5,7 @@ import type { Socket } from 'node:net';
 import { Handshakes } from '../../net/handshakes.ts';
 import type { HandshakeOptions } from '../../net/handshakes.ts';
 import { acceptTls } from '../../net/tls.ts';
-import type { Tls } from '../../net/tls.ts';
+import type { Tls } from '../../security/tls-context.ts';
 
 const refusals = {
   needsTls: 'HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\nThis port requires HTTPS.\n',
