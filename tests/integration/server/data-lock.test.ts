@@ -6,7 +6,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { DataDirInUse, dataDirHolder, lockDataDir, lockDataDirs } from '../../../packages/server/src/storage/data-lock.ts';
+import {
+  DataDirInUse,
+  dataDirHolder,
+  lockDataDir,
+  lockDataDirs,
+} from '../../../packages/server/src/storage/data-lock.ts';
 
 let dir: string;
 beforeEach(() => {

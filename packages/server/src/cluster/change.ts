@@ -3,7 +3,7 @@
 
 import { EnsembleConfigError, formatHostPort, formatMember, parseEnsembleConfig, parseMember } from '@corral/protocol';
 import type { EnsembleConfig, Member } from '@corral/protocol';
-import type { Ask } from './ask.ts';
+import type { Ask } from '../admin-client/index.ts';
 import { observersOf, quorumFacts, votersOf } from './quorum.ts';
 
 /** Servers that come (`server.N=...`), ids of those that go, or the whole new list. */

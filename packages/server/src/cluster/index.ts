@@ -1,8 +1,7 @@
 // `@corral/server/cluster`: how an ensemble is judged from outside. The command line and the HTTP API share it. It is an
 // entry of its own, so that a verb that only asks does not load a whole server.
 
-export { askMember, askServer, fourLetterWord, notServing, readSrvr, reasonOf, shortVersion } from './ask.ts';
-export type { Ask, Port, ServerFacts } from './ask.ts';
+export * from '../admin-client/index.ts';
 export { isAnyAddress, listed, preview, previewJson, reconfigAdvice, withSilentJoiners } from './change.ts';
 export type { Change, Preview } from './change.ts';
 export { findings, findingsByCheck, treeLimits } from './checks.ts';

@@ -3,7 +3,7 @@
 
 import type { Alert } from '@corral/api';
 import type { EnsembleConfig, HostPort, Member, MemberRole } from '@corral/protocol';
-import type { Latency, ServerFacts } from './ask.ts';
+import type { Latency, ServerFacts } from '../admin-client/index.ts';
 import { isAnyAddress } from './change.ts';
 import { count, observersOf, quorumFacts, survivesWords } from './quorum.ts';
 

@@ -144,7 +144,10 @@ export class EngineHost {
         },
         // The log still holds everything, so this is an alarm and no reason to stop.
         snapshotFailed: (zxid, error) =>
-          logger.error({ zxid: formatZxid(zxid), error }, 'the snapshot could not be written; the transaction log keeps growing'),
+          logger.error(
+            { zxid: formatZxid(zxid), error },
+            'the snapshot could not be written; the transaction log keeps growing',
+          ),
         configured: (which, config) => ports?.configured(which, config),
       },
     });

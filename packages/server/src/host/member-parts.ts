@@ -97,7 +97,8 @@ function othersFormQuorum({ sid, config, nextConfig }: EnsemblePlace): boolean {
 }
 
 function reportSettingAside(logger: Logger, directory: string, facts: RefusalFacts | undefined): void {
-  if (facts === undefined) return logger.warn({ directory }, 'finished moving the damaged logs and snapshots aside, after an interruption');
+  if (facts === undefined)
+    return logger.warn({ directory }, 'finished moving the damaged logs and snapshots aside, after an interruption');
   const { file, offset, problem, lostFrom, lostBefore } = facts;
   logger.error(
     {
@@ -108,7 +109,8 @@ function reportSettingAside(logger: Logger, directory: string, facts: RefusalFac
       ...(lostBefore !== undefined && { lostBefore: formatZxid(lostBefore) }),
       directory,
     },
-    'THE HISTORY OF THIS SERVER IS DAMAGED. Its logs and snapshots are being moved to the named subdirectory; nothing ' + 'is deleted. The server cannot vote until it has synchronized with a leader. Check its disk',
+    'THE HISTORY OF THIS SERVER IS DAMAGED. Its logs and snapshots are being moved to the named subdirectory; nothing ' +
+      'is deleted. The server cannot vote until it has synchronized with a leader. Check its disk',
   );
 }
 

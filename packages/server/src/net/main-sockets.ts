@@ -45,6 +45,11 @@ function opener(accepted: Socket, read: (received: Received) => Socket): Open {
     socket.on('drain', () => events.drained(true));
     socket.on('close', () => events.closed(false));
     socket.resume();
-    return { link: new ClientConnection(id, socket), address, port, sendText: (pieces) => writeInSteps(socket, pieces) };
+    return {
+      link: new ClientConnection(id, socket),
+      address,
+      port,
+      sendText: (pieces) => writeInSteps(socket, pieces),
+    };
   };
 }

@@ -8,13 +8,10 @@ import type { NameAnswer, NameResolver } from '@corral/protocol';
 import { blockListOf, contains, isLocalCaller, isLoopback } from '../util/addresses.ts';
 import type { AllowedPeers } from '../util/addresses.ts';
 
-
 /** Minimum interval between lookups of one name, so that unknown peers cannot flood DNS. */
 const lookupPauseMs = 2000;
 /** Maximum wait for slow lookups. A rejected member reconnects, which triggers new lookups. */
 const waitMsMax = 2000;
-
-
 
 export class PeerAllowlist {
   readonly #added: BlockList | undefined;
@@ -90,7 +87,6 @@ export class PeerAllowlist {
   }
 }
 
-
 /** A member bound to one loopback address may connect from another. A sidecar's address counts as remote. */
 const matchesSource = (addresses: readonly string[], address: string): boolean =>
   contains(blockListOf(addresses), address) ||
@@ -127,4 +123,3 @@ export function isAddressOf(
     }
   });
 }
-

@@ -180,7 +180,9 @@ export class PeerNetwork {
         const isUnknown = code === 'ENOTFOUND' || code === 'EAI_AGAIN';
         const triesMax = isUnknown ? nameTries : bindTries;
         if ((code !== 'EADDRINUSE' && !isUnknown) || (triesMax > 0 && tries >= triesMax) || this.#isClosed) throw error;
-        const reason = isUnknown ? `this server's host name ${host} cannot be resolved (${code})` : `port ${number} is in use`;
+        const reason = isUnknown
+          ? `this server's host name ${host} cannot be resolved (${code})`
+          : `port ${number} is in use`;
         this.#warnRateLimited(port, `${reason}; trying again`);
         await new Promise((resolve) => setTimeout(resolve, bindRetryMs));
       }

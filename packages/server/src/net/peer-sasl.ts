@@ -57,7 +57,8 @@ class HandshakeReader {
     parse: (bytes: Uint8Array) => T | undefined,
   ): Promise<T & { bytes: Uint8Array }> {
     const parsed = await this.peek(parse);
-    if (parsed === undefined) throw new (this.#isSilent ? NothingSent : Error)('the peer disconnected before SASL was complete');
+    if (parsed === undefined)
+      throw new (this.#isSilent ? NothingSent : Error)('the peer disconnected before SASL was complete');
     const bytes = this.#bytes.subarray(0, parsed.consumed);
     this.#bytes = this.#bytes.subarray(parsed.consumed);
     return { ...parsed, bytes };
@@ -81,7 +82,7 @@ export async function acceptSasl(socket: Socket, port: PeerPort, logins: MemberL
       const step = answer((await reader.take(parseAuthPacket)).token);
       if (step.kind === 'failed') {
         socket.write(authPacket(authStatus.error, noBytes));
-        throw new Error('the peer\'s SASL user or password is wrong');
+        throw new Error("the peer's SASL user or password is wrong");
       }
       isAuthenticated = step.kind === 'proven';
       socket.write(authPacket(isAuthenticated ? authStatus.success : authStatus.inProgress, step.token));

@@ -11,7 +11,6 @@ import { isLoopback } from '../util/addresses.ts';
 import { isAddressOf } from './peer-allowlist.ts';
 import type { Pacer } from './pacer.ts';
 
-
 /** Whether a port requires TLS or also accepts plaintext. */
 export type TlsMode = 'tls' | 'either';
 
@@ -122,7 +121,11 @@ const describeHosts = (certificate: X509Certificate): string =>
   `the peer's certificate is for ${hostsOf(certificate).join(', ') || 'no host'}`;
 
 /** Uses forward DNS only, because the owner of an address can forge its reverse record (CVE-2026-24281). */
-async function matchesPeerAddress(certificate: X509Certificate, address: string, known: Iterable<string>): Promise<boolean> {
+async function matchesPeerAddress(
+  certificate: X509Certificate,
+  address: string,
+  known: Iterable<string>,
+): Promise<boolean> {
   const members = [...known].filter((host) => namesHost(certificate, host));
   const addresses = hostsOf(certificate).filter((host) => isIP(host) !== 0);
   return isAddressOf([...new Set([...members, ...addresses, ...namesOf(certificate)])], address, members);
@@ -165,10 +168,7 @@ const reasons: readonly (readonly [code: RegExp, reason: string])[] = [
   [/ECONNRESET|EPIPE/, unfinished],
   [/WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG/, 'the peer does not use TLS'],
   [/SELF_SIGNED|UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)/, 'no CA in the trust store has signed the certificate'],
-  [
-    /UNABLE_TO_GET_CRL/,
-    'no CA in the trust store has signed the certificate, or crl.location has no CRL of that CA',
-  ],
+  [/UNABLE_TO_GET_CRL/, 'no CA in the trust store has signed the certificate, or crl.location has no CRL of that CA'],
   [/ALERT_(UNKNOWN_CA|BAD_CERTIFICATE|CERTIFICATE_)/, 'the peer does not accept the certificate of this server'],
 ];
 

@@ -252,4 +252,3 @@ export interface Tls {
   readonly verifiesCallers: boolean;
   readonly firstByteMs: number;
 }
-

@@ -165,7 +165,8 @@ class AtomicFile implements NewFile {
       await this.#gzip?.end();
       await this.#handle.sync();
       const { size } = await this.#handle.stat();
-      if (size !== this.#written) throw new Error(`wrote ${this.#written} bytes, but the file has ${size} bytes on disk`);
+      if (size !== this.#written)
+        throw new Error(`wrote ${this.#written} bytes, but the file has ${size} bytes on disk`);
       return size;
     });
   }

@@ -61,7 +61,8 @@ export function restore(config: Config, options: ReplicaOptions, logger: Logger)
   const leftEnsemble = (): number => {
     logger.warn(
       { directory: dataDirs(config).snapDir },
-      'THIS DATA BELONGS TO AN ENSEMBLE MEMBER, but the server is now standalone, so its history diverges. ' + 'The ensemble will reject this data; to rejoin, move the directory away first',
+      'THIS DATA BELONGS TO AN ENSEMBLE MEMBER, but the server is now standalone, so its history diverges. ' +
+        'The ensemble will reject this data; to rejoin, move the directory away first',
     );
     return randomInt(1, 2 ** 40);
   };

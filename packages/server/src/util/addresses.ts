@@ -48,4 +48,3 @@ export function contains(list: BlockList, address: string): boolean {
 const loopback = blockListOf(['127.0.0.0/8', '::1']);
 
 export const isLoopback = (address: string): boolean => contains(loopback, address);
-

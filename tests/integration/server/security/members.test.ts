@@ -52,7 +52,7 @@ describe.each(['election', 'quorum'] as const)('on the %s port', (port) => {
 
   it.each([
     ['another authority', f.stranger, 'no CA in the trust store has signed'],
-    ['another host', f.elsewhere, 'the peer\'s certificate is for 192.0.2.1, not for'],
+    ['another host', f.elsewhere, "the peer's certificate is for 192.0.2.1, not for"],
     ['a revoked holder', f.revoked, 'certificate revoked'],
   ])('a certificate of %s is refused in both directions', async (_, holder, reason) => {
     expect(await call(holding(holder), checking, port)).toContain(reason);
@@ -155,5 +155,5 @@ it.each(['localhost', '127.0.0.1'])('the certificate of the client %s is not tha
   const socket = connect({ host: '127.0.0.1', port: await listener.listen('quorum'), ca, cert, key });
   socket.on('error', () => socket.destroy()).end('a message');
   await until(() => listener.failures.length + listener.opened > 0);
-  expect(listener.failures.join()).toContain('the peer\'s certificate is for no host');
+  expect(listener.failures.join()).toContain("the peer's certificate is for no host");
 });

@@ -7,7 +7,7 @@ import type { IncomingMessage } from 'node:http';
 import { apiBase, endOf, onOwnClock, sessionView, verdictOf } from '@corral/api';
 import type { Autopsy, SessionView } from '@corral/api';
 import { hostNameOf } from '../../common/known-hosts.ts';
-import { reasonOf } from '../../../cluster/ask.ts';
+import { reasonOf } from '../../../admin-client/index.ts';
 import { memberUrlOf } from '../../../config/settings-console.ts';
 import { dialHost } from '../../../net/dial-host.ts';
 import { dialTls } from '../../../net/tls.ts';

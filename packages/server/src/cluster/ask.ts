@@ -1,1 +1,0 @@
-export * from '../admin-client/index.ts';
