@@ -6,7 +6,6 @@ export interface SimEvent {
   readonly sequence: number;
   readonly run: () => void;
   isCancelled: boolean;
-  /** It will not happen. */
   cancel(): void;
 }
 
@@ -15,14 +14,14 @@ export class EventQueue {
   #sequence = 0;
   /** Simulated milliseconds. */
   now = 0;
-  /** Events that have happened. */
+  /** Number of events run. */
   count = 0;
-  /** How many others of its time an event lets pass; undefined: none ever. */
+  /** Draws how many simultaneous events may overtake a new one. Undefined: none. */
   placesBack: (() => number) | undefined;
 
   /**
-   * An event that lets others pass can get the same place as one of them, and then the shape of the heap decides, which a look at
-   * `nextTime` may change. From now on no two events have the same place. Seeds do without this, and so keep their traces.
+   * Makes sequence numbers unique from now on. With `placesBack`, two events can tie, and their order then depends on
+   * the heap's shape, which reading `nextTime` may change. Random runs do not call this, so their traces stay the same.
    */
   breakTies(): void {
     const { placesBack } = this;
@@ -58,7 +57,7 @@ export class EventQueue {
     return this.#heap.length === 0 ? Infinity : this.#heap[0].time;
   }
 
-  /** Lets the next event happen; false when there is none. */
+  /** Runs the next event. Returns false if there is none. */
   step(): boolean {
     this.#dropCancelled();
     if (this.#heap.length === 0) return false;

@@ -1,16 +1,16 @@
-// The simulator: the ensemble on a simulated network, simulated disks and clocks, under checkers that see everything.
+// The deterministic simulator: an ensemble on a simulated network, disks and clocks, with invariant checkers.
 
 // Runs, by seed.
 export { checkKnobs, reproduction, runSeed, seedLine } from './run/seed.ts';
 export type { SeedOptions } from './run/seed.ts';
 export type { RunReport } from './run/random-run.ts';
-// A failing run, cut down to what it needs to fail.
+// Minimization of a failing run.
 export { shrink, tellShrunk } from './run/shrink.ts';
 export type { Shrunk } from './run/shrink.ts';
-// One run with a loss of power behind each operation of each disk.
+// One run with a loss of power after each operation of each disk.
 export { crashPoints } from './run/crash-points.ts';
 export type { CrashPoint } from './run/crash-points.ts';
-// Situations that runs come into.
+// Coverage points.
 export { marks } from './ghost/coverage-points.ts';
 export type { Mark } from './ghost/coverage-points.ts';
 // Scenarios, by text.
@@ -19,7 +19,7 @@ export type { ScenarioReport } from './scenario/run.ts';
 export { recordScenario } from './scenario/record.ts';
 export type { Happening, Recording } from './scenario/record.ts';
 export { ScenarioError } from './scenario/script.ts';
-// An ensemble that does one thing after the other.
+// An ensemble that is stepped interactively.
 export { Lab } from './lab/lab.ts';
 export type { LabCell, LabClient, LabNetwork, LabRequest, LabServer, LabState } from './lab/state.ts';
 // The same with a cursor that moves back and forth in time, as the explorer needs it.
@@ -31,6 +31,6 @@ export { linkOf, scenarioIn } from './lab/link.ts';
 // Packets as they are on the wire, decoded.
 export type { Phase } from './wire/decode.ts';
 export type { WirePacket } from './wire/packet-log.ts';
-// Time that passes when it is told to.
+// Virtual time.
 export { EventQueue } from './events.ts';
 export type { SimEvent } from './events.ts';

@@ -1,5 +1,5 @@
-// Seeds that together come into nearly every situation. They are chosen anew by `npm run sim -- --seeds 5000 --corpus`, since
-// any change of the core draws all runs anew.
+// Seeds that together reach nearly every coverage point. A change to the core can change all runs; regenerate the list
+// with `npm run sim -- --seeds 5000 --corpus`.
 
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
@@ -7,7 +7,7 @@ import { marks, reproduction, runSeed } from '@corral/sim';
 
 const { seeds } = JSON.parse(readFileSync(new URL('../corpus.json', import.meta.url), 'utf8')) as { seeds: number[] };
 
-it('the kept seeds break no rule, and come into most situations', () => {
+it('the corpus breaks no rule, and reaches most coverage points', () => {
   const met = new Set<string>();
   for (const seed of seeds) {
     const report = runSeed(seed);

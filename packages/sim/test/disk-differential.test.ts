@@ -14,9 +14,9 @@ import { promised } from '../../server/src/storage/task.ts';
 import { SimDisk } from '../src/disk/disk.ts';
 import { Random } from '../src/base/random.ts';
 
-const folders: string[] = [];
+const directories: string[] = [];
 afterEach(() => {
-  for (const folder of folders.splice(0)) rmSync(folder, { recursive: true });
+  for (const directory of directories.splice(0)) rmSync(directory, { recursive: true });
 });
 
 const simDir = '/data';
@@ -32,7 +32,7 @@ class Pair {
   #op = 0;
 
   constructor() {
-    folders.push(this.dir);
+    directories.push(this.dir);
     const simulated = new PlainStorage(new PlainFiles(new SimDisk(new Random(1))), (change) => change());
     const sides = [[simulated, simDir] as const, [new NodeStorage(), this.dir] as const];
     this.#disks = sides.map(([storage, dir]) => {

@@ -1,5 +1,5 @@
-// A client of a simulated ensemble that does nothing by itself: it connects where it is told to, sends requests without
-// waiting for answers, and writes down everything that comes, in order. For what the scenario language cannot say.
+// A manually driven client, for tests that the scenario language cannot express. It pipelines requests and records all
+// that it receives.
 
 import { JuteWriter, encodeText, openAcl, opcodes, ops, records, xids } from '@corral/protocol';
 import type { OpName, OpRequest, JuteReader } from '@corral/protocol';
@@ -23,7 +23,7 @@ export interface WatchEvent {
 
 export class RawClient {
   /** Answers and events as they came. */
-  readonly heard: (Answer | WatchEvent)[] = [];
+  readonly received: (Answer | WatchEvent)[] = [];
   session = 0n;
   isConnected = false;
   isExpired = false;
@@ -43,14 +43,14 @@ export class RawClient {
   }
 
   get answers(): Answer[] {
-    return this.heard.filter((heard) => heard.kind === 'answer');
+    return this.received.filter((received) => received.kind === 'answer');
   }
 
   get events(): WatchEvent[] {
-    return this.heard.filter((heard) => heard.kind === 'event');
+    return this.received.filter((received) => received.kind === 'event');
   }
 
-  /** Asks a server to take the session up, or to make one. */
+  /** Sends a connect request for the current session, or for a new one. */
   connect(server: number): void {
     const attempt = ++this.#attempt;
     let frames = new FrameReader();
@@ -75,14 +75,14 @@ export class RawClient {
     this.#cluster.network.dial(-this.#id, server, 'client', end, () => end.closed());
   }
 
-  /** Connects, again and again, until a server has taken the session. */
+  /** Retries `connect` until the handshake completes. */
   join(server: number, ms = 20_000): void {
     const end = this.#cluster.queue.now + ms;
     while (!this.isConnected && !this.isExpired && this.#cluster.queue.now < end) {
       this.connect(server);
       this.#cluster.runUntil(() => this.isConnected || this.isExpired, 500);
     }
-    if (!this.isConnected && !this.isExpired) throw new Error(`server ${server} takes no client`);
+    if (!this.isConnected && !this.isExpired) throw new Error(`cannot connect to server ${server}`);
   }
 
   /** Breaks the connection. */
@@ -126,11 +126,11 @@ export class RawClient {
     const [xid, zxid, error] = [frame.int(), frame.longNumber(), frame.int()];
     if (xid === xids.watchEvent) {
       const { type, path } = records.watcherEvent.read(frame);
-      this.heard.push({ kind: 'event', type, path: path! });
+      this.received.push({ kind: 'event', type, path: path! });
       return;
     }
     if (zxid > this.lastZxid) this.lastZxid = zxid;
-    if (xid !== xids.ping) this.heard.push({ kind: 'answer', xid, zxid, error, body: frame });
+    if (xid !== xids.ping) this.received.push({ kind: 'answer', xid, zxid, error, body: frame });
   }
 
   /** Sends a request, and does not wait. Returns its number. */
@@ -164,7 +164,7 @@ export class RawClient {
     return find()!;
   }
 
-  /** Sends a request and waits for what comes of it. */
+  /** Sends a request and waits for its reply. */
   call<N extends OpName>(op: N, request: OpRequest<N>): Answer {
     return this.answerTo(this.send(op, request));
   }

@@ -1,4 +1,4 @@
-// The scenario language: what it understands, what it says of what it does not understand, and that a script can fail.
+// Syntax errors and failures in the scenario language.
 
 import { expect, test } from 'vitest';
 import { runScenario } from '@corral/sim';
@@ -14,7 +14,7 @@ test.each([
   [['boot A B C with ticks=3'], /line 2: there is no setting ticks; there are .*tickMs/],
   [['for k in 1..3', 'boot A B C'], /line 2: "for k in 1..3" has no "end"/],
   [['end'], /line 2: "end" without a "for"/],
-  [['boot A B C', 'run $ms'], /line 3: "\$ms" stands in no loop over ms/],
+  [['boot A B C', 'run $ms'], /line 3: "\$ms" is not inside a loop over ms/],
   [['boot A B C', 'for k in 1..3', 'kill A', 'end'], /line 3: .*put "boot" inside the loop/],
   [['for k in crash points', 'boot A B C', 'crash A after 3 any', 'end'], /line 2: the loop never uses \$k/],
   [['boot A B C with apache=8'], /line 2: apache=8 names a server that is not there/],
@@ -24,17 +24,17 @@ test.each([
   expect(() => run(...lines)).toThrow(message);
 });
 
-test('a script without a story is refused', () => {
-  expect(() => runScenario('boot A B C')).toThrow('line 1: a scenario begins with a comment (#) that tells its story');
+test('a script without a leading comment is refused', () => {
+  expect(() => runScenario('boot A B C')).toThrow('line 1: a scenario begins with a comment (#) that describes it');
 });
 
-test('what does not come as expected is told with its line and the state of the servers', () => {
+test('a failed expectation reports its line and the state of the servers', () => {
   const { failure, transcript } = run('boot A B C', 'elect C', 'settle', 'expect B leading');
-  expect(failure).toMatch(/^line 5: it is not so: A following, .*C leading/);
+  expect(failure).toMatch(/^line 5: expectation not met: A following, .*C leading/);
   expect(transcript).toContain('FAILED');
 });
 
-test('a loop tells of each turn in one line, and a turn that fails is named', () => {
+test('a loop reports one line per iteration, and names the one that fails', () => {
   const { failure, transcript } = run(
     'for server in A B',
     'boot A B C',

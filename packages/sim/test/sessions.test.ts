@@ -1,5 +1,5 @@
-// Sessions in a simulated ensemble, with clients that send without waiting: order of answers (A45), ends of sessions that
-// race with what they still asked for (A40), and a herd of sessions whose leader is lost (A56).
+// Sessions with pipelining clients: reply order, a close that races with other requests, and a leader failure under
+// many sessions.
 
 import { ops } from '@corral/protocol';
 import type { OpRequest } from '@corral/protocol';
@@ -17,7 +17,7 @@ function open(seed = 1, knobs = plainKnobs): { cluster: Cluster; leader: () => S
   const cluster = new Cluster({ kind: memberKind, seed, knobs });
   cluster.startAll();
   const leader = (): SimNode => {
-    if (!cluster.runUntil(() => cluster.leaders.length === 1, 20_000)) throw new Error('nobody leads');
+    if (!cluster.runUntil(() => cluster.leaders.length === 1, 20_000)) throw new Error('no leader was elected');
     return cluster.leaders[0];
   };
   leader();
@@ -107,7 +107,7 @@ test.each([
 const sessions = (cluster: Cluster): number[] =>
   [...cluster.nodes.values()].map((node) => node.process!.machine!.sessions.length);
 
-test('no session is idle for ever, whenever its leader is cut off, and whoever leads afterwards (35)', () => {
+test('an idle session expires whenever its leader is partitioned (35)', () => {
   for (let ms = 1000; ms <= 2200; ms += 100) {
     const { cluster, leader } = open(ms);
     const first = leader();
@@ -116,7 +116,7 @@ test('no session is idle for ever, whenever its leader is cut off, and whoever l
     client.join(first.sid);
     client.answerTo(client.create('/e', { flags: 1 }));
     client.leave();
-    // The leader may begin to end the session, alone; the others cut off what it has begun.
+    // The isolated leader may propose the closeSession, which the next leader truncates.
     cluster.run(ms);
     for (const { sid } of others) {
       cluster.network.cut(first.sid, sid);

@@ -37,7 +37,7 @@ function changed(node: Node | undefined, change: Change, at: number): { node: No
 }
 
 /** The event for a watch that is set again by a client who knew the state at moment 0; 0 for none. */
-function toldAgain(kind: Kind, node: Node | undefined): number {
+function restoredEvent(kind: Kind, node: Node | undefined): number {
   if (kind === 'exist') return node === undefined ? 0 : eventTypes.nodeCreated;
   if (node === undefined) return eventTypes.nodeDeleted;
   if (kind === 'data') return node.changedAt > 0 ? eventTypes.nodeDataChanged : 0;
@@ -59,7 +59,7 @@ function apply(client: RawClient, path: string, change: Change): void {
 
 const pairs = changes.flatMap((first) => changes.map((second) => [first, second] as const));
 
-test.each(kinds)('a %s watch that is registered again is told exactly what has come of the node', (kind) => {
+test.each(kinds)('a restored %s watch fires exactly for the net change of its node', (kind) => {
   const cluster = new Cluster({ kind: memberKind, seed: 3 });
   cluster.startAll();
   expect(cluster.runUntil(() => cluster.isConverged, 20_000)).toBe(true);
@@ -67,7 +67,7 @@ test.each(kinds)('a %s watch that is registered again is told exactly what has c
   writer.join(3);
   for (const [index, [first, second]] of pairs.entries()) {
     const path = `/n${index}`;
-    // A watch for what is not there is made on a node that is not there; the others on one that is.
+    // An exist watch needs a missing node; the other kinds need an existing one.
     const start: Node | undefined =
       kind === 'exist' ? undefined : { changedAt: 0, childrenChangedAt: 0, hasChild: first === 'child-' };
     if (start !== undefined) writer.answerTo(writer.create(path));
@@ -90,12 +90,12 @@ test.each(kinds)('a %s watch that is registered again is told exactly what has c
     const lists = { data: [] as string[], exist: [] as string[], child: [] as string[], [kind]: [path] };
     watcher.send('setWatches', { relativeZxid, ...lists }, -8);
     cluster.run(50);
-    const told = toldAgain(kind, node);
-    const expected = told === 0 ? [] : [[told, path]];
+    const event = restoredEvent(kind, node);
+    const expected = event === 0 ? [] : [[event, path]];
     const what = `${kind} watch, ${first}, ${second}`;
     expect([what, watcher.events.map(({ type, path: where }) => [type, where])]).toEqual([what, expected]);
-    // A watch that was not spent is there again: the next change is told, once.
-    if (told !== 0) continue;
+    // A watch that did not fire is registered again, and fires once on the next change.
+    if (event !== 0) continue;
     const next: Change =
       kind === 'exist' ? 'create' : kind === 'data' ? 'set' : node?.hasChild === true ? 'child-' : 'child+';
     apply(writer, path, next);

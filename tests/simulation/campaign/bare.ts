@@ -1,5 +1,5 @@
-// Loads packages where nothing of Node is: only what every browser has. Started by bare.test.ts with
-// --experimental-vm-modules; prints what the given expression is, with the package as `entry`.
+// Loads packages in a context with only browser globals. bare.test.ts starts it with --experimental-vm-modules. Prints
+// the value of the given expression, with the package bound to `entry`.
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,10 +1,10 @@
-// The situations that a campaign has come into, how often, and the first runs that did.
+// Counts the coverage points that a campaign reaches, and keeps the first runs that reach them.
 
 import { marks } from '@corral/sim';
 import type { Mark } from '@corral/sim';
 import type { First, Tally } from './tasks.ts';
 
-/** A campaign of so many small runs has to come into every situation. */
+/** A campaign with at least this many small runs must reach every coverage point. */
 const enough = 5000;
 
 export class Coverage {
@@ -14,7 +14,7 @@ export class Coverage {
   /** Adds the results of a worker. */
   add({ marks: met, firsts }: Tally): void {
     for (const [mark, count] of met) this.#counts.set(mark, this.#counts.get(mark)! + count);
-    // Only a run that has met a rare situation may be worth keeping.
+    // Only runs that reach a rare point are candidates for the corpus.
     this.#firsts.push(...firsts.filter((run) => run.marks.some((mark) => this.#counts.get(mark)! < 10)));
   }
 
@@ -22,25 +22,24 @@ export class Coverage {
     return marks.filter((mark) => this.#counts.get(mark) === 0);
   }
 
-  /** Whether something is missing after so many runs that it should not be. */
   isIncomplete(runs: number): boolean {
     return runs >= enough && this.missed.length > 0;
   }
 
   summary(): string {
     const { missed } = this;
-    const line = `${marks.length - missed.length} of ${marks.length} situations met`;
+    const line = `${marks.length - missed.length} of ${marks.length} coverage points reached`;
     if (missed.length > 10) return `${line}; --marks lists them`;
     return missed.length === 0 ? line : `${line}; never: ${missed.join('; ')}`;
   }
 
-  /** All situations, the rarest first. */
+  /** All coverage points, the rarest first. */
   table(): string {
     const rows = [...this.#counts].sort(([, a], [, b]) => a - b);
     return rows.map(([mark, count]) => `${String(count).padStart(8)}  ${mark}`).join('\n');
   }
 
-  /** A few runs that together come into everything the campaign has come into: each time the one that adds most. */
+  /** A greedy set cover: a few seeds that together reach every point that the campaign reached. */
   corpus(): number[] {
     const open = new Set(marks.filter((mark) => this.#counts.get(mark)! > 0));
     const chosen: number[] = [];

@@ -20,11 +20,11 @@ describe('a seed', () => {
     expect(JSON.parse(stdout)).toEqual(here);
   });
 
-  it('uses no clock and no chance of the machine', () => {
+  it('uses neither the real clock nor Math.random', () => {
     const { now } = Date;
     const { random } = Math;
     const forbidden = (): never => {
-      throw new Error('the simulation asked the machine');
+      throw new Error('the simulation called Date.now or Math.random');
     };
     Object.assign(Date, { now: forbidden });
     Object.assign(Math, { random: forbidden });

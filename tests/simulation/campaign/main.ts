@@ -1,14 +1,14 @@
-// npm run sim: many random runs of a simulated ensemble, under checkers that know more than any server. Every violation is
-// printed at once with the command that shows it again; the first one is cut down to what it needs. Exit status 1 when there
-// is one, or when 5,000 runs have not come into every situation they should.
+// npm run sim: many random runs of a simulated ensemble under the invariant checkers. Every violation is
+// printed at once with the command that shows it again; the first one is shrunk. Exit status 1 when there
+// is one, or when 5,000 runs have not reached every coverage point.
 //
 //   npm run sim -- --seeds 20000 [--from 1] [--jobs 2] [--knobs voters=5,...]
 //   npm run sim -- --long --seeds 20       runs of up to 200,000 events
-//   npm run sim -- --points --seeds 3      each run again for each operation of a disk, with a loss of power behind it
+//   npm run sim -- --points --seeds 3      each run again for each operation of a disk, with a loss of power after it
 //   npm run sim -- --hours 8               all of these in turn, with seeds that no run had before
-//   npm run sim -- --seed 42 --shrink      cuts one failing run down
-//   npm run sim -- --marks                 prints how often each situation was met
-//   npm run sim -- --seeds 20000 --corpus  keeps the few seeds that come into most in packages/sim/corpus.json
+//   npm run sim -- --seed 42 --shrink      shrinks one failing run
+//   npm run sim -- --marks                 prints how often each coverage point was reached
+//   npm run sim -- --seeds 20000 --corpus  keeps a few seeds that reach the most points in packages/sim/corpus.json
 
 import { writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
@@ -105,7 +105,7 @@ function keepCorpus() {
   console.log(`${seeds.length} seeds kept in packages/sim/corpus.json`);
 }
 
-/** On a terminal all the time, in a file now and then. */
+/** Updates continuously on a terminal, and once a minute otherwise. */
 function progress() {
   if (process.stdout.isTTY) return void process.stdout.write(`\r\x1b[K${summary()}`);
   if (performance.now() < nextLine) return;

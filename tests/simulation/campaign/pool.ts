@@ -11,29 +11,28 @@ export class SeedWorker {
   #crash: Error | undefined;
 
   constructor(module = program('tests/simulation/campaign/worker.ts')) {
-    // Runs leave much behind that is young: with room for it, little of it is ever copied.
+    // Runs allocate many short-lived objects. A large young generation avoids copying them.
     const resourceLimits = { maxYoungGenerationSizeMb: 64 };
     // Vitest's flags would resolve the packages to their sources.
     this.#worker = new Worker(module, { resourceLimits, execArgv: [] }).on('error', (error) => (this.#crash = error));
   }
 
-  /** Runs seeds; `violation` hears of each at once. */
+  /** Runs seeds, and calls `violation` as soon as one fails. */
   run(task: SeedTask, violation?: (violation: Violation) => void): Promise<Tally> {
-    return this.#carryOut(task, violation) as Promise<Tally>;
+    return this.#execute(task, violation) as Promise<Tally>;
   }
 
   /** Plays a scenario; resolves with how it deviates from its script, if it does. */
   async scenario(text: string): Promise<string | undefined> {
-    const { failure } = (await this.#carryOut({ kind: 'scenario', text })) as ShrunkRun;
+    const { failure } = (await this.#execute({ kind: 'scenario', text })) as ShrunkRun;
     return failure;
   }
 
-  /** Cuts a failing run down to what it needs. */
   shrink(seed: number, options: SeedOptions = {}): Promise<ShrunkRun> {
-    return this.#carryOut({ kind: 'shrink', seed, ...options }) as Promise<ShrunkRun>;
+    return this.#execute({ kind: 'shrink', seed, ...options }) as Promise<ShrunkRun>;
   }
 
-  #carryOut(task: Task, violation: (violation: Violation) => void = () => undefined): Promise<unknown> {
+  #execute(task: Task, violation: (violation: Violation) => void = () => undefined): Promise<unknown> {
     return new Promise((resolve, reject) => {
       if (this.#crash !== undefined) return reject(this.#crash);
       const onMessage = (message: Message) => {
@@ -51,7 +50,7 @@ export class SeedWorker {
   }
 }
 
-/** Gives each item to the next of `size` hands that is free. */
+/** Processes the items with a concurrency of `size`. */
 export async function share<T>(
   items: Iterable<T>,
   size: number,
@@ -78,7 +77,7 @@ export function* ranges(
   }
 }
 
-/** Runs of all kinds, with new seeds, for so many hours. */
+/** Yields tasks of all kinds with new seeds, until `hours` have passed. */
 export function* nightly(
   hours: number,
   from = Math.floor(Date.now() / 1000),

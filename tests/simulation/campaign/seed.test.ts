@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { reproduction, runSeed, seedLine } from '../../../packages/sim/src/run/seed.ts';
 
-/** A few seeds of every region: all of a campaign take minutes. */
+/** A sample of seeds. A whole campaign takes minutes. */
 const spread = (from: number): number[] => Array.from({ length: 20 }, (_, i) => from + i * 997);
 
 describe('random runs', () => {

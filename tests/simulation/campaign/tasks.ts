@@ -25,7 +25,7 @@ export interface Violation {
   readonly again: string;
 }
 
-/** A run that was the first of its worker to come into some situation. */
+/** The first run of a worker to reach some coverage point. */
 export interface First {
   readonly seed: number;
   readonly marks: readonly Mark[];
@@ -35,14 +35,14 @@ export interface First {
 export interface Tally {
   readonly runs: number;
   readonly found: readonly Violation[];
-  /** How many runs came into each situation. */
+  /** Number of runs that reached each coverage point. */
   readonly marks: ReadonlyMap<Mark, number>;
   readonly firsts: readonly First[];
 }
 
 export interface ShrunkRun {
   readonly shrunk?: { readonly rule: string; readonly steps: number; readonly text: string } | undefined;
-  /** The reason why it was not cut down. */
+  /** The error that prevented shrinking. */
   readonly failure?: string | undefined;
 }
 

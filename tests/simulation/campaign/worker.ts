@@ -1,6 +1,5 @@
-// A worker of a simulation campaign: runs ranges of seeds, or a scenario, or cuts a failing run down, as it is told, and
-// reports what it finds. It runs the simulator that it lies beside: in a mutant's packages, that mutant.
-// That is why it imports nothing else.
+// A campaign worker: runs seed ranges or a scenario, or shrinks a failing run. It is copied into each mutant's
+// directory, so it may import nothing but the simulator.
 
 import { crashPoints, reproduction, runScenario, runSeed, shrink, tellShrunk } from '@corral/sim';
 import type { Mark, SeedOptions } from '@corral/sim';
@@ -9,14 +8,14 @@ import type { First, Message, SeedTask, ShrunkRun, Tally, Task, Violation } from
 
 const send = (message: Message) => parentPort!.postMessage(message);
 
-parentPort!.on('message', (task: Task) => send({ kind: 'done', result: carryOut(task) }));
+parentPort!.on('message', (task: Task) => send({ kind: 'done', result: execute(task) }));
 
-function carryOut(task: Task): Tally | ShrunkRun {
+function execute(task: Task): Tally | ShrunkRun {
   switch (task.kind) {
     case 'scenario':
       return { failure: failureOf(task.text) };
     case 'shrink':
-      return cutDown(task.seed, task);
+      return shrinkRun(task.seed, task);
     case 'points':
       return everyPoint(task);
     default:
@@ -31,7 +30,7 @@ function range({ from, to, stopsAtFirst = false, kind: _, ...options }: SeedTask
   return tally.result;
 }
 
-/** Every operation of every disk is the last one once. */
+/** Runs each seed once per disk operation, with a power loss after that operation. */
 function everyPoint({ from, to, ...options }: SeedTask): Tally {
   const tally = new Runs();
   for (let seed = from; seed < to; seed++)
@@ -43,22 +42,22 @@ function failureOf(text: string): string | undefined {
   try {
     return runScenario(text).failure;
   } catch (error) {
-    return storyOf(error);
+    return stackOf(error);
   }
 }
 
-function cutDown(seed: number, { tier, knobs }: SeedOptions): ShrunkRun {
+function shrinkRun(seed: number, { tier, knobs }: SeedOptions): ShrunkRun {
   try {
     const shrunk = shrink(seed, { ...(tier && { tier }), ...(knobs !== undefined && { knobs }) });
     if (shrunk === undefined) return {};
     const { verdict, steps } = shrunk.report;
     return { shrunk: { rule: verdict, steps: steps.length, text: tellShrunk(shrunk) } };
   } catch (error) {
-    return { failure: storyOf(error) };
+    return { failure: stackOf(error) };
   }
 }
 
-const storyOf = (error: unknown) => (error instanceof Error && error.stack) || String(error);
+const stackOf = (error: unknown) => (error instanceof Error && error.stack) || String(error);
 
 /** The part of a run's report that counts here. */
 interface Outcome {
@@ -95,6 +94,6 @@ function judge(run: () => Outcome): Outcome {
   try {
     return run();
   } catch (error) {
-    return { verdict: 'exception', message: storyOf(error) };
+    return { verdict: 'exception', message: stackOf(error) };
   }
 }

@@ -1,5 +1,4 @@
-// A mutant: the compiled packages of the simulator in a folder of their own, with one known defect put in by a patch of
-// packages/sim/mutants. Nothing of it is left in what ships.
+// A mutant: a temporary copy of the compiled simulator, with a known defect from a patch in packages/sim/mutants.
 
 import { execFileSync } from 'node:child_process';
 import { cpSync, linkSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
@@ -71,7 +70,7 @@ const filesOf = (text: string) => [...text.matchAll(/^--- a\/(\S+)/gm)].map(([, 
 /** Makes mutants from the current build. */
 export class MutantLab {
   // On the file system of the build, because unchanged files are hard links.
-  readonly #folder = mkdtempSync(join(root, 'dist', 'mutants-'));
+  readonly #directory = mkdtempSync(join(root, 'dist', 'mutants-'));
 
   /**
    * Makes a mutant and returns the module with which its workers begin.
@@ -80,54 +79,54 @@ export class MutantLab {
    */
   make(...names: readonly string[]): string {
     const name = names.join('+');
-    const folder = join(this.#folder, name);
-    const sources = join(folder, 'sources');
+    const directory = join(this.#directory, name);
+    const sources = join(directory, 'sources');
     const files = names.flatMap((one) => describeMutant(one).files);
     for (const file of files) cpSync(join(root, file), join(sources, file));
     try {
       // Inside a repository, git would take the paths of the patch as relative to its root.
-      const env = { ...process.env, GIT_CEILING_DIRECTORIES: folder };
+      const env = { ...process.env, GIT_CEILING_DIRECTORIES: directory };
       for (const one of names) execFileSync('git', ['apply', patchOf(one)], { cwd: sources, env, stdio: 'pipe' });
     } catch (error) {
       throw new Error(`${name}.patch does not apply to the sources: ${messageOf(error)}`, { cause: error });
     }
     return this.#build(
-      folder,
+      directory,
       files.map((file) => [file, readFileSync(join(sources, file), 'utf8')]),
     );
   }
 
-  /** Makes one in which this file has another text. One of the same name is replaced. */
+  /** Builds a mutant in which `file` has the content `text`. Replaces a mutant of the same name. */
   makeWith(name: string, file: string, text: string): string {
-    return this.#build(join(this.#folder, name), [[file, text]]);
+    return this.#build(join(this.#directory, name), [[file, text]]);
   }
 
-  #build(folder: string, changed: readonly (readonly [file: string, text: string])[]): string {
-    rmSync(folder, { recursive: true, force: true });
+  #build(directory: string, changed: readonly (readonly [file: string, text: string])[]): string {
+    rmSync(directory, { recursive: true, force: true });
     for (const name of packages) {
       const dist = join(root, 'packages', name, 'dist');
       for (const file of readdirSync(dist, { recursive: true, encoding: 'utf8' })) {
         if (!file.endsWith('.js')) continue;
-        mkdirSync(dirname(this.#target(folder, name, file)), { recursive: true });
-        linkSync(join(dist, file), this.#target(folder, name, file));
+        mkdirSync(dirname(this.#target(directory, name, file)), { recursive: true });
+        linkSync(join(dist, file), this.#target(directory, name, file));
       }
-      writeFileSync(this.#target(folder, name, 'package.json'), '{ "type": "module", "exports": "./index.js" }');
+      writeFileSync(this.#target(directory, name, 'package.json'), '{ "type": "module", "exports": "./index.js" }');
     }
-    cpSync(program('tests/simulation/campaign/worker.ts'), join(folder, 'worker.mjs'));
+    cpSync(program('tests/simulation/campaign/worker.ts'), join(directory, 'worker.mjs'));
     for (const [file, text] of changed) {
       const [, packageName, , ...path] = file.split('/');
-      compile(text, this.#target(folder, packageName, join(...path)));
+      compile(text, this.#target(directory, packageName, join(...path)));
     }
-    return join(folder, 'worker.mjs');
+    return join(directory, 'worker.mjs');
   }
 
   /** Removes all mutants. */
   close(): void {
-    rmSync(this.#folder, { recursive: true, force: true });
+    rmSync(this.#directory, { recursive: true, force: true });
   }
 
-  #target(folder: string, packageName: string, file: string): string {
-    return join(folder, 'node_modules/@corral', packageName, file.replace(/\.ts$/, '.js'));
+  #target(directory: string, packageName: string, file: string): string {
+    return join(directory, 'node_modules/@corral', packageName, file.replace(/\.ts$/, '.js'));
   }
 }
 

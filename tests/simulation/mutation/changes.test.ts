@@ -3,7 +3,7 @@ import { applied, changesOf } from './changes.ts';
 
 const every = (source: string): string[] => changesOf(source).map((change) => applied(source, change));
 
-test('each change is one slip', () => {
+test('each mutation makes one change', () => {
   expect(every('if (a < b && !c) go(1 + 2);')).toEqual([
     'if (a < b || !c) go(1 + 2);',
     'if (a <= b && !c) go(1 + 2);',
@@ -13,8 +13,8 @@ test('each change is one slip', () => {
   ]);
 });
 
-test('texts, types, checks and what is told stay as they are', () => {
-  const told =
+test('strings, types, assertions and logging are not mutated', () => {
+  const source =
     'invariant(a === b, `a` + c); this.known.note(d > e); type T = { a: true }; throw new Error(f ? "a" : "b" + g);';
-  expect(changesOf(told)).toEqual([]);
+  expect(changesOf(source)).toEqual([]);
 });

@@ -1,5 +1,4 @@
-// Small changes of a source, each of which makes it wrong as a slip would: a bound that is off by one, a condition turned
-// round, a call left out.
+// Mutation operators: off-by-one bounds, inverted conditions and removed calls.
 
 import ts from 'typescript';
 
@@ -7,13 +6,13 @@ export interface Change {
   readonly start: number;
   readonly end: number;
   readonly text: string;
-  /** Where it is, from 1. */
+  /** The line number, from 1. */
   readonly line: number;
   /** The code before, and after. */
   readonly what: string;
 }
 
-/** Each is taken for the other. */
+/** Tokens that are swapped for each other. */
 const pairs = [
   [ts.SyntaxKind.LessThanToken, ts.SyntaxKind.LessThanEqualsToken],
   [ts.SyntaxKind.GreaterThanToken, ts.SyntaxKind.GreaterThanEqualsToken],
@@ -29,8 +28,8 @@ const others = new Map<ts.SyntaxKind, string>(
   ]),
 );
 
-/** Code that only checks or reports: a slip there need not be noticed. */
-const tells = /^(invariant|.*\b(mark|note|noteOnce|info|warn|error|probe\??\.\w+))$/;
+/** Assertions and logging are not mutated. */
+const reporting = /^(invariant|.*\b(mark|note|noteOnce|info|warn|error|probe\??\.\w+))$/;
 
 /** Every change that can be made. */
 export function changesOf(source: string): Change[] {
@@ -46,7 +45,7 @@ export function changesOf(source: string): Change[] {
   const visit = (node: ts.Node): void => {
     if (ts.isTypeNode(node) || ts.isImportDeclaration(node) || ts.isThrowStatement(node)) return;
     const call = ts.isExpressionStatement(node) ? node.expression : node;
-    if (ts.isCallExpression(call) && tells.test(call.expression.getText(file))) return;
+    if (ts.isCallExpression(call) && reporting.test(call.expression.getText(file))) return;
     if (ts.isBinaryExpression(node)) {
       const other = others.get(node.operatorToken.kind);
       if (other !== undefined && !joinsText(node)) add(node.operatorToken, other, node);

@@ -1,6 +1,5 @@
-// npm run mutate: would the tests notice? Puts small defects into the core, one at a time: a bound off by one, a condition
-// turned round, a call left out. First random runs of the simulator look for each, then the tests of the core. Those that
-// nobody notices are listed with their places.
+// npm run mutate: mutation testing of the core. Each defect (an off-by-one bound, an inverted condition, a removed
+// call) faces random simulator runs, then the core's tests. Survivors are listed with their locations.
 //
 //   npm run mutate -- [--count 100] [--seed 1] [--only zab/election] [--runs 300]
 //
@@ -27,7 +26,7 @@ const values = readOptions(import.meta.url, {
 });
 const areas = ['zab', 'log', 'sessions', 'watches', 'pipeline'];
 /** A defect may make a loop endless. It counts as found after several times the duration of the unchanged code. */
-const patienceMs = { runs: 3_600_000, tests: 3_600_000 };
+const waitMsMax = { runs: 3_600_000, tests: 3_600_000 };
 
 interface Defect {
   readonly file: string;
@@ -60,16 +59,16 @@ function sample(defects: Defect[], count: number): Defect[] {
   );
 }
 
-const folder = mkdtempSync(join(tmpdir(), 'corral-mutation-'));
-const copy = join(folder, 'packages/core/src');
+const directory = mkdtempSync(join(tmpdir(), 'corral-mutation-'));
+const copy = join(directory, 'packages/core/src');
 
 /** A copy of the core with its tests, in which one file at a time is changed. */
 function prepareTests(): void {
   mkdirSync(copy, { recursive: true });
   cpSync(core, copy, { recursive: true });
-  cpSync(join(root, 'packages/core/package.json'), join(folder, 'packages/core/package.json'));
-  symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
-  writeFileSync(join(folder, 'vitest.config.mjs'), 'export default { test: { testTimeout: 0, hookTimeout: 0 } };');
+  cpSync(join(root, 'packages/core/package.json'), join(directory, 'packages/core/package.json'));
+  symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'));
+  writeFileSync(join(directory, 'vitest.config.mjs'), 'export default { test: { testTimeout: 0, hookTimeout: 0 } };');
 }
 
 /** Whether a test of the core fails with the change. */
@@ -79,14 +78,14 @@ async function failsTests({ file, source, change }: Defect): Promise<boolean> {
   const vitest = join(root, 'node_modules/vitest/vitest.mjs');
   const child = spawn(
     process.execPath,
-    [vitest, 'run', '--bail', '1', '--no-isolate', '--maxWorkers', '1', '--root', folder],
+    [vitest, 'run', '--bail', '1', '--no-isolate', '--maxWorkers', '1', '--root', directory],
     {
-      cwd: folder,
+      cwd: directory,
       stdio: 'ignore',
       detached: true,
     },
   );
-  const late = setTimeout(() => process.kill(-child.pid!, 'SIGKILL'), patienceMs.tests);
+  const late = setTimeout(() => process.kill(-child.pid!, 'SIGKILL'), waitMsMax.tests);
   const code = await new Promise((resolve) => child.once('exit', resolve));
   clearTimeout(late);
   writeFileSync(target, source);
@@ -102,7 +101,7 @@ async function failsRuns(lab: MutantLab, { file, source, change }: Defect): Prom
     () => true,
   );
   let late: NodeJS.Timeout | undefined;
-  const endless = new Promise<boolean>((resolve) => (late = setTimeout(resolve, patienceMs.runs, true)));
+  const endless = new Promise<boolean>((resolve) => (late = setTimeout(resolve, waitMsMax.runs, true)));
   const found = await Promise.race([runs, endless]);
   clearTimeout(late);
   await worker.close();
@@ -116,7 +115,7 @@ async function calibrate(lab: MutantLab, { file, source, change }: Defect): Prom
     const began = performance.now();
     if (await (kind === 'runs' ? failsRuns(lab, harmless) : failsTests(harmless)))
       throw new Error(`the ${kind} fail without any defect: fix that first`);
-    patienceMs[kind] = 5 * (performance.now() - began);
+    waitMsMax[kind] = 5 * (performance.now() - began);
   }
 }
 
@@ -135,13 +134,13 @@ for (const defect of chosen) {
   const by = (await failsRuns(lab, defect)) ? 'runs' : (await failsTests(defect)) ? 'tests' : undefined;
   if (by === undefined) survivors.push(`${place}  ${defect.change.what}`);
   else noticed[by]++;
-  console.log(`${(by ?? 'NOBODY').padEnd(7)} ${place}  ${defect.change.what}`);
+  console.log(`${(by ?? 'MISSED').padEnd(7)} ${place}  ${defect.change.what}`);
 }
 lab.close();
-rmSync(folder, { recursive: true, force: true });
+rmSync(directory, { recursive: true, force: true });
 const total = noticed.runs + noticed.tests;
 console.log(
-  `\n${survivors.length} that nobody notices:\n${survivors
+  `\n${survivors.length} survivors:\n${survivors
     .sort()
     .map((line) => `  ${line}`)
     .join('\n')}`,

@@ -1,4 +1,4 @@
-// An established leader of Apache's: proposals, commits, and the answers to syncs.
+// Broadcast phase of the simulated Apache leader: proposals, commits and sync replies.
 
 import type { Ordering } from '@corral/core';
 import {
@@ -43,7 +43,7 @@ export class ApacheBroadcast implements Ordering {
     this.epochStart = this.lastProposed = epochStart;
   }
 
-  /** Time of the oldest proposal that is not decided. */
+  /** Time of the oldest uncommitted proposal. */
   get waitsSince(): number {
     return this.#outstanding[0]?.since ?? Infinity;
   }
@@ -81,13 +81,14 @@ export class ApacheBroadcast implements Ordering {
   }
 
   moved(): void {
-    // Apache does not tell the previous owner.
+    // Apache does not notify the previous owner of a session.
   }
 
   confirm(done: () => void): void {
-    // Apache asks nobody, so a deposed leader answers from an old state. This one is spared that by what the checkers know.
+    // Apache does not confirm a sync with a quorum, so a deposed leader replies from a stale state. The model avoids
+    // that known fault by consulting the ghost state.
     const { ghost, term } = this.#parts;
-    if (epochOf(ghost.lastDecided as Zxid) > epochOf(this.epochStart)) return;
+    if (epochOf(ghost.lastCommitted as Zxid) > epochOf(this.epochStart)) return;
     (this.#outstanding.at(-1)?.syncs ?? this.#dueSyncs).push(done);
     term.requestTurn();
   }
@@ -95,8 +96,8 @@ export class ApacheBroadcast implements Ordering {
   turn(): void {
     const { known, app } = this.#parts;
     this.#answerSyncs();
-    // With these roles nothing is handed over: the member answers what is in flight, and an election follows.
-    if (counterOf(this.lastProposed) >= known.options.counterMax) app.beginHandOver('the counter is used up');
+    // The Apache roles have no handover: the member finishes the requests in flight, and an election follows.
+    if (counterOf(this.lastProposed) >= known.options.counterMax) app.beginHandOver('the zxid counter is exhausted');
   }
 
   #answerSyncs(): void {

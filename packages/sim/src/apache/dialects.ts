@@ -1,4 +1,4 @@
-// The releases of Apache ZooKeeper that simulated members speak, as far as a peer can tell them apart.
+// The Apache ZooKeeper releases that simulated members imitate, and the differences that a peer can observe.
 
 import type { ReplicaOptions } from '@corral/core';
 import { plainKnobs } from '../knobs/knobs.ts';
@@ -10,8 +10,8 @@ export interface Dialect {
   /** Optional parts of transactions and snapshots. */
   readonly formats: Pick<ReplicaOptions, 'digestEnabled' | 'closeSessionPaths' | 'serializeLastZxid'>;
   /**
-   * At NEWLEADER a follower hands every proposal to its log and forgets it. So it acknowledges them all, decided or not, even
-   * ahead of NEWLEADER itself, and cannot take a COMMIT for one of them until it serves.
+   * At NEWLEADER the follower logs all pending proposals and forgets them. It therefore acknowledges them all, even
+   * before NEWLEADER itself, and cannot process a COMMIT for one of them until it serves.
    */
   readonly acknowledgesEarly: boolean;
 }
@@ -25,7 +25,7 @@ const dialects = new Map<number, Dialect>([
   [39, { name: '3.9', formats, acknowledgesEarly: false }],
 ]);
 
-/** Undefined for a server of Corral's. */
+/** Undefined for a Corral server. */
 export function dialectOf({ apache, apacheRelease }: Knobs, sid: number): Dialect | undefined {
   if (((apache >> (sid - 1)) & 1) === 0) return undefined;
   const dialect = dialects.get(apacheRelease);
@@ -36,8 +36,8 @@ export function dialectOf({ apache, apacheRelease }: Knobs, sid: number): Dialec
 type Mixed = Pick<Knobs, 'apache' | 'apacheRelease'> & Partial<typeof leftOut>;
 
 /**
- * These members cannot be reconfigured. They also go on forwarding requests while a leader hands over, for which a real counter
- * leaves room for a million proposals, and the tiny ones of random runs do not. Their failed multis ignore small size limits.
+ * Knobs that are fixed in mixed ensembles. Simulated Apache members cannot be reconfigured. They keep forwarding
+ * requests during a handover, which would overflow a small zxid counter. Their failed multis ignore small size limits.
  */
 const leftOut = {
   reconfigs: 0,
@@ -47,7 +47,7 @@ const leftOut = {
   txnBytesMax: plainKnobs.txnBytesMax,
 };
 
-/** One run in ten has voters of both makes, and observers of either. */
+/** One run in ten mixes Apache and Corral voters. Its observers may be of either kind. */
 export function drawMixed(random: Random, voters: number): Mixed {
   if (voters < 2 || !random.chance(10)) return { apache: 0, apacheRelease: 39 };
   const apache = random.between(1, 2 ** voters - 2) + (random.below(4) << voters);
@@ -55,8 +55,8 @@ export function drawMixed(random: Random, voters: number): Mixed {
 }
 
 /**
- * Resolves a clash between Apache members and what they cannot do: a drawn knob gives way to one in `forced`.
- * Throws a TypeError when both are forced.
+ * Resolves a conflict between `apache` and a knob that Apache members do not support: a knob in `forced` overrides a
+ * random one. Throws a TypeError if both are forced.
  */
 export function fitMixed<K extends Knobs>(knobs: K, forced: readonly string[]): K {
   if (knobs.apache === 0) return knobs;

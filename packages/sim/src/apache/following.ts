@@ -1,4 +1,4 @@
-// The transactions of Apache's learner, from the proposal to the tree, and the order that it demands of its leader.
+// Transaction processing of the simulated Apache learner, and the packet order that it requires of its leader.
 
 import type { LeaderAccess } from '@corral/core';
 import {
@@ -12,26 +12,26 @@ import {
 } from '@corral/protocol';
 import type { ForwardedRequest, QuorumPacket, SessionId, Zxid } from '@corral/protocol';
 import { hex } from '../ghost/ghost.ts';
-import type { Line } from './peer-link.ts';
-import { entriesIn, object, settle } from './parts.ts';
+import type { QuorumLink } from './peer-link.ts';
+import { entriesIn, rejectPacket, settle } from './parts.ts';
 import type { Entry, Parts } from './parts.ts';
 
 export class Following implements LeaderAccess {
   readonly #parts: Parts;
   readonly #leader: number;
-  readonly #line: Line;
+  readonly #line: QuorumLink;
   /** Proposals that wait for their COMMIT. */
   readonly #pending: Entry[] = [];
   #unacknowledged: Zxid[] = [];
-  /** Writes and syncs at the leader, oldest first. */
+  /** Writes and syncs that were forwarded to the leader, oldest first. */
   readonly #forwarded: Omit<ForwardedRequest, 'body'>[] = [];
   /** Commits and answered syncs, which wait here for the disk. */
   readonly #due: (Zxid | 'sync')[];
-  /** End of the history that was kept or received as a whole. All of it counts as decided. */
+  /** Last zxid after DIFF, TRUNC or SNAP was received. Everything up to it counts as committed. */
   readonly start: Zxid;
   durable: Zxid;
 
-  constructor(parts: Parts, leader: number, line: Line) {
+  constructor(parts: Parts, leader: number, line: QuorumLink) {
     this.#parts = parts;
     this.#leader = leader;
     this.#line = line;
@@ -39,14 +39,14 @@ export class Following implements LeaderAccess {
     this.#due = [this.start];
   }
 
-  #object(what: string): void {
-    object(this.#parts, this.#leader, what);
+  #rejectPacket(what: string): void {
+    rejectPacket(this.#parts, this.#leader, what);
   }
 
   propose({ zxid, data }: QuorumPacket): void {
     const { last } = this.#parts.known.history;
     const isNext = epochOf(zxid) > epochOf(last) ? counterOf(zxid) === 1 : zxid === last + 1;
-    if (!isNext) return this.#object(`the proposal ${hex(zxid)} after ${hex(last)}`);
+    if (!isNext) return this.#rejectPacket(`the proposal ${hex(zxid)} after ${hex(last)}`);
     this.#pending.push(this.#parts.disk.log(zxid, data!));
     this.#unacknowledged.push(zxid);
   }
@@ -54,27 +54,28 @@ export class Following implements LeaderAccess {
   commit(zxid: Zxid): void {
     const oldest = this.#pending.shift();
     if (oldest === undefined) return;
-    if (oldest.zxid !== zxid) return this.#object(`the COMMIT of ${hex(zxid)} before that of ${hex(oldest.zxid)}`);
+    if (oldest.zxid !== zxid)
+      return this.#rejectPacket(`the COMMIT of ${hex(zxid)} before that of ${hex(oldest.zxid)}`);
     this.#due.push(zxid);
     const header = new JuteReader(oldest.payload);
     const [session, cxid] = [header.long(), header.int()];
     const at = this.#forwarded.findIndex(
       (asked) => asked.session === session && asked.cxid === cxid && asked.opcode !== opcodes.sync,
     );
-    // Only the oldest request is compared with what comes back: one that overtakes it is never answered.
+    // Apache matches a commit only against the oldest forwarded request, so reordering leaves a request unanswered.
     if (this.#forwarded.splice(0, at + 1).some(({ opcode }) => opcode === opcodes.sync))
-      this.#object(`the COMMIT of ${hex(zxid)} before the answer to an earlier sync`);
+      this.#rejectPacket(`the COMMIT of ${hex(zxid)} before the answer to an earlier sync`);
   }
 
   synced(): void {
     const at = this.#forwarded.findIndex(({ opcode }) => opcode === opcodes.sync);
-    if (at < 0) return this.#object('a SYNC that it has not asked for');
+    if (at < 0) return this.#rejectPacket('an unrequested SYNC');
     this.#forwarded.splice(at, 1);
     this.#due.push('sync');
   }
 
-  /** Proposals that are decided by now will not be acknowledged. */
-  skipDecided(): void {
+  /** Suppresses the ACKs of proposals that are already committed. */
+  skipCommitted(): void {
     this.#unacknowledged = this.#pending.map(({ zxid }) => zxid);
   }
 
@@ -99,7 +100,7 @@ export class Following implements LeaderAccess {
   #deliver(to: Zxid): void {
     const { app } = this.#parts;
     for (const entry of entriesIn(this.#parts, app.applied, to))
-      if (app.deliver(entry) === false) this.#object(`a wrong digest with ${hex(entry.zxid)}`);
+      if (app.deliver(entry) === false) this.#rejectPacket(`a wrong digest with ${hex(entry.zxid)}`);
     settle(this.#parts, to);
   }
 

@@ -1,4 +1,5 @@
-// Apache's leader as its learners see it: it gathers a quorum three times (greetings, promises, histories) and then serves.
+// The simulated Apache leader. It waits for a quorum three times (FOLLOWERINFO, ACKEPOCH, ACK of NEWLEADER), then
+// serves.
 
 import type { PeerLink, Role } from '@corral/core';
 import {
@@ -19,11 +20,11 @@ import { hex } from '../ghost/ghost.ts';
 import { ApacheBroadcast } from './broadcast.ts';
 import { sendHistory } from './catch-up.ts';
 import type { Peer } from './catch-up.ts';
-import { Line } from './peer-link.ts';
-import { entriesIn, object, settle } from './parts.ts';
+import { QuorumLink } from './peer-link.ts';
+import { entriesIn, rejectPacket, settle } from './parts.ts';
 import type { Parts } from './parts.ts';
 
-/** Until a learner serves, its leader takes these packets and no others. */
+/** The only packets that the leader accepts in each stage of the handshake. */
 const expected: Partial<Record<Peer['stage'], readonly (PacketName | undefined)[]>> = {
   new: ['followerInfo', 'observerInfo'],
   informed: ['ackEpoch'],
@@ -34,7 +35,7 @@ export class ApacheLeader implements Role {
   readonly kind = 'leading';
   readonly #parts: Parts;
   readonly #peers = new Map<number, Peer>();
-  /** Servers whose promise was made to this leader, with a history no longer than its own. */
+  /** Servers whose ACKEPOCH counts: they newly accepted this epoch, and are not ahead of the leader. */
   readonly #promised = new Set<number>();
   #phase: 'greetings' | 'disk' | 'promises' | 'histories' | 'serving' = 'greetings';
   #phaseDeadline = Infinity;
@@ -77,7 +78,7 @@ export class ApacheLeader implements Role {
     this.#advance();
   }
 
-  /** Takes the leader, and each learner, as far as the quorums allow. */
+  /** Advances the leader and each learner through every phase whose quorum is complete. */
   #advance(): void {
     const { disk, ghost, dialect } = this.#parts;
     if (this.#phase === 'greetings' && this.#isQuorum(this.#at('greeted'))) {
@@ -90,10 +91,10 @@ export class ApacheLeader implements Role {
       peer.line.send('leaderInfo', this.#epochStart, writeLeaderInfo);
     }
     if (this.#phase === 'promises') return this.#countPromises();
-    for (const peer of this.#at('promised')) this.#synchronise(peer);
-    if (!this.isServing && this.#isQuorum(this.#at('synchronised'))) this.#establish();
+    for (const peer of this.#at('promised')) this.#synchronize(peer);
+    if (!this.isServing && this.#isQuorum(this.#at('synchronized'))) this.#establish();
     if (!this.isServing) return;
-    for (const peer of this.#at('synchronised')) {
+    for (const peer of this.#at('synchronized')) {
       peer.stage = 'serving';
       peer.line.send('upToDate', zxidNone);
       ghost.mark(`Apache ${dialect.name} leads Corral`, !ghost.apache.has(peer.sid));
@@ -108,7 +109,7 @@ export class ApacheLeader implements Role {
     disk.secureBase(() => disk.writeEpoch('currentEpoch', this.#epoch, () => this.#enter('histories')));
   }
 
-  #synchronise(peer: Peer): void {
+  #synchronize(peer: Peer): void {
     const { app, known } = this.#parts;
     sendHistory(this.#parts, peer, this.isServing && app.applied < this.#epochStart ? this.#epochStart : app.applied);
     peer.line.send('newLeader', this.#epochStart, (out) => writeNewLeader(out, known.quorums.committed.text));
@@ -144,24 +145,24 @@ export class ApacheLeader implements Role {
   #handshake(peer: Peer, packet: QuorumPacket): void {
     const name = packetNames.get(packet.type);
     if (expected[peer.stage]?.includes(name) !== true)
-      return object(this.#parts, peer.sid, `${name} in the middle of the handshake (${peer.stage})`);
+      return rejectPacket(this.#parts, peer.sid, `${name} in the middle of the handshake (${peer.stage})`);
     if (name === 'ackEpoch') this.#promise(peer, packet);
     else if (name !== 'ack') this.#greeting(peer, packet, name === 'observerInfo');
-    else if (packet.zxid === this.#epochStart) peer.stage = 'synchronised';
-    // Apache trips over its own early acknowledgements too, but that says nothing about Corral.
+    else if (packet.zxid === this.#epochStart) peer.stage = 'synchronized';
+    // A real Apache leader also fails on early ACKs from Apache learners, but that is not a Corral fault.
     else if (this.#parts.ghost.apache.has(peer.sid)) peer.acked.add(packet.zxid);
-    else object(this.#parts, peer.sid, `an ACK of ${hex(packet.zxid)} before that of NEWLEADER`);
+    else rejectPacket(this.#parts, peer.sid, `an ACK of ${hex(packet.zxid)} before that of NEWLEADER`);
     if (peer.line.isOpen) this.#advance();
   }
 
   #greeting(peer: Peer, { zxid, data }: QuorumPacket, isObserver: boolean): void {
     const { sid } = readLearnerInfo(data);
-    // Acknowledgements on an old connection must not count for proposals that the new one cuts off.
+    // ACKs from an old connection must not count for proposals that the new synchronization truncates.
     this.#drop((other) => other.sid === sid);
     Object.assign(peer, { sid, isObserver, stage: 'greeted' });
     if (this.#phase === 'greetings') this.#epoch = Math.max(this.#epoch, epochOf(zxid) + 1);
-    // Apache leaves such a server outside until the next election, but a run has to come together in the end.
-    else if (epochOf(zxid) > this.#epoch) this.#parts.term.leave(`server ${sid} has promised a later epoch`);
+    // Apache excludes such a server until the next election. The model steps down, because every run must converge.
+    else if (epochOf(zxid) > this.#epoch) this.#parts.term.leave(`server ${sid} has accepted a later epoch`);
   }
 
   #promise(peer: Peer, { zxid, data }: QuorumPacket): void {
@@ -209,11 +210,12 @@ export class ApacheLeader implements Role {
     const { now, options } = known;
     if (now < this.deadline) return;
     this.deadline = now + options.tickMs / 2;
-    if (now >= this.#phaseDeadline) return term.leave(`it has waited too long (${this.#phase})`);
+    if (now >= this.#phaseDeadline) return term.leave(`initLimit exceeded in phase ${this.#phase}`);
     this.#drop(({ deadline }) => now >= deadline);
     if (this.#broadcast === undefined) return;
-    if (!this.#isQuorum(this.#at('serving'))) return term.leave('too few followers are left');
-    if (now - this.#broadcast.waitsSince > 2 * options.syncLimitMs) return term.leave('a proposal finds no quorum');
+    if (!this.#isQuorum(this.#at('serving'))) return term.leave('the leader lost its quorum');
+    if (now - this.#broadcast.waitsSince > 2 * options.syncLimitMs)
+      return term.leave('a proposal timed out without a quorum');
     for (const { line } of this.#at('sent', 'serving')) line.send('ping', this.#broadcast.lastProposed);
   }
 
@@ -225,7 +227,7 @@ export class ApacheLeader implements Role {
     const unknown = { sid: -1, isObserver: false, last: zxidNone, acked: new Set<Zxid>() };
     this.#peers.set(connection, {
       ...unknown,
-      line: new Line(link),
+      line: new QuorumLink(link),
       stage: 'new',
       deadline: now + options.initLimitMs,
     });
@@ -244,11 +246,11 @@ export class ApacheLeader implements Role {
   }
 
   drained(): void {
-    // Its queues have no limit.
+    // Apache's send queues are unbounded.
   }
 
   dialFailed(): void {
-    // A leader dials nobody.
+    // A leader opens no connections.
   }
 
   flush(): void {

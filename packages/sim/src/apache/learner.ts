@@ -1,5 +1,4 @@
-// Apache's follower and observer as their leader sees them. Each stage reads only the packets that it knows: at the start
-// any other one is fatal, later it is skipped.
+// The simulated Apache follower and observer. An unexpected packet is fatal during discovery, and ignored later.
 
 import type { IncomingSnapshot, PeerLink, Role } from '@corral/core';
 import {
@@ -16,8 +15,8 @@ import {
 import type { PacketName, QuorumPacket, Zxid } from '@corral/protocol';
 import { hex } from '../ghost/ghost.ts';
 import { Following } from './following.ts';
-import { Line } from './peer-link.ts';
-import { object } from './parts.ts';
+import { QuorumLink } from './peer-link.ts';
+import { rejectPacket } from './parts.ts';
 import type { Parts } from './parts.ts';
 
 type Stage = 'greeted' | 'promised' | 'history' | 'entered' | 'serving' | 'disk';
@@ -29,9 +28,9 @@ export class ApacheLearner implements Role {
   readonly #since: number;
   #dial = -1;
   #connection: number | undefined;
-  /** There once the leader is reached. */
-  #line!: Line;
-  /** There from the stage `history` on. */
+  /** Set once the connection to the leader is open. */
+  #line!: QuorumLink;
+  /** Set from the stage `history` on. */
   #following!: Following;
   #stage: Stage = 'greeted';
   #epochStart = zxidZero;
@@ -67,7 +66,7 @@ export class ApacheLearner implements Role {
     const info = { sid: options.sid, protocolVersion: learnerProtocolVersion, configVersion: zxidZero };
     const greeting = this.kind === 'following' ? 'followerInfo' : 'observerInfo';
     this.#connection = connection;
-    this.#line = new Line(link);
+    this.#line = new QuorumLink(link);
     this.#line.send(greeting, zxidOf(epochs.accepted, 0), (out) => writeLearnerInfo(out, info));
   }
 
@@ -94,7 +93,7 @@ export class ApacheLearner implements Role {
     }
   }
 
-  /** Stops reading. The disk gets the returned function, which goes on in the next stage. */
+  /** Pauses reading. Returns the disk callback that resumes it in stage `next`. */
   #afterDisk(next: Stage, then: () => void): () => void {
     this.#stage = 'disk';
     this.deadline = Infinity;
@@ -106,11 +105,11 @@ export class ApacheLearner implements Role {
   }
 
   #promise(name: PacketName | undefined, zxid: Zxid): void {
-    if (name !== 'leaderInfo') return object(this.#parts, this.#leader, `${name} instead of LEADERINFO`);
+    if (name !== 'leaderInfo') return rejectPacket(this.#parts, this.#leader, `${name} instead of LEADERINFO`);
     const { known, disk, term } = this.#parts;
     const { accepted, current } = known.epochs;
     const epoch = epochOf(zxid);
-    if (epoch < accepted) return term.leave('it has promised a later epoch');
+    if (epoch < accepted) return term.leave('this learner has accepted a later epoch');
     const last = known.isUnknown || known.replacement.uncut?.epoch === epoch ? zxidNone : known.history.last;
     const answer = (): void => this.#line.send('ackEpoch', last, (out) => out.int(epoch > accepted ? current : -1));
     this.#epochStart = zxid;
@@ -125,11 +124,11 @@ export class ApacheLearner implements Role {
     if (name === 'diff') disk.secureBase(this.#thenFollow());
     else if (name === 'trunc') disk.truncate(zxid, this.#thenFollow(zxid));
     else if (name === 'snap') this.#incoming = { snapshot: app.receiveSnapshot(), zxid };
-    else object(this.#parts, this.#leader, `${name} instead of DIFF, TRUNC or SNAP`);
+    else rejectPacket(this.#parts, this.#leader, `${name} instead of DIFF, TRUNC or SNAP`);
   }
 
   #readSnapshot(snapshot: IncomingSnapshot, zxid: Zxid): void {
-    this.#line.pourInto(snapshot);
+    this.#line.feedSnapshot(snapshot);
     if (!snapshot.isComplete) return;
     this.#incoming = undefined;
     this.#parts.disk.install(snapshot, zxid, this.#thenFollow());
@@ -142,7 +141,7 @@ export class ApacheLearner implements Role {
       if (cutAt === undefined || ghost.lastTxnAt(cutAt) === ghost.lastTxnAt(known.history.last)) return;
       // Apache would keep what its snapshot holds, under any leader. The model requests a snapshot instead.
       known.replacement.uncut = { at: cutAt, epoch: known.epochs.accepted };
-      term.leave(`its history has no ${hex(cutAt)}`, this.#leader);
+      term.leave(`cannot truncate: the history does not contain ${hex(cutAt)}`, this.#leader);
     });
   }
 
@@ -151,7 +150,7 @@ export class ApacheLearner implements Role {
     if (this.#stage === 'history' && zxid <= this.#following.start) return;
     const isForgotten = this.#isEarly && this.#stage === 'entered' && zxid <= this.#lastAtNewLeader;
     if (isForgotten && this.#isLedByCorral)
-      return object(this.#parts, this.#leader, `${hex(zxid)} before NEWLEADER, and its COMMIT before UPTODATE`);
+      return rejectPacket(this.#parts, this.#leader, `${hex(zxid)} before NEWLEADER, and its COMMIT before UPTODATE`);
     if (name !== 'commit') this.#following.propose(packet);
     if (name !== 'proposal') this.#following.commit(zxid);
     if (this.isServing) this.#following.apply();
@@ -166,10 +165,10 @@ export class ApacheLearner implements Role {
     this.#lastAtNewLeader = known.history.last;
     const entered = this.#afterDisk('entered', () => {
       if (this.#isEarly) ghost.mark('Apache acknowledges proposals before NEWLEADER', this.#following.acknowledge());
-      else this.#following.skipDecided();
+      else this.#following.skipCommitted();
       this.#line.send('ack', this.#epochStart);
     });
-    // Older releases write the epoch first, and lose data by it.
+    // Log first. Older Apache releases write the epoch first, which can lose data.
     disk.whenLogged(() => disk.enterEpoch(epochOf(this.#epochStart), entered));
   }
 
@@ -209,7 +208,7 @@ export class ApacheLearner implements Role {
   }
 
   tick(): void {
-    if (this.#parts.known.now >= this.deadline) this.#parts.term.leave('the leader is silent');
+    if (this.#parts.known.now >= this.deadline) this.#parts.term.leave('timed out waiting for the leader');
   }
 
   dialFailed(dial: number, reason: string): void {
@@ -223,11 +222,11 @@ export class ApacheLearner implements Role {
   }
 
   drained(): void {
-    // Its queue has no limit.
+    // Apache's send queues are unbounded.
   }
 
   turn(): void {
-    // It proposes nothing.
+    // A learner has no work at the end of a turn.
   }
 
   flush(): void {

@@ -1,4 +1,4 @@
-// The parts of a member that both of Apache's roles work with.
+// State and helpers shared by the simulated Apache leader and learner.
 
 import type { RoleParts } from '@corral/core';
 import { counterOf } from '@corral/protocol';
@@ -17,18 +17,22 @@ export interface Entry {
 }
 
 /** Rule 50: a peer has done something that makes a real server exit, hang or drop the connection. */
-export function object({ ghost, known, dialect }: Parts, peer: number, what: string): void {
-  ghost.fail(50, 'fit for Apache', `${known.options.sid} (Apache ${dialect.name}) gets from ${peer} ${what}`);
+export function rejectPacket({ ghost, known, dialect }: Parts, peer: number, what: string): void {
+  ghost.fail(
+    50,
+    'fit for Apache',
+    `server ${known.options.sid} (Apache ${dialect.name}) received from server ${peer}: ${what}`,
+  );
 }
 
-/** The transactions in (after, to] that memory still has. */
+/** The transactions in (after, to] that are still in memory. */
 export function entriesIn({ known: { history } }: Parts, after: Zxid, to: Zxid): Entry[] {
   const entries: Entry[] = [];
   for (let i = history.indexAfter(after), end = history.indexAfter(to); i < end; i++) entries.push(history.at(i)!);
   return entries;
 }
 
-/** Lets memory forget old transactions, now that everything up to `zxid` is decided. */
+/** Marks the history as committed up to `zxid`, and trims it. */
 export function settle({ known: { history } }: Parts, zxid: Zxid): void {
   if (zxid <= history.committed || counterOf(zxid) === 0) return;
   history.decide(zxid);

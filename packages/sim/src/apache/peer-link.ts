@@ -1,4 +1,4 @@
-// One connection on the quorum port, read as a thread would read it: a packet at a time, whenever its owner is ready.
+// A quorum connection that is read one packet at a time, like the blocking reads of an Apache thread.
 
 import type { DiskOp, IncomingSnapshot, PeerLink } from '@corral/core';
 import { JuteWriter, PacketReader, packetTypes, writePacket } from '@corral/protocol';
@@ -6,7 +6,7 @@ import type { PacketName, QuorumPacket, Zxid } from '@corral/protocol';
 
 type Body = Uint8Array | ((out: JuteWriter) => void) | null;
 
-export class Line {
+export class QuorumLink {
   readonly #link: PeerLink;
   readonly #reader = new PacketReader();
   readonly out = new JuteWriter(64);
@@ -24,8 +24,8 @@ export class Line {
     return this.isOpen ? this.#reader.next() : undefined;
   }
 
-  /** Gives a snapshot its share of the bytes that have arrived. */
-  pourInto(snapshot: IncomingSnapshot): void {
+  /** Feeds buffered bytes to a snapshot, and keeps those that follow its end. */
+  feedSnapshot(snapshot: IncomingSnapshot): void {
     const bytes = this.#reader.takeRest();
     this.#reader.push(bytes, snapshot.push(bytes, 0, bytes.length));
   }

@@ -1,5 +1,5 @@
-// Members that speak as Apache ZooKeeper does: a second, plain leader and learner on top of Corral's election, disk and tree.
-// They keep Apache's packets, its orders and its intolerance, but not the ways in which it loses data, so all rules hold.
+// Simulated Apache members: a second leader and learner on top of Corral's election, disk and tree. They reproduce
+// Apache's packets, ordering and strictness, but not its data-loss bugs, so all invariants hold.
 
 import type { Roles } from '@corral/core';
 import type { Ghost } from '../ghost/ghost.ts';

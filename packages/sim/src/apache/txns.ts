@@ -23,7 +23,7 @@ const leftOver: SingleTxn = {
   ttlMs: 0,
 };
 
-/** `keepsType`: the first part asked for a create and may stay one. */
+/** `keepsType`: the first operation is a create, and keeps that type in the failed multi. */
 export function inApachesForm(ghost: Ghost, payload: Uint8Array, keepsType: boolean): Uint8Array {
   const { header, txn, digest } = readTxnPayload(payload, 0, payload.length);
   if (txn.kind !== 'multi' || !txn.parts.some(hasPassed)) return payload;
@@ -44,7 +44,7 @@ export function inApachesForm(ghost: Ghost, payload: Uint8Array, keepsType: bool
 
 const hasPassed = (part: SingleTxn): boolean => part.kind === 'error' && part.code === 0;
 
-/** A transaction of Apache's with the same meaning in the form that the model expects. `held`: the session's ephemerals. */
+/** Converts an Apache transaction to the equivalent form that the model expects. `held`: the session's ephemerals. */
 export function inCorralsForm(txn: Txn, held: readonly string[]): Txn {
   if (txn.kind === 'closeSession') return { ...txn, paths: txn.paths ?? held };
   if (txn.kind !== 'multi' || !txn.parts.some(({ kind }) => kind === 'error')) return txn;

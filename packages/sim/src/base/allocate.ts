@@ -1,5 +1,5 @@
-// Memory for the thousands of short byte arrays of a run. An array with a buffer of its own costs as much as a whole event,
-// so they are cut from larger blocks. No byte is handed out twice, so runs cannot affect each other.
+// Slab allocator for short byte arrays: a separate ArrayBuffer costs as much time as a whole event. Memory is never
+// reused, so runs cannot affect each other.
 
 const blockBytes = 1 << 16;
 let block = new ArrayBuffer(blockBytes);

@@ -1,5 +1,5 @@
-// A server's two clocks: a monotonic one for timeouts and a wall clock for what is stored. Neither need run exactly as
-// fast as those of the others, nor agree with them.
+// A server's monotonic clock (for timeouts) and wall clock (for timestamps). Both may drift from those of other
+// servers.
 
 import type { Moment } from '@corral/core';
 
@@ -16,7 +16,7 @@ export const wallEpoch = 1_700_000_000_000;
 export class NodeClock {
   readonly #driftPermille: number;
   #wallOffsetMs: number;
-  /** From the simulated time `since` on, when it had counted `counted` ms, it runs at so many percent of its speed. */
+  /** Since simulated time `since`, when it read `counted` ms, the clock runs at `percent` of its normal speed. */
   #pace = { since: 0, counted: 0, percent: 100 };
 
   constructor({ driftPermille, wallOffsetMs }: ClockOptions = exactClock) {
@@ -55,12 +55,11 @@ export class NodeClock {
     return this.#wallOffsetMs;
   }
 
-  /** Both clocks run faster or slower from a simulated moment on. Timers that are set keep their time. */
+  /** Changes the speed of both clocks from `time` on. Pending timers are not rescheduled. */
   runAt(percent: number, time: number): void {
     if (percent !== this.speed) this.#pace = { since: time, counted: this.#counted(time), percent };
   }
 
-  /** Somebody sets the wall clock. */
   stepWall(ms: number): void {
     this.#wallOffsetMs += ms;
   }

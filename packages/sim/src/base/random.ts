@@ -1,5 +1,5 @@
-// All chance in a simulation comes from one seed. Every part of it draws from a stream of its own, so that one more draw
-// in the network does not change what the disks do. 32-bit integers only: the same on every machine.
+// Seeded random numbers. Each component has its own stream, so an extra draw in the network does not affect the disks.
+// Only 32-bit integer arithmetic is used, which gives the same results on every machine.
 
 export class Random {
   readonly #seed: number;
@@ -16,7 +16,7 @@ export class Random {
     for (let i = 0; i < 8; i++) this.next();
   }
 
-  /** A stream of its own for one part of the simulation; draws from this one do not change it. */
+  /** An independent stream, derived from the seed and `name`. Renaming a stream changes every run. */
   stream(name: string): Random {
     let hash = mix(this.#seed ^ 0x51ed270b);
     for (let i = 0; i < name.length; i++) hash = mix(hash ^ name.charCodeAt(i));
@@ -51,7 +51,7 @@ export class Random {
     return choices[this.below(choices.length)];
   }
 
-  /** All of them, in random order. */
+  /** Returns a shuffled copy. */
   shuffle<T>(items: readonly T[]): T[] {
     const shuffled = [...items];
     for (let i = shuffled.length - 1; i > 0; i--) {

@@ -1,5 +1,5 @@
-// Determines the order of effects. Every effect asks here for its duration. Several strategies find different mistakes:
-// pure chance, fixed priorities that change a few times (PCT), and a calm world in which a few things are late.
+// Schedulers order effects by assigning their delays. Each strategy finds different bugs: uniform random delays,
+// priorities that change a few times (PCT), and short delays with a few long stalls.
 
 import type { Random } from './random.ts';
 
@@ -10,11 +10,11 @@ export interface Scheduler {
   readonly name: string;
   /** Milliseconds until an effect of this actor (a link, a disk) happens. */
   delay(actor: number, activity: Activity): number;
-  /** From now on no single effect takes very long. */
+  /** Disables long stalls for the rest of the run. */
   endStalls?(): void;
 }
 
-/** The actor that a link is: bytes from one place to another. */
+/** The actor id of one direction of a link. */
 export const linkActor = (from: number, to: number): number => 1000 + ((from & 0xff) << 8) + (to & 0xff);
 
 /** Every effect takes one millisecond: for scenarios, where order is part of the script. */
@@ -30,7 +30,7 @@ export function uniformScheduler(random: Random, maxMs: number): Scheduler {
   };
 }
 
-/** Actors have priorities, a low one makes slow by a whole order of magnitude; now and then one is drawn anew. */
+/** Each actor has a priority that scales its delays. At `changes` random points, one priority is redrawn. */
 export function priorityScheduler(random: Random, maxMs: number, changes: number, events: number): Scheduler {
   const levels = new Map<number, number>();
   const changeAt = new Set(Array.from({ length: changes }, () => random.below(events)));
@@ -51,7 +51,7 @@ export function priorityScheduler(random: Random, maxMs: number, changes: number
   };
 }
 
-/** Everything is quick, but a few single effects take very long. */
+/** All effects take 1 ms, except for a few long stalls. */
 export function delayBoundedScheduler(random: Random, maxMs: number, delays: number, events: number): Scheduler {
   const late = new Set(Array.from({ length: delays }, () => random.below(events)));
   let asked = 0;

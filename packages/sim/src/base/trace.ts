@@ -26,7 +26,7 @@ export class Trace {
 
 const hex = (value: number): string => (value >>> 0).toString(16).padStart(8, '0');
 
-/** 32 bits of a content. */
+/** A 32-bit hash. */
 export function hashBytes(bytes: Uint8Array, start = 0, end: number = bytes.length): number {
   let hash = 0x811c9dc5 ^ (end - start);
   for (let i = start; i < end; i++) hash = Math.imul(hash ^ bytes[i], 0x01000193);

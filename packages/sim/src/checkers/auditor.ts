@@ -1,6 +1,5 @@
-// The observation points of the checkers: every step of a core, every change of a disk, and (wire.ts) every packet that
-// leaves a server. The observations become facts for the rules in this folder. The first violation is recorded, and the simulation
-// stops.
+// Feeds the checkers with every step of a core, every disk change and (wire.ts) every packet that a server sends. The
+// first violation stops the simulation.
 
 import { ProtocolError, decodeText, parseEnsembleConfig } from '@corral/protocol';
 import { SnapshotReader } from '@corral/core';
@@ -47,9 +46,9 @@ export class Auditor {
       history,
       isUp: false,
       promised: 0,
-      isAmnesic: false,
-      decidedAtCut: undefined,
-      heldAtCut: 0,
+      hasLostData: false,
+      committedAtTrunc: undefined,
+      heldAtTrunc: 0,
       hasForgotten: false,
       isDamaged: false,
       readOnlySnapshots: new Set(),
@@ -103,19 +102,19 @@ export class Auditor {
 
   wiped(sid: number): void {
     const view = this.ghost.server(sid);
-    view.isAmnesic = true;
+    view.hasLostData = true;
     view.isForeign = false;
-    view.hasForgotten = this.ghost.decided.length > 0;
+    view.hasForgotten = this.ghost.committed.length > 0;
     view.config = undefined;
     this.#judge(view);
     this.#knownSnapshots.set(sid, new Set());
   }
 
-  /** `replace` fills the disk with what another ensemble has written: nothing of that was ever proposed here. */
+  /** `replace` fills the disk with the data of another ensemble, whose transactions the checkers must ignore. */
   foreign(sid: number, replace: () => void): void {
     const view = this.ghost.server(sid);
     view.isDamaged = view.isForeign = true;
-    // Its promises went with its own disk.
+    // The accepted epoch was lost with the old disk.
     view.promised = 0;
     view.history.added = view.history.shrunk = undefined;
     replace();
@@ -130,14 +129,14 @@ export class Auditor {
   stepped(sid: number, machine: Machine): void {
     const view = this.ghost.server(sid);
     const { applied } = machine;
-    // A leader may decide in the very step in which it resigns.
+    // A leader may commit in the same step in which it steps down.
     if (view.leads === machine.epoch && applied > view.applied)
       state.applied(this.ghost, view, applied, machine.digest);
-    // The same server may lead the next epoch as well, and begins that without being established.
+    // The same server may lead the next epoch too, in which it is not established yet.
     if (machine.role !== 'leading' || machine.epoch !== view.leads) view.leads = undefined;
     if (machine.role === 'leading' && view.leads === undefined && machine.isServing)
       epochs.serves(this.ghost, sid, machine.epoch);
-    // It has closed that connection, and the end of it may still be on its way.
+    // The server has closed its leader connection, although the network may not have reported that yet.
     if (machine.role === 'looking' || machine.role === 'leading') view.servesOn = undefined;
     if (applied !== view.applied) state.applied(this.ghost, view, applied, machine.digest);
     const { electsBy } = machine;
@@ -152,29 +151,32 @@ export class Auditor {
   }
 
   brokenFence(sid: number, durable: number, pending: number): void {
-    this.ghost.fail(8, 'ack means durable', `${sid} sends what rests on operation ${durable}; ${pending} is not done`);
+    this.ghost.fail(
+      8,
+      'ack means durable',
+      `server ${sid} sent a message that depends on disk operation ${durable} while operation ${pending} is pending`,
+    );
   }
 
-  /** TRUNC is said to be done. */
+  /** Called when a server reports that a TRUNC is complete. */
   truncatedTo(sid: number, zxid: number): void {
     state.truncated(this.ghost, this.ghost.server(sid), zxid, this.#disks.get(sid)!.durableNames);
   }
 
   // Disks.
 
-  /** Facts are looked up only when the change may concern epochs or snapshots. */
+  /** Updates the durable history, and schedules a check of the server for the end of the event. */
   #diskChanged(view: ServerView, path: string, change: () => void): void {
-    // A file counts from the moment at which it gets its name.
+    // Temporary files count only after their rename.
     if (path.endsWith('.tmp')) return;
     change();
-    // While a history is cut or a start repairs it, the rest must be whole at every moment.
-    if (view.decidedAtCut !== undefined || !view.isUp) void view.history.last;
+    // During truncation and recovery, every intermediate state must be valid. Reading `last` triggers the check.
+    if (view.committedAtTrunc !== undefined || !view.isUp) void view.history.last;
     if (view.isUp) this.#pendingLooks.add(view);
   }
 
   readonly #pendingLooks = new Set<ServerView>();
 
-  /** Once per event, behind it. */
   afterEvent(): void {
     if (this.#pendingLooks.size === 0) return;
     for (const view of this.#pendingLooks) this.#look(view);

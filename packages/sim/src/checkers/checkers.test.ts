@@ -1,4 +1,4 @@
-// A checker that cannot fail shows nothing: each is shown a history that breaks its rule and no other before it.
+// Proves that each checker can fail, with a history whose first violation is that checker's invariant.
 
 import { describe, expect, it } from 'vitest';
 import { begin, historyOf, zxid } from '../testing/staged-history.ts';
@@ -17,7 +17,7 @@ import * as state from './state.ts';
 
 type Case = readonly [invariant: number, what: string, happens: (h: StagedHistory) => void];
 
-describe('a history as it should be', () => {
+describe('a correct history', () => {
   it('breaks no rule', () => {
     const h = historyOf((each) => {
       begin(each);
@@ -25,23 +25,23 @@ describe('a history as it should be', () => {
       each.write(2, zxid(2, 1));
     });
     expect(h.ghost.violation).toBeUndefined();
-    expect(h.ghost.decided.map((txn) => txn.zxid)).toEqual([zxid(1, 1), zxid(1, 2), zxid(2, 1)]);
+    expect(h.ghost.committed.map((txn) => txn.zxid)).toEqual([zxid(1, 1), zxid(1, 2), zxid(2, 1)]);
   });
 });
 
 const elections: readonly Case[] = [
-  [3, 'two leaders are promised one epoch by majorities', (h) => {
+  [3, 'two leaders get a quorum for the same epoch', (h) => {
     h.discover(1, 1, [2]);
     h.writeEpoch(3, 'acceptedEpoch', 1);
     epochs.announced(h.ghost, h.view(3), 1);
     h.view(2).promised = 0;
     epochs.promised(h.ghost, h.view(2), 3, 1, 0, 0);
   }],
-  [3, 'a leader begins without a majority', (h) => {
+  [3, 'a leader is established without a quorum', (h) => {
     h.discover(1, 1, [2]);
     epochs.establish(h.ghost, h.attempt(1, 1));
   }],
-  [3, 'two leaders begin in one epoch', (h) => {
+  [3, 'two leaders are established in one epoch', (h) => {
     h.lead(1, 1, [2]);
     h.writeEpoch(3, 'acceptedEpoch', 1);
     h.writeEpoch(3, 'currentEpoch', 1);
@@ -87,7 +87,7 @@ const elections: readonly Case[] = [
     h.writeEpoch(3, 'currentEpoch', 2);
     epochs.hasHistory(h.ghost, h.view(3), 1, 2);
   }],
-  [13, 'something comes back that a leader in between has not had', (h) => {
+  [13, 'a proposal reappears that an intermediate leader did not have', (h) => {
     h.lead(1);
     h.propose(1, zxid(1, 1));
     h.log([1], zxid(1, 1));
@@ -103,9 +103,9 @@ const elections: readonly Case[] = [
     h.propose(1, zxid(1, 1));
     h.log([2], zxid(1, 1));
     h.discover(2, 1, [2]);
-    epochs.isToBegin(h.ghost, h.attempt(2, 1));
+    epochs.sentNewLeader(h.ghost, h.attempt(2, 1));
   }],
-  [15, 'a leader begins without something decided', (h) => {
+  [15, 'a leader lacks a committed transaction', (h) => {
     h.lead(1, 1, [2]);
     h.write(1, zxid(1, 1), [1, 2]);
     h.discover(2, 3, [2]);
@@ -113,8 +113,8 @@ const elections: readonly Case[] = [
     epochs.hasHistory(h.ghost, h.view(2), 3, 2);
     epochs.establish(h.ghost, h.attempt(2, 3));
   }],
-  [18, 'a vote names more than the disk has', (h) => epochs.voted(h.ghost, h.view(1), 1, zxid(1, 1), 0)],
-  [18, 'a vote names less than the disk has', (h) => {
+  [18, 'a vote has a later zxid than the disk', (h) => epochs.voted(h.ghost, h.view(1), 1, zxid(1, 1), 0)],
+  [18, 'a vote has an earlier zxid than the disk', (h) => {
     begin(h);
     epochs.voted(h.ghost, h.view(1), 1, zxid(1, 1), 1);
   }],
@@ -141,12 +141,12 @@ const broadcasts: readonly Case[] = [
     h.ghost.counterSlack = 0;
     begin(h);
   }],
-  [8, 'what is acknowledged is not on disk', (h) => {
+  [8, 'an acknowledged proposal is not on disk', (h) => {
     h.lead(1);
     h.propose(1, zxid(1, 1));
     proposals.acknowledged(h.ghost, h.view(2), zxid(1, 1));
   }],
-  [8, 'what comes before what is acknowledged is not on disk', (h) => {
+  [8, 'the predecessor of an acknowledged proposal is not on disk', (h) => {
     h.lead(1);
     for (const counter of [1, 2]) h.propose(1, zxid(1, counter));
     h.log([1], zxid(1, 1));
@@ -154,25 +154,25 @@ const broadcasts: readonly Case[] = [
     h.log([2], zxid(1, 2));
     proposals.acknowledged(h.ghost, h.view(2), zxid(1, 2));
   }],
-  [8, 'what was never proposed is acknowledged', (h) => proposals.acknowledged(h.ghost, h.view(2), zxid(1, 1))],
-  [8, 'something is sent before what it rests on is done', (h) => h.watch.brokenFence(1, 5, 4)],
-  [9, 'something is decided that one disk has', (h) => {
+  [8, 'an ACK has no proposal', (h) => proposals.acknowledged(h.ghost, h.view(2), zxid(1, 1))],
+  [8, 'a message is sent before its disk operation completes', (h) => h.watch.brokenFence(1, 5, 4)],
+  [9, 'a transaction is committed with only one copy on disk', (h) => {
     h.lead(1);
     h.propose(1, zxid(1, 1));
     h.log([1], zxid(1, 1));
     proposals.committed(h.ghost, h.attempt(1, 1), zxid(1, 1));
   }],
-  [9, 'something is decided before what it follows', (h) => {
+  [9, 'a transaction is committed before its predecessor', (h) => {
     h.lead(1);
     for (const counter of [1, 2]) h.propose(1, zxid(1, counter));
     for (const counter of [1, 2]) h.log([1, 2, 3], zxid(1, counter));
     proposals.committed(h.ghost, h.attempt(1, 1), zxid(1, 2));
   }],
-  [9, 'something is decided that nobody proposed', (h) => {
+  [9, 'a commit has no proposal', (h) => {
     h.lead(1);
     proposals.committed(h.ghost, h.attempt(1, 1), zxid(1, 1));
   }],
-  [11, 'a log has something that nobody proposed', (h) => h.log([1], zxid(1, 1))],
+  [11, 'a log record has no proposal', (h) => h.log([1], zxid(1, 1))],
   [11, 'something is logged that no leader has proposed', (h) => {
     proposals.proposed(h.ghost, 2, h.txn(zxid(1, 1)), h.payload(zxid(1, 1)), 'logged');
   }],
@@ -185,19 +185,19 @@ const broadcasts: readonly Case[] = [
 ]; // prettier-ignore
 
 const states: readonly Case[] = [
-  [10, 'a server applies what is not decided', (h) => {
+  [10, 'a server applies an uncommitted transaction', (h) => {
     begin(h);
     h.propose(1, zxid(1, 3));
     h.view(2).servesOn = 1;
     state.applied(h.ghost, h.view(2), zxid(1, 3), 1n);
   }],
-  [12, 'a server goes back', (h) => {
+  [12, 'the applied zxid decreases', (h) => {
     begin(h);
     h.view(2).servesOn = 1;
     state.applied(h.ghost, h.view(2), zxid(1, 2), 2n);
     state.applied(h.ghost, h.view(2), zxid(1, 1), 1n);
   }],
-  [16, 'what is decided is on too few disks', (h) => {
+  [16, 'a committed transaction is on too few disks', (h) => {
     begin(h);
     h.view(2).history.shrunk = h.view(3).history.shrunk = undefined;
     for (const sid of [2, 3]) h.disks.get(sid)!.wipe();
@@ -207,27 +207,27 @@ const states: readonly Case[] = [
     begin(h);
     state.checkStart(h.ghost, h.view(1), zxid(1, 1));
   }],
-  [19, 'something decided is gone from a disk', (h) => {
+  [19, 'a committed transaction disappears from a disk', (h) => {
     begin(h);
     h.loseLog(3, '/data/log.100000001');
     void h.view(3).history.last;
   }],
-  [19, 'a cut takes what only a snapshot held', (h) => {
-    h.view(3).heldAtCut = zxid(1, 1);
+  [19, 'a truncation removes a transaction that only a snapshot held', (h) => {
+    h.view(3).heldAtTrunc = zxid(1, 1);
     h.watch.truncatedTo(3, zxid(1, 1));
   }],
-  [19, 'a snapshot is left behind a cut', (h) => {
+  [19, 'a snapshot past the truncation point remains', (h) => {
     for (const at of ['100000001', '100000002']) h.files(3).writeDurably(`/data/snapshot.${at}`, new Uint8Array(4));
     h.watch.truncatedTo(3, zxid(1, 1));
   }],
-  [19, 'what was cut off can come back', (h) => {
+  [19, 'a truncation is not durable', (h) => {
     h.lead(1);
     h.propose(1, zxid(1, 1));
     h.log([3], zxid(1, 1));
     h.disks.get(3)!.truncate('/data/log.100000001', 20);
     h.watch.truncatedTo(3, zxid(1, 1));
   }],
-  [20, 'a snapshot holds what is not decided', (h) => {
+  [20, 'a snapshot holds an uncommitted transaction', (h) => {
     begin(h);
     state.snapshotTaken(h.ghost, h.view(1), zxid(1, 3), undefined);
   }],
@@ -243,7 +243,7 @@ const states: readonly Case[] = [
     state.checkRestart(h.ghost, 1, zxid(1, 2), 3n);
   }],
   [21, 'a snapshot cannot be read', (h) => state.unreadable(h.ghost, h.view(1), zxid(1, 1), 'it is empty')],
-  [21, 'the log does not go on where the snapshot ends', (h) => {
+  [21, 'there is a gap between the snapshot and the log', (h) => {
     begin(h);
     h.write(1, zxid(1, 3), [1, 2]);
     h.ghost.servers.get(3)!.history.added = h.ghost.servers.get(3)!.history.shrunk = undefined;
@@ -267,12 +267,12 @@ const states: readonly Case[] = [
 ]; // prettier-ignore
 
 const configurations: readonly Case[] = [
-  [23, 'a new configuration is decided without a majority of it', (h) => {
+  [23, 'a configuration is committed without a quorum of its voters', (h) => {
     begin(h);
     h.ghost.pendingConfigs.set(zxid(1, 3), configOf(zxid(1, 3), [1, 2, 4, 5]));
     h.write(1, zxid(1, 3));
   }],
-  [23, 'a configuration is proposed while another is on its way', (h) => {
+  [23, 'a configuration is proposed while another is pending', (h) => {
     begin(h);
     for (const counter of [3, 4]) h.propose(1, zxid(1, counter), configOf(zxid(1, counter), [1, 2]));
   }],
@@ -283,7 +283,7 @@ const configurations: readonly Case[] = [
     epochs.hasHistory(h.ghost, h.view(2), 1, 1);
     epochs.establish(h.ghost, h.attempt(1, 1));
   }],
-  [23, 'a server has a configuration in force that is not decided', (h) => {
+  [23, 'a server activates an uncommitted configuration', (h) => {
     begin(h);
     configs.activated(h.ghost, h.view(2), configOf(zxid(1, 3), [1, 2]));
   }],
@@ -352,7 +352,7 @@ describe('rules of configurations', () => {
   });
 });
 
-it('what a deposed leader proposes is no configuration to come', () => {
+it('a configuration proposed by a deposed leader is not pending', () => {
   const h = historyOf((each) => {
     begin(each);
     each.lead(2, 2, [3]);
@@ -363,7 +363,7 @@ it('what a deposed leader proposes is no configuration to come', () => {
   expect(h.broken).toBeUndefined();
 });
 
-it('the configuration of a leader is decided when a quorum has its history, whether or not it says so', () => {
+it("a leader's configuration is committed once a quorum has its history, even without an announcement", () => {
   const config = configOf(zxid(1, 0), [1, 2, 3]);
   const startedBy = (followers: readonly number[]): StagedHistory =>
     historyOf((h) => {
@@ -378,7 +378,7 @@ it('the configuration of a leader is decided when a quorum has its history, whet
   expect(startedBy([]).broken).toBe(23);
 });
 
-it('a configuration is decided when majorities have it on disk, whether or not anybody heard a COMMIT', () => {
+it('a configuration is committed once both quorums have it on disk, even without a COMMIT', () => {
   const config = configOf(zxid(1, 3), [1, 2, 3]);
   const onDisksOf = (sids: readonly number[]): StagedHistory =>
     historyOf((h) => {

@@ -1,70 +1,82 @@
-// Invariants 23 and 53: one configuration follows the other. That decisions need majorities of both is checked where decisions are
-// (proposals.ts, epochs.ts); here it is what servers then have on disk and in memory.
+// Invariants 23 and 53: the configurations that servers have on disk and in memory. The joint quorum of a
+// reconfiguration is checked in proposals.ts and epochs.ts.
 
 import { counterOf, epochOf } from '@corral/protocol';
 import type { EnsembleConfig } from '@corral/protocol';
 import type { Machine } from '../machine/machine.ts';
-import { beginsAlone, establish } from './epochs.ts';
+import { leadsAlone, establish } from './epochs.ts';
 import type { Ghost, ServerView } from '../ghost/ghost.ts';
 import { counterOfZxid, epochOfZxid, hex } from '../ghost/ghost.ts';
-import { decide } from './proposals.ts';
+import { commit } from './proposals.ts';
 
-/** A configuration is in force on a disk: it is decided, and no older than the one before it. */
+/** A configuration that becomes active on a disk must be committed, and no older than its predecessor. */
 export function activated(ghost: Ghost, view: ServerView, config: EnsembleConfig): void {
   const { version } = config;
   const before = view.config?.version ?? 0;
   view.config = config;
-  if (ghost.isNewer(config)) decidedUnheard(ghost, view, config);
-  const decided = ghost.config?.version ?? 0;
-  if (version > decided) {
-    const facts = `${view.sid} has configuration ${hex(version)} in force, decided is ${hex(decided)}`;
+  if (ghost.isNewer(config)) inferCommit(ghost, view, config);
+  const committedVersion = ghost.config?.version ?? 0;
+  if (version > committedVersion) {
+    const facts = `server ${view.sid} activated configuration ${hex(version)}, but the last committed one is ${hex(committedVersion)}`;
     ghost.fail(23, 'configuration', facts);
-  } else if (version < before && !view.isAmnesic && !view.isDamaged) {
-    ghost.fail(23, 'configuration', `${view.sid} goes back from configuration ${hex(before)} to ${hex(version)}`);
+  } else if (version < before && !view.hasLostData && !view.isDamaged) {
+    ghost.fail(23, 'configuration', `server ${view.sid} reverted from configuration ${hex(before)} to ${hex(version)}`);
   }
 }
 
 /**
- * A leader may have learned that a quorum has its history, or a new configuration, and have brought that into force, or
- * told it in an election, before it was cut off or died: nobody hears a COMMIT, and with the quorum it is decided.
+ * Records a commit that never appeared on the wire. A leader may reach a quorum and activate a configuration, or
+ * announce it in an election, and then fail before it sends COMMIT.
  */
-function decidedUnheard(ghost: Ghost, view: ServerView, config: EnsembleConfig): void {
-  // A leader gives the first configuration the number of its epoch; one that is alone tells nobody.
-  // It may also have inherited that number from a leader that never began.
+function inferCommit(ghost: Ghost, view: ServerView, config: EnsembleConfig): void {
+  // A leader versions the first configuration with its epoch, and sends no packet if it alone is a quorum. It may also
+  // have inherited the version from a leader that was never established.
   const epoch = Math.max(epochOf(config.version), view.history.currentEpoch);
-  const alone = counterOf(config.version) === 0 ? beginsAlone(ghost, view.sid, epoch) : undefined;
+  const alone = counterOf(config.version) === 0 ? leadsAlone(ghost, view.sid, epoch) : undefined;
   if (alone !== undefined) alone.config = config;
-  // Its first transaction may be told before its disk has the configuration.
+  // Its first transaction may be observed before the configuration is on its disk.
   if (alone?.isEstablished === true) ghost.configure(config);
   for (const attempts of ghost.attempts.values())
     for (const attempt of attempts.values())
-      if (attempt.config?.version === config.version && attempt.decidedThen !== undefined && !attempt.isEstablished)
+      if (
+        attempt.config?.version === config.version &&
+        attempt.committedAtQuorum !== undefined &&
+        !attempt.isEstablished
+      )
         establish(ghost, attempt);
   if (!ghost.isNewer(config)) return;
-  for (const { zxid } of ghost.undecidedTo(config.version)) decide(ghost, zxid, view.sid);
+  for (const { zxid } of ghost.uncommittedTo(config.version)) commit(ghost, zxid, view.sid);
 }
 
 /**
- * A server that looks for a leader may be elected with its history. So it has to know the newest configuration in that
- * history, and must not wait for one that was cut from it (53).
+ * Invariant 53: a looking server may be elected, so it must know the newest configuration in its history, and must not
+ * wait for one that was truncated.
  */
 export function checkElectorate(
   ghost: Ghost,
-  { sid, history, isAmnesic, isDamaged }: ServerView,
+  { sid, history, hasLostData, isDamaged }: ServerView,
   { committed, newest }: NonNullable<Machine['electsBy']>,
 ): void {
   const { last, currentEpoch } = history;
-  // An interrupted synchronisation has left it transactions of an epoch that it has not entered, so it cannot win.
-  if (isAmnesic || isDamaged || epochOfZxid(last) > currentEpoch) return;
+  // After an interrupted synchronization, a server has transactions beyond its currentEpoch and cannot be elected.
+  if (hasLostData || isDamaged || epochOfZxid(last) > currentEpoch) return;
   const logged = ghost.proposals.get(last)?.configVersion ?? 0;
-  // While the newest one may still be given up, the one before it counts as well.
+  // While the newest configuration is uncommitted, its predecessor counts as well.
   const before = ghost.proposals.get(ghost.proposals.get(logged)?.previous ?? 0)?.configVersion ?? 0;
   if (logged > (ghost.config?.version ?? 0) && committed < before)
-    ghost.fail(53, 'electorate', `${sid} has configuration ${hex(logged)} in its history, and skips ${hex(before)}`);
+    ghost.fail(
+      53,
+      'electorate',
+      `server ${sid} has configuration ${hex(logged)} in its history, but skipped ${hex(before)}`,
+    );
   else if (newest < logged)
-    ghost.fail(53, 'electorate', `${sid} has configuration ${hex(logged)} in its history, and knows ${hex(newest)}`);
+    ghost.fail(
+      53,
+      'electorate',
+      `server ${sid} has configuration ${hex(logged)} in its history, but elects with ${hex(newest)}`,
+    );
   else if (newest > Math.max(committed, logged) && counterOfZxid(newest) > 0)
-    ghost.fail(53, 'electorate', `${sid} waits for configuration ${hex(newest)}, which is not in its history`);
+    ghost.fail(53, 'electorate', `server ${sid} waits for configuration ${hex(newest)}, which is not in its history`);
 }
 
 /** Configuration of a member, as text. */
@@ -74,13 +86,13 @@ export interface HeldConfig {
   readonly onDisk: string;
 }
 
-/** In the end all members have the decided configuration, in memory and in their files. */
+/** At the end of a run, all members must have the committed configuration in memory and on disk. */
 export function checkConfigs(ghost: Ghost, held: readonly HeldConfig[]): void {
   if (ghost.config === undefined) return;
   const version = `version=${ghost.config.version.toString(16)}`;
   for (const { sid, inMemory, onDisk } of held) {
     if (inMemory === onDisk && inMemory.split('\n').includes(version)) continue;
-    const facts = `${version} of epoch ${epochOf(ghost.config.version)} is decided; ${sid} has ${inMemory}, on disk ${onDisk}`;
+    const facts = `${version} of epoch ${epochOf(ghost.config.version)} is committed; server ${sid} has ${inMemory}, on disk ${onDisk}`;
     ghost.fail(23, 'configuration', facts);
     return;
   }

@@ -1,4 +1,4 @@
-// Rules that depend on the epoch in which something happened: each is shown the legal case beside the broken one.
+// Invariants that depend on the epoch of an event, each with a legal and an illegal case.
 
 import { encodeText } from '@corral/protocol';
 import { describe, expect, it } from 'vitest';
@@ -7,32 +7,32 @@ import type { StagedHistory } from '../testing/staged-history.ts';
 import * as epochs from './epochs.ts';
 import { checkLeaderKey } from './session-key.ts';
 
-describe('a transaction of epoch 1 that epoch 3 decides', () => {
+describe('a transaction of epoch 1 that epoch 3 commits', () => {
   const cutByLeaderOf = (epoch: number): StagedHistory =>
     historyOf((h) => {
       h.lead(1);
       h.propose(1, zxid(1, 1));
       h.log([1, 2, 3], zxid(1, 1));
       h.lead(3, 1, [2]);
-      h.view(3).decidedAtCut = h.ghost.decidedBy(epoch);
+      h.view(3).committedAtTrunc = h.ghost.committedBy(epoch);
       h.loseLog(3, '/data/log.100000001');
       void h.view(3).history.last;
     });
 
-  it('may be cut by the leader of epoch 2', () => {
+  it('may be truncated by the leader of epoch 2', () => {
     expect(cutByLeaderOf(2).broken).toBeUndefined();
   });
 
-  it.each([3, 4])('must not be cut by the leader of epoch %i', (epoch) => {
+  it.each([3, 4])('must not be truncated by the leader of epoch %i', (epoch) => {
     expect(cutByLeaderOf(epoch).broken).toBe(19);
   });
 });
 
-it('a superseded leader must not cut what was decided before its epoch', () => {
+it('a superseded leader must not truncate what was committed before its epoch', () => {
   const h = historyOf(begin);
   h.lead(3, 1, [2]);
   h.write(1, zxid(3, 1), [1, 2]);
-  expect(h.ghost.decidedBy(2)).toBe(zxid(1, 2));
+  expect(h.ghost.committedBy(2)).toBe(zxid(1, 2));
 });
 
 describe.each([true, false])('a server that has lost its disk (voter: %s)', (isVoter) => {

@@ -1,13 +1,17 @@
-// Invariants 3 to 7, 13 to 15, 18 and 24: what is promised in an election and when a leader may begin.
+// Invariants 3 to 7, 13 to 15, 18 and 24: votes, accepted epochs, and the conditions for establishing a leader.
 
 import type { Attempt, Ghost, ServerView } from '../ghost/ghost.ts';
 import { counterOfZxid, epochOfZxid, hex, isQuorumOf } from '../ghost/ghost.ts';
 import { checkLearnerKey } from './session-key.ts';
 
-/** A leader announces an epoch. */
+/** A leader sends LEADERINFO. */
 export function announced(ghost: Ghost, view: ServerView, epoch: number): void {
   if (view.history.acceptedEpoch < epoch) {
-    ghost.fail(4, 'epoch promise', `${view.sid} announces epoch ${epoch}, with ${view.history.acceptedEpoch} on disk`);
+    ghost.fail(
+      4,
+      'epoch promise',
+      `server ${view.sid} announces epoch ${epoch}, with ${view.history.acceptedEpoch} on disk`,
+    );
   }
   let attempts = ghost.attempts.get(epoch);
   if (attempts === undefined) ghost.attempts.set(epoch, (attempts = new Map<number, Attempt>()));
@@ -22,19 +26,19 @@ export function announced(ghost: Ghost, view: ServerView, epoch: number): void {
     initialLast,
     initialEpoch: view.history.currentEpoch,
     ahead: new Set(),
-    isBeginning: false,
+    hasSentNewLeader: false,
     promises: new Set(self),
     followers: new Set(self),
     config: undefined,
     isEstablished: false,
-    decidedThen: ghost.isQuorum(new Set(self)) ? ghost.lastDecided : undefined,
-    decidedBefore: undefined,
+    committedAtQuorum: ghost.isQuorum(new Set(self)) ? ghost.lastCommitted : undefined,
+    committedBefore: undefined,
     key: undefined,
   });
 }
 
-/** A server that is a majority by itself tells nobody that it leads: its first proposal does. */
-export function beginsAlone(ghost: Ghost, sid: number, epoch: number): Attempt | undefined {
+/** A server that alone is a quorum sends no LEADERINFO, so its leadership is inferred from its first proposal. */
+export function leadsAlone(ghost: Ghost, sid: number, epoch: number): Attempt | undefined {
   const view = ghost.server(sid);
   if (!ghost.hasQuorum((each) => each === view)) return undefined;
   // With weights, such a server may also have followed another one in this epoch.
@@ -45,18 +49,22 @@ export function beginsAlone(ghost: Ghost, sid: number, epoch: number): Attempt |
 
 /** A leader serves clients. One that needs no follower may answer reads before any packet or record shows that. */
 export function serves(ghost: Ghost, sid: number, epoch: number): void {
-  const attempt = beginsAlone(ghost, sid, epoch);
+  const attempt = leadsAlone(ghost, sid, epoch);
   if (attempt?.isEstablished === false) establish(ghost, attempt);
 }
 
-/** A learner introduces itself with the highest epoch it has promised. */
+/** A learner sends FOLLOWERINFO or OBSERVERINFO with its acceptedEpoch. */
 export function introduced(ghost: Ghost, view: ServerView, accepted: number): void {
   if (view.history.acceptedEpoch < accepted) {
-    ghost.fail(4, 'epoch promise', `${view.sid} claims epoch ${accepted}, with ${view.history.acceptedEpoch} on disk`);
+    ghost.fail(
+      4,
+      'epoch promise',
+      `server ${view.sid} claims epoch ${accepted}, with ${view.history.acceptedEpoch} on disk`,
+    );
   }
 }
 
-/** A learner promises an epoch; `current` is undefined when it had promised it before and does not count. */
+/** A learner sends ACKEPOCH. `current` is undefined if it had already accepted the epoch; such an ACK does not count. */
 export function promised(
   ghost: Ghost,
   view: ServerView,
@@ -67,50 +75,58 @@ export function promised(
 ): void {
   const { sid, history } = view;
   if (history.acceptedEpoch < epoch) {
-    ghost.fail(4, 'epoch promise', `${sid} promises epoch ${epoch}, with ${history.acceptedEpoch} on disk`);
+    ghost.fail(4, 'epoch promise', `server ${sid} promises epoch ${epoch}, with ${history.acceptedEpoch} on disk`);
   }
   checkClaim(ghost, view, 'ACKEPOCH', last);
   ghost.mark('a follower has promised this epoch before', current === undefined);
   ghost.mark('a follower without a history promises an epoch', last < 0);
-  // A promise between two histories is refused.
+  // An ACKEPOCH between servers with different history ids is rejected, so it does not count.
   if (current === undefined || view.isForeign === true || ghost.server(leader).isForeign === true) return;
-  // Without its disk a server may promise again what it promised before: the promise says -1 and counts for nothing.
-  if (epoch <= view.promised && view.isVoter && !(view.isAmnesic && last < 0)) {
-    ghost.fail(4, 'epoch promise', `${sid} promises epoch ${epoch} again: it has promised ${view.promised}`);
+  // A server that lost its disk may accept an epoch twice. Its ACKEPOCH then carries zxid -1 and does not count.
+  if (epoch <= view.promised && view.isVoter && !(view.hasLostData && last < 0)) {
+    ghost.fail(
+      4,
+      'epoch promise',
+      `server ${sid} accepted epoch ${epoch} after it had accepted epoch ${view.promised}`,
+    );
   }
   view.promised = Math.max(view.promised, epoch);
   if (current !== history.currentEpoch) {
-    ghost.fail(5, 'epoch files', `${sid} says its epoch is ${current}, with ${history.currentEpoch} on disk`);
+    ghost.fail(5, 'epoch files', `server ${sid} reports currentEpoch ${current}, with ${history.currentEpoch} on disk`);
   }
   const attempt = ghost.attempt(epoch, leader);
   if (attempt === undefined || last < 0) return;
-  ghost.mark('a promise comes when the leader has begun', attempt.isEstablished);
+  ghost.mark('an ACKEPOCH arrives after the leader is established', attempt.isEstablished);
   if (isAhead(history.currentEpoch, ghost.lastTxnAt(history.last), attempt)) attempt.ahead.add(sid);
   attempt.promises.add(sid);
   if (!ghost.isQuorum(attempt.promises)) return;
   const before = ghost.promisedTo.get(epoch);
   if (before !== undefined && before !== leader) {
-    ghost.fail(3, 'one leader per epoch', `epoch ${epoch} is promised to ${leader} and to ${before} by majorities`);
+    ghost.fail(
+      3,
+      'one leader per epoch',
+      `servers ${leader} and ${before} both have an ACKEPOCH quorum for epoch ${epoch}`,
+    );
   }
   ghost.promisedTo.set(epoch, leader);
 }
 
-/** Whether a server has a longer history than the leader that it finds: it knows a later epoch, or more of the same. */
+/** Whether a server is ahead of the leader: a later currentEpoch, or the same one and a later zxid. */
 function isAhead(currentEpoch: number, last: number, { initialEpoch, initialLast }: Attempt): boolean {
   return currentEpoch > initialEpoch || (currentEpoch === initialEpoch && last > initialLast);
 }
 
-/** A leader gives its history to others: there is a quorum in which nobody has a longer one (14). */
-export function isToBegin(ghost: Ghost, attempt: Attempt): void {
+/** Invariant 14: a leader that sends NEWLEADER has a quorum in which no server is ahead of it. */
+export function sentNewLeader(ghost: Ghost, attempt: Attempt): void {
   const { leader, epoch, ahead, promises } = attempt;
-  if (attempt.isBeginning) return;
-  attempt.isBeginning = true;
-  ghost.mark('a follower that was elected against has a longer history', ahead.size > 0);
-  // The voters that are needed may change meanwhile.
+  if (attempt.hasSentNewLeader) return;
+  attempt.hasSentNewLeader = true;
+  ghost.mark('a follower is ahead of the elected leader', ahead.size > 0);
+  // A reconfiguration may change the quorum meanwhile.
   if (ghost.config !== undefined || ghost.pendingConfigs.size > 0) return;
-  const loyal = [...promises].filter((sid) => !ahead.has(sid));
-  if (ghost.isQuorum(new Set(loyal))) return;
-  const facts = `${leader} begins epoch ${epoch} with a quorum only if ${[...ahead].join(', ')} counts, whose history is longer`;
+  const eligible = [...promises].filter((sid) => !ahead.has(sid));
+  if (ghost.isQuorum(new Set(eligible))) return;
+  const facts = `the quorum of leader ${leader} in epoch ${epoch} depends on servers that are ahead of it: ${[...ahead].join(', ')}`;
   ghost.fail(14, 'leader completeness', facts);
 }
 
@@ -118,19 +134,19 @@ export function isToBegin(ghost: Ghost, attempt: Attempt): void {
 export function checkClaim(ghost: Ghost, view: ServerView, where: string, claimed: number): void {
   const { last, currentEpoch } = view.history;
   // The claim may leave in the same event in which the epoch became durable, before the auditor has looked at the disk.
-  if (view.isAmnesic) currentEpochChanged(ghost, view, currentEpoch);
-  if (view.isAmnesic) {
+  if (view.hasLostData) currentEpochChanged(ghost, view, currentEpoch);
+  if (view.hasLostData) {
     if (claimed > 0 || (claimed === 0 && view.hasForgotten))
-      ghost.fail(24, 'amnesia', `${view.sid} has lost its disk and claims ${hex(claimed)} in ${where}`);
+      ghost.fail(24, 'amnesia', `server ${view.sid} has lost its disk and claims ${hex(claimed)} in ${where}`);
     return;
   }
   if (claimed === last || claimed < 0) return;
-  // The mark at the beginning of an epoch is not a transaction.
+  // The zxid (epoch, 0) marks the start of an epoch and is not a transaction.
   if (counterOfZxid(claimed) === 0 && epochOfZxid(claimed) <= view.history.currentEpoch && claimed > last) return;
   ghost.fail(
     18,
     'memory is disk at the vote',
-    `${view.sid} claims ${hex(claimed)} in ${where}, its disk ends at ${hex(last)}`,
+    `server ${view.sid} claims ${hex(claimed)} in ${where}, its disk ends at ${hex(last)}`,
   );
 }
 
@@ -139,49 +155,49 @@ export function voted(ghost: Ghost, view: ServerView, round: number, zxid: numbe
   const isStale = round <= view.round;
   ghost.mark('a server votes in its fifth round', round >= 5);
   view.round = Math.max(view.round, round);
-  if (view.isAmnesic && zxid >= 0) return checkClaim(ghost, view, 'a vote', zxid);
+  if (view.hasLostData && zxid >= 0) return checkClaim(ghost, view, 'a vote', zxid);
   if (isStale && zxid <= view.history.last) return;
   checkClaim(ghost, view, 'a vote', zxid);
   if (zxid >= 0 && peerEpoch > view.history.currentEpoch) {
     ghost.fail(
       18,
       'memory is disk at the vote',
-      `${view.sid} votes with epoch ${peerEpoch}, its disk has ${view.history.currentEpoch}`,
+      `server ${view.sid} votes with epoch ${peerEpoch}, its disk has ${view.history.currentEpoch}`,
     );
   }
 }
 
-/** A learner says that it has the whole history of a new leader. */
+/** A learner acknowledges NEWLEADER. */
 export function hasHistory(ghost: Ghost, view: ServerView, leader: number, epoch: number): void {
   const attempt = ghost.attempt(epoch, leader);
   if (attempt === undefined) return;
   const { history, sid } = view;
   if (view.isVoter && history.currentEpoch < epoch) {
-    ghost.fail(7, 'NEWLEADER ack', `${sid} accepts epoch ${epoch}, with ${history.currentEpoch} on disk`);
+    ghost.fail(7, 'NEWLEADER ack', `server ${sid} accepts epoch ${epoch}, with ${history.currentEpoch} on disk`);
   }
   if (view.isVoter && (history.last < attempt.initialLast || !ghost.hasHistory(view, attempt.initialLast))) {
     ghost.fail(
       7,
       'NEWLEADER ack',
-      `${sid} ends at ${hex(history.last)}, the history of ${leader} at ${hex(attempt.initialLast)}`,
+      `server ${sid} ends at ${hex(history.last)}, the history of ${leader} at ${hex(attempt.initialLast)}`,
     );
   }
   if (view.isForeign === true)
-    ghost.fail(51, 'one history', `${sid} has the data of another ensemble, and follows ${leader}`);
+    ghost.fail(51, 'one history', `server ${sid} has the data of another ensemble, and follows ${leader}`);
   checkLearnerKey(ghost, view, attempt);
-  view.isAmnesic = false;
-  view.decidedAtCut = undefined;
+  view.hasLostData = false;
+  view.committedAtTrunc = undefined;
   view.isDamaged = false;
-  ghost.mark('a follower has the history of a leader that has begun', attempt.isEstablished);
+  ghost.mark('a follower synchronizes with an established leader', attempt.isEstablished);
   attempt.followers.add(sid);
-  if (ghost.isQuorum(attempt.followers)) attempt.decidedThen ??= ghost.lastDecided;
+  if (ghost.isQuorum(attempt.followers)) attempt.committedAtQuorum ??= ghost.lastCommitted;
 }
 
-/** A leader begins: a quorum has its history, which holds everything that was ever decided. */
+/** A leader is established: a quorum has its history, which must contain every committed transaction. */
 export function establish(ghost: Ghost, attempt: Attempt): void {
   const { epoch, leader, initialLast } = attempt;
   attempt.isEstablished = true;
-  attempt.decidedBefore = ghost.lastDecided;
+  attempt.committedBefore = ghost.lastCommitted;
   const view = ghost.server(leader);
   markBeginning(ghost, attempt);
   checkQuorums(ghost, attempt);
@@ -193,39 +209,43 @@ export function establish(ghost: Ghost, attempt: Attempt): void {
   ghost.established.set(epoch, leader);
   view.leads = epoch;
   if (view.history.currentEpoch < epoch) {
-    ghost.fail(7, 'NEWLEADER ack', `${leader} leads epoch ${epoch}, with ${view.history.currentEpoch} on its own disk`);
+    ghost.fail(
+      7,
+      'NEWLEADER ack',
+      `server ${leader} leads epoch ${epoch}, with ${view.history.currentEpoch} on its own disk`,
+    );
   }
-  // It may learn late that a quorum has had its history; by then the others may have gone on without it.
-  const needed = attempt.decidedThen ?? ghost.lastDecided;
+  // The ACKs of NEWLEADER may arrive late, after a newer leader has committed more.
+  const needed = attempt.committedAtQuorum ?? ghost.lastCommitted;
   if (needed > initialLast || !ghost.hasHistory(view, needed)) {
     ghost.fail(
       15,
       'leader completeness',
-      `${leader} leads epoch ${epoch} from ${hex(initialLast)}, decided was ${hex(needed)}`,
+      `server ${leader} leads epoch ${epoch} from ${hex(initialLast)}, but ${hex(needed)} was committed`,
     );
   }
-  // With the leader all of its history is decided. It may have it as a snapshot, without the transactions one by one.
-  for (const { zxid, hash } of ghost.undecidedTo(initialLast)) ghost.decide(zxid, hash);
+  // Establishing a leader commits its whole history, including the part that it has only as a snapshot.
+  for (const { zxid, hash } of ghost.uncommittedTo(initialLast)) ghost.commit(zxid, hash);
   if (ghost.isNewer(attempt.config)) ghost.configure(attempt.config);
 }
 
-/** The epoch that began last before this one. */
+/** The last established epoch before this one. */
 function epochBefore({ established }: Ghost, epoch: number): number {
   let before = 0;
   for (const each of established.keys()) if (each < epoch && each > before) before = each;
   return before;
 }
 
-/** Proposals that a leader with a quorum did not have are given up: they must not be decided under a later one (13). */
+/** Invariant 13: a proposal that an established leader lacked must never be committed by a later leader. */
 function checkOrder(ghost: Ghost, { epoch, leader, initialLast }: Attempt): void {
   const before = epochBefore(ghost, epoch);
   const settled = ghost.attempt(before, ghost.established.get(before) ?? 0);
   if (settled === undefined) return;
   const back = ghost
-    .undecidedTo(initialLast)
+    .uncommittedTo(initialLast)
     .find(({ zxid }) => zxid > settled.initialLast && epochOfZxid(zxid) < before);
   if (back === undefined) return;
-  const facts = `${leader} leads epoch ${epoch} with ${hex(back.zxid)}, which was not there when epoch ${before} began`;
+  const facts = `server ${leader} leads epoch ${epoch} with ${hex(back.zxid)}, which was not there when epoch ${before} began`;
   ghost.fail(13, 'global primary order', facts);
 }
 
@@ -248,76 +268,87 @@ function markBeginning(ghost: Ghost, { epoch, leader, initialLast, followers }: 
     [...followers].some((sid) => ghost.hierarchy.weights?.get(sid) === 0),
   );
   ghost.mark('a leader begins with no history at all', initialLast === 0);
-  ghost.mark('a leader begins with transactions that nobody had decided', ghost.undecidedTo(initialLast).length > 0);
+  ghost.mark('a leader begins with uncommitted transactions', ghost.uncommittedTo(initialLast).length > 0);
   ghost.mark(
-    'a leader begins behind an epoch without transactions',
+    'a leader begins after an epoch without transactions',
     before > 0 && epochOfZxid(ghost.newestProposal) < before,
   );
-  ghost.mark('a leader begins and transactions of others are given up', ghost.newestProposal > initialLast);
+  ghost.mark("a leader begins and other servers' proposals are discarded", ghost.newestProposal > initialLast);
   const configs = [...ghost.pendingConfigs.keys()];
   ghost.mark(
-    'a configuration is given up with its leader',
+    'a proposed configuration is discarded with its leader',
     configs.some((zxid) => zxid > initialLast),
   );
   ghost.mark(
-    'a configuration is decided by a later leader',
+    'a configuration is committed by a later leader',
     configs.some((zxid) => zxid <= initialLast),
   );
 }
 
-/** Majorities of the voters there are, and of those of every configuration that comes with this leader (23). */
-function checkQuorums(ghost: Ghost, { epoch, leader, initialLast, followers, decidedThen, config }: Attempt): void {
-  // It may learn late that it has a quorum: by then others may vote.
-  if (decidedThen === undefined) {
-    ghost.fail(3, 'one leader per epoch', `${leader} leads epoch ${epoch} with ${followers.size} servers`);
+/** Invariant 23: a new leader needs a quorum of the current configuration and of every pending one in its history. */
+function checkQuorums(
+  ghost: Ghost,
+  { epoch, leader, initialLast, followers, committedAtQuorum, config }: Attempt,
+): void {
+  // Uses the quorum at the time of the ACKs: the voters may have changed since.
+  if (committedAtQuorum === undefined) {
+    ghost.fail(3, 'one leader per epoch', `server ${leader} leads epoch ${epoch} with ${followers.size} servers`);
   }
-  // Earlier proposals that this leader does not have will never be decided.
+  // Earlier proposals that this leader does not have will never be committed.
   for (const at of [...ghost.pendingConfigs.keys()]) {
     if (at > initialLast && epochOfZxid(at) < epoch) ghost.pendingConfigs.delete(at);
   }
-  const toCome = ghost.configsToCome(initialLast);
+  const toCome = ghost.pendingConfigsTo(initialLast);
   if (ghost.isNewer(config)) toCome.push(config);
   for (const next of toCome) {
     if (isQuorumOf(next, followers)) continue;
-    ghost.fail(23, 'configuration', `${leader} leads epoch ${epoch} without a majority of the voters to come`);
+    ghost.fail(
+      23,
+      'configuration',
+      `server ${leader} leads epoch ${epoch} without a quorum of the pending configuration`,
+    );
   }
 }
 
-/** Whether the epoch files fit each other and the history. */
+/** Invariant 5: acceptedEpoch is at least currentEpoch and the epoch of the last zxid. */
 export function checkEpochFiles(ghost: Ghost, view: ServerView): void {
   const { acceptedEpoch, currentEpoch, last } = view.history;
   const needed = Math.max(currentEpoch, epochOfZxid(last));
-  if (acceptedEpoch >= needed || view.isAmnesic || view.isDamaged) return;
+  if (acceptedEpoch >= needed || view.hasLostData || view.isDamaged) return;
   const facts = `${view.sid}: accepted ${acceptedEpoch}, current ${currentEpoch}, history to ${hex(last)}`;
   ghost.fail(5, 'epoch files', facts);
 }
 
-/** Epoch files never go back. */
+/** Invariant 5: the stored epochs never decrease. */
 export function checkMonotone(
   ghost: Ghost,
-  { sid, history, isDamaged, isAmnesic }: ServerView,
+  { sid, history, isDamaged, hasLostData }: ServerView,
   before: { readonly accepted: number; readonly current: number },
 ): void {
-  if (isDamaged || isAmnesic) return;
+  if (isDamaged || hasLostData) return;
   if (history.acceptedEpoch >= before.accepted && history.currentEpoch >= before.current) return;
   const was = `accepted ${before.accepted}, current ${before.current}`;
-  ghost.fail(5, 'epoch files', `${sid} had ${was}; now ${history.acceptedEpoch} and ${history.currentEpoch}`);
+  ghost.fail(5, 'epoch files', `server ${sid} had ${was}; now ${history.acceptedEpoch} and ${history.currentEpoch}`);
 }
 
-/** When the epoch changes on disk, the history that goes with it is there. */
+/** Invariant 6: the leader's history is durable before currentEpoch is. */
 export function currentEpochChanged(ghost: Ghost, view: ServerView, epoch: number): void {
   // The epochs on the disk of another ensemble are not those of this one.
-  if (view.isDamaged && !view.isAmnesic) return;
-  // A leader that is a quorum by itself has needed no promise.
+  if (view.isDamaged && !view.hasLostData) return;
+  // A leader that alone is a quorum received no ACKEPOCH.
   const leader = ghost.promisedTo.get(epoch) ?? ghost.established.get(epoch);
   if (leader === undefined || leader === view.sid) return;
   const attempt = ghost.attempt(epoch, leader);
   if (attempt === undefined) return;
   if (ghost.hasHistory(view, attempt.initialLast)) {
-    // A majority without this server has promised the epoch, so this history has all that the lost one was needed for.
-    view.isAmnesic = false;
+    // A quorum without this server accepted the epoch, so the new history contains every commit of the lost one.
+    view.hasLostData = false;
     return;
   }
   if (view.isVoter)
-    ghost.fail(6, 'history before epoch', `${view.sid} has epoch ${epoch} on disk without ${hex(attempt.initialLast)}`);
+    ghost.fail(
+      6,
+      'history before epoch',
+      `server ${view.sid} has epoch ${epoch} on disk without ${hex(attempt.initialLast)}`,
+    );
 }

@@ -22,7 +22,7 @@ const isOpen = ({ state, session }: ClientConnection): boolean => state !== 'gon
 export class HandoverChecker {
   readonly #ghost: Ghost;
   readonly #terms = new WeakMap<Machine, Term>();
-  /** By the epoch that ends. */
+  /** The announced successor, by the epoch that ends. */
   readonly #successors = new Map<number, number>();
   /** Connections whose learners have confirmed that they forward nothing more. */
   readonly #holding = new Map<number, { readonly sid: number; readonly epoch: number }>();
@@ -35,21 +35,21 @@ export class HandoverChecker {
     if (!isFromLeader) {
       if (name === 'handOver') this.#holding.set(connection, { sid: learner.sid, epoch });
       else if ((name === 'request' || name === 'revalidate') && this.#holding.has(connection))
-        this.#fail(`${learner.sid} sends a ${name} after it has confirmed the handover of epoch ${epoch}`);
+        this.#fail(`server ${learner.sid} sends a ${name} after it has confirmed the handover of epoch ${epoch}`);
       return;
     }
     const successor = name === 'handOver' ? readHandOver(packet.data)?.successor : undefined;
     if (successor === undefined) return;
     this.#successors.set(epoch, successor);
     if (!this.#holding.has(connection))
-      this.#fail(`${leader.sid} names its successor to ${learner.sid}, which has not confirmed the handover`);
+      this.#fail(`server ${leader.sid} names its successor to ${learner.sid}, which has not confirmed the handover`);
     // After a reconfiguration, this leader may have other voters than the ensemble.
     if (this.#ghost.config !== undefined) return;
     const confirmed = [...this.#holding.values()].filter((one) => one.epoch === epoch).map(({ sid }) => sid);
     if (!this.#ghost.isQuorum(new Set([leader.sid, ...confirmed])))
-      this.#fail(`${leader.sid} names ${successor}, although no quorum has confirmed the handover`);
+      this.#fail(`server ${leader.sid} names ${successor}, although no quorum has confirmed the handover`);
     if (this.#ghost.hierarchy.weights?.get(successor) === 0)
-      this.#fail(`${leader.sid} names ${successor}, whose weight is 0`);
+      this.#fail(`server ${leader.sid} names ${successor}, whose weight is 0`);
   }
 
   /** `now`: on the clock of that server. */
@@ -62,11 +62,13 @@ export class HandoverChecker {
     } else if (term !== undefined) {
       const { at, kept } = (term.end ??= { at: now, kept: machine.connections?.filter(isOpen) ?? [] });
       if (!kept.some(isOpen)) return;
-      if (this.#ghost.lastTxnAt(machine.applied) > this.#ghost.lastDecided)
-        this.#fail(`${sid} keeps a client connection and applies ${hex(machine.applied)}, which is not committed`);
+      if (this.#ghost.lastTxnAt(machine.applied) > this.#ghost.lastCommitted)
+        this.#fail(
+          `server ${sid} keeps a client connection and applies ${hex(machine.applied)}, which is not committed`,
+        );
       if (now - at > keptMsMax)
         this.#fail(
-          `${sid} has kept a client connection for ${now - at} ms without a leader; the limit is ${keptMsMax}`,
+          `server ${sid} has kept a client connection for ${now - at} ms without a leader; the limit is ${keptMsMax}`,
         );
     }
   }
@@ -74,10 +76,10 @@ export class HandoverChecker {
   #continued(sid: number, { epoch, role }: Machine, before: Term): void {
     const leader = role === 'leading' ? sid : this.#ghost.established.get(epoch);
     // The wire shows no announcement of a leader whose learners are all gone.
-    const successor = this.#successors.get(before.epoch) ?? (before.isLeader ? leader : 'nobody');
+    const successor = this.#successors.get(before.epoch) ?? (before.isLeader ? leader : 'none');
     this.#ghost.mark('a connection continues under the successor');
     if (leader === successor && epoch === before.epoch + 1) return;
-    const facts = `${sid} continues a connection of epoch ${before.epoch} in epoch ${epoch} under ${leader}`;
+    const facts = `server ${sid} continues a connection of epoch ${before.epoch} in epoch ${epoch} under ${leader}`;
     this.#fail(`${facts}; the successor was ${successor}`);
   }
 

@@ -1,5 +1,5 @@
 // Invariant 54: an ensemble agrees on one history id. Two final ids need many faults in a row, so each step of the agreement
-// is checked: what a promise reports, what a leader may choose, what is durable before an ACK, and when an id becomes final.
+// is checked: what ACKEPOCH reports, what a leader may choose, what is durable before an ACK, and when an id becomes final.
 
 import { readAckEpoch, readHistoryId } from '@corral/protocol';
 import type { PacketName, QuorumPacket } from '@corral/protocol';
@@ -16,7 +16,7 @@ interface Claim {
 
 /** The agreement in one epoch of one leader. */
 interface Round {
-  /** The leader's comes first. */
+  /** The leader's claim is first. */
   readonly claims: Claim[];
   readonly acceptors: Set<number>;
   id: number;
@@ -62,7 +62,7 @@ export class HistoryIdChecker {
   #checkEntry({ id }: Round, sid: number, epoch: number): void {
     const entry = this.#entries.get(sid);
     if (id === 0 || entry?.epoch !== epoch || Math.abs(entry.id) === id || this.#ghost.apache.has(sid)) return;
-    this.#fail(`${sid} entered epoch ${epoch} with id ${entry.id} on disk instead of ${id}`);
+    this.#fail(`server ${sid} entered epoch ${epoch} with id ${entry.id} on disk instead of ${id}`);
   }
 
   checkDisk({ sid, history }: ServerView): void {
@@ -72,10 +72,11 @@ export class HistoryIdChecker {
   /** An id is final only after a quorum has accepted it in one epoch, and no other id ever is. */
   #finalized(sid: number, id: number): void {
     if (id <= 0 || id === this.#final) return;
-    if (this.#final !== 0) return this.#fail(`${sid} has the final id ${id}, but ${this.#final} was final before`);
+    if (this.#final !== 0)
+      return this.#fail(`server ${sid} has the final id ${id}, but ${this.#final} was final before`);
     this.#final = id;
     const isAgreed = [...this.#rounds.values()].some((one) => one.id === id && this.#isQuorum(one.acceptors));
-    if (!isAgreed) this.#fail(`${sid} has the final id ${id}, which no quorum has accepted`);
+    if (!isAgreed) this.#fail(`server ${sid} has the final id ${id}, which no quorum has accepted`);
   }
 
   #round({ sid, history }: ServerView, epoch: number): Round {
@@ -85,15 +86,15 @@ export class HistoryIdChecker {
     return this.#rounds.get(key)!;
   }
 
-  #promised(round: Round, { sid, history, isAmnesic, isDamaged }: ServerView, { data, zxid }: QuorumPacket): void {
+  #promised(round: Round, { sid, history, hasLostData, isDamaged }: ServerView, { data, zxid }: QuorumPacket): void {
     const id = readHistoryId(data) ?? 0;
     round.claims.push({ sid, id, epoch: readAckEpoch(data) ?? -1 });
     // A directory without a history has no id, whatever its file says.
-    if (id === history.historyId || isAmnesic || isDamaged || zxid < 0) return;
-    this.#fail(`${sid} sends id ${id} in ACKEPOCH, with ${history.historyId} on disk`);
+    if (id === history.historyId || hasLostData || isDamaged || zxid < 0) return;
+    this.#fail(`server ${sid} sends id ${id} in ACKEPOCH, with ${history.historyId} on disk`);
   }
 
-  /** Which promises had arrived is not known, so any quorum of those that were sent may justify the choice. */
+  /** The checker does not know which ACKEPOCHs had arrived, so any quorum of the sent ones may justify the choice. */
   #chosen(round: Round, onDisk: number): void {
     if (round.id !== 0 || onDisk === 0) return;
     const id = (round.id = Math.abs(onDisk));
@@ -114,7 +115,7 @@ export class HistoryIdChecker {
     if (id === 0 || this.#ghost.apache.has(sid)) return;
     acceptors.add(sid);
     if (Math.abs(history.historyId) !== id)
-      this.#fail(`${sid} acknowledges NEWLEADER with id ${history.historyId} on disk; its leader has ${id}`);
+      this.#fail(`server ${sid} acknowledges NEWLEADER with id ${history.historyId} on disk; its leader has ${id}`);
   }
 
   #isQuorum(sids: ReadonlySet<number>): boolean {

@@ -1,10 +1,10 @@
-// Invariant 46, with packets that a test makes up.
+// Invariant 46, with synthetic packets.
 
 import { packetTypes } from '@corral/protocol';
 import type { PacketName, QuorumPacket, Zxid } from '@corral/protocol';
 import { expect, it } from 'vitest';
 import { StagedHistory, zxid } from '../testing/staged-history.ts';
-import { Learning } from './learner-sync.ts';
+import { LearnerSync } from './learner-sync.ts';
 
 const packet = (name: PacketName, at: number): QuorumPacket => ({
   type: packetTypes[name],
@@ -13,10 +13,10 @@ const packet = (name: PacketName, at: number): QuorumPacket => ({
   authinfo: null,
 });
 
-/** A follower that is brought up to date while 1.1 and 1.2 are on their way, the first of which is decided before it serves. */
-function follower(): Learning {
+/** A follower that synchronizes while 1.1 and 1.2 are outstanding. 1.1 is committed before UPTODATE. */
+function follower(): LearnerSync {
   const h = new StagedHistory();
-  const learning = new Learning(h.ghost, h.view(2), h.disks.get(2)!);
+  const learning = new LearnerSync(h.ghost, h.view(2), h.disks.get(2)!);
   const sent = [
     ['diff', 0],
     ['newLeader', zxid(1, 0)],
@@ -29,11 +29,11 @@ function follower(): Learning {
   return learning;
 }
 
-it('46 is broken when a follower does not acknowledge what came before it served', () => {
-  expect(follower().unacknowledged).toBe('2 serves, has nothing more to do, and has not acknowledged 1.2');
+it('46 is broken when a follower does not acknowledge a proposal received before UPTODATE', () => {
+  expect(follower().unacknowledged).toBe('follower 2 is idle but has not acknowledged 1.2');
 });
 
-it('46 is not broken when it acknowledges that, and not what was decided before', () => {
+it('46 needs no ACK for a proposal committed before UPTODATE', () => {
   const learning = follower();
   learning.fromLearner(packet('ack', zxid(1, 2)));
   expect(learning.unacknowledged).toBeUndefined();

@@ -1,5 +1,5 @@
-// How a leader brings one learner up to date and goes on with it, as it stands on their connection. Invariant 46: every
-// proposal that a leader waits for is acknowledged, each by itself; one that is not may never be decided.
+// Tracks synchronization and broadcast on one leader-learner connection. Invariant 46: every outstanding proposal gets
+// its own ACK; otherwise it might never be committed.
 
 import { packetTypes } from '@corral/protocol';
 import type { PacketName, QuorumPacket } from '@corral/protocol';
@@ -10,19 +10,19 @@ import type { Ghost, ServerView } from '../ghost/ghost.ts';
 type Sync = 'diff' | 'trunc' | 'snap';
 const syncs: ReadonlySet<string> = new Set<Sync>(['diff', 'trunc', 'snap']);
 
-export class Learning {
+export class LearnerSync {
   /** Epoch that was announced on this connection. */
   epoch = 0;
-  /** Where in the leader's stream the learner is told to serve. */
+  /** Offset of the end of UPTODATE in the leader's stream. */
   serveAt = Infinity;
   readonly learner: ServerView;
   readonly #ghost: Ghost;
   readonly #disk: SimDisk;
   #sync: Sync | undefined;
-  /** Transactions that belong to the history of the leader. */
+  /** Number of proposals received before NEWLEADER. */
   #txns = 0;
   #stage: 'before' | 'accepting' | 'serving' = 'before';
-  #decided = 0;
+  #lastCommitted = 0;
   readonly #owed = new Set<number>();
 
   constructor(ghost: Ghost, learner: ServerView, disk: SimDisk) {
@@ -44,7 +44,7 @@ export class Learning {
   fromLearner({ type, zxid }: QuorumPacket): void {
     if (type !== packetTypes.ack || counterOfZxid(zxid) === 0) return;
     this.#owed.delete(zxid);
-    this.#ghost.mark('a follower acknowledges what is decided already', zxid <= this.#ghost.lastDecided);
+    this.#ghost.mark('a follower acknowledges a committed proposal', zxid <= this.#ghost.lastCommitted);
   }
 
   #begins(sync: Sync, zxid: number): void {
@@ -53,11 +53,11 @@ export class Learning {
     ghost.mark('SNAP to a server with a history', sync === 'snap' && this.learner.history.last > 0);
     if (sync !== 'trunc') return;
     const logs = [...this.#disk.names.keys()].filter((path) => path.startsWith('/data/log.'));
-    const behind = logs.filter((path) => Number.parseInt(path.slice('/data/log.'.length), 16) > zxid);
-    ghost.mark('TRUNC over several log files', behind.length > 1);
+    const truncated = logs.filter((path) => Number.parseInt(path.slice('/data/log.'.length), 16) > zxid);
+    ghost.mark('TRUNC over several log files', truncated.length > 1);
   }
 
-  /** NEWLEADER: what came before is the history. */
+  /** NEWLEADER ends the transfer of the history. */
   #accepts(): void {
     const ghost = this.#ghost;
     this.#stage = 'accepting';
@@ -69,8 +69,8 @@ export class Learning {
     } else if (sync !== 'trunc') ghost.mark(sync === 'diff' ? 'an observer gets a DIFF' : 'an observer gets a SNAP');
     const newest = ghost.newestProposal;
     ghost.mark(
-      'a learner joins while proposals are on their way',
-      epochOfZxid(newest) === this.epoch && newest > ghost.lastDecided,
+      'a learner joins while proposals are outstanding',
+      epochOfZxid(newest) === this.epoch && newest > ghost.lastCommitted,
     );
   }
 
@@ -82,24 +82,20 @@ export class Learning {
 
   #synced(): void {
     this.#ghost.mark('a sync through a follower');
-    this.#ghost.mark(
-      'a sync reaches a follower that has not applied what was decided',
-      this.#decided > this.learner.applied,
-    );
+    this.#ghost.mark('a sync reaches a follower with unapplied commits', this.#lastCommitted > this.learner.applied);
   }
 
-  /** A decision before the learner serves needs no acknowledgement of its any more. */
+  /** A proposal that is committed before UPTODATE needs no ACK from this learner. */
   #committed(zxid: number): void {
-    this.#decided = zxid;
+    this.#lastCommitted = zxid;
     if (this.#stage === 'serving') return;
     this.#ghost.mark('a commit between NEWLEADER and UPTODATE', this.#stage === 'accepting');
     for (const owed of this.#owed) if (owed <= zxid) this.#owed.delete(owed);
   }
 
-  /** The connection is gone. */
   ended(): void {
     this.#ghost.mark(
-      'a learner is lost while it is synchronised',
+      'a learner disconnects during synchronization',
       this.#sync !== undefined && this.#stage !== 'serving',
     );
   }
@@ -108,6 +104,6 @@ export class Learning {
   get unacknowledged(): string | undefined {
     const [first] = this.#owed;
     if (first === undefined || !this.learner.isVoter) return undefined;
-    return `${this.learner.sid} serves, has nothing more to do, and has not acknowledged ${hex(first)}`;
+    return `follower ${this.learner.sid} is idle but has not acknowledged ${hex(first)}`;
   }
 }

@@ -20,7 +20,7 @@ const read = (client: number, calledAt: number, answeredAt: number, value: strin
 
 const verdictOf = (...operations: Operation[]): string => findOrder(operations).verdict;
 
-it('what overlaps may have happened in either order', () => {
+it('concurrent operations may take effect in either order', () => {
   const writes = [write(1, 0, 10, 'a'), write(2, 5, 15, 'b')];
   expect(verdictOf(...writes, read(3, 20, 21, 'a'))).toBe('ordered');
   expect(verdictOf(...writes, read(3, 20, 21, 'b'))).toBe('ordered');
@@ -34,7 +34,7 @@ it('a write without an answer happens late, or never', () => {
   expect(verdictOf(lost, read(2, 5, 6, 'a'), read(2, 7, 8, null))).toBe('disordered');
 });
 
-it('the window shows the answers that fit nowhere, and what was before', () => {
+it('the window shows the non-linearizable operations and their context', () => {
   const old = Array.from({ length: 10 }, (_, i) => write(1, 4 * i, 4 * i + 2, `${i}`));
   const { window } = findOrder([...old, write(2, 42, Infinity, 'x'), read(3, 50, 53, '8'), read(1, 60, 61, '9')]);
   expect(drawOperations(window).split('\n')).toEqual([
@@ -46,12 +46,12 @@ it('the window shows the answers that fit nowhere, and what was before', () => {
   ]);
 });
 
-it('too many at once are told as such', () => {
+it('too many concurrent operations give no verdict', () => {
   const many = Array.from({ length: 30 }, (_, i) => write(i, 0, 100, `${i}`));
   expect(verdictOf(...many, read(99, 200, 201, 'nothing'))).toBe('undecided');
 });
 
-it('agrees with the trial of every order', () => {
+it('agrees with a brute-force search', () => {
   const moment = fc.integer({ min: 0, max: 12 });
   const value = fc.constantFrom('a', 'b');
   const operation = fc
@@ -67,7 +67,7 @@ it('agrees with the trial of every order', () => {
   );
 });
 
-/** Slow and obvious: whatever nobody precedes comes next, or is left out if nobody answered. */
+/** Brute force: tries each operation without a predecessor next. Operations without a reply may be omitted. */
 function hasOrder(rest: readonly Operation[], node: string | null): boolean {
   if (rest.every(({ answeredAt }) => answeredAt === Infinity)) return true;
   return rest.some((one) => {

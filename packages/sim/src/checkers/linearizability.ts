@@ -1,41 +1,40 @@
-// Whether the answers about one node fit an order in which everything happened at one moment, between question and answer.
-// This needs neither zxids nor logs, so it finds what the other rules take on trust. The search is that of Wing and Gong,
-// with Lowe's memory of the places that were tried (Testing for linearizability, 2017).
+// Linearizability checker for the operations on one node. It uses neither zxids nor logs, which the other checkers
+// trust. The search is Wing and Gong's, with Lowe's memoization (Testing for linearizability, 2017).
 
-/** A question about a node, and its answer. */
+/** A request on one node, and its reply. */
 export interface Operation {
   readonly client: number;
   readonly calledAt: number;
-  /** Infinity when no answer came: it was carried out at any time since, or never. */
+  /** Infinity without a reply: the request may take effect at any later time, or never. */
   readonly answeredAt: number;
   readonly text: string;
-  /** The node after it; undefined when the answer does not fit the node as it is. A node is its value, or null. */
+  /** Maps the node's value (null: absent) to its next value. Returns undefined if the reply contradicts the value. */
   readonly step: (node: string | null) => string | null | undefined;
 }
 
-/** A part of the order: how far it has come. */
+/** A search state: a prefix of a linearization. */
 interface Place {
-  /** All answered operations before this one are in the order. */
+  /** All answered operations below this index are linearized. */
   readonly first: number;
-  /** Those behind it that are, too; ascending. */
+  /** Indexes above `first` that are linearized too, ascending. */
   readonly ahead: readonly number[];
-  /** Operations without an answer that are in the order; ascending. */
+  /** Indexes of the linearized operations that have no reply, ascending. */
   readonly open: readonly number[];
   readonly node: string | null;
 }
 
 export interface Search {
-  /** `undecided`: too many operations at once, so the search was given up. */
+  /** `undecided`: the search hit its state limit. */
   readonly verdict: 'ordered' | 'disordered' | 'undecided';
-  /** Of a history without an order: the answers that fit nowhere, and what was going on around them. */
+  /** For a non-linearizable history: the operations that cannot be placed, with their context. */
   readonly window: readonly Operation[];
 }
 
 const placesMax = 20_000;
-/** Operations that are shown before the first that fits nowhere. */
+/** Number of operations shown before the first that cannot be placed. */
 const contextCount = 3;
 
-/** Searches an order for a node that is not there at the beginning. */
+/** Searches for a linearization. The node is initially absent. */
 export function findOrder(operations: readonly Operation[]): Search {
   const sorted = [...operations].sort((a, b) => a.calledAt - b.calledAt);
   const answered = sorted.filter(({ answeredAt }) => answeredAt !== Infinity);
@@ -51,7 +50,7 @@ export function findOrder(operations: readonly Operation[]): Search {
     if (tried.size === placesMax) return { verdict: 'undecided', window: [] };
     tried.add(key);
     const { next, latest } = nextOf(answered, place);
-    // The last one is tried first: answers before what may never have happened.
+    // This is a stack: answered operations are pushed last, so they are tried first.
     for (const [at, operation] of open.entries()) {
       if (operation.calledAt > latest || place.open.includes(at)) continue;
       const node = operation.step(place.node);
@@ -67,7 +66,7 @@ export function findOrder(operations: readonly Operation[]): Search {
 
 const countOf = ({ first, ahead }: Place): number => first + ahead.length;
 
-/** Answered operations that may come next: each was asked before any of them was answered, which was at `latest`. */
+/** The answered operations that may be linearized next: those called by `latest`, the earliest remaining reply. */
 function nextOf(answered: readonly Operation[], { first, ahead }: Place): { next: number[]; latest: number } {
   const next: number[] = [];
   let latest = Infinity;
@@ -97,7 +96,7 @@ function windowOf(answered: readonly Operation[], open: readonly Operation[], fa
   return [...before, ...around, ...stuck].sort((a, b) => a.calledAt - b.calledAt);
 }
 
-/** Each operation on its line, from question to answer; every column is the moment of one of these. */
+/** Draws one bar per operation, from call to reply. */
 export function drawOperations(operations: readonly Operation[]): string {
   const times = operations.flatMap(({ calledAt, answeredAt }) => [calledAt, answeredAt]);
   const moments = [...new Set(times)].filter((time) => time !== Infinity).sort((a, b) => a - b);

@@ -1,4 +1,4 @@
-// Invariants 1, 2, 8, 9, 11 and 17: what leaders propose and decide, and what acknowledgements rest on.
+// Invariants 1, 2, 8, 9, 11 and 17: proposals, ACKs and commits.
 
 import { readTxnPayload } from '@corral/core';
 import type { Txn } from '@corral/core';
@@ -7,7 +7,7 @@ import type { EnsembleConfig } from '@corral/protocol';
 import { counterOfZxid, epochOfZxid, hex, isQuorumOf, votersIn } from '../ghost/ghost.ts';
 import type { Attempt, Ghost, ServerView } from '../ghost/ghost.ts';
 import type { LoggedTxn } from '../ghost/durable-history.ts';
-import { beginsAlone, establish } from './epochs.ts';
+import { leadsAlone, establish } from './epochs.ts';
 
 /** A leader proposes, on the wire or to its own log; or a learner logs what it was sent. */
 export function proposed(ghost: Ghost, sid: number, txn: LoggedTxn, payload: Uint8Array, how: 'sent' | 'logged'): void {
@@ -18,17 +18,21 @@ export function proposed(ghost: Ghost, sid: number, txn: LoggedTxn, payload: Uin
     return;
   }
   const epoch = epochOfZxid(txn.zxid);
-  const attempt = ghost.attempt(epoch, sid) ?? beginsAlone(ghost, sid, epoch);
+  const attempt = ghost.attempt(epoch, sid) ?? leadsAlone(ghost, sid, epoch);
   if (attempt === undefined) {
-    ghost.fail(11, 'integrity', `${sid} has ${how} ${hex(txn.zxid)}, which no leader has proposed`);
+    ghost.fail(11, 'integrity', `server ${sid} has ${how} ${hex(txn.zxid)}, which no leader has proposed`);
     return;
   }
   const counter = counterOfZxid(txn.zxid);
   if (counter > ghost.counterMax + ghost.counterSlack)
-    ghost.fail(2, 'primary counter', `${sid} proposes ${hex(txn.zxid)} instead of making room for an epoch`);
+    ghost.fail(
+      2,
+      'primary counter',
+      `leader ${sid} proposes ${hex(txn.zxid)} past the counter limit instead of starting a new epoch`,
+    );
   const before = counter === 1 ? attempt.initialLast : txn.zxid - 1;
   const isNext = counter === 1 || ghost.proposals.get(before)?.leader === sid;
-  if (!isNext) ghost.fail(2, 'primary counter', `${sid} proposes ${hex(txn.zxid)} without ${hex(before)}`);
+  if (!isNext) ghost.fail(2, 'primary counter', `server ${sid} proposes ${hex(txn.zxid)} without ${hex(before)}`);
   if (!attempt.isEstablished) establish(ghost, attempt);
   const { zxid, hash } = txn;
   const { txn: content } = readTxnPayload(payload, 0, payload.length);
@@ -37,7 +41,7 @@ export function proposed(ghost: Ghost, sid: number, txn: LoggedTxn, payload: Uin
   ghost.proposals.set(zxid, { zxid, hash, previous: before, configVersion, leader: sid, payload: payload.slice() });
   ghost.newestProposal = Math.max(ghost.newestProposal, zxid);
   markTxn(ghost, content);
-  // A leader that does not know yet that it is deposed proposes in vain.
+  // The proposals of a deposed leader can never be committed.
   const isDeposed = [...ghost.established.keys()].some((later) => later > epoch);
   markProposal(ghost, zxid, isDeposed);
   if (config === undefined || isDeposed) return;
@@ -62,29 +66,29 @@ function markTxn(ghost: Ghost, txn: Txn): void {
 
 function markProposal(ghost: Ghost, zxid: number, isDeposed: boolean): void {
   ghost.mark('a leader proposes when another epoch has begun', isDeposed);
-  ghost.mark('the numbers of an epoch are used up', counterOfZxid(zxid) >= ghost.counterMax);
-  if (isDeposed || epochOfZxid(ghost.lastDecided) !== epochOfZxid(zxid)) return;
-  ghost.mark('three proposals on their way', zxid - ghost.lastDecided >= 3);
-  ghost.mark('ten proposals on their way', zxid - ghost.lastDecided >= 10);
+  ghost.mark('the zxid counter is exhausted', counterOfZxid(zxid) >= ghost.counterMax);
+  if (isDeposed || epochOfZxid(ghost.lastCommitted) !== epochOfZxid(zxid)) return;
+  ghost.mark('three outstanding proposals', zxid - ghost.lastCommitted >= 3);
+  ghost.mark('ten outstanding proposals', zxid - ghost.lastCommitted >= 10);
 }
 
-/** The leader decides one configuration before it proposes the next; nobody may have heard of the decision (23). */
+/** Invariant 23: a leader commits one configuration before it proposes the next. The COMMIT may not have been sent yet. */
 function checkOneConfig(ghost: Ghost, leader: number, before: number, next: number): void {
   const proposal = ghost.proposals.get(before)!;
   if (!ghost.hasQuorum((view) => ghost.has(view, before, proposal.hash))) {
-    const facts = `${leader} proposes the configuration of ${hex(next)} while that of ${hex(before)} is on its way`;
+    const facts = `leader ${leader} proposes configuration ${hex(next)} while ${hex(before)} is uncommitted`;
     return ghost.fail(23, 'configuration', facts);
   }
-  for (const each of ghost.undecidedTo(before)) decide(ghost, each.zxid, leader);
+  for (const each of ghost.uncommittedTo(before)) commit(ghost, each.zxid, leader);
 }
 
-/** The configuration that a transaction brings. */
+/** The new configuration, if the transaction is a reconfig. */
 function configIn(txn: Txn): EnsembleConfig | undefined {
   if (txn.kind !== 'setData' || txn.path !== systemPaths.config || txn.data === null) return undefined;
   return parseEnsembleConfig(decodeText(txn.data, 0, txn.data.length));
 }
 
-/** A transaction became durable somewhere: it must be a proposal, behind the one that comes before it. */
+/** A transaction that becomes durable must match a proposal, and directly follow that proposal's predecessor. */
 export function becameDurable(ghost: Ghost, view: ServerView, txn: LoggedTxn, previous: LoggedTxn | undefined): void {
   const proposal = ghost.proposals.get(txn.zxid);
   if (proposal?.hash !== txn.hash) {
@@ -96,7 +100,7 @@ export function becameDurable(ghost: Ghost, view: ServerView, txn: LoggedTxn, pr
   ghost.fail(
     17,
     'no hole',
-    `the log of ${view.sid} has ${hex(txn.zxid)} right behind ${hex(before)}, not behind ${hex(proposal.previous)}`,
+    `the log of server ${view.sid} has ${hex(txn.zxid)} after ${hex(before)}; expected it after ${hex(proposal.previous)}`,
   );
 }
 
@@ -104,7 +108,7 @@ export function becameDurable(ghost: Ghost, view: ServerView, txn: LoggedTxn, pr
 export function acknowledged(ghost: Ghost, view: ServerView, zxid: number): void {
   const proposal = ghost.proposals.get(zxid);
   if (proposal === undefined) {
-    ghost.fail(8, 'ack means durable', `${view.sid} acknowledges ${hex(zxid)}, which was never proposed`);
+    ghost.fail(8, 'ack means durable', `server ${view.sid} acknowledges ${hex(zxid)}, which was never proposed`);
     return;
   }
   for (let z = proposal; ;) {
@@ -112,74 +116,74 @@ export function acknowledged(ghost: Ghost, view: ServerView, zxid: number): void
       ghost.fail(
         8,
         'ack means durable',
-        `${view.sid} acknowledges ${hex(zxid)}, but ${hex(z.zxid)} is not on its disk`,
+        `server ${view.sid} acknowledges ${hex(zxid)}, but ${hex(z.zxid)} is not on its disk`,
       );
       return;
     }
-    if (z.previous <= ghost.lastDecided || z.previous <= view.history.base) return;
+    if (z.previous <= ghost.lastCommitted || z.previous <= view.history.base) return;
     const previous = ghost.proposals.get(z.previous);
     if (previous === undefined) return;
     z = previous;
   }
 }
 
-/** A leader says that a transaction is decided. */
+/** A leader sends COMMIT or INFORM. */
 export function committed(ghost: Ghost, attempt: Attempt, zxid: number): void {
   if (epochOfZxid(zxid) === attempt.epoch) {
     if (!attempt.isEstablished) establish(ghost, attempt);
-    decide(ghost, zxid, attempt.leader);
+    commit(ghost, zxid, attempt.leader);
     return;
   }
   const leader = ghost.server(attempt.leader);
   const proposal = ghost.proposals.get(zxid);
   if (proposal === undefined || !ghost.has(leader, zxid, proposal.hash)) {
-    ghost.fail(9, 'commit rule', `${attempt.leader} commits ${hex(zxid)}, which is not in its history`);
+    ghost.fail(9, 'commit rule', `server ${attempt.leader} commits ${hex(zxid)}, which is not in its history`);
   }
 }
 
-/** The next transaction is decided, if a quorum has it on disk. */
-export function decide(ghost: Ghost, zxid: number, by: number): void {
-  if (ghost.decidedHash.has(zxid)) return;
+/** Records a commit. The transaction must be next in order, and durable on a quorum. */
+export function commit(ghost: Ghost, zxid: number, by: number): void {
+  if (ghost.committedHash.has(zxid)) return;
   const proposal = ghost.proposals.get(zxid);
   if (proposal === undefined) {
-    ghost.fail(9, 'commit rule', `${by} commits ${hex(zxid)}, which was never proposed`);
+    ghost.fail(9, 'commit rule', `server ${by} commits ${hex(zxid)}, which was never proposed`);
     return;
   }
-  if (proposal.previous !== ghost.lastDecided) {
-    const last = hex(ghost.lastDecided);
+  if (proposal.previous !== ghost.lastCommitted) {
+    const last = hex(ghost.lastCommitted);
     ghost.fail(
       9,
       'commit rule',
-      `${by} commits ${hex(zxid)} behind ${last}; before it comes ${hex(proposal.previous)}`,
+      `server ${by} commits ${hex(zxid)} after ${last}, but its predecessor is ${hex(proposal.previous)}`,
     );
     return;
   }
   const holders = ghost.holders(zxid, proposal.hash);
   if (!ghost.isOnQuorum(zxid, proposal.hash)) {
-    ghost.fail(9, 'commit rule', `${by} commits ${hex(zxid)}, which is on ${holders} disks: no quorum`);
+    ghost.fail(9, 'commit rule', `server ${by} commits ${hex(zxid)}, which is on ${holders} disks: no quorum`);
     return;
   }
-  for (const next of ghost.configsToCome(zxid)) checkNewQuorum(ghost, proposal, next, by);
+  for (const next of ghost.pendingConfigsTo(zxid)) checkNewQuorum(ghost, proposal, next, by);
   ghost.mark(
-    'decided by a minority with enough weight',
+    'committed by a minority with enough weight',
     ghost.hierarchy.groups !== undefined && holders < ghost.majority,
   );
   if (ghost.servers.size > 2) {
-    ghost.mark(holders <= ghost.majority ? 'decided by a bare majority' : 'decided by more than a majority');
+    ghost.mark(holders <= ghost.majority ? 'committed by a bare majority' : 'committed by more than a majority');
     ghost.mark(
-      'decided without the disk of its leader',
+      'committed without the disk of its leader',
       !ghost.has(ghost.server(proposal.leader), zxid, proposal.hash),
     );
   }
-  ghost.decide(zxid, proposal.hash);
+  ghost.commit(zxid, proposal.hash);
 }
 
-/** From a proposed configuration on, a majority of its voters is needed as well (23). */
+/** Invariant 23: once a configuration is proposed, commits also need a quorum of its voters. */
 function checkNewQuorum(ghost: Ghost, { zxid, hash }: LoggedTxn, next: EnsembleConfig, by: number): void {
   const views = [...ghost.servers.values()];
-  const holders = views.filter((view) => view.isAmnesic || view.isDamaged || ghost.has(view, zxid, hash));
+  const holders = views.filter((view) => view.hasLostData || view.isDamaged || ghost.has(view, zxid, hash));
   const sids = new Set(holders.map(({ sid }) => sid));
   if (isQuorumOf(next, sids)) return;
-  const facts = `${by} commits ${hex(zxid)}, which is on the disks of ${[...sids].join(', ')}; voters to come are ${[...votersIn(next)].join(', ')}`;
+  const facts = `server ${by} commits ${hex(zxid)}, which is on the disks of ${[...sids].join(', ')}; the pending configuration has voters ${[...votersIn(next)].join(', ')}`;
   ghost.fail(23, 'configuration', facts);
 }

@@ -1,5 +1,5 @@
-// Invariant 52: the key behind session passwords is durable on every server that enters an epoch. Sessions would expire
-// otherwise, but only after all servers have lost their power, which few runs with a waiting client come to.
+// Invariant 52: the key for session passwords is durable on every server that enters an epoch. This is checked
+// directly, because a lost key expires sessions only after all servers lose power, which few runs reach.
 
 import type { Attempt, Ghost, ServerView } from '../ghost/ghost.ts';
 
@@ -8,11 +8,12 @@ export function checkLeaderKey(ghost: Ghost, attempt: Attempt): void {
   const { leader, epoch } = attempt;
   if (ghost.apache.has(leader) || attempt.key !== undefined) return;
   attempt.key = ghost.server(leader).history.sessionKey;
-  if (attempt.key === '') ghost.fail(52, 'session key', `${leader} begins epoch ${epoch} with no key on its disk`);
+  if (attempt.key === '')
+    ghost.fail(52, 'session key', `server ${leader} begins epoch ${epoch} with no key on its disk`);
 }
 
 /** A learner acknowledges NEWLEADER. */
 export function checkLearnerKey(ghost: Ghost, { sid, history }: ServerView, { key, leader, epoch }: Attempt): void {
   if (key === undefined || ghost.apache.has(sid) || history.sessionKey === key) return;
-  ghost.fail(52, 'session key', `${sid} accepts epoch ${epoch} without the key of ${leader} on its disk`);
+  ghost.fail(52, 'session key', `server ${sid} accepts epoch ${epoch} without the key of ${leader} on its disk`);
 }

@@ -5,18 +5,18 @@ import type { RestoredState } from '@corral/core';
 import type { Ghost } from '../ghost/ghost.ts';
 import { hex } from '../ghost/ghost.ts';
 
-/** Nobody has used a session for far longer than its timeout, under one leader that was free to end it. */
+/** Invariant 35: no session may remain after all clients were idle for far longer than the timeout, under one leader. */
 export function checkIdle(ghost: Ghost, sid: number, sessions: readonly bigint[], idleMs: number): void {
   if (sessions.length === 0) return;
-  const facts = `${sid} still has session ${sessions[0].toString(16)}, and nobody has used it for ${idleMs} ms`;
+  const facts = `server ${sid} still has session ${sessions[0].toString(16)}, which has been idle for ${idleMs} ms`;
   ghost.fail(35, 'session life', facts);
 }
 
-/** `state` as a restart would find it, before anything is tidied up. */
+/** Checks a recovered state, before recovery removes orphaned ephemerals. */
 export function checkEphemerals(ghost: Ghost, sid: number, { tree, sessions }: RestoredState): void {
   for (const [owner, nodes] of tree.ephemeralOwners()) {
     if (nodes.size === 0 || [...sessions.values()].some(({ id }) => id === owner)) continue;
-    const facts = `${sid} has ${nodes.size} ephemerals of session ${owner.toString(16)}, which has ended`;
+    const facts = `server ${sid} has ${nodes.size} ephemerals of session ${owner.toString(16)}, which has ended`;
     ghost.fail(34, 'ephemeral ownership', facts);
   }
   const ids = [...sessions.values()].map(({ id }) => id.toString(16)).sort();

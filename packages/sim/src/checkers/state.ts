@@ -1,38 +1,46 @@
-// Invariants 10, 12, 13, 16, 19, 20 and 22: what servers apply, and that what is decided stays.
+// Invariants 10, 12, 13, 16, 19, 20 and 22: applied state, and the durability of commits.
 
 import type { Ghost, ServerView } from '../ghost/ghost.ts';
 import { hex } from '../ghost/ghost.ts';
 import type { SimFile } from '../disk/sim-file.ts';
 import type { LoggedTxn } from '../ghost/durable-history.ts';
-import { decide } from './proposals.ts';
+import { commit } from './proposals.ts';
 
-/** A server's memory has come to another transaction. */
+/** Called when a server's last applied zxid changes. */
 export function applied(ghost: Ghost, view: ServerView, zxid: number, digest: bigint): void {
   const before = view.applied;
   view.applied = zxid;
   const isServing = view.leads !== undefined || view.servesOn !== undefined;
   if (isServing && zxid < before) {
-    ghost.fail(12, 'local primary order', `${view.sid} goes back from ${hex(before)} to ${hex(zxid)}`);
+    ghost.fail(
+      12,
+      'local primary order',
+      `the applied zxid of server ${view.sid} decreased from ${hex(before)} to ${hex(zxid)}`,
+    );
   }
-  if (isServing && zxid > ghost.lastDecided && view.leads !== undefined) decideUpTo(ghost, view, zxid);
-  if (isServing && zxid > ghost.lastDecided) {
-    ghost.fail(10, 'prefix agreement', `${view.sid} has applied ${hex(zxid)}, decided is ${hex(ghost.lastDecided)}`);
+  if (isServing && zxid > ghost.lastCommitted && view.leads !== undefined) commitUpTo(ghost, view, zxid);
+  if (isServing && zxid > ghost.lastCommitted) {
+    ghost.fail(
+      10,
+      'prefix agreement',
+      `server ${view.sid} applied ${hex(zxid)}, but the last commit is ${hex(ghost.lastCommitted)}`,
+    );
   }
-  // A history that is not this one concerns nobody as long as its server does not serve it.
+  // A damaged or foreign history is harmless as long as it is not served.
   if (isServing || !view.isDamaged) checkDigest(ghost, view, zxid, digest);
 }
 
-/** A leader may apply before it tells anybody: then this is the moment of the decision. */
-function decideUpTo(ghost: Ghost, view: ServerView, zxid: number): void {
+/** A leader may apply before it sends COMMIT. Applying then counts as the commit. */
+function commitUpTo(ghost: Ghost, view: ServerView, zxid: number): void {
   const chain: number[] = [];
-  for (let at = zxid; at > ghost.lastDecided;) {
+  for (let at = zxid; at > ghost.lastCommitted;) {
     chain.push(at);
     const proposal = ghost.proposals.get(at);
     if (proposal === undefined) break;
     at = proposal.previous;
   }
   for (const at of chain.reverse()) {
-    if (ghost.violation === undefined) decide(ghost, at, view.sid);
+    if (ghost.violation === undefined) commit(ghost, at, view.sid);
   }
 }
 
@@ -46,54 +54,58 @@ function checkDigest(ghost: Ghost, view: ServerView, zxid: number, digest: bigin
   }
 }
 
-/** Transactions are not certain to survive on a disk any more. */
+/** Called when transactions are no longer durable on a disk. */
 export function removed(ghost: Ghost, view: ServerView, txns: readonly LoggedTxn[]): void {
-  if (view.isDamaged || view.isAmnesic) return;
-  // Wherever a cut stops, the rest is a beginning of the history. Old files go when a snapshot has all.
+  if (view.isDamaged || view.hasLostData) return;
+  // An interrupted truncation must leave a prefix of the history. Logs that a snapshot covers may be purged.
   const first = Math.min(...txns.map(({ zxid }) => zxid).filter((zxid) => zxid > view.history.base));
   const after = view.history.txns.find(({ zxid }) => zxid > first);
   if (after !== undefined) {
-    ghost.fail(17, 'no hole', `${view.sid} has given up ${hex(first)} and still has ${hex(after.zxid)} on its disk`);
+    ghost.fail(17, 'no hole', `server ${view.sid} removed ${hex(first)} but still has ${hex(after.zxid)} on disk`);
     return;
   }
-  // The leader may decide with others what it has told this server to cut; then the cut takes nothing that counted.
-  const decided = view.decidedAtCut ?? Infinity;
+  // A transaction may be committed by other servers after TRUNC was sent. This server's copy did not count for that.
+  const committed = view.committedAtTrunc ?? Infinity;
   for (const { zxid, hash } of txns) {
-    if (zxid > decided || ghost.decidedHash.get(zxid) !== hash || ghost.has(view, zxid, hash)) continue;
+    if (zxid > committed || ghost.committedHash.get(zxid) !== hash || ghost.has(view, zxid, hash)) continue;
     return lost(ghost, view, zxid);
   }
 }
 
 function isCutTooFar(view: ServerView): boolean {
-  return !view.isDamaged && !view.isAmnesic && view.history.last < view.heldAtCut;
+  return !view.isDamaged && !view.hasLostData && view.history.last < view.heldAtTrunc;
 }
 
 function lost(ghost: Ghost, view: ServerView, zxid: number): void {
-  ghost.fail(19, 'TRUNC safety', `${view.sid} has lost ${hex(zxid)}, which was decided`);
+  ghost.fail(19, 'TRUNC safety', `server ${view.sid} lost the committed transaction ${hex(zxid)}`);
 }
 
-/** Decided transactions are on the disks of a majority. Destroyed disks are forgiven. */
+/** Invariant 16: committed transactions are durable on a quorum. Wiped and damaged disks count as holders. */
 export function checkDurability(ghost: Ghost): void {
-  const last = ghost.decided.at(-1);
+  const last = ghost.committed.at(-1);
   if (last === undefined) return;
   if (ghost.isOnQuorum(last.zxid, last.hash)) return;
   const count = ghost.holders(last.zxid, last.hash);
-  ghost.fail(16, 'committed durability', `${hex(last.zxid)} is decided and on ${count} disks, which are no quorum`);
+  ghost.fail(
+    16,
+    'committed durability',
+    `${hex(last.zxid)} is committed but only on ${count} disks, which is not a quorum`,
+  );
 }
 
 /** A snapshot became durable. */
 export function snapshotTaken(ghost: Ghost, view: ServerView, zxid: number, digest: bigint | undefined): void {
   ghost.mark('a snapshot is taken', view.history.find(zxid) !== undefined);
-  if (view.readOnlySnapshots.has(zxid) && !isSynchronised(ghost, view, zxid))
+  if (view.readOnlySnapshots.has(zxid) && !isSynchronized(ghost, view, zxid))
     return checkUncommitted(ghost, view, zxid);
-  // A server that is a majority by itself tells nobody what it has decided. With weights, it may also be a follower.
-  if (ghost.hasQuorum((each) => each === view) && !isSynchronised(ghost, view, zxid))
-    for (const proposal of ghost.undecidedTo(zxid)) decide(ghost, proposal.zxid, view.sid);
-  if (zxid % 4294967296 !== 0 && zxid > ghost.lastDecided && !isSynchronised(ghost, view, zxid)) {
+  // A server that alone is a quorum sends no COMMIT. With weights, such a server may also be a follower.
+  if (ghost.hasQuorum((each) => each === view) && !isSynchronized(ghost, view, zxid))
+    for (const proposal of ghost.uncommittedTo(zxid)) commit(ghost, proposal.zxid, view.sid);
+  if (zxid % 4294967296 !== 0 && zxid > ghost.lastCommitted && !isSynchronized(ghost, view, zxid)) {
     ghost.fail(
       20,
       'snapshot exactness',
-      `${view.sid} has a snapshot at ${hex(zxid)}, decided is ${hex(ghost.lastDecided)}`,
+      `server ${view.sid} has a snapshot at ${hex(zxid)}, but the last commit is ${hex(ghost.lastCommitted)}`,
     );
   }
   const known = ghost.digests.get(zxid);
@@ -111,7 +123,7 @@ function checkUncommitted(ghost: Ghost, { sid, history, isDamaged }: ServerView,
   if (
     isDamaged ||
     zxid % 4294967296 === 0 ||
-    ghost.decidedHash.has(zxid) ||
+    ghost.committedHash.has(zxid) ||
     history.base > zxid ||
     history.find(zxid) !== undefined
   )
@@ -119,43 +131,43 @@ function checkUncommitted(ghost: Ghost, { sid, history, isDamaged }: ServerView,
   ghost.fail(
     19,
     'TRUNC safety',
-    `${sid} has discarded ${hex(zxid)}, and its snapshot of that state appears afterwards`,
+    `server ${sid} has discarded ${hex(zxid)}, and its snapshot of that state appears afterwards`,
   );
 }
 
-/** A snapshot has its name for good, and its content is not there. */
+/** Called when a snapshot's name is durable but its content is not. */
 export function unreadable(ghost: Ghost, view: ServerView, zxid: number, problem: string): void {
-  if (view.isDamaged || view.isAmnesic) return;
+  if (view.isDamaged || view.hasLostData) return;
   ghost.fail(21, 'a durable state', `the snapshot of ${view.sid} at ${hex(zxid)} cannot be read: ${problem}`);
 }
 
 /** The log continues without a gap after the latest snapshot, so the purged files were not needed. */
 export function checkRestorable(ghost: Ghost, view: ServerView): void {
   const { base, txns } = view.history;
-  if (view.isDamaged || view.isAmnesic) return;
-  // Whether a cut or a replacement is complete or interrupted, it takes nothing that was decided.
-  if (view.decidedAtCut !== undefined && isCutTooFar(view)) return lost(ghost, view, view.heldAtCut);
+  if (view.isDamaged || view.hasLostData) return;
+  // A TRUNC or SNAP, complete or interrupted, must not remove a committed transaction.
+  if (view.committedAtTrunc !== undefined && isCutTooFar(view)) return lost(ghost, view, view.heldAtTrunc);
   const first = txns.find(({ zxid }) => zxid > base);
   const previous = first && ghost.proposals.get(first.zxid)?.previous;
   if (previous === undefined || previous <= base || view.history.find(previous) !== undefined) return;
-  const facts = `the newest snapshot of ${view.sid} is at ${hex(base)}, its log goes on behind ${hex(previous)}`;
+  const facts = `the newest snapshot of server ${view.sid} is at ${hex(base)}, but its log resumes after ${hex(previous)}`;
   ghost.fail(21, 'a durable state', facts);
 }
 
-/** A leader that is about to begin gives its whole history away as a snapshot, which is not decided then. */
-function isSynchronised(ghost: Ghost, view: ServerView, zxid: number): boolean {
+/** Whether the snapshot may come from the SNAP of a prospective leader, whose history is not committed yet. */
+function isSynchronized(ghost: Ghost, view: ServerView, zxid: number): boolean {
   const attempts = ghost.attempts.get(view.history.acceptedEpoch)?.values() ?? [];
   return [...attempts].some(({ leader, initialLast }) => leader !== view.sid && zxid <= initialLast);
 }
 
-/** The leader of `epoch` tells a learner to cut or replace its history. */
-export function toldToCut(ghost: Ghost, view: ServerView, epoch: number): void {
-  const decided = (view.decidedAtCut = ghost.decidedBy(epoch));
-  view.heldAtCut =
-    ghost.decided.findLast(({ zxid, hash }) => zxid <= decided && ghost.has(view, zxid, hash))?.zxid ?? 0;
+/** The leader of `epoch` sends TRUNC or SNAP. */
+export function truncationRequested(ghost: Ghost, view: ServerView, epoch: number): void {
+  const committed = (view.committedAtTrunc = ghost.committedBy(epoch));
+  view.heldAtTrunc =
+    ghost.committed.findLast(({ zxid, hash }) => zxid <= committed && ghost.has(view, zxid, hash))?.zxid ?? 0;
 }
 
-/** A TRUNC takes nothing that was decided. Nothing is left that it was to remove, nor can that come back. */
+/** Invariant 19: a TRUNC removes no committed transaction, and durably removes everything after `to`. */
 export function truncated(
   ghost: Ghost,
   view: ServerView,
@@ -163,8 +175,8 @@ export function truncated(
   names: Iterable<readonly [string, SimFile]>,
 ): void {
   const { history } = view;
-  if (isCutTooFar(view)) return lost(ghost, view, view.heldAtCut);
-  // No cut leads into the middle of a snapshot. The server keeps its history then, and must not go on with it (rule 7).
+  if (isCutTooFar(view)) return lost(ghost, view, view.heldAtTrunc);
+  // A snapshot cannot be truncated. The server then keeps its history, and must not follow with it (invariant 7).
   const hasBase = history.snapshots.some((zxid) => zxid <= to);
   const isReachable = history.snapshots.includes(to) || (hasBase && history.find(to) !== undefined);
   if (history.base > to && !isReachable) return;
@@ -174,19 +186,19 @@ export function truncated(
     const isBehind = Number.parseInt(match[1], 16) > to;
     if (!isBehind && file.durableSize <= file.size) continue;
     const what = isBehind ? name : `the end of ${name}`;
-    ghost.fail(19, 'TRUNC safety', `${view.sid} was cut to ${hex(to)}, and ${what} is still on its disk`);
+    ghost.fail(19, 'TRUNC safety', `server ${view.sid} truncated to ${hex(to)}, but ${what} is still on its disk`);
   }
 }
 
-/** In the end: what a restart would find is what there was in memory. */
+/** Invariant 20: recovery from disk must give the tree that was in memory. */
 export function checkRestart(ghost: Ghost, sid: number, zxid: number, digest: bigint): void {
   const known = ghost.digests.get(zxid);
   if (known === undefined || known.value === digest) return;
   ghost.fail(20, 'snapshot exactness', `a restart of ${sid} would find another tree at ${hex(zxid)}`);
 }
 
-/** At the end, or whenever somebody looks: a readable state is on every disk (21). */
+/** Invariant 17: a server starts with its whole durable history. */
 export function checkStart(ghost: Ghost, view: ServerView, last: number): void {
   if (view.isDamaged || last === view.history.last) return;
-  ghost.fail(17, 'no hole', `${view.sid} starts with ${hex(last)}, its disk ends at ${hex(view.history.last)}`);
+  ghost.fail(17, 'no hole', `server ${view.sid} starts with ${hex(last)}, its disk ends at ${hex(view.history.last)}`);
 }

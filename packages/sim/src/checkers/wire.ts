@@ -11,10 +11,10 @@ import { hashBytes } from '../base/trace.ts';
 import * as epochs from './epochs.ts';
 import { counterOfZxid, epochOfZxid } from '../ghost/ghost.ts';
 import type { Ghost, ServerView } from '../ghost/ghost.ts';
-import { Learning } from './learner-sync.ts';
+import { LearnerSync } from './learner-sync.ts';
 import * as proposals from './proposals.ts';
 import { checkLeaderKey } from './session-key.ts';
-import { toldToCut } from './state.ts';
+import { truncationRequested } from './state.ts';
 
 const ignore = (): undefined => undefined;
 
@@ -32,15 +32,15 @@ export interface SentPacket {
 export class WireAuditor implements NetworkWatcher {
   readonly ghost: Ghost;
   readonly #disks: ReadonlyMap<number, SimDisk>;
-  /** How often each packet was sent. */
+  /** Number of packets sent, by type. */
   readonly packets = new Map<PacketName, number>();
-  /** Hears of each packet between a learner and its leader. */
+  /** Called for each packet between a learner and its leader. */
   sent: ((name: PacketName, near: readonly [from: number, to: number]) => void) | undefined;
   readonly listeners = new Set<(sent: SentPacket) => void>();
   /** The last notification that each server has sent. */
   readonly votes = new Map<number, Notification>();
-  /** By connection. */
-  readonly #learning = new Map<number, Learning>();
+  /** By connection id. */
+  readonly #learning = new Map<number, LearnerSync>();
   /** Votes that other servers have sent to the candidate that they name. */
   readonly #relayed = new Set<string>();
 
@@ -49,20 +49,20 @@ export class WireAuditor implements NetworkWatcher {
     this.#disks = disks;
   }
 
-  connected(connection: Connection): { readonly toAcceptor: Tap; readonly toDialler: Tap } {
+  connected(connection: Connection): { readonly toAcceptor: Tap; readonly toDialer: Tap } {
     if (connection.port === 'election') {
       const from = (sid: number, to: number): ElectionTap => {
         const events = { packet: ignore, notification: (seen: Notification) => this.#voted(sid, to, seen) };
-        return new ElectionTap(events, sid === connection.dialler);
+        return new ElectionTap(events, sid === connection.dialer);
       };
       return {
-        toAcceptor: from(connection.dialler, connection.acceptor),
-        toDialler: from(connection.acceptor, connection.dialler),
+        toAcceptor: from(connection.dialer, connection.acceptor),
+        toDialer: from(connection.acceptor, connection.dialer),
       };
     }
-    const learner = this.ghost.server(connection.dialler);
+    const learner = this.ghost.server(connection.dialer);
     const leader = this.ghost.server(connection.acceptor);
-    const learning = new Learning(this.ghost, learner, this.#disks.get(learner.sid)!);
+    const learning = new LearnerSync(this.ghost, learner, this.#disks.get(learner.sid)!);
     this.#learning.set(connection.id, learning);
     const notify = (packet: QuorumPacket, name: PacketName, isFromLeader: boolean): void => {
       const sent = { name, packet, isFromLeader, connection: connection.id, leader, learner, epoch: learning.epoch };
@@ -76,14 +76,14 @@ export class WireAuditor implements NetworkWatcher {
     };
     const fromLeader = (packet: QuorumPacket, name: PacketName, end: number): void => {
       this.#count(name, leader.sid, learner.sid);
-      if (name === 'trunc' || name === 'snap') toldToCut(this.ghost, learner, learning.epoch);
+      if (name === 'trunc' || name === 'snap') truncationRequested(this.ghost, learner, learning.epoch);
       this.#fromLeader(leader, learning, packet, name, end);
       learning.fromLeader(name, packet);
       notify(packet, name, true);
     };
     return {
       toAcceptor: new QuorumTap({ packet: fromLearner, notification: ignore }),
-      toDialler: new QuorumTap({ packet: fromLeader, notification: ignore }),
+      toDialer: new QuorumTap({ packet: fromLeader, notification: ignore }),
     };
   }
 
@@ -92,7 +92,7 @@ export class WireAuditor implements NetworkWatcher {
     this.sent?.(name, [from, to]);
   }
 
-  /** The acknowledgement that a follower still owes its leader (46); undefined when it owes none. */
+  /** Describes an ACK that a follower has yet to send (invariant 46), if any. */
   unacknowledged(): string | undefined {
     for (const [connection, learning] of this.#learning)
       if (learning.learner.servesOn === connection && learning.unacknowledged !== undefined)
@@ -101,16 +101,16 @@ export class WireAuditor implements NetworkWatcher {
   }
 
   delivered(connection: Connection, pipe: Pipe): void {
-    if (connection.port !== 'quorum' || pipe !== connection.toDialler) return;
+    if (connection.port !== 'quorum' || pipe !== connection.toDialer) return;
     if (pipe.delivered < this.#learning.get(connection.id)!.serveAt) return;
-    const view = this.ghost.server(connection.dialler);
+    const view = this.ghost.server(connection.dialer);
     if (view.servesOn === connection.id) return;
     view.servesOn = connection.id;
   }
 
   ended(connection: Connection, server: number): void {
     if (server < 0) return;
-    if (server === connection.dialler) {
+    if (server === connection.dialer) {
       this.#learning.get(connection.id)?.ended();
       this.#learning.delete(connection.id);
     }
@@ -124,7 +124,8 @@ export class WireAuditor implements NetworkWatcher {
     if (senderState !== 'looking' || zxid === undefined || (leader !== sid && leader !== to)) return;
     const vote = `${leader} ${round} ${zxid} ${peerEpoch}`;
     if (leader === to) this.#relayed.add(vote);
-    // Others may still vote for a history that the candidate has lost since. Adopting their vote is no claim of its own.
+    // Peers may still vote for a history that the candidate has since lost. Echoing their vote claims nothing about its
+    // disk.
     if (this.#relayed.has(vote)) return;
     epochs.voted(this.ghost, this.ghost.server(sid), round, zxid, peerEpoch ?? 0);
   }
@@ -132,7 +133,7 @@ export class WireAuditor implements NetworkWatcher {
   #fromLearner(
     learner: ServerView,
     leader: ServerView,
-    session: Learning,
+    session: LearnerSync,
     packet: QuorumPacket,
     name: PacketName,
   ): void {
@@ -153,7 +154,7 @@ export class WireAuditor implements NetworkWatcher {
     }
   }
 
-  #fromLeader(leader: ServerView, session: Learning, packet: QuorumPacket, name: PacketName, end: number): void {
+  #fromLeader(leader: ServerView, session: LearnerSync, packet: QuorumPacket, name: PacketName, end: number): void {
     const { ghost } = this;
     const attempt = ghost.attempt(session.epoch, leader.sid);
     switch (name) {
@@ -163,13 +164,13 @@ export class WireAuditor implements NetworkWatcher {
       case 'newLeader':
         if (attempt === undefined) return;
         attempt.config ??= configIn(packet);
-        // A leader that began alone has brought the first configuration into force before it tells anybody.
+        // A leader that alone was a quorum activated the first configuration before it sent any packet.
         if (attempt.isEstablished && ghost.isNewer(attempt.config) && counterOfZxid(attempt.config.version) === 0)
           ghost.configure(attempt.config);
         checkLeaderKey(ghost, attempt);
-        return epochs.isToBegin(ghost, attempt);
+        return epochs.sentNewLeader(ghost, attempt);
       case 'snap':
-        // Only an established leader has a state in its own epoch. If it is a quorum by itself, this is the first sign.
+        // Only an established leader has a zxid in its own epoch. If it alone is a quorum, this is the first evidence.
         if (attempt?.isEstablished === false && epochOfZxid(packet.zxid) === attempt.epoch)
           epochs.establish(ghost, attempt);
         return;
@@ -199,7 +200,7 @@ export class WireAuditor implements NetworkWatcher {
   }
 }
 
-/** The configuration that a leader brings with it. */
+/** The configuration in a NEWLEADER packet. */
 function configIn({ data }: QuorumPacket): EnsembleConfig | undefined {
   const text = readNewLeader(data);
   return text === undefined ? undefined : parseEnsembleConfig(text);

@@ -9,9 +9,9 @@ import type { Connection, End } from '../network/pipe.ts';
 import type { Random } from '../base/random.ts';
 import type { World } from '../cluster/world.ts';
 
-/** How long a client waits for an answer: as long as its session may last, but slow links need their time. */
-const patienceMs = { min: 2000, max: 5000 };
-/** Requests a client has in mind at most: after a long run on slow disks, the end would wait for thousands of them. */
+/** Bounds of the reply timeout, which is otherwise the session timeout. The minimum allows for slow links. */
+const replyTimeoutMs = { min: 2000, max: 5000 };
+/** Limit on a client's queued requests. Without it, a long run on slow disks would end with thousands to drain. */
 export const planMax = 50;
 const noPassword = new Uint8Array(16);
 
@@ -29,10 +29,10 @@ export abstract class ClientSession {
   servers: readonly number[];
   protected readonly world: World;
   protected readonly random: Random;
-  /** Highest zxid of an answer. */
+  /** Highest zxid seen in a reply. */
   protected lastZxid = 0;
   readonly #timeoutMs: number;
-  readonly #patienceMs: number;
+  readonly #replyTimeoutMs: number;
   #password: Uint8Array = noPassword;
   #connection: Connection | undefined;
   #isConnected = false;
@@ -40,7 +40,7 @@ export abstract class ClientSession {
   #frames = new FrameReader();
   #timeout: SimEvent | undefined;
   #attempt = 0;
-  /** Where it was welcomed last. */
+  /** The server of the last handshake. */
   #server = 0;
 
   constructor(world: World, id: number, servers: readonly number[], timeoutMs: number) {
@@ -49,19 +49,19 @@ export abstract class ClientSession {
     this.servers = servers;
     this.random = world.random.stream(`client ${id}`);
     this.#timeoutMs = timeoutMs;
-    this.#patienceMs = Math.min(Math.max(timeoutMs, patienceMs.min), patienceMs.max);
+    this.#replyTimeoutMs = Math.min(Math.max(timeoutMs, replyTimeoutMs.min), replyTimeoutMs.max);
   }
 
-  /** Whether an answer is to come: then no ping is needed. */
+  /** Whether a reply is pending, which makes a ping unnecessary. */
   protected abstract get isWaiting(): boolean;
-  /** The session begins or continues at this server. */
-  protected abstract welcomed(): void;
-  /** A frame behind the handshake, from its header on. */
-  protected abstract heard(frame: JuteReader): void;
-  /** The connection broke: nobody knows what became of requests without an answer. */
+  /** Called after a successful handshake. */
+  protected abstract handshakeDone(): void;
+  /** Called for each frame after the handshake. */
+  protected abstract receivedFrame(frame: JuteReader): void;
+  /** Called on connection loss. The outcome of pending requests is unknown. */
   protected abstract lost(): void;
 
-  /** Where it is, or was last. */
+  /** The current server, or the last one. */
   get server(): number {
     return this.#server;
   }
@@ -70,7 +70,7 @@ export abstract class ClientSession {
     return this.#isConnected;
   }
 
-  /** Looks for a server. */
+  /** Connects to a random server. */
   start(): void {
     if (this.#isDialling || this.#connection !== undefined || this.isStopped) return;
     this.#isDialling = true;
@@ -87,34 +87,34 @@ export abstract class ClientSession {
     this.world.network.dial(-this.id, target, 'client', end, () => this.#lost(attempt));
   }
 
-  /** Leaves its server without a word and looks for one again. */
+  /** Drops the connection and reconnects after a random delay. */
   reconnect(): void {
     if (this.#connection !== undefined) this.#lost(this.#attempt);
   }
 
-  /** Goes on at another server, at once. */
+  /** Reconnects to `server` without a delay. */
   moveTo(server: number): void {
     this.servers = [server];
     this.reconnect();
     this.start();
   }
 
-  /** Comes back after a stop, at one of these servers, with the session it had. */
-  comeBack(servers: readonly number[]): void {
+  /** Restarts a stopped client with its old session. */
+  restart(servers: readonly number[]): void {
     this.isStopped = false;
     this.servers = servers;
     this.#isConnected = this.#isDialling = false;
     this.start();
   }
 
-  /** Knows the session of another client, as a thief would. */
+  /** Copies the session id and password of another client. */
   takeSession(other: ClientSession): void {
     this.session = other.session;
     this.#password = other.#password;
   }
 
-  /** From now on it is not served by a server that lacks this transaction. */
-  insistOn(zxid: number): void {
+  /** Raises lastZxidSeen, so that servers without this transaction reject the client. */
+  requireZxid(zxid: number): void {
     this.lastZxid = Math.max(this.lastZxid, zxid);
   }
 
@@ -149,8 +149,8 @@ export abstract class ClientSession {
     this.#frames.push(bytes, start, end);
     for (let frame = this.#frames.next(); frame !== undefined; frame = this.#frames.next()) {
       if (this.#connection === undefined) return;
-      if (this.#isConnected) this.heard(frame);
-      else this.#welcomed(frame);
+      if (this.#isConnected) this.receivedFrame(frame);
+      else this.#handshakeDone(frame);
     }
   }
 
@@ -169,7 +169,7 @@ export abstract class ClientSession {
     this.world.queue.after(20 + this.random.below(200), () => this.start());
   }
 
-  /** It was sent away by a server that does not know yet what this client does. */
+  /** Whether the handshake is pending at a server that lags behind this client's last zxid. */
   get #isBehind(): boolean {
     if (this.#connection === undefined || this.#isConnected) return false;
     return this.world.auditor.ghost.server(this.#connection.acceptor).applied < this.lastZxid;
@@ -179,18 +179,18 @@ export abstract class ClientSession {
     if (this.#connection !== undefined) this.world.network.send(this.#connection.toAcceptor, bytes);
   }
 
-  /** Gives the server up when nothing comes for a while. */
+  /** Starts the reply timeout, which drops the connection. */
   protected expectAnswer(): void {
     this.#timeout?.cancel();
     const attempt = this.#attempt;
-    this.#timeout = this.world.queue.after(this.#patienceMs, () => this.#lost(attempt));
+    this.#timeout = this.world.queue.after(this.#replyTimeoutMs, () => this.#lost(attempt));
   }
 
   protected answerCame(): void {
     this.#timeout?.cancel();
   }
 
-  #welcomed(frame: JuteReader): void {
+  #handshakeDone(frame: JuteReader): void {
     const { sessionId, passwd } = records.connectResponse.read(frame);
     this.#timeout?.cancel();
     const { ghost } = this.world.auditor;
@@ -200,7 +200,7 @@ export abstract class ClientSession {
     this.#server = server;
     if (sessionId === 0n) {
       this.isExpired = this.session !== 0n;
-      ghost.mark('a client is told that its session is over', this.isExpired);
+      ghost.mark('a client receives SessionExpired', this.isExpired);
       this.session = 0n;
       this.#password = noPassword;
       this.#lost(this.#attempt);
@@ -211,10 +211,10 @@ export abstract class ClientSession {
     this.#isConnected = true;
     this.isReadOnly = frame.bool();
     if (this.isReadOnly && !this.acceptsReadOnly)
-      ghost.fail(62, 'read-only mode', `${server} serves client ${this.id}, which needs a quorum`);
+      ghost.fail(62, 'read-only mode', `server ${server} serves client ${this.id}, which needs a quorum`);
     this.connected?.();
     if (this.isStopped) return;
-    this.welcomed();
+    this.handshakeDone();
     this.#pingLater();
   }
 

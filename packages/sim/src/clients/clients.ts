@@ -1,5 +1,5 @@
-// Clients of a simulated ensemble: each holds a session, asks one thing at a time and moves to another server when its
-// connection breaks. They remember what they were answered, which is all that counts in the end.
+// Simple clients: one session, one request at a time, and a reconnect after connection loss. Each records its replies
+// for the final checks.
 
 import { JuteWriter, encodeText, errorCodes, openAcl, opcodes, ops } from '@corral/protocol';
 import type { JuteReader } from '@corral/protocol';
@@ -23,7 +23,7 @@ export type ClientOp =
       readonly joining: string;
       readonly leaving: string;
       readonly members: string;
-      /** Only if the configuration in force has this version. */
+      /** Expected version of the active configuration. */
       readonly version?: number;
     }
   | { readonly kind: 'delete' | 'get' | 'sync' | 'close'; readonly path: string };
@@ -42,7 +42,7 @@ export interface Done {
   readonly answeredAt: number;
   readonly outcome: 'ok' | 'refused' | 'unknown';
   readonly error: number;
-  /** Of the answer. */
+  /** The zxid in the reply header. */
   readonly zxid: number;
   /** Result of a get. */
   readonly value?: string;
@@ -58,19 +58,19 @@ interface Waiting {
 }
 
 const connectionLossError = -4;
-/** Why a configuration is refused, in the words of marks. */
+/** Reconfig errors, as the coverage points name them. */
 const refusals = new Map<number, string>([
-  [errorCodes.ReconfigInProgress, 'another is on its way'],
-  [errorCodes.NewConfigNoQuorum, 'its voters are not there'],
-  [errorCodes.BadVersion, 'it names another version'],
-  [errorCodes.BadArguments, 'it makes no sense'],
+  [errorCodes.ReconfigInProgress, 'another is pending'],
+  [errorCodes.NewConfigNoQuorum, 'its voters are not connected'],
+  [errorCodes.BadVersion, 'wrong version'],
+  [errorCodes.BadArguments, 'invalid arguments'],
 ]);
 
 export class SimClient extends ClientSession {
   readonly history: Done[] = [];
   /** Operations still to be done. */
   readonly plan: ClientOp[] = [];
-  /** Hears what becomes of each operation. */
+  /** Called with the outcome of each operation. */
   answered: ((done: Done) => void) | undefined;
   #waiting: Waiting | undefined;
   #nextXid = 1;
@@ -89,22 +89,22 @@ export class SimClient extends ClientSession {
 
   submit(op: ClientOp): void {
     this.plan.push(op);
-    this.#goOn();
+    this.#sendNext();
   }
 
-  protected override welcomed(): void {
-    this.#goOn();
+  protected override handshakeDone(): void {
+    this.#sendNext();
   }
 
   protected override lost(): void {
-    // Apache's learners would confuse the replies.
+    // Apache learners would mismatch replies if xids were reused.
     if (this.world.knobs.xidsRestart > 0 && this.world.knobs.apache === 0) this.#nextXid = 1;
     const waiting = this.#waiting;
     this.#waiting = undefined;
     if (waiting !== undefined) this.#remember(waiting, 'unknown', connectionLossError, 0);
   }
 
-  #goOn(): void {
+  #sendNext(): void {
     if (!this.isConnected || this.#waiting !== undefined) return;
     const op = this.plan.shift();
     if (op === undefined) return;
@@ -114,7 +114,7 @@ export class SimClient extends ClientSession {
     this.expectAnswer();
   }
 
-  protected override heard(frame: JuteReader): void {
+  protected override receivedFrame(frame: JuteReader): void {
     const xid = frame.int();
     const zxid = frame.longNumber();
     const error = frame.int();
@@ -137,7 +137,7 @@ export class SimClient extends ClientSession {
       this.#remember(waiting, 'refused', -1, zxid);
     else this.#remember(waiting, error === 0 ? 'ok' : 'refused', error, zxid);
     if (waiting.op.kind === 'close') return this.stop();
-    this.#goOn();
+    this.#sendNext();
   }
 
   #remember(

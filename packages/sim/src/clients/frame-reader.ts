@@ -1,4 +1,4 @@
-// Puts the frames of a client's connection together from bytes that are cut anywhere.
+// Reassembles the frames of a client connection from arbitrary chunks.
 
 import { JuteReader } from '@corral/protocol';
 import { concat } from '../base/allocate.ts';

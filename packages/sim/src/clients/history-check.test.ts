@@ -1,4 +1,4 @@
-// Rules of answers: each is shown answers that break it and no other before it.
+// Each reply checker gets a history whose first violation is its invariant.
 
 import { errorCodes } from '@corral/protocol';
 import { describe, expect, it } from 'vitest';
@@ -7,24 +7,24 @@ import { checkAnswer } from './reply-check.ts';
 import { checkHistories, checkMultis } from './history-check.ts';
 import type { ClientOp, Done } from './clients.ts';
 
-describe('rules of answers as they come', () => {
+describe('checks of single replies', () => {
   const brokenBy = (xid: number, z: number): number | undefined => {
     const h = historyOf(begin);
     checkAnswer(h.ghost, 1, { xid: 4, seen: zxid(1, 2) }, { xid, zxid: z });
     return h.broken;
   };
 
-  it('27 is broken when another request is answered than the first that waits', () => {
+  it('27 is broken when a reply is not for the oldest pending request', () => {
     expect(brokenBy(4, zxid(1, 2))).toBeUndefined();
     expect(brokenBy(5, zxid(1, 2))).toBe(27);
   });
 
-  it('28 is broken when an answer comes from before what the client has seen', () => {
+  it('28 is broken when a reply has an older zxid than the client has seen', () => {
     expect(brokenBy(4, zxid(1, 1))).toBe(28);
   });
 });
 
-describe('rules of what clients were told', () => {
+describe('checks of client histories', () => {
   const done = (op: ClientOp, at: number, facts: Partial<Done>): Done => {
     return { client: 1, session: 1n, op, calledAt: at, answeredAt: at + 1, outcome: 'ok', error: 0, zxid: 0, ...facts };
   };
@@ -46,7 +46,7 @@ describe('rules of what clients were told', () => {
     expect(brokenBy(set(1, zxid(1, 2)), set(3, zxid(1, 1)))).toBe(25);
   });
 
-  it('25 is broken when answers fit no order, and the window is drawn', () => {
+  it('25 is broken by a non-linearizable history, which is drawn', () => {
     const h = historyOf(begin);
     const [create, remove] = [
       done({ kind: 'create', path: '/a', value: 'x' }, 1, { zxid: zxid(1, 1) }),
@@ -59,23 +59,23 @@ describe('rules of what clients were told', () => {
     checkHistories(h.ghost, [[create, remove, again]]);
     expect(h.broken).toBe(25);
     expect(h.ghost.violation?.message.split('\n')).toEqual([
-      expect.stringContaining('the answers about /a fit no order'),
+      expect.stringContaining('the history of /a is not linearizable'),
       '  client 1   |--|                create x',
       '  client 1         |--|          delete',
       '  client 1               |--|    create y: refused',
     ]);
   });
 
-  it('16 is broken when a write was answered that is not decided', () => {
+  it('16 is broken when an acknowledged write is not committed', () => {
     expect(brokenBy(set(1, zxid(1, 9)))).toBe(16);
   });
 
-  it('29 is broken when a read shows what was not written, or not decided', () => {
+  it('29 is broken when a read shows what was not written, or not committed', () => {
     expect(brokenBy(get(1, { zxid: zxid(1, 2), value: 'y', mzxid: zxid(1, 2) }))).toBe(29);
     expect(brokenBy(get(1, { zxid: zxid(1, 2), value: 'x', mzxid: zxid(1, 7) }))).toBe(29);
   });
 
-  it('30 is broken when a read behind a sync misses an earlier write', () => {
+  it('30 is broken when a read after a sync misses an earlier write', () => {
     const sync = done({ kind: 'sync', path: '/a' }, 3, { zxid: zxid(1, 1) });
     const read = get(5, { zxid: zxid(1, 1), value: 'x', mzxid: zxid(1, 1) });
     expect(brokenBy({ ...set(1, zxid(1, 2)), session: 2n }, sync, read)).toBe(30);

@@ -1,5 +1,5 @@
-// Invariants 25, 26, 29, 30 and 37, by what clients were told: writes that were acknowledged are there, in an order that fits real
-// time; what was read is what was written under that zxid.
+// Invariants 25, 26, 29, 30 and 37, checked on client histories: acknowledged writes are committed in real-time order,
+// and each read returns the value written at its mzxid.
 
 import { readTxnPayload } from '@corral/core';
 import { twin } from './clients.ts';
@@ -13,7 +13,7 @@ import { checkReconfiguration } from './reconfig-check.ts';
 const writes = new Set(['create', 'set', 'delete', 'multi', 'reconfig']);
 const isWrite = ({ op }: Done): boolean => writes.has(op.kind);
 
-/** The values that should be at the paths in the end; undefined where nobody can know. */
+/** The final value that a path must have. */
 export interface Expected {
   readonly path: string;
   /** null: no such node. */
@@ -25,7 +25,7 @@ export function checkHistories(ghost: Ghost, histories: readonly (readonly Done[
   const writes = all.filter((done) => isWrite(done) && done.outcome === 'ok');
   checkOrder(ghost, writes);
   for (const done of all) if (done.op.kind === 'get' && done.outcome === 'ok') checkRead(ghost, done);
-  for (const done of writes) checkDecided(ghost, done);
+  for (const done of writes) checkCommitted(ghost, done);
   for (const done of all) if (done.op.kind === 'reconfig') checkReconfiguration(ghost, done.op, done);
   checkRecency(ghost, all, writes);
   checkSequence(ghost, writes);
@@ -33,36 +33,36 @@ export function checkHistories(ghost: Ghost, histories: readonly (readonly Done[
   return expectations(all, writes);
 }
 
-/** A write that was answered before another was asked for comes before it. */
+/** A write that completed before another was sent must have the lower zxid. */
 function checkOrder(ghost: Ghost, writes: readonly Done[]): void {
   for (const a of writes) {
     for (const b of writes) {
       if (a.answeredAt >= b.calledAt || a.zxid < b.zxid) continue;
-      const facts = `${a.op.path} was written at ${hex(a.zxid)} before ${b.op.path} at ${hex(b.zxid)} was asked for`;
+      const facts = `the write of ${a.op.path} at ${hex(a.zxid)} completed before the write of ${b.op.path} at ${hex(b.zxid)} was sent`;
       ghost.fail(25, 'linearizability', facts);
       return;
     }
   }
 }
 
-/** The answers about each node fit one order (25), whatever zxids say. */
+/** Invariant 25: the history of each node is linearizable, regardless of zxids. */
 function checkNodes(ghost: Ghost, histories: readonly (readonly Done[])[]): void {
   for (const [path, operations] of nodeHistories(histories)) {
     const { verdict, window } = findOrder(operations);
-    // One that is undecided is left to the other rules.
-    ghost.mark('many answers about a node fit one order', verdict === 'ordered' && operations.length >= 10);
+    // If the search hits its limit, only the other checkers apply.
+    ghost.mark('a long node history is linearizable', verdict === 'ordered' && operations.length >= 10);
     if (verdict !== 'disordered') continue;
-    ghost.fail(25, 'linearizability', `the answers about ${path} fit no order:\n${drawOperations(window)}`);
+    ghost.fail(25, 'linearizability', `the history of ${path} is not linearizable:\n${drawOperations(window)}`);
     return;
   }
 }
 
-function checkDecided(ghost: Ghost, { op, zxid, client }: Done): void {
-  if (ghost.decidedHash.has(zxid)) return;
+function checkCommitted(ghost: Ghost, { op, zxid, client }: Done): void {
+  if (ghost.committedHash.has(zxid)) return;
   ghost.fail(
     16,
     'committed durability',
-    `client ${client} was told that ${op.path} is written at ${hex(zxid)}; it is not decided`,
+    `the write of ${op.path} at ${hex(zxid)} was acknowledged to client ${client}, but is not committed`,
   );
 }
 
@@ -70,8 +70,8 @@ function checkDecided(ghost: Ghost, { op, zxid, client }: Done): void {
 function checkRead(ghost: Ghost, done: Done): void {
   const proposal = ghost.proposals.get(done.mzxid!);
   const facts = `client ${done.client} reads ${done.op.path} as ${done.value} of ${hex(done.mzxid!)}`;
-  if (proposal === undefined || !ghost.decidedHash.has(done.mzxid!)) {
-    ghost.fail(29, 'read exactness', `${facts}, which was not decided`);
+  if (proposal === undefined || !ghost.committedHash.has(done.mzxid!)) {
+    ghost.fail(29, 'read exactness', `${facts}, which was not committed`);
     return;
   }
   const { txn } = readTxnPayload(proposal.payload, 0, proposal.payload.length);
@@ -82,24 +82,24 @@ function checkRead(ghost: Ghost, done: Done): void {
   }
 }
 
-/** A read behind a sync sees all that was acknowledged before the sync was asked for (30). */
+/** Invariant 30: a read after a sync sees every write that was acknowledged before the sync was sent. */
 function checkRecency(ghost: Ghost, all: readonly Done[], writes: readonly Done[]): void {
   const syncs = new Map<bigint, Done>();
   for (const done of all) {
-    // That there is no such node is an answer too.
+    // NoNode counts as a read result.
     if (done.outcome === 'unknown' || done.zxid <= 0) continue;
     if (done.op.kind === 'sync') syncs.set(done.session, done);
     const sync = syncs.get(done.session);
     if (done.op.kind !== 'get' || sync === undefined) continue;
     const missed = writes.find(({ answeredAt, zxid }) => answeredAt < sync.calledAt && zxid > done.zxid);
     if (missed === undefined) continue;
-    const facts = `client ${done.client} reads at ${hex(done.zxid)} behind a sync; ${hex(missed.zxid)} was answered before`;
+    const facts = `client ${done.client} reads at ${hex(done.zxid)} after a sync, but ${hex(missed.zxid)} was acknowledged earlier`;
     ghost.fail(30, 'sync', facts);
     return;
   }
 }
 
-/** Names with a number of the server's: later transactions give higher numbers (37). */
+/** Invariant 37: sequence numbers increase with the zxid. */
 function checkSequence(ghost: Ghost, writes: readonly Done[]): void {
   const sequential = writes.filter(({ op }) => op.kind === 'create' && op.sequential === true);
   sequential.sort((a, b) => a.zxid - b.zxid);
@@ -113,7 +113,7 @@ function checkSequence(ghost: Ghost, writes: readonly Done[]): void {
   }
 }
 
-/** Both nodes of a multi are there, or none (26); `value` is what is at a path in the end. */
+/** Invariant 26: both nodes of a multi exist, or neither. `value` returns the final value of a path. */
 export function checkMultis(ghost: Ghost, multis: readonly Done[], value: (path: string) => string | null): void {
   for (const { op, client } of multis) {
     const found = [value(op.path), value(op.path + twin)];

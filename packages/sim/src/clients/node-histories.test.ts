@@ -17,7 +17,7 @@ const missing = { outcome: 'refused', error: errorCodes.NoNode } as const;
 
 const verdictOf = (...history: Done[]): string => findOrder(nodeHistories([history]).get('/a') ?? []).verdict;
 
-it('what was refused tells whether the node was there', () => {
+it('an error reply shows whether the node existed', () => {
   expect(verdictOf(remove(1, missing), create(3), remove(5), set(7, 'y', missing))).toBe('ordered');
   expect(verdictOf(create(1), remove(3, missing))).toBe('disordered');
   expect(verdictOf(create(1), remove(3), remove(5))).toBe('disordered');
@@ -30,7 +30,7 @@ it('a write without an answer was carried out, refused, or neither', () => {
   expect(verdictOf(remove(1, lost), create(3))).toBe('ordered');
 });
 
-it('only reads behind a sync have to be new, as new as the sync', () => {
+it('only reads after a sync must be current', () => {
   const late = read(9, { value: 'x' });
   expect(verdictOf(create(1), set(3, 'y'), late)).toBe('ordered');
   expect(verdictOf(create(1), set(3, 'y'), sync(5), late)).toBe('disordered');
@@ -39,7 +39,7 @@ it('only reads behind a sync have to be new, as new as the sync', () => {
   expect(verdictOf(create(1), set(3, 'y'), sync(5), { ...late, session: 2n })).toBe('ordered');
 });
 
-it('both nodes of a multi have their histories; nodes that come and go by themselves have none', () => {
+it('both nodes of a multi have a history; ephemeral and sequential nodes have none', () => {
   const histories = nodeHistories([
     [
       done({ kind: 'multi', path: '/m', value: 'x' }, 1),

@@ -1,4 +1,4 @@
-// Requests of clients about each node, as operations on one value: the form in which an order of them is searched.
+// Converts client histories to register operations per node, for the linearizability checker.
 
 import { errorCodes } from '@corral/protocol';
 import { twin } from './clients.ts';
@@ -8,8 +8,8 @@ import type { Operation } from '../checkers/linearizability.ts';
 type Step = Operation['step'];
 
 /**
- * By path. Ephemerals and numbered nodes are left out, as they come and go without being named; and so are reads without a
- * sync before them, which may show the past.
+ * Operations by path. Omits ephemeral and sequential nodes, which change without a request that names them, and reads
+ * without a preceding sync, which may be stale.
  */
 export function nodeHistories(histories: readonly (readonly Done[])[]): Map<string, Operation[]> {
   const byPath = new Map<string, Operation[]>();
@@ -27,7 +27,7 @@ export function nodeHistories(histories: readonly (readonly Done[])[]): Map<stri
       const sync = syncs.get(session);
       if (op.kind === 'get') {
         const step = sync && stepOfRead(done);
-        // A read behind a sync is as new as the moment at which the sync was asked for, or newer.
+        // A read after a sync may take effect at any time since the sync was sent.
         if (step)
           add(op.path, { ...done, calledAt: sync.calledAt }, `reads ${done.value ?? 'that it is not there'}`, step);
         continue;

@@ -1,4 +1,4 @@
-// Requests of administrators: members that join, leave or change their role, or a whole new list.
+// Reconfig requests: incremental (join, leave, change of role) or with a full member list.
 
 import { formatMember, systemPaths, zxidZero } from '@corral/protocol';
 import type { Member } from '@corral/protocol';
@@ -33,7 +33,7 @@ export const replaceMembers = (members: Roles, hierarchy: Hierarchy = {}): Recon
   members: [listOf(members), ...linesOf({ version: zxidZero, members: new Map(), ...hierarchy })].join(','),
 });
 
-/** Some change of the members there are, sensible or not: whether it can be made is for the leader to say. */
+/** A random membership change. It may be invalid, which the leader must detect. */
 export function drawReconfiguration(cluster: Cluster, random: Random): Reconfig {
   const change = drawChange(cluster, random);
   if (!random.chance(35)) return change;

@@ -1,12 +1,11 @@
-// Invariants 27 and 28: a session is answered in the order in which it asked, by servers that are never behind what it has
-// seen, whichever server answers.
+// Invariants 27 and 28: replies follow request order, and their zxids never decrease, even across servers.
 
 import { readTxnPayload } from '@corral/core';
 import { decodeText } from '@corral/protocol';
 import type { Ghost } from '../ghost/ghost.ts';
 import { hex } from '../ghost/ghost.ts';
 
-/** `asked`: the request that waits longest, and the last zxid that the client has seen. */
+/** `asked`: the xid of the oldest pending request, and the last zxid that the client has seen. */
 export function checkAnswer(
   ghost: Ghost,
   client: number,
@@ -14,11 +13,11 @@ export function checkAnswer(
   answer: { readonly xid: number; readonly zxid: number },
 ): void {
   if (answer.zxid < asked.seen) {
-    const facts = `client ${client} has seen ${hex(asked.seen)} and is answered from ${hex(answer.zxid)}`;
+    const facts = `client ${client} has seen zxid ${hex(asked.seen)}, but got a reply at ${hex(answer.zxid)}`;
     ghost.fail(28, 'monotonic reads', facts);
   }
   if (answer.xid === asked.xid) return;
-  ghost.fail(27, 'session order', `client ${client} asked ${asked.xid} and is answered ${answer.xid}`);
+  ghost.fail(27, 'session order', `client ${client} expected xid ${asked.xid}, but got a reply for ${answer.xid}`);
 }
 
 interface Acknowledged {

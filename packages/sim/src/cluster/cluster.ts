@@ -1,5 +1,5 @@
-// A whole ensemble in one process: servers with their disks and clocks, the network between them, and the checkers that
-// look at everything after every event. Nothing happens but what is taken from one queue.
+// A simulated ensemble: servers with disks and clocks, the network, and the checkers that run after every event. One
+// event queue drives all of them.
 
 import { systemPaths, zxidZero } from '@corral/protocol';
 import type { EnsembleConfig, Member } from '@corral/protocol';
@@ -27,7 +27,7 @@ export interface ClusterOptions {
   readonly seed?: number;
   readonly knobs?: Knobs;
   readonly scheduler?: (random: Random) => Scheduler;
-  /** Hears what servers do, in words. */
+  /** Receives the log lines of the run. */
   readonly note?: (line: string) => void;
 }
 
@@ -44,10 +44,10 @@ export class Cluster implements World {
   readonly auditor = new Auditor();
   readonly nodes = new Map<number, SimNode>();
   /** Servers whose configuration file was changed by hand. */
-  readonly told = new Map<number, EnsembleConfig>();
+  readonly manualConfigs = new Map<number, EnsembleConfig>();
   readonly #note: ((line: string) => void) | undefined;
   readonly #chances: Random;
-  /** Elections that led to a leader, by what checkers saw. */
+  /** Called after every event. */
   readonly hooks: (() => void)[] = [];
 
   constructor(options: ClusterOptions) {
@@ -89,8 +89,8 @@ export class Cluster implements World {
   }
 
   configFor(sid: number): EnsembleConfig {
-    const told = this.told.get(sid);
-    if (told !== undefined) return told;
+    const manualConfigs = this.manualConfigs.get(sid);
+    if (manualConfigs !== undefined) return manualConfigs;
     if (this.config.members.has(sid)) return this.config;
     // A voter outside all groups would make the configuration invalid.
     const role = this.config.groups === undefined ? 'participant' : 'observer';
@@ -104,23 +104,23 @@ export class Cluster implements World {
   }
 
   /**
-   * Members, and who was one or is to be one: without a majority of them nothing is decided while a configuration is on
-   * its way, and while nobody is left who knows that it was decided.
+   * Starts current, former and proposed members. A quorum may need them while a configuration is pending, or while no
+   * running server knows that it was committed.
    */
   startAll(): void {
     for (const node of this.members) node.start();
     for (const node of this.nodes.values()) if (node.starts > 0) node.start();
-    for (const next of this.auditor.ghost.configsToCome(Infinity))
+    for (const next of this.auditor.ghost.pendingConfigsTo(Infinity))
       for (const sid of votersIn(next)) this.node(sid).start();
   }
 
-  /** Servers that the configuration names: all, as long as nobody reconfigures. */
+  /** The servers of the committed configuration; all servers before the first reconfiguration. */
   get members(): SimNode[] {
     const { members } = this.auditor.ghost;
     return [...this.nodes.values()].filter(({ sid }) => members === undefined || members.has(sid));
   }
 
-  /** Servers that vote, as was decided last. */
+  /** The voters of the committed configuration. */
   get voters(): number[] {
     return [...this.auditor.ghost.servers.values()].filter(({ isVoter }) => isVoter).map(({ sid }) => sid);
   }
@@ -129,7 +129,7 @@ export class Cluster implements World {
     return this.auditor.ghost.violation;
   }
 
-  /** One event; false when nothing happens any more or a rule is broken. */
+  /** Runs one event. Returns false if the queue is empty or an invariant is violated. */
   step(): boolean {
     if (this.violation !== undefined || !this.queue.step()) return false;
     this.auditor.afterEvent();
@@ -137,23 +137,22 @@ export class Cluster implements World {
     return this.violation === undefined;
   }
 
-  /** Lets the ensemble run for so long. */
   run(ms: number): void {
     const end = this.queue.now + ms;
     while (this.queue.nextTime <= end && this.step());
     if (this.violation === undefined) this.queue.now = Math.max(this.queue.now, end);
   }
 
-  /** Runs until something is so; false when it is not in time. */
-  runUntil(isSo: () => boolean, ms: number): boolean {
+  /** Runs until the condition holds. Returns false if it does not hold within `ms`. */
+  runUntil(condition: () => boolean, ms: number): boolean {
     const end = this.queue.now + ms;
-    while (!isSo()) {
-      if (this.queue.nextTime > end || !this.step()) return isSo();
+    while (!condition()) {
+      if (this.queue.nextTime > end || !this.step()) return condition();
     }
     return true;
   }
 
-  /** Everything that was broken on purpose is whole again, except what is down. */
+  /** Clears the injected faults. Stopped servers stay down. */
   heal(): void {
     this.network.release();
     this.network.heal();
@@ -165,7 +164,7 @@ export class Cluster implements World {
     }
   }
 
-  /** Servers that lead, with a majority behind them, as far as one can see. */
+  /** Servers that serve as leader. A deposed leader counts until it notices. */
   get leaders(): SimNode[] {
     return [...this.nodes.values()].filter((node) => {
       const machine = node.process?.machine;
@@ -173,7 +172,7 @@ export class Cluster implements World {
     });
   }
 
-  /** Whether one server leads, all serve and all hold the same. */
+  /** Whether there is one leader, and all members serve the same state. */
   get isConverged(): boolean {
     const machines = this.members.map((node) => node.process?.machine);
     const [first] = machines;
@@ -203,7 +202,6 @@ function configOf({ voters, observers, groups, weights }: Knobs): EnsembleConfig
   return { version: zxidZero, members, ...hierarchyOf([...members.keys()].slice(0, voters), { groups, weights }) };
 }
 
-/** A member as its line in the configuration says it. */
 export const memberOf = (sid: number, role: Member['role']): Member => ({
   sid,
   addresses: [{ host: hostOf(sid), quorumPort, electionPort }],

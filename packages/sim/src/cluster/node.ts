@@ -1,4 +1,4 @@
-// One simulated server over all its lives: its disk and its clocks stay, its processes come and go.
+// A simulated server across restarts: the disk and the clocks persist, the process is replaced.
 
 import { RecoveryRefused } from '@corral/core';
 import { NodeClock } from '../base/clock.ts';
@@ -17,10 +17,10 @@ export class SimNode implements Place, ProcessOwner {
   readonly #world: World;
   process: SimProcess | undefined;
   state: 'up' | 'down' | 'off' = 'down';
-  /** Why the last life ended. */
+  /** The cause of the last stop. */
   ending: { readonly kind: Ending; readonly reason: string } | undefined;
   /** A fault was injected that explains a halt or a refused start. */
-  isExcused = false;
+  hasInjectedDamage = false;
   starts = 0;
   diskDelayMs = 0;
 
@@ -45,12 +45,13 @@ export class SimNode implements Place, ProcessOwner {
 
   // Starting.
 
-  /** Starts a process on what is on the disk. False when it stops right away. */
+  /** Starts a process from the data on disk. Returns false if it fails to start. */
   start(): boolean {
     if (this.state === 'up') return true;
     this.starts++;
     this.#world.trace.number(0x5000 + this.sid);
-    // A cache that returns garbage for durable data is rot, which rot.ts injects where the ensemble can afford it.
+    // Garbage in the cache would act as corruption, which log-corruption.ts injects only when the ensemble can tolerate
+    // it.
     if (this.disk.isCacheGarbled) this.disk.power();
     this.process = new SimProcess(this.#world, this);
     try {
@@ -85,28 +86,27 @@ export class SimNode implements Place, ProcessOwner {
     this.ending = { kind: 'halt', reason: error.message };
     this.state = 'down';
     this.#world.auditor.ghost.mark('a server does not start on a failing disk', error instanceof DiskError);
-    // A disk that fails is a reason; the next start may find it in order.
-    if (this.isExcused || error instanceof DiskError) return;
-    this.#world.auditor.ghost.fail(42, 'crash only', `${this.sid} does not start again: ${error.message}`);
+    // A disk error justifies a failed start. The next start may succeed.
+    if (this.hasInjectedDamage || error instanceof DiskError) return;
+    this.#world.auditor.ghost.fail(42, 'crash only', `server ${this.sid} failed to restart: ${error.message}`);
   }
 
-  /** From here on the server has no more than one whose disk was replaced. */
+  /** Setting the history aside is equivalent to replacing the disk. */
   #settingAside(problem = 'an earlier start was interrupted'): void {
     const { auditor } = this.#world;
     this.#world.note(`sets its damaged history aside: ${problem}`, this.sid);
-    if (!this.isExcused)
-      auditor.ghost.fail(42, 'crash only', `${this.sid} finds damage where none was done: ${problem}`);
+    if (!this.hasInjectedDamage)
+      auditor.ghost.fail(42, 'crash only', `server ${this.sid} reports corruption, but none was injected: ${problem}`);
     auditor.wiped(this.sid);
   }
 
   // Stopping.
 
-  /** The process is killed; what it wrote stays in the system's cache. */
+  /** Kills the process. Unsynced writes stay in the page cache. */
   kill(reason = 'killed'): void {
     if (this.state === 'up') this.stopped('kill', reason);
   }
 
-  /** The machine loses its power. */
   power(reason = 'power failed'): void {
     if (this.state === 'up') this.stopped('power', reason);
     else if (this.state === 'down') {
@@ -122,7 +122,7 @@ export class SimNode implements Place, ProcessOwner {
     this.#world.note(`${ending === 'power' ? 'loses power' : ending}: ${reason}`, this.sid);
     const role = this.process?.machine?.role ?? 'starting';
     auditor.ghost.markIfKnown(`${ending === 'power' ? 'power lost' : ending} while ${role}`);
-    auditor.ghost.markIfKnown(reason.replace('behind a', 'stop behind a'));
+    auditor.ghost.markIfKnown(reason.replace('after a', 'stop after a'));
     this.process?.end();
     this.process = undefined;
     this.ending = { kind: ending, reason };
@@ -132,21 +132,21 @@ export class SimNode implements Place, ProcessOwner {
     else this.disk.kill();
     auditor.stopped(this.sid);
     // No fault explains a broken invariant of the core.
-    const isExplained = (this.isExcused || this.disk.faultsStruck > 0) && !reason.startsWith('internal error');
+    const isExplained = (this.hasInjectedDamage || this.disk.faultsStruck > 0) && !reason.startsWith('internal error');
     if (ending === 'halt' && !isExplained) {
-      auditor.ghost.fail(42, 'crash only', `${this.sid} halts for no reason: ${reason}`);
+      auditor.ghost.fail(42, 'crash only', `server ${this.sid} halted without an injected fault: ${reason}`);
     }
   }
 
-  /** Everything on its disk is gone, as after a replacement. */
+  /** Erases the disk, as if it were replaced. */
   wipe(): void {
     this.kill('wiped');
     this.#world.auditor.wiped(this.sid);
     this.disk.wipe();
-    this.isExcused = true;
+    this.hasInjectedDamage = true;
   }
 
-  /** Stops and restarts the process as a debugger or an overloaded machine does. */
+  /** Suspends the process until `resume`, like SIGSTOP. */
   pause(): void {
     if (this.process !== undefined) this.process.isPaused = true;
   }

@@ -1,5 +1,5 @@
-// One life of a simulated server, from its start to a kill, a loss of power or a halt: the shell that every server has, on
-// simulated files, time and network. Nothing of it survives; what does is on the disk.
+// One server process, from start to kill, power loss or halt: the production `Shell` on simulated files, time and
+// network. Only the disk outlives it.
 
 import {
   ConfigFiles,
@@ -29,7 +29,6 @@ import type { World } from './world.ts';
 const lateTimerMs = 40;
 const lateTurnMs = 10;
 
-/** How the life of a process ended. */
 export type Ending = 'kill' | 'power' | 'halt';
 
 export interface ProcessOwner {
@@ -38,7 +37,7 @@ export interface ProcessOwner {
   readonly clock: NodeClock;
   /** Milliseconds that each operation of the disk takes longer than usual. */
   readonly diskDelayMs: number;
-  /** The process stopped by itself, or ran into a crash point. */
+  /** Called when the process halts or reaches a crash point. */
   stopped(ending: Ending, reason: string): void;
 }
 
@@ -58,7 +57,7 @@ export class SimProcess implements EndOwner, Time {
   readonly #threads: SimThreads | undefined;
   readonly #deferred: (() => void)[] = [];
   #isStarting = true;
-  /** Changes that a stuck disk has not made. */
+  /** Queued operations while the disk is stalled; undefined otherwise. */
   #stuck: (() => void)[] | undefined;
 
   constructor(world: World, owner: ProcessOwner) {
@@ -97,7 +96,7 @@ export class SimProcess implements EndOwner, Time {
     });
   }
 
-  /** Restores what the disk holds, and makes the core of it. The last transaction that was there. */
+  /** Recovers from disk and creates the core. Returns the last recovered zxid. */
   boot(options: Omit<MemberBoot, keyof typeof historyDirs | 'initializeFile'>): Zxid {
     const { kind, knobs, seed } = this.#world;
     const all = { ...historyDirs, initializeFile, ...options };
@@ -114,7 +113,7 @@ export class SimProcess implements EndOwner, Time {
     return recovered.result.lastZxid;
   }
 
-  /** Begins to look for the others. */
+  /** Starts leader election. */
   start(): void {
     const { machine } = this;
     this.#shell.start();
@@ -129,7 +128,7 @@ export class SimProcess implements EndOwner, Time {
     this.machine = undefined;
   }
 
-  /** Somebody asks this server to let another one lead. */
+  /** Requests a leader handover. */
   handOver(restMs: number): void {
     const { machine } = this;
     if (!this.isAlive || this.isPaused || machine === undefined) return;
@@ -197,7 +196,7 @@ export class SimProcess implements EndOwner, Time {
 
   snapshot(source: SnapshotSource): void {
     this.#shell.disk.snapshot(source, (error) =>
-      this.#world.auditor.ghost.mark('a synchronisation cancels a snapshot', error instanceof SnapshotCancelled),
+      this.#world.auditor.ghost.mark('a synchronization cancels a snapshot', error instanceof SnapshotCancelled),
     );
   }
 
@@ -213,7 +212,7 @@ export class SimProcess implements EndOwner, Time {
     return this.#stuck !== undefined;
   }
 
-  /** The disk takes what it is asked for, and does nothing. */
+  /** Stalls the disk: operations queue up until `releaseDisk`. */
   holdDisk(): void {
     this.#stuck ??= [];
   }
@@ -265,7 +264,7 @@ export class SimProcess implements EndOwner, Time {
   accept(connection: Connection, port: NetPort): End {
     const { network } = this.#world;
     if (port === 'client') return new ClientEnd(this.#threads?.pick() ?? this, network, connection);
-    return new PeerEnd(this, network, port, undefined, hostOf(connection.dialler));
+    return new PeerEnd(this, network, port, undefined, hostOf(connection.dialer));
   }
 
   #noted(event: Note): void {

@@ -1,4 +1,4 @@
-// A server's side of its connections: what it hears goes to the core as inputs, what it sends goes to the network.
+// Server-side sockets: received bytes become inputs of the core, and its output goes to the simulated network.
 
 import { originOf } from '@corral/core';
 import type { InputBody } from '@corral/core';
@@ -16,7 +16,7 @@ export interface EndOwner {
   checkFence(durable: DiskOp): void;
 }
 
-/** Small numbers, unique while in use. */
+/** Allocates the lowest free connection number. */
 export class Numbers {
   readonly #used = new Set<number>();
 
@@ -75,12 +75,12 @@ export class PeerEnd implements End {
   // Outgoing bytes.
 
   get #out(): Pipe {
-    const { toAcceptor, toDialler } = this.#connection!;
-    return this.#dial === undefined ? toDialler : toAcceptor;
+    const { toAcceptor, toDialer } = this.#connection!;
+    return this.#dial === undefined ? toDialer : toAcceptor;
   }
   get #in(): Pipe {
-    const { toAcceptor, toDialler } = this.#connection!;
-    return this.#dial === undefined ? toAcceptor : toDialler;
+    const { toAcceptor, toDialer } = this.#connection!;
+    return this.#dial === undefined ? toAcceptor : toDialer;
   }
   get backlog(): number {
     return this.#network.backlog(this.#out);
@@ -121,7 +121,7 @@ export class ClientEnd implements End {
 
   opened(): void {
     this.#number = this.#process.clients.take();
-    const address = `10.1.0.${-this.#connection.dialler}`;
+    const address = `10.1.0.${-this.#connection.dialer}`;
     this.#process.input({ kind: 'opened', connection: this.#number, link: this, ...originOf(address) });
   }
   received(bytes: Uint8Array, start: number, end: number): void {
@@ -136,7 +136,7 @@ export class ClientEnd implements End {
   }
 
   get backlog(): number {
-    return this.#network.backlog(this.#connection.toDialler);
+    return this.#network.backlog(this.#connection.toDialer);
   }
   flush(durable: DiskOp): void {
     if (this.out.length === 0) return;
@@ -145,7 +145,7 @@ export class ClientEnd implements End {
   }
   close(): void {
     this.#send();
-    this.#network.close(this.#connection.toDialler, this.#connection.toAcceptor);
+    this.#network.close(this.#connection.toDialer, this.#connection.toAcceptor);
   }
   cut(): void {
     this.close();
@@ -162,6 +162,6 @@ export class ClientEnd implements End {
     const bytes = this.out.toBytes();
     this.out.clear();
     this.bytesSent += bytes.length;
-    this.#network.send(this.#connection.toDialler, bytes);
+    this.#network.send(this.#connection.toDialer, bytes);
   }
 }

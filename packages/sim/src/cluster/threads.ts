@@ -1,5 +1,5 @@
-// The client threads of a simulated server. Each is an actor of its own: it goes on while the main thread is paused, and the
-// batches between the two take their time. All of them end with the process.
+// The client threads of a simulated server. Each keeps running while the main thread is paused, and batches between the
+// two are delayed. All end with the process.
 
 import { ClientThread, ThreadHub, Versions } from '@corral/core';
 import type { InputBody, Moment, Served, ThreadChannel } from '@corral/core';
@@ -47,7 +47,7 @@ class SimThread implements EndOwner {
   readonly #served = new Map<number, Served>();
   #serial = 0;
   /** When the main thread last read a batch of this thread, on the server's clock. */
-  #heardAt = 0;
+  #lastContactAt = 0;
 
   constructor(world: World, main: MainThread, hub: ThreadHub, random: Random) {
     this.#world = world;
@@ -80,16 +80,16 @@ class SimThread implements EndOwner {
 
   /** Each batch is delayed, and none overtakes another. */
   #lane(deliver: (batch: Uint8Array) => void): (batch: Uint8Array) => void {
-    const underWay: Uint8Array[] = [];
+    const inFlight: Uint8Array[] = [];
     return (batch) => {
-      underWay.push(batch);
+      inFlight.push(batch);
       const ms = this.#random.chance(20) ? this.#random.below(2 * this.#world.knobs.delayMaxMs) : 0;
-      this.#after(ms, () => deliver(underWay.shift()!));
+      this.#after(ms, () => deliver(inFlight.shift()!));
     };
   }
 
   checkFence(): void {
-    // A thread knows no disk. It sends only what the main thread has released.
+    // A client thread has no disk fence: it sends only what the main thread has released.
   }
 
   input(input: InputBody): void {
@@ -102,11 +102,11 @@ class SimThread implements EndOwner {
   }
 
   #toMain(batch: Uint8Array): void {
-    this.#heardAt = this.#main.moment().now;
+    this.#lastContactAt = this.#main.moment().now;
     this.#channel.read(batch);
   }
 
-  /** Invariant 56: a thread replies by itself only while the main thread is responsive and would reply, too. */
+  /** Invariant 56: a thread replies from its cache only while the main thread is responsive and would reply, too. */
   #receive(client: Served, { bytes, start, end }: InputBody & { readonly kind: 'received' }): void {
     const { link } = client;
     if (!(link instanceof ClientEnd)) throw new TypeError('a simulated thread needs a simulated socket');
@@ -116,10 +116,10 @@ class SimThread implements EndOwner {
     const { ghost } = this.#world.auditor;
     const { sid, machine, isPaused } = this.#main;
     const fail = (when: string): void => ghost.fail(56, 'thread lease', `a thread of ${sid} replies ${when}`);
-    const silentMs = this.#main.moment().now - this.#heardAt;
+    const silentMs = this.#main.moment().now - this.#lastContactAt;
     const leaseMs = Math.min(leaseMsMax, this.#world.knobs.tickMs / 2);
     ghost.mark('a thread replies while the main thread stalls', isPaused);
-    if (silentMs > leaseMs) fail(`${silentMs} ms after the main thread last heard it; the limit is ${leaseMs}`);
+    if (silentMs > leaseMs) fail(`${silentMs} ms after its last contact with the main thread; the limit is ${leaseMs}`);
     if (machine?.cacheSource === undefined || !(machine.isServing || machine.isReadOnly === true))
       fail('while its server allows no cached read');
   }

@@ -19,12 +19,12 @@ export interface World {
   readonly trace: Trace;
   readonly knobs: Knobs;
   readonly config: EnsembleConfig;
-  /** Options for setting up a server. */
+  /** The configuration with which a server is set up. */
   configFor(sid: number): EnsembleConfig;
   readonly kind: MachineKind;
   readonly auditor: Auditor;
-  /** Whether something happens now that may happen at any time, and seldom does. */
+  /** Draws whether a perturbation happens now, at the rate of its knob. */
   chance(name: Perturbation): boolean;
-  /** A line for whoever reads along; never part of the trace. */
+  /** Logs a line. Log lines do not affect the trace hash. */
   note(line: string, sid?: number): void;
 }

@@ -36,7 +36,7 @@ const settledDisk = (seed = 1): SimDisk => {
 };
 
 describe('after a loss of power', () => {
-  it('what was synced by content and by name is there', () => {
+  it('a file survives if it and its directory were synced', () => {
     expect(fates(settled, (disk) => contentOf(disk, '/d/f'))).toEqual(new Set(['1']));
   });
 
@@ -58,7 +58,7 @@ describe('after a loss of power', () => {
     expect(fates(prepare, (disk) => contentOf(disk, '/d/f'))).toEqual(new Set(['', '1', '0']));
   });
 
-  it('a rename is done or not, whole', () => {
+  it('a rename is atomic', () => {
     const prepare = (disk: SimDisk): void => {
       settled(disk);
       disk.rename('/d/f', '/d/g');
@@ -137,7 +137,7 @@ describe('a failed fsync', () => {
     }
   });
 
-  it('leaves in the cache what its kind says', () => {
+  it('leaves the cache as its mode specifies', () => {
     expect(contentOf(failed('kept'), '/d/f')).toBe('2');
     expect(contentOf(failed('reverted'), '/d/f')).toBe('1');
     expect(contentOf(failed('garbage'), '/d/f')).toBe('0');
@@ -145,7 +145,7 @@ describe('a failed fsync', () => {
 });
 
 describe('other faults', () => {
-  it('a full disk takes the beginning of a write before it complains', () => {
+  it('a full disk writes a prefix, then fails with ENOSPC', () => {
     const disk = settledDisk();
     disk.inject({ kind: 'full', bytesLeft: 2 });
     expect(() => disk.write('/d/f', 4, bytes(4, 3))).toThrow('ENOSPC');
@@ -161,13 +161,13 @@ describe('other faults', () => {
     expect(disk.exists('/d/f')).toBe(false);
   });
 
-  it('a file that cannot be read says so, and no other', () => {
+  it('an unreadable file fails with EIO', () => {
     const disk = settledDisk();
     disk.inject({ kind: 'unreadable', path: '/d/f' });
     expect(() => disk.read('/d/f', 0, 1)).toThrow('EIO');
   });
 
-  it('a crash point strikes behind the primitive that was asked for, and nothing changes until the server has stopped', () => {
+  it('a crash point fires after its primitive, and freezes the disk until the server has stopped', () => {
     const disk = settledDisk();
     disk.crashAfter(2, 'write');
     disk.write('/d/f', 0, bytes(1, 5));
@@ -178,7 +178,7 @@ describe('other faults', () => {
     disk.write('/d/f', 0, bytes(1, 8));
   });
 
-  it('rot is there after a loss of power', () => {
+  it('corruption survives a power loss', () => {
     const disk = settledDisk();
     disk.damage('/d/f', 0, 'zero');
     disk.power();

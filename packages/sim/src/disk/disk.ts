@@ -1,35 +1,34 @@
-// The disk of one simulated server, as bad as real ones are allowed to be. Data is durable after an fsync of the file,
-// names after an fsync of the directory. A killed process leaves the cache; a power failure keeps what is durable and,
-// of the rest, whatever hurts: every page old, new or torn at a sector, every change of a name done or not, sizes with
-// or without their data.
+// A simulated disk with the weakest guarantees that a real one may give. Data is durable after an fsync of the file,
+// and names after an fsync of the directory. A kill keeps the page cache. After a power loss, each unsynced page is
+// old, new or torn at a sector, each name change is kept or lost, and a size may change without its data.
 
 import type { PlainDisk } from '@corral/core';
 import type { Random } from '../base/random.ts';
 import { SimFile } from './sim-file.ts';
 import type { SyncFailure } from './sim-file.ts';
 
-/** Every change of the disk is one of these; a server can stop right behind each. */
+/** The operations that change the disk. A crash point can follow each. */
 export type Primitive = 'create' | 'write' | 'sync' | 'truncate' | 'rename' | 'remove' | 'syncDir';
 
 export type DiskFault =
   /** The next fsync (after `skip` good ones) fails. */
   | { readonly kind: 'syncFails'; readonly skip: number; readonly mode: SyncFailure }
-  /** Every fsync reports success and makes nothing durable. No protocol survives this; the checkers say so. */
+  /** Every fsync succeeds but makes nothing durable. No protocol survives this, and the checkers report it. */
   | { readonly kind: 'lies' }
   /** A primitive fails with EIO and changes nothing. */
   | { readonly kind: 'fails'; readonly primitive: Primitive; readonly skip: number }
-  /** So many bytes may still be written; a write beyond comes to a short end. */
+  /** After `bytesLeft` more bytes, a write is cut short with ENOSPC. */
   | { readonly kind: 'full'; readonly bytesLeft: number }
   /** Files whose path contains this cannot be read. */
   | { readonly kind: 'unreadable'; readonly path: string };
 
-/** Thrown at an armed crash point, and by every change behind it; whoever runs the server ends it. */
+/** Thrown at a crash point and by every later change. The caller must stop the server. */
 export class CrashSignal extends Error {
   override readonly name = 'CrashSignal';
   readonly ending: 'kill' | 'power';
 
   constructor(primitive: Primitive, ending: 'kill' | 'power') {
-    super(`behind a ${primitive}`);
+    super(`after a ${primitive}`);
     this.ending = ending;
   }
 }
@@ -50,7 +49,7 @@ export interface DiskWatcher {
   grown(path: string, file: SimFile): void;
   /** Names, sizes or contents changed in any other way. */
   changed(path: string): void;
-  /** An operation has failed, or a write has come to a short end: full. */
+  /** An operation failed. `full`: a short write with ENOSPC. */
   failed(what: Primitive | 'full'): void;
 }
 
@@ -77,11 +76,11 @@ export class SimDisk implements PlainDisk {
   #armed: Armed | undefined;
   /** A crash point was reached: nothing changes until the server has stopped. */
   crash: CrashSignal | undefined;
-  /** Primitives so far. */
+  /** Number of primitives completed. */
   primitives = 0;
-  /** Power fails right behind this one, whatever else is armed; 0: behind none. */
+  /** Power fails when `primitives` reaches this value; 0 disables it. */
   crashAt = 0;
-  /** Faults that have struck. */
+  /** Number of injected faults that have fired. */
   faultsStruck = 0;
   /** A failed fsync has left garbage in the cache. */
   isCacheGarbled = false;
@@ -100,7 +99,7 @@ export class SimDisk implements PlainDisk {
     return this.#faults.some(({ kind }) => kind === 'lies');
   }
 
-  /** Whether a fault is waiting to strike. */
+  /** Whether a fault or a crash point is armed. */
   get isFaulty(): boolean {
     return this.#faults.length > 0 || this.#armed !== undefined;
   }
@@ -111,7 +110,7 @@ export class SimDisk implements PlainDisk {
     this.#armed = undefined;
   }
 
-  /** Stops the server right behind the k-th primitive from now: the machine without power, or only the process. */
+  /** Arms a crash point after the k-th primitive from now. */
   crashAfter(k: number, primitive: Primitive | 'any' = 'any', ending: 'kill' | 'power' = 'power'): void {
     this.#armed = { primitive, ending, left: k };
   }
@@ -152,7 +151,7 @@ export class SimDisk implements PlainDisk {
 
   // Changing. Each method is one primitive.
 
-  /** A new, empty file; one of that name is replaced, or refused. */
+  /** Creates an empty file. With `exclusive`, fails if the file exists. */
   create(path: string, mode: 'exclusive' | 'replace' = 'replace'): void {
     if (mode === 'exclusive' && this.names.has(path)) throw new DiskError('EEXIST', path);
     this.#maybeFail('create', path);
@@ -160,7 +159,7 @@ export class SimDisk implements PlainDisk {
     this.#done('create');
   }
 
-  /** Writes at an offset. Out of space, a beginning of it is written before the failure shows. */
+  /** If the disk is full, writes a prefix and then fails. */
   write(path: string, offset: number, bytes: Uint8Array): void {
     const file = this.#get(path);
     this.#maybeFail('write', path);
@@ -248,12 +247,12 @@ export class SimDisk implements PlainDisk {
 
   // Crashes.
 
-  /** The process is gone, the cache is not. */
+  /** A kill keeps the page cache. */
   kill(): void {
     this.#armed = this.crash = undefined;
   }
 
-  /** Power fails: what is not durable is up to chance. */
+  /** A power loss keeps or drops each unsynced change at random. */
   power(): void {
     this.#armed = this.crash = undefined;
     this.isCacheGarbled = false;
@@ -271,7 +270,6 @@ export class SimDisk implements PlainDisk {
     this.watcher?.changed('/');
   }
 
-  /** Somebody empties the disk. */
   wipe(): void {
     this.names.clear();
     this.durableNames.clear();
@@ -279,7 +277,7 @@ export class SimDisk implements PlainDisk {
     this.watcher?.changed('/');
   }
 
-  /** Gets what another disk has, which must not be used any more. */
+  /** Takes the durable files of another disk, which must not be used afterwards. */
   takeOver(other: SimDisk): void {
     this.wipe();
     for (const [path, file] of other.durableNames) {
@@ -289,19 +287,19 @@ export class SimDisk implements PlainDisk {
     this.watcher?.changed('/');
   }
 
-  /** Rot: one sector of a file changes by itself. */
+  /** Corrupts one sector. */
   damage(path: string, sector: number, mode: 'flip' | 'zero'): void {
     this.#get(path).damage(sector, mode);
     this.watcher?.changed(path);
   }
 
-  /** Rot: one bit changes by itself. */
+  /** Corrupts one bit. */
   flip(path: string, offset: number, bit: number): void {
     this.#get(path).flip(offset, bit);
     this.watcher?.changed(path);
   }
 
-  // Counting.
+  // Crash points and fault injection.
 
   #done(primitive: Primitive): void {
     this.primitives++;

@@ -1,5 +1,5 @@
-// The simulated disk and the log's reader have to agree on what a power failure can leave. If the disk leaves more than the
-// reader explains, a run reports damage that nobody has done, and only one seed in many thousands shows it.
+// The simulated disk and the log reader must agree on what a power loss can leave. Otherwise a run reports corruption
+// that was never injected, and only one seed in many thousands shows it.
 
 import { LogScanner, appendRecord, durableMark, logFileHeader, markBytes } from '@corral/core';
 import { JuteWriter } from '@corral/protocol';

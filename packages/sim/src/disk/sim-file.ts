@@ -1,10 +1,9 @@
-// One file of a simulated disk: what the system's cache holds, what the disk holds, and which sectors of the one have
-// not reached the other.
+// A simulated file: its cached content, its durable content, and the dirty sectors.
 
 import { copyOf } from '../base/allocate.ts';
 import type { Random } from '../base/random.ts';
 
-/** A failed fsync loses the data: it never becomes durable, and nobody tries again. */
+/** The state of the cache after a failed fsync. In every mode the data never becomes durable. */
 export type SyncFailure = 'kept' | 'reverted' | 'garbage';
 
 /** A disk writes a sector whole or not at all. */
@@ -15,10 +14,10 @@ const sectorsPerPage = 8;
 const none = new Uint8Array(0);
 
 export class SimFile {
-  /** Content as a running system reads it; bytes behind `size` mean nothing. */
+  /** Content in the page cache. Bytes past `size` are undefined. */
   cached: Uint8Array = none;
   size = 0;
-  /** Content as it is on the disk; zeros behind `durableSize`. */
+  /** Content on disk. Bytes past `durableSize` are zero. */
   durable: Uint8Array = none;
   durableSize = 0;
   /** Sectors whose cached content was not written back. */
@@ -55,7 +54,7 @@ export class SimFile {
     if (size % sectorBytes !== 0) this.#touch(size - 1, size);
   }
 
-  /** Everything cached reaches the disk. True when nothing durable changed but the end. */
+  /** Writes back all dirty sectors. Returns true if the file was only appended to. */
   sync(): boolean {
     const before = this.durableSize;
     const onlyGrew = !this.#wasCut && this.#writtenFrom >= before - unsealedBytes;
@@ -101,9 +100,9 @@ export class SimFile {
   }
 
   /**
-   * Whether a write loses a sector and keeps a later one, with no legible mark of an earlier batch in front of the gap.
-   * Such a write keeps its end as well. This is a limit of the model: without either mark, a log with a hole looks like
-   * one that has rotted, and a server treats it as damaged on purpose (durable-mark.test.ts).
+   * Whether a torn write loses a sector but keeps a later one, with no readable durability mark before the gap. Such a
+   * write also keeps its own mark. This is a limit of the model: without either mark, the hole is indistinguishable
+   * from corruption, and the server deliberately reports it as such (durable-mark.test.ts).
    */
   #hasHole(kept: readonly number[]): boolean {
     const first = Math.min(...this.dirty);
@@ -112,7 +111,7 @@ export class SimFile {
     return (isMarkGone || isMarkIllegible) && Math.max(...kept) - first >= kept.length;
   }
 
-  /** A sector rots, on the disk and in what is read from it. */
+  /** Corrupts a sector, both on disk and in the cache. */
   damage(sector: number, mode: 'flip' | 'zero'): void {
     const start = sector * sectorBytes;
     const end = Math.min(start + sectorBytes, this.size);
@@ -158,5 +157,5 @@ export class SimFile {
  * end.
  */
 const unsealedBytes = 28;
-/** A server does not cut a log on the word of fewer bytes of a mark than these. */
+/** Minimum bytes by which a server recognizes a durability mark. */
 const legibleBytesMin = 4;

@@ -1,7 +1,7 @@
 // Clients repeat the same reads at one server, whose threads reply from their caches. Meanwhile the nodes change, the main thread
 // stalls, and the server changes its role or replaces its tree.
 
-import type { Question } from '../model/requests.ts';
+import type { ModelRequest } from '../model/requests.ts';
 import type { SimNode } from '../cluster/node.ts';
 import { leaves, root, setRoot } from './drill.ts';
 import type { Drill } from './drill.ts';
@@ -22,7 +22,7 @@ export function exerciseCaches(drill: Drill): void {
 class Caches {
   readonly #drill: Drill;
   readonly #node: SimNode;
-  readonly #reads: readonly Question[];
+  readonly #reads: readonly ModelRequest[];
   /** Short enough to keep a thread's lease alive. */
   readonly #slowMs: number;
   #reader: Probe | undefined;

@@ -5,7 +5,7 @@ import type { Cluster } from '../cluster/cluster.ts';
 import { plainKnobs } from '../knobs/knobs.ts';
 import { audit } from '../model/audit.ts';
 import { drawWrite } from '../model/draw.ts';
-import type { Question } from '../model/requests.ts';
+import type { ModelRequest } from '../model/requests.ts';
 import type { SimNode } from '../cluster/node.ts';
 import type { Random } from '../base/random.ts';
 import { Probe } from './probe.ts';
@@ -14,7 +14,7 @@ import { Probe } from './probe.ts';
 export const root = '/d';
 export const leaves = ['/d/a', '/d/b'] as const;
 export const paths = [root, ...leaves] as const;
-export const setRoot: Question = { kind: 'set', path: root, value: 'set', version: -1 };
+export const setRoot: ModelRequest = { kind: 'set', path: root, value: 'set', version: -1 };
 
 const firstId = 110;
 const sessionMs = 10_000;
@@ -76,7 +76,7 @@ export class Drill {
     return probe;
   }
 
-  drawWrite(path = this.random.pick(leaves)): Question {
+  drawWrite(path = this.random.pick(leaves)): ModelRequest {
     const { random } = this;
     // Runs with reconfigurations skip all access checks.
     if (this.cluster.knobs.reconfigs === 0 && random.chance(10))
@@ -84,7 +84,7 @@ export class Drill {
     return random.chance(25) ? setRoot : { ...drawWrite(random, false), path };
   }
 
-  drawRead(watch: boolean): Question {
+  drawRead(watch: boolean): ModelRequest {
     return { kind: this.random.pick(['get', 'exists', 'children'] as const), path: this.random.pick(paths), watch };
   }
 

@@ -21,12 +21,12 @@ const workloads = [
 const lots = workloads.flatMap(({ percent }, index) => Array<number>(percent).fill(index + 1));
 const delayMaxMs = 2;
 
-/** Pays for a long drill. */
+/** Shortens the rest of the run, to offset the time of a long drill. */
 const shortPlan = { events: 100, visitors: 0, writer: 0, idle: 0 };
 
 type Drawn = { readonly drill: number; readonly threads: number } & Partial<typeof shortPlan>;
 
-/** `isMixed`: there are Apache members, beside which the history id has rules of its own. */
+/** `isMixed`: the ensemble has Apache members, which changes how the history id is agreed. */
 export function drawDrill(random: Random, isMixed: boolean, isSmall: boolean): Drawn {
   const drill = lots.at(random.below(100)) ?? (isMixed && random.chance(25) ? 1 : 0);
   const hasThreads = drill === 0 ? random.chance(2) : workloads[drill - 1].run === exerciseCaches || random.chance(10);

@@ -1,4 +1,4 @@
-// Interrupts the first epochs of a new ensemble while it agrees on its history id, so that servers meet with different ids.
+// Interrupts the first epochs of a new ensemble while it agrees on its history id, so that servers reconnect with different ids.
 
 import type { PacketName } from '@corral/protocol';
 import type { Drill } from './drill.ts';

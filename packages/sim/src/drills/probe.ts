@@ -1,10 +1,9 @@
-// A visitor with a single connection. It sends no pings, has no timeout and never reconnects, so it hides nothing that a
-// server does to its connection or its session.
+// A model client with a single connection. It has no pings, timeout or reconnect, which could mask a server's mistake.
 
-import { Visitor } from '../model/model-client.ts';
+import { ModelClient } from '../model/model-client.ts';
 import type { Answer } from '../model/model-client.ts';
 
-export class Probe extends Visitor {
+export class Probe extends ModelClient {
   get answers(): Answer[] {
     return this.connections.flat().filter((item) => item.kind === 'answer');
   }

@@ -48,7 +48,7 @@ function closeAmidWrites(drill: Drill): void {
   conflict();
   owner.ask(...(random.chance(30) ? [drill.drawWrite()] : []), { kind: 'close' });
   conflict();
-  const isClosing = ghost.undecidedTo(ghost.newestProposal).some(({ payload }) => {
+  const isClosing = ghost.uncommittedTo(ghost.newestProposal).some(({ payload }) => {
     const { header, txn } = readTxnPayload(payload, 0, payload.length);
     return txn.kind === 'closeSession' && header.clientId === owner.session;
   });

@@ -1,4 +1,4 @@
-// How the faults of a plan are carried out. Each says in words what it has done, or nothing when it does not apply now.
+// Injects the faults of a plan. Each returns a description, or undefined if it does not apply in the current state.
 
 import type { PacketName } from '@corral/protocol';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -8,25 +8,25 @@ import { loseFile } from './lost-file.ts';
 import { moveSession } from './moving-session.ts';
 import { serveReadOnly, snapshotOnDemand } from './read-only.ts';
 import type { SimNode } from '../cluster/node.ts';
-import { bringOldData, knowsItsHistory } from './foreign-data.ts';
+import { installForeignData, hasFinalHistoryId } from './foreign-data.ts';
 import { nameOf } from '../base/addresses.ts';
 import { interesting } from '../plan/plan.ts';
 import type { Due, FaultKind } from '../plan/plan.ts';
 import type { Random } from '../base/random.ts';
-import { rotRecord } from './log-corruption.ts';
+import { corruptRecord } from './log-corruption.ts';
 import type { SyncFailure } from '../disk/sim-file.ts';
 
-interface Blow {
+interface FaultContext {
   readonly cluster: Cluster;
   readonly random: Random;
   /** A server that is up. */
   readonly node: SimNode;
-  /** Another one; the same when there is no other. */
+  /** A second server, or the same one if it is alone. */
   readonly other: number;
-  /** The packet behind which this happens. */
+  /** The packet that triggered the fault. */
   readonly packet: PacketName | undefined;
 }
-type Fault = (blow: Blow) => string | undefined;
+type Fault = (context: FaultContext) => string | undefined;
 
 const primitives: readonly (Primitive | 'any')[] = [
   ...(['any', 'any', 'sync', 'rename', 'syncDir', 'truncate', 'remove', 'create', 'write'] as const),
@@ -39,8 +39,12 @@ const answers: Partial<Record<PacketName, readonly (Primitive | 'any')[]>> = {
 };
 const syncFailures: readonly SyncFailure[] = ['kept', 'reverted', 'garbage'];
 
-/** Carries out a fault. */
-export function strike(cluster: Cluster, random: Random, kind: FaultKind, { near, packet }: Due): string | undefined {
+export function injectFault(
+  cluster: Cluster,
+  random: Random,
+  kind: FaultKind,
+  { near, packet }: Due,
+): string | undefined {
   const all = [...cluster.nodes.values()];
   const up = all.filter(({ state }) => state === 'up');
   if (kind === 'start') {
@@ -48,14 +52,14 @@ export function strike(cluster: Cluster, random: Random, kind: FaultKind, { near
     return down.length > 0 ? startOne(random, random.pick(down)) : undefined;
   }
   if (up.length === 0) return undefined;
-  // A packet of a synchronisation concerns the learner.
+  // Faults triggered by a synchronization packet target the learner.
   const node = pickNode(random, up, packet && answers[packet] ? near.slice(1) : near);
   const others = all.map(({ sid }) => sid).filter((sid) => sid !== node.sid);
   const other = others.length === 0 ? node.sid : random.pick(others);
   return faults[kind]({ cluster, random, node, other, packet });
 }
 
-/** Some starts do not come to their end. */
+/** Starts a server, sometimes with a crash or a disk error during startup. */
 function startOne(random: Random, node: SimNode): string {
   if (random.chance(15)) node.disk.crashAfter(random.between(1, 4));
   else if (random.chance(5)) node.disk.inject({ kind: 'fails', primitive: 'sync', skip: 0 });
@@ -63,7 +67,7 @@ function startOne(random: Random, node: SimNode): string {
   return `${node.name} starts`;
 }
 
-/** Servers that have to do with the packet at hand are hit most often, and the leader more often than the others. */
+/** Prefers the sender and receiver of the triggering packet, then the leader. */
 function pickNode(random: Random, up: readonly SimNode[], near: readonly number[]): SimNode {
   const close = up.filter(({ sid }) => near.includes(sid));
   if (close.length > 0 && random.chance(70)) return random.pick(close);
@@ -76,12 +80,12 @@ function crashPoint(ending: 'kill' | 'power'): Fault {
     const known = packet && answers[packet];
     const [count, primitive] = [random.between(1, known ? 3 : 6), random.pick(known ?? primitives)];
     node.disk.crashAfter(count, primitive, ending);
-    return `${node.name} will stop (${ending}) behind operation ${count} (${primitive}) of its disk`;
+    return `${node.name} will stop (${ending}) after operation ${count} (${primitive}) of its disk`;
   };
 }
 
-/** Links are whole again by themselves in most cases. */
-function untilHealed({ cluster, random }: Blow, what: string): string {
+/** Most network faults heal after a random time. */
+function untilHealed({ cluster, random }: FaultContext, what: string): string {
   if (!random.chance(60)) return what;
   const ms = random.between(50, 5000);
   cluster.queue.after(ms, () => {
@@ -91,13 +95,13 @@ function untilHealed({ cluster, random }: Blow, what: string): string {
   return `${what} for ${ms} ms`;
 }
 
-/** Whether a server may lose what it knows. */
-function canDoWithout({ nodes, knobs, auditor }: Cluster, node: SimNode): boolean {
+/** Whether the ensemble can tolerate the loss of this server's data. */
+function toleratesDataLoss({ nodes, knobs, auditor }: Cluster, node: SimNode): boolean {
   if (!auditor.ghost.hasQuorum(({ sid }) => sid !== node.sid)) return false;
-  // Two of three voters with their memory are needed; one that has lost it has no vote.
-  if (knobs.voters < 3 || [...nodes.values()].some(({ isExcused }) => isExcused)) return false;
-  // Where members leave, the one that lost its disk may be needed for a majority: nobody could help it. Before there was any
-  // leader all servers look empty, and a promise that is lost then is beyond the model.
+  // A server that lost its data has no vote, so at least two intact voters must remain.
+  if (knobs.voters < 3 || [...nodes.values()].some(({ hasInjectedDamage }) => hasInjectedDamage)) return false;
+  // After a reconfiguration, a quorum may depend on the server that lost its disk. Before the first leader, all servers
+  // look empty, and losing an accepted epoch then is outside the fault model.
   return knobs.reconfigs === 0 && auditor.ghost.established.size > 0;
 }
 
@@ -124,16 +128,16 @@ const faults: Readonly<Record<Exclude<FaultKind, 'start'>, Fault>> = {
     const ms = random.between(10, 4000);
     node.pause();
     cluster.queue.after(ms, () => node.resume());
-    return `${node.name} stands still for ${ms} ms`;
+    return `${node.name} pauses for ${ms} ms`;
   },
   wallClock: ({ random, node }) => {
     const seconds = random.between(-3600, 3600);
     node.clock.stepWall(1000 * seconds);
-    return `the wall clock of ${node.name} is set by ${seconds} s`;
+    return `the wall clock of ${node.name} jumps by ${seconds} s`;
   },
   handOver: ({ cluster, random, node }) => {
     node.process?.handOver(cluster.knobs.tickMs * random.between(1, 10));
-    return `${node.name} is asked to let another server lead`;
+    return `${node.name} is asked to hand over leadership`;
   },
   retire: ({ cluster, random, node }) => {
     const { process } = node;
@@ -144,20 +148,20 @@ const faults: Readonly<Record<Exclude<FaultKind, 'start'>, Fault>> = {
       node.kill();
       node.start();
     });
-    return `${node.name} is told to stop, and is restarted after ${ms} ms`;
+    return `${node.name} shuts down gracefully, and restarts after ${ms} ms`;
   },
   wipe: ({ cluster, node }) => {
-    if (!canDoWithout(cluster, node)) return undefined;
+    if (!toleratesDataLoss(cluster, node)) return undefined;
     node.wipe();
     return `the disk of ${node.name} is replaced`;
   },
   oldData: ({ cluster, random, node }) => {
-    if (!canDoWithout(cluster, node) || !knowsItsHistory(cluster)) return undefined;
-    // Apache's servers cannot tell one history from another.
+    if (!toleratesDataLoss(cluster, node) || !hasFinalHistoryId(cluster)) return undefined;
+    // Apache servers have no history id.
     if (cluster.knobs.apache > 0) return undefined;
     node.kill('its disk is replaced');
-    node.isExcused = true;
-    bringOldData(cluster, node, random.between(1, 9));
+    node.hasInjectedDamage = true;
+    installForeignData(cluster, node, random.between(1, 9));
     return `${node.name} gets the data of another ensemble`;
   },
   snapshot: ({ cluster, random, node }) => snapshotOnDemand(cluster, node, random.pick([30, 1000])),
@@ -166,8 +170,9 @@ const faults: Readonly<Record<Exclude<FaultKind, 'start'>, Fault>> = {
 
   // Disks.
   loseFile: ({ cluster, random, node, packet }) =>
-    canDoWithout(cluster, node) ? loseFile(cluster, node, random, packet === 'snap') : undefined,
-  rot: ({ cluster, random, node }) => (canDoWithout(cluster, node) ? rotRecord(cluster, node, random) : undefined),
+    toleratesDataLoss(cluster, node) ? loseFile(cluster, node, random, packet === 'snap') : undefined,
+  rot: ({ cluster, random, node }) =>
+    toleratesDataLoss(cluster, node) ? corruptRecord(cluster, node, random) : undefined,
   syncFails: ({ random, node }) => {
     const mode = random.pick(syncFailures);
     node.disk.inject({ kind: 'syncFails', skip: random.below(4), mode });
@@ -188,7 +193,7 @@ const faults: Readonly<Record<Exclude<FaultKind, 'start'>, Fault>> = {
     node.process?.holdDisk();
     const ms = random.between(10, 3000);
     if (random.chance(70)) cluster.queue.after(ms, () => node.process?.releaseDisk());
-    return `the disk of ${node.name} does nothing for a while`;
+    return `the disk of ${node.name} stalls`;
   },
   slowDisk: ({ random, node }) => {
     node.diskDelayMs = random.pick([20, 50, 150, 400]);
@@ -205,40 +210,43 @@ const faults: Readonly<Record<Exclude<FaultKind, 'start'>, Fault>> = {
     const ms = (node.process!.names.failsAfterMs = random.pick([1, 30_000]));
     return `the name lookups of ${node.name} fail after ${ms} ms`;
   },
-  cut: (blow) => {
-    blow.cluster.network.cut(blow.node.sid, blow.other);
-    blow.cluster.network.cut(blow.other, blow.node.sid);
-    return untilHealed(blow, `${blow.node.name} and ${nameOf(blow.other)} cannot reach each other`);
+  cut: (context) => {
+    context.cluster.network.cut(context.node.sid, context.other);
+    context.cluster.network.cut(context.other, context.node.sid);
+    return untilHealed(context, `${context.node.name} and ${nameOf(context.other)} cannot reach each other`);
   },
-  oneWay: (blow) => {
-    blow.cluster.network.cut(blow.node.sid, blow.other);
-    return untilHealed(blow, `nothing passes from ${blow.node.name} to ${nameOf(blow.other)}`);
+  oneWay: (context) => {
+    context.cluster.network.cut(context.node.sid, context.other);
+    return untilHealed(context, `the link from ${context.node.name} to ${nameOf(context.other)} is cut`);
   },
-  isolate: (blow) => {
-    blow.cluster.network.isolate(blow.node.sid, blow.random.chance(30) ? 'atOnce' : 'later');
-    return untilHealed(blow, `${blow.node.name} is cut off from all others`);
+  isolate: (context) => {
+    context.cluster.network.isolate(context.node.sid, context.random.chance(30) ? 'atOnce' : 'later');
+    return untilHealed(context, `${context.node.name} is cut off from all others`);
   },
   reset: ({ cluster, node, other }) => {
     cluster.network.reset(node.sid, other);
     return `the connections of ${node.name} and ${nameOf(other)} break`;
   },
-  stall: (blow) => {
-    blow.cluster.network.stall(blow.node.sid, blow.other);
-    return untilHealed(blow, `${nameOf(blow.other)} reads nothing from ${blow.node.name}`);
+  stall: (context) => {
+    context.cluster.network.stall(context.node.sid, context.other);
+    return untilHealed(context, `${nameOf(context.other)} reads nothing from ${context.node.name}`);
   },
-  hold: (blow) => {
-    const name = blow.random.pick(interesting);
-    blow.cluster.network.hold(blow.node.sid, blow.other, name, blow.random.below(3));
-    return untilHealed(blow, `${name} from ${blow.node.name} to ${nameOf(blow.other)} waits`);
+  hold: (context) => {
+    const name = context.random.pick(interesting);
+    context.cluster.network.hold(context.node.sid, context.other, name, context.random.below(3));
+    return untilHealed(context, `${name} from ${context.node.name} to ${nameOf(context.other)} is held`);
   },
-  narrow: (blow) => {
-    const bytes = blow.random.pick([20, 100, 500]);
-    blow.cluster.network.narrow(blow.node.sid, blow.other, bytes);
-    return untilHealed(blow, `${blow.node.name} gets ${bytes} bytes at a time through to ${nameOf(blow.other)}`);
+  narrow: (context) => {
+    const bytes = context.random.pick([20, 100, 500]);
+    context.cluster.network.narrow(context.node.sid, context.other, bytes);
+    return untilHealed(
+      context,
+      `the link from ${context.node.name} to ${nameOf(context.other)} delivers ${bytes} bytes at a time`,
+    );
   },
   healNetwork: ({ cluster }) => {
     cluster.network.release();
     cluster.network.heal();
-    return 'the network is whole again';
+    return 'the network is healed';
   },
 };

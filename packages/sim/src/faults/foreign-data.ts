@@ -1,4 +1,4 @@
-// The data of another ensemble: what a member has that was away while all others were begun anew.
+// Gives a server the data of another ensemble, as if it had been offline while all others were reinitialized.
 
 import { decodeText } from '@corral/protocol';
 import { SimClient } from '../clients/clients.ts';
@@ -6,24 +6,24 @@ import { Cluster } from '../cluster/cluster.ts';
 import type { SimNode } from '../cluster/node.ts';
 import { dataDir } from '../base/addresses.ts';
 
-const patienceMs = 30_000;
+const waitMsMax = 30_000;
 
-/** Whether every member has the final number of its history on disk. Before that, it cannot tell its own from another. */
-export const knowsItsHistory = ({ members }: Cluster): boolean =>
+/** Whether every member has the final history id on disk. Until then, foreign data cannot be detected. */
+export const hasFinalHistoryId = ({ members }: Cluster): boolean =>
   members.every(({ disk }) => {
     const file = disk.durableNames.get(`${dataDir}/historyId`);
     return file !== undefined && Number(decodeText(file.durable, 0, file.safeSize)) > 0;
   });
 
-/** Puts the disk of a server of the same number, in an ensemble of the same size that has lived on its own, into a server. */
-export function bringOldData({ kind, knobs, seed, auditor }: Cluster, node: SimNode, writes: number): void {
+/** Runs a separate ensemble of the same size, and gives `node` the disk of the server with the same id. */
+export function installForeignData({ kind, knobs, seed, auditor }: Cluster, node: SimNode, writes: number): void {
   const old = new Cluster({ kind, knobs, seed: seed + 1000 });
   old.startAll();
   const client = new SimClient(old, 1, [node.sid], 100 * knobs.tickMs);
   client.start();
   for (let i = 1; i <= writes; i++) client.submit({ kind: 'create', path: `/old${i}`, value: 'old' });
-  if (!old.runUntil(() => client.isIdle && old.isConverged && knowsItsHistory(old), patienceMs))
-    throw new Error('the old ensemble does not work');
+  if (!old.runUntil(() => client.isIdle && old.isConverged && hasFinalHistoryId(old), waitMsMax))
+    throw new Error('the foreign ensemble did not converge');
   old.node(node.sid).power();
   auditor.foreign(node.sid, () => node.disk.takeOver(old.node(node.sid).disk));
 }

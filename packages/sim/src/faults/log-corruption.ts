@@ -1,5 +1,5 @@
-// Invariant 47: a confirmed log record that rots is never taken for the torn tail of a crash. A server that cut its log there
-// would vote as if it had never acknowledged the rest.
+// Invariant 47: a corrupt durable record is never mistaken for a torn tail. A server that truncated its log there would
+// vote as if it had never acknowledged the rest.
 
 import { JuteReader } from '@corral/protocol';
 import { loggedTxn, payloadsIn } from '../ghost/durable-history.ts';
@@ -21,14 +21,14 @@ interface Place {
 
 const headerBytes = 16;
 const prefixBytes = 12;
-/** The note after the last record that says how much of the file was durable before the last batch. */
+/** The durability mark after the last record: it stores how much of the file was durable before the last batch. */
 const mark = { magic: 0x43524c4d, bytes: 28, durableToAt: 12 };
 
-/** Switches a server off, damages a decided record that no snapshot covers, and starts the server again. */
-export function rotRecord({ auditor }: Cluster, node: SimNode, random: Random): string | undefined {
+/** Powers a server off, corrupts a committed record that no snapshot covers, and restarts the server. */
+export function corruptRecord({ auditor }: Cluster, node: SimNode, random: Random): string | undefined {
   const { ghost } = auditor;
   const view = ghost.server(node.sid);
-  const isNeeded = ({ zxid }: { zxid: number }): boolean => zxid > view.history.base && ghost.decidedHash.has(zxid);
+  const isNeeded = ({ zxid }: { zxid: number }): boolean => zxid > view.history.base && ghost.committedHash.has(zxid);
   if (!view.history.txns.some(isNeeded)) return undefined;
   node.power();
   const logs = [...node.disk.names.keys()].filter(
@@ -37,7 +37,7 @@ export function rotRecord({ auditor }: Cluster, node: SimNode, random: Random): 
   const records = logs.flatMap((path) => recordsIn(ghost, node, path));
   const needed = records.filter(isNeeded);
   if (needed.length === 0) return `${node.name} loses its power`;
-  // A blank sector in the last batch is exactly what a power failure leaves, so no server could tell the difference.
+  // A blank sector in the last batch is indistinguishable from a torn write.
   const lastOf = new Map(records.map((record) => [record.path, record]));
   const early = needed.filter(
     (record) => (sectorOf(record) + 1) * sectorBytes <= lastBatchStart(node, lastOf.get(record.path)!),
@@ -45,15 +45,20 @@ export function rotRecord({ auditor }: Cluster, node: SimNode, random: Random): 
   const isBlanked = early.length > 0 && random.chance(80);
   const record = random.pick(isBlanked ? early : needed);
   const { path, zxid, start, end } = record;
-  ghost.mark(zxid === view.history.last ? 'the last record of a log rots' : 'a record rots in the middle of a log');
-  node.isExcused = true;
+  ghost.mark(
+    zxid === view.history.last
+      ? 'the last record of a log is corrupted'
+      : 'a record in the middle of a log is corrupted',
+  );
+  node.hasInjectedDamage = true;
   auditor.damaged(node.sid);
   ghost.mark('a confirmed sector of a log turns blank', isBlanked);
   if (isBlanked) node.disk.damage(path, sectorOf(record), 'zero');
   else node.disk.flip(path, random.between(start, end - 1), random.below(8));
 
   if (node.start()) {
-    if (!view.isAmnesic) ghost.fail(47, 'rot', `${node.sid} starts as if its record of ${hex(zxid)} had not rotted`);
+    if (!view.hasLostData)
+      ghost.fail(47, 'rot', `server ${node.sid} started without detecting the corrupt record ${hex(zxid)}`);
     // It has set its history aside, and must recover without an operator.
     view.isDamaged = false;
   }
@@ -74,7 +79,7 @@ function recordsIn(ghost: Ghost, { disk }: SimNode, path: string): Place[] {
   return records;
 }
 
-/** 0 when the file does not say. */
+/** Returns 0 if the file has no valid durability mark. */
 function lastBatchStart({ disk }: SimNode, { path, end }: Place): number {
   const bytes = disk.read(path, end, mark.bytes);
   if (bytes.length < mark.bytes || new JuteReader(bytes).int() !== mark.magic) return 0;

@@ -16,7 +16,7 @@ const kindsOfFiles = [/Epoch$/, /\/log\.\w+$/, snapshots, /(Epoch\.copy|newestLo
 const factsOf = ({ history: { acceptedEpoch, currentEpoch, last } }: ServerView): string =>
   `epochs ${acceptedEpoch}/${currentEpoch} and zxid ${hex(last)}`;
 
-/** Stops a server, takes one of its files, and starts it again. `isAfterSnap`: the file is the snapshot that it is receiving. */
+/** Stops a server, destroys one of its files, and restarts it. `isAfterSnap`: the file is the snapshot being received. */
 export function loseFile(cluster: Cluster, node: SimNode, random: Random, isAfterSnap: boolean): string | undefined {
   const { auditor, network, nodes, knobs } = cluster;
   const { ghost } = auditor;
@@ -47,7 +47,7 @@ export function loseFile(cluster: Cluster, node: SimNode, random: Random, isAfte
   const loss = random.pick<Loss>(['missing', 'empty', path.includes('Epoch') ? 'stale' : 'missing']);
   const olderEpoch = Math.max(0, view.history.currentEpoch - random.below(2));
 
-  node.isExcused = true;
+  node.hasInjectedDamage = true;
   auditor.damaged(sid);
   disk.remove(path);
   if (loss !== 'missing') {
@@ -62,7 +62,7 @@ export function loseFile(cluster: Cluster, node: SimNode, random: Random, isAfte
   const votes = node.process?.machine?.hasVote === true;
   ghost.mark(votes ? 'a lost file is harmless' : 'a lost file costs the vote');
   if (votes && factsOf(view) !== before)
-    ghost.fail(61, 'lost file', `${sid} had ${before}; ${path} is ${loss}, and it votes with ${factsOf(view)}`);
+    ghost.fail(61, 'lost file', `server ${sid} had ${before}; ${path} is ${loss}, and it votes with ${factsOf(view)}`);
   if (votes) view.isDamaged = false;
   return `${node.name} restarts, and ${path} is ${loss}`;
 }

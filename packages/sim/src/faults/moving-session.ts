@@ -28,7 +28,7 @@ export function moveSession(cluster: Cluster, random: Random): string | undefine
     client.submit({ kind: 'create', path, value: '' });
     client.answered = (done) => {
       if (done.error === errorCodes.NodeExists && path !== existingPath)
-        ghost.fail(60, 'own reply', `client ${client.id} is told that ${path} exists, which nobody else creates`);
+        ghost.fail(60, 'own reply', `client ${client.id} got NodeExists for ${path}, which no other client creates`);
       client.stop();
     };
   };

@@ -54,8 +54,8 @@ export function serveReadOnly(cluster: Cluster, node: SimNode, random: Random): 
   network.heal();
   const isConnected = (): boolean =>
     [...network.connections.values()].some(
-      ({ port, dialler, acceptor, toAcceptor }) =>
-        port === 'election' && !toAcceptor.isEnding && [dialler, acceptor].includes(node.sid),
+      ({ port, dialer, acceptor, toAcceptor }) =>
+        port === 'election' && !toAcceptor.isEnding && [dialer, acceptor].includes(node.sid),
     );
   cluster.runUntil(isConnected, readOnlyAfterMs);
   snapshotOnDemand(cluster, node, random.pick([4, 8, 100]));
@@ -80,7 +80,7 @@ function startReader(cluster: Cluster, { sid }: SimNode): SimClient {
   reader.connected = () => (reader.isReadOnly ? ghost.mark('a client is served read-only') : reader.stop());
   reader.answered = ({ op, outcome, error }) => {
     if (outcome !== 'unknown' && (error === errorCodes.NotReadOnly) === (op.kind === 'get'))
-      ghost.fail(62, 'read-only mode', `${sid} answers ${op.kind} with error ${error}`);
+      ghost.fail(62, 'read-only mode', `server ${sid} answers ${op.kind} with error ${error}`);
   };
   for (const kind of ['get', 'sync', 'delete'] as const) reader.submit({ kind, path: '/a' });
   reader.start();

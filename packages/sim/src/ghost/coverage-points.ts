@@ -1,5 +1,5 @@
-// Situations that random runs have to come into, by what the simulator sees: packets, transactions, roles, disks, answers and
-// faults. A campaign counts them and names those it has missed, for a rule that is never in danger proves nothing.
+// Coverage points: situations that random runs must reach. A campaign counts them and reports the missed ones, because
+// an invariant that is never exercised proves nothing.
 
 import { errorTable } from '@corral/protocol';
 
@@ -15,60 +15,60 @@ export const marks = [
   'another server leads the next epoch',
   'a follower has promised this epoch before',
   'a follower without a history promises an epoch',
-  'a follower that was elected against has a longer history',
-  'a promise comes when the leader has begun',
+  'a follower is ahead of the elected leader',
+  'an ACKEPOCH arrives after the leader is established',
   'a leader begins with every voter',
   'a leader begins with a bare majority',
-  'a leader begins with transactions that nobody had decided',
+  'a leader begins with uncommitted transactions',
   'a leader begins with no history at all',
-  'a leader begins behind an epoch without transactions',
-  'a leader begins and transactions of others are given up',
-  // Synchronisation.
+  'a leader begins after an epoch without transactions',
+  "a leader begins and other servers' proposals are discarded",
+  // Synchronization.
   ...['DIFF without transactions', 'DIFF with transactions', 'TRUNC'],
   ...['SNAP', 'an observer gets a DIFF', 'an observer gets a SNAP'],
   'TRUNC over several log files',
   'SNAP to a server with a history',
-  'a learner is lost while it is synchronised',
-  'a learner joins while proposals are on their way',
+  'a learner disconnects during synchronization',
+  'a learner joins while proposals are outstanding',
   'a proposal between NEWLEADER and UPTODATE',
   'a commit between NEWLEADER and UPTODATE',
-  'a follower has the history of a leader that has begun',
+  'a follower synchronizes with an established leader',
   // Broadcast.
-  'decided by a bare majority',
-  'decided by more than a majority',
-  'decided without the disk of its leader',
-  'three proposals on their way',
-  'ten proposals on their way',
+  'committed by a bare majority',
+  'committed by more than a majority',
+  'committed without the disk of its leader',
+  'three outstanding proposals',
+  'ten outstanding proposals',
   'a leader proposes when another epoch has begun',
-  'the numbers of an epoch are used up',
-  'a follower acknowledges what is decided already',
+  'the zxid counter is exhausted',
+  'a follower acknowledges a committed proposal',
   'a sync through a follower',
-  'a sync reaches a follower that has not applied what was decided',
+  'a sync reaches a follower with unapplied commits',
   'a session is validated by its leader',
   // Reconfiguration.
   ...['a voter joins', 'a voter leaves', 'an observer gets a vote', 'a voter becomes an observer', 'an observer joins'],
   'the leader is voted out',
-  'a configuration is given up with its leader',
-  'a configuration is decided by a later leader',
-  'a configuration is refused: another is on its way',
-  'a configuration is refused: its voters are not there',
-  'a configuration is refused: it makes no sense',
-  'a configuration is refused: it names another version',
+  'a proposed configuration is discarded with its leader',
+  'a configuration is committed by a later leader',
+  'a configuration is refused: another is pending',
+  'a configuration is refused: its voters are not connected',
+  'a configuration is refused: invalid arguments',
+  'a configuration is refused: wrong version',
   'a conditional reconfiguration is carried out',
   'a whole list of members replaces the old one',
   'a reconfiguration brings groups',
   // Groups and weights.
   'a leader begins with several groups',
   'a voter of weight 0 follows',
-  'decided by a minority with enough weight',
+  'committed by a minority with enough weight',
   // Handovers, history ids, client threads and races.
   ...['an undisturbed handover', 'a successor fails', 'a connection continues under the successor'],
   'a leader chooses between two history ids',
   'a thread replies while the main thread stalls',
   ...['a write on a connection that its session has left', 'a session is resumed while it closes'],
-  // Rot.
-  'the last record of a log rots',
-  'a record rots in the middle of a log',
+  // Corruption.
+  'the last record of a log is corrupted',
+  'a record in the middle of a log is corrupted',
   'a confirmed sector of a log turns blank',
   // Mixed ensembles.
   ...['Apache 3.5 leads Corral', 'Apache 3.8 leads Corral', 'Apache 3.9 leads Corral'],
@@ -76,7 +76,7 @@ export const marks = [
   ...['diff from Apache', 'snap from Apache', 'diff to Apache', 'snap to Apache'],
   'Apache names a snapshot after the start of its epoch',
   'Apache repeats what its snapshot has',
-  'Apache sends undecided proposals before NEWLEADER',
+  'Apache sends uncommitted proposals before NEWLEADER',
   'Apache acknowledges proposals before NEWLEADER',
   'Apache skips a packet that it does not know',
   'Apache leaves old bodies in the errors of a multi',
@@ -87,8 +87,8 @@ export const marks = [
   'a start between two epochs',
   'a snapshot is taken',
   'old files are purged',
-  ...['stop behind a create', 'stop behind a write', 'stop behind a sync', 'stop behind a truncate'],
-  ...['stop behind a rename', 'stop behind a remove', 'stop behind a syncDir'],
+  ...['stop after a create', 'stop after a write', 'stop after a sync', 'stop after a truncate'],
+  ...['stop after a rename', 'stop after a remove', 'stop after a syncDir'],
   ...[
     'create fails',
     'write fails',
@@ -111,7 +111,7 @@ export const marks = [
   'a lost file costs the vote',
   'a session uses one xid on two connections',
   'a client is served read-only',
-  'a synchronisation cancels a snapshot',
+  'a synchronization cancels a snapshot',
   ...['fault cut', 'fault oneWay', 'fault isolate', 'fault reset', 'fault stall', 'fault hold', 'fault narrow'],
   ...['fault syncFails', 'fault ioError', 'fault full', 'fault stuckDisk', 'fault slowDisk', 'fault wallClock'],
   ...['fault handOver', 'fault retire', 'fault start', 'fault healNetwork'],
@@ -135,11 +135,11 @@ export const marks = [
   ],
   ...['multi ok', 'multi unknown', 'close ok', 'close unknown', 'reconfig ok', 'reconfig refused', 'reconfig unknown'],
   'a client goes on with its session at another server',
-  'a client is told that its session is over',
+  'a client receives SessionExpired',
   'a client finds a server behind what it has seen',
   'a request through a server that its session has left is refused',
-  'many answers about a node fit one order',
-  // Visitors: what is asked, and what comes of it.
+  'a long node history is linearizable',
+  // Model clients: requests and their results.
   ...['visitor create Ok', 'visitor create NodeExists', 'visitor create NoNode', 'visitor create NoAuth'],
   'visitor create NoChildrenForEphemerals',
   ...['visitor set Ok', 'visitor set NoNode', 'visitor set BadVersion', 'visitor set NoAuth'],
@@ -158,15 +158,20 @@ export const marks = [
   ...['a TTL node is reaped', 'a TTL node is renewed'],
   ...['visitor create QuotaExceeded', 'visitor set QuotaExceeded', 'the usage of a quota is read'],
   ...['the last sequence number is given', 'a sequence number wraps'],
-  ...['a request of the largest size is decided', 'a request is too long'],
-  ...['a transaction of the largest size is decided', 'a transaction is too long'],
+  ...['a request of the largest size is committed', 'a request is too long'],
+  ...['a transaction of the largest size is committed', 'a transaction is too long'],
   // Watches.
   ...['data watch: created', 'data watch: deleted', 'data watch: changed', 'child watch: children'],
   ...['child watch: deleted', 'persistent watch: changed', 'persistent watch: created', 'persistent watch: deleted'],
   ...['persistent watch: children', 'recursive watch: created', 'recursive watch: deleted', 'recursive watch: changed'],
-  'an event is kept from a stranger',
+  'an ACL withholds an event',
   'watches are set again',
-  ...['told at once: created', 'told at once: deleted', 'told at once: changed', 'told at once: children'],
+  ...[
+    'setWatches fires: created',
+    'setWatches fires: deleted',
+    'setWatches fires: changed',
+    'setWatches fires: children',
+  ],
   // The end of a run.
   'a majority alone is enough',
   'a majority alone is enough while the minority is down',
@@ -178,10 +183,10 @@ export type Mark = (typeof marks)[number];
 
 const known = new Set<string>(marks);
 
-/** For names that are put together: whether there is such a mark. */
+/** Whether a computed name is a coverage point. */
 export const isMark = (name: string): name is Mark => known.has(name);
 
 const names = new Map<number, string>(Object.entries(errorTable).map(([name, { code }]) => [code, name]));
 
-/** An error as marks call it. */
+/** The name of an error code in coverage points. */
 export const nameOfError = (code: number): string => names.get(code) ?? `${code}`;

@@ -1,4 +1,4 @@
-// Facts that the checkers take for certain while names on a disk are changing.
+// The durable history while directory entries are changing.
 
 import { expect, it } from 'vitest';
 import { SimDisk } from '../disk/disk.ts';

@@ -45,7 +45,7 @@ export class DurableHistory {
   #base = 0;
   #snapshots: number[] = [];
   #epochs: { accepted: number; current: number } = { accepted: 0, current: 0 };
-  /** Called with what was there and is not any more, whenever something is gone. */
+  /** Called with the transactions that are no longer durable. */
   shrunk: ((removed: readonly LoggedTxn[]) => void) | undefined;
   /** Called with what has become durable, in order. */
   added: ((txn: LoggedTxn, previous: LoggedTxn | undefined) => void) | undefined;
@@ -68,7 +68,7 @@ export class DurableHistory {
     return this.#snapshots;
   }
 
-  /** The last transaction that is certainly there. */
+  /** The last durable zxid. */
   get last(): number {
     this.#refresh();
     return Math.max(this.#base, this.#txns.at(-1)?.zxid ?? 0);
@@ -161,7 +161,7 @@ export class DurableHistory {
         const isCut = copy !== file && this.#read(copy).txns.length < this.#read(file).txns.length;
         logs.push({ zxid: log, file: isCut ? copy : file });
       }
-      // One that another of the same zxid is about to replace is there either way.
+      // A snapshot that is being replaced by one of the same zxid survives either way.
       if (snapshot !== undefined && !this.#disk.mayVanish(path)) snapshots.push(snapshot);
     }
     this.#snapshots = snapshots.sort((a, b) => a - b);
@@ -222,14 +222,14 @@ export class DurableHistory {
   }
 }
 
-/** The zxid that the name of a file ends with, if it begins like this. */
+/** The zxid suffix of a file name with this prefix. */
 function zxidIn(path: string, prefix: string): number | undefined {
   if (!path.startsWith(prefix)) return undefined;
   const zxid = Number(`0x${path.slice(prefix.length)}`);
   return Number.isNaN(zxid) ? undefined : zxid;
 }
 
-/** Reads the records that have come behind those read before. */
+/** Parses the records appended since the last call. */
 function parse(file: SimFile, parsed: ParsedLog): void {
   const { durable: b, safeSize: end } = file;
   for (;;) {

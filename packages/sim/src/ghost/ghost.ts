@@ -1,5 +1,5 @@
-// The checkers' knowledge of a run, which exceeds that of any server. All of it was seen on the wire or on a disk, or
-// follows by majority. The servers' own bookkeeping is not used.
+// Ghost state: the checkers' global view of a run. It is derived from packets, disks and quorum rules, never from the
+// servers' own bookkeeping.
 
 import { counterOf, epochOf } from '@corral/protocol';
 import type { EnsembleConfig, Zxid } from '@corral/protocol';
@@ -22,62 +22,62 @@ export interface Proposal {
   readonly payload: Uint8Array;
 }
 
-/** One server's try to lead one epoch. */
+/** One server's attempt to lead one epoch. */
 export interface Attempt {
   readonly epoch: number;
   readonly leader: number;
-  /** End of its history when it announced the epoch. */
+  /** The leader's last zxid when it announced the epoch. */
   readonly initialLast: number;
-  /** Its current epoch then. */
+  /** The leader's currentEpoch when it announced the epoch. */
   readonly initialEpoch: number;
-  /** Servers that have promised the epoch although they have a longer history. */
+  /** Servers that accepted the epoch although they are ahead of the leader. */
   readonly ahead: Set<number>;
-  /** It gives its history to others. */
-  isBeginning: boolean;
-  /** Servers that promised this epoch because of it, and those that have its history; itself included. */
+  /** True once the leader has sent NEWLEADER. */
+  hasSentNewLeader: boolean;
+  /** Servers that sent ACKEPOCH, and servers that acknowledged NEWLEADER. Both include the leader. */
   readonly promises: Set<number>;
   readonly followers: Set<number>;
   /** Configuration that takes effect when it is established; undefined without reconfigurations. */
   config: EnsembleConfig | undefined;
   isEstablished: boolean;
-  /** Transactions that were decided when a quorum had its history. */
-  decidedThen: number | undefined;
-  /** The last transaction that earlier epochs had decided when it was established. */
-  decidedBefore: number | undefined;
-  /** The session key that goes with its history; undefined until it sends NEWLEADER, and for a leader of Apache's. */
+  /** The last committed zxid when a quorum had acknowledged NEWLEADER; undefined until then. */
+  committedAtQuorum: number | undefined;
+  /** The last zxid that earlier epochs had committed when this leader was established. */
+  committedBefore: number | undefined;
+  /** The leader's session key; undefined before NEWLEADER, and for an Apache leader. */
   key: string | undefined;
 }
 
 export interface ServerView {
   readonly sid: number;
-  /** As the last decided configuration says. */
+  /** According to the last committed configuration. */
   isVoter: boolean;
   readonly history: DurableHistory;
   isUp: boolean;
-  /** Highest epoch it has promised, in all its lives. */
+  /** Highest epoch that the server has accepted, across restarts. */
   promised: number;
-  /** Lost its disk, and was not brought up to date since. */
-  isAmnesic: boolean;
-  /** Transactions that were decided when its leader told it to cut or replace its history; set until that is done. */
-  decidedAtCut: number | undefined;
-  /** The last of those that it held then, in a log or in a snapshot. */
-  heldAtCut: number;
-  /** Something was decided when it lost its disk: it may have been part of that. */
+  /** The server lost its disk and has not synchronized since. */
+  hasLostData: boolean;
+  /** The last committed zxid when the leader sent TRUNC or SNAP. Set until the synchronization completes. */
+  committedAtTrunc: number | undefined;
+  /** The last committed zxid that the server held when the leader sent TRUNC or SNAP. */
+  heldAtTrunc: number;
+  /** There were commits before the server lost its disk, so it may have been in their quorum. */
   hasForgotten: boolean;
-  /** Its disk was damaged beyond what a crash may do: what it had may be gone. */
+  /** The disk was corrupted, so durable data may be lost. */
   isDamaged: boolean;
   /** Its data comes from another ensemble. */
   isForeign?: boolean;
   /** Zxids of the snapshots that were requested in read-only mode, where the state may be uncommitted. */
   readonly readOnlySnapshots: Set<number>;
-  /** Highest round of an election it spoke of in this life. */
+  /** Highest election round that the server has sent since it started. */
   round: number;
-  /** Connection on which it was told to serve, while that lasts. */
+  /** The open connection on which the server received UPTODATE. */
   servesOn: number | undefined;
-  /** The epoch it leads, established. */
+  /** The epoch in which the server is the established leader. */
   leads: number | undefined;
   applied: number;
-  /** The configuration in force, as its disk says; undefined: as it was told when it was set up. */
+  /** The active configuration on disk; undefined while the initial one applies. */
   config: EnsembleConfig | undefined;
 }
 
@@ -85,7 +85,6 @@ export const epochOfZxid = (zxid: number): number => epochOf(zxid as Zxid);
 export const counterOfZxid = (zxid: number): number => counterOf(zxid as Zxid);
 export const hex = (zxid: number): string => `${epochOfZxid(zxid)}.${counterOfZxid(zxid)}`;
 
-/** The voters of a configuration. */
 export const votersIn = ({ members }: EnsembleConfig): Set<number> =>
   new Set([...members.values()].filter(({ role }) => role === 'participant').map(({ sid }) => sid));
 
@@ -97,30 +96,30 @@ export function isQuorumOf(config: EnsembleConfig, sids: ReadonlySet<number>): b
 
 export class Ghost {
   readonly servers = new Map<number, ServerView>();
-  /** Servers that speak as Apache ZooKeeper does. */
+  /** Ids of the simulated Apache members. */
   readonly apache = new Set<number>();
   readonly proposals = new Map<number, Proposal>();
   /** The highest zxid that was ever proposed. */
   newestProposal = 0;
-  /** The one history: transactions in the order in which they were decided. */
-  readonly decided: { readonly zxid: number; readonly hash: number }[] = [];
-  readonly decidedHash = new Map<number, number>();
+  /** All committed transactions, in commit order. */
+  readonly committed: { readonly zxid: number; readonly hash: number }[] = [];
+  readonly committedHash = new Map<number, number>();
   readonly attempts = new Map<number, Map<number, Attempt>>();
   readonly established = new Map<number, number>();
   readonly promisedTo = new Map<number, number>();
   /** No epoch has more transactions than this. */
   counterMax = Infinity;
-  /** Requests that may still be on their way when a leader sees that its counter is nearly used up. */
+  /** Allowance for requests in flight when a leader's zxid counter is nearly exhausted. */
   counterSlack = 30;
   /** Digest of the tree at a zxid, and who had it first. */
   readonly digests = new Map<number, { readonly value: bigint; readonly sid: number }>();
   /** Open sessions in the state at a zxid, and who had them first. */
   readonly sessions = new Map<number, { readonly text: string; readonly sid: number }>();
   readonly #report: Report;
-  /** The first thing that went wrong. */
+  /** The first violation. */
   violation: Violation | undefined;
 
-  /** Situations this run has come into. */
+  /** Coverage points that this run has reached. */
   readonly marks = new Set<Mark>();
   /** Reads that client threads have answered. */
   cachedReads = 0;
@@ -129,12 +128,12 @@ export class Ghost {
     this.#report = report ?? ((): undefined => undefined);
   }
 
-  /** The run has come into a situation, if it is so. */
-  mark(name: Mark, isSo = true): void {
-    if (isSo) this.marks.add(name);
+  /** Records a coverage point if the condition holds. */
+  mark(name: Mark, condition = true): void {
+    if (condition) this.marks.add(name);
   }
 
-  /** For names that are put together. */
+  /** Records a computed name if it is a coverage point. */
   markIfKnown(name: string): void {
     if (isMark(name)) this.marks.add(name);
   }
@@ -145,17 +144,17 @@ export class Ghost {
     this.#report(violation);
   }
 
-  /** The configuration that was decided last; undefined before the first reconfiguration. */
+  /** The last committed configuration; undefined before the first reconfiguration. */
   config: EnsembleConfig | undefined;
-  /** All decided configurations, oldest first. */
+  /** All committed configurations, oldest first. */
   readonly configs: EnsembleConfig[] = [];
   /** The groups and weights in force. */
   hierarchy: Hierarchy = {};
-  /** Configurations that were proposed and are not decided, by zxid. */
+  /** Proposed but uncommitted configurations, by zxid. */
   readonly pendingConfigs = new Map<number, EnsembleConfig>();
 
-  /** Undecided configurations that were proposed at this zxid or before. */
-  configsToCome(zxid: number): EnsembleConfig[] {
+  /** Uncommitted configurations that were proposed at this zxid or before. */
+  pendingConfigsTo(zxid: number): EnsembleConfig[] {
     return [...this.pendingConfigs].filter(([at]) => at <= zxid).map(([, config]) => config);
   }
 
@@ -163,26 +162,26 @@ export class Ghost {
     return config !== undefined && config.version > (this.config?.version ?? 0);
   }
 
-  /** Undecided transactions up to this one, in the order of their proposals. */
-  undecidedTo(zxid: number): Proposal[] {
+  /** Uncommitted transactions up to this one, in the order of their proposals. */
+  uncommittedTo(zxid: number): Proposal[] {
     const chain: Proposal[] = [];
-    for (let at = this.proposals.get(zxid); at !== undefined && at.zxid > this.lastDecided;) {
+    for (let at = this.proposals.get(zxid); at !== undefined && at.zxid > this.lastCommitted;) {
       chain.push(at);
       at = this.proposals.get(at.previous);
     }
     return chain.reverse();
   }
 
-  /** The next transaction of the one history. A configuration says from now on who votes. */
-  decide(zxid: number, hash: number): void {
-    this.decided.push({ zxid, hash });
-    this.decidedHash.set(zxid, hash);
+  /** Appends a transaction to the committed history. A reconfig changes the voters. */
+  commit(zxid: number, hash: number): void {
+    this.committed.push({ zxid, hash });
+    this.committedHash.set(zxid, hash);
     const config = this.pendingConfigs.get(zxid);
     for (const at of [...this.pendingConfigs.keys()]) if (at <= zxid) this.pendingConfigs.delete(at);
     if (config !== undefined) this.configure(config);
   }
 
-  /** A configuration is decided. */
+  /** Records a committed configuration. */
   configure(config: EnsembleConfig): void {
     for (const view of this.servers.values()) {
       const role = config.members.get(view.sid)?.role;
@@ -203,30 +202,30 @@ export class Ghost {
     this.mark('the leader is voted out', leads !== undefined && role !== 'participant');
   }
 
-  /** Servers that the last decided configuration names; undefined before the first reconfiguration. */
+  /** Servers that the last committed configuration names; undefined before the first reconfiguration. */
   get members(): EnsembleConfig['members'] | undefined {
     return this.config?.members;
   }
 
-  /** A majority by heads, whatever the weights are. */
+  /** Size of a simple majority, ignoring weights. */
   get majority(): number {
     let voters = 0;
     for (const { isVoter } of this.servers.values()) if (isVoter) voters++;
     return Math.floor(voters / 2) + 1;
   }
 
-  get lastDecided(): number {
-    return this.decided.at(-1)?.zxid ?? 0;
+  get lastCommitted(): number {
+    return this.committed.at(-1)?.zxid ?? 0;
   }
 
   /**
-   * The last transaction that was decided in this epoch or before. A superseded leader may cut later ones from a learner: the
-   * learner has promised no later epoch, so no quorum has counted its copy.
+   * The last zxid committed in this epoch or earlier. A superseded leader may truncate later commits from a learner:
+   * that learner has accepted no later epoch, so no quorum counted its copy.
    */
-  decidedBy(epoch: number): number {
-    let last = this.lastDecided;
+  committedBy(epoch: number): number {
+    let last = this.lastCommitted;
     for (const [later, leader] of this.established)
-      if (later > epoch) last = Math.min(last, this.attempt(later, leader)!.decidedBefore!);
+      if (later > epoch) last = Math.min(last, this.attempt(later, leader)!.committedBefore!);
     return last;
   }
 
@@ -241,8 +240,8 @@ export class Ghost {
   }
 
   /**
-   * The last transaction of the state with this zxid. An established leader of Apache's names its state after the start of its
-   * epoch until it decides something, and a snapshot passes that name on. Every other zxid stands for itself.
+   * Maps the zxid of a state to its last transaction. Until its first commit, an established Apache leader labels its
+   * state and its snapshots (epoch, 0). Every other zxid maps to itself.
    */
   lastTxnAt(zxid: number): number {
     if (this.apache.size === 0 || counterOfZxid(zxid) !== 0) return zxid;
@@ -256,23 +255,23 @@ export class Ghost {
   }
 
   /** Whether something is true of a quorum of the voters. */
-  hasQuorum(isSo: (view: ServerView) => boolean): boolean {
-    if (this.hierarchy.groups !== undefined) return winsGroups(this.hierarchy, (sid) => isSo(this.server(sid)));
+  hasQuorum(condition: (view: ServerView) => boolean): boolean {
+    if (this.hierarchy.groups !== undefined) return winsGroups(this.hierarchy, (sid) => condition(this.server(sid)));
     let lead = 0;
-    for (const view of this.servers.values()) if (view.isVoter) lead += isSo(view) ? 1 : -1;
+    for (const view of this.servers.values()) if (view.isVoter) lead += condition(view) ? 1 : -1;
     return lead > 0;
   }
 
   /** Whether a quorum has a transaction on disk. A server that has lost or damaged its disk since may have had it. */
   isOnQuorum(zxid: number, hash: number): boolean {
-    return this.hasQuorum((view) => view.isAmnesic || view.isDamaged || this.has(view, zxid, hash));
+    return this.hasQuorum((view) => view.hasLostData || view.isDamaged || this.has(view, zxid, hash));
   }
 
-  /** Whether a server certainly still has a transaction after a loss of power. */
+  /** Whether a transaction is durable on a server. */
   has(view: ServerView, zxid: number, hash: number): boolean {
     const logged = view.history.find(zxid);
     if (logged !== undefined) return logged.hash === hash;
-    return zxid <= view.history.base && this.decidedHash.get(zxid) === hash;
+    return zxid <= view.history.base && this.committedHash.get(zxid) === hash;
   }
 
   /** Whether a server has the history that ends with this transaction. */

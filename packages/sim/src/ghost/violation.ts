@@ -1,4 +1,4 @@
-// Report of a checker when a rule is broken. The numbers of the rules are those of the list in ../../README.md.
+// An invariant violation. The invariants are numbered as in ../../README.md.
 
 /** A broken rule. The simulation stops; its seed replays it. */
 export class Violation extends Error {

@@ -11,12 +11,12 @@ export interface Features {
   readonly weights: number;
   /** Longest time to live of a node; 0: there are no TTL nodes. */
   readonly ttlMsMax: number;
-  /** Hard limits on the visitors' subtree; 0 for none. */
+  /** Hard quotas on the subtree of the model clients; 0 for none. */
   readonly quotaNodes: number;
   readonly quotaBytes: number;
-  /** 1: visitors change access lists. */
+  /** 1: model clients change ACLs. */
   readonly aclChanges: number;
-  /** 1: somebody keeps changing the access rules for visitors. */
+  /** 1: the super user keeps changing the access rules for model clients. */
   readonly accessRules: number;
   /** The tree begins with `wornPath`, whose sequence counter is this far from its end; 0: without that node. */
   readonly sequencesLeft: number;
@@ -24,7 +24,7 @@ export interface Features {
   readonly readOnly: number;
   /** 1: clients count their xids from 1 on each connection, as kazoo does. */
   readonly xidsRestart: number;
-  /** Longest request and longest transaction. Visitors probe these limits when they are small. */
+  /** Longest request and longest transaction. Model clients probe these limits when they are small. */
   readonly frameBytesMax: number;
   readonly txnBytesMax: number;
 }

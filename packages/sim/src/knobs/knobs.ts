@@ -1,5 +1,4 @@
-// The settings of a simulated ensemble that change how much happens in how little: tiny on purpose, so that rare paths are
-// walked all the time.
+// The parameters of a simulated ensemble. Random runs choose tiny limits, so that rare code paths run often.
 
 import { noFeatures } from './features.ts';
 import type { Features } from './features.ts';
@@ -10,13 +9,13 @@ export interface Knobs extends Features {
   readonly tickMs: number;
   readonly initLimitMs: number;
   readonly syncLimitMs: number;
-  /** Decided transactions a server keeps in memory: few force whole snapshots between servers. */
+  /** Committed transactions kept in memory. A low value forces SNAP instead of DIFF. */
   readonly commitLogCount: number;
   /** Transactions between snapshots. */
   readonly snapCount: number;
   /** Log bytes before a new file; 0 for never. */
   readonly logBytesMax: number;
-  /** Bytes under way on a connection before the rest counts as backlog. */
+  /** Bytes in flight on a connection before the rest counts as backlog. */
   readonly windowBytes: number;
   /** Longest ordinary delay. */
   readonly delayMaxMs: number;
@@ -24,33 +23,33 @@ export interface Knobs extends Features {
   readonly dataBytes: number;
   /** Snapshots kept; 0 for all. */
   readonly keepSnapshots: number;
-  /** Clocks may run fast or slow by this. */
+  /** Maximum clock drift, in thousandths. */
   readonly driftPermille: number;
-  /** Transactions in an epoch before its leader makes room for the next. */
+  /** Transactions per epoch before the leader must start a new epoch. */
   readonly counterMax: number;
-  /** Servers that are no members yet: they know the members and would like to vote. */
+  /** Extra servers outside the initial configuration, which a reconfig can add. */
   readonly joiners: number;
-  /** Times an administrator asks for another configuration. */
+  /** Number of reconfig steps in the plan. */
   readonly reconfigs: number;
-  /** Servers that speak as Apache ZooKeeper does, as a sum: 1 for A, 2 for B, 4 for C, and so on. */
+  /** Bit mask of the simulated Apache members: 1 for A, 2 for B, 4 for C, and so on. */
   readonly apache: number;
   /** Their release: 35, 38 or 39. */
   readonly apacheRelease: number;
-  /** Client threads of each server. With them, visitors also read the same node again and again. */
+  /** Client threads per server. With threads, model clients also poll nodes. */
   readonly threads: number;
-  /** Of 100 deliveries, how many bring only a part of what has arrived. */
+  /** Percentage of deliveries that carry only part of the available bytes. */
   readonly splitDelivery: number;
-  /** Of 100 turns of a server, how many come late. */
+  /** Percentage of event loop turns that are delayed. */
   readonly lateTurn: number;
-  /** Of 100 timers, how many go off late. */
+  /** Percentage of timers that fire late. */
   readonly lateTimer: number;
-  /** Of 100 appends, behind how many a new log file begins. */
+  /** Percentage of appends that roll the log. */
   readonly newLogFile: number;
-  /** Of 100 events, how many let others of the same time pass. */
+  /** Percentage of events that simultaneous events may overtake. */
   readonly anyOrder: number;
 }
 
-/** Events that are allowed at any time and seldom happen: `World.chance` decides by the knob of that name. */
+/** Legal but rare behaviors. The knob of the same name sets the rate for `World.chance`. */
 export type Perturbation = 'splitDelivery' | 'lateTurn' | 'lateTimer' | 'newLogFile' | 'anyOrder';
 
 export const plainKnobs: Knobs = {
@@ -88,7 +87,7 @@ export const formatKnobs = (knobs: Knobs): string =>
     .join(',');
 
 const positive = new Set(['voters', 'tickMs', 'initLimitMs', 'syncLimitMs', 'windowBytes', 'counterMax']);
-/** Switches, modes and percentages. */
+/** Upper bounds of switches, modes and percentages. */
 const most = new Map([
   ...['aclChanges', 'accessRules', 'calm', 'writer', 'newsAsked', 'core', 'idle', 'readOnly', 'xidsRestart'].map(
     (name) => [name, 1] as const,
@@ -99,7 +98,7 @@ const most = new Map([
   ...['splitDelivery', 'lateTurn', 'lateTimer', 'newLogFile', 'anyOrder', 'echoes'].map((name) => [name, 100] as const),
 ]);
 
-/** Puts `name=value,...` in the place of what `base` says. */
+/** Overrides the knobs of `base` with `name=value,...`. */
 export function parseKnobs<K extends Knobs>(text: string, base: K): K {
   const knobs = { ...base } as unknown as Record<string, number>;
   for (const part of text.split(',').filter((piece) => piece !== '')) {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { Lab } from './lab.ts';
 
-test('what is tried out can be taken back, and happens again in the same way', () => {
+test('a rewound run replays identically', () => {
   const lab = new Lab();
   lab.do('elect C');
   lab.do('put x=1 @C');
@@ -14,7 +14,7 @@ test('what is tried out can be taken back, and happens again in the same way', (
     lab.state,
   ];
   const first = cutOff();
-  // C has not noticed yet. It can decide nothing.
+  // C has not noticed the partition yet, but cannot commit.
   expect(lab.state.servers.map(({ role, epoch }) => `${role} ${epoch}`)).toEqual([
     'following 2',
     'leading 2',
@@ -25,12 +25,12 @@ test('what is tried out can be taken back, and happens again in the same way', (
   expect(cutOff()).toEqual(first);
 });
 
-test('one event after the other tells what happens, and what does not come is told as well', () => {
+test('steps return transcript lines, and failed expectations are reported', () => {
   const lab = new Lab('boot A B C');
-  const told: string[] = [];
-  while (!told.includes('C leads epoch 1')) told.push(...lab.step());
-  expect(told).toContain('C>A LEADERINFO 1');
-  expect(lab.do('expect A leading within 1s').at(-1)).toMatch(/^it is not so within 1000 ms: A following/);
+  const lines: string[] = [];
+  while (!lines.includes('C leads epoch 1')) lines.push(...lab.step());
+  expect(lines).toContain('C>A LEADERINFO 1');
+  expect(lab.do('expect A leading within 1s').at(-1)).toMatch(/^expectation not met within 1000 ms: A following/);
   expect(() => lab.do('elct A')).toThrow(/^there is no command "elct"; there are boot, /);
   expect(() => new Lab('three servers')).toThrow('write boot A B C');
 });

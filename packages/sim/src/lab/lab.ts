@@ -1,12 +1,11 @@
-// An ensemble to try things out on: every statement of the scenario language, one event after the other, a look at every
-// server, and the way back.
+// An interactive ensemble: run scenario statements, step through events, inspect the servers, and rewind.
 
 import { usages } from '../scenario/commands.ts';
 import { Timeline } from './timeline.ts';
 import type { LabState } from './state.ts';
 
 /**
- * A simulated ensemble that does one thing after the other.
+ * A simulated ensemble that runs one statement or event at a time.
  *
  * @example
  * const lab = new Lab('boot A B C');
@@ -16,7 +15,7 @@ import type { LabState } from './state.ts';
  * lab.back(before);
  */
 export class Lab {
-  /** How every statement is written. */
+  /** The usage line of each command. */
   static readonly statements: readonly string[] = usages;
   #timeline: Timeline;
 
@@ -29,38 +28,37 @@ export class Lab {
   }
 
   /**
-   * Carries out a statement of the scenario language. Returns what happened, line by line, with what did not come as the
-   * statement expects.
+   * Runs a scenario statement. Returns the transcript lines, followed by the failure message if the statement failed.
    *
-   * @throws ScenarioError when it is none; nothing has happened then
+   * @throws ScenarioError if the statement is invalid; the state is then unchanged
    */
   do(statement: string): readonly string[] {
-    return this.#told(() => this.#timeline.perform(statement));
+    return this.#transcribe(() => this.#timeline.perform(statement));
   }
 
-  /** Lets the next events happen. */
+  /** Runs the next events. */
   step(events = 1): readonly string[] {
     let left = events;
     return this.until(() => left-- <= 0, Infinity);
   }
 
   /**
-   * Lets events happen until something is so, a rule is broken, or nothing is left to happen.
+   * Runs events until the condition holds, an invariant is violated, or the queue is empty.
    *
-   * @param ms - simulated time after which it gives up
+   * @param ms - timeout in simulated time
    */
-  until(isSo: (state: LabState) => boolean, ms = 30_000): readonly string[] {
+  until(condition: (state: LabState) => boolean, ms = 30_000): readonly string[] {
     const { queue } = this.#timeline.stage.cluster;
     const end = queue.now + ms;
-    return this.#told(() => this.#timeline.step(() => isSo(this.state) || queue.nextTime > end));
+    return this.#transcribe(() => this.#timeline.step(() => condition(this.state) || queue.nextTime > end));
   }
 
-  /** Where the lab is now, for `back`. */
+  /** The current position, for `back`. */
   get checkpoint(): number {
     return this.#timeline.head;
   }
 
-  /** Goes back to a checkpoint: everything since then has not happened. */
+  /** Rewinds to a checkpoint, and discards everything after it. */
   back(checkpoint: number): void {
     this.#timeline = this.#timeline.replayedTo(checkpoint);
   }
@@ -74,12 +72,12 @@ export class Lab {
     return this.#timeline.scenarioTo(this.checkpoint);
   }
 
-  #told(work: () => string | undefined): readonly string[] {
-    const { story } = this.#timeline.stage;
-    story.statement('');
-    const first = story.length;
+  #transcribe(work: () => string | undefined): readonly string[] {
+    const { transcript } = this.#timeline.stage;
+    transcript.statement('');
+    const first = transcript.length;
     const problem = work();
-    const lines = story.linesFrom(first).map((line) => line.trim());
+    const lines = transcript.linesFrom(first).map((line) => line.trim());
     return problem === undefined ? lines : [...lines, problem];
   }
 }

@@ -1,4 +1,4 @@
-// Bounds of a run that is recorded. Its scenario may come from a stranger's link, so nothing in it may be endless or huge.
+// Limits of a recorded run. Its scenario may come from an untrusted link, so time and memory must be bounded.
 
 import { plainKnobs } from '../knobs/knobs.ts';
 import { readBoot } from '../scenario/boot.ts';
@@ -15,12 +15,12 @@ export const labLimits = {
   number: 1_000_000,
   /** Bytes that one statement writes. */
   bytes: 20_000,
-  /** Writes of another ensemble. */
+  /** Writes in an `old` statement. */
   oldWrites: 100,
   clients: 12,
 } as const;
 
-/** Throws a ScenarioError for a statement that asks for too much. */
+/** Throws a ScenarioError if a statement exceeds a limit. */
 export function checkSize(text: string): void {
   const refuse = (problem: string): never => {
     throw new ScenarioError(0, `"${text.length > 40 ? `${text.slice(0, 40)}…` : text}": ${problem}`);

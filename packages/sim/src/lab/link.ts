@@ -1,5 +1,4 @@
-// A scenario as a part of a URL: `scenario=boot+A+B+C;settle;kill+C`. It stays readable, so that a link in a report of a bug
-// tells what was done.
+// Encodes a scenario in a URL: `scenario=boot+A+B+C;settle;kill+C`. It stays readable, for use in bug reports.
 
 import { ScenarioError } from '../scenario/script.ts';
 

@@ -1,5 +1,5 @@
-// Looks at an ensemble after every event. A part that has not changed since the last look is the same object as then, so a
-// state for each of a hundred thousand events takes little memory, and a change shows as a different identity.
+// Captures the ensemble's state after every event. Unchanged parts are shared between captures, so 100,000 states take
+// little memory, and a change shows as a new object identity.
 
 import { readTxnPayload } from '@corral/core';
 import type { Notification } from '@corral/protocol';
@@ -18,7 +18,7 @@ const pathsMax = 4;
 const requestsMax = 3;
 const catchUps = new Set(['DIFF', 'TRUNC', 'SNAP']);
 
-/** A value that is made anew only when one of its keys has changed. */
+/** A value that is recomputed only when one of its keys changes. */
 class Memo<T> {
   #keys: readonly unknown[] | undefined;
   #value!: T;
@@ -94,9 +94,9 @@ class Proposals {
 }
 
 class ServerObserver {
-  /** The last DIFF, TRUNC or SNAP that has reached it. */
+  /** The last DIFF, TRUNC or SNAP that the server received. */
   catchUp: WirePacket | undefined;
-  /** All but the disk's queue, which changes too often to stop for. */
+  /** The server's state without the disk queue, which changes too often to count as a step of the player. */
   standing!: Omit<LabServer, 'diskQueue'>;
   readonly #stage: Stage;
   readonly #node: SimNode;
@@ -136,7 +136,7 @@ class ServerObserver {
     } as const;
     // A leader has a transaction in its history one turn before the checkers see it proposed.
     const logged = machine === undefined ? 0 : this.#proposals.knownUpTo(machine.logged);
-    const held = this.#history.get([history.last, history.base, logged, machine?.applied, ghost.lastDecided], () => ({
+    const held = this.#history.get([history.last, history.base, logged, machine?.applied, ghost.lastCommitted], () => ({
       applied: hex(machine?.applied ?? 0),
       durable: hex(history.last),
       log: this.#log(logged),
@@ -178,7 +178,7 @@ class ServerObserver {
       if (entry === undefined) break;
       const isLogged = history.find(zxid) !== undefined;
       const isInSnapshot = !isLogged && zxid <= history.base;
-      const isApplied = zxid <= applied && ghost.decidedHash.has(zxid);
+      const isApplied = zxid <= applied && ghost.committedHash.has(zxid);
       cells.push(
         cellOf(entry, isApplied ? 'applied' : isLogged || isInSnapshot ? 'accepted' : 'writing', isInSnapshot),
       );
@@ -219,7 +219,7 @@ const stateOf = ({ isStopped, isConnected }: SimClient): LabClient['state'] =>
   isStopped ? 'stopped' : isConnected ? 'connected' : 'connecting';
 
 export class Observer {
-  /** Grows whenever a server or a client has changed in a way that is worth stopping for. */
+  /** Incremented by each server or client change at which the player stops. */
   changes = 0;
   readonly #stage: Stage;
   readonly #proposals: Proposals;
@@ -237,7 +237,6 @@ export class Observer {
     this.#observers = [...stage.cluster.nodes.values()].map((node) => new ServerObserver(stage, node, this.#proposals));
   }
 
-  /** A packet has arrived. */
   delivered(packet: WirePacket): void {
     if (catchUps.has(packet.name)) this.#observers[this.#stage.node(packet.to).sid - 1].catchUp = packet;
   }
@@ -249,7 +248,7 @@ export class Observer {
 
   look(): LabState {
     const { cluster, store } = this.#stage;
-    const { lastDecided, violation } = cluster.auditor.ghost;
+    const { lastCommitted, violation } = cluster.auditor.ghost;
     this.#proposals.readNew();
     const servers = this.#observers.map((observer) => observer.look());
     const clients = this.#lookAtClients();
@@ -267,8 +266,8 @@ export class Observer {
       store: this.#store.get([store.length], () =>
         store.slice(-requestsMax).map((write) => ({ ...write, token: hex(write.token) })),
       ),
-      decided: this.#decided.get([lastDecided], () => hex(lastDecided)),
-      decidedPlace: this.#proposals.placeOf(lastDecided),
+      decided: this.#decided.get([lastCommitted], () => hex(lastCommitted)),
+      decidedPlace: this.#proposals.placeOf(lastCommitted),
       violation: violation?.message,
       rule: violation?.invariant,
     };

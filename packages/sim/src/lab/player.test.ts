@@ -109,7 +109,7 @@ describe('a view', () => {
     expect(JSON.stringify(player.view({ showsAll: true })).length).toBeLessThan(100_000);
   });
 
-  test('tells how many of its kind are ahead of a packet, so that just this one can be held', () => {
+  test('counts how many of its kind are ahead of a packet, so that just this one can be held', () => {
     const player = playerAt(`${settled}; link C>A slow 500ms; put x=1 @C; put x=2 @C`);
     const { id } = player.view().packets.findLast(({ to, name }) => to === 'A' && name === 'PROPOSAL')!;
     const { ahead } = player.view({ inspected: id }).inspected!;
@@ -139,7 +139,7 @@ describe('a fault', () => {
 
   test('that makes the leader’s clock run fast ends a healthy session', () => {
     const session = 'boot A B C; settle; connect s @A timeout 3s';
-    expect(new Player().load(`${session}; expect session s expired within 3s`)).toMatch(/it is not so/);
+    expect(new Player().load(`${session}; expect session s expired within 3s`)).toMatch(/expectation not met/);
     playerAt(`${session}; clock C runs 1000%; expect session s expired within 3s`);
   });
 
@@ -199,10 +199,10 @@ describe('a hostile scenario', () => {
     expect(player.do('kill A')).toBeUndefined();
   });
 
-  test('that waits in vain is shown up to there, as a scenario that plays', () => {
+  test('that times out is shown up to there, as a scenario that plays', () => {
     const player = new Player();
     expect(player.load('boot A B C; settle; expect A leading within 1s; kill B')).toMatch(
-      /^expect A leading within 1s: it is not/,
+      /^expect A leading within 1s: expectation not met/,
     );
     expect(player.view().scenario).toEqual(['boot A B C', 'settle', expect.stringMatching(/^step \d+$/)]);
   });

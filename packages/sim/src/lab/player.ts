@@ -1,5 +1,5 @@
-// A cursor on a recorded run, as on a video: it moves back and forth, and at the end of the recording the run goes on. A statement
-// acts where the cursor is, and what was recorded behind it has not happened.
+// A cursor on a recorded run. Advancing past the end extends the recording. A statement runs at the cursor, and
+// discards the recording after it.
 
 import { commandOf } from '../scenario/commands.ts';
 import { ScenarioError } from '../scenario/script.ts';
@@ -11,13 +11,13 @@ import { viewOf } from './view.ts';
 import type { View, ViewOptions } from './view.ts';
 
 /**
- * How far `advance` goes.
+ * The point at which `advance` stops.
  *
  * - `event`: one event.
- * - `change`: to the end of the next millisecond in which something happens that is no heartbeat.
+ * - `change`: to the end of the next millisecond in which something other than a heartbeat happens.
  * - `beat`: the same, but no further than a quarter of a simulated second: a frame of an animation.
  * - `leader`: until a leader of a new epoch serves.
- * - `commit`: until another transaction is decided.
+ * - `commit`: until another transaction is committed.
  * - `quiet`: until only heartbeats were sent for three simulated seconds.
  */
 export type Goal = 'event' | 'change' | 'beat' | 'leader' | 'commit' | 'quiet';
@@ -25,12 +25,12 @@ export type Goal = 'event' | 'change' | 'beat' | 'leader' | 'commit' | 'quiet';
 const beatMs = 250;
 const quietMs = 3000;
 /** Simulated time after which `advance` gives up. */
-const patienceMs = 30_000;
+const waitMsMax = 30_000;
 
 const leadingEpoch = ({ servers }: LabState): number =>
   Math.max(0, ...servers.filter(({ role, isServing }) => role === 'leading' && isServing).map(({ epoch }) => epoch));
 
-/** Makes a function that is shown each moment behind `from`, and says whether the goal is reached. */
+/** Returns a predicate that is called for each moment after `from`, and is true once the goal is reached. */
 function watchFor(goal: Goal, from: LabState): (moment: Moment) => boolean {
   let changedAt: number | undefined;
   return ({ state, weight, isPause }) => {
@@ -53,7 +53,7 @@ function watchFor(goal: Goal, from: LabState): (moment: Moment) => boolean {
 }
 
 /**
- * A run that can be watched, rewound and changed. Methods that return a string tell with it what did not come as wanted.
+ * A run that can be watched, rewound and changed. A returned string is a failure message.
  *
  * @example
  * const player = new Player();
@@ -66,9 +66,9 @@ export class Player {
   #cursor = 0;
 
   /**
-   * Begins another run, and plays its scenario to the end or to the first statement that is not met.
+   * Starts a new run, and plays the scenario to its end or to the first failed statement.
    *
-   * @throws ScenarioError when the text is no scenario with one `boot`, or asks for too much; the old run stays then
+   * @throws ScenarioError if the scenario is invalid, lacks a single `boot`, or exceeds a limit; the old run is kept
    */
   load(scenario: string): string | undefined {
     const [boot, ...statements] = statementsIn(scenario);
@@ -81,10 +81,9 @@ export class Player {
   }
 
   /**
-   * Carries out statements at the cursor, and moves it by one moment.
-   * The events that a statement waits for are recorded ahead of it.
+   * Runs statements at the cursor, and advances it by one moment. The remaining events are recorded ahead of it.
    *
-   * @throws ScenarioError when one is no statement or asks for too much; nothing has happened then
+   * @throws ScenarioError if a statement is invalid or exceeds a limit; the run is then unchanged
    */
   do(text: string): string | undefined {
     const statements = statementsIn(text);
@@ -105,7 +104,7 @@ export class Player {
    * Moves the cursor forward. Returns false when the goal was not reached: within 30 simulated seconds, before a rule was broken,
    * or, with `isRecordedOnly`, before the end of the recording.
    *
-   * @throws ScenarioError when the run is as long as it may be
+   * @throws ScenarioError when the run has reached its length limit
    */
   advance(goal: Goal, isRecordedOnly = false): boolean {
     const timeline = this.#timeline;
@@ -114,7 +113,7 @@ export class Player {
     let hasReached = false;
     const isOver = (): boolean => {
       while (!hasReached && this.#cursor < timeline.head) hasReached = isReached(timeline.moments[++this.#cursor]);
-      return hasReached || timeline.state.now - from.now >= patienceMs;
+      return hasReached || timeline.state.now - from.now >= waitMsMax;
     };
     if (isOver() || isRecordedOnly) return hasReached;
     const problem = timeline.step(isOver);

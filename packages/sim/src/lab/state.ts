@@ -7,11 +7,11 @@ import type { Role } from '../machine/machine.ts';
 export interface LabCell {
   readonly zxid: string;
   readonly epoch: number;
-  /** How many transactions its history has up to it. Cells of different servers with one place belong in one column. */
+  /** Position in the history. Cells of different servers with the same position share a column. */
   readonly place: number;
   /** `x=1`, `createSession`, ... */
   readonly summary: string;
-  /** writing: not durable yet. accepted: durable. applied: known to be decided, and in the tree. */
+  /** writing: not durable yet. accepted: durable. applied: known to be committed, and in the tree. */
   readonly state: 'writing' | 'accepted' | 'applied';
   /** The server has it in a snapshot only. */
   readonly isInSnapshot: boolean;
@@ -20,11 +20,11 @@ export interface LabCell {
 export interface LabServer {
   /** `A`, `B`, ... */
   readonly name: string;
-  /** Its role in the last decided configuration. */
+  /** Its role in the last committed configuration. */
   readonly membership: 'voter' | 'observer' | 'none';
   /** Undefined while the process is down. */
   readonly role: Role | undefined;
-  /** Why the process has stopped by itself, if it has. */
+  /** The reason for the halt, if the process halted. */
   readonly halted: string | undefined;
   /** Whether clients are served. */
   readonly isServing: boolean;
@@ -34,13 +34,13 @@ export interface LabServer {
   /** The epoch files on its disk. */
   readonly acceptedEpoch: number;
   readonly currentEpoch: number;
-  /** Last transaction in its memory. */
+  /** Last applied zxid. */
   readonly applied: string;
-  /** Last transaction that is certain to survive the loss of its power. */
+  /** Last zxid that would survive a power loss. */
   readonly durable: string;
-  /** The last vote that it has sent in this life. */
+  /** The last vote sent since the process started. */
   readonly vote: { readonly leader: string; readonly zxid: string; readonly round: number } | undefined;
-  /** Disk operations that it has asked for and that are not done. */
+  /** Number of pending disk operations. */
   readonly diskQueue: number;
   /** lying: it loses every fsync. failing: an error or a crash point is armed. */
   readonly disk: 'sound' | 'slow' | 'stuck' | 'lying' | 'failing';
@@ -49,7 +49,7 @@ export interface LabServer {
   readonly clockOffsetMs: number;
   /** The end of its history, oldest first. */
   readonly log: readonly LabCell[];
-  /** How its leader has last told it to catch up: `DIFF`, `TRUNC` or `SNAP`, and the zxid and place that the packet names. */
+  /** The last `DIFF`, `TRUNC` or `SNAP` received, with its zxid and that zxid's position in the history. */
   readonly catchUp: { readonly name: string; readonly zxid: string; readonly place: number } | undefined;
   /** The nodes that were written last, as its tree has them: `x=1`. */
   readonly data: readonly string[];
@@ -67,10 +67,10 @@ export interface LabRequest {
 export interface LabClient {
   /** `s`, or `@A` for the client of a server. */
   readonly name: string;
-  /** The server that it has, or had last. */
+  /** The current server, or the last one. */
   readonly server: string | undefined;
   readonly state: 'connected' | 'connecting' | 'stopped';
-  /** It was told that a session of its own has expired. */
+  /** The client has received SessionExpired. */
   readonly hasExpired: boolean;
   /** The fencing token of the last lock that it got. */
   readonly token: string | undefined;
@@ -79,9 +79,9 @@ export interface LabClient {
 }
 
 export interface LabNetwork {
-  /** Directions in which nothing passes: `A>B`. */
+  /** Cut links, by direction: `A>B`. */
   readonly cuts: readonly string[];
-  /** Kinds of packets that wait: `A->B PROPOSAL`. */
+  /** Held packet types: `A->B PROPOSAL`. */
   readonly holds: readonly string[];
 }
 
@@ -97,11 +97,11 @@ export interface LabState {
   readonly network: LabNetwork;
   /** The last writes to the store that the lock protects. */
   readonly store: readonly { readonly client: string; readonly token: string; readonly isAccepted: boolean }[];
-  /** Last transaction that a majority has decided, and its place. */
+  /** The last committed zxid, and its position in the history. */
   readonly decided: string;
   readonly decidedPlace: number;
-  /** The rule that is broken; nothing happens any more then. */
+  /** The message of the violated invariant. A violation stops the run. */
   readonly violation: string | undefined;
-  /** Its number in the list of packages/sim/README.md. */
+  /** The invariant's number in packages/sim/README.md. */
   readonly rule: number | undefined;
 }

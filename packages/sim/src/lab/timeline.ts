@@ -1,10 +1,10 @@
-// A run, and what it looked like at every moment: after each event and each statement. Looking back costs nothing. Going on from
-// an earlier moment plays the statements up to there again, which leads to the same state.
+// A run with its state at every moment, that is after each event and statement. To continue from an earlier moment, the
+// statements up to it are replayed.
 
 import { Violation } from '../ghost/violation.ts';
 import { plainKnobs } from '../knobs/knobs.ts';
 import { readBoot } from '../scenario/boot.ts';
-import { carryOut, commandOf } from '../scenario/commands.ts';
+import { execute, commandOf } from '../scenario/commands.ts';
 import { ScenarioError } from '../scenario/script.ts';
 import { Unmet, openStage } from '../scenario/stage.ts';
 import type { Stage } from '../scenario/stage.ts';
@@ -13,7 +13,7 @@ import { checkSize, labLimits } from './limits.ts';
 import { Observer } from './observer.ts';
 import type { LabState } from './state.ts';
 
-/** How much a moment matters to somebody who watches. */
+/** The importance of a moment for display. */
 export const weights = { none: 0, background: 1, notable: 2 } as const;
 type Weight = (typeof weights)[keyof typeof weights];
 
@@ -22,7 +22,7 @@ export interface Moment {
   readonly weight: Weight;
   /** No other event has the same simulated time, or a statement ends here. */
   readonly isPause: boolean;
-  /** Packets that were sent up to it. */
+  /** Number of packets sent so far. */
   readonly packets: number;
   /** Packets before this one are delivered or lost. */
   readonly oldest: number;
@@ -46,7 +46,7 @@ export interface Flight {
 const stepPattern = /^step (\d+)(?: of (.+))?$/;
 /** Statements that only let time pass. */
 const waitPattern = /^(run|settle|elect|await|expect|mark|step \d+$)/;
-/** Room that `step 100000 of ` and one more `step` need. */
+/** Characters reserved for `step 100000 of ` and one more `step`. */
 const stepRoom = 32;
 const fullMessage = `a run has at most ${labLimits.moments} events and ${labLimits.scenario} characters; go back, or start again`;
 
@@ -56,7 +56,7 @@ export function actionOf(text: string): string | undefined {
   return waitPattern.test(begun) ? undefined : begun;
 }
 
-/** The statement that ends after the first events of another. */
+/** A statement that replays only the first `events` events of `text`. */
 function cutShort(text: string, events: number): string {
   const action = actionOf(text);
   return action === undefined ? `step ${events}` : `step ${events} of ${action}`;
@@ -71,7 +71,7 @@ export class Timeline {
   readonly flights: Flight[] = [];
   readonly #observer: Observer;
   /** The last packet in each direction since the last action. */
-  readonly #lastSaid = new Map<string, WirePacket>();
+  readonly #lastSent = new Map<string, WirePacket>();
   #weight: Weight = weights.notable;
   #characters = 0;
 
@@ -82,7 +82,7 @@ export class Timeline {
     if (wanted === undefined) throw new ScenarioError(0, `"${boot}": write boot A B C`);
     this.stage = openStage(wanted);
     this.#observer = new Observer(this.stage);
-    this.stage.recordPackets().changed = (packet) => this.#heard(packet);
+    this.stage.recordPackets().changed = (packet) => this.#packetChanged(packet);
     this.stage.cluster.hooks.push(() => {
       const { queue } = this.stage.cluster;
       this.#record(queue.nextTime > queue.now);
@@ -102,10 +102,10 @@ export class Timeline {
   }
 
   /**
-   * Carries out a statement. Returns what did not come as it says; then only the events that it caused are kept in the scenario,
-   * so that the scenario still plays to its end.
+   * Runs a statement, and returns its failure message, if any. A failed statement is recorded as a `step`, so that the
+   * scenario still replays to its end.
    *
-   * @throws ScenarioError when it is no statement or asks for too much; nothing has happened then
+   * @throws ScenarioError if the statement is invalid or exceeds a limit; the run is then unchanged
    */
   perform(text: string): string | undefined {
     checkSize(stepPattern.exec(text)?.[2] ?? text);
@@ -120,13 +120,13 @@ export class Timeline {
     const first = this.head + 1;
     if (action !== undefined) {
       this.#weight = weights.notable;
-      this.#lastSaid.clear();
+      this.#lastSent.clear();
       this.#observer.acted();
     }
-    const problem = attempt(() => carryOut(this.stage, text));
+    const problem = attempt(() => execute(this.stage, text));
     const events = this.head + 1 - first;
     if (problem instanceof Unmet) this.#weight = weights.none;
-    // A `step` ends right at an event, and so does a statement that has waited in vain.
+    // A `step` ends exactly at an event, as does a statement that timed out.
     if (problem instanceof Unmet || events === Number(stepPattern.exec(text)?.[1]) || /^step \d+$/.test(text)) {
       if (events > 0) this.#write(cutShort(text, events), first);
     } else {
@@ -136,7 +136,7 @@ export class Timeline {
     return problem?.message;
   }
 
-  /** Lets events happen until `isOver` says so, or none is left. Returns what has stopped the run for good. */
+  /** Runs events until `isOver` is true or none is left. Returns the violation or limit that ended the run, if any. */
   step(isOver: () => boolean): string | undefined {
     if (this.head >= labLimits.moments) return fullMessage;
     const first = this.head + 1;
@@ -154,7 +154,7 @@ export class Timeline {
       .map(({ text, first, last }) => (last <= moment ? text : cutShort(text, moment + 1 - first)));
   }
 
-  /** A run in which nothing behind a moment has happened. */
+  /** A new timeline, replayed up to `moment`. */
   replayedTo(moment: number): Timeline {
     const [boot, ...statements] = this.scenarioTo(moment);
     const again = new Timeline(boot);
@@ -183,7 +183,7 @@ export class Timeline {
     this.#weight = weights.none;
   }
 
-  #heard(packet: WirePacket): void {
+  #packetChanged(packet: WirePacket): void {
     const moment = this.moments.length;
     if (packet.id === this.flights.length)
       this.flights.push({ packet, weight: this.#weigh(packet), start: moment, end: Infinity });
@@ -192,14 +192,14 @@ export class Timeline {
     this.#weight = Math.max(this.#weight, this.flights[packet.id].weight) as Weight;
   }
 
-  /** Servers without a leader repeat their votes, and clients their attempts to connect, for as long as it takes. */
+  /** Repeated votes and connection attempts count as background, because they continue until there is a leader. */
   #weigh(packet: WirePacket): Weight {
     const { from, to, port, name, phase, summary, fields } = packet;
     if (phase === 'heartbeat' || phase === 'housekeeping') return weights.background;
     if (port === 'quorum') return weights.notable;
-    const last = this.#lastSaid.get(`${from}>${to}`);
-    this.#lastSaid.set(`${from}>${to}`, packet);
-    if (name === 'reply') this.#lastSaid.delete(`${to}>${from}`);
+    const last = this.#lastSent.get(`${from}>${to}`);
+    this.#lastSent.set(`${from}>${to}`, packet);
+    if (name === 'reply') this.#lastSent.delete(`${to}>${from}`);
     const isRepeated = last?.name === name && last.summary === summary && last.fields.round === fields.round;
     return isRepeated && (name === 'connect' || name === 'NOTIFICATION') ? weights.background : weights.notable;
   }

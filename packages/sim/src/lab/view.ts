@@ -11,17 +11,17 @@ import type { LabState } from './state.ts';
 export type PacketView = Readonly<Omit<WirePacket, 'bytes' | 'fields'>>;
 
 export interface InspectedPacket extends PacketView, Pick<WirePacket, 'fields'> {
-  /** The first of its bytes, and how many it has. */
+  /** The packet's first bytes, and its full size. */
   readonly bytes: readonly number[];
   readonly size: number;
-  /** How many of its kind are ahead of it on its link. */
+  /** Number of packets of the same type ahead of it on its link. */
   readonly ahead: number;
 }
 
 /** A simulated millisecond in which something happened. */
 export interface Instant {
   readonly now: number;
-  /** Of each server at its end; `isServing` tells an established role from one that is only claimed. */
+  /** Each server at the end of the millisecond. `isServing` is true once its role is established. */
   readonly servers: readonly {
     readonly role: Role | undefined;
     readonly isServing: boolean;
@@ -43,13 +43,13 @@ export interface View {
   readonly moment: number;
   readonly head: number;
   readonly state: LabState;
-  /** Simulated time since the last thing that was no heartbeat. */
+  /** Simulated time since the last notable event. */
   readonly quietMs: number;
   /** The statements that lead to this moment. */
   readonly scenario: readonly string[];
   /** Oldest first. */
   readonly instants: readonly Instant[];
-  /** The packets of those instants, and older ones that are still under way; in the order in which they were sent. */
+  /** The packets of those instants, and older ones that are still in flight; in the order in which they were sent. */
   readonly packets: readonly PacketView[];
   readonly inspected: InspectedPacket | undefined;
 }
@@ -106,7 +106,7 @@ function inspect({ flights, moments }: Timeline, id: number, moment: number): In
   };
 }
 
-/** Uses the objects of a neighbouring instant where they are equal: a worker copies each object of a view once. */
+/** Uses the objects of a neighboring instant where they are equal: a worker copies each object of a view once. */
 function glanceAt({ servers }: LabState, near: Instant['servers'] | undefined): Instant['servers'] {
   const glance = servers.map(({ role, isServing, durable }, at) => {
     const known = near?.[at];

@@ -1,4 +1,4 @@
-// A simulated server from outside: inputs, effects on the host, and a few facts for the checkers. member-machine.ts
+// The interface of a simulated server's core: its inputs, and the state that checkers read. member-machine.ts
 // implements it with the real core; tests use small fakes.
 
 import type {
@@ -27,10 +27,10 @@ export interface ClientConnection {
 export interface Machine {
   start(moment: Moment): void;
   step(input: Input): void;
-  /** Lets another server lead. */
+  /** Hands over leadership. */
   handOver(moment: Moment, restMs: number): void;
   readonly role: Role;
-  /** Epoch whose leader it follows or is. */
+  /** The server's currentEpoch. */
   readonly epoch: number;
   /** Whether clients are served. */
   readonly isServing: boolean;
@@ -38,7 +38,7 @@ export interface Machine {
   readonly hasVote?: boolean;
   /** While it looks for a leader: the versions of the configurations whose quorums it needs. */
   readonly electsBy: { readonly committed: number; readonly newest: number } | undefined;
-  /** Last transaction in memory. */
+  /** Last applied zxid. */
   readonly applied: Zxid;
   /** Last transaction that it has handed to its log, durable or not. */
   readonly logged: Zxid;
@@ -48,7 +48,7 @@ export interface Machine {
   read(path: string): string | undefined;
   /** Ephemeral nodes in memory. */
   readonly ephemerals: number;
-  /** Sessions in memory that every server knows. */
+  /** Ids of the global sessions. */
   readonly sessions: readonly bigint[];
   readonly connections?: readonly ClientConnection[];
   /** For client threads. */
@@ -67,7 +67,7 @@ export interface MachineSetup {
   readonly seed: number;
   readonly startedAt: number;
   readonly host: EnsembleHost;
-  /** For members that speak as Apache does: they report what they meet. */
+  /** Simulated Apache members report violations and coverage points here. */
   readonly ghost: Ghost;
   /** State that was found on the disk. */
   readonly recovered: Recovered;

@@ -1,4 +1,4 @@
-// The real core as the machine of a simulated server. Everything a simulation knows of it stands here.
+// Adapts the real core to `Machine`.
 
 import { Member, RestoredState } from '@corral/core';
 import type { EnsembleOptions, ReplicaOptions, SnapshotSource } from '@corral/core';
@@ -9,7 +9,7 @@ import { apacheRoles } from '../apache/roles.ts';
 import { hasQuota, sequenceMax, upgradesSessions, wornPath } from '../knobs/features.ts';
 import type { Knobs } from '../knobs/knobs.ts';
 import type { ClientConnection, Machine, MachineKind, MachineSetup, Role } from './machine.ts';
-import { digestOf, wardenId } from './credentials.ts';
+import { digestOf, superUserId } from './credentials.ts';
 
 /** Settings that a simulation may change; the rest is drawn or fixed. */
 export type MemberSettings = Partial<
@@ -39,7 +39,7 @@ class MemberMachine implements Machine {
     ownSeed = seed,
   ) {
     const { reconfigEnabled = knobs.reconfigs > 0 } = settings;
-    // The simulation does not cover permissions to reconfigure: everybody may.
+    // Reconfig permissions are not simulated: ACL checks are skipped.
     const options = {
       ...replicaOptions(sid, seed, startedAt, knobs),
       seed: ownSeed,
@@ -113,7 +113,7 @@ class MemberMachine implements Machine {
   }
 }
 
-/** No run can afford two billion creates, so every server begins with a node that has had them. */
+/** Adds a node whose sequence counter is nearly exhausted, because no run can afford two billion creates. */
 function addWornNode(state: RestoredState, sequencesLeft: number): void {
   const { tree } = state;
   if (tree.lastZxid > 0 || tree.find(wornPath) >= 0) return;
@@ -151,7 +151,7 @@ function ensembleOptions(
   };
 }
 
-/** The code is no secret, but it shows when two servers disagree on the key. */
+/** A fake MAC: insecure, but it differs when two servers disagree on the key. */
 const passwordsOf = (seed: number): ReplicaOptions['passwords'] => ({
   mode: 'keyed',
   newKey: (seed >>> 0).toString(16).padEnd(64, '0'),
@@ -175,7 +175,7 @@ function replicaOptions(sid: number, seed: number, startedAt: number, knobs: Kno
     reconfigEnabled: false,
     digestSchemeEnabled: true,
     digest: (bytes) => bytes,
-    superDigest: digestOf(`visitor${wardenId}`),
+    superDigest: digestOf(`visitor${superUserId}`),
     passwords: dialectOf(knobs, sid) === undefined ? passwordsOf(seed) : undefined,
     requiredSchemes: [],
     outstandingMax: 1000,

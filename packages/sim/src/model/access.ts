@@ -1,9 +1,9 @@
-// Access rules in random runs: the documents that the warden writes, and their meaning, worked out the slow way.
+// Random access rules, and a naive reference implementation that evaluates them.
 
 import type { AccessDocument } from '@corral/core';
 import type { Random } from '../base/random.ts';
 import { digestOf } from '../machine/credentials.ts';
-import type { Question } from './requests.ts';
+import type { ModelRequest } from './requests.ts';
 
 export const rulesPath = '/zookeeper/access';
 
@@ -11,7 +11,7 @@ const ruledPaths = ['/v', '/v/a', '/v/a', '/v/b', '/v/a/x'];
 const letters = ['', '', 'r', 'rw', 'cd', 'cdwa', 'cdrwa'];
 
 /** Changes the rules below /v. Everything else stays open, for the other clients. */
-export function drawRuling(random: Random, users: readonly string[]): Question[] {
+export function drawRuleChange(random: Random, users: readonly string[]): ModelRequest[] {
   if (random.chance(10)) return [{ kind: 'delete', path: rulesPath, version: -1 }];
   const role = () => ({
     members: users.filter(() => random.chance(60)).map((user) => `digest:${digestOf(user)}`),
@@ -25,7 +25,7 @@ export function drawRuling(random: Random, users: readonly string[]): Question[]
   ];
 }
 
-/** Whether a document lets a user do what the letter stands for. */
+/** Whether the rules give a user the permission `letter` (one of `cdrwa`) on a path. */
 export function isPermitted(document: string | undefined, user: string, letter: string, path: string): boolean {
   if (document === undefined) return true;
   const { enabled, roles } = JSON.parse(document) as AccessDocument;

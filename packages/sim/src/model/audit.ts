@@ -1,6 +1,6 @@
-// Invariants 31, 33, 36 and 38: what visitors were told, held against the model. The one history of decided transactions is
-// gone through from the beginning: each must be what the model makes of the request behind it, in the state at that place.
-// Then every answer must be what the model says of the zxid that the answer names.
+// Invariants 31, 33, 36 and 38: compares what model clients received with the tree model. The committed history is
+// replayed: each transaction must equal the model's result for its request, and each reply must match the model at the
+// reply's zxid.
 
 import { readTxnPayload } from '@corral/core';
 import type { SingleTxn, Txn, TxnHeader } from '@corral/core';
@@ -12,58 +12,63 @@ import { hasSmallLimits, sequenceMax, upgradesSessions } from '../knobs/features
 import type { Features } from '../knobs/features.ts';
 import { nameOfError } from '../ghost/coverage-points.ts';
 import { closeBytes, frameBytes, home, txnBytes, usagePath } from './limits.ts';
-import { inWords } from './requests.ts';
+import { describeRequest } from './requests.ts';
 import { TreeModel, isDue, mayUse } from './tree-model.ts';
 import type { ModelNode, Outcome } from './tree-model.ts';
 import { auditWatches } from './watch-audit.ts';
 import { isWrite } from './model-client.ts';
-import type { Answer, Asked, Visitor } from './model-client.ts';
+import type { Answer, Asked, ModelClient } from './model-client.ts';
 import { rulesPath } from './access.ts';
 
 interface Requested {
-  readonly visitor: Visitor;
+  readonly client: ModelClient;
   readonly asked: Asked;
 }
 
-/** A session lives at least for this part of its timeout after it was heard, however fast the clock of its leader runs. */
+/** Fraction of its timeout that a session must survive after a request, allowing for the leader's clock drift. */
 const leastLifeFactor = 0.85;
 
-/** Returns the model after the last decided transaction. */
-export function audit(ghost: Ghost, visitors: readonly Visitor[], sessionMs: number, features: Features): TreeModel {
+/** Returns the model after the last committed transaction. */
+export function audit(
+  ghost: Ghost,
+  visitors: readonly ModelClient[],
+  sessionMs: number,
+  features: Features,
+): TreeModel {
   const model = replay(ghost, visitors, features);
   if (ghost.violation !== undefined) return model;
   checkSyncs(ghost, visitors);
-  for (const visitor of visitors) {
-    checkSessions(ghost, model, visitor, sessionMs);
+  for (const client of visitors) {
+    checkSessions(ghost, model, client, sessionMs);
     if (hasSmallLimits(features))
       ghost.mark(
         'a request is too long',
-        visitor.asked.some(({ question }) => frameBytes(question) > features.frameBytesMax),
+        client.asked.some(({ question }) => frameBytes(question) > features.frameBytesMax),
       );
-    for (const heard of visitor.connections) {
-      for (const item of heard) {
+    for (const received of client.connections) {
+      for (const item of received) {
         if (item.kind !== 'answer') continue;
         ghost.markIfKnown(`visitor ${item.asked.question.kind} ${nameOfError(item.error)}`);
         if (item.error === errorCodes.EphemeralOnLocalSession && upgradesSessions(features))
-          ghost.fail(48, 'local sessions', `${visitor.user} is refused an ephemeral instead of being upgraded`);
-        checkAnswer(ghost, model, visitor, item);
+          ghost.fail(48, 'local sessions', `${client.user} is refused an ephemeral instead of being upgraded`);
+        checkAnswer(ghost, model, client, item);
       }
-      const problem = auditWatches(model, visitor.user, heard, (name) => ghost.markIfKnown(name));
-      if (problem !== undefined) ghost.fail(33, 'watches', `${visitor.user}: ${problem}`);
+      const problem = auditWatches(model, client.user, received, (name) => ghost.markIfKnown(name));
+      if (problem !== undefined) ghost.fail(33, 'watches', `${client.user}: ${problem}`);
     }
   }
   return model;
 }
 
-/** The model behind all that is decided. */
-function replay(ghost: Ghost, visitors: readonly Visitor[], features: Features): TreeModel {
+/** Replays all committed transactions on a new model. */
+function replay(ghost: Ghost, visitors: readonly ModelClient[], features: Features): TreeModel {
   const requests = new Map<string, Requested>();
-  for (const visitor of visitors)
-    for (const asked of visitor.asked)
-      if (isWrite(asked.question)) requests.set(`${asked.session}:${asked.xid}`, { visitor, asked });
+  for (const client of visitors)
+    for (const asked of client.asked)
+      if (isWrite(asked.question)) requests.set(`${asked.session}:${asked.xid}`, { client, asked });
   const model = new TreeModel(features);
   const lastXid = new Map<bigint, number>();
-  for (const { zxid } of ghost.decided) {
+  for (const { zxid } of ghost.committed) {
     const { payload, leader } = ghost.proposals.get(zxid)!;
     const { header, txn } = readTxnPayload(payload, 0, payload.length);
     model.begin(zxid, header.time);
@@ -74,22 +79,22 @@ function replay(ghost: Ghost, visitors: readonly Visitor[], features: Features):
       continue;
     }
     const { clientId, cxid } = header;
-    // It came by a server that the session had left, or when the session was over, and was refused: its place means nothing.
+    // A request that failed with SessionMoved or SessionExpired is exempt from session order.
     if (txn.kind === 'error' && sessionErrors.has(txn.code)) continue;
     if ((lastXid.get(clientId) ?? 0) >= cxid)
       ghost.fail(
         27,
         'session order',
-        `request ${cxid} of ${request.visitor.user} is carried out at ${hex(zxid)} too late`,
+        `request ${cxid} of ${request.client.user} was committed out of order at ${hex(zxid)}`,
       );
     lastXid.set(clientId, cxid);
     markWrite(ghost, model, request.asked, txn);
     if (hasSmallLimits(features)) checkSize(ghost, request.asked, payload.length, features);
-    const found = told(ghost.apache.has(leader) ? inCorralsForm(txn, model.ephemeralsOf(clientId)) : txn);
+    const found = describeTxn(ghost.apache.has(leader) ? inCorralsForm(txn, model.ephemeralsOf(clientId)) : txn);
     const expected = performed(model, request, txn, features);
     if (expected === found) continue;
-    const facts = `${hex(zxid)} is "${found}"; ${request.visitor.user} asked ${inWords(request.asked.question)}`;
-    ghost.fail(36, 'requests', `${facts}, which comes to "${expected}"`);
+    const facts = `${hex(zxid)} is "${found}"; ${request.client.user} asked ${describeRequest(request.asked.question)}`;
+    ghost.fail(36, 'requests', `${facts}; the model expects "${expected}"`);
     break;
   }
   return model;
@@ -112,16 +117,16 @@ function markWrite(ghost: Ghost, model: TreeModel, { session }: Asked, txn: Txn)
 
 function checkSize(ghost: Ghost, { question }: Asked, logged: number, { frameBytesMax, txnBytesMax }: Features): void {
   const sent = frameBytes(question);
-  ghost.mark('a request of the largest size is decided', sent === frameBytesMax);
-  ghost.mark('a transaction of the largest size is decided', logged === txnBytesMax);
+  ghost.mark('a request of the largest size is committed', sent === frameBytesMax);
+  ghost.mark('a transaction of the largest size is committed', logged === txnBytesMax);
   if (sent > frameBytesMax || logged > txnBytesMax)
     ghost.fail(49, 'size limits', `a request of ${sent} bytes has become a transaction of ${logged} bytes`);
 }
 
-/** Carries a request out on the model and says what its transaction has to be. */
-function performed(model: TreeModel, { visitor, asked }: Requested, txn: Txn, { txnBytesMax }: Features): string {
+/** Runs a request on the model, and describes the expected transaction. */
+function performed(model: TreeModel, { client, asked }: Requested, txn: Txn, { txnBytesMax }: Features): string {
   const { question, session, leaderAt } = asked;
-  const asker = { session, user: visitor.user, leaderAt };
+  const asker = { session, user: client.user, leaderAt };
   if (question.kind === 'close') {
     const paths = model.ephemeralsOf(session);
     const text = `close ${closeBytes(paths) > txnBytesMax ? '' : [...paths].sort().join(' ')}`;
@@ -145,11 +150,11 @@ const outcomeOf = (txn: Txn): Outcome => ({
   path: 'path' in txn ? txn.path : '',
 });
 
-/** A transaction as the model would put it. */
-function told(txn: Txn): string {
+/** Describes a transaction in the form that `performed` returns. */
+function describeTxn(txn: Txn): string {
   switch (txn.kind) {
     case 'multi':
-      return txn.parts.map(told).join(', ');
+      return txn.parts.map(describeTxn).join(', ');
     case 'error':
       return `error ${txn.code}`;
     case 'closeSession':
@@ -172,7 +177,7 @@ function follow(ghost: Ghost, model: TreeModel, { clientId, zxid, time }: TxnHea
       ghost.fail(
         34,
         'ephemeral ownership',
-        `the session that ends at ${hex(zxid)} holds ${held.join()}, its end names ${listed.join()}`,
+        `the session closed at ${hex(zxid)} owns ${held.join()}, but its closeSession lists ${listed.join()}`,
       );
     model.endSession(clientId, txn.paths);
   } else if (txn.kind !== 'createSession') {
@@ -197,8 +202,8 @@ function applied(model: TreeModel, session: bigint, txn: SingleTxn): void {
   else if (txn.kind === 'setData' && model.at(txn.path) !== undefined) model.set(txn.path, textOf(txn.data));
 }
 
-/** Behind a sync, a server knows all that was answered to anybody before the sync was asked for. */
-function checkSyncs(ghost: Ghost, visitors: readonly Visitor[]): void {
+/** Invariant 30: a sync covers every write that was acknowledged to any client before the sync was sent. */
+function checkSyncs(ghost: Ghost, visitors: readonly ModelClient[]): void {
   const answers = visitors.flatMap(({ connections }) => connections.flat().filter((item) => item.kind === 'answer'));
   const writes = answers.filter(({ asked }) => isWrite(asked.question));
   for (const { asked, zxid } of answers) {
@@ -208,13 +213,13 @@ function checkSyncs(ghost: Ghost, visitors: readonly Visitor[]): void {
       ghost.fail(
         30,
         'sync',
-        `a sync asked for at ${asked.at} ms ends at ${hex(zxid)}, ${hex(missed.zxid)} was answered before`,
+        `a sync sent at ${asked.at} ms returned at ${hex(zxid)}, but ${hex(missed.zxid)} was acknowledged earlier`,
       );
   }
 }
 
-/** A read tells the state at the zxid that it names; a write tells what it has left there. */
-function checkAnswer(ghost: Ghost, model: TreeModel, { user }: Visitor, answer: Answer): void {
+/** A reply must match the model's state at the reply's zxid. */
+function checkAnswer(ghost: Ghost, model: TreeModel, { user }: ModelClient, answer: Answer): void {
   const { asked, zxid, error, reply } = answer;
   const { question } = asked;
   if (!('path' in question) || question.kind === 'watch' || sessionErrors.has(error)) return;
@@ -232,11 +237,11 @@ function checkAnswer(ghost: Ghost, model: TreeModel, { user }: Visitor, answer: 
   if (isForbidden) expected = `error ${errorCodes.NoAuth}`;
   else if (isRead && node === undefined) expected = `error ${errorCodes.NoNode}`;
   else if (isRead && node !== undefined && !mayUse(node, user)) expected = `error ${errorCodes.NoAuth}`;
-  if (!isRead && (error !== 0 || reply.stat === undefined)) return; // the transaction says it all
+  if (!isRead && (error !== 0 || reply.stat === undefined)) return; // checked with its transaction
   const found = error === 0 ? describeReply(node, answer) : `error ${error}`;
   if (found === expected) return;
-  const facts = `${user} asked ${inWords(question)} and was told ${found} at ${hex(zxid)}`;
-  ghost.fail(29, 'read exactness', `${facts}, where it is ${expected}`);
+  const facts = `${user} sent ${describeRequest(question)} and received ${found} at ${hex(zxid)}`;
+  ghost.fail(29, 'read exactness', `${facts}; the model has ${expected}`);
 }
 
 function describe(node: ModelNode | undefined): string {
@@ -255,20 +260,20 @@ function describeReply(node: ModelNode | undefined, { reply }: Answer): string {
   return `"${value}" ${counts} [${children.join()}] by ${stat.ephemeralOwner} ${zxids}`;
 }
 
-/** A client that has written is alive for the whole timeout, whichever server leads by then. */
+/** Invariant 31: after a write, a session survives for its whole timeout, even across a leader change. */
 function checkSessions(
   ghost: Ghost,
   model: TreeModel,
-  { user, asked, lostSessions }: Visitor,
+  { user, asked, lostSessions }: ModelClient,
   sessionMs: number,
 ): void {
-  for (const { session, written, toldAt } of lostSessions) {
+  for (const { session, written, expiredAt } of lostSessions) {
     // A session that is still local ends as soon as its client moves or its server changes its role.
     if (written === undefined || written.zxid < (model.sessions.get(session)?.from ?? Infinity)) continue;
-    const livedMs = toldAt - written.asked.at;
+    const livedMs = expiredAt - written.asked.at;
     const isClosed = asked.some((one) => one.session === session && one.question.kind === 'close');
     if (isClosed || livedMs >= sessionMs * leastLifeFactor) continue;
-    const facts = `session ${session} of ${user} is over ${livedMs} ms after it has written; its timeout is ${sessionMs} ms`;
+    const facts = `session ${session} of ${user} expired ${livedMs} ms after a write; its timeout is ${sessionMs} ms`;
     ghost.fail(31, 'session timeout', facts);
   }
 }

@@ -1,29 +1,29 @@
-// The actions of visitors: many of them at once on few nodes, so that they conflict.
+// Random requests of model clients. They use few nodes, so that they conflict.
 
 import { hasQuota, hasSmallLimits, sequenceMax, wornPath } from '../knobs/features.ts';
 import type { Knobs } from '../knobs/knobs.ts';
 import type { Random } from '../base/random.ts';
 import { frameBytes, txnBytes, usagePath, writeOfSize } from './limits.ts';
-import type { Question, Write } from './requests.ts';
+import type { ModelRequest, Write } from './requests.ts';
 
 const paths = ['/v', '/v/a', '/v/b', '/v/a/x', '/v/a/y'] as const;
 
-export function drawQuestions(random: Random, knobs: Knobs): Question[] {
+export function drawRequests(random: Random, knobs: Knobs): ModelRequest[] {
   // Runs with reconfigurations skip all access checks.
   const mayBePrivate = knobs.reconfigs === 0;
-  const draw = (): Question[] => {
+  const draw = (): ModelRequest[] => {
     if (knobs.ttlMsMax > 0 && random.chance(25)) return drawTtl(random, knobs);
     if (knobs.aclChanges > 0 && mayBePrivate && random.chance(20)) return [drawSetAcl(random)];
     if (knobs.sequencesLeft > 0 && random.chance(30)) return drawWorn(random);
     if (hasSmallLimits(knobs) && random.chance(20)) return [drawLarge(random, knobs)];
     if (hasQuota(knobs) && random.chance(25)) return drawGrowth(random);
-    return [drawQuestion(random, mayBePrivate)];
+    return [drawRequest(random, mayBePrivate)];
   };
   return Array.from({ length: random.pick([1, 1, 2, 4]) }, draw).flat();
 }
 
 /** A read that a client thread may answer, of a node that is likely to be there. */
-export const drawPoll = (random: Random): Question => ({
+export const drawPoll = (random: Random): ModelRequest => ({
   kind: random.pick(['get', 'exists', 'children'] as const),
   path: random.pick(['/v', '/v', '/v/a', '/v/b']),
   watch: false,
@@ -32,11 +32,11 @@ export const drawPoll = (random: Random): Question => ({
 const drawVersion = (random: Random): number => (random.chance(70) ? -1 : random.below(3));
 
 /** Creates a TTL node, renews it, or replaces it with an ordinary node, which the reaper must leave alone. */
-function drawTtl(random: Random, { ttlMsMax }: Knobs): Question[] {
+function drawTtl(random: Random, { ttlMsMax }: Knobs): ModelRequest[] {
   const node = { path: random.pick(['/v/a', '/v/b', '/v/b']), value: 'ttl' };
   const ttlMs = random.between(1, ttlMsMax);
   const create: Write = { kind: 'create', ...node, mode: 'ttl', ttlMs, isSequential: random.chance(10) };
-  return random.pick<Question[]>([
+  return random.pick<ModelRequest[]>([
     [create],
     [{ kind: 'multi', parts: [create] }],
     [create, { kind: 'set', ...node, version: -1 }],
@@ -47,21 +47,21 @@ function drawTtl(random: Random, { ttlMsMax }: Knobs): Question[] {
   ]);
 }
 
-function drawSetAcl(random: Random): Question {
+function drawSetAcl(random: Random): ModelRequest {
   const path = random.pick(['/v', '/v', '/v/a', '/v/b']);
   return { kind: 'setAcl', path, isPrivate: random.chance(50), version: drawVersion(random) };
 }
 
 /** Changes the usage of the quota, and reads it. */
-const drawGrowth = (random: Random): Question[] => [
+const drawGrowth = (random: Random): ModelRequest[] => [
   { kind: 'set', path: random.pick(['/v', '/v/a']), value: '.'.repeat(random.below(16)), version: -1 },
   { kind: 'get', path: usagePath, watch: false },
 ];
 
-function drawWorn(random: Random): Question[] {
+function drawWorn(random: Random): ModelRequest[] {
   const path = `${wornPath}/n`;
   const create: Write = { kind: 'create', path, value: '', mode: 'persistent', isSequential: true };
-  return random.pick<Question[]>([
+  return random.pick<ModelRequest[]>([
     [create],
     [create, create, create],
     [{ kind: 'delete', path: `${path}${sequenceMax}`, version: -1 }, create],
@@ -70,14 +70,14 @@ function drawWorn(random: Random): Question[] {
 }
 
 /** A write within one byte of a limit. */
-function drawLarge(random: Random, { frameBytesMax, txnBytesMax }: Knobs): Question {
+function drawLarge(random: Random, { frameBytesMax, txnBytesMax }: Knobs): ModelRequest {
   const [over, isMulti] = [random.pick([-1, 0, 0, 1, 1]), random.chance(40)];
   return txnBytesMax <= frameBytesMax
     ? writeOfSize(txnBytesMax + over, txnBytes, isMulti)
     : writeOfSize(frameBytesMax + over, frameBytes, isMulti);
 }
 
-function drawQuestion(random: Random, mayBePrivate: boolean): Question {
+function drawRequest(random: Random, mayBePrivate: boolean): ModelRequest {
   const path = random.pick(paths);
   const watch = random.chance(60);
   switch (random.below(12)) {

@@ -1,20 +1,19 @@
-// A client that does what real ones do and the simple clients of a scenario do not: it sends requests without waiting for
-// answers, watches nodes, sets its watches again at the next server, and keeps nodes to itself. It judges nothing and
-// remembers all it hears, in order; audit.ts holds that against the model.
+// A model client ("visitor" in knobs and output) pipelines requests, sets watches, restores them after a reconnect, and
+// uses ACLs. It records everything that it receives, and audit.ts compares that with the tree model.
 
 import { JuteWriter, encodeText, errorCodes, eventTypes, opcodes, records, xids } from '@corral/protocol';
 import type { JuteReader } from '@corral/protocol';
 import { hex } from '../ghost/ghost.ts';
 import { ClientSession, planMax } from '../clients/client-session.ts';
 import { bodyOf, opcodeOf, readReply } from './requests.ts';
-import type { Question, Reply, WatchLists } from './requests.ts';
+import type { ModelRequest, Reply, WatchLists } from './requests.ts';
 
 export interface Asked {
   readonly session: bigint;
   readonly xid: number;
-  readonly question: Question;
+  readonly question: ModelRequest;
   readonly at: number;
-  /** The last transaction that the leader had applied by then; 0 without a leader. */
+  /** The leader's last applied zxid when the request was sent; 0 without a leader. */
   readonly leaderAt: number;
 }
 
@@ -31,26 +30,29 @@ export interface Event {
   readonly kind: 'event';
   readonly type: number;
   readonly path: string;
-  /** Negative for what setWatches tells at once. */
+  /** Negative for events that setWatches fires immediately. */
   readonly zxid: number;
 }
 
 /** Everything that arrived on one connection, in order. */
-export type Heard = readonly (Answer | Event)[];
+export type Received = readonly (Answer | Event)[];
 
-/** Requests that wait for an answer at the same time. */
+/** Maximum number of requests in flight. */
 const windowMax = 8;
 
 /** The watches that a client has set, as far as it knows. */
 type Watches = { readonly [K in keyof WatchLists]: Set<string> };
 
-export class Visitor extends ClientSession {
+export class ModelClient extends ClientSession {
   readonly asked: Asked[] = [];
   readonly connections: (Answer | Event)[][] = [];
-  /** Sessions that ended although their client had written a moment before: its last write, and when it was told. */
-  readonly lostSessions: { readonly session: bigint; readonly written: Answer | undefined; readonly toldAt: number }[] =
-    [];
-  readonly #plan: Question[] = [];
+  /** Expired sessions, each with its last write and the time at which the client learned of the expiry. */
+  readonly lostSessions: {
+    readonly session: bigint;
+    readonly written: Answer | undefined;
+    readonly expiredAt: number;
+  }[] = [];
+  readonly #plan: ModelRequest[] = [];
   readonly #pending: Asked[] = [];
   #watches = noWatches();
   #nextXid = 1;
@@ -73,12 +75,12 @@ export class Visitor extends ClientSession {
     return this.#pending.length > 0;
   }
 
-  ask(...questions: readonly Question[]): void {
+  ask(...questions: readonly ModelRequest[]): void {
     this.#plan.push(...questions);
     if (this.isConnected) this.#send();
   }
 
-  protected override welcomed(): void {
+  protected override handshakeDone(): void {
     this.connections.push([]);
     if (this.#known !== this.session) this.#watches = noWatches();
     this.#known = this.session;
@@ -101,7 +103,7 @@ export class Visitor extends ClientSession {
     while (this.#plan.length > 0 && this.#pending.length < windowMax) this.#ask(this.#plan.shift()!, this.#nextXid++);
   }
 
-  #ask(question: Question, xid: number): void {
+  #ask(question: ModelRequest, xid: number): void {
     const leader = [...this.world.auditor.ghost.servers.values()].find(({ leads }) => leads !== undefined);
     const asked = { session: this.session, xid, question, at: this.world.queue.now, leaderAt: leader?.applied ?? 0 };
     this.asked.push(asked);
@@ -114,11 +116,11 @@ export class Visitor extends ClientSession {
     this.#pending.length = 0;
     if (!this.isExpired) return;
     this.isExpired = false;
-    this.lostSessions.push({ session: this.#known, written: this.#written, toldAt: this.world.queue.now });
+    this.lostSessions.push({ session: this.#known, written: this.#written, expiredAt: this.world.queue.now });
     this.#written = undefined;
   }
 
-  protected override heard(frame: JuteReader): void {
+  protected override receivedFrame(frame: JuteReader): void {
     const xid = frame.int();
     const zxid = frame.longNumber();
     const error = frame.int();
@@ -126,7 +128,7 @@ export class Visitor extends ClientSession {
     if (xid === xids.ping || xid === xids.auth) return;
     const asked = this.#pending.shift();
     if (asked?.xid !== xid) {
-      const facts = `${this.user} asked ${asked?.xid ?? 'nothing'} and is answered ${xid}`;
+      const facts = `${this.user} expected xid ${asked?.xid ?? 'nothing'}, but got a reply for ${xid}`;
       return this.world.auditor.ghost.fail(27, 'session order', facts);
     }
     if (this.isWaiting) this.expectAnswer();
@@ -136,7 +138,7 @@ export class Visitor extends ClientSession {
     this.connections.at(-1)!.push(answer);
     this.world.trace.number(zxid);
     if (zxid < this.lastZxid) {
-      const facts = `${this.user} has seen ${hex(this.lastZxid)} and is answered from ${hex(zxid)}`;
+      const facts = `${this.user} has seen zxid ${hex(this.lastZxid)}, but got a reply at ${hex(zxid)}`;
       return this.world.auditor.ghost.fail(28, 'monotonic reads', facts);
     }
     this.lastZxid = zxid;
@@ -154,7 +156,7 @@ export class Visitor extends ClientSession {
     if (type === eventTypes.nodeChildrenChanged || type === eventTypes.nodeDeleted) child.delete(path);
   }
 
-  /** Notes what the next server has to be told. */
+  /** Records the watches to restore after a reconnect, and the last write. */
   #learn(answer: Answer): void {
     const { asked, error } = answer;
     const { question } = asked;
@@ -167,8 +169,7 @@ export class Visitor extends ClientSession {
   }
 }
 
-/** Whether the leader has to hear of it. */
-export const isWrite = ({ kind }: Question): boolean =>
+export const isWrite = ({ kind }: ModelRequest): boolean =>
   kind === 'create' || kind === 'set' || kind === 'setAcl' || kind === 'delete' || kind === 'multi' || kind === 'close';
 
 const noWatches = (): Watches => ({

@@ -1,9 +1,9 @@
-// The questions of a visitor, and their encoding.
+// The requests of model clients, and their encoding.
 
 import { JuteWriter, addWatchModes, createModes, encodeText, openAcl, opcodes, ops, perms } from '@corral/protocol';
 import type { Acl, JuteReader, OpResponse } from '@corral/protocol';
 
-/** A part of a multi, and a write by itself. */
+/** A write, alone or as part of a multi. */
 export type Write =
   | {
       readonly kind: 'create';
@@ -13,7 +13,7 @@ export type Write =
       readonly ttlMs?: number;
       /** The server appends a number to the name. */
       readonly isSequential?: boolean;
-      /** Nobody else may read or change it. */
+      /** The ACL admits only the creator. */
       readonly isPrivate?: boolean;
     }
   | { readonly kind: 'set'; readonly path: string; readonly value: string; readonly version: number }
@@ -35,7 +35,7 @@ export interface WatchLists {
   readonly recursive: readonly string[];
 }
 
-export type Question =
+export type ModelRequest =
   | Write
   | SetAcl
   | { readonly kind: 'multi'; readonly parts: readonly Write[] }
@@ -63,7 +63,7 @@ const sequentialModes = {
   ttl: createModes.sequentialTtl,
 };
 
-export function opcodeOf(question: Question): number {
+export function opcodeOf(question: ModelRequest): number {
   switch (question.kind) {
     case 'create':
       if (question.mode === 'ttl') return opcodes.createTTL;
@@ -87,7 +87,7 @@ export function opcodeOf(question: Question): number {
   }
 }
 
-export function bodyOf(question: Question): Uint8Array {
+export function bodyOf(question: ModelRequest): Uint8Array {
   const w = new JuteWriter(64);
   switch (question.kind) {
     case 'multi':
@@ -145,8 +145,8 @@ function writePartHeader(w: JuteWriter, opcode: number, isLast: boolean): void {
   w.int(-1);
 }
 
-/** Reads what stands behind the header of a successful reply. */
-export function readReply(question: Question, body: JuteReader): Reply {
+/** Reads the body of a successful reply. */
+export function readReply(question: ModelRequest, body: JuteReader): Reply {
   switch (question.kind) {
     case 'create': {
       const { path, stat } = ops.create2.response.read(body);
@@ -185,5 +185,5 @@ function readParts(body: JuteReader): number[] {
 }
 
 /** For reports; the padding of a large write is given by its length. */
-export const inWords = (question: Question): string =>
+export const describeRequest = (question: ModelRequest): string =>
   JSON.stringify(question).replace(/\.{20,}/g, ({ length }) => `${length} bytes`);

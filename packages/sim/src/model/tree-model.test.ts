@@ -24,7 +24,7 @@ function modelWith(...writes: readonly Write[]): TreeModel {
   return model;
 }
 
-test('a state is found by the zxid that it was there at', () => {
+test('returns the state of a node at a given zxid', () => {
   const model = modelWith(create('/a'), { kind: 'set', path: '/a', value: 'new', version: 0 });
   expect(model.at('/a', 0)).toBeUndefined();
   expect(model.at('/a', 1)).toMatchObject({ value: '', version: 0 });
@@ -47,7 +47,7 @@ test('a node of one user is closed to others, and so is what is below', () => {
   expect(model.write(create('/a/b'), bob).error).toBe(errorCodes.NoAuth);
 });
 
-test('the end of a session deletes what it still holds, and nothing that somebody else has made since', () => {
+test('closing a session deletes its ephemerals, but not nodes that another session has recreated', () => {
   const model = modelWith(create('/a', { mode: 'ephemeral' }), create('/b', { mode: 'ephemeral' }));
   model.begin(3);
   model.write({ kind: 'delete', path: '/b', version: -1 }, bob);

@@ -1,8 +1,8 @@
-// ZooKeeper's tree as its manual describes it, written as plainly as possible and without a look at the core: the measure
-// for what servers answer. It remembers every state of every node.
+// A reference model of the tree, written from ZooKeeper's manual and independent of the core. It keeps every version of
+// every node.
 //
-// In a few places the right outcome depends on timing that no client can see. There the model works out all legal outcomes,
-// and follows the server's (`told`) if it is one of them.
+// Some outcomes depend on timing that no client can see. There the model computes all legal outcomes, and follows the
+// server's (`actual`) if it is among them.
 
 import { errorCodes, sequenceSuffix } from '@corral/protocol';
 import { noFeatures, sequenceMax, upgradesSessions, wornPath } from '../knobs/features.ts';
@@ -28,11 +28,11 @@ export interface ModelNode {
   /** Session of an ephemeral; 0 for others. */
   readonly owner: bigint;
   readonly isContainer: boolean;
-  /** The only user who may do anything with it; undefined: everybody may. */
+  /** The only user that the ACL admits; undefined for an open ACL. */
   readonly user: string | undefined;
 }
 
-/** Somebody who asks. */
+/** The sender of a request. */
 export interface Asker {
   readonly session: bigint;
   readonly user: string;
@@ -40,12 +40,12 @@ export interface Asker {
   readonly leaderAt?: number;
 }
 
-/** Something that a watch may tell of. */
+/** A change that may trigger a watch. */
 export interface Change {
   readonly zxid: number;
   readonly type: 'created' | 'deleted' | 'changed' | 'children';
   readonly path: string;
-  /** The only user who hears of it. */
+  /** The only user that may receive the event; undefined for all. */
   readonly user: string | undefined;
 }
 
@@ -95,12 +95,12 @@ export class TreeModel {
     if (features.sequencesLeft > 0) this.#put(wornPath, { ...blank, creates: sequenceMax - features.sequencesLeft });
   }
 
-  /** A node as it was behind a transaction. */
+  /** A node's state after the transaction `zxid`. */
   at(path: string, zxid = Infinity): ModelNode | undefined {
     return this.#states.get(path)?.findLast((state) => state.zxid <= zxid)?.node;
   }
 
-  /** Whether the access rules allowed this behind a transaction. */
+  /** Evaluates the access rules as they were after the transaction `zxid`. */
   permits(user: string, letter: string, path: string, zxid = Infinity): boolean {
     return isPermitted(this.at(rulesPath, zxid)?.value, user, letter, path);
   }
@@ -118,11 +118,11 @@ export class TreeModel {
     while (this.changes.at(-1)?.zxid === this.#zxid) this.changes.pop();
   }
 
-  /** All of them, or none: then the codes say which failed, and what comes behind it is called inconsistent. */
-  writeAll(writes: readonly Write[], asker: Asker, told: readonly Outcome[] = []): Outcome[] {
+  /** Runs a multi atomically. On failure, the parts after the failed one get RuntimeInconsistency. */
+  writeAll(writes: readonly Write[], asker: Asker, actual: readonly Outcome[] = []): Outcome[] {
     const outcomes: Outcome[] = [];
     for (const write of writes) {
-      const outcome = this.write(write, asker, told.at(outcomes.length));
+      const outcome = this.write(write, asker, actual.at(outcomes.length));
       outcomes.push(outcome);
       if (outcome.error === 0) continue;
       this.undo();
@@ -134,35 +134,35 @@ export class TreeModel {
     return outcomes;
   }
 
-  write(write: Write | SetAcl, asker: Asker, told?: Outcome): Outcome {
+  write(write: Write | SetAcl, asker: Asker, actual?: Outcome): Outcome {
     if (write.kind !== 'create' && !this.permits(asker.user, letterOf[write.kind], write.path))
       return { error: errorCodes.NoAuth, path: write.path };
     switch (write.kind) {
       case 'create':
-        return this.#create(write, asker, told);
+        return this.#create(write, asker, actual);
       case 'setAcl':
         return this.#setAcl(write, asker);
       case 'delete':
         return this.#delete(write, asker);
       case 'set':
       case 'check':
-        return this.#setOrCheck(write, asker, told);
+        return this.#setOrCheck(write, asker, actual);
     }
   }
 
-  #create(write: Write & { kind: 'create' }, asker: Asker, told?: Outcome): Outcome {
+  #create(write: Write & { kind: 'create' }, asker: Asker, actual?: Outcome): Outcome {
     const { session, user } = asker;
-    const refusal = write.mode === 'ephemeral' ? this.#ephemeralRefusal(session, told) : 0;
+    const refusal = write.mode === 'ephemeral' ? this.#ephemeralRefusal(session, actual) : 0;
     if (refusal !== 0) return { error: refusal, path: write.path };
     if (!this.permits(user, 'c', write.isSequential === true ? `${write.path}0` : write.path))
       return { error: errorCodes.NoAuth, path: write.path };
     const parent = this.at(parentOf(write.path));
     if (parent === undefined) return { error: errorCodes.NoNode, path: write.path };
     if (!mayUse(parent, user)) return { error: errorCodes.NoAuth, path: write.path };
-    const path = write.isSequential === true ? this.#numbered(write.path, parent, told) : write.path;
+    const path = write.isSequential === true ? this.#numbered(write.path, parent, actual) : write.path;
     if (this.at(path) !== undefined) return { error: errorCodes.NodeExists, path };
     if (parent.owner !== 0n) return { error: errorCodes.NoChildrenForEphemerals, path };
-    if (this.#isOverQuota(path, { nodes: 1, bytes: write.value.length }, asker, told))
+    if (this.#isOverQuota(path, { nodes: 1, bytes: write.value.length }, asker, actual))
       return { error: errorCodes.QuotaExceeded, path };
     const owner = write.mode === 'ephemeral' ? session : 0n;
     const isContainer = write.mode === 'container';
@@ -171,23 +171,23 @@ export class TreeModel {
     return { error: 0, path };
   }
 
-  #ephemeralRefusal(session: bigint, told?: Outcome): number {
+  #ephemeralRefusal(session: bigint, actual?: Outcome): number {
     if (this.#features.localSessions === 0 || this.isGlobal(session)) return 0;
     if (upgradesSessions(this.#features)) return errorCodes.SessionExpired;
-    // The leader cannot tell another server's local session from an expired one.
-    return told?.error === errorCodes.SessionExpired ? told.error : errorCodes.EphemeralOnLocalSession;
+    // The leader cannot distinguish another server's local session from an expired one.
+    return actual?.error === errorCodes.SessionExpired ? actual.error : errorCodes.EphemeralOnLocalSession;
   }
 
   /** As in Apache, the stored counter stops at its end, while the leader's count of creates in flight wraps around. */
-  #numbered(prefix: string, { creates }: ModelNode, told?: Outcome): string {
+  #numbered(prefix: string, { creates }: ModelNode, actual?: Outcome): string {
     const length = creates === sequenceMax ? 1 + this.#uncounted : 1;
     const legal = Array.from({ length }, (_, ahead) => prefix + sequenceSuffix((creates + ahead) | 0));
-    const isTaken = told?.error === errorCodes.NodeExists;
-    return legal.find((path) => (isTaken ? this.at(path) !== undefined : path === told?.path)) ?? legal[0];
+    const isTaken = actual?.error === errorCodes.NodeExists;
+    return legal.find((path) => (isTaken ? this.at(path) !== undefined : path === actual?.path)) ?? legal[0];
   }
 
   /** As in Apache, a quota is checked against what the leader has applied, without the writes in flight. */
-  #isOverQuota(path: string, added: Usage, { leaderAt = 0 }: Asker, told?: Outcome): boolean {
+  #isOverQuota(path: string, added: Usage, { leaderAt = 0 }: Asker, actual?: Outcome): boolean {
     if (this.at(usagePath) === undefined || !`${path}/`.startsWith(`${home}/`)) return false;
     const { quotaNodes, quotaBytes } = this.#features;
     const isOver = (zxid: number): boolean => {
@@ -197,7 +197,7 @@ export class TreeModel {
       return isTooMany || (quotaBytes > 0 && added.bytes !== 0 && bytes + added.bytes > quotaBytes);
     };
     const possible = this.#earlier.slice(this.#earlier.findLastIndex((zxid) => zxid <= leaderAt));
-    return told?.error === errorCodes.QuotaExceeded ? possible.some(isOver) : possible.every(isOver);
+    return actual?.error === errorCodes.QuotaExceeded ? possible.some(isOver) : possible.every(isOver);
   }
 
   /** Counts a subtree. */
@@ -230,13 +230,13 @@ export class TreeModel {
     return { error: 0, path };
   }
 
-  #setOrCheck(write: Write & { kind: 'set' | 'delete' | 'check' }, asker: Asker, told?: Outcome): Outcome {
+  #setOrCheck(write: Write & { kind: 'set' | 'delete' | 'check' }, asker: Asker, actual?: Outcome): Outcome {
     const { path, version } = write;
     const node = this.at(path);
     if (node === undefined) return { error: errorCodes.NoNode, path };
     if (!mayUse(node, asker.user)) return { error: errorCodes.NoAuth, path };
     const bytes = write.kind === 'set' ? write.value.length - node.value.length : 0;
-    if (this.#isOverQuota(path, { nodes: 0, bytes }, asker, told)) return { error: errorCodes.QuotaExceeded, path };
+    if (this.#isOverQuota(path, { nodes: 0, bytes }, asker, actual)) return { error: errorCodes.QuotaExceeded, path };
     if (version !== -1 && version !== node.version) return { error: errorCodes.BadVersion, path };
     if (write.kind === 'set') this.set(path, write.value);
     return { error: 0, path };
@@ -252,7 +252,7 @@ export class TreeModel {
     return [...this.#states.keys()].filter((path) => isDue(this.at(path), time));
   }
 
-  /** Everything that the session holds is gone. */
+  /** Ends a session and deletes its ephemerals. */
   endSession(session: bigint, order: readonly string[] | null): void {
     const life = this.sessions.get(session);
     if (life !== undefined) life.to = this.#zxid;

@@ -2,7 +2,7 @@ import { eventTypes } from '@corral/protocol';
 import { expect, test } from 'vitest';
 import { TreeModel } from './tree-model.ts';
 import { auditWatches } from './watch-audit.ts';
-import type { Question } from './requests.ts';
+import type { ModelRequest } from './requests.ts';
 import type { Answer, Event } from './model-client.ts';
 
 const ann = { session: 1n, user: 'ann' };
@@ -19,7 +19,7 @@ function model(isPrivate = false): TreeModel {
   return tree;
 }
 
-const answer = (zxid: number, question: Question): Answer => {
+const answer = (zxid: number, question: ModelRequest): Answer => {
   const asked = { session: 1n, xid: 1, question, at: 0, leaderAt: 0 };
   return { kind: 'answer', asked, at: 0, zxid, error: 0, reply: {} };
 };
@@ -27,24 +27,24 @@ const watching = answer(1, { kind: 'get', path: '/a', watch: true });
 const reading = (zxid: number): Answer => answer(zxid, { kind: 'get', path: '/a', watch: false });
 const written = (zxid: number): Event => ({ kind: 'event', type: eventTypes.nodeDataChanged, path: '/a', zxid });
 
-test('a watch goes off once, before the answer that shows the change', () => {
+test('a watch fires once, before the reply that shows the change', () => {
   expect(auditWatches(model(), 'ann', [watching, written(2), reading(3)])).toBeUndefined();
 });
 
 test.each([
-  ['nothing is told', [watching, reading(2)], /no event/],
-  ['it is told after the data', [watching, reading(2), written(2)], /no event/],
-  ['it is told twice', [watching, written(2), written(3)], /instead of "none"/],
-  ['something is told that nobody watches', [reading(1), written(2)], /instead of "none"/],
-])('it is noticed when %s', (_, heard, problem) => {
-  expect(auditWatches(model(), 'ann', heard)).toMatch(problem);
+  ['an event is missing', [watching, reading(2)], /no event/],
+  ['the event follows the data', [watching, reading(2), written(2)], /no event/],
+  ['a watch fires twice', [watching, written(2), written(3)], /instead of "none"/],
+  ['an event has no watch', [reading(1), written(2)], /instead of "none"/],
+])('reports a violation when %s', (_, received, problem) => {
+  expect(auditWatches(model(), 'ann', received)).toMatch(problem);
 });
 
-test('who may not read a node hears nothing of it', () => {
+test('a client without read permission gets no event', () => {
   expect(auditWatches(model(true), 'bob', [watching, written(2)])).toMatch(/instead of "none"/);
 });
 
-test('watches that are set again tell at once what has changed since, and nothing that was seen', () => {
+test('setWatches fires only for changes that the client has not seen', () => {
   const lists = { data: ['/a'], exist: [], child: [], persistent: [], recursive: [] };
   const atOnce: Event = { ...written(2), zxid: -1 };
   const rewatch = (since: number): Answer => answer(3, { kind: 'rewatch', since, lists });
@@ -54,13 +54,13 @@ test('watches that are set again tell at once what has changed since, and nothin
 });
 
 test('the ephemerals of a session go in any order, unless its end lists them', () => {
-  const audit = (listed: string[] | null, heard: string[]) => {
+  const audit = (listed: string[] | null, received: string[]) => {
     const tree = new TreeModel();
     tree.begin(1);
     for (const path of ['/a', '/b']) tree.write({ kind: 'create', path, value: '', mode: 'ephemeral' }, ann);
     tree.begin(2);
     tree.endSession(ann.session, listed);
-    const events = heard.map((path): Event => ({ kind: 'event', type: eventTypes.nodeDeleted, path, zxid: 2 }));
+    const events = received.map((path): Event => ({ kind: 'event', type: eventTypes.nodeDeleted, path, zxid: 2 }));
     return auditWatches(tree, 'ann', [
       answer(1, { kind: 'watch', path: '/', isRecursive: true }),
       ...events,

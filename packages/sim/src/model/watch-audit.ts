@@ -1,12 +1,12 @@
-// Whether a connection heard what its watches had to tell it: everything, once, in order, and before any answer that shows
-// the change.
+// Checks the watch events of a connection: each arrives exactly once, in order, and before any reply that shows the
+// change.
 
 import { errorCodes, eventTypes } from '@corral/protocol';
 import { hex } from '../ghost/ghost.ts';
 import { mayUse, parentOf } from './tree-model.ts';
 import type { Change, TreeModel } from './tree-model.ts';
 import type { WatchLists } from './requests.ts';
-import type { Answer, Event, Heard } from './model-client.ts';
+import type { Answer, Event, Received } from './model-client.ts';
 
 type Kind = 'data' | 'child' | 'persistent' | 'recursive';
 
@@ -17,15 +17,15 @@ const typeOf = {
   children: eventTypes.nodeChildrenChanged,
 } as const;
 
-/** The first fault on this connection; undefined when there was none. `mark` hears which watches have gone off. */
+/** Returns the first violation on this connection, if any. `mark` receives the coverage points. */
 export function auditWatches(
   model: TreeModel,
   user: string,
-  heard: Heard,
+  received: Received,
   mark: (name: string) => void = () => undefined,
 ): string | undefined {
   const connection = new WatchedConnection(model, user, mark);
-  for (const item of heard) {
+  for (const item of received) {
     const problem = item.kind === 'event' ? connection.event(item) : connection.answer(item);
     if (problem !== undefined) return problem;
   }
@@ -88,12 +88,12 @@ class WatchedConnection {
     const { changes } = this.#model;
     for (; this.#next < changes.length && changes[this.#next].zxid <= zxid; this.#next++) {
       const change = changes[this.#next];
-      if (this.#isTold(change)) this.#due.push({ text: `${typeOf[change.type]} ${change.path}`, zxid: change.zxid });
+      if (this.#fires(change)) this.#due.push({ text: `${typeOf[change.type]} ${change.path}`, zxid: change.zxid });
     }
   }
 
-  /** Takes watches that go off once out; whoever may not read the node hears nothing. */
-  #isTold({ type, path, user, zxid }: Change): boolean {
+  /** Whether a change must send an event, which needs read permission. Consumes one-shot watches either way. */
+  #fires({ type, path, user, zxid }: Change): boolean {
     const { data, child, persistent } = this.#armed;
     const isLine = type !== 'children';
     const by = {
@@ -109,7 +109,7 @@ class WatchedConnection {
       return false;
     }
     const mayKnow = user === undefined || user === this.#user;
-    if (kinds.length > 0 && !mayKnow) this.#mark('an event is kept from a stranger');
+    if (kinds.length > 0 && !mayKnow) this.#mark('an ACL withholds an event');
     return kinds.length > 0 && mayKnow;
   }
 
@@ -134,7 +134,7 @@ class WatchedConnection {
         return void this.#armed[kind === 'child' ? 'child' : 'data'].add(path);
       if (!isDeleted && !mayUse(node!, this.#user)) return;
       const type = isDeleted ? 'deleted' : changed;
-      this.#mark(`told at once: ${type}`);
+      this.#mark(`setWatches fires: ${type}`);
       expected.push(`${typeOf[type]} ${path}`);
     };
     for (const path of lists.data) look(path, 'data');
@@ -144,6 +144,6 @@ class WatchedConnection {
     for (const path of lists.recursive) this.#armed.recursive.add(path);
     const found = this.#atOnce.splice(0);
     if (found.join() === expected.join()) return undefined;
-    return `set its watches again at ${hex(zxid)}, heard [${found.join(', ')}] instead of [${expected.join(', ')}]`;
+    return `setWatches at ${hex(zxid)} fired [${found.join(', ')}] instead of [${expected.join(', ')}]`;
   }
 }

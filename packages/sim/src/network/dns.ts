@@ -1,4 +1,4 @@
-// The name service of one process, behind the resolver that real servers use.
+// Simulated DNS for one process, under the production resolver.
 
 import { NameResolver } from '@corral/protocol';
 import type { NameCallback } from '@corral/protocol';
@@ -6,8 +6,8 @@ import type { EventQueue } from '../events.ts';
 
 export class SimNames {
   /**
-   * Once set, lookups fail after this time for the rest of the process's life, so the liveness checks run during the outage.
-   * A name that the process has never asked for still resolves: nothing could stand in for it.
+   * Once set, lookups fail after this delay until the process ends, so the liveness checks run during the outage. The
+   * first lookup of a name still succeeds, because there is no cached address to fall back on.
    */
   failsAfterMs: number | undefined;
   readonly resolver: NameResolver;

@@ -1,6 +1,5 @@
-// The network between servers, and between clients and servers. A connection carries bytes, split and put together
-// anywhere, in order, until it is closed or reset; a cut link keeps them, as TCP does, and delivers them when it heals.
-// Nothing is ever lost from the middle, repeated, or delivered behind a reset.
+// The simulated TCP network. A connection delivers bytes in order, in arbitrary chunks, until it is closed or reset. A
+// cut link buffers them until it heals. Bytes are never skipped, duplicated, or delivered after a reset.
 
 import type { EventQueue } from '../events.ts';
 import type { Garbling } from './garbling.ts';
@@ -14,7 +13,7 @@ import type { Trace } from '../base/trace.ts';
 
 /** Observer of all connections between servers. */
 export interface NetworkWatcher {
-  connected(connection: Connection): { readonly toAcceptor: Tap; readonly toDialler: Tap };
+  connected(connection: Connection): { readonly toAcceptor: Tap; readonly toDialer: Tap };
   delivered(connection: Connection, pipe: Pipe): void;
   ended(connection: Connection, server: number): void;
 }
@@ -29,14 +28,13 @@ export interface Wiretap {
   dropped(pipe: Pipe): void;
 }
 
-/** A server's place in the network. */
+/** A server as a network host. */
 export interface Place {
-  /** off: nobody answers. down: the machine answers that nobody listens. */
+  /** off: connection attempts time out. down: they are refused. */
   readonly state: 'up' | 'down' | 'off';
   accept(connection: Connection, port: NetPort): End;
 }
 
-/** Dials to places that do not answer end after this time. */
 const connectTimeoutMs = 1000;
 
 export class Network {
@@ -46,7 +44,7 @@ export class Network {
   watcher: NetworkWatcher | undefined;
   wiretap: Wiretap | undefined;
   garbling: Garbling | undefined;
-  /** How many of a hundred deliveries bring only a part of what has arrived. */
+  /** Percentage of deliveries that carry only part of the available bytes. */
   splitPercent = 0;
   readonly #queue: EventQueue;
   readonly #scheduler: Scheduler;
@@ -68,28 +66,28 @@ export class Network {
 
   // Faults.
 
-  /** Nothing passes from one server to the other. */
+  /** Cuts one direction of a link. */
   cut(from: number, to: number): void {
     this.#cuts.add(`${from}>${to}`);
   }
 
-  /** Takes back `cut`. */
-  mend(from: number, to: number): void {
+  /** Undoes `cut`. */
+  restore(from: number, to: number): void {
     this.#cuts.delete(`${from}>${to}`);
     this.pumpAll();
   }
 
-  /** The receiver takes nothing more: what is sent piles up at the sender. */
+  /** The receiver stops reading, so the sender's backlog grows. */
   stall(from: number, to: number): void {
     this.#stalls.add(`${from}>${to}`);
   }
 
-  /** Largest number of bytes that arrive at a time. */
+  /** Limits the bytes per delivery. */
   narrow(from: number, to: number, bytes: number): void {
     this.#narrow.set(`${from}>${to}`, bytes);
   }
 
-  /** Nothing passes between one server and all others, and their connections are gone at once or later. */
+  /** Partitions a server from all others. `atOnce` also resets its connections. */
   isolate(server: number, how: 'atOnce' | 'later'): void {
     for (const other of this.places.keys()) {
       if (other === server) continue;
@@ -118,7 +116,7 @@ export class Network {
     this.pumpAll();
   }
 
-  /** Packets of a kind wait from now on, and all that follows them on their connections. */
+  /** Holds packets of one type, and everything after them on their connections. */
   hold(from: number, to: number, name: Hold['name'], pass = 0): void {
     this.holds.push({ from, to, name, pass });
   }
@@ -129,22 +127,22 @@ export class Network {
   }
 
   pumpAll(): void {
-    for (const { toAcceptor, toDialler } of this.connections.values()) {
+    for (const { toAcceptor, toDialer } of this.connections.values()) {
       this.#pump(toAcceptor);
-      this.#pump(toDialler);
+      this.#pump(toDialer);
     }
   }
 
-  /** Breaks all connections between two servers; bytes under way are lost. */
+  /** Breaks all connections between two servers; bytes in flight are lost. */
   reset(a: number, b: number): void {
     for (const connection of [...this.connections.values()]) {
-      const { dialler, acceptor } = connection;
-      if ((dialler === a && acceptor === b) || (dialler === b && acceptor === a)) this.resetConnection(connection);
+      const { dialer, acceptor } = connection;
+      if ((dialer === a && acceptor === b) || (dialer === b && acceptor === a)) this.resetConnection(connection);
     }
   }
 
-  resetConnection({ toAcceptor, toDialler }: Connection): void {
-    for (const pipe of [toAcceptor, toDialler]) {
+  resetConnection({ toAcceptor, toDialer }: Connection): void {
+    for (const pipe of [toAcceptor, toDialer]) {
       this.#drop(pipe);
       pipe.isEnding = true;
       pipe.isBroken = true;
@@ -159,7 +157,7 @@ export class Network {
 
   // Connecting.
 
-  /** Connects a server or a client to a server; exactly one of the two callbacks comes, later. */
+  /** Opens a connection. Calls either `end.opened` or `failed`, asynchronously. */
   dial(from: number, to: number, port: NetPort, end: End, failed: (reason: string) => void): void {
     const place = this.places.get(to);
     const isUnreachable = this.isCut(from, to) || this.isCut(to, from) || place === undefined || place.state === 'off';
@@ -174,18 +172,18 @@ export class Network {
 
   #connect(from: number, to: number, port: NetPort, end: End, place: Place): void {
     const toAcceptor = new Pipe(from, to);
-    const toDialler = new Pipe(to, from);
-    const connection: Connection = { id: this.#nextId++, port, dialler: from, acceptor: to, toAcceptor, toDialler };
+    const toDialer = new Pipe(to, from);
+    const connection: Connection = { id: this.#nextId++, port, dialer: from, acceptor: to, toAcceptor, toDialer };
     this.connections.set(connection.id, connection);
-    toDialler.receiver = end;
+    toDialer.receiver = end;
     toAcceptor.receiver = place.accept(connection, port);
-    toAcceptor.connection = toDialler.connection = connection;
+    toAcceptor.connection = toDialer.connection = connection;
     const taps = port === 'client' ? undefined : this.watcher?.connected(connection);
     this.wiretap?.connected(connection);
     toAcceptor.tap = taps?.toAcceptor;
-    toDialler.tap = taps?.toDialler;
+    toDialer.tap = taps?.toDialer;
     this.#pump(toAcceptor);
-    this.#pump(toDialler);
+    this.#pump(toDialer);
   }
 
   // Sending.
@@ -198,7 +196,7 @@ export class Network {
     this.#pump(pipe);
   }
 
-  /** The sender closes: what it has sent arrives, then the end; the other direction ends soon. */
+  /** Closes gracefully: sent bytes are delivered before the close. The other direction ends after a delay. */
   close(outgoing: Pipe, incoming: Pipe): void {
     if (!outgoing.isEnding) {
       outgoing.isEnding = true;
@@ -216,12 +214,12 @@ export class Network {
     return Math.max(0, pipe.waiting - window);
   }
 
-  /** A server stops. Killed, its system says goodbye for it; without power nobody does. */
+  /** After a kill, the kernel closes the server's connections. After a power loss, they stay half-open. */
   serverStopped(server: number, how: 'kill' | 'power'): void {
     for (const connection of [...this.connections.values()]) {
-      const { dialler, acceptor, toAcceptor, toDialler } = connection;
-      if (dialler !== server && acceptor !== server) continue;
-      const [outgoing, incoming] = dialler === server ? [toAcceptor, toDialler] : [toDialler, toAcceptor];
+      const { dialer, acceptor, toAcceptor, toDialer } = connection;
+      if (dialer !== server && acceptor !== server) continue;
+      const [outgoing, incoming] = dialer === server ? [toAcceptor, toDialer] : [toDialer, toAcceptor];
       incoming.isOver = true;
       this.#drop(incoming);
       this.watcher?.ended(connection, server);
@@ -232,10 +230,10 @@ export class Network {
     }
   }
 
-  /** The machine is up again and does not know the connections it had. */
+  /** A restart closes the connections that a power loss left half-open. */
   serverStarted(server: number): void {
-    for (const { toAcceptor, toDialler } of this.connections.values()) {
-      for (const pipe of [toAcceptor, toDialler]) {
+    for (const { toAcceptor, toDialer } of this.connections.values()) {
+      for (const pipe of [toAcceptor, toDialer]) {
         if (pipe.from !== server || !pipe.isOrphan) continue;
         pipe.isOrphan = false;
         pipe.isEnding = true;
@@ -296,26 +294,26 @@ export class Network {
     }
   }
 
-  /** The other direction, whose receiver is who sends into this one. */
+  /** The reverse pipe, whose receiver is this pipe's sender. */
   #senderOf(pipe: Pipe): Pipe | undefined {
-    const { toAcceptor, toDialler } = pipe.connection!;
-    const other = pipe === toAcceptor ? toDialler : toAcceptor;
+    const { toAcceptor, toDialer } = pipe.connection!;
+    const other = pipe === toAcceptor ? toDialer : toAcceptor;
     return other.isOver ? undefined : other;
   }
 
-  /** This side hears that the connection has gone. */
+  /** Delivers the close to the pipe's receiver. */
   #end(pipe: Pipe): void {
     if (pipe.isOver) return;
     pipe.isOver = true;
     this.#drop(pipe);
     const connection = pipe.connection!;
-    const { toAcceptor, toDialler } = connection;
-    const other = pipe === toAcceptor ? toDialler : toAcceptor;
-    if (toAcceptor.isOver && toDialler.isOver) this.connections.delete(connection.id);
+    const { toAcceptor, toDialer } = connection;
+    const other = pipe === toAcceptor ? toDialer : toAcceptor;
+    if (toAcceptor.isOver && toDialer.isOver) this.connections.delete(connection.id);
     this.#trace.number(2);
     this.watcher?.ended(connection, pipe.to);
     if (pipe.isOpen) pipe.receiver!.closed();
-    // An end that has heard of the close cannot send any more.
+    // A socket that has received the close cannot send anymore.
     if (!other.isEnding) {
       other.isEnding = true;
       this.#pump(other);

@@ -1,6 +1,5 @@
-// Reads along on the connections between servers: which packets and notifications lie in the stream, and where each
-// begins and ends. Scenarios hold packets back by it, checkers judge by it. It only decodes; what the packets mean for a
-// server is decided elsewhere.
+// Decodes the streams between servers into packets and notifications, with their offsets. Scenarios use the offsets to
+// hold packets, and checkers read the contents.
 
 import { SnapshotReader } from '@corral/core';
 import {
@@ -101,7 +100,7 @@ function textBytes(text: string | null): number {
   return bytes;
 }
 
-/** One direction of an election connection; only who has dialled sends a greeting. */
+/** One direction of an election connection. Only the connecting side sends the initial message. */
 export class ElectionTap implements Tap {
   readonly seen: Seen[] = [];
   readonly #events: TapEvents;

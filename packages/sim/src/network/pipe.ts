@@ -4,7 +4,6 @@ import type { PacketName } from '@corral/protocol';
 import { allocate } from '../base/allocate.ts';
 import type { Tap } from './packet-tap.ts';
 
-/** election and quorum: between servers. client: from a client, which is no place of the network. */
 export type NetPort = 'election' | 'quorum' | 'client';
 
 /**
@@ -12,10 +11,10 @@ export type NetPort = 'election' | 'quorum' | 'client';
  * network.
  */
 export interface End {
-  /** Whether whoever asked for this connection is still there. */
+  /** False once the owner of this socket has stopped. */
   readonly isAlive: boolean;
   opened(connection: Connection): void;
-  /** bytes[start, end) are only lent. */
+  /** bytes[start, end) are valid only during the call. */
   received(bytes: Uint8Array, start: number, end: number): void;
   drained(): void;
   closed(): void;
@@ -24,18 +23,18 @@ export interface End {
 export interface Connection {
   readonly id: number;
   readonly port: NetPort;
-  /** Numbers of servers; clients are negative. */
-  readonly dialler: number;
+  /** Server ids. Clients have negative ids. */
+  readonly dialer: number;
   readonly acceptor: number;
   readonly toAcceptor: Pipe;
-  readonly toDialler: Pipe;
+  readonly toDialer: Pipe;
 }
 
 export interface Hold {
   readonly from: number;
   readonly to: number;
   readonly name: PacketName | 'notification';
-  /** How many of them still pass. */
+  /** Number of matching packets to let through before holding. */
   pass: number;
 }
 
@@ -47,17 +46,17 @@ export class Pipe {
   tap: Tap | undefined;
   /** The receiver knows of the connection. */
   isOpen = false;
-  /** Nothing more will be sent; what waits still arrives, then the end. */
+  /** The sender has closed. Buffered bytes are still delivered. */
   isEnding = false;
   isScheduledToEnd = false;
-  /** The receiver has heard the end, or is gone. */
+  /** The receiver has seen the close, or has stopped. */
   isOver = false;
   /** The receiver reads nothing at the moment. */
   isPaused = false;
   isScheduled = false;
-  /** The sender lost its power: nobody will say goodbye. */
+  /** The sender lost power, so the connection is half-open. */
   isOrphan = false;
-  /** Reset: what is in the way of other bytes does not hold up this. */
+  /** The connection was reset. Cuts, stalls and holds do not delay a reset. */
   isBroken = false;
   /** Bytes that have arrived so far. */
   delivered = 0;
@@ -70,7 +69,7 @@ export class Pipe {
     this.to = to;
   }
 
-  /** Bytes under way. */
+  /** Bytes in flight. */
   get waiting(): number {
     return this.#waiting;
   }
@@ -84,14 +83,14 @@ export class Pipe {
     this.#waiting += bytes.length;
   }
 
-  /** Forgets what is under way. */
+  /** Discards the bytes in flight. */
   drop(): void {
     this.#chunks = [];
     this.#first = 0;
     this.#waiting = 0;
   }
 
-  /** Takes `count` bytes into new memory, behind `margin` bytes that mean nothing. */
+  /** Moves `count` bytes into a new array, after `margin` filler bytes. */
   take(count: number, margin: number, holds: readonly Hold[]): Uint8Array {
     const taken = allocate(margin + count);
     let at = 0;
@@ -123,7 +122,7 @@ export class Pipe {
     return name === seen && from === this.from && (to === this.to || to === anyone);
   }
 
-  /** Where the first packet begins that is held back; Infinity when none is. */
+  /** Stream offset of the first held packet; Infinity if there is none. */
   heldAt(holds: readonly Hold[]): number {
     if (holds.length === 0 || this.tap === undefined) return Infinity;
     const passes = new Map(holds.map((hold) => [hold, hold.pass]));

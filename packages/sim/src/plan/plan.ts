@@ -1,6 +1,5 @@
-// The plan of a random run, drawn before it begins: a list of steps, each with its moment and its own chance. So a run that
-// fails can be told, cut down step by step, and carried out again. Which kinds of steps a seed has at all is drawn first:
-// some runs have many of one kind and none of another.
+// The plan of a random run: a list of steps drawn in advance, each with its own trigger and random stream, so that a
+// failing run can be replayed and shrunk step by step. Each seed enables only some kinds of steps (swarm testing).
 
 import type { PacketName } from '@corral/protocol';
 import type { Random } from '../base/random.ts';
@@ -34,13 +33,13 @@ export type RequestKind =
   | ('reconfigure' | 'reconfigureTwice');
 
 export interface Step {
-  /** Group and number: what it does is drawn from a stream of this name. */
+  /** Group name and index. It also names the step's random stream, so renaming a group changes the runs. */
   readonly id: string;
   readonly kind: FaultKind | RequestKind;
   readonly trigger: Trigger;
 }
 
-/** Behind an event, or when a packet of that name has been sent for the n-th time, and some events later. */
+/** A step runs after event number `at`, or `later` events after the n-th packet of a type. */
 export type Trigger =
   | { readonly kind: 'event'; readonly at: number }
   | { readonly kind: 'packet'; readonly name: PacketName; readonly nth: number; readonly later: number };
@@ -48,11 +47,11 @@ export type Trigger =
 interface Group {
   readonly name: string;
   readonly kinds: readonly Step['kind'][];
-  /** Of 100 runs, how many have any of it; then each kind is there in every second run. */
+  /** Percentage of runs that enable the group. Each kind is then enabled with a chance of 50 %. */
   readonly runs: number;
-  /** Packets behind which it happens, at once; without, at any packet or moment. */
+  /** Packets that trigger a step immediately. Default: any packet or event. */
   readonly at?: readonly PacketName[];
-  /** Most steps in a thousand events. */
+  /** Maximum steps per 1,000 events. */
   readonly most: number;
   readonly least?: number;
   /** Happens in the last quarter of the run, when there is some history. */
@@ -63,7 +62,7 @@ const learning: readonly PacketName[] = ['trunc', 'trunc', 'snap', 'newLeader'];
 
 const faultGroups: readonly Group[] = [
   { name: 'crash', kinds: ['kill', 'power', 'crashPoint', 'crashPoint', 'killPoint', 'allDown'], runs: 85, most: 5 },
-  // A server stops in the middle of being brought up to date.
+  // A server crashes during synchronization.
   { name: 'edge', kinds: ['crashPoint', 'killPoint', 'ioError'], runs: 40, most: 3, at: learning },
   { name: 'net', kinds: ['cut', 'oneWay', 'isolate', 'isolate', 'reset', 'stall', 'hold'], runs: 85, most: 5 },
   { name: 'narrow', kinds: ['narrow'], runs: 10, most: 2 },
@@ -99,7 +98,7 @@ const visitGroups: readonly Group[] = [
   { name: 'strand', kinds: ['strand'], runs: 50, most: 3, least: 1 },
 ];
 
-/** Packets at which something may happen, or which are held back. */
+/** Packet types that can trigger a fault or be held. */
 export const interesting: readonly PacketName[] = [
   ...(['followerInfo', 'leaderInfo', 'ackEpoch', 'diff', 'trunc', 'trunc', 'snap', 'newLeader'] as const),
   ...(['ack', 'ack', 'upToDate', 'proposal', 'proposal', 'commit', 'request', 'revalidate', 'sync'] as const),
@@ -128,7 +127,7 @@ function drawGroup(random: Random, group: Group, events: number): Step[] {
   const count = random.between(least, Math.max(least, Math.ceil((most * events) / 1000)));
   let at = 0;
   return Array.from({ length: count }, (_, i) => {
-    // Some things happen right behind each other.
+    // Some steps come in bursts.
     at = i > 0 && random.chance(25) ? at + random.below(8) : random.between(first, events - 1);
     const isAtPacket = packets !== undefined || (isFault(kinds[0]) && !isLate && random.chance(50));
     const trigger: Trigger = isAtPacket ? drawPacket(random, events, packets) : { kind: 'event', at };
@@ -142,7 +141,7 @@ function drawPacket(random: Random, events: number, packets?: readonly PacketNam
   return { kind: 'packet', name: random.pick(packets ?? interesting), nth: 1 + random.below(range), later };
 }
 
-/** A step whose moment has come; `near`: who has sent the packet that it waited for, and to whom. */
+/** A triggered step. `near`: sender and receiver of the triggering packet. */
 export interface Due {
   readonly step: Step;
   readonly near: readonly number[];
@@ -151,7 +150,7 @@ export interface Due {
 
 /** The steps of a run that are still to come. */
 export class Agenda {
-  /** The next one is the last. */
+  /** Sorted by descending event number. */
   readonly #timed: { readonly at: number; readonly step: Step }[] = [];
   readonly #waiting = new Map<PacketName, Step[]>();
   readonly #soon: (Due & { readonly at: number })[] = [];
@@ -175,7 +174,7 @@ export class Agenda {
         this.#soon.push({ step, near, packet: name, at: event + step.trigger.later });
   }
 
-  /** The next step that is due behind so many events; undefined when none is. */
+  /** The next step that is due at this event number, if any. */
   next(event: number): Due | undefined {
     if ((this.#timed.at(-1)?.at ?? Infinity) <= event) return { step: this.#timed.pop()!.step, near: [] };
     if (this.#soon.length === 0) return undefined;

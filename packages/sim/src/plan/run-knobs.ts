@@ -1,5 +1,5 @@
-// The first draws of a random run: how long it is, how large the ensemble, who uses it, and which of all that may be there is
-// there at all. A feature that is always on hides the faults that show without it.
+// Draws the knobs of a random run: length, ensemble size, clients and enabled features. A feature that is always on
+// would hide the bugs that appear only without it.
 
 import { drawMixed } from '../apache/dialects.ts';
 import { drawDrill } from '../drills/drills.ts';
@@ -15,34 +15,34 @@ export type Tier = 'small' | 'long';
 export interface RunKnobs extends Knobs {
   /** Events for which the steps of the run are drawn. */
   readonly events: number;
-  /** Event behind which everything is healed; 0: behind the last one. */
+  /** Number of events after which all faults are healed; 0 for `events`. */
   readonly endAt: number;
-  /** 1: nothing is done to the ensemble before all clients have found a server. */
+  /** 1: no faults until all clients are connected. */
   readonly calm: number;
   /** The run begins with a drill. 1: first epochs; 2: handovers; 3: caches of client threads; 4: races; 0: none. */
   readonly drill: number;
   /** Clients with one request at a time. */
   readonly clients: number;
-  /** Clients with many requests at once, watches, and nodes of their own. */
+  /** Model clients, which pipeline requests and use watches and ACLs. */
   readonly visitors: number;
-  /** 1: somebody writes all the time, also while servers come back. */
+  /** 1: one client writes continuously, also while servers recover. */
   readonly writer: number;
-  /** Of 100 writes, how many are followed at once by a sync and a read somewhere else. */
+  /** Percentage of writes after which another client syncs and reads. */
   readonly echoes: number;
-  /** 1: clients ask new and old leaders where they are. */
+  /** 1: after each leader change, one client writes at the new leader and the others sync and read. */
   readonly newsAsked: number;
   /** Timeout of all sessions. */
   readonly sessionTicks: number;
-  /** 1: before all is healed, a majority alone has to be enough. */
+  /** 1: before healing, check that a bare quorum can serve (invariant 44). */
   readonly core: number;
-  /** 1: in the end all clients go away, and their sessions have to end. */
+  /** 1: at the end all clients disconnect, and their sessions must expire. */
   readonly idle: number;
-  /** With `crashAt`: the server that loses its power right behind this operation of its disk; 0 for none. */
+  /** The server that loses power after its disk operation number `crashAt`; 0 for none. */
   readonly crashServer: number;
   readonly crashAt: number;
 }
 
-/** The least there can be: what a failing run is cut down to. */
+/** The simplest knobs, toward which a failing run is shrunk. */
 export const plainRunKnobs: RunKnobs = {
   ...plainKnobs,
   events: 300,
@@ -85,7 +85,7 @@ export function drawRunKnobs(random: Random, tier: Tier): RunKnobs {
     writer: sometimes(15),
     echoes: random.chance(40) ? random.pick([20, 100]) : 0,
     newsAsked: sometimes(25),
-    // With a short timeout, a leader on its way out has begun to end some sessions.
+    // With a short timeout, a leader may start to expire sessions just before it is deposed.
     sessionTicks: random.pick([40, 12, 12, 6]),
     core: 1,
     idle: sometimes(25),
@@ -118,7 +118,7 @@ function drawLimits(
   const delayMaxMs = random.pick([2, 5, 10, 30]);
   return {
     tickMs,
-    // The least duration of a phase, with some twenty delays one after the other, must fit into its limit.
+    // initLimit must cover a phase of about twenty consecutive delays.
     initLimitMs: Math.max(tickMs * random.between(5, 10), 40 * delayMaxMs),
     syncLimitMs: tickMs * random.between(4, 8),
     commitLogCount: random.chance(35) ? random.below(4) : random.between(4, 40),

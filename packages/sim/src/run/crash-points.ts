@@ -1,5 +1,4 @@
-// One run, again and again: each time a server loses its power right behind another operation of its disk, until every one
-// of them was the last.
+// Repeats one run once per disk operation, with a power loss after that operation.
 
 import { runSeed } from './seed.ts';
 import type { SeedOptions } from './seed.ts';

@@ -1,5 +1,5 @@
-// The end of a random run: everything is healed, and the ensemble has to come together. Then all that its clients were told
-// and all that its disks hold is compared.
+// The end of a random run: all faults are healed, and the ensemble must converge. Then client histories and disks are
+// checked.
 
 import { PlainFiles, recover } from '@corral/core';
 import { checkHistories, checkMultis } from '../clients/history-check.ts';
@@ -10,25 +10,25 @@ import { twin } from '../clients/clients.ts';
 import type { SimClient } from '../clients/clients.ts';
 import { heldConfigs } from '../cluster/cluster.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import type { Crowd } from './workload.ts';
+import type { Workload } from './workload.ts';
 import type { SimNode } from '../cluster/node.ts';
 import { historyDirs } from '../base/addresses.ts';
 
-/** Simulated time a healed ensemble gets to come together. */
+/** Simulated time within which a healed ensemble must converge. */
 const convergenceMs = 60_000;
 const epochStep = 64;
 const readerId = 99;
 /** Simulated time for one read on the slowest network. */
 const readMs = 1000;
 
-/** Everything works again: does the ensemble? */
-export function comeTogether(cluster: Cluster, crowd: Crowd): void {
+/** Heals all faults and waits for convergence (invariant 43). */
+export function healAndConverge(cluster: Cluster, workload: Workload): void {
   const { queue, network, nodes } = cluster;
   cluster.note('everything is healed');
-  for (const client of crowd.everyClient) client.servers = [...nodes.keys()];
+  for (const client of workload.everyClient) client.servers = [...nodes.keys()];
   const deadline = queue.now + convergenceMs + catchUpMs(cluster);
   cluster.heal();
-  // An operator who reads that a member has another history replaces its data.
+  // Acts as the operator who wipes a member that reports a foreign history.
   for (const node of nodes.values()) {
     if (cluster.auditor.ghost.server(node.sid).isForeign !== true) continue;
     cluster.startAll();
@@ -37,50 +37,50 @@ export function comeTogether(cluster: Cluster, crowd: Crowd): void {
   }
   for (const node of nodes.values()) node.process?.releaseDisk();
   while (queue.now < deadline && cluster.violation === undefined) {
-    // The slowest disks need longer than the shortest syncLimit for a new log file, and no leader can last on those.
+    // The slowest disks take longer to roll a log than the shortest syncLimit, so no leader would survive on them.
     if (deadline - queue.now < convergenceMs / 2) cluster.scheduler.endStalls?.();
     network.release();
     network.heal();
     cluster.startAll();
     cluster.run(200);
     const isComplete = cluster.members.every(({ state }) => state === 'up');
-    if (crowd.isIdle && cluster.isConverged && isComplete) return;
+    if (workload.isIdle && cluster.isConverged && isComplete) return;
   }
-  if (cluster.violation === undefined) cluster.auditor.ghost.fail(43, 'liveness', describe(cluster, crowd));
+  if (cluster.violation === undefined) cluster.auditor.ghost.fail(43, 'liveness', describe(cluster, workload));
 }
 
-/** A voter that has promised an epoch far ahead of another's is let in by steps, with long pauses (epoch-claims.ts). */
+/** Extra time for a voter whose accepted epoch is far ahead: leaders catch up with it in steps, with long pauses. */
 function catchUpMs({ auditor, knobs }: Cluster): number {
   const promised = [...auditor.ghost.servers.values()].map(({ history }) => history.acceptedEpoch);
   return Math.max(...promised) - Math.min(...promised) >= epochStep ? 500 * knobs.initLimitMs : 0;
 }
 
-function describe(cluster: Cluster, crowd: Crowd): string {
+function describe(cluster: Cluster, workload: Workload): string {
   const servers = [...cluster.nodes.values()].map((node) => {
     const machine = node.process?.machine;
     if (machine === undefined) return `${node.name} ${node.state} (${node.ending?.reason ?? 'never started'})`;
     const serving = machine.isServing ? 'serving' : 'not serving';
     return `${node.name} ${machine.role} epoch ${machine.epoch} at ${machine.applied} ${serving}`;
   });
-  const clients = crowd.everyClient.map((client) => `client ${client.id} ${client.isIdle ? 'idle' : 'waits'}`);
+  const clients = workload.everyClient.map((client) => `client ${client.id} ${client.isIdle ? 'idle' : 'waits'}`);
   return `${convergenceMs} ms after everything was healed: ${[...servers, ...clients].join('; ')}`;
 }
 
-/** `isLeft`: in the end all clients go without a word, and their sessions have to end. */
-export function finalChecks(cluster: Cluster, crowd: Crowd, isLeft: boolean): void {
+/** `isLeft`: all clients finally disconnect without closing, and their sessions must expire. */
+export function finalChecks(cluster: Cluster, workload: Workload, isLeft: boolean): void {
   const { auditor, nodes, members } = cluster;
   const { ghost } = auditor;
-  const histories = crowd.everyClient.map(({ history }) => history);
+  const histories = workload.everyClient.map(({ history }) => history);
   const expected = checkHistories(ghost, histories);
   if (ghost.violation !== undefined) return;
-  readBack(cluster, crowd, expected);
-  crowd.visits.finish(convergenceMs);
-  crowd.visits.stop();
+  readBack(cluster, workload, expected);
+  workload.modelWorkload.finish(convergenceMs);
+  workload.modelWorkload.stop();
   if (cluster.violation !== undefined) return;
   cluster.runUntil(() => auditor.wire.unacknowledged() === undefined, convergenceMs);
   const owed = auditor.wire.unacknowledged();
   if (owed !== undefined) ghost.fail(46, 'acknowledgements', owed);
-  if (isLeft) expectIdleSessionsToEnd(cluster, crowd);
+  if (isLeft) expectIdleSessionsToEnd(cluster, workload);
   for (const node of nodes.values()) scanDisk(cluster, node);
   cluster.runUntil(() => members.every(({ process }) => process?.isDiskIdle === true), convergenceMs);
   if (cluster.violation === undefined) checkConfigs(ghost, heldConfigs(cluster));
@@ -88,26 +88,26 @@ export function finalChecks(cluster: Cluster, crowd: Crowd, isLeft: boolean): vo
 
 function readBack(
   cluster: Cluster,
-  crowd: Crowd,
+  workload: Workload,
   expected: readonly { readonly path: string; readonly value: string | null }[],
 ): void {
   const { ghost } = cluster.auditor;
-  const multis = crowd.everyClient.flatMap(({ history }) => history.filter(({ op }) => op.kind === 'multi'));
-  const reader = crowd.addClient(readerId);
+  const multis = workload.everyClient.flatMap(({ history }) => history.filter(({ op }) => op.kind === 'multi'));
+  const reader = workload.addClient(readerId);
   // A global session begins with a transaction, which brings its server up to date. A local one does not.
-  if (cluster.knobs.localSessions > 0) reader.insistOn(ghost.lastDecided);
+  if (cluster.knobs.localSessions > 0) reader.requireZxid(ghost.lastCommitted);
   const all = [...expected.map(({ path }) => path), ...multis.flatMap(({ op }) => [op.path, op.path + twin])];
-  // A leader that makes room for a new epoch may come between.
+  // Retries, because an epoch rollover may drop the reads.
   for (let attempt = 0; attempt < 5; attempt++) {
     for (const path of all) if (valueIn(reader, path) === 'unreadable') reader.submit({ kind: 'get', path });
     // A long run leaves thousands of nodes, which are read one by one.
     cluster.runUntil(() => reader.isIdle, convergenceMs + readMs * all.length);
-    // An ensemble may have come together on disks that are too slow for any leader to last.
+    // The ensemble may have converged on disks that are too slow for a leader to survive.
     if (!reader.isIdle || all.some((path) => valueIn(reader, path) === 'unreadable')) cluster.scheduler.endStalls?.();
   }
   for (const { path, value } of expected) {
     const found = valueIn(reader, path);
-    if (found !== value) ghost.fail(16, 'committed durability', `${path} should be ${value}, it is ${found}`);
+    if (found !== value) ghost.fail(16, 'committed durability', `${path} should be ${value}, but is ${found}`);
   }
   checkMultis(ghost, multis, (path) => valueIn(reader, path));
 }
@@ -119,12 +119,12 @@ function valueIn(reader: SimClient, path: string): string | null {
   return read.outcome === 'ok' ? (read.value ?? null) : null;
 }
 
-/** Every client leaves without a word. A leader that begins meanwhile gives every session its full time again. */
-function expectIdleSessionsToEnd(cluster: Cluster, crowd: Crowd): void {
+/** Disconnects all clients and waits for their sessions to expire. A new leader restarts the timeouts. */
+function expectIdleSessionsToEnd(cluster: Cluster, workload: Workload): void {
   const { ghost } = cluster.auditor;
-  crowd.stop();
-  // The end has to be decided as well, on disks and links that may still be slow.
-  const idleMs = 2 * crowd.sessionMs + convergenceMs;
+  workload.stop();
+  // The closeSession must also be committed, on disks and links that may still be slow.
+  const idleMs = 2 * workload.sessionMs + convergenceMs;
   const left = (): SimNode | undefined =>
     cluster.members.find(({ process }) => process?.machine === undefined || process.machine.sessions.length > 0);
   for (let leaders = -1; leaders !== ghost.established.size && left() !== undefined;) {
@@ -144,7 +144,7 @@ function scanDisk({ kind, knobs, auditor, violation }: Cluster, node: SimNode): 
   const options = { ...historyDirs, readOnly: true };
   const { target, lastZxid } = recover(files, options, () => kind.emptyState(node.sid, knobs));
   checkEphemerals(auditor.ghost, node.sid, target);
-  // Of transactions behind which the tree was another than their leader had said.
+  // Number of replayed transactions whose recorded digest differs from the tree's.
   const { digestMismatches } = target;
   if (digestMismatches > 0)
     auditor.ghost.fail(20, 'recovery', `server ${node.sid}: ${digestMismatches} recorded digests are not the tree's`);

@@ -5,13 +5,13 @@ import { isQuorumOf, votersIn } from '../ghost/ghost.ts';
 import type { ServerView } from '../ghost/ghost.ts';
 import type { ClientOp, SimClient } from '../clients/clients.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import type { Crowd } from './workload.ts';
+import type { Workload } from './workload.ts';
 import type { Random } from '../base/random.ts';
 
 /** Simulated time a healthy majority gets to serve. */
-const patienceMs = 60_000;
+const waitMsMax = 60_000;
 
-export function keepCore(cluster: Cluster, random: Random, crowd: Crowd): void {
+export function checkQuorumServes(cluster: Cluster, random: Random, workload: Workload): void {
   const { network } = cluster;
   const { ghost } = cluster.auditor;
   const everyone = [...cluster.nodes.keys()];
@@ -19,9 +19,9 @@ export function keepCore(cluster: Cluster, random: Random, crowd: Crowd): void {
   const pending = [...pendingConfigs.keys()].at(-1);
   // Pending requests may still change which servers are needed, even while disks and networks are being repaired.
   const isCore = (): boolean => ghost.config === config && [...pendingConfigs.keys()].at(-1) === pending;
-  const core = drawCore(cluster, random);
+  const core = drawQuorum(cluster, random);
   if (core.length === 0) return;
-  cluster.note(`only ${core.join(', ')} are whole from here on`);
+  cluster.note(`only servers ${core.join(', ')} are healthy from here on`);
   cluster.heal();
   const staysDown = random.chance(80);
   for (const sid of everyone.filter((each) => !core.includes(each))) {
@@ -39,8 +39,8 @@ export function keepCore(cluster: Cluster, random: Random, crowd: Crowd): void {
     }
   }
   const isLeaving = ({ isStopped, plan }: SimClient): boolean => isStopped || plan.some(({ kind }) => kind === 'close');
-  if (crowd.everyClient.every(isLeaving)) crowd.addClient(crowd.clients.length + 1, core);
-  const clients = crowd.everyClient;
+  if (workload.everyClient.every(isLeaving)) workload.addClient(workload.clients.length + 1, core);
+  const clients = workload.everyClient;
   for (const client of clients) {
     client.servers = core;
     if (!client.isConnected || !core.includes(client.server)) client.reconnect();
@@ -52,14 +52,14 @@ export function keepCore(cluster: Cluster, random: Random, crowd: Crowd): void {
 }
 
 /**
- * Just enough servers for a majority of the voters; while a configuration is on its way, of those to come as well, and of
- * those whom some server still takes for the voters: nobody can know that others are, until somebody says so.
+ * Picks a minimal quorum of the committed configuration, of every pending one, and of every stale one that some server
+ * still uses.
  */
-function drawCore(cluster: Cluster, random: Random): number[] {
+function drawQuorum(cluster: Cluster, random: Random): number[] {
   const { ghost } = cluster.auditor;
   const servers = [...ghost.servers.values()];
   const known = new Set(servers.map(({ sid, config }) => config ?? cluster.configFor(sid)));
-  const quorums = [ghost.config ?? cluster.config, ...ghost.configsToCome(Infinity), ...known];
+  const quorums = [ghost.config ?? cluster.config, ...ghost.pendingConfigsTo(Infinity), ...known];
   const voters = [...ghost.servers.keys()].filter((sid) => quorums.some((each) => votersIn(each).has(sid)));
   const core: number[] = [];
   // Most often the minority is the servers that faults have stopped.
@@ -74,8 +74,8 @@ function drawCore(cluster: Cluster, random: Random): number[] {
 }
 
 /**
- * Only the longest history can lead. While a configuration is on its way that may be a joining voter's, of which the others
- * have not heard: they have to wait for somebody who tells them, or who needs not be told.
+ * Whether all of `core` know its most up-to-date server as a voter. During a reconfiguration that may be a joiner
+ * unknown to the others, and then they cannot elect a leader.
  */
 function knowTheirLeader(cluster: Cluster, core: readonly number[]): boolean {
   const views = core.map((sid) => cluster.auditor.ghost.server(sid));
@@ -86,7 +86,7 @@ function knowTheirLeader(cluster: Cluster, core: readonly number[]): boolean {
   return views.every(({ sid, config }) => votersIn(config ?? cluster.configFor(sid)).has(longest.sid));
 }
 
-/** A removed server that has not heard that it votes again cannot report its address, so others cannot call it back. */
+/** A removed server that has not learned of its re-addition cannot report its address, so peers cannot connect to it. */
 function knowsItself(cluster: Cluster, sid: number): boolean {
   const { ghost } = cluster.auditor;
   const { config, history } = ghost.server(sid);
@@ -94,10 +94,10 @@ function knowsItself(cluster: Cluster, sid: number): boolean {
   return [config ?? cluster.configFor(sid), ...toCome].some((known) => known.members.has(sid));
 }
 
-/** A server that has lost its disk has no vote until it is synchronised, so it must not complete a majority. */
+/** A server that has lost its disk has no vote until it is synchronized, so it must not complete a majority. */
 function hasVote(cluster: Cluster, sid: number): boolean {
-  const { isAmnesic, isDamaged } = cluster.auditor.ghost.server(sid);
-  return !isAmnesic && !isDamaged;
+  const { hasLostData, isDamaged } = cluster.auditor.ghost.server(sid);
+  return !hasLostData && !isDamaged;
 }
 
 function waitForService(
@@ -107,19 +107,20 @@ function waitForService(
   isCore: () => boolean,
   op: ClientOp,
 ): void {
-  const deadline = cluster.queue.now + patienceMs;
+  const deadline = cluster.queue.now + waitMsMax;
   // A lost connection ends a request too, and proves nothing.
   const isServed = ({ history }: SimClient): boolean =>
     history.some((done) => done.op === op && done.outcome !== 'unknown');
   const isDone = (): boolean => clients.every((client) => client.isIdle && (client.isStopped || isServed(client)));
   while (cluster.violation === undefined && isCore() && !isDone()) {
     if (cluster.queue.now >= deadline) {
-      // A leader outside may have given a joining voter the longest history across a bridge, after the core was drawn.
+      // A leader outside the quorum may since have reached a joining voter through a partial partition, and put it
+      // ahead.
       if (!knowTheirLeader(cluster, core)) return;
-      const facts = `${core.join(', ')} are whole and connected, and after ${patienceMs} ms no ${op.kind} is answered`;
+      const facts = `servers ${core.join(', ')} are healthy and connected, but no ${op.kind} got a reply within ${waitMsMax} ms`;
       return cluster.auditor.ghost.fail(44, 'no unjustified unavailability', facts);
     }
-    if (deadline - cluster.queue.now < patienceMs / 2) cluster.scheduler.endStalls?.();
+    if (deadline - cluster.queue.now < waitMsMax / 2) cluster.scheduler.endStalls?.();
     for (const sid of core) {
       cluster.node(sid).process?.releaseDisk();
       cluster.node(sid).start();

@@ -4,7 +4,7 @@ import { HandoverChecker } from '../checkers/handover.ts';
 import { HistoryIdChecker } from '../checkers/history-id.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 
-const patienceMs = 60_000;
+const waitMsMax = 60_000;
 
 export class Monitors {
   readonly #cluster: Cluster;
@@ -36,8 +36,8 @@ export class Monitors {
     // A leader makes the id final when a learner joins it and a quorum of Corral servers is there.
     const isDue = knobs.apache === 0 && knobs.reconfigs === 0 && members.length > 1;
     scheduler.endStalls?.();
-    if (isDue && !this.#cluster.runUntil(() => lacking() === undefined, patienceMs))
-      auditor.ghost.fail(54, 'history id', `${lacking()} has no final id on disk after ${patienceMs} ms`);
+    if (isDue && !this.#cluster.runUntil(() => lacking() === undefined, waitMsMax))
+      auditor.ghost.fail(54, 'history id', `${lacking()} has no final id on disk after ${waitMsMax} ms`);
     for (const view of views) this.#historyId.checkDisk(view);
   }
 }

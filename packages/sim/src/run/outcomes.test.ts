@@ -1,10 +1,9 @@
-// The rules about servers and ensembles as a whole, with servers that are put in for it: one that stops for no reason, one
-// that cannot start, ones that never come together.
+// Crash and liveness invariants, tested with fake servers that halt, fail to start, or never converge.
 
 import { expect, it } from 'vitest';
 import { Cluster } from '../cluster/cluster.ts';
-import { Crowd } from './workload.ts';
-import { keepCore } from './liveness.ts';
+import { Workload } from './workload.ts';
+import { checkQuorumServes } from './liveness.ts';
 import { plainKnobs } from '../knobs/knobs.ts';
 import type { Machine, MachineKind, MachineSetup } from '../machine/machine.ts';
 import { memberKind } from '../machine/member-machine.ts';
@@ -12,7 +11,7 @@ import { randomRun } from './random-run.ts';
 import { Random } from '../base/random.ts';
 import { plainRunKnobs } from '../plan/run-knobs.ts';
 
-/** Servers that look for a leader for ever, or do something else at their start. */
+/** Servers that stay in the looking state forever. `starts` runs at their start. */
 const idleKind = (starts: (setup: MachineSetup) => void = () => undefined): MachineKind => ({
   ...memberKind,
   create: (setup): Machine => ({
@@ -50,7 +49,7 @@ it('42 is not broken when its disk has failed', () => {
   expect(cluster.violation).toBeUndefined();
 });
 
-it.each([3, 2])('42 is broken when a server of %i finds damage that nobody has done', (voters) => {
+it.each([3, 2])('42 is broken when a server of %i finds corruption that was not injected', (voters) => {
   const cluster = new Cluster({ kind: idleKind(), knobs: { ...plainKnobs, voters } });
   const node = cluster.node(1);
   node.start();
@@ -62,7 +61,7 @@ it.each([3, 2])('42 is broken when a server of %i finds damage that nobody has d
   expect(cluster.violation?.invariant).toBe(42);
 });
 
-it('43 is broken when a healed ensemble does not come together', () => {
+it('43 is broken when a healed ensemble does not converge', () => {
   const { verdict, message } = randomRun({
     kind: idleKind(),
     seed: 1,
@@ -72,24 +71,24 @@ it('43 is broken when a healed ensemble does not come together', () => {
   expect(message).toContain('60000 ms after everything was healed: A looking epoch 0');
 });
 
-it('44 is broken when a whole and connected majority carries out no write', () => {
+it('44 is broken when a healthy, connected quorum commits no write', () => {
   const cluster = new Cluster({ kind: idleKind() });
   cluster.startAll();
-  const crowd = new Crowd(cluster, plainRunKnobs, new Random(1));
-  keepCore(cluster, new Random(1), crowd);
+  const workload = new Workload(cluster, plainRunKnobs, new Random(1));
+  checkQuorumServes(cluster, new Random(1), workload);
   expect(cluster.violation?.invariant).toBe(44);
 });
 
-it('44 is not broken by servers that do', () => {
+it('44 holds with real servers', () => {
   const cluster = new Cluster({ kind: memberKind });
   cluster.startAll();
-  const crowd = new Crowd(cluster, plainRunKnobs, new Random(1));
-  keepCore(cluster, new Random(1), crowd);
+  const workload = new Workload(cluster, plainRunKnobs, new Random(1));
+  checkQuorumServes(cluster, new Random(1), workload);
   expect(cluster.violation).toBeUndefined();
-  expect(crowd.clients[0].history.at(-1)?.outcome).toMatch(/ok|refused/);
+  expect(workload.clients[0].history.at(-1)?.outcome).toMatch(/ok|refused/);
 });
 
-it('35 is broken when a session that nobody uses stays', () => {
+it('35 is broken when an idle session never expires', () => {
   const immortal: MachineKind = {
     ...memberKind,
     create: (setup) => Object.defineProperty(memberKind.create(setup), 'sessions', { get: () => [7n] }),

@@ -1,12 +1,12 @@
-// The small-scope random run: a tiny ensemble, a handful of writes, a handful of faults, a few hundred events in an order
-// that chance decides; then everything is healed and the ensemble has to come together, with nothing lost.
+// A small-scope random run: a small ensemble, a few writes and faults, and a few hundred events in random order. Then
+// all faults are healed, and the ensemble must converge without data loss.
 
 import { Cluster } from '../cluster/cluster.ts';
-import { keepCore } from './liveness.ts';
-import { Crowd } from './workload.ts';
+import { checkQuorumServes } from './liveness.ts';
+import { Workload } from './workload.ts';
 import { Drills } from '../drills/drills.ts';
-import { strike } from '../faults/faults.ts';
-import { comeTogether, finalChecks } from './final-checks.ts';
+import { injectFault } from '../faults/faults.ts';
+import { healAndConverge, finalChecks } from './final-checks.ts';
 import type { MachineKind } from '../machine/machine.ts';
 import type { Mark } from '../ghost/coverage-points.ts';
 import { Monitors } from './monitors.ts';
@@ -24,13 +24,13 @@ export interface RunOptions {
   /** @default small */
   readonly tier?: Tier;
   readonly knobs?: (drawn: RunKnobs) => RunKnobs;
-  /** Of the steps that the seed draws, only these; undefined: all. */
+  /** Ids of the plan steps to run. Default: all. */
   readonly only?: ReadonlySet<string>;
   readonly note?: (line: string) => void;
 }
 
 /** A step as it was carried out. */
-export interface Told {
+export interface StepRecord {
   readonly id: string;
   readonly at: number;
   readonly what: string;
@@ -50,10 +50,10 @@ export interface RunReport {
   /** Reads that client threads have answered. */
   readonly cachedReads: number;
   readonly faults: Readonly<Record<string, number>>;
-  readonly steps: readonly Told[];
-  /** Situations this run has come into. */
+  readonly steps: readonly StepRecord[];
+  /** Coverage points that this run has reached. */
   readonly marks: readonly Mark[];
-  /** Changes of each server's disk before everything was healed, in the order of their numbers. */
+  /** Number of disk operations before healing, per server in id order. */
   readonly diskOperations: readonly number[];
   /** pass, invariant:n, or liveness. */
   readonly verdict: string;
@@ -62,7 +62,7 @@ export interface RunReport {
 
 /** Simulated time that a first leader and its clients get to begin undisturbed. */
 const calmMs = 5000;
-/** The client that writes all the time goes on for so long behind the last fault, while servers come back. */
+/** The continuous writer keeps writing for this long after the last fault, while servers recover. */
 const writingMs = 500;
 
 export function randomRun(options: RunOptions): RunReport {
@@ -75,9 +75,9 @@ class RandomRun {
   readonly #knobs: RunKnobs;
   readonly #random: Random;
   readonly #agenda: Agenda;
-  readonly #crowd: Crowd;
+  readonly #workload: Workload;
   readonly #monitors: Monitors;
-  readonly #steps: Told[] = [];
+  readonly #steps: StepRecord[] = [];
   #diskOperations: readonly number[] = [];
   readonly #struck = new Map<FaultKind, number>();
 
@@ -101,7 +101,7 @@ class RandomRun {
     this.#agenda = new Agenda(only === undefined ? plan : plan.filter(({ id }) => only.has(id)));
     this.#monitors = new Monitors(this.#cluster);
     drills.run(this.#cluster);
-    this.#crowd = new Crowd(this.#cluster, this.#knobs, random.stream('crowd'));
+    this.#workload = new Workload(this.#cluster, this.#knobs, random.stream('crowd'));
     this.#markEnsemble();
   }
 
@@ -122,19 +122,19 @@ class RandomRun {
     this.#follow(this.#agenda);
     this.#diskOperations = [...cluster.nodes.values()].map(({ disk }) => disk.primitives);
     const isBroken = (): boolean => cluster.violation !== undefined;
-    cluster.queue.after(writingMs, () => this.#crowd.rest());
-    if (!isBroken() && core > 0) keepCore(cluster, this.#random.stream('core'), this.#crowd);
-    if (!isBroken()) comeTogether(cluster, this.#crowd);
-    if (!isBroken()) finalChecks(cluster, this.#crowd, this.#knobs.idle > 0);
+    cluster.queue.after(writingMs, () => this.#workload.rest());
+    if (!isBroken() && core > 0) checkQuorumServes(cluster, this.#random.stream('core'), this.#workload);
+    if (!isBroken()) healAndConverge(cluster, this.#workload);
+    if (!isBroken()) finalChecks(cluster, this.#workload, this.#knobs.idle > 0);
     if (!isBroken()) this.#monitors.finish();
     return this.#report();
   }
 
-  /** Lets events happen, and does what was planned behind each. */
+  /** Runs events, and the plan steps that they trigger. */
   #follow(agenda: Agenda): void {
     const { queue, auditor } = this.#cluster;
     const { calm, events, endAt } = this.#knobs;
-    if (calm > 0) this.#cluster.runUntil(() => this.#crowd.isConnected, calmMs);
+    if (calm > 0) this.#cluster.runUntil(() => this.#workload.isConnected, calmMs);
     let begin = queue.count;
     auditor.wire.sent = (name, near) => agenda.sent(name, queue.count - begin, near);
     while (queue.count - begin < (endAt > 0 ? endAt : events)) {
@@ -142,12 +142,12 @@ class RandomRun {
       for (let due = agenda.next(now); due !== undefined; due = agenda.next(now)) this.#act(due);
       // Events that a step has waited for itself do not shorten the plan.
       begin = queue.count - now;
-      this.#crowd.hearNews();
+      this.#workload.probeNewLeader();
       if (!this.#cluster.step()) return;
     }
   }
 
-  /** Servers that are no members yet may come later. */
+  /** A joiner may start later. */
   #startsAtOnce({ sid }: SimNode): boolean {
     return this.#cluster.config.members.has(sid) || this.#random.chance(50);
   }
@@ -156,14 +156,14 @@ class RandomRun {
     const { id, kind } = due.step;
     const random = this.#random.stream(id);
     const at = this.#cluster.queue.now;
-    const what = isFault(kind) ? this.#strike(kind, due, random) : this.#crowd.act(kind, random);
+    const what = isFault(kind) ? this.#injectFault(kind, due, random) : this.#workload.act(kind, random);
     if (what === undefined) return;
     this.#steps.push({ id, at, what });
     this.#cluster.note(`* ${what}`);
   }
 
-  #strike(kind: FaultKind, due: Due, random: Random): string | undefined {
-    const what = strike(this.#cluster, random, kind, due);
+  #injectFault(kind: FaultKind, due: Due, random: Random): string | undefined {
+    const what = injectFault(this.#cluster, random, kind, due);
     if (what === undefined) return undefined;
     this.#struck.set(kind, (this.#struck.get(kind) ?? 0) + 1);
     this.#cluster.auditor.ghost.markIfKnown(`fault ${kind}`);
@@ -186,7 +186,7 @@ class RandomRun {
       cachedReads: auditor.ghost.cachedReads,
       elections: auditor.ghost.established.size,
       syncs: { DIFF: count('diff'), TRUNC: count('trunc'), SNAP: count('snap') },
-      txns: auditor.ghost.decided.length,
+      txns: auditor.ghost.committed.length,
       faults: Object.fromEntries([...this.#struck].sort(([a], [b]) => (a < b ? -1 : 1))),
       steps: this.#steps,
       marks: [...auditor.ghost.marks],

@@ -1,4 +1,4 @@
-// One simulated run by its seed, told in one line, and how to run it again. The same seed always tells the same line.
+// Runs one seed, summarizes the run in one line, and gives the command that reproduces it.
 
 import { fitMixed } from '../apache/dialects.ts';
 import { formatKnobs, parseKnobs } from '../knobs/knobs.ts';
@@ -13,11 +13,11 @@ import type { RunKnobs, Tier } from '../plan/run-knobs.ts';
 export interface SeedOptions {
   /** @default small */
   readonly tier?: Tier;
-  /** `name=value,...`: instead of what the seed draws. */
+  /** `name=value,...`: overrides the knobs that the seed draws. */
   readonly knobs?: string;
   /** Steps of the run, by the names that its report gives them: all others are left out. */
   readonly only?: readonly string[];
-  /** Hears what happens, in words. */
+  /** Receives the log lines of the run. */
   readonly note?: (line: string) => void;
 }
 

@@ -1,5 +1,5 @@
-// Cuts a failing run down: fewer steps, fewer servers and clients, plainer settings, an earlier end; whatever can go while
-// the same rule is still broken. The rest is told like a scenario.
+// Shrinks a failing run: removes steps, servers and clients, simplifies knobs and ends earlier, as long as the same
+// invariant is violated.
 
 import { plainRunKnobs } from '../plan/run-knobs.ts';
 import type { RunKnobs } from '../plan/run-knobs.ts';
@@ -11,15 +11,14 @@ export interface Shrunk {
   readonly seed: number;
   readonly options: SeedOptions;
   readonly report: RunReport;
-  /** How many runs it took. */
+  /** Number of runs that shrinking took. */
   readonly runs: number;
 }
 
-/** In the place of what the seed draws. */
 type Overrides = Partial<Record<keyof RunKnobs, number>>;
 
 const runsMax = 400;
-/** Never made plain: the steps are drawn for this length. */
+/** Never simplified, because the plan is drawn for this length. */
 const fixed = new Set<string>(['events', 'endAt']);
 
 /** The smallest run that still breaks the rule this one breaks; undefined when it breaks none. Throws what the run throws. */
@@ -112,7 +111,7 @@ export function tellShrunk({ seed, options, report, runs }: Shrunk): string {
     .filter((name) => !fixed.has(name) && name !== 'voters' && knobs[name] !== plainRunKnobs[name])
     .map((name) => `${name}=${knobs[name]}`);
   return [
-    `seed ${seed}, cut down in ${runs} runs: ${message}`,
+    `seed ${seed}, shrunk in ${runs} runs: ${message}`,
     `  ${knobs.voters} voters, ${scheduler} order${special.length === 0 ? '' : `, ${special.join(', ')}`}`,
     ...steps.map(({ at, what }) => `  ${String(at).padStart(6)} ms  ${what}`),
     `  ${reproduction(seed, options)}`,

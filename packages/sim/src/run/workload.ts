@@ -1,10 +1,10 @@
-// Everybody who uses the ensemble of a random run: clients with one request at a time, visitors with many at once,
-// administrators who change the members, and somebody who writes all the time.
+// The workload of a random run: simple clients, model clients, administrators that reconfigure, and a continuous
+// writer.
 
 import { SimClient } from '../clients/clients.ts';
 import type { ClientOp, Done } from '../clients/clients.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { Visits } from '../model/model-workload.ts';
+import { ModelWorkload } from '../model/model-workload.ts';
 import type { RequestKind } from '../plan/plan.ts';
 import type { Random } from '../base/random.ts';
 import { drawReconfiguration } from '../clients/reconfigurations.ts';
@@ -13,14 +13,14 @@ import type { RunKnobs } from '../plan/run-knobs.ts';
 const paths = ['/a', '/b', '/c'] as const;
 const writerId = 50;
 const administratorId = 90;
-/** So many clients are replaced when they leave. */
+/** A stopped client is replaced only while fewer than this number are active. */
 const clientsMax = 6;
 const writes = new Set<ClientOp['kind']>(['create', 'set', 'delete', 'multi']);
 
 type Draw = (random: Random, value: string) => readonly ClientOp[];
 type VisitKind = 'visit' | 'roam' | 'depart' | 'strand' | 'upgrade';
 
-/** `value` is written by nothing else. */
+/** Each `value` is unique within the run. */
 const requests: Readonly<Record<Exclude<RequestKind, VisitKind | 'leave' | 'reconfigure' | 'reconfigureTwice'>, Draw>> =
   {
     create: (random, value) => [{ kind: 'create', path: random.pick(paths), value }],
@@ -28,21 +28,21 @@ const requests: Readonly<Record<Exclude<RequestKind, VisitKind | 'leave' | 'reco
     delete: (random) => [{ kind: 'delete', path: random.pick(paths) }],
     get: (random) => [{ kind: 'get', path: random.pick(paths) }],
     sync: (random) => [{ kind: 'sync', path: random.pick(paths) }],
-    syncedGet: (random) => readBehindSync(random.pick(paths)),
+    syncedGet: (random) => syncThenRead(random.pick(paths)),
     ephemeral: (_random, value) => [{ kind: 'create', path: `/e${value.replace(/^\.+/, '')}`, value, ephemeral: true }],
     sequential: (_random, value) => [{ kind: 'create', path: '/s-', value, sequential: true }],
     multi: (_random, value) => [{ kind: 'multi', path: `/m${value.replace(/^\.+/, '')}`, value }],
     close: () => [{ kind: 'close', path: '/' }],
   };
 
-const readBehindSync = (path: string): ClientOp[] => [
+const syncThenRead = (path: string): ClientOp[] => [
   { kind: 'sync', path },
   { kind: 'get', path },
 ];
 
-export class Crowd {
+export class Workload {
   readonly clients: SimClient[] = [];
-  readonly visits: Visits;
+  readonly modelWorkload: ModelWorkload;
   /** Timeout of every session of this run. */
   readonly sessionMs: number;
   readonly #cluster: Cluster;
@@ -52,7 +52,7 @@ export class Crowd {
   readonly #writer: SimClient | undefined;
   #isResting = false;
   #written = 0;
-  /** Leaders that began so far. */
+  /** Number of leaders established so far. */
   #leaders = 0;
 
   constructor(cluster: Cluster, knobs: RunKnobs, random: Random) {
@@ -60,7 +60,7 @@ export class Crowd {
     this.#knobs = knobs;
     this.#random = random;
     this.sessionMs = knobs.sessionTicks * knobs.tickMs;
-    this.visits = new Visits(cluster, random.stream('visits'), this.sessionMs, knobs.visitors);
+    this.modelWorkload = new ModelWorkload(cluster, random.stream('visits'), this.sessionMs, knobs.visitors);
     for (let id = 1; id <= knobs.clients; id++) this.addClient(id);
     if (knobs.writer > 0) this.#writer = this.#startWriter();
   }
@@ -70,13 +70,12 @@ export class Crowd {
     return [...this.clients, ...this.#administrators, ...(this.#writer ? [this.#writer] : [])];
   }
 
-  /** Whether all have found a server. */
   get isConnected(): boolean {
-    return [...this.everyClient, ...this.visits.visitors].every((client) => client.isConnected);
+    return [...this.everyClient, ...this.modelWorkload.visitors].every((client) => client.isConnected);
   }
 
   get isIdle(): boolean {
-    return this.everyClient.every(({ isIdle }) => isIdle) && this.visits.areIdle;
+    return this.everyClient.every(({ isIdle }) => isIdle) && this.modelWorkload.areIdle;
   }
 
   addClient(id: number, servers = [...this.#cluster.nodes.keys()]): SimClient {
@@ -94,7 +93,7 @@ export class Crowd {
 
   // Requests.
 
-  /** Somebody does something; in words, what it is. Undefined: whoever it was has too much to do already. */
+  /** Runs a workload step and describes it. Returns undefined if the chosen client's queue is full. */
   act(kind: RequestKind, random: Random): string | undefined {
     switch (kind) {
       case 'visit':
@@ -102,7 +101,7 @@ export class Crowd {
       case 'depart':
       case 'strand':
       case 'upgrade':
-        return this.visits[kind](random);
+        return this.modelWorkload[kind](random);
       case 'reconfigure':
         return this.#reconfigure(random, 1);
       case 'reconfigureTwice':
@@ -115,7 +114,7 @@ export class Crowd {
         const value = `${++this.#written}`.padStart(this.#cluster.knobs.dataBytes, '.');
         const asked = requests[kind](random, value);
         for (const op of asked) client.submit(op);
-        return `client ${client.id}: ${asked.map(inWords).join(', ')}`;
+        return `client ${client.id}: ${asked.map(describeRequest).join(', ')}`;
       }
     }
   }
@@ -127,14 +126,14 @@ export class Crowd {
     return working.length < clientsMax ? this.addClient(this.clients.length + 1) : working[client.id % clientsMax];
   }
 
-  /** Without a word: the session will expire. */
+  /** Disconnects a client without closing its session, which will expire. */
   #leave(random: Random): string {
     const client = random.pick(this.clients);
     client.stop();
-    return `client ${client.id} leaves without a word`;
+    return `client ${client.id} disconnects without closing its session`;
   }
 
-  /** All servers are started that another configuration may name. Two administrators do not know of each other. */
+  /** Starts all potential members, then sends `count` independent reconfigs. */
   #reconfigure(random: Random, count: number): string {
     const cluster = this.#cluster;
     for (const node of cluster.nodes.values()) if (node.starts === 0) node.start();
@@ -143,10 +142,10 @@ export class Crowd {
     const asked = this.#administrators.slice(0, count).map((administrator) => {
       const op = drawReconfiguration(cluster, random);
       administrator.submit(op);
-      return inWords(op);
+      return describeRequest(op);
     });
     const [leader] = cluster.leaders;
-    // A proposal may be known to its leader alone.
+    // Sometimes partitions the leader, so that only it has the proposal.
     if (leader !== undefined && random.chance(25)) {
       cluster.queue.after(random.below(3 * cluster.knobs.delayMaxMs), () =>
         cluster.network.isolate(leader.sid, 'atOnce'),
@@ -156,9 +155,9 @@ export class Crowd {
     return `an administrator: ${asked.join('; another: ')}`;
   }
 
-  // Requests that no plan has.
+  // Requests that react to the run instead of following the plan.
 
-  /** A write was answered: others must see it behind a sync, wherever they ask, and best where it has not come yet. */
+  /** After an acknowledged write, another client syncs and reads, preferably at a lagging server. */
   #echo(client: SimClient, { op, outcome, zxid }: Done): void {
     if (outcome !== 'ok' || !writes.has(op.kind) || !this.#random.chance(this.#knobs.echoes)) return;
     const { ghost } = this.#cluster.auditor;
@@ -168,11 +167,11 @@ export class Crowd {
     const other = others.find(({ server }) => ghost.server(server).applied < zxid) ?? others.at(0);
     if (other === undefined && this.clients.length < 3) this.addClient(this.clients.length + 1);
     this.#cluster.queue.after(this.#random.between(1, 5), () => {
-      for (const question of readBehindSync('/a')) other?.submit(question);
+      for (const question of syncThenRead('/a')) other?.submit(question);
     });
   }
 
-  /** A client that knows of a write goes to a server that does not know of it yet, and reads there. */
+  /** Moves a client to a server that lacks its last write, and reads there. */
   #goBack(client: SimClient, server: number): void {
     const { queue, nodes } = this.#cluster;
     queue.after(0, () => {
@@ -183,8 +182,8 @@ export class Crowd {
     queue.after(200, () => (client.servers = [...nodes.keys()]));
   }
 
-  /** A leader has just begun: somebody writes there, and all others ask where they are, maybe whoever led before. */
-  hearNews(): void {
+  /** After a leader change, one client writes at the new leader. The others sync and read, possibly at the old one. */
+  probeNewLeader(): void {
     const { established } = this.#cluster.auditor.ghost;
     if (this.#knobs.newsAsked === 0 || established.size === this.#leaders) return;
     this.#leaders = established.size;
@@ -193,7 +192,7 @@ export class Crowd {
     const writer = this.addClient(this.clients.length + 1, [[...established.values()].at(-1)!]);
     writer.submit({ kind: 'create', path: `/w${++this.#written}`, value: 'new' });
     const ask = (): void => {
-      for (const reader of readers) if (reader.isIdle) for (const op of readBehindSync('/a')) reader.submit(op);
+      for (const reader of readers) if (reader.isIdle) for (const op of syncThenRead('/a')) reader.submit(op);
     };
     for (const delay of [30, 60, 120, 240]) this.#cluster.queue.after(delay, ask);
   }
@@ -212,18 +211,18 @@ export class Crowd {
     return writer;
   }
 
-  /** The client that writes all the time has written enough. */
+  /** Stops the continuous writer. */
   rest(): void {
     this.#isResting = true;
   }
 
-  /** Everybody goes without a word. */
+  /** Disconnects the simple clients without closing their sessions. */
   stop(): void {
     for (const client of this.everyClient) client.stop();
   }
 }
 
-const inWords = (op: ClientOp): string =>
+const describeRequest = (op: ClientOp): string =>
   op.kind === 'reconfig'
     ? `reconfig +[${op.joining}] -[${op.leaving}] =[${op.members}] of version ${op.version?.toString(16) ?? 'any'}`
     : `${op.kind} ${op.path}`;

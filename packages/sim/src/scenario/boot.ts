@@ -1,4 +1,4 @@
-// The statement that stands before everything else: what ensemble is booted.
+// Parses `boot` and `cluster`, the first statement of a scenario.
 
 import { parseKnobs } from '../knobs/knobs.ts';
 import type { Knobs } from '../knobs/knobs.ts';
@@ -13,7 +13,7 @@ export interface Boot {
 }
 
 const bootUsage =
-  'boot A B C [observers D] [joiners E] [with seed=1 tickMs=200 counterMax=8 readOnly=1 ...]; "cluster" starts nobody';
+  'boot A B C [observers D] [joiners E] [with seed=1 tickMs=200 counterMax=8 readOnly=1 ...]; "cluster" starts no server';
 
 /** Reads `boot ...` and `cluster ...`; undefined for any other statement. */
 export function readBoot(text: string, line: number, base: Knobs): Boot | undefined {

@@ -9,7 +9,7 @@ import type { Stage } from './stage.ts';
 export type Words = Readonly<Record<string, string | undefined>>;
 
 export interface Command {
-  /** How it is written, for messages and the guide. */
+  /** Syntax and description, for error messages and the guide. */
   readonly usage: string;
   readonly pattern: RegExp;
   /** Describes invalid arguments, before anything runs. */
@@ -21,7 +21,6 @@ export const server = '[A-I]';
 export const servers = '[A-I]+(?: [A-I]+)*|all';
 export const time = '[0-9]+m?s';
 
-/** Builds a pattern from its parts; spaces are exactly one. */
 export const exactly = (source: string): RegExp => new RegExp(`^${source}$`);
 
 export function msOf(text: string): number {

@@ -1,4 +1,4 @@
-// Commands of clients: sessions, and what they ask for.
+// Scenario commands for sessions and client requests.
 
 import { errorCodes, errorName } from '@corral/protocol';
 import type { ClientOp, Done, SimClient } from '../clients/clients.ts';
@@ -11,10 +11,10 @@ import { Unmet } from './stage.ts';
 import type { Asked, FollowUp, Stage } from './stage.ts';
 
 const key = '[a-z/][a-zA-Z0-9/]*';
-/** The clients of an operation: a session by its name, or any client of one server, or of all. */
+/** The client of an operation: `by NAME`, `@SERVER`, or by default one that uses any server. */
 const who = `( (?<who>@[A-I]|by [a-z][a-z0-9]*))?`;
 
-/** An operation, without who asks for it. */
+/** An operation, without its client. */
 const operations =
   `(?<op>put (?<key>${key})=(?<value>[a-zA-Z0-9]+)|create (?<made>${key})(?<ephemeral> ephemeral)?|` +
   `delete (?<deleted>${key})|get (?<got>${key})(?<linearizable> linearizable)?|lock|` +
@@ -80,17 +80,17 @@ function writeToStore(stage: Stage, { who: whoever }: Words): void {
   if (token === undefined) throw new Unmet(`${client} has no token: write "lock ${whoever}" first`);
   const isAccepted = stage.store.every((earlier) => earlier.token <= token);
   stage.store.push({ client, token, isAccepted });
-  stage.story.tell(`the store ${isAccepted ? 'accepts' : 'refuses'} token ${hex(token)}`);
+  stage.transcript.log(`the store ${isAccepted ? 'accepts' : 'refuses'} token ${hex(token)}`);
 }
 
-function told(stage: Stage, { op, outcome, error, value }: Done): void {
-  if (outcome !== 'ok') stage.story.tell(outcome === 'unknown' ? 'no answer' : `refused (${error})`);
-  else if (op.kind === 'get') stage.story.tell(`answer: ${value === '' ? 'empty' : value}`);
+function logOutcome(stage: Stage, { op, outcome, error, value }: Done): void {
+  if (outcome !== 'ok') stage.transcript.log(outcome === 'unknown' ? 'no answer' : `refused (${error})`);
+  else if (op.kind === 'get') stage.transcript.log(`answer: ${value === '' ? 'empty' : value}`);
 }
 
 export const clientCommands: readonly Command[] = [
   {
-    usage: 'connect @A: the client of that server has a session | connect s @A [timeout 4s]: a session with a name',
+    usage: 'connect @A: connects the default client of A | connect s @A [timeout 4s]: opens a named session',
     pattern: exactly(`connect( (?<name>[a-z][a-z0-9]*))? @(?<at>${server})( timeout (?<ms>${time}))?`),
     act: (stage, { name, at, ms }) => {
       const { sid } = stage.node(at!);
@@ -105,7 +105,7 @@ export const clientCommands: readonly Command[] = [
     },
   },
   {
-    usage: 'move s @B: the session goes on at another server',
+    usage: 'move s @B: reconnects the session to another server',
     pattern: exactly(`move (?<name>[a-z][a-z0-9]*) @(?<to>${server})`),
     act: (stage, { name, to }) => {
       const client = stage.client(name);
@@ -114,7 +114,7 @@ export const clientCommands: readonly Command[] = [
     },
   },
   {
-    usage: 'twin t of s @B: a second client that knows the session of s and its password, at another server',
+    usage: 'twin t of s @B: connects a second client with the session id and password of s',
     pattern: exactly(`twin (?<name>[a-z][a-z0-9]*) of (?<other>[a-z][a-z0-9]*) @(?<at>${server})`),
     act: (stage, { name, other, at }) => {
       const client = stage.connect(name!, [stage.node(at!).sid], 100 * stage.cluster.knobs.tickMs, stage.client(other));
@@ -125,12 +125,12 @@ export const clientCommands: readonly Command[] = [
     },
   },
   {
-    usage: 'again s @B: a client that was stopped comes back with its session',
+    usage: 'again s @B: restarts a stopped client with its session',
     pattern: exactly(`again (?<name>@[A-I]|[a-z][a-z0-9]*) @(?<at>${server})`),
-    act: (stage, { name, at }) => stage.client(name).comeBack([stage.node(at!).sid]),
+    act: (stage, { name, at }) => stage.client(name).restart([stage.node(at!).sid]),
   },
   {
-    usage: 'stop s | stop @A: the client is gone without a word',
+    usage: 'stop s | stop @A: disconnects the client without closing its session',
     pattern: exactly(`stop (?<name>@[A-I]|[a-z][a-z0-9]*)`),
     act: (stage, { name }) => stage.client(name).stop(),
   },
@@ -140,15 +140,15 @@ export const clientCommands: readonly Command[] = [
     pattern: exactly(`${operations}${who}`),
     act: (stage, words) => {
       const done = stage.wait(ask(stage, words));
-      told(stage, done);
+      logOutcome(stage, done);
       if (done.outcome === 'unknown') throw new Unmet(`"${words.op}": the connection broke before the answer`);
       if (done.outcome === 'refused') throw refusal(words.op, done.error);
     },
   },
   {
-    usage: 'try OPERATION: waits for whatever becomes of it',
+    usage: 'try OPERATION: waits for the outcome, and accepts a failure',
     pattern: exactly(`try ${operations}${who}`),
-    act: (stage, words) => told(stage, stage.wait(ask(stage, words))),
+    act: (stage, words) => logOutcome(stage, stage.wait(ask(stage, words))),
   },
   {
     usage: 'ask OPERATION: does not wait',
@@ -156,12 +156,12 @@ export const clientCommands: readonly Command[] = [
     act: (stage, words) => void ask(stage, words),
   },
   {
-    usage: 'store by s: it writes to a store outside of the ensemble, with the fencing token of its last lock',
+    usage: 'store by s: writes to an external store, with the fencing token of the last lock of s',
     pattern: exactly(`store (?<who>@[A-I]|by [a-z][a-z0-9]*)`),
     act: writeToStore,
   },
   {
-    usage: 'puts 20 [of 500 bytes] [@A]: so many writes of keys k1, k2, ...; one without an answer is repeated',
+    usage: 'puts 20 [of 500 bytes] [@A]: writes the keys k1 to k20, and retries after a connection loss',
     pattern: exactly(`puts (?<count>[1-9][0-9]*)( of (?<bytes>[0-9]+) bytes)?${who}`),
     act: (stage, words) => {
       for (let i = 1; i <= Number(words.count); i++) {

@@ -6,7 +6,7 @@ import type { Primitive } from '../disk/disk.ts';
 import type { SyncFailure } from '../disk/sim-file.ts';
 import { checkPacket, exactly, msOf, packetOf, server, servers, sidOf, time } from './command.ts';
 import type { Command, Words } from './command.ts';
-import { bringOldData } from '../faults/foreign-data.ts';
+import { installForeignData } from '../faults/foreign-data.ts';
 import { Unmet } from './stage.ts';
 import type { Stage } from './stage.ts';
 
@@ -36,12 +36,12 @@ export const serverCommands: readonly Command[] = [
     },
   },
   {
-    usage: 'kill A: the process ends, what it wrote stays in the cache',
+    usage: 'kill A: kills the process; unsynced writes stay in the page cache',
     pattern: exactly(`kill (?<names>${servers})`),
     act: (stage, { names }) => stage.nodes(names!).forEach((node) => stage.stop(node, 'kill')),
   },
   {
-    usage: 'power A: unsynced pages and names are up to chance',
+    usage: 'power A: cuts the power; unsynced writes may be lost',
     pattern: exactly(`power (?<names>${servers})`),
     act: (stage, { names }) => stage.nodes(names!).forEach((node) => stage.stop(node, 'power')),
   },
@@ -52,35 +52,35 @@ export const serverCommands: readonly Command[] = [
       stage.nodes(names!).forEach((node) => (what === 'pause' ? node.pause() : node.resume())),
   },
   {
-    usage: 'hand over A: it lets another server lead',
+    usage: 'hand over A: hands leadership to another server',
     pattern: exactly(`hand over (?<name>${server})`),
     act: (stage, { name }) => stage.node(name!).process?.handOver(10 * stage.cluster.knobs.tickMs),
   },
   {
-    usage: 'retire A: the same for good, as on SIGTERM',
+    usage: 'retire A: hands over leadership for good, as on SIGTERM',
     pattern: exactly(`retire (?<name>${server})`),
     act: (stage, { name }) => stage.node(name!).process?.handOver(Infinity),
   },
   {
-    usage: 'told AB ABCD: their configuration files name these voters from their next start on',
+    usage: 'told AB ABCD: sets the voters in the configuration files of A and B, for their next start',
     pattern: exactly(`told (?<names>${servers}) (?<voters>[A-I]+)`),
     act: (stage, { names, voters }) => {
       const members = new Map(stage.nodes(voters!).map(({ sid }) => [sid, memberOf(sid, 'participant')]));
-      for (const { sid } of stage.nodes(names!)) stage.cluster.told.set(sid, { version: zxidZero, members });
+      for (const { sid } of stage.nodes(names!)) stage.cluster.manualConfigs.set(sid, { version: zxidZero, members });
     },
   },
   {
-    usage: 'wipe A: everything on its disk is gone',
+    usage: 'wipe A: erases the disk',
     pattern: exactly(`wipe (?<name>${server})`),
     act: (stage, { name }) => stage.node(name!).wipe(),
   },
   {
-    usage: 'old A 5: before it starts, its disk gets the data of another ensemble, with so many writes',
+    usage: 'old A 5: gives the stopped server the data of another ensemble that has 5 writes',
     pattern: exactly(`old (?<name>${server}) (?<writes>[1-9][0-9]*)`),
-    act: (stage, { name, writes }) => bringOldData(stage.cluster, stage.node(name!), Number(writes)),
+    act: (stage, { name, writes }) => installForeignData(stage.cluster, stage.node(name!), Number(writes)),
   },
   {
-    usage: 'elect A: waits until A leads; the longest history wins, and then the last letter',
+    usage: 'elect A: waits until A leads; the most up-to-date server wins, then the highest id',
     pattern: exactly(`elect (?<name>${server})`),
     act: (stage, { name }) => {
       const node = stage.node(name!);
@@ -89,12 +89,12 @@ export const serverCommands: readonly Command[] = [
     },
   },
   {
-    usage: 'settle: runs until all servers that are up serve and hold the same',
+    usage: 'settle: runs until all running servers serve the same state',
     pattern: exactly('settle'),
     act: (stage) =>
       stage.until(
         () => isSettled(stage),
-        () => 'the servers do not come together',
+        () => 'the servers did not converge',
       ),
   },
   {
@@ -103,7 +103,7 @@ export const serverCommands: readonly Command[] = [
     act: (stage, { ms }) => stage.run(msOf(ms!)),
   },
   {
-    usage: 'clock A +3600s | clock A -3600s: somebody sets the wall clock',
+    usage: 'clock A +3600s | clock A -3600s: steps the wall clock',
     pattern: exactly(`clock (?<name>${server}) (?<sign>[+-])(?<ms>${time})`),
     act: (stage, { name, sign, ms }) => stage.node(name!).clock.stepWall(sign === '-' ? -msOf(ms!) : msOf(ms!)),
   },
@@ -115,7 +115,7 @@ export const serverCommands: readonly Command[] = [
   },
 ];
 
-/** All that are up serve, and have the same tree at the same place. */
+/** Whether all running members serve the same tree at the same zxid. */
 function isSettled({ cluster }: Stage): boolean {
   const machines = cluster.members.flatMap(({ process }) => process?.machine ?? []);
   const [first] = machines;
@@ -128,7 +128,7 @@ function isSettled({ cluster }: Stage): boolean {
 
 export const diskCommands: readonly Command[] = [
   {
-    usage: 'crash A after 3 any | crash A after 1 rename: power fails right behind the k-th operation of the disk',
+    usage: 'crash A after 3 any | crash A after 1 rename: power fails right after the k-th operation of the disk',
     pattern: exactly(`crash (?<name>${server}) after (?<k>[1-9][0-9]*) (?<primitive>[a-zA-Z]+)`),
     check: checkPrimitive,
     act: (stage, { name, k, primitive }) =>
@@ -160,12 +160,12 @@ export const diskCommands: readonly Command[] = [
       stage.node(name!).disk.inject({ kind: 'fails', primitive: primitive as Primitive, skip: Number(skip) }),
   },
   {
-    usage: 'disk A full [after 100 bytes]: a write beyond comes to a short end',
+    usage: 'disk A full [after 100 bytes]: further writes fail with ENOSPC',
     pattern: exactly(`disk (?<name>${server}) full( after (?<bytes>[0-9]+) bytes)?`),
     act: (stage, { name, bytes = '0' }) => stage.node(name!).disk.inject({ kind: 'full', bytesLeft: Number(bytes) }),
   },
   {
-    usage: 'disk A stuck | disk A goes on: nothing the disk is asked for is done',
+    usage: 'disk A stuck | disk A goes on: stalls or resumes all disk operations',
     pattern: exactly(`disk (?<name>${server}) (?<what>stuck|goes on)`),
     act: (stage, { name, what }) => {
       const { process } = stage.node(name!);
@@ -175,17 +175,17 @@ export const diskCommands: readonly Command[] = [
     },
   },
   {
-    usage: 'disk A slow 2s: each operation takes so long',
+    usage: 'disk A slow 2s: sets the latency of each operation',
     pattern: exactly(`disk (?<name>${server}) slow (?<ms>${time})`),
     act: (stage, { name, ms }) => stage.pace.slowDisk(stage.node(name!).sid, msOf(ms!)),
   },
   {
-    usage: 'disk A whole: no more faults of this disk',
+    usage: 'disk A whole: clears the injected disk errors',
     pattern: exactly(`disk (?<name>${server}) whole`),
     act: (stage, { name }) => stage.node(name!).disk.heal(),
   },
   {
-    usage: 'rot A log 1 flip|zero sector 0 | rot A snapshot 1 ...: a sector of the n-th oldest file changes by itself',
+    usage: 'rot A log 1 flip|zero sector 0 | rot A snapshot 1 ...: corrupts a sector of the n-th oldest file',
     pattern: exactly(
       `rot (?<name>${server}) (?<kind>log|snapshot) (?<nth>[1-9][0-9]*) (?<mode>flip|zero) sector (?<sector>[0-9]+)`,
     ),
@@ -200,7 +200,7 @@ function rot(stage: Stage, { name, kind, nth, mode, sector }: Words): void {
     .sort((a, b) => numberOf(a) - numberOf(b));
   const path = files[Number(nth) - 1];
   if (path === undefined) throw new Unmet(`${name} has ${files.length} files of kind ${kind}`);
-  node.isExcused = true;
+  node.hasInjectedDamage = true;
   stage.cluster.auditor.damaged(node.sid);
   node.disk.damage(path, Number(sector), mode as 'flip' | 'zero');
 }
@@ -209,7 +209,7 @@ const numberOf = (path: string): number => Number.parseInt(path.slice(path.lastI
 
 export const networkCommands: readonly Command[] = [
   {
-    usage: 'cut A|BC: nothing passes, in both directions | cut A>BC: nothing passes from A',
+    usage: 'cut A|BC: cuts the links in both directions | cut A>BC: cuts only the direction from A',
     pattern: exactly(`cut (?<from>[A-I]+)(?<how>[|>])(?<to>[A-I]+)`),
     act: (stage, { from, how, to }) => {
       const { network } = stage.cluster;
@@ -220,17 +220,17 @@ export const networkCommands: readonly Command[] = [
     },
   },
   {
-    usage: 'stall A>B: B takes nothing more from A',
+    usage: 'stall A>B: B stops reading from A',
     pattern: exactly(`stall (?<from>[A-I]+)>(?<to>[A-I]+)`),
     act: (stage, { from, to }) => forEachPair(stage, from!, to!, (a, b) => stage.cluster.network.stall(a, b)),
   },
   {
-    usage: 'reset A|B: their connections break, what is under way is lost',
+    usage: 'reset A|B: resets their connections; bytes in flight are lost',
     pattern: exactly(`reset (?<from>[A-I]+)[|](?<to>[A-I]+)`),
     act: (stage, { from, to }) => forEachPair(stage, from!, to!, (a, b) => stage.cluster.network.reset(a, b)),
   },
   {
-    usage: 'link A>B slow 50ms [by 2000 bytes]: each delivery takes so long, and brings no more than that',
+    usage: 'link A>B slow 50ms [by 2000 bytes]: sets the latency and the maximum size of each delivery',
     pattern: exactly(`link (?<from>[A-I]+)>(?<to>[A-I]+) slow (?<ms>${time})( by (?<bytes>[1-9][0-9]*) bytes)?`),
     act: (stage, { from, to, ms, bytes }) =>
       forEachPair(stage, from!, to!, (a, b) => {
@@ -239,27 +239,27 @@ export const networkCommands: readonly Command[] = [
       }),
   },
   {
-    usage: 'hold A->B PROPOSAL [after 2] (A or B may be *): packets of a kind wait, and all behind them',
+    usage: 'hold A->B PROPOSAL [after 2] (A or B may be *): holds packets of this type, and all that follow them',
     pattern: exactly(`hold (?<from>${server}|[*])->(?<to>${server}|[*]) (?<packet>[A-Z]+)( after (?<pass>[0-9]+))?`),
     check: checkPacket,
     act: hold,
   },
   {
-    usage: 'release: everything held goes on',
+    usage: 'release: delivers all held packets',
     pattern: exactly('release'),
     act: ({ cluster }) => cluster.network.release(),
   },
   {
-    usage: 'heal A|BC: takes back the cuts between them',
+    usage: 'heal A|BC: restores the cut links between them',
     pattern: exactly(`heal (?<from>[A-I]+)[|](?<to>[A-I]+)`),
     act: (stage, { from, to }) =>
       forEachPair(stage, from!, to!, (a, b) => {
-        stage.cluster.network.mend(a, b);
-        stage.cluster.network.mend(b, a);
+        stage.cluster.network.restore(a, b);
+        stage.cluster.network.restore(b, a);
       }),
   },
   {
-    usage: 'heal network: links and holds are as at the beginning',
+    usage: 'heal network: restores all links and releases held packets',
     pattern: exactly('heal network'),
     act: ({ cluster }) => {
       cluster.network.release();
@@ -267,7 +267,7 @@ export const networkCommands: readonly Command[] = [
     },
   },
   {
-    usage: 'heal: links, disks, clock speeds, paused servers and holds are as at the beginning',
+    usage: 'heal: restores links, disks and clock speeds, resumes paused servers, and releases held packets',
     pattern: exactly('heal'),
     act: (stage) => {
       stage.pace.heal();

@@ -1,4 +1,4 @@
-// All commands of the scenario language, and how a statement finds its own.
+// The table of scenario commands, and the lookup of a statement's command.
 
 import { exactly } from './command.ts';
 import type { Command, Words } from './command.ts';
@@ -10,14 +10,14 @@ import { rogueCommands } from './rogue.ts';
 import { ScenarioError } from './script.ts';
 import type { Stage } from './stage.ts';
 
-/** Any moment of a run can be named with this, also one in the middle of a statement. */
+/** `step` can address any moment of a run, even one in the middle of a statement. */
 const step: Command = {
-  usage: 'step 20: so many events | step 20 of settle: begins a statement, and abandons it after so many events',
+  usage: 'step 20: runs 20 events | step 20 of settle: runs the first 20 events of a statement',
   pattern: exactly('step (?<events>[1-9][0-9]*)( of (?<begun>(?!step ).+))?'),
   act: (stage, { events, begun }) =>
     stage.interrupt(Number(events), () => {
       if (begun === undefined) while (stage.cluster.step());
-      else carryOut(stage, begun);
+      else execute(stage, begun);
     }),
 };
 
@@ -32,10 +32,9 @@ const commands: readonly Command[] = [
   ...rogueCommands,
 ];
 
-/** How every command is written. */
+/** The usage line of each command. */
 export const usages: readonly string[] = commands.map(({ usage }) => usage);
 
-/** First words by which a command can be meant. */
 const verbOf = (text: string): string => /^[a-z]+/.exec(text)?.[0] ?? text;
 
 export function commandOf(text: string, line: number): { readonly command: Command; readonly words: Words } {
@@ -65,8 +64,8 @@ export function commandOf(text: string, line: number): { readonly command: Comma
   );
 }
 
-/** Carries out one statement. Throws Unmet or a Violation when something does not come as it says. */
-export function carryOut(stage: Stage, text: string): void {
+/** Runs one statement. Throws Unmet or a Violation if it fails. */
+export function execute(stage: Stage, text: string): void {
   const { command, words } = commandOf(text, 0);
   command.act(stage, words);
 }

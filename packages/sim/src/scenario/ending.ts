@@ -1,5 +1,5 @@
-// How every scenario ends: everything is healed, all servers are started, the ensemble has a minute to come together, and
-// then nothing may be lost: what clients were told is so, every disk restores to what is in memory.
+// The end of every scenario: all faults are healed, all servers start, and the ensemble must converge within a minute.
+// Then every acknowledged write must be present, and every disk must recover to the state in memory.
 
 import { PlainFiles, recover } from '@corral/core';
 import { checkHistories } from '../clients/history-check.ts';
@@ -14,17 +14,18 @@ import type { Stage } from './stage.ts';
 import { Unmet } from './stage.ts';
 
 const convergenceMs = 60_000;
-/** How long it has to stay together. */
+/** The ensemble must still be converged after this time. */
 const staysMs = 2_000;
 
-export function endScene(stage: Stage): void {
-  const { cluster, story } = stage;
-  story.isQuiet = true;
+export function finishScenario(stage: Stage): void {
+  const { cluster, transcript } = stage;
+  transcript.isQuiet = true;
   stage.pace.heal();
   cluster.heal();
   const deadline = cluster.queue.now + convergenceMs;
-  while (!isTogether(stage)) {
-    if (cluster.queue.now >= deadline) throw new Unmet(`a minute after everything was healed: ${stage.describe()}`);
+  while (!hasConverged(stage)) {
+    if (cluster.queue.now >= deadline)
+      throw new Unmet(`no convergence within a minute after healing: ${stage.describe()}`);
     for (const node of cluster.members) {
       node.process?.releaseDisk();
       if (node.state !== 'up') stage.start(node);
@@ -32,25 +33,25 @@ export function endScene(stage: Stage): void {
     stage.run(100);
   }
   stage.run(staysMs);
-  if (!isTogether(stage)) throw new Unmet(`the ensemble does not stay together: ${stage.describe()}`);
+  if (!hasConverged(stage)) throw new Unmet(`the ensemble did not stay converged: ${stage.describe()}`);
   checkClients(stage);
   for (const node of cluster.members) checkDisk(cluster, node);
   checkConfigs(cluster.auditor.ghost, heldConfigs(cluster));
   stage.checked();
-  story.isQuiet = false;
+  transcript.isQuiet = false;
   const [leader] = cluster.leaders;
-  const { decided, lastDecided } = cluster.auditor.ghost;
-  story.tell(
-    `${leader.name} leads epoch ${leader.process!.machine!.epoch}, all hold ${decided.length} transactions to ${hex(lastDecided)}`,
+  const { committed, lastCommitted } = cluster.auditor.ghost;
+  transcript.log(
+    `${leader.name} leads epoch ${leader.process!.machine!.epoch}, all hold ${committed.length} transactions to ${hex(lastCommitted)}`,
   );
 }
 
-function isTogether({ cluster, clients }: Stage): boolean {
+function hasConverged({ cluster, clients }: Stage): boolean {
   const isQuiet = [...clients.values()].every((client) => client.isIdle || client.isStopped);
   return isQuiet && cluster.isConverged && cluster.members.every(({ state }) => state === 'up');
 }
 
-/** A new client reads the state that other clients were told. */
+/** A new client reads back every acknowledged write. */
 function checkClients(stage: Stage): void {
   const { cluster } = stage;
   const { ghost } = cluster.auditor;
@@ -61,13 +62,13 @@ function checkClients(stage: Stage): void {
   for (const { path } of expected) reader.submit({ kind: 'get', path });
   stage.until(
     () => reader.isIdle,
-    () => 'nothing can be read',
+    () => 'the final reads got no reply',
   );
   for (const { path, value } of expected) {
     const read = reader.history.findLast((done) => done.op.path === path);
     const found = read?.outcome === 'ok' ? (read.value ?? null) : null;
     if (read !== undefined && read.outcome !== 'unknown' && found === value) continue;
-    ghost.fail(16, 'committed durability', `${path} should be ${value}, it is ${found}`);
+    ghost.fail(16, 'committed durability', `${path} should be ${value}, but is ${found}`);
   }
   stage.checked();
 }

@@ -17,7 +17,7 @@ const pair = `(?<key>[a-z/][a-zA-Z0-9/]*)=(?<value>[a-zA-Z0-9]+)`;
 function wanted(
   usage: string,
   source: string,
-  isSo: (stage: Stage, words: Words) => boolean,
+  condition: (stage: Stage, words: Words) => boolean,
   check?: Command['check'],
 ): Command {
   return {
@@ -25,10 +25,10 @@ function wanted(
     pattern: exactly(`expect ${source}${within}`),
     ...(check && { check }),
     act: (stage, words) => {
-      const what = (): string => `it is not so${valuesFound(stage, words)}`;
-      if (words.ms !== undefined) return stage.until(() => isSo(stage, words), what, msOf(words.ms));
+      const what = (): string => `expectation not met${valuesFound(stage, words)}`;
+      if (words.ms !== undefined) return stage.until(() => condition(stage, words), what, msOf(words.ms));
       stage.checked();
-      if (!isSo(stage, words)) throw new Unmet(`${what()}: ${stage.describe()}`);
+      if (!condition(stage, words)) throw new Unmet(`${what()}: ${stage.describe()}`);
     },
   };
 }
@@ -117,18 +117,18 @@ export const expectCommands: readonly Command[] = [
     (stage, { names, no, key, value }) =>
       stage.nodes(names!).every((node) => stage.isLogged(node, pathOf(key!), value) === (no === undefined)),
   ),
-  wanted('expect same ABC: equal trees at an equal place', `same (?<names>${servers})`, (stage, { names }) => {
+  wanted('expect same ABC: equal trees at the same zxid', `same (?<names>${servers})`, (stage, { names }) => {
     const machines = stage.nodes(names!).map((node) => machineOf(node));
     const [first] = machines;
     return machines.every((m) => m?.applied === first?.applied && m?.digest === first?.digest && m !== undefined);
   }),
   wanted(
-    'expect same history AB: equal logs behind the newest snapshot of either',
+    'expect same history AB: equal logs after the newest snapshot of either',
     `same history (?<names>${servers})`,
     sameHistory,
   ),
   wanted(
-    'expect [no] A->B TRUNC [2]: such packets were sent since the mark, at least so many',
+    'expect [no] A->B TRUNC [2]: at least that many were sent since the mark',
     `(?<no>no )?(?<from>${server}|[*])->(?<to>${server}|[*]) (?<packet>[A-Z]+)( (?<count>[1-9][0-9]*))?`,
     (stage, { no, from, to, packet, count = '1' }) => {
       const { length } = stage.sent(sidOf(from), sidOf(to), packetOf(packet));
@@ -141,7 +141,7 @@ export const expectCommands: readonly Command[] = [
     `(?<how>answered|unanswered|lost|refused) ${operationPattern}`,
     (stage, { how, op }) => {
       const asked = stage.asked.get(op!);
-      if (asked === undefined) throw new Unmet(`nobody has asked for "${op}"`);
+      if (asked === undefined) throw new Unmet(`no client has sent "${op}"`);
       const outcome = asked.done?.outcome;
       return outcome === { answered: 'ok', lost: 'unknown', refused: 'refused', unanswered: undefined }[how!];
     },
@@ -171,9 +171,9 @@ export const expectCommands: readonly Command[] = [
         .every(({ sid }) => stage.cluster.auditor.ghost.server(sid).history.acceptedEpoch === Number(epoch)),
   ),
   wanted(
-    'expect decided to 1.2: the last transaction that is decided',
+    'expect decided to 1.2: the last committed zxid',
     'decided to (?<zxid>[0-9]+[.][0-9]+)',
-    ({ cluster }, { zxid }) => hex(cluster.auditor.ghost.lastDecided) === zxid,
+    ({ cluster }, { zxid }) => hex(cluster.auditor.ghost.lastCommitted) === zxid,
   ),
   wanted(
     'expect session s connected|expired|closed',

@@ -1,4 +1,4 @@
-// Runs a scenario and keeps what a picture of it needs: statements, changes of role, and packets, in the order of time.
+// Runs a scenario and records its statements, role changes and packets in time order, for diagrams.
 
 import type { WirePacket } from '../wire/packet-log.ts';
 import { runScenario } from './run.ts';
@@ -14,7 +14,7 @@ export type Happening = { readonly at: number } & (
 
 /** A run, with the happenings of its last ensemble: that is the one that failed, if any did. */
 export interface Recording extends ScenarioReport {
-  /** How many ensembles the scenario booted. */
+  /** Number of ensembles that the scenario booted. */
   readonly ensembles: number;
   readonly servers: readonly string[];
   /** Up to the last statement, without heartbeats and housekeeping. */
@@ -55,7 +55,7 @@ function record(stage: Stage, limit: number): Scene {
     scene.happenings.push(happening);
     if (happening.kind === 'sent') kept.add(happening.packet);
   };
-  stage.story.listener = (kind, text) => {
+  stage.transcript.listener = (kind, text) => {
     const [server] = text.split(' ', 1);
     isOver ||= kind === 'statement' && text === 'end';
     if (kind === 'statement') keep({ kind, at: queue.now, text });

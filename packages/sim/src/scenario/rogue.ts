@@ -1,4 +1,4 @@
-// Somebody on the network who is not a server and says what no server would: false names, absurd epochs and rounds, garbage.
+// Scenario commands for a rogue peer that sends false server ids, absurd epochs and rounds, or garbage.
 
 import {
   JuteWriter,
@@ -18,27 +18,27 @@ import { exactly, server, sidOf } from './command.ts';
 import type { Command, Words } from './command.ts';
 import type { Stage } from './stage.ts';
 
-/** The place of the stranger on the network; no server has it. */
-const strangerSid = 9;
+/** The network id of the rogue peer. */
+const rogueSid = 9;
 const epochUnit = 2 ** 32;
 
 export const rogueCommands: readonly Command[] = [
   {
-    usage: 'rogue C OBSERVERINFO|FOLLOWERINFO as A epoch 5: a stranger greets C as a learner, under the name of A',
+    usage: 'rogue C OBSERVERINFO|FOLLOWERINFO as A epoch 5: a rogue peer connects to C as learner A',
     pattern: exactly(
       `rogue (?<to>${server}) (?<packet>OBSERVERINFO|FOLLOWERINFO) as (?<as>${server}) epoch (?<number>[0-9]+)`,
     ),
-    act: (stage, words) => say(stage, words, 'quorum', learnerInfo(words)),
+    act: (stage, words) => sendRogue(stage, words, 'quorum', learnerInfo(words)),
   },
   {
-    usage: 'rogue A NOTIFICATION as C round 5: a stranger votes on the election port of A, under the name of C',
+    usage: 'rogue A NOTIFICATION as C round 5: a rogue peer sends A a vote as server C',
     pattern: exactly(`rogue (?<to>${server}) NOTIFICATION as (?<as>${server}) round (?<number>[0-9]+)`),
-    act: (stage, words) => say(stage, words, 'election', vote(stage, words)),
+    act: (stage, words) => sendRogue(stage, words, 'election', vote(stage, words)),
   },
   {
     usage: 'rogue A garbage on election|quorum',
     pattern: exactly(`rogue (?<to>${server}) garbage on (?<port>election|quorum)`),
-    act: (stage, words) => say(stage, words, words.port as NetPort, stage.cluster.random.stream('garbage'), 400),
+    act: (stage, words) => sendRogue(stage, words, words.port as NetPort, stage.cluster.random.stream('garbage'), 400),
   },
 ];
 
@@ -64,8 +64,8 @@ interface Chance {
   below(limit: number): number;
 }
 
-/** Connects, says it, and listens to whatever comes back. */
-function say(stage: Stage, { to }: Words, port: NetPort, what: Uint8Array | Chance, count = 0): void {
+/** Connects, sends the bytes, and ignores any reply. */
+function sendRogue(stage: Stage, { to }: Words, port: NetPort, what: Uint8Array | Chance, count = 0): void {
   const { network } = stage.cluster;
   const bytes = what instanceof Uint8Array ? what : Uint8Array.from({ length: count }, () => what.below(256));
   const end: End = {
@@ -73,7 +73,9 @@ function say(stage: Stage, { to }: Words, port: NetPort, what: Uint8Array | Chan
     opened: (connection) => network.send(connection.toAcceptor, bytes),
     received: () => undefined,
     drained: () => undefined,
-    closed: () => stage.story.tell('the stranger is sent away'),
+    closed: () => stage.transcript.log('the rogue peer is disconnected'),
   };
-  network.dial(strangerSid, stage.node(to!).sid, port, end, (reason) => stage.story.tell(`the stranger: ${reason}`));
+  network.dial(rogueSid, stage.node(to!).sid, port, end, (reason) =>
+    stage.transcript.log(`the rogue peer cannot connect: ${reason}`),
+  );
 }

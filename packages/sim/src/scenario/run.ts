@@ -1,9 +1,9 @@
-// Runs a scenario: statement after statement on the virtual clock, under all checkers, to the same transcript every time.
+// Runs a scenario on the virtual clock under all checkers. The transcript is deterministic.
 
 import { plainKnobs } from '../knobs/knobs.ts';
 import { Violation } from '../ghost/violation.ts';
 import { commandOf } from './commands.ts';
-import { endScene } from './ending.ts';
+import { finishScenario } from './ending.ts';
 import { ScenarioError, readScript, withValues } from './script.ts';
 import type { Block, Loop, Statement } from './script.ts';
 import { Unmet, openStage } from './stage.ts';
@@ -18,7 +18,7 @@ export interface ScenarioReport {
   /** Simulated time, of all ensembles that were booted. */
   readonly simulatedMs: number;
   readonly events: number;
-  /** Trace hash of the last ensemble behind its last statement, before it is healed. */
+  /** Trace hash of the last ensemble after its last statement, before it is healed. */
   readonly trace: string;
 }
 
@@ -27,7 +27,7 @@ const crashPointsMax = 300;
 
 /**
  * Runs the text of a scenario. Throws ScenarioError when it cannot be read.
- * @param booted hears of each ensemble before its first event
+ * @param booted called with each ensemble before its first event
  */
 export function runScenario(text: string, booted?: (stage: Stage) => void): ScenarioReport {
   const script = readScript(text);
@@ -56,7 +56,7 @@ class ScenarioRun {
 
   // Reading.
 
-  /** Every statement is understood before the first runs. */
+  /** Validates every statement before the first one runs. */
   checkAll(blocks: readonly Block[], values: ReadonlyMap<string, string>): void {
     for (const block of blocks) {
       if (block.kind === 'loop') {
@@ -106,15 +106,15 @@ class ScenarioRun {
     }
   }
 
-  /** One turn of a loop, which is an ensemble of its own; told in one line. Returns how many crash points have struck. */
+  /** Runs one loop iteration on a new ensemble, and summarizes it in one line. Returns the number of crash points hit. */
   #turn(body: readonly Block[], values: ReadonlyMap<string, string>, variable: string, value: string): number {
     const before = this.lines.splice(0);
     try {
       this.#blocks(body, new Map([...values, [variable, value]]));
       const crashes = this.#stage?.crashes ?? 0;
       this.#end();
-      const told = this.lines.splice(0).filter(isNotable);
-      before.push(`${variable}=${value}: ${told.map((line) => line.replace(/^> .*|^\s+/, '')).join('; ')}`);
+      const notable = this.lines.splice(0).filter(isNotable);
+      before.push(`${variable}=${value}: ${notable.map((line) => line.replace(/^> .*|^\s+/, '')).join('; ')}`);
       return crashes;
     } catch (error) {
       if (error instanceof Unmet) error.message = `${variable}=${value}: ${error.message}`;
@@ -135,7 +135,7 @@ class ScenarioRun {
       return;
     }
     if (this.#stage === undefined) throw new ScenarioError(line, `"${text}" before "boot"`);
-    this.#stage.story.statement(text);
+    this.#stage.transcript.statement(text);
     const { command, words } = commandOf(text, line);
     try {
       command.act(this.#stage, words);
@@ -144,19 +144,19 @@ class ScenarioRun {
     }
   }
 
-  /** The end of one ensemble's play. */
+  /** Heals and checks the current ensemble. */
   #end(): void {
     const stage = this.#stage;
     if (stage === undefined) return;
-    stage.story.statement('end');
-    endScene(stage);
+    stage.transcript.statement('end');
+    finishScenario(stage);
     this.#close();
   }
 
   #close(): void {
     const stage = this.#stage;
     if (stage === undefined) return;
-    this.lines.push(...stage.story.lines);
+    this.lines.push(...stage.transcript.lines);
     this.simulatedMs += stage.cluster.queue.now;
     this.events += stage.cluster.queue.count;
     this.#stage = undefined;
@@ -169,12 +169,12 @@ const textsOf = (blocks: readonly Block[]): string[] =>
 function checkLoop({ line, variable, values, body }: Loop): void {
   const texts = textsOf(body);
   if (!texts.some((text) => /^(boot|cluster)\b/.test(text)))
-    throw new ScenarioError(line, 'each turn of a loop is a new ensemble: put "boot" inside the loop');
+    throw new ScenarioError(line, 'each iteration of a loop is a new ensemble: put "boot" inside the loop');
   if (values === 'crash points' && !texts.some((text) => text.includes(`$${variable}`)))
     throw new ScenarioError(line, `the loop never uses $${variable}: write "crash A after $${variable} any"`);
 }
 
-/** Facts about a turn of a loop: crashes, failed starts, kinds of synchronisation, the end. */
+/** The lines kept in the summary of an iteration: crashes, failed starts, synchronizations and the result. */
 const isNotable = (line: string): boolean =>
-  /loses power behind|halts|refuses|DIFF (?!0\.0)|TRUNC|SNAP| leads epoch \d+, all hold|FAILED/.test(line) &&
+  /loses power after|halts|refuses|DIFF (?!0\.0)|TRUNC|SNAP| leads epoch \d+, all hold|FAILED/.test(line) &&
   !line.startsWith('>');

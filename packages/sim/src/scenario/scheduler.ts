@@ -1,4 +1,4 @@
-// How long things take in a scenario: every effect one millisecond, except what a script has made slow.
+// The scheduler of scenarios: every effect takes 1 ms unless the script slows it down.
 
 import { linkActor } from '../base/scheduler.ts';
 import type { Activity, Scheduler } from '../base/scheduler.ts';
@@ -27,7 +27,6 @@ export class ScenarioScheduler implements Scheduler {
     this.#links.set(linkActor(from, to), ms);
   }
 
-  /** Everything is as fast as at the beginning. */
   heal(): void {
     this.#disks.clear();
     this.#links.clear();

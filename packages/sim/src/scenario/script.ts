@@ -1,7 +1,7 @@
-// Scenarios as text: what a script may say, and where in it something is wrong. A script is a list of statements, one a
-// line or several with semicolons between; `for NAME in ...` repeats the statements up to `end` with another value.
+// The scenario parser. Statements are separated by newlines or semicolons. `for NAME in ...` repeats the statements up
+// to `end` for each value.
 
-/** A script cannot be read, or something did not come as it says. */
+/** A scenario is invalid or exceeds a limit. */
 export class ScenarioError extends Error {
   override readonly name = 'ScenarioError';
   readonly line: number;
@@ -22,7 +22,7 @@ export interface Loop {
   readonly kind: 'loop';
   readonly line: number;
   readonly variable: string;
-  /** The values, or until no crash point strikes any more. */
+  /** `crash points` counts from 1 until an iteration hits no crash point. */
   readonly values: readonly string[] | 'crash points';
   readonly body: readonly Block[];
 }
@@ -30,12 +30,12 @@ export interface Loop {
 export type Block = Statement | Loop;
 
 export interface Script {
-  /** The comment at its beginning: the story in words. */
+  /** The leading comment, which describes the scenario. */
   readonly story: string;
   readonly blocks: readonly Block[];
 }
 
-/** Parts of a script may be repeated so often. */
+/** Maximum number of values in a range. */
 const valuesMax = 1000;
 const forUsage = 'for NAME in 1..20, for NAME in one two three, or for NAME in crash points';
 
@@ -46,7 +46,7 @@ export function readScript(text: string): Script {
     if (!line.startsWith('#')) break;
     story.push(line.replace(/^#\s?/, ''));
   }
-  if (story.length === 0) throw new ScenarioError(1, 'a scenario begins with a comment (#) that tells its story');
+  if (story.length === 0) throw new ScenarioError(1, 'a scenario begins with a comment (#) that describes it');
   const statements = lines.flatMap((line, index) => statementsOf(line, index + 1));
   const reader = { statements, at: 0 };
   const blocks = readBlocks(reader, undefined);
@@ -102,7 +102,7 @@ function readLoop(reader: Reader, statement: Statement): Loop {
   else {
     const [from, to] = [Number(range[1]), Number(range[2])];
     if (to < from || to - from >= valuesMax)
-      throw new ScenarioError(line, `"${list}": 1 to ${valuesMax} values, upwards`);
+      throw new ScenarioError(line, `"${list}": a range must ascend and have 1 to ${valuesMax} values`);
     values = Array.from({ length: to - from + 1 }, (_, i) => String(from + i));
   }
   return { kind: 'loop', line, variable, values, body: readBlocks(reader, statement) };
@@ -112,7 +112,7 @@ function readLoop(reader: Reader, statement: Statement): Loop {
 export function withValues({ line, text }: Statement, values: ReadonlyMap<string, string>): Statement {
   const filled = text.replace(/\$([a-z]+)/g, (_, name: string) => {
     const value = values.get(name);
-    if (value === undefined) throw new ScenarioError(line, `"$${name}" stands in no loop over ${name}`);
+    if (value === undefined) throw new ScenarioError(line, `"$${name}" is not inside a loop over ${name}`);
     return value;
   });
   return { kind: 'statement', line, text: filled };

@@ -1,5 +1,4 @@
-// One ensemble on the stage of a scenario, from `boot` to its end: the cluster, its clients, what was asked and what came
-// of it, and the transcript. Commands act on this.
+// The state on which scenario commands act: one cluster, its clients, their requests and outcomes, and the transcript.
 
 import { readTxnPayload } from '@corral/core';
 import { SimClient } from '../clients/clients.ts';
@@ -13,10 +12,10 @@ import { memberKindWith } from '../machine/member-machine.ts';
 import { PacketLog } from '../wire/packet-log.ts';
 import type { Boot } from './boot.ts';
 import { ScenarioScheduler } from './scheduler.ts';
-import { Story } from './transcript.ts';
+import { Transcript } from './transcript.ts';
 import type { SentPacket } from './transcript.ts';
 
-/** A deviation from the script; the runner adds the line. */
+/** A statement failed. The runner adds the line number. */
 export class Unmet extends Error {
   override readonly name = 'Unmet';
 }
@@ -46,16 +45,16 @@ export interface StageOptions {
   readonly seed: number;
 }
 
-/** Simulated time in which what a script waits for has to come. */
-export const patienceMs = 30_000;
+/** Default timeout of waiting statements, in simulated time. */
+export const waitMsMax = 30_000;
 
 export class Stage {
   readonly cluster: Cluster;
-  readonly story: Story;
+  readonly transcript: Transcript;
   readonly pace = new ScenarioScheduler();
   readonly clients = new Map<string, SimClient>();
   readonly asked = new Map<string, Asked>();
-  /** All that each client was asked for, in order. */
+  /** The requests of each client, in order. */
   readonly requests = new Map<SimClient, Asked[]>();
   readonly #unanswered = new Map<ClientOp, readonly [Asked, FollowUp | undefined]>();
   /** A store outside of the ensemble, which refuses tokens lower than one that it has seen. */
@@ -65,7 +64,7 @@ export class Stage {
   readonly #roles = new Map<number, string>();
   /** `expect X->Y` ignores packets before this one. */
   mark = 0;
-  /** Where an armed crash point has struck. */
+  /** Number of crash points hit. */
   crashes = 0;
 
   constructor({ knobs, settings, seed }: StageOptions) {
@@ -75,10 +74,12 @@ export class Stage {
       knobs,
       scheduler: () => this.pace,
     });
-    // A run must be the same whether a statement or a count of events leads through it.
+    // A statement and the equivalent `step N` must give the same run.
     this.cluster.queue.breakTies();
-    this.story = new Story(this.cluster.auditor.wire, this.cluster.queue, (sid) => this.cluster.nodes.has(sid));
-    this.cluster.network.watcher = this.story;
+    this.transcript = new Transcript(this.cluster.auditor.wire, this.cluster.queue, (sid) =>
+      this.cluster.nodes.has(sid),
+    );
+    this.cluster.network.watcher = this.transcript;
     for (const sid of this.cluster.nodes.keys()) this.#roles.set(sid, 'down');
     this.cluster.hooks.push(() => this.#look());
   }
@@ -96,7 +97,7 @@ export class Stage {
     return (names.match(/[A-Z]/g) ?? []).map((name) => this.node(name));
   }
 
-  /** Tells what has become of each server since the last look. */
+  /** Adds each change of a server's role to the transcript. */
   #look(): void {
     for (const node of this.cluster.nodes.values()) {
       const role = roleOf(node);
@@ -104,23 +105,23 @@ export class Stage {
       if (role === before) continue;
       this.#roles.set(node.sid, role);
       if (role === 'down') {
-        if (node.ending?.reason.startsWith('behind ')) this.crashes++;
-        this.story.tell(`${node.name} ${endingOf(node)}`);
-      } else this.story.tell(`${node.name} ${role}`);
+        if (node.ending?.reason.startsWith('after ')) this.crashes++;
+        this.transcript.log(`${node.name} ${endingOf(node)}`);
+      } else this.transcript.log(`${node.name} ${role}`);
     }
   }
 
   start(node: SimNode): void {
     if (node.state === 'up') return;
     this.#roles.set(node.sid, 'looks for a leader');
-    if (node.start()) this.#tellStart(node);
+    if (node.start()) this.#logStart(node);
     else this.#roles.set(node.sid, 'up');
     this.#look();
   }
 
-  #tellStart(node: SimNode): void {
+  #logStart(node: SimNode): void {
     const { acceptedEpoch, currentEpoch } = this.cluster.auditor.ghost.server(node.sid).history;
-    this.story.tell(`${node.name} starts (accepted epoch ${acceptedEpoch}, current ${currentEpoch})`);
+    this.transcript.log(`${node.name} starts (accepted epoch ${acceptedEpoch}, current ${currentEpoch})`);
   }
 
   stop(node: SimNode, how: 'kill' | 'power'): void {
@@ -137,15 +138,15 @@ export class Stage {
     this.checked();
   }
 
-  /** Lets the ensemble run until something is so. */
-  until(isSo: () => boolean, what: () => string, ms = patienceMs): void {
+  /** Runs until the condition holds. Throws Unmet after `ms`. */
+  until(condition: () => boolean, what: () => string, ms = waitMsMax): void {
     const { cluster } = this;
-    const isInTime = cluster.runUntil(() => cluster.violation !== undefined || isSo(), ms);
+    const isInTime = cluster.runUntil(() => cluster.violation !== undefined || condition(), ms);
     this.checked();
     if (!isInTime) throw new Unmet(`${what()} within ${ms} ms: ${this.describe()}`);
   }
 
-  /** Begins some work, and abandons it after so many events. */
+  /** Runs `work`, and aborts it after `events` events. */
   interrupt(events: number, work: () => void): void {
     const { hooks, queue } = this.cluster;
     const last = queue.count + events;
@@ -227,7 +228,6 @@ export class Stage {
       ?.zxid;
   }
 
-  /** Waits for the answer. */
   wait(asked: Asked): Done {
     this.until(
       () => asked.done !== undefined,
@@ -236,7 +236,7 @@ export class Stage {
     return asked.done!;
   }
 
-  // The observation.
+  // Inspection.
 
   /** Records every packet from now on. Call it before the first event. */
   recordPackets(): PacketLog {
@@ -253,7 +253,7 @@ export class Stage {
 
   /** Packets of a kind between two servers since the mark. */
   sent(from: number | undefined, to: number | undefined, name: string): SentPacket[] {
-    return this.story.packets
+    return this.transcript.packets
       .slice(this.mark)
       .filter((p) => p.name === name && (from ?? p.from) === p.from && (to ?? p.to) === p.to);
   }
@@ -269,19 +269,19 @@ export class Stage {
     return found;
   }
 
-  /** Whether a value is in the history that a server keeps when its power fails. */
+  /** Whether a write is durable on a server. */
   isLogged(node: SimNode, path: string, value: string | undefined): boolean {
     const { ghost } = this.cluster.auditor;
     const { history } = ghost.server(node.sid);
-    const isInSnapshot = (zxid: number): boolean => zxid <= history.base && ghost.decidedHash.has(zxid);
+    const isInSnapshot = (zxid: number): boolean => zxid <= history.base && ghost.committedHash.has(zxid);
     return this.zxidsOf(path, value).some((zxid) => history.find(zxid) !== undefined || isInSnapshot(zxid));
   }
 }
 
-/** The ensemble that a scenario begins with. `text` is how the script says it. */
+/** Boots a scenario's ensemble. `text` is the statement, for the transcript. */
 export function openStage(boot: Boot, text?: string): Stage {
   const stage = new Stage(boot);
-  if (text !== undefined) stage.story.statement(text);
+  if (text !== undefined) stage.transcript.statement(text);
   if (boot.isStarted) for (const sid of stage.cluster.config.members.keys()) stage.start(stage.cluster.node(sid));
   return stage;
 }
@@ -306,6 +306,6 @@ function endingOf(node: SimNode): string {
   if (ending === undefined) return 'is down';
   const reason = ending.reason.split('\n')[0];
   if (ending.kind === 'power') return reason === 'power failed' ? 'loses power' : `loses power ${reason}`;
-  if (ending.kind === 'kill' && reason.startsWith('behind')) return `is killed ${reason}`;
+  if (ending.kind === 'kill' && reason.startsWith('after')) return `is killed ${reason}`;
   return ending.kind === 'kill' ? `is ${reason}` : `halts: ${reason}`;
 }

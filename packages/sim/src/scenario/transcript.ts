@@ -1,6 +1,5 @@
-// The transcript of a scenario: its statements, and under each what happened because of it - roles, promises,
-// synchronisations, proposals, acknowledgements, decisions, crashes. No times and no order of what is independent, so
-// that a transcript changes when the protocol does and not when something takes a millisecond longer.
+// The transcript of a scenario: each statement, followed by the role changes, packets and crashes that it caused. It
+// omits times and sorts simultaneous events, so that it changes with the protocol but not with timing.
 
 import { readAckEpoch } from '@corral/protocol';
 import type { PacketName, QuorumPacket } from '@corral/protocol';
@@ -11,18 +10,18 @@ import type { Tap } from '../network/packet-tap.ts';
 import type { Connection, Pipe } from '../network/pipe.ts';
 import { nameOf } from '../base/addresses.ts';
 
-/** A packet of the leader's and its learners' connections that was sent, and has arrived or not. */
+/** A packet sent on a quorum connection. */
 export interface SentPacket {
   readonly from: number;
   readonly to: number;
   readonly name: PacketName;
   readonly zxid: number;
-  /** Where it ends in its stream. */
+  /** Offset of the packet's end in its stream. */
   readonly end: number;
   isDelivered: boolean;
 }
 
-/** A line of the transcript, and when it was told; statements have no time. */
+/** A transcript line and its simulated time, which is -1 for statements. */
 interface Line {
   readonly at: number;
   text: string;
@@ -31,10 +30,10 @@ interface Line {
 const ignore = (): undefined => undefined;
 const silent: Tap = { push: ignore, seen: [] };
 
-/** Packets that are told one by one; proposals, acknowledgements and commits are told as ranges. */
-const told = new Set<PacketName>(['leaderInfo', 'ackEpoch', 'diff', 'trunc', 'snap', 'newLeader', 'upToDate']);
+/** Packets that get a line each. Proposals, ACKs and commits are merged into ranges. */
+const listed = new Set<PacketName>(['leaderInfo', 'ackEpoch', 'diff', 'trunc', 'snap', 'newLeader', 'upToDate']);
 
-export class Story implements NetworkWatcher {
+export class Transcript implements NetworkWatcher {
   readonly #lines: Line[] = [];
   /** Every packet but pings, since the ensemble was booted. */
   readonly packets: SentPacket[] = [];
@@ -43,10 +42,10 @@ export class Story implements NetworkWatcher {
   readonly #waiting = new Map<Pipe, SentPacket[]>();
   readonly #clock: { readonly now: number };
   #ranges = new Map<string, { readonly line: Line; first: number; last: number }>();
-  /** The end of a scenario is not part of its story. */
+  /** Suppresses lines during the final healing. */
   isQuiet = false;
-  /** Hears statements and the lines of `tell`, in the order in which they happen. */
-  listener: ((kind: 'statement' | 'told', text: string) => void) | undefined;
+  /** Called for each statement and each line of `log`, in order. */
+  listener: ((kind: 'statement' | 'line', text: string) => void) | undefined;
 
   constructor(inner: NetworkWatcher, clock: { readonly now: number }, isServer: (sid: number) => boolean) {
     this.#inner = inner;
@@ -60,9 +59,9 @@ export class Story implements NetworkWatcher {
     this.#lines.push({ at: -1, text: `> ${text}` });
   }
 
-  tell(text: string): void {
+  log(text: string): void {
     if (this.isQuiet) return;
-    this.listener?.('told', text);
+    this.listener?.('line', text);
     this.#add(text);
   }
 
@@ -82,7 +81,7 @@ export class Story implements NetworkWatcher {
 
   /** Simultaneous events have no order and appear alphabetically. */
   linesFrom(first: number): string[] {
-    const told: string[] = [];
+    const listed: string[] = [];
     for (let from = first, to = first; from < this.#lines.length; from = to) {
       while (
         to < this.#lines.length &&
@@ -90,18 +89,18 @@ export class Story implements NetworkWatcher {
         (to === from || this.#lines[to].at >= 0)
       )
         to++;
-      told.push(
+      listed.push(
         ...this.#lines
           .slice(from, to)
           .map(({ text }) => text)
           .sort(bySubject),
       );
     }
-    return told;
+    return listed;
   }
 
-  /** Tells of a zxid; the next of the same kind, before the next statement, makes a range of it. */
-  #tellZxid(what: string, zxid: number): void {
+  /** Logs a zxid. Further zxids with the same prefix extend the line to a range, until the next statement. */
+  #logZxid(what: string, zxid: number): void {
     if (this.isQuiet) return;
     const range = this.#ranges.get(what);
     if (range === undefined) {
@@ -116,13 +115,13 @@ export class Story implements NetworkWatcher {
 
   // The wire.
 
-  connected(connection: Connection): { readonly toAcceptor: Tap; readonly toDialler: Tap } {
-    // Of a stranger nobody has expectations.
-    if (!this.#isServer(connection.dialler)) return { toAcceptor: silent, toDialler: silent };
+  connected(connection: Connection): { readonly toAcceptor: Tap; readonly toDialer: Tap } {
+    // The checkers ignore rogue peers.
+    if (!this.#isServer(connection.dialer)) return { toAcceptor: silent, toDialer: silent };
     const taps = this.#inner.connected(connection);
     if (connection.port !== 'quorum') return taps;
-    const { toAcceptor, toDialler } = connection;
-    return { toAcceptor: this.#both(taps.toAcceptor, toAcceptor), toDialler: this.#both(taps.toDialler, toDialler) };
+    const { toAcceptor, toDialer } = connection;
+    return { toAcceptor: this.#both(taps.toAcceptor, toAcceptor), toDialer: this.#both(taps.toDialer, toDialer) };
   }
 
   #both(inner: Tap, pipe: Pipe): Tap {
@@ -148,24 +147,24 @@ export class Story implements NetworkWatcher {
 
   #sent({ from, to, name, zxid }: SentPacket, packet: QuorumPacket): void {
     const [sender, receiver] = [nameOf(from), nameOf(to)];
-    if (told.has(name)) return this.tell(`${sender}>${receiver} ${wireName(name)}${detail(name, packet)}`);
+    if (listed.has(name)) return this.log(`${sender}>${receiver} ${wireName(name)}${detail(name, packet)}`);
     if (name === 'ack' && counterOfZxid(zxid) === 0) {
-      if (!this.#isAnswer(from, to)) this.tell(`${sender}>${receiver} ACK of NEWLEADER ${epochOfZxid(zxid)}`);
-    } else if (name === 'ack') this.#tellZxid(`${sender} acknowledges`, zxid);
-    else if (name === 'proposal') this.#tellZxid(`${sender} proposes`, zxid);
-    else if (name === 'commit') this.#tellZxid(`${sender} commits`, zxid);
+      if (!this.#isAnswer(from, to)) this.log(`${sender}>${receiver} ACK of NEWLEADER ${epochOfZxid(zxid)}`);
+    } else if (name === 'ack') this.#logZxid(`${sender} acknowledges`, zxid);
+    else if (name === 'proposal') this.#logZxid(`${sender} proposes`, zxid);
+    else if (name === 'commit') this.#logZxid(`${sender} commits`, zxid);
     else if (name === 'commitAndActivate' || name === 'informAndActivate')
-      this.tell(`${sender}>${receiver} ${wireName(name)} ${hex(zxid)}`);
+      this.log(`${sender}>${receiver} ${wireName(name)} ${hex(zxid)}`);
   }
 
-  /** The second acknowledgement of the same epoch answers UPTODATE. */
+  /** The second acknowledgment of the same epoch answers UPTODATE. */
   #isAnswer(from: number, to: number): boolean {
     const sync = this.packets.findLast((sent) => sent.from === to && sent.to === from && isOfSync(sent.name));
     return sync?.name === 'upToDate';
   }
 
   delivered(connection: Connection, pipe: Pipe): void {
-    if (!this.#isServer(connection.dialler)) return;
+    if (!this.#isServer(connection.dialer)) return;
     this.#inner.delivered(connection, pipe);
     const waiting = this.#waiting.get(pipe);
     while (waiting !== undefined && waiting.length > 0 && waiting[0].end <= pipe.delivered) {

@@ -1,4 +1,4 @@
-// A history that a test makes up, step by step, in front of the checkers: three voters with simulated disks and no servers.
+// A synthetic history for testing the checkers: three voters with simulated disks but no servers.
 
 import { LogWriter, PlainFiles, PlainStorage, appendRawRecord, run, writeTxnPayload } from '@corral/core';
 import { JuteWriter, encodeText, formatEnsembleConfig, systemPaths } from '@corral/protocol';
@@ -57,7 +57,7 @@ export class StagedHistory {
     this.files(sid).writeDurably(`${dataDir}/${file}`, encodeText(String(epoch)));
   }
 
-  /** A transaction with this zxid; other content makes it another one, and a configuration a reconfiguration. */
+  /** A setData with this zxid, or a reconfig if `content` is a configuration. */
   payload(at: number, content: Content = 'x'): Uint8Array {
     const w = new JuteWriter(64);
     const header = { clientId: 1n as SessionId, cxid: 1, zxid: at as Zxid, time: 0 };
@@ -98,7 +98,7 @@ export class StagedHistory {
     return this.ghost.attempt(epoch, leader)!;
   }
 
-  /** Announced by the leader and promised by these followers. */
+  /** Runs discovery: LEADERINFO from the leader, and ACKEPOCH from these followers. */
   discover(epoch: number, leader: number, followers: readonly number[]): void {
     for (const sid of [leader, ...followers]) this.writeEpoch(sid, 'acceptedEpoch', epoch);
     epochs.announced(this.ghost, this.view(leader), epoch);
@@ -108,7 +108,7 @@ export class StagedHistory {
     }
   }
 
-  /** As it should be: a leader with the history of everybody, and followers that have it. */
+  /** Establishes a leader correctly. */
   lead(epoch: number, leader = 1, followers: readonly number[] = [2, 3]): void {
     this.discover(epoch, leader, followers);
     for (const sid of [leader, ...followers]) this.writeEpoch(sid, 'currentEpoch', epoch);
@@ -116,7 +116,7 @@ export class StagedHistory {
     epochs.establish(this.ghost, this.attempt(epoch, leader));
   }
 
-  /** As it should be: proposed, durable on a majority, decided. */
+  /** Writes correctly: proposes, logs on a quorum, and commits. */
   write(leader: number, at: number, sids: readonly number[] = [1, 2, 3]): void {
     this.propose(leader, at);
     this.log(sids, at);
@@ -125,14 +125,13 @@ export class StagedHistory {
   }
 }
 
-/** A history in which this happens. */
 export function historyOf(happens: (history: StagedHistory) => void): StagedHistory {
   const history = new StagedHistory();
   happens(history);
   return history;
 }
 
-/** Epoch 1 led by server 1, with two transactions decided. */
+/** Epoch 1 led by server 1, with two transactions committed. */
 export function begin(h: StagedHistory): void {
   h.lead(1);
   h.write(1, zxid(1, 1));

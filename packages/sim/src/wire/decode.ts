@@ -43,7 +43,7 @@ export interface Decoded {
   /** `PROPOSAL`, `NOTIFICATION` and so on between servers; the operation (`setData`) or `reply` on a client's connection. */
   readonly name: string;
   readonly phase: Phase;
-  /** A few words for an arrow, behind the name: `1.2 x=1`. May be empty. */
+  /** A short label that follows the name on an arrow: `1.2 x=1`. May be empty. */
   readonly summary: string;
   /** In the order of the wire. A zxid is written as epoch and counter: `1.2`. */
   readonly fields: Readonly<Record<string, string>>;
@@ -170,7 +170,7 @@ const quorumPackets: Readonly<Record<PacketName, readonly [Phase, (packet: Quoru
 /** A packet between a leader and a learner. */
 export function decodePacket(packet: QuorumPacket, name: PacketName): Decoded {
   const [phase, read] = quorumPackets[name];
-  // The acknowledgement of NEWLEADER or UPTODATE names the start of the epoch, which is no transaction.
+  // The acknowledgment of NEWLEADER or UPTODATE names the start of the epoch, which is no transaction.
   if (name === 'ack' && counterOfZxid(packet.zxid) === 0)
     return { name: 'ACK', phase: 'synchronisation', ...ofEpoch(packet) };
   return { name: name.toUpperCase(), phase, ...read(packet) };
@@ -200,7 +200,7 @@ function operation(opcode: number, body: JuteReader): Omit<Decoded, 'phase'> {
   return { name, summary: keyOf(path), fields: { path: shortened(path ?? '') } };
 }
 
-/** Both directions of a client's connection. A reply can only be read with its request in mind. */
+/** Decodes both directions of a client connection, because a reply's format depends on its request. */
 export class ClientDecoder {
   readonly #opcodes = new Map<number, number>();
   #hasAsked = false;

@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
 import { plainKnobs } from '../knobs/knobs.ts';
 import { readBoot } from '../scenario/boot.ts';
-import { carryOut } from '../scenario/commands.ts';
+import { execute } from '../scenario/commands.ts';
 import { openStage } from '../scenario/stage.ts';
 
 function play(script: string, isRecorded = true) {
   const [boot, ...statements] = script.split('; ');
   const stage = openStage(readBoot(boot, 0, plainKnobs)!);
   const packets = isRecorded ? stage.recordPackets().packets : [];
-  for (const statement of statements) carryOut(stage, statement);
+  for (const statement of statements) execute(stage, statement);
   return { packets, trace: stage.cluster.trace.value };
 }
 
@@ -17,8 +17,8 @@ const write = 'boot A B C; settle; connect @A; run 5ms; put x=1 @A';
 test('a write is a request, the three phases and a reply', () => {
   const { packets } = play(write);
   const first = packets.findIndex(({ name }) => name === 'create');
-  const told = packets.slice(first).filter(({ from, to }) => from !== 'B' && to !== 'B');
-  expect(told.map(({ from, to, name, summary, phase }) => `${from}>${to} ${name} ${summary}: ${phase}`)).toEqual([
+  const listed = packets.slice(first).filter(({ from, to }) => from !== 'B' && to !== 'B');
+  expect(listed.map(({ from, to, name, summary, phase }) => `${from}>${to} ${name} ${summary}: ${phase}`)).toEqual([
     '@A>A create x=1: request',
     'A>C REQUEST create x=1: request',
     'C>A PROPOSAL 1.2 x=1: prepare',
@@ -26,8 +26,8 @@ test('a write is a request, the three phases and a reply', () => {
     'C>A COMMIT 1.2: decide',
     'A>@A reply ok: request',
   ]);
-  expect(told.map(({ sent, delivered }) => delivered! - sent)).toEqual([1, 1, 1, 1, 1, 1]);
-  expect([...told[3].bytes]).toEqual([0, 0, 0, 3, 0, 0, 0, 1, 0, 0, 0, 2, 255, 255, 255, 255, 255, 255, 255, 255]);
+  expect(listed.map(({ sent, delivered }) => delivered! - sent)).toEqual([1, 1, 1, 1, 1, 1]);
+  expect([...listed[3].bytes]).toEqual([0, 0, 0, 3, 0, 0, 0, 1, 0, 0, 0, 2, 255, 255, 255, 255, 255, 255, 255, 255]);
 });
 
 test('the record does not change the run', () => {

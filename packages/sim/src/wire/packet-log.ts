@@ -19,7 +19,7 @@ export interface WirePacket extends Decoded {
   readonly to: string;
   readonly port: NetPort;
   readonly sent: number;
-  /** When its last byte arrived; undefined while it is under way, and when it is lost. */
+  /** When its last byte arrived; undefined while it is in flight, and when it is lost. */
   delivered: number | undefined;
   /** When it was lost with its connection or its receiver. */
   lost: number | undefined;
@@ -32,12 +32,12 @@ type Splitter = (unread: Uint8Array, added: Uint8Array) => (Decoded & { readonly
 
 /** One direction of a connection. */
 interface Stream {
-  /** Undefined once the bytes make no sense. */
+  /** Undefined after a decoding error. */
   split: Splitter | undefined;
   unread: Uint8Array;
   /** Bytes before `unread`. */
   at: number;
-  readonly underWay: { readonly packet: WirePacket; readonly end: number }[];
+  readonly inFlight: { readonly packet: WirePacket; readonly end: number }[];
 }
 
 const nothing = new Uint8Array(0);
@@ -46,7 +46,7 @@ const nothing = new Uint8Array(0);
 export class PacketLog implements Wiretap {
   /** In the order in which they were sent. */
   readonly packets: WirePacket[] = [];
-  /** Hears of a packet when it is sent, and again when it is delivered or lost. */
+  /** Called when a packet is sent, and again when it is delivered or lost. */
   changed: ((packet: WirePacket) => void) | undefined;
   readonly #clock: { readonly now: number };
   readonly #nameOf: (place: number) => string;
@@ -58,15 +58,15 @@ export class PacketLog implements Wiretap {
     this.#nameOf = nameOf;
   }
 
-  connected({ port, toAcceptor, toDialler }: Connection): void {
+  connected({ port, toAcceptor, toDialer }: Connection): void {
     const client = new ClientDecoder();
     const splitters = {
       client: (dials: boolean) => frames((frame) => (dials ? client.request(frame) : client.reply(frame))),
       election: (dials: boolean) => tapped((events) => new ElectionTap(events, dials)),
       quorum: () => tapped((events) => new QuorumTap(events)),
     };
-    for (const pipe of [toAcceptor, toDialler])
-      this.#streams.set(pipe, { split: splitters[port](pipe === toAcceptor), unread: nothing, at: 0, underWay: [] });
+    for (const pipe of [toAcceptor, toDialer])
+      this.#streams.set(pipe, { split: splitters[port](pipe === toAcceptor), unread: nothing, at: 0, inFlight: [] });
   }
 
   sent(pipe: Pipe, bytes: Uint8Array): void {
@@ -101,29 +101,29 @@ export class PacketLog implements Wiretap {
     };
     stream.unread = size === stream.unread.length ? nothing : stream.unread.subarray(size);
     stream.at += size;
-    stream.underWay.push({ packet, end: stream.at });
+    stream.inFlight.push({ packet, end: stream.at });
     this.packets.push(packet);
     this.changed?.(packet);
   }
 
   delivered(pipe: Pipe): void {
-    const { underWay } = this.#streams.get(pipe)!;
-    while (underWay.length > 0 && underWay[0].end <= pipe.delivered) {
-      const { packet } = underWay.shift()!;
+    const { inFlight } = this.#streams.get(pipe)!;
+    while (inFlight.length > 0 && inFlight[0].end <= pipe.delivered) {
+      const { packet } = inFlight.shift()!;
       packet.delivered = this.#clock.now;
       this.changed?.(packet);
     }
   }
 
   dropped(pipe: Pipe): void {
-    for (const { packet } of this.#streams.get(pipe)!.underWay.splice(0)) {
+    for (const { packet } of this.#streams.get(pipe)!.inFlight.splice(0)) {
       packet.lost = this.#clock.now;
       this.changed?.(packet);
     }
   }
 }
 
-/** A greeting, the raw snapshot behind SNAP, or bytes that are no packet. */
+/** An initial message, the raw snapshot after SNAP, or undecodable bytes. */
 const undecoded = (name: Seen['name']): Decoded => ({
   name: name === 'stream' ? 'snapshot' : name,
   phase: name === 'stream' ? 'synchronisation' : 'housekeeping',

@@ -44,5 +44,7 @@ test('a lesson that lies is found out', () => {
     lessons.find(({ id }) => id === 'write')!,
     Infinity,
   );
-  expect(new Player().load(write.replace('disk B slow 200ms; ', ''))).toMatch(/^expect B logs no x=2: it is not so/);
+  expect(new Player().load(write.replace('disk B slow 200ms; ', ''))).toMatch(
+    /^expect B logs no x=2: expectation not met/,
+  );
 });
