@@ -1,6 +1,6 @@
 #!/bin/sh
-# Lays out the root file system of the image: the executable, the libraries that it loads, its user and its folders.
-# The Dockerfile runs it on Debian: image-root.sh EXECUTABLE FOLDER
+# Lays out the root file system of the image: the executable, the libraries that it loads, its user and its directories.
+# The Dockerfile runs it on Debian: image-root.sh EXECUTABLE DIRECTORY
 set -eu
 executable=$1
 root=$2
@@ -27,7 +27,7 @@ echo 'hosts: files dns' > "$root/etc/nsswitch.conf"
 
 install -d -m 0755 "$root/etc/corral" "$root/bitnami"
 install -d -m 1777 "$root/tmp"
-# The group 0 may write too: it is the group of Bitnami's user 1001, and of the users that OpenShift makes up.
-for folder in conf data datalog logs bitnami/zookeeper; do
-  install -d -o 1000 -g 0 -m 0775 "$root/$folder"
+# Group 0 may write too: it is the group of Bitnami's user 1001, and of OpenShift's arbitrary user ids.
+for dir in conf data datalog logs bitnami/zookeeper; do
+  install -d -o 1000 -g 0 -m 0775 "$root/$dir"
 done

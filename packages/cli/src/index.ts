@@ -1,6 +1,6 @@
 // The CLI as a function, for tests and for programs that embed it.
 
-/** Runs a command line; resolves to its exit code. Knows every command but `server`. */
+/** Runs a command line and resolves to its exit code. Supports every command except `server`. */
 export { run } from './run.ts';
 export type { Context } from './lib/context.ts';
 /** Meanings of the exit codes. */

@@ -1,5 +1,5 @@
-// The corral command. `corral server` goes straight to the server: a restarting server should not wait for code that
-// prints tables. Everything else goes through run.ts. Only this file reads the environment and sets the exit code.
+// The entry point. `corral server` bypasses the command parser, so that a server restarts fast; all else goes through
+// run.ts. Only this file reads the environment and sets the exit code.
 
 import { basename } from 'node:path';
 import type { Context } from './lib/context.ts';
@@ -9,7 +9,7 @@ import { ownCommand } from './lib/own-command.ts';
 
 const scriptOf = (path = ''): string | undefined => /^(zkCli|zkServer)(?:\.(?:sh|js))?$/.exec(basename(path))?.[1];
 
-// Called as zkCli it is zkCli, called as zkServer it is that. In a container the name comes behind the entry point.
+// Acts as zkCli or zkServer when invoked under that name. In a container, the name is the entry point's first argument.
 const nameAt = scriptOf(process.argv[1]) === undefined && scriptOf(process.argv[2]) !== undefined ? 2 : 1;
 const calledAs = scriptOf(process.argv[nameAt]);
 const argv = [...(calledAs === 'zkCli' ? ['cli'] : []), ...process.argv.slice(nameAt + 1)];
@@ -35,7 +35,7 @@ function processContext(): Context {
         interruption = controller;
         const abort = (signal: string): void => controller.abort(new DOMException(signal, 'AbortError'));
         for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const) process.once(signal, abort);
-        // A command of the user's may mean something else by these. While one runs it gets them alone, see child.ts.
+        // While a child command runs, these signals are only forwarded to it (see child.ts).
         for (const signal of ['SIGUSR1', 'SIGUSR2'] as const)
           process.on(signal, () => {
             if (process.listenerCount(signal) === 1) abort(signal);
@@ -54,18 +54,18 @@ async function serve(): Promise<number> {
 
 async function main(): Promise<number> {
   if (isServer) return serve();
-  // A reader that has seen enough (`corral ls -R / | head`) is not an error.
+  // A closed pipe, as in `corral ls -R / | head`, is not an error.
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     if (error.code === 'EPIPE') process.exit(exitCodes.ok);
-    process.stderr.write(`corral: what it found cannot be written: ${error.message}\n`);
+    process.stderr.write(`corral: cannot write to standard output: ${error.message}\n`);
     process.exit(exitCodes.failed);
   });
-  // A program that ignores notices still has its command under a lock.
+  // A closed stderr must not kill corral while it holds a lock for a command.
   process.stderr.on('error', () => undefined);
   return (await import('./run.ts')).run(argv, processContext());
 }
 
-// Process 1 of a container gets no signal that it has no handler for. It could not be stopped while it loads or waits.
+// PID 1 ignores signals that have no handler, so a container could not be stopped during startup.
 if (process.pid === 1)
   for (const [signal, code] of Object.entries({ SIGINT: 130, SIGTERM: 143 }))
     process.on(signal, () => {
@@ -75,7 +75,7 @@ if (process.pid === 1)
 // The single executable is CommonJS, which has no await at the top level. A command that never settles has failed.
 process.exitCode = exitCodes.failed;
 void withNameLookups(isServer ? 'server' : 'command', main).then((code) => {
-  // A server that was told twice to stop may have work left that nobody waits for.
+  // After a second stop signal, pending work must not keep the server alive.
   if (isServer) process.exit(code);
   process.exitCode = code;
 });

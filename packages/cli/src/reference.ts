@@ -1,4 +1,4 @@
-// The page docs/reference/cli.md, from the commands themselves.
+// Generates docs/reference/cli.md from the command definitions.
 
 import type { Command } from 'commander';
 import { explanations } from '@corral/shell/explanations';
@@ -20,12 +20,12 @@ const nowhere: Context = {
 const exitCodeRows = [
   ['0', 'done'],
   ['1', 'refused, or problems found'],
-  ['2', 'the command line makes no sense, or an answer is missing'],
-  ['3', 'no server could be reached, or the link broke'],
+  ['2', 'invalid arguments, or a confirmation is missing'],
+  ['3', 'no server was reachable, or the connection was lost'],
   ['4', 'not allowed, or the identity was refused'],
   ['5', 'the node does not exist'],
-  ['6', 'it exists already, has another version, or has children'],
-  ['124', 'no answer, or not our turn, in time'],
+  ['6', 'the node already exists, has another version, or has children'],
+  ['124', '`--timeout` or `--wait` expired'],
   ['other', 'of the command that `lock`, `elect`, `semaphore`, `barrier enter` or `queue take` ran'],
 ] as const;
 
@@ -50,7 +50,7 @@ export async function cliReference(): Promise<string> {
     '',
     '# The command corral',
     '',
-    'Every command has `--help` with examples. `corral cli` has options of its own: see the guide to it.',
+    'Every command has `--help` with examples. `corral cli` has different options: see its guide.',
     '',
     '## Options of every command',
     '',

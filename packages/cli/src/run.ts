@@ -1,5 +1,5 @@
-// From an argument list to an exit code: builds a program that knows just the command asked for, runs it, and turns
-// whatever goes wrong into one line on stderr, and another one that says what to do.
+// Parses the arguments, loads and runs the requested command, and turns any error into a message, advice and an exit
+// code.
 
 import { Command, CommanderError, InvalidArgumentError, Option } from 'commander';
 import { adviceOn } from '@corral/shell/explanations';
@@ -23,7 +23,7 @@ export async function run(argv: readonly string[], process: Context): Promise<nu
     context.stdout.write(`${version}\n`);
     return exitCodes.ok;
   }
-  // The compatible shell reads its own options.
+  // The zkCli shell parses its own options.
   if (argv[0] === 'cli') {
     return (await import('./commands/zkcli/start.ts')).zkCli(argv.slice(1), context).catch((error: unknown) => {
       context.stderr.write(`corral: ${messageOf(error)}\n`);
@@ -35,7 +35,7 @@ export async function run(argv: readonly string[], process: Context): Promise<nu
     await program.parseAsync(argv, { from: 'user' });
     return exitCodes.ok;
   } catch (error) {
-    // The parser has said what was wrong; asking for help is not an error.
+    // Commander has already printed the message. It also throws for --help, with exit code 0.
     if (error instanceof CommanderError) {
       if (error.code === 'commander.unknownCommand') context.stderr.write(`${elsewhere(argv, program)}\n`);
       return error.exitCode === 0 ? exitCodes.ok : exitCodes.usage;
@@ -56,7 +56,7 @@ function serverHint(error: unknown, program: Command): string | undefined {
   return `--server is set by ${source}`;
 }
 
-/** First commands that users of zkCli type. */
+/** The equivalents of zkCli commands. */
 const namesInShell = new Map(
   Object.entries({
     addWatch: 'watch -R',
@@ -83,7 +83,7 @@ function elsewhere(argv: readonly string[], program: Command): string {
   return otherName(argv, program) ?? 'corral --help lists the commands';
 }
 
-/** Names that people try for a command before they know the right one. */
+/** Common wrong guesses for command names. */
 const namesElsewhere = new Map(
   Object.entries({
     metrics: 'mntr',
@@ -91,20 +91,20 @@ const namesElsewhere = new Map(
   }),
 );
 
-/** For a command that has another name here, or stands in a group. */
+/** A hint for an unknown command that exists under another name or as a subcommand. */
 function otherName(argv: readonly string[], program: Command): string | undefined {
   const name = argv.find((word) => namesInShell.has(word));
   if (name !== undefined)
-    return `corral ${namesInShell.get(name)} is the command for it here; corral cli ${name} is that of zkCli`;
+    return `use corral ${namesInShell.get(name)}, or corral cli ${name} for the zkCli command`;
   const meant = namesElsewhere.get(argv[0]);
-  if (meant !== undefined) return `corral ${meant} is the command for it`;
+  if (meant !== undefined) return `use corral ${meant}`;
   const inGroups = program.commands.flatMap((group) =>
     group.commands.filter((command) => command.name() === argv[0]).map(() => `corral ${group.name()} ${argv[0]}`),
   );
-  return inGroups.length === 0 ? undefined : `there is ${inGroups.join(', ')}`;
+  return inGroups.length === 0 ? undefined : `use ${inGroups.join(' or ')}`;
 }
 
-/** A guess from the spelling would contradict what is known. */
+/** Removes Commander's spelling suggestion, which would contradict our hint. */
 const withoutGuess = (text: string): string => text.replace(/\n\(Did you mean [^\n]*\)/, '');
 
 const messageOf = (error: unknown): string =>
@@ -140,7 +140,7 @@ export async function makeProgram(argv: readonly string[], context: Context): Pr
     program.setOptionValue('server', target.server);
   });
   const named = commands.filter(({ name }) => argv.includes(name));
-  // Without a known name the program is about to print its help, which lists everything; completion offers everything.
+  // Help and completion need all commands, and so does the error for an unknown one.
   const needsAll = named.length === 0 || argv[0] === 'help' || argv[0] === 'complete';
   for (const row of needsAll ? commands : named) {
     const register = await row.load();
@@ -166,27 +166,27 @@ function globalOptions(program: Command): void {
     .addOption(
       new Option(
         '-s, --server <hosts>',
-        'where to connect: h1,h2:2181/chroot or zk://user:pw@h1,h2/chroot; zks:// for TLS',
+        'connection string: h1,h2:2181/chroot or zk://user:pw@h1,h2/chroot; zks:// for TLS',
       ).default(undefined, 'the context in use, CORRAL_SERVER, or 127.0.0.1:2181'),
     )
-    .option('--context <name>', 'connect as saved with `corral context add`')
+    .option('--context <name>', 'use a connection saved with `corral context add`')
     .option(
       '--auth <scheme:id>',
       'identity of this connection: digest:user:password or sasl:user:password',
       collect,
       [],
     )
-    .addOption(new Option('-o, --output <format>', 'how to print data').choices([...outputFormats]).default('text'))
+    .addOption(new Option('-o, --output <format>', 'output format').choices([...outputFormats]).default('text'))
     .addOption(
-      new Option('--timeout <time>', 'longest time to connect and for each request: 500ms, 5s, 2m')
+      new Option('--timeout <time>', 'timeout for connecting and for each request: 500ms, 5s, 2m')
         .argParser((text) => orInvalid(() => parseDuration(text)))
         .default(defaultTimeoutMs, '10s'),
     )
-    .addOption(new Option('-y, --yes', 'answer questions with yes').default(false))
-    .option('--no-color', 'no colours (also NO_COLOR)');
+    .addOption(new Option('-y, --yes', 'skip confirmation prompts').default(false))
+    .option('--no-color', 'disable colors (also NO_COLOR)');
 }
 
-/** Commands made elsewhere end the program the same way as those made here. */
+/** Applies the program's exit and output settings to all subcommands. */
 function inherit(command: Command, parent: Command): void {
   command.copyInheritedSettings(parent);
   for (const child of command.commands) inherit(child, command);

@@ -1,5 +1,4 @@
-// Explanations of errors for somebody who has just met one, with advice. `corral explain` prints all of it, a failed
-// command the advice.
+// Explanations of client errors. `corral explain` prints meaning and advice; a failed command prints the advice.
 
 import { errorTable } from '@corral/protocol';
 
@@ -17,60 +16,60 @@ export const explanations: Readonly<Record<string, Explanation>> = {
     meaning:
       'The server refuses the request itself: a path that is not allowed, a TTL out of bounds, a bad membership, or malformed access rules.',
     advice:
-      '/ and the nodes of the server below /zookeeper stay; see corral cluster reconfig --help for memberships, and corral access --help for rules',
+      '/ and the system nodes in /zookeeper cannot be deleted; see corral cluster reconfig --help for memberships, and corral access --help for rules',
   },
   BadVersion: {
-    meaning: 'Somebody else changed the node since you read it: every change adds one to its version.',
-    advice: 'read it again (corral get, corral stat), decide again, and repeat with the new version',
+    meaning: 'Another client changed the node after you read it: every write increments its version.',
+    advice: 'read the node again (corral get, corral stat), and retry with the new version if the write still applies',
   },
   ConnectFailed: {
     meaning: 'No server could be reached at any of the addresses.',
     advice:
-      'check --server; corral ping tries it alone, corral dev starts a server to play with; for TLS see corral context add --help',
+      'check --server; corral ping tests each server, corral dev starts a local one; for TLS see corral context add --help',
   },
   ConnectionLoss: {
-    meaning: 'The connection broke before the answer came. A write that was under way may have happened or not.',
-    advice: 'look at what is there before you repeat a write; corral cluster status shows how the servers are',
+    meaning: 'The connection was lost before the response arrived. A write in flight may or may not have been committed.',
+    advice: 'check the node before you retry a write; corral cluster status shows the state of the servers',
   },
   InvalidAcl: {
-    meaning: 'An access list is empty, or names a scheme that the server does not know, or an id it cannot read.',
+    meaning: 'The ACL is empty, or has an unknown scheme or a malformed id.',
     advice:
       'write world:anyone:r, digest:user:hash:cdrwa (corral acl hash user:password), ip:10.0.0.0/8:r, x509:CN=name:r, sasl:name:r or auth::cdrwa',
   },
   NewConfigNoQuorum: {
-    meaning: 'A majority of the new membership is not there or not up to date.',
-    advice: 'start the new servers as observers first, and add them when corral cluster status shows them in step',
+    meaning: 'No quorum of the new configuration is connected and up to date.',
+    advice: 'start the new servers as observers first, and add them when corral cluster status shows no lag',
   },
   NoAuth: {
-    meaning: 'The access list of the node, or an access rule, does not allow this to any identity of this connection.',
-    advice: 'corral acl get <path> and corral access list show who may; log in with --auth digest:user:password',
+    meaning: 'The ACL of the node, or an access rule, does not allow this to any identity of this connection.',
+    advice: 'corral acl get <path> and corral access list show the permissions; log in with --auth digest:user:password',
   },
   NoChildrenForEphemerals: {
     meaning: 'Ephemeral nodes live as long as their session and cannot have children.',
-    advice: 'put the children beside it, or make the parent a container (create -m container)',
+    advice: 'create siblings instead, or make the parent a container (create -m container)',
   },
   NoNode: {
     meaning: 'There is no node at this path, or its parent is missing when you create it.',
-    advice: 'corral ls shows what is there; create -p makes missing parents',
+    advice: 'corral ls lists the existing nodes; create -p creates missing parents',
   },
   NodeExists: {
     meaning: 'There is a node at this path already.',
-    advice: 'corral set replaces its data; create -m persistentSequential gives it a number of its own',
+    advice: 'corral set replaces its data; create -m persistentSequential appends a unique number',
   },
   NotEmpty: {
     meaning: 'A node with children cannot be deleted.',
-    advice: 'corral rm -r deletes all of it, after telling you how much that is',
+    advice: 'corral rm -r deletes the subtree, after asking for confirmation',
   },
   NotReadOnly: {
-    meaning: 'The server is cut off from its majority and only reads.',
+    meaning: 'The server has lost its quorum and is in read-only mode.',
     advice: 'corral cluster status shows which servers are missing',
   },
   OperationTimeout: {
-    meaning: 'No answer came in time.',
-    advice: 'give it longer with --timeout 30s; corral doctor looks for the reason',
+    meaning: 'No response arrived within the timeout.',
+    advice: 'raise the limit with --timeout 30s; corral doctor looks for the reason',
   },
   QuotaExceeded: {
-    meaning: 'The write would exceed a hard quota of this part of the tree.',
+    meaning: 'The write would exceed a hard quota of this subtree.',
     advice: 'corral quota get <path> shows limit and use; raise it with corral quota set',
   },
   ReconfigDisabled: {
@@ -78,7 +77,7 @@ export const explanations: Readonly<Record<string, Explanation>> = {
     advice: 'set reconfigEnabled=true in zoo.cfg of every server',
   },
   ReconfigInProgress: {
-    meaning: 'Another change of the membership is under way.',
+    meaning: 'Another reconfiguration is in progress.',
     advice: 'wait until corral cluster status shows it done',
   },
   SessionClosedRequireAuth: {
@@ -87,7 +86,7 @@ export const explanations: Readonly<Record<string, Explanation>> = {
     advice: 'give one: --auth sasl:user:password, or corral context add with --sasl or --cert',
   },
   SessionExpired: {
-    meaning: 'The servers had not heard of this session for its whole timeout, and ended it with its ephemerals.',
+    meaning: 'The ensemble received no heartbeat within the session timeout, so it expired the session and deleted its ephemeral nodes.',
     advice: 'connect again; if it happens often look for long pauses of this machine or a slow network',
   },
   SessionMoved: {
@@ -103,18 +102,18 @@ export const explanations: Readonly<Record<string, Explanation>> = {
     advice: 'store less in one node, or raise jute.maxbuffer on the servers',
   },
   Unimplemented: {
-    meaning: 'The server does not know this operation: it is older than it, or it is switched off.',
+    meaning: 'The server is too old for this operation, or has it disabled.',
     advice: 'TTL nodes need extendedTypesEnabled=true in zoo.cfg of every server; corral srvr shows the version',
   },
 };
 
 /** Advice for an error; undefined when the message is sufficient. */
 export function adviceOn(error: unknown): string | undefined {
-  // Only what the client reports names its operation; errors of our own say everything themselves.
+  // Only client errors have `op`. The CLI's own errors include their advice in the message.
   if (!(error instanceof Error) || !('op' in error) || !('code' in error) || typeof error.code !== 'string') {
     return undefined;
   }
-  // Without a connection there is nothing to wait longer for.
+  // A timeout while connecting needs the advice for an unreachable server, not a longer timeout.
   const code = error.name === 'ConnectError' && error.code === 'OperationTimeout' ? 'ConnectFailed' : error.code;
   return explanations[code]?.advice;
 }
@@ -141,10 +140,10 @@ export function explainedErrors(): Explained[] {
     name,
     code: codes[name]?.code ?? null,
     meaning: explanations[name]?.meaning ?? `${codes[name].meaning}.`,
-    advice: explanations[name]?.advice ?? 'there is nothing special to do about it',
+    advice: explanations[name]?.advice ?? 'no specific advice',
   }));
 }
 
-/** Accepts what people have in front of them: NoNode, NONODE, NoNodeException, -101. */
+/** Accepts NoNode, NONODE, NoNodeException or -101. */
 export const findError = (text: string): Explained | undefined =>
   explainedErrors().find(({ name, code }) => plain(name) === plain(text) || String(code) === text);

@@ -1,4 +1,4 @@
-// The shell package: the shell itself, what a host has to supply, and the parts that other commands use as well.
+// The zkCli-compatible shell, its host interface, and helpers shared with the CLI and the console.
 
 export { fromBase64, textOf, toBase64, utf8 } from './text/bytes.ts';
 export { helpLines, shellCommands } from './commands/index.ts';

@@ -1,4 +1,4 @@
-// A server and a place for its backups, for one test.
+// A server and a backup directory for one test.
 
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -83,7 +83,7 @@ export class Scene {
     return JSON.parse((await this.backup('list', '-o', 'json')).out) as Row[];
   }
 
-  /** Paths of the objects whose names begin so, oldest first. */
+  /** Paths of the objects of one kind, oldest first. */
   async objects(kind: 'log' | 'snapshot' | 'manifest'): Promise<string[]> {
     return (await this.rows()).flatMap(({ chain }) => {
       const names = readdirSync(join(this.place, chain)).filter((name) => name.startsWith(kind));
@@ -105,7 +105,7 @@ export class Scene {
   }
 }
 
-/** A moment that is later than all before it, and earlier than all after it. */
+/** A timestamp strictly between the preceding and the following writes. */
 export async function moment(): Promise<string> {
   await sleep(3);
   const now = new Date().toISOString();
@@ -113,5 +113,5 @@ export async function moment(): Promise<string> {
   return now;
 }
 
-/** A result with this exit code, whose complaint has this text. */
+/** Matches a result with this exit code and this text on stderr. */
 export const failing = (code: number, text: string) => ({ code, err: expect.stringContaining(text) as string });

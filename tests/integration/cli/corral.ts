@@ -1,4 +1,4 @@
-// Command lines run in this process, beside a server of their own.
+// Runs command lines in this process, against an in-process server.
 
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -19,7 +19,7 @@ export interface Surroundings {
   readonly stdin?: string;
   /** Standard input is a terminal. */
   readonly tty?: boolean;
-  /** Standard output and standard error are one. */
+  /** Standard output and standard error are a terminal. */
   readonly screen?: boolean;
   readonly terminal?: Terminal;
   readonly interrupted?: AbortSignal;
@@ -58,7 +58,7 @@ export function corralBesideServer(settings: Parameters<typeof startServer>[0] =
   }) as Corral;
 }
 
-/** A command line without a server of its own. */
+/** Runs a command line without starting a server. */
 export async function runLine(
   args: readonly string[],
   around: Surroundings,

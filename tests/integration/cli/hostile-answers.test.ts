@@ -1,4 +1,4 @@
-// Commands that print what servers say of themselves, with servers that say anything: wrong types, no end, another address.
+// Monitoring commands against servers that send wrong types, endless responses and redirects.
 
 import { createServer as createHttpServer } from 'node:http';
 import type { ServerResponse } from 'node:http';
@@ -23,7 +23,7 @@ const fields = [
   'key', 'value', 'started', 'before', 'keep', 'notices', 'server_id', 'view',
 ]; // prettier-ignore
 
-/** An answer in which everything is of some type, another one with every seed. */
+/** A response whose field types vary with the seed. */
 function answer(seed: number, depth = 0): object {
   const pick = (at: number): unknown => odd[(seed * 7 + at * 5 + depth * 3) % odd.length];
   const inner = (): unknown => (depth < 2 ? answer(seed + 1, depth + 1) : {});
@@ -86,10 +86,10 @@ const askingAdmin = (): string[][] =>
   ].map((line) => [...line.split(' '), '--admin', admin, '--timeout', '1s']);
 const askingWords = ['srvr', 'sessions', 'watchers', 'top --count 1', 'cluster status', 'doctor', 'migrate plan'];
 
-/** Words of the runtime, which tell an operator nothing. */
+/** Signs of an unhandled JavaScript error in the output. */
 const ours = /is not a function|is not iterable|Cannot |undefined|NaN|BigInt|Invalid|\[object|Unexpected token/;
 
-it('answers of any type are printed or refused in words', async () => {
+it('responses of any type are printed or rejected with a clear message', async () => {
   behave = (response) => response.end(JSON.stringify(answer(seed)));
   for (seed = 0; seed < 40; seed++) {
     const asked = askingWords.map((line) => [...line.split(' '), '-s', client, '--timeout', '1s']);
@@ -102,7 +102,7 @@ it('answers of any type are printed or refused in words', async () => {
   }
 }, 600_000);
 
-it.each(['null', '5', '[]', '"x"', '<html>', ''])('%s is no answer', async (text) => {
+it.each(['null', '5', '[]', '"x"', '<html>', ''])('%s is rejected as a response', async (text) => {
   behave = (response) => response.end(text);
   for (const line of askingAdmin()) {
     const { code, out, err } = await corral(line);
@@ -111,7 +111,7 @@ it.each(['null', '5', '[]', '"x"', '<html>', ''])('%s is no answer', async (text
   }
 });
 
-it('an answer without end is cut off, and one that points elsewhere is not followed', async () => {
+it('an endless response is cut off, and a redirect is not followed', async () => {
   const chunk = `"${'x'.repeat(1 << 20)}",`;
   behave = (response) => {
     const more = (): void => {

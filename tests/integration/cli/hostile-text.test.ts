@@ -1,4 +1,4 @@
-// Every command, with names, data, access lists and answers of servers that want to steer the operator's terminal.
+// Runs every command with terminal escape sequences in names, data, ACLs and server responses.
 
 import { writeFileSync } from 'node:fs';
 import { mkdtemp, readdir, rm } from 'node:fs/promises';
@@ -14,7 +14,7 @@ import { makeProgram } from '../../../packages/cli/src/run.ts';
 import { corralBesideServer } from './corral.ts';
 
 const evil = '\u001b]0;PWNED\u0007\u001b[31mred\u009b5m\u007f\u0008\u202egnp\u2028\rover\nFORGED line';
-/** Servers refuse control characters in names; those that turn the text around they take. */
+/** Servers reject control characters in names, but accept bidirectional overrides. */
 const evilName = 'name\u202egnp\u2028\u200f';
 
 const corral = corralBesideServer({
@@ -62,7 +62,7 @@ afterAll(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-/** A server that answers words, and one that answers HTTP, both with nothing but hostile text. */
+/** Mock servers that answer four-letter words and HTTP with hostile text. */
 async function listen(): Promise<void> {
   const lines = ['Zookeeper version', 'Mode', 'Zxid', 'clientPort', 'zk_version', 'Received'].map(
     (n) => `${n}: ${evil}`,
@@ -97,7 +97,7 @@ async function listen(): Promise<void> {
   );
 }
 
-/** Command lines by the command that they are of. In the place of @ stands the hostile text itself. */
+/** The command lines to run. `@` is replaced by the hostile text. */
 function linesOf(files: readonly string[]): string[][] {
   const logs = files.filter((name) => name.includes('log.'));
   const snapshot = files.find((name) => name.includes('snapshot.'))!;
@@ -205,7 +205,7 @@ const leaves = (command: Command): string[] =>
 const raw = /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/;
 
 describe('hostile text', () => {
-  it('reaches a terminal in no command as anything to obey', async () => {
+  it('never reaches a terminal unescaped', async () => {
     const files = (await readdir(folder)).map((name) => join(folder, name));
     const lines = linesOf(files);
     const program = await makeProgram([], {
@@ -214,13 +214,13 @@ describe('hostile text', () => {
       stderr: { write: () => true },
     } as never);
     const untried = leaves(program).filter((name) => !lines.some((line) => line.join(' ').startsWith(name)));
-    // main.ts runs `server`, and there are no log files here: their lines take the same way.
+    // main.ts runs `server`, and there are no log files here. Their output passes through the same filter.
     expect(untried).toEqual(['server', 'log dump', 'log verify']);
     const found: unknown[] = [];
     let shown = 0;
     for (const line of lines) {
       for (const format of ['text', 'table', 'json', 'yaml', 'ndjson']) {
-        // Once is enough for what takes long or changes something.
+        // Slow or mutating commands run only once.
         const isOnce = [
           'bench',
           'sim',
@@ -246,11 +246,11 @@ describe('hostile text', () => {
       }
     }
     expect(found).toEqual([]);
-    // Hostile text was there to be shown.
+    // Guards against passing because no hostile text was printed.
     expect(shown).toBeGreaterThan(100);
   }, 600_000);
 
-  it('forges no line where a line is a record', async () => {
+  it('cannot forge a line in line-oriented output', async () => {
     const lines = [
       'ls /h',
       'tree /',
@@ -270,7 +270,7 @@ describe('hostile text', () => {
     expect(out).not.toMatch(/^FORGED/m);
   });
 
-  it('stays exact where it is the data that somebody pipes on', async () => {
+  it('is unchanged in piped node data', async () => {
     expect((await corral(['get', '/h'])).out).toBe(evil);
     expect((await corral(['cli', '-server', `127.0.0.1:${corral.port}`, 'get', '/h'])).out).toContain(evil);
     expect(JSON.parse((await corral(['get', '/h', '-o', 'json'])).out)).toMatchObject({ data: evil });

@@ -1,4 +1,4 @@
-// Command lines against a real server in this process: what they print where, and the code they end with.
+// Output streams and exit codes of command lines, against an in-process server.
 
 import { spawnSync } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
@@ -12,7 +12,7 @@ import { freePort } from '../../harness/ports.ts';
 const corral = corralBesideServer();
 
 describe('corral', () => {
-  it('creates, reads, changes and deletes nodes, data on stdout and talk on stderr', async () => {
+  it('creates, reads, changes and deletes nodes, with data on stdout and notices on stderr', async () => {
     expect(await corral(['create', '-p', '/t/a', 'one'])).toEqual({ code: 0, out: '/t/a\n', err: '' });
     expect(await corral(['get', '/t/a'])).toEqual({ code: 0, out: 'one', err: '' });
     expect(await corral(['set', '/t/a', '-', '--version', '0'], { stdin: 'two' })).toMatchObject({ code: 0, out: '' });
@@ -23,21 +23,21 @@ describe('corral', () => {
     expect(await corral(['rm', '/t/a'])).toEqual({ code: 0, out: '', err: '' });
   });
 
-  it('knows where a command is that has another name or stands in a group', async () => {
+  it('suggests the right name or parent for an unknown command', async () => {
     const errorOf = async (name: string): Promise<string> => (await corral([name])).err;
     expect(await errorOf('status')).toBe(
-      "corral: unknown command 'status'\nthere is corral cluster status, corral migrate status\n",
+      "corral: unknown command 'status'\nuse corral cluster status or corral migrate status\n",
     );
-    expect(await errorOf('delete')).toMatch(/^corral: unknown command 'delete'\ncorral rm is the command for it here/);
+    expect(await errorOf('delete')).toMatch(/^corral: unknown command 'delete'\nuse corral rm, or corral cli delete/);
     expect(await errorOf('restore')).toBe(
-      "corral: unknown command 'restore'\nthere is corral snapshot restore, corral backup restore\n",
+      "corral: unknown command 'restore'\nuse corral snapshot restore or corral backup restore\n",
     );
-    expect(await errorOf('metrics')).toBe("corral: unknown command 'metrics'\ncorral mntr is the command for it\n");
+    expect(await errorOf('metrics')).toBe("corral: unknown command 'metrics'\nuse corral mntr\n");
     expect(await errorOf('craete')).toContain('(Did you mean create?)');
   });
 
   it.each(['constructor', 'toString', '__proto__'])(
-    'finds no %s in its tables, which every object has',
+    'does not find the inherited property %s in its lookup tables',
     async (word) => {
       const unknown = `corral: unknown command '${word}'\ncorral --help lists the commands\n`;
       expect(await corral([word])).toEqual({ code: 2, out: '', err: unknown });
@@ -71,7 +71,7 @@ describe('corral', () => {
     expect(found.stat.czxid).toMatch(/^0x[0-9a-f]+$/);
   });
 
-  it('ends with the code that says why', async () => {
+  it('exits with the code of the error', async () => {
     await corral(['create', '-p', '/c/x/y']);
     const codes = async (...lines: string[]): Promise<number[]> => {
       const found: number[] = [];
@@ -88,7 +88,7 @@ describe('corral', () => {
     expect(await codes('set /locked x')).toEqual([4]);
   });
 
-  it('says what is wrong in one form, whoever finds it out', async () => {
+  it('prints all errors in one format', async () => {
     for (const line of [
       'nonsense',
       'get',
@@ -169,50 +169,50 @@ describe('the help', () => {
     }
   });
 
-  it('tells who types what another tool would take where to go', async () => {
+  it('suggests the equivalent of a zkCli command', async () => {
     expect(await corral(['nonsense'])).toMatchObject({ code: 2, err: expect.stringContaining('--help lists') });
     expect((await corral(['queue', 'nonsense'])).err).toContain('corral queue --help lists its commands');
     const { code, err } = await corral(['deleteall', '/a']);
-    expect({ code, err }).toMatchObject({ code: 2, err: expect.stringContaining('corral rm -r is the command') });
+    expect({ code, err }).toMatchObject({ code: 2, err: expect.stringContaining('use corral rm -r,') });
   });
 });
 
 describe('a file that cannot be opened', () => {
-  it('is a mistake on the command line, told without system calls', async () => {
+  it('is a usage error, reported without the system call', async () => {
     expect(await corral(['export', '/', '-f', '/no/such/folder/x'])).toEqual({
       code: 2,
       out: '',
-      err: 'corral: /no/such/folder/x: there is no such file or folder\n',
+      err: 'corral: /no/such/folder/x: no such file or directory\n',
     });
   });
 });
 
 describe('output that cannot be written', () => {
-  it('ends the program with one line and 1', () => {
+  it('prints one line and exits with 1', () => {
     const onlyRead = openSync(bin, 'r');
     onTestFinished(() => closeSync(onlyRead));
     const { status, stderr } = spawnSync(process.execPath, [bin, 'explain'], { stdio: ['ignore', onlyRead, 'pipe'] });
     expect({ status, err: stderr.toString() }).toEqual({
       status: 1,
-      err: expect.stringMatching(/^corral: what it found cannot be written: .*\n$/) as string,
+      err: expect.stringMatching(/^corral: cannot write to standard output: .*\n$/) as string,
     });
   });
 });
 
 describe('corral sim', () => {
-  it('runs a seed and tells of it in one line, the same each time', async () => {
+  it('runs a seed and prints one deterministic line', async () => {
     const first = await corral(['sim', '--seed', '1']);
     expect(first.code).toBe(0);
     expect(first.out).toMatch(/^seed=1 tier=small verdict=pass trace=[0-9a-f]{16} .*knobs=.*voters=\d+,.*\n$/);
     expect(await corral(['sim', '--seed', '1'])).toEqual(first);
   });
 
-  it('tells what every server does when it is asked to', async () => {
+  it('logs every server with --verbose', async () => {
     const { out } = await corral(['sim', '--seed', '1', '--verbose']);
     expect(out).toMatch(/^\d+ [ABC] info leading: established/m);
   });
 
-  it('does what is typed to an ensemble, and takes it back', async () => {
+  it('runs and undoes typed statements', async () => {
     const stdin = ['elect C', 'state', 'cut C|AB', '', 'elct B', 'back 2', 'elect C', 'quit', 'state'].join('\n');
     const { code, out, err } = await corral(['sim', '--play'], { stdin });
     expect({ code, err }).toMatchObject({
@@ -223,11 +223,11 @@ describe('corral sim', () => {
     expect(elected).toContain('    C leads epoch 1\n');
     expect(next).toMatch(/^\n {4}[ABC] looks for a leader\n$/);
     expect(back.slice('back 2'.length)).toBe(state.slice('state'.length));
-    expect(again).toBe('elect C\n'); // which it is already
+    expect(again).toBe('elect C\n'); // C already leads
     expect(quit).toBe('quit\n');
   });
 
-  it('plays a link of the explorer, and tells its trace hash', async () => {
+  it('plays a link of the explorer, and prints its trace hash', async () => {
     const play = (link: string) => corral(['sim', '--scenario', `http://127.0.0.1:8080/ui/#/explorer?${link}`]);
     const player = new Player();
     player.load('boot A B C; step 50 of settle; kill C');
@@ -244,7 +244,7 @@ describe('corral sim', () => {
     });
   });
 
-  it('refuses a seed that is no number and a knob that does not exist', async () => {
+  it('rejects a non-numeric seed and an unknown knob', async () => {
     for (const words of ['--seed x', '--seed 1 --scenario a', '--play --shrink', '--seed 1 -o json'])
       expect((await corral(['sim', ...words.split(' ')])).code, words).toBe(2);
     expect((await corral(['sim', '--seed', '1', '--only', 'bogus'])).err).toContain(

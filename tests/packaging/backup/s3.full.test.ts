@@ -49,7 +49,7 @@ const shipArgs = ({ adminPort }: Server): string[] => ['run', place, '--admin', 
 beforeAll(async () => {
   const minio = join(await condaInstall('minio', ['minio-server']), 'minio');
   const dir = scratch();
-  // MinIO takes the folders that it finds for buckets.
+  // MinIO treats existing directories as buckets.
   mkdirSync(join(dir, 's3', 'backups'), { recursive: true });
   const env = { MINIO_ROOT_USER: keys.AWS_ACCESS_KEY_ID, MINIO_ROOT_PASSWORD: keys.AWS_SECRET_ACCESS_KEY };
   const s3 = start(minio, ['server', '--address', `127.0.0.1:${s3Port}`, join(dir, 's3')], {

@@ -57,7 +57,7 @@ export class ControlPlane {
       'service-account-issuer': 'tests',
       'service-account-key-file': 'accounts.key',
       'service-account-signing-key-file': 'accounts.key',
-      // It would mount a token into pods, and no pod of the chart calls the API.
+      // This plugin would mount a token into pods, but no pod of the chart calls the API.
       'disable-admission-plugins': 'ServiceAccount',
     });
     await eventually(() => this.call('GET', '/readyz'), { what: 'the API server', intervalMs: 500 });

@@ -59,7 +59,7 @@ export function changes(before: unknown, after: unknown): unknown {
   return Object.fromEntries(sides.filter(([, items]) => items.length > 0));
 }
 
-/** YAML in which every collection that fits a line takes one. */
+/** YAML with each short collection on one line. */
 export function written(tree: unknown): string {
   const document = new Document(tree, { aliasDuplicateObjects: false });
   visit(document, (_, node, path) => {

@@ -1,4 +1,4 @@
-// The release `corral` in a cluster of its own: what an operator does to it, the faults that hit it, and its checks.
+// The Helm release `corral` in a private cluster, with operator actions, faults and checks.
 
 import { renameSync, rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -73,7 +73,7 @@ test('the package is installed, started, upgraded and removed', async () => {
   await step('does not start before it is told to', async () => expect(await mainPid()).toBe('0\n'));
 
   await step('serves as soon as systemctl returns', async () => {
-    // The shell opens the port at once. The command line would try again.
+    // Bash connects only once, which proves that the port is open. corral would retry.
     await shell('systemctl enable --now corral; bash -c "echo ruok > /dev/tcp/127.0.0.1/2181"');
     expect(await shell(`corral health /${config}`)).toBe('standalone\n');
     await shell('corral create /kept value');

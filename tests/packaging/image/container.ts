@@ -1,4 +1,5 @@
-// Containers without an engine: the root of an image, read-only, with its user, variables and volumes, in namespaces of its own.
+// Runs containers without an engine, in private namespaces, with the image's read-only root, user, variables and
+// volumes.
 
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -44,7 +45,7 @@ const hosts = [1, 2, 3];
 export class Engine {
   readonly root: string;
   readonly config: ImageConfig;
-  /** The files that were made in the root as places for mounts. */
+  /** The files created in the root as mount points. */
   readonly places = new Set<string>();
   readonly #holders: ChildProcess[] = [];
   readonly #containers: Container[] = [];
@@ -117,7 +118,7 @@ export class Container {
     const names = `127.0.0.1 localhost\n${hosts.map((host) => `10.78.0.${host} zoo${host}\n`).join('')}`;
     for (const path of [...Object.keys(engine.config.Volumes), ...(options.volumes ?? [])]) {
       this.#mounts.set(path, join(folder, String(this.#mounts.size)));
-      // A new volume gets the owner and the mode of its folder in the image.
+      // A new volume gets the owner and the mode of its directory in the image.
       const { uid, gid, mode } = statSync(join(engine.root, path));
       mkdirSync(this.outside(path));
       chownSync(this.outside(path), uid, gid);
@@ -127,7 +128,7 @@ export class Container {
       this.#mounts.set(path, join(folder, String(this.#mounts.size)));
       writeFileSync(this.outside(path), content);
       chmodSync(this.outside(path), 0o644);
-      // A mount needs a place. It is an empty file, so it must go before a container without that mount starts.
+      // The mount point is an empty file, which must be removed before a container without that mount starts.
       const place = join(engine.root, path);
       mkdirSync(dirname(place), { recursive: true });
       if (!existsSync(place)) writeFileSync(place, '');
@@ -135,7 +136,7 @@ export class Container {
     }
   }
 
-  /** Where a volume is on this machine. */
+  /** The host path of a volume. */
   outside(path: string): string {
     return this.#mounts.get(path)!;
   }

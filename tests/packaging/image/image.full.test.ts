@@ -77,7 +77,7 @@ test('the variables of the official image make an ensemble', async () => {
   expect(one.log).not.toMatch(/setting ignored/);
 });
 
-test('a mounted zoo.cfg counts more than the variables, also under zkServer.sh', async () => {
+test('a mounted zoo.cfg overrides the variables, also under zkServer.sh', async () => {
   for (const path of ['/conf/zoo.cfg', '/opt/bitnami/zookeeper/conf/zoo.cfg']) {
     const files = { [path]: 'dataDir=/data\nclientPort=2222\n' };
     const server = engine.create({
@@ -111,13 +111,13 @@ test('the variables, user and volume of Bitnami make an ensemble with TLS and lo
   expect(one.log).not.toMatch(/setting ignored|first|second|between-members/);
 });
 
-test('a signal ends a command that has no handler of its own, although it is process 1', async () => {
+test('a signal ends a command without a handler, even as PID 1', async () => {
   const waiting = engine.create({ args: ['zkCli.sh', '-server', 'zoo2', 'ls', '/'] }).start();
   await eventually(() => expect(waiting.log).toMatch(/Connecting/));
   expect(await waiting.stop(), 'exit code').toBe(143);
 });
 
-test('contradictions stop the start', async () => {
+test('contradictory settings prevent startup', async () => {
   const env = { ZOO_MY_ID: '1', ZOO_SERVER_ID: '2', ZOO_ENABLE_AUTH: 'yes', ALLOW_ANONYMOUS_LOGIN: 'yes' };
   const { code, output } = await engine.create({ env }).exec([...engine.config.Entrypoint, ...engine.config.Cmd]);
   expect(code, 'exit code').toBe(2);

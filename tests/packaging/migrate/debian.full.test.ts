@@ -1,4 +1,4 @@
-// Takes over the files of Debian's ZooKeeper packages, which are unpacked into a folder instead of installed.
+// Takes over the files of Debian's ZooKeeper packages, which are unpacked into a directory instead of installed.
 
 import { appendFileSync, chownSync, readFileSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -39,7 +39,7 @@ async function unpack(dir: string, { port, adminPort }: Server): Promise<string>
   // A fresh machine has no package lists yet.
   await download().catch(() => installing('apt', () => run('apt-get', ['update', '-q'])).then(download));
   for (const name of readdirSync(dir)) await run('dpkg', ['-x', name, '.'], { cwd: dir });
-  // The package's scripts make this link, and give the data to a user of its own.
+  // The package's scripts create this link, and give the data to a dedicated user.
   symlinkSync('conf_example', join(dir, 'etc/zookeeper/conf'));
   const data = join(dir, 'var/lib/zookeeper');
   chownSync(data, 1, 1);

@@ -39,7 +39,7 @@ export class Move {
     const admins = this.ensemble.members.map(({ adminPort }) => `127.0.0.1:${adminPort}`).join();
     const ask = () =>
       expectCorral(['migrate', ...words, ...this.reach, '--admin', admins, '--timeout', '1m'], code, ...parts);
-    // On a busy machine a member may miss its three seconds, and count as down for a moment.
+    // On a busy machine a member may exceed the 3 s status timeout and briefly count as down.
     return words.includes('--wait') ? ask() : ask().catch(ask).catch(ask);
   }
 

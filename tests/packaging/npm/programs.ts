@@ -1,4 +1,5 @@
-// The files of the project that uses the installed libraries. They are texts, because here they would find the workspaces.
+// The files of a project that uses the installed libraries. They are strings, because as files their imports would
+// resolve to the workspaces.
 
 /** The expected errors prove that the types are there: `any` would accept these lines. */
 const useOfAll = `

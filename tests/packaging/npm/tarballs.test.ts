@@ -10,7 +10,7 @@ import { expectReadmeLock } from './libraries.ts';
 import { emptyProject, expectConsole, npm, read, startDev } from './project.ts';
 import { packages, packed } from './tarballs.ts';
 
-/** About half as much again as they have, so that only a mistake fails. */
+/** About 1.5 times the actual sizes, so that only a packaging mistake fails. */
 const kilobytesMax = { client: 130, recipes: 90, testing: 2000, server: 2000, cli: 2400 };
 
 const belongs = /^(LICENSE|README\.md|package\.json|bin\/corral\.js|dist\/[\w-]+\.js|types\/.*\.d\.ts|console\/\w.*)$/;

@@ -32,7 +32,7 @@ export const isLong = process.env.LONG === '1';
 export const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string };
 export const sha256 = (file: string): string => createHash('sha256').update(readFileSync(file)).digest('hex');
 
-/** The path of `bin/node`. Its LICENSE lies in the folder above. */
+/** The path of `bin/node`. Its LICENSE is in the parent directory of `bin`. */
 export async function releaseOfNode(platform = `linux-${process.arch}` as Platform): Promise<string> {
   const [name, sum] = nodes[platform];
   const folder = join(store, `${name}-${nodeVersion}`);
@@ -89,7 +89,7 @@ export async function debianRoot(): Promise<string> {
     const mirrors = await run('apt-get', ['indextargets', '--format', '$(REPO_URI)', 'Label: Debian']);
     const mirror = /^\w+:\S+/m.exec(mirrors) ?? [];
     rmSync(original, { recursive: true, force: true });
-    // In a mount namespace of its own, an interrupted run leaves nothing mounted.
+    // A private mount namespace leaves nothing mounted if the run is interrupted.
     const args = ['--mount', 'debootstrap', '--variant=minbase', '--include=systemd', 'bookworm', original, ...mirror];
     await run('unshare', args);
     rmSync(join(original, 'var', 'cache', 'apt', 'archives'), { recursive: true });

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Runs a command as an engine would, with a read-only root: container.sh ROOT UID GID FOLDER [SOURCE:TARGET]... -- NAME=VALUE... -- COMMAND...
-# It needs a mount namespace and a PID namespace of its own. The command becomes process 1.
+# It needs private mount and PID namespaces. The command becomes process 1.
 set -eu
 root=$1 uid=$2 gid=$3 folder=$4
 shift 4

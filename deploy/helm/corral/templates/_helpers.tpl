@@ -5,7 +5,7 @@
 {{- default $full .Values.fullnameOverride | replace "." "-" | trunc 45 | trimSuffix "-" }}
 {{- end }}
 
-{{/* The headless service. Its name resolves to all pods, and the name of each pod lies below it. */}}
+{{/* The headless service. Its name resolves to all pods, and each pod's name is a subdomain of it. */}}
 {{- define "corral.domain" -}}
 {{ include "corral.fullname" . }}-headless.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 {{- end }}
@@ -89,7 +89,7 @@ metricsProvider.httpPort={{ int64 .metrics.containerPort }}
 {{- end }}
 
 {{/*
-The folder /etc/corral. Takes the root, and whether it is for a server. A hook needs less of it, and must be able to
+The volume for /etc/corral. Takes the root, and whether it is for a server. A hook mounts fewer files, and must be able to
 start before an upgrade has made the new Secrets.
 */}}
 {{- define "corral.configVolume" -}}
@@ -155,7 +155,7 @@ securityContext: {{- omit .Values.podSecurityContext "enabled" | toYaml | ninden
 {{- end }}
 {{- end }}
 
-{{/* The same for a container. */}}
+{{/* The part of a container that servers and jobs share. */}}
 {{- define "corral.container" -}}
 {{- with .Values.image -}}
 {{- $tag := ternary .tag (int64 .tag) (kindIs "string" .tag) | toString | default $.Chart.AppVersion -}}

@@ -54,7 +54,7 @@ spec:
         {{- if .Values.metrics.enabled }}
         - { name: metrics, containerPort: {{ .Values.metrics.containerPort }} }
         {{- end }}
-      {{- /* Liveness does not ask for a majority, or the healthy pods would be restarted when the others fail. */}}
+      {{- /* Liveness does not require a quorum, or the healthy pods would be restarted when the others fail. */}}
       {{- range $probe, $path := dict "startupProbe" "/livez" "livenessProbe" "/livez" "readinessProbe" "/readyz" }}
       {{- $grace := ternary (dict "terminationGracePeriodSeconds" 60) dict (eq $path "/livez") }}
       {{ $probe }}: {{- merge (dict "httpGet" (dict "path" $path "port" "admin")) $grace (get $.Values $probe | default dict) | toYaml | nindent 8 }}

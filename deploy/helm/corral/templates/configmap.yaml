@@ -1,5 +1,5 @@
 {{- /*
-An empty pod begins a new ensemble only when all founders say that they are empty. A volume beyond the last pod shows
+An empty pod starts a new ensemble only when all initial members (founders) are empty. A volume beyond the last pod shows
 that there was an ensemble before, so one more pod counts as a founder, and never answers.
 */}}
 {{- $count := int .Values.replicaCount }}

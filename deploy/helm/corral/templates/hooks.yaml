@@ -10,7 +10,7 @@ metadata: {{- include "corral.metadata" (list . (print "-" $job)) | nindent 2 }}
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 spec:
   backoffLimit: 0
-  {{- /* The command gives up first, so that its log stays. This ends a pod that never starts. */}}
+  {{- /* The command times out first, which keeps its log. This deadline ends a pod that never starts. */}}
   activeDeadlineSeconds: {{ add .Values.scaling.timeoutSeconds 50 }}
   template:
     metadata: {{- include "corral.jobMetadata" (list . "scale") | nindent 6 }}

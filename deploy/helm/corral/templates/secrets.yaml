@@ -44,7 +44,7 @@ data:
 {{- $found := lookup "v1" "Secret" $.Release.Namespace (print $name $suffix) }}
 {{- $data := $found.data }}
 {{- if or (not $data) (ne $domain (dig "metadata" "annotations" "corral/domain" $domain $found)) }}
-{{- /* A member knows a pod that is yet to join by the name of the headless service, which resolves to its address. */}}
+{{- /* Members verify a joining pod against the name of the headless service, which resolves to its address. */}}
 {{- $hosts := list $domain (print "*." $domain) }}
 {{- if eq $kind "client" }}
 {{- $service := printf "%s.%s" $name $.Release.Namespace }}

@@ -1,4 +1,4 @@
-// The connections of a server, from the word `cons` or the command `connections` of its AdminServer.
+// Parses the response to the four-letter word `cons` or the AdminServer command `connections`.
 
 import type { AdminConnection } from '@corral/protocol';
 import type { WordAnswer } from './four-letter.ts';

@@ -1,4 +1,4 @@
-// The four-letter words, asked of every server of the command line, or of their AdminServers.
+// Sends a four-letter word to every server of --server, or the equivalent command to the AdminServers of --admin.
 
 import { fourLetterWord, reasonOf } from '@corral/server/cluster';
 import { shown } from '../lib/host-port.ts';
@@ -13,7 +13,7 @@ import type { GlobalOptions } from '../connection/with-client.ts';
 
 export interface WordAnswer {
   readonly server: string;
-  /** As the word answers, or null when the AdminServer answered. */
+  /** The response to the four-letter word. Exactly one of `text` and `json` is null. */
   readonly text: string | null;
   readonly json: Answer | null;
 }
@@ -22,7 +22,7 @@ const askMsMax = 5000;
 
 export interface Heard {
   readonly answers: readonly WordAnswer[];
-  /** Why the others say nothing. */
+  /** One error for each server that did not respond. */
   readonly silent: readonly UnreachableServer[];
 }
 
@@ -49,7 +49,7 @@ function unreachable(error: unknown): UnreachableServer {
   throw error;
 }
 
-/** After the answers of the others: a line for each server that gave none, the last one as the end of the program. */
+/** Prints all errors but the last, and throws the last so that it sets the exit code. */
 export function failIfSilent(silent: readonly UnreachableServer[], { stderr }: Context): void {
   const last = silent.at(-1);
   if (last === undefined) return;
@@ -73,7 +73,7 @@ class UnreachableServer extends CodedError {
 
 const pairPattern = /^([\w. /-]+?)(?:\t|=|: )(.*)$/;
 
-/** `name value` in whatever way the word writes it; what is not a pair (`imok`) comes as it is in `lines`. */
+/** Parses key-value lines, separated by a tab, `=` or `: `. Other lines, such as `imok`, go into `lines`. */
 export function fieldsOf(text: string): Record<string, string | number | readonly string[]> {
   const all = text.split('\n').filter((line) => line.trim() !== '');
   const pairs = all.map((line) => pairPattern.exec(line)).filter((pair) => pair !== null);

@@ -1,4 +1,4 @@
-// The HTTP client for AdminServers: addresses, requests and the parsing of answers.
+// The HTTP client for AdminServers: sends commands and parses responses.
 
 import type { IncomingMessage } from 'node:http';
 import { request } from 'node:https';
@@ -15,14 +15,14 @@ import type { Target } from '../connection/target.ts';
 import { timeLimit } from '../lib/time.ts';
 import type { Servers } from '../connection/servers.ts';
 
-/** An answer of another server: its fields are known, their contents are not. */
+/** A response whose field names are known but whose values are not validated. */
 export type Unread<T> = { readonly [Field in keyof T]?: unknown };
 
 export type Answer<Name extends AdminCommandName = 'ruok'> = Unread<AdminAnswers[Name]> & {
   readonly error?: string | null;
 };
 
-/** Answer of an AdminServer, or the reason why there was none. */
+/** The result of a request to the address `at`. Exactly one of `answer` and `reason` is null. */
 export interface Heard<Name extends AdminCommandName = 'ruok'> {
   readonly at: string;
   readonly answer: Answer<Name> | null;
@@ -33,7 +33,7 @@ export type AdminPort = Port & { readonly commandUrl?: string };
 
 export const defaultPort = 8080;
 
-/** `[https://]host[:port][/admin.commandURL]`, with commas between; without any, the usual port on the hosts of --server. */
+/** Parses --admin, a list of `[https://]host[:port][/admin.commandURL]`. Defaults to port 8080 on the hosts of --server. */
 export function adminAddresses(text: string | undefined, { endpoints }: Servers): AdminPort[] {
   if (text === undefined)
     return [...new Set(endpoints.map(({ host }) => host))].map((host) => ({ host, port: defaultPort }));
@@ -43,7 +43,7 @@ export function adminAddresses(text: string | undefined, { endpoints }: Servers)
         part.trim().replace(/^https?:\/\//, ''),
       ) ?? [];
     const host = bracketed ?? bare;
-    if (host === undefined) throw new UsageError(`--admin ${part}: expected host:port, an IPv6 address in brackets`);
+    if (host === undefined) throw new UsageError(`--admin ${part}: expected host:port, with an IPv6 address in brackets`);
     const secure = part.trim().startsWith('https://') && { tls: endpoints.at(0)?.tls ?? {} };
     return {
       host,
@@ -88,7 +88,7 @@ export function sendCommand(
   return send(url, { redirect: 'error', ...init });
 }
 
-/** Asks by the name of a command, with parameters behind it, if any; so the fields of the answer are known. */
+/** Sends a known command, with an optional query string, and types the response. Never rejects. */
 export const askCommand: <Name extends AdminCommandName>(
   endpoint: Endpoint,
   command: Name | `${Name}?${string}`,
@@ -97,7 +97,7 @@ export const askCommand: <Name extends AdminCommandName>(
   send?: Fetch,
 ) => Promise<Heard<Name>> = askByWord;
 
-/** Asks by any name that the server may know, such as a four-letter word. */
+/** Sends a command by any name, such as its four-letter alias. Never rejects. */
 export async function askByWord(
   endpoint: Port,
   command: string,
@@ -116,13 +116,13 @@ export async function askByWord(
 
 const answerBytesMax = 64 * 1024 * 1024;
 
-/** Throws when it is no answer of an AdminServer, or has no end. */
+/** Throws if the body is not a JSON object or exceeds the size limit. */
 export async function readAnswer(response: Response): Promise<Answer> {
   const chunks: Uint8Array[] = [];
   let bytes = 0;
   for await (const chunk of (response.body ?? []) as AsyncIterable<Uint8Array>) {
     bytes += chunk.length;
-    if (bytes > answerBytesMax) throw new Error('it answers without end');
+    if (bytes > answerBytesMax) throw new Error(`the response exceeds ${answerBytesMax >> 20} MiB`);
     chunks.push(chunk);
   }
   const answer = parseAnswer(Buffer.concat(chunks).toString());
@@ -130,10 +130,10 @@ export async function readAnswer(response: Response): Promise<Answer> {
     const { error } = answer as { readonly error?: unknown };
     return { ...answer, error: typeof error === 'string' ? error : null };
   }
-  throw new Error('what answers there is no AdminServer');
+  throw new Error('not a ZooKeeper AdminServer');
 }
 
-/** Ids of sessions have more digits than a number holds: whole numbers that are too long come as text. */
+/** Parses long integers as strings, because session ids would lose precision as numbers. */
 function parseAnswer(text: string): unknown {
   try {
     return JSON.parse(text.replace(/(?<=[:[,]\s*)(-?\d{16,19})(?=\s*[,\]}])/g, '"$1"'));
@@ -142,17 +142,17 @@ function parseAnswer(text: string): unknown {
   }
 }
 
-/** 64 bits of an answer, given as a number or as text; null when they are something else. */
+/** Formats a 64-bit integer, given as a number or string, in hex. Null for any other value. */
 export const hexOf = (value: unknown): string | null =>
   (typeof value === 'string' || typeof value === 'number') && /^(-?\d{1,20}|0x[0-9a-f]{1,16})$/i.test(String(value))
     ? hex(BigInt(value))
     : null;
 
-/** A text of an answer; null when it is something else. */
+/** Null unless the value is a string or a number. */
 export const textOf = (value: unknown): string | null =>
   typeof value === 'string' || typeof value === 'number' ? String(value) : null;
 
-/** A list of objects in an answer; what is none of them is left out. */
+/** The elements that are objects; empty if the value is not an array. */
 export const objectsIn = <Field extends string = string>(value: unknown): PartialAnswer<Field>[] =>
   (Array.isArray(value) ? (value as unknown[]) : []).filter(
     (one): one is PartialAnswer<Field> => typeof one === 'object' && one !== null,
@@ -169,7 +169,7 @@ export function reasonOf(error: unknown, timeoutMs: number): string {
   return code === 'ECONNREFUSED' ? 'nothing listens there' : cause instanceof Error ? cause.message : error.message;
 }
 
-/** The caller's identity for the Authorization header: the first one of the command line, or none. */
+/** The Authorization header: the first --auth identity, else the credentials in the URL, else the `ip` scheme. */
 export function authorizationOf(
   { target }: { readonly target: Pick<Target, 'auth'> },
   { credentials }: Pick<Address, 'credentials'>,

@@ -1,4 +1,4 @@
-// The server that a configuration describes, as a program on the same machine reaches it.
+// Queries the server on this machine, at the address in its configuration.
 
 import { tlsRefusalIn } from '@corral/protocol';
 import { ownCredentials } from '@corral/server';
@@ -8,17 +8,17 @@ import { fourLetterWord } from '@corral/server/cluster';
 const hostOf = (address: string | undefined): string =>
   address === undefined || address === '0.0.0.0' || address === '::' ? 'localhost' : address;
 
-/** The plain port, or else the one with TLS. */
+/** The plaintext client port if there is one, else the TLS port. */
 export const portOf = (config: Config): { host: string; port: number; isSecure: boolean } =>
   config.clientPort === undefined
     ? { host: hostOf(config.secureClientPortAddress), port: config.secureClientPort!, isSecure: true }
     : { host: hostOf(config.clientPortAddress), port: config.clientPort, isSecure: false };
 
-/** Asks `srvr`, the one word that no whitelist turns off. Rejects when there is no answer within `timeoutMs`. */
+/** Sends `srvr`, which no whitelist can disable. Rejects after `timeoutMs`. */
 export function askSrvr(config: Config, timeoutMs: number): Promise<string> {
   const { isSecure, ...endpoint } = portOf(config);
   if (!isSecure) return fourLetterWord('srvr', endpoint, timeoutMs);
-  // The certificate need not name localhost, and nothing secret is asked.
+  // The certificate is not verified: it may not name localhost, and the request holds no secret.
   const ask = (role?: 'serving'): Promise<string> =>
     fourLetterWord(
       'srvr',

@@ -1,5 +1,5 @@
-// Asks one member for its settings and its clients. A ZooKeeper may allow the four-letter words, its AdminServer, both or
-// neither, so each fact may be missing.
+// Fetches a member's settings, connections and metrics. Each may be missing, because ZooKeeper can disable both
+// four-letter words and the AdminServer.
 
 import { reviewProperties, reviewSetting } from '@corral/server';
 import type { ReviewedSetting } from '@corral/server';
@@ -16,18 +16,18 @@ type Fields = Readonly<Record<string, unknown>>;
 
 export interface Details {
   readonly settings: readonly ReviewedSetting[];
-  /** Its system properties were read, so one that is not among `settings` has its `fallback`. */
+  /** True if the system properties were read. A property missing from `settings` then has its default value. */
   readonly hasProperties: boolean;
-  /** Null when it does not tell. */
+  /** Null if the member does not report them. */
   readonly connections: readonly Connection[] | null;
-  /** By their names without `zk_`; null when it does not tell. */
+  /** Keyed by metric name without `zk_`. Null if the member does not report them. */
   readonly metrics: Fields | null;
 }
 
 export interface Asked {
   readonly id: number;
   readonly endpoint: Port;
-  /** AdminServers of which one may be this member's. */
+  /** Candidate addresses of this member's AdminServer. */
   readonly admins: readonly Port[];
   readonly askMs: number;
   readonly adminMs: number;
@@ -86,7 +86,7 @@ async function askAdmin({ id, endpoint, admins, adminMs }: Asked): Promise<Admin
     return answer?.error === null ? answer : null;
   };
   const all = await Promise.all(admins.map((admin) => ask(admin, 'configuration')));
-  // Several servers may share a machine, and so may several ensembles. A port for TLS is not in the answer.
+  // Match both id and port, because several ensembles may share a host. The response does not include the TLS port.
   const at = all.findIndex(
     (one) =>
       textOf(one?.['server_id']) === String(id) &&

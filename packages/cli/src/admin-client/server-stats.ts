@@ -1,4 +1,4 @@
-// Facts about one server from its AdminServer, for an operator who prefers that to the four-letter word srvr.
+// Fetches a server's status from its AdminServer, as an alternative to `srvr`.
 
 import type { Endpoint } from '@corral/client';
 import type { AdminAnswers } from '@corral/protocol';
@@ -7,7 +7,7 @@ import type { ServerFacts } from '@corral/server/cluster';
 import { askCommand, hexOf, objectsIn, textOf } from './http.ts';
 import type { AdminPort, Answer } from './http.ts';
 
-/** Asks the AdminServer at `adminPort` of the same host. The question is no secret, so HTTPS is the second attempt. */
+/** Queries `adminPort` on the same host. The request holds no secret, so HTTP is tried before HTTPS. */
 export async function askAdmin(
   { host }: Endpoint,
   adminPort: number,

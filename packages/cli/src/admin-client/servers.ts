@@ -1,4 +1,4 @@
-// Which AdminServers a command asks, and how it asks them with the caller's identity.
+// Selects the AdminServers for a command, and authenticates its requests.
 
 import type { Address, Endpoint } from '@corral/client';
 import type { AdminCommandName } from '@corral/protocol';
@@ -11,7 +11,7 @@ import { askMsMax, serversOf, withSession } from '../connection/servers.ts';
 
 type Globals = Pick<GlobalOptions, 'target' | 'timeout'>;
 
-/** Those of `--admin`. Without it, the usual port on the hosts of `--server`, and if asked for on all other members. */
+/** The addresses in --admin, or else port 8080 on the hosts of --server or of all members. */
 export async function adminServers(
   admin: string | undefined,
   { target, timeout }: Globals,
@@ -26,8 +26,8 @@ export async function adminServers(
 }
 
 /**
- * Throws UsageError when a guessed AdminServer belongs to another server on the same host, which a command would then read or
- * change instead. Apache's does not tell its port for TLS, so a client that uses that port has to name it.
+ * Throws UsageError if a guessed AdminServer belongs to another server on the same host, which the command would read
+ * or change by mistake. Apache does not report its TLS port, so its TLS clients must pass --admin.
  */
 export async function refuseStranger(guessed: Port, named: readonly Port[], askMs: number): Promise<void> {
   const here = named.filter(({ host }) => host === guessed.host);
@@ -35,17 +35,20 @@ export async function refuseStranger(guessed: Port, named: readonly Port[], askM
   const { at, answer } = await askCommand(guessed, 'configuration', askMs);
   if (typeof answer?.client_port !== 'number') return;
   const told = [answer.client_port, (answer as { secure_client_port?: unknown }).secure_client_port];
-  // With the port 0, the system has chosen one.
+  // Port 0 is assigned by the OS, so it cannot be compared.
   if (told.includes(0) || here.some(({ port }) => told.includes(port))) return;
   const ports = told.filter((port): port is number => typeof port === 'number' && port > 0).join(' and ');
   const which =
-    ports === '' ? 'that does not tell its client port' : `with the client port ${ports}, which --server does not name`;
+    ports === '' ? 'that does not report its client port' : `with the client port ${ports}, which --server does not name`;
   throw new UsageError(
     `${at} is the AdminServer of a server ${which}; name the AdminServers with --admin host:port,...`,
   );
 }
 
-/** Asks with the first identity of the command line. It waits the whole `--timeout`: a slow server matters most. */
+/**
+ * Sends a command with the caller's identity. Waits for the full --timeout, since slow servers are the ones of
+ * interest.
+ */
 export function askAsAdmin<Name extends AdminCommandName>(
   endpoint: Port,
   method: 'GET' | 'POST',
@@ -56,22 +59,22 @@ export function askAsAdmin<Name extends AdminCommandName>(
   return askCommand(endpoint, command, globals.timeout, { method, headers });
 }
 
-/** Why a server did not give the answer that was expected. */
+/** Describes a failed request, with advice if there is any. */
 export function failureOf({ answer, reason }: Heard): string {
-  const error = reason ?? answer?.error ?? 'its answer cannot be read';
+  const error = reason ?? answer?.error ?? 'invalid response';
   if (error.startsWith('Unknown command'))
-    return 'it does not have this command: it is not Corral, or an older release';
+    return 'unsupported command: the server is not Corral, or an older release';
   return isDenial(error) ? `${error}; give an identity with all permissions on / with --auth` : error;
 }
 
 const isDenial = (error: string | null | undefined): boolean => /^Not auth(orized|enticated)$/.test(error ?? '');
 
-/** The error for a command that got nothing from any server. Its exit code tells a refusal from an absence. */
+/** The error when all servers failed. Its exit code distinguishes denied, rejected and unreachable. */
 export function nobodyAnswered(heard: readonly Heard[]): Error {
   const said = heard.map((one) => `${one.at}: ${failureOf(one)}`).join('\n');
   if (heard.some(({ answer }) => isDenial(answer?.error))) return new CodedError('NoAuth', said);
   if (heard.some(({ answer }) => answer !== null)) return new Error(said);
-  return new CodedError('ConnectFailed', `${said}\nno AdminServer was heard: name them with --admin host:port,...`);
+  return new CodedError('ConnectFailed', `${said}\nno AdminServer responded: name them with --admin host:port,...`);
 }
 
 /** Adds the hosts of the members that are not on the command line. */

@@ -1,5 +1,5 @@
-// Snapshots from and to a running server, through its AdminServer, as Apache's 3.9 has it, too. The file counts only when it
-// has been read back to its last byte.
+// Downloads and restores snapshots with the AdminServer commands of ZooKeeper 3.9. A download is validated in full
+// before it gets its final name.
 
 import { randomUUID } from 'node:crypto';
 import { constants, createWriteStream, existsSync } from 'node:fs';
@@ -25,14 +25,14 @@ export interface Saved {
 
 interface Asking {
   readonly endpoint: Port;
-  /** Scheme and credential, as the Authorization header has them. */
+  /** The value of the Authorization header. */
   readonly authorization: string;
-  /** For the first byte of the answer; the rest takes as long as it takes. */
+  /** For a download, limits only the time until the response starts. */
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
 }
 
-/** The code makes the program end with 3, or with 4. */
+/** `code` selects the exit code. */
 class Refused extends Error {
   override readonly name = 'Refused';
   readonly code: 'ConnectFailed' | 'NoAuth' | 'Refused';
@@ -43,8 +43,8 @@ class Refused extends Error {
 }
 
 /**
- * `target` is a file, or a folder for a file that is named after the last transaction. An existing file is replaced
- * only if the caller allows it, and only by a complete snapshot.
+ * `target` is a file, or a directory in which the file is named after the last zxid. An existing file is overwritten
+ * only with `replace`, and only by a complete snapshot.
  */
 export async function saveSnapshot(
   asking: Asking,
@@ -52,10 +52,10 @@ export async function saveSnapshot(
   { replace, progress }: { replace: boolean; progress: Progress },
 ): Promise<Saved> {
   const isFolder = await isFolderThere(target);
-  if (!isFolder && target.endsWith('/')) throw new UsageError(`there is no folder ${target}: create it first`);
+  if (!isFolder && target.endsWith('/')) throw new UsageError(`there is no directory ${target}: create it first`);
   const folder = isFolder ? target : dirname(target);
   await stat(folder);
-  // Nothing is downloaded that could not be kept.
+  // Fail before the download rather than after it.
   if (!isFolder && !replace) await notThere(target);
   const response = await request(asking);
   const told = zxidOf(response);
@@ -70,7 +70,7 @@ export async function saveSnapshot(
     const zxid = lastZxid === undefined ? told : `0x${lastZxid.toString(16)}`;
     const file = isFolder ? join(folder, `snapshot.${told.replace(/^0x/, '')}`) : target;
     if (replace) await rename(partial, file);
-    // A file of this name has the same state. That nothing was written since is not a failure.
+    // A valid snapshot with the same zxid holds the same state, so finding one is not an error.
     else if (!isFolder || !isWhole(file)) await keepAs(file, partial).catch(refuseToReplace(file));
     return { file, zxid, nodes, bytes: (await stat(file)).size };
   } finally {
@@ -80,7 +80,7 @@ export async function saveSnapshot(
 
 const isWhole = (file: string): boolean => existsSync(file) && inspectSnapshot(new NodeFiles(), file).valid;
 
-/** Unlike a rename it fails where something is; some file systems have no links. */
+/** Unlike rename, fails if `file` exists. Falls back to a copy on file systems without hard links. */
 const keepAs = (file: string, partial: string): Promise<void> =>
   link(partial, file).catch((error: unknown) => {
     if (hasCode(error, 'EEXIST')) throw error;
@@ -89,7 +89,7 @@ const keepAs = (file: string, partial: string): Promise<void> =>
 
 const notThere = (file: string): Promise<void> =>
   lstat(file).then(
-    () => refuseToReplace(file)(Object.assign(new Error('it is there'), { code: 'EEXIST' })),
+    () => refuseToReplace(file)(Object.assign(new Error('file exists'), { code: 'EEXIST' })),
     () => undefined,
   );
 
@@ -100,11 +100,11 @@ const refuseToReplace =
     throw new UsageError(`${file} exists already: --force replaces it`);
   };
 
-/** It becomes a file name, and whoever answers could put any path there. */
+/** Validates the header, because it becomes part of a file name. */
 function zxidOf(response: Response): string {
   const told = response.headers.get('last_zxid') ?? '';
   if (/^0x[0-9a-f]{1,16}$/.test(told)) return told;
-  throw new Refused('Refused', `what answers there is no server: its snapshot has the number "${told}", not a zxid`);
+  throw new Refused('Refused', `not a ZooKeeper AdminServer: the last_zxid header "${told}" is not a zxid`);
 }
 
 const isFolderThere = (target: string): Promise<boolean> =>
@@ -135,8 +135,8 @@ async function request({ endpoint, authorization, timeoutMs, signal }: Asking): 
     throw refusal(at, response.status, (await readAnswer(response)).error);
   } catch (error) {
     if (error instanceof Refused || signal.aborted) throw error;
-    const reason = late.signal.aborted ? `no answer within ${timeoutMs / 1000} s` : 'no AdminServer answers there';
-    const advice = 'name it with --admin; other machines reach it only where admin.serverAddress says so';
+    const reason = late.signal.aborted ? `no answer within ${timeoutMs / 1000} s` : 'cannot reach the AdminServer';
+    const advice = 'set its address with --admin; for remote access, check admin.serverAddress on the server';
     throw new Refused('ConnectFailed', `${at}: ${reason}; ${advice}`);
   } finally {
     cancel();
@@ -146,14 +146,14 @@ async function request({ endpoint, authorization, timeoutMs, signal }: Asking): 
 function refusal(at: string, status: number, error: string | null | undefined): Refused {
   const isDenied = status === 401 || status === 403;
   const advice = isDenied
-    ? '; give an identity that may do everything at / with --auth'
+    ? '; give an identity with all permissions on / with --auth'
     : error?.startsWith('Rate limit') === true
-      ? '; one is allowed in five minutes, or in admin.rateLimiterIntervalInMS of the server'
+      ? '; the server allows one in five minutes (admin.rateLimiterIntervalInMS)'
       : '';
   return new Refused(isDenied ? 'NoAuth' : 'Refused', `${at} refuses: ${error ?? `status ${status}`}${advice}`);
 }
 
-/** A stream reads ahead of what it has sent, and the reader of a file uses its memory again. */
+/** Copies each chunk, because the stream reads ahead and the file reader reuses its buffer. */
 function* copiedChunks(file: string): Iterable<Uint8Array> {
   for (const chunk of new NodeFiles().readSnapshot(file)) yield Buffer.from(chunk);
 }

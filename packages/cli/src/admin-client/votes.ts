@@ -1,5 +1,5 @@
-// Asks members whether they have a vote and why they wait. The client port is tried first, since an AdminServer usually
-// listens on loopback only.
+// Queries whether a member may vote and why it is in no quorum. The client port is tried first, since an AdminServer
+// usually listens on loopback only.
 
 import { fourLetterWord, reasonOf } from '@corral/server/cluster';
 import type { Port } from '@corral/server/cluster';
@@ -10,9 +10,9 @@ import { shown } from '../lib/host-port.ts';
 
 export interface Vote {
   readonly id: number;
-  /** The address at which it has answered. */
+  /** The address that responded. */
   readonly at: string;
-  /** Undefined if it is disabled, or its port is unknown. */
+  /** Undefined if the AdminServer is disabled or its port is unknown. */
   readonly admin: Port | undefined;
   readonly clientPorts: readonly unknown[];
   readonly isVoter: boolean;
@@ -26,7 +26,7 @@ export interface Vote {
 export interface NoAnswer {
   readonly at: string;
   readonly failure: string;
-  /** It runs Corral, and its whitelist forbids the question. */
+  /** True if the server is Corral but `vote` is not in its whitelist. */
   readonly isForbidden?: boolean;
 }
 
@@ -46,7 +46,7 @@ export async function voteAtClientPort(endpoint: Port, timeoutMs: number): Promi
     const port = Number(answer.admin_port);
     const tls = answer.admin_https === true ? (endpoint.tls ?? {}) : undefined;
     const admin = port > 0 ? { host: endpoint.host, port, tls } : undefined;
-    return readVote(answer, at, admin) ?? { at, failure: answer.error ?? 'it is not Corral, or an older release' };
+    return readVote(answer, at, admin) ?? { at, failure: answer.error ?? 'the server is not Corral, or an older release' };
   } catch (error) {
     return { at, failure: reasonOf(error, timeoutMs) };
   }

@@ -1,4 +1,4 @@
-// The commands by name. A command's module is loaded when it is asked for, and for the help that lists them all.
+// The command table. Modules load lazily, to keep startup fast.
 
 import type { Command } from 'commander';
 import type { Context } from '../lib/context.ts';
@@ -13,7 +13,7 @@ interface CommandRow {
 
 type Loaded = Readonly<Record<string, Register>>;
 
-/** A command, and the module whose export `register…` adds it. In a bundle, the module may have more exports. */
+/** Uses the module's `register…` export, found by prefix because a bundler may add other exports. */
 const row = (group: string, name: string, load: () => Promise<Loaded>): CommandRow => ({
   group: `${group}:`,
   name,
@@ -23,18 +23,18 @@ const row = (group: string, name: string, load: () => Promise<Loaded>): CommandR
   },
 });
 
-/** The four-letter words that are commands of their own. */
+/** The four-letter words that are also top-level commands. */
 const words = [
   ['srvr', 'version, role, load and latency of each server'],
-  ['mntr', 'every figure that a server counts'],
+  ['mntr', 'all metrics of each server'],
   ['cons', 'connections of each server'],
   ['conf', 'configuration of each server'],
   ['envi', 'environment of each server'],
-  ['ruok', 'whether each server runs at all'],
+  ['ruok', 'check that each server is running'],
   ['wchs', 'number of watches of each server'],
 ] as const;
 
-/** In the order of the help. `server` is run by main.ts and `cli` by run.ts; they are here for the help. */
+/** In help order. `server` and `cli` are listed only for the help: main.ts and run.ts dispatch them. */
 export const commands: readonly CommandRow[] = [
   row('Server', 'dev', () => import('./dev/dev.ts')),
   row('Server', 'server', () => import('./server/help.ts')),

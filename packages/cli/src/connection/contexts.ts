@@ -1,4 +1,4 @@
-// The file of saved connections. It holds no secrets, only where to find them, and is for its owner's eyes all the same.
+// The file of saved connections. It holds references to secrets rather than secrets, but still has mode 0600.
 
 import { chmod, mkdir, readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
@@ -10,9 +10,9 @@ import { writeWhole } from '../lib/atomic-file.ts';
 
 export interface SavedContext {
   readonly server: string;
-  /** Of the digest scheme; the password comes from one of the next two. */
+  /** The digest user. The password comes from `passwordEnv` or `passwordCommand`. */
   readonly user?: string;
-  /** The user logs in by SASL instead. */
+  /** Authenticates `user` with SASL instead of digest. */
   readonly sasl?: boolean;
   readonly passwordEnv?: string;
   readonly passwordCommand?: string;
@@ -25,7 +25,7 @@ export interface SavedContexts {
   readonly contexts: Readonly<Record<string, SavedContext>>;
 }
 
-/** The user of a container may have no home at all. */
+/** Falls back to /, because a container user may have no home directory. */
 export function home(): string {
   try {
     return homedir();
@@ -66,7 +66,7 @@ const entryTypes: Readonly<Record<keyof SavedContext, JsonType>> = {
   tls: 'object',
 };
 
-/** With a misspelled key, a command would reach another server, or connect without TLS. */
+/** Rejects misspelled keys, with which a command could reach the wrong server or connect without TLS. */
 export function checkedContext(name: string, entry: SavedContext, context: Context): SavedContext {
   return located(`${contextsFile(context)}, context "${name}"`, () => {
     checkKeys(entry, entryTypes, isEntryAnnotation);
@@ -114,6 +114,6 @@ export async function writeContexts(context: Context, saved: SavedContexts): Pro
   const file = contextsFile(context);
   await mkdir(dirname(file), { recursive: true });
   await writeWhole(file, `${JSON.stringify(saved, null, 2)}\n`, { mode: ownerOnly });
-  // The mode above counts for a new file only.
+  // `mode` applies only to a new file.
   await chmod(file, ownerOnly);
 }

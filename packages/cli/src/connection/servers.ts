@@ -1,4 +1,4 @@
-// The servers of the command line one by one, for commands that choose among them or ask each.
+// The individual endpoints of --server, for commands that query each one.
 
 import { parseAddress } from '@corral/client';
 import type { Address, Client, Endpoint } from '@corral/client';
@@ -7,7 +7,7 @@ import { shown } from '../lib/host-port.ts';
 import type { Target } from './target.ts';
 import { withClient } from './with-client.ts';
 
-/** A server that has not answered by then counts as down, whatever --timeout allows the rest. */
+/** Upper bound on --timeout for status queries. A slower server counts as down. */
 export const askMsMax = 3000;
 
 export interface Servers extends Address {
@@ -20,7 +20,10 @@ export function serversOf({ server, tls: saved }: Target): Servers {
   return tls === undefined ? address : { ...address, endpoints: address.endpoints.map((one) => ({ ...one, tls })) };
 }
 
-/** A session with one of some servers, without the chroot. It uses TLS if the command line does: credentials travel in it. */
+/**
+ * Opens a session on one of `endpoints`, without the chroot. Keeps the target's TLS setting, which protects the
+ * credentials.
+ */
 export async function withSession<T>(
   target: Target,
   endpoints: readonly Endpoint[],

@@ -14,14 +14,14 @@ export interface Target {
   readonly auth: NonNullable<ClientOptions['auth']>;
   readonly sasl?: DigestMd5Options | undefined;
   readonly tls: ClientOptions['tls'];
-  /** The name of the context that has given the identity and the certificates. */
+  /** The context that supplied the credentials and certificates. */
   readonly context?: string | undefined;
   /** The context or variable that chose `server`; undefined for --server and for the default. */
   readonly serverSource?: string | undefined;
 }
 
 interface Asked {
-  /** Undefined without the option on the command line. */
+  /** Undefined unless --server was given. */
   readonly server: string | undefined;
   readonly context: string | undefined;
   /** `scheme:id` */
@@ -30,7 +30,7 @@ interface Asked {
 
 const defaultServer = '127.0.0.1:2181';
 
-/** Of the environment; empty is as good as not set. */
+/** Reads an environment variable, treating empty as unset. */
 function given({ env }: Context, name: string): string | undefined {
   return env[name] === '' ? undefined : env[name];
 }
@@ -63,7 +63,7 @@ function loginOf(id: string | undefined): DigestMd5Options | undefined {
   return { username: id.slice(0, cut), password: id.slice(cut + 1) };
 }
 
-/** A context that was asked for by name counts before the environment, the one in use after it. */
+/** Precedence: a named context, then --server or CORRAL_SERVER, then the default context. */
 async function chosen(
   { server, context: name }: Asked,
   context: Context,
@@ -74,7 +74,7 @@ async function chosen(
   const found = wanted ?? current;
   if (found === undefined) return undefined;
   if (Object.hasOwn(contexts, found)) return { ...checkedContext(found, contexts[found], context), name: found };
-  throw new UsageError(`there is no context "${found}"; corral context ls shows those there are`);
+  throw new UsageError(`there is no context "${found}"; corral context ls lists them`);
 }
 
 function identity(text: string): { scheme: string; id: string } {
@@ -135,7 +135,7 @@ async function javaTls(file: string, context: Context): Promise<ClientOptions['t
   return tls;
 }
 
-/** OpenSSL would complain only when it connects, and name no file. */
+/** Checked up front, because OpenSSL would fail only on connect, without a file name. */
 async function checkPair(cert: Buffer, key: Buffer, certFile: string, keyFile: string): Promise<void> {
   if (!cert.includes('-----BEGIN CERTIFICATE')) throw new UsageError(`${certFile} holds no certificate in PEM`);
   if (!key.includes('PRIVATE KEY-----'))

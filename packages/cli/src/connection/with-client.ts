@@ -1,4 +1,4 @@
-// Runs a command's work on a client: connects, limits the time, and closes whatever happens.
+// Connects a client for a command, applies --timeout, and always closes the session.
 
 import type { Command } from 'commander';
 import type { CallOptions, Client, ClientOptions, RetryDelay } from '@corral/client';
@@ -10,7 +10,7 @@ export interface GlobalOptions {
   readonly output: OutputFormat;
   /** Milliseconds. */
   readonly timeout: number;
-  /** Questions are answered with yes. */
+  /** Skips confirmation prompts. */
   readonly yes: boolean;
   /** False for --no-color. */
   readonly color: boolean;
@@ -23,13 +23,13 @@ export const globalsOf = (command: Command): GlobalOptions => command.optsWithGl
 /** Far above the client's defaults, so that the server's jute.maxbuffer decides. */
 export const frameLimits = { maxRequestBytes: 256 << 20, maxReplyBytes: 256 << 20 };
 
-/** A healthy server also closes connections: on a request that is too large, or that its version does not know. */
+/** Reconnect attempts of a short command. Even a healthy server disconnects on an oversized or unknown request. */
 export const reconnectsMax = 8;
 const reconnectStepMs = 20;
 
 export interface Task {
   readonly client: Client;
-  /** Time limit for every call. */
+  /** Options to pass to every request, with the timeout. */
   readonly call: CallOptions;
   /** Runs work in a second session, with the same servers and identities but no chroot. */
   readonly withoutChroot?: <T>(work: (task: Task) => Promise<T>) => Promise<T>;
@@ -42,7 +42,7 @@ export async function withClient<T>(
   more: Pick<ClientOptions, 'readOnly' | 'maxRequestBytes'> = {},
 ): Promise<T> {
   const { connect, digestMd5 } = await import('@corral/client');
-  // A person waits, so the first connection gets one round over all servers.
+  // Fail fast: the first connect tries each server only once.
   let retries = 0;
   const briefly: RetryDelay = (attempt) => (attempt <= retries ? attempt * reconnectStepMs : null);
   const retry = lifetime === 'one command' ? { retry: briefly } : {};
@@ -59,6 +59,6 @@ export async function withClient<T>(
   }
 }
 
-/** Only a URL has a query, which stays. */
+/** Keeps the query string of a URL. */
 const removeChroot = (server: string): string =>
   server.includes('://') ? server.replace(/(:\/\/[^/?]*)[^?]*/, '$1') : server.split('/')[0];

@@ -1,9 +1,9 @@
-// A sequence diagram, before it is drawn: a lane for each server and client, and a row for each step. scenario.ts and
-// decision.ts make one; svg.ts and page.ts draw it.
+// The model of a sequence diagram: a lane for each server and client, and a row for each step. svg.ts and page.ts
+// render it.
 
 import type { Phase } from '@corral/sim';
 
-/** Chooses between the English and the Chinese of a text. */
+/** Selects the English or the Chinese text. */
 export type Say = (english: string, chinese: string) => string;
 export const inEnglish: Say = (english) => english;
 export const inChinese: Say = (_, chinese) => chinese;
@@ -30,21 +30,21 @@ export interface Arrow {
 }
 
 export interface Step {
-  /** As it is shown, with its unit. */
+  /** Formatted for display, with its unit. */
   readonly time: string;
   /** Index of the lane that acts; undefined for a statement of a scenario, which spans all lanes. */
   readonly lane: number | undefined;
   readonly text: string;
   readonly phase?: Phase;
   readonly arrows: readonly Arrow[];
-  /** More about it, for the reader who stops here. */
+  /** Shown in the caption when the step is selected. */
   readonly detail?: string;
 }
 
-/** Its texts may come from anybody. */
+/** All texts are untrusted and must be escaped. */
 export interface Diagram {
   readonly title: string;
-  /** Paragraphs above the drawing, among them everything that it leaves out. */
+  /** Paragraphs above the drawing. They must mention anything that is omitted. */
   readonly remarks: readonly string[];
   readonly lanes: readonly string[];
   readonly steps: readonly Step[];

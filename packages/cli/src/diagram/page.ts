@@ -5,7 +5,7 @@ import { inChinese, inEnglish, phaseName } from './diagram.ts';
 import type { Diagram, Say, Step } from './diagram.ts';
 import { drawHead, drawSteps, drawingStyle, headHeight, heightOf, markup, widthOf } from './svg.ts';
 
-/** In characters. */
+/** Text lengths, in characters. */
 const titleMax = 200;
 const statementMax = 80;
 const remarkMax = 2000;
@@ -77,9 +77,9 @@ function mainOf(diagram: Diagram, say: Say): string {
   const { title, remarks, lanes, steps, opening = steps.length - 1 } = diagram;
   const width = widthOf(diagram);
   const legend = [
-    ['prepare', say('The leader proposes a write.', '领导者发出提案。')],
+    ['prepare', say('The leader proposes a write.', 'Leader 发出提案。')],
     ['accept', say('A server has it on its disk.', '服务器已把它存到磁盘。')],
-    ['decide', say('A quorum has it, so it is never taken back.', '已达到法定人数，绝不会再撤回。')],
+    ['decide', say('A quorum has logged it, so it is committed.', '已达到法定人数，绝不会再撤回。')],
   ] as const;
   const statements = steps.map(({ lane, text }, at) =>
     lane === undefined ? `<button value="${at + 1}">${markup(text, statementMax)}</button>` : '',
@@ -95,7 +95,7 @@ function mainOf(diagram: Diagram, say: Say): string {
 <nav aria-label="${say('Statements', '语句')}">${statements.join('')}</nav>
 <div id="drawing" tabindex="0">
 <svg id="head" width="${width}" height="${headHeight}" aria-hidden="true">${drawHead(diagram)}</svg>
-<svg width="${width}" height="${heightOf(diagram)}" role="img" aria-label="${say('Sequence diagram; the slider tells each step', '时序图；滑块会说明每一步')}">
+<svg width="${width}" height="${heightOf(diagram)}" role="img" aria-label="${say('Sequence diagram; the slider describes each step', '时序图；滑块会说明每一步')}">
 ${drawSteps(diagram, say)}
 </svg>
 </div>

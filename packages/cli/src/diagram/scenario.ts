@@ -1,10 +1,10 @@
-// The diagram of a scenario.
+// Builds the sequence diagram of a recorded simulator scenario.
 
 import type { Happening, Recording, WirePacket } from '@corral/sim';
 import { inEnglish, lanesOf } from './diagram.ts';
 import type { Arrow, Diagram, Step } from './diagram.ts';
 
-/** A browser still moves the slider smoothly over so many. */
+/** Keeps the slider responsive in a browser. */
 export const stepsMax = 2000;
 
 interface OpenArrow {
@@ -47,7 +47,7 @@ export function scenarioDiagram(title: string, recording: Recording, say = inEng
   };
 }
 
-/** The step that decides the first write of a node. Most runs begin with an election and a session, which few readers come for. */
+/** The step that commits the first write to a node. Opening there skips the initial election and session setup. */
 function firstWriteIn(steps: readonly Step[]): number | undefined {
   const zxidOf = ({ text }: Step): string => text.split(' ')[1];
   const writes = new Set(

@@ -9,11 +9,11 @@ const laneWidth = 170;
 const phaseWidth = 100;
 const rowHeight = 34;
 export const headHeight = 48;
-/** In characters. */
+/** Text lengths, in characters. */
 const labelMax = 40;
 const laneNameMax = 16;
 
-/** Text for HTML and SVG: cut to a length, with visible control characters, and never mark-up. */
+/** Truncates text and escapes it for HTML and SVG, including control characters. */
 export function markup(text: string, lengthMax: number): string {
   const shown = harmless(oneLine(text));
   const cut = shown.length > lengthMax ? `${shown.slice(0, lengthMax - 1)}…` : shown;

@@ -1,5 +1,5 @@
-// Asks around: the servers of the command line first, one of them for the configuration of the ensemble, and then the
-// members that this names and that were not asked yet.
+// Discovers an ensemble: queries the servers of --server, reads /zookeeper/config from one, then queries the other
+// members.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Endpoint } from '@corral/client';
@@ -19,13 +19,13 @@ interface Asked {
   readonly facts: ServerFacts;
 }
 
-/** `readConfig` asks one of these endpoints; it answers the text of /zookeeper/config, or null when that fails. */
+/** Reads /zookeeper/config from one of the endpoints; null on failure. */
 export type ReadConfig = (endpoints: readonly Endpoint[]) => Promise<string | null>;
 
-/** The addresses of a host name, none when it has none. */
+/** Resolves a host name; empty on failure. */
 export type Resolve = (host: string) => Promise<readonly string[]>;
 
-/** Id of a server as it reports it, or the last byte of the id. Null when it does not report one. */
+/** A server's id, or only its lowest byte unless `isWhole`. Null if unknown. */
 export type Identify = (endpoint: Endpoint) => Promise<{ readonly value: number; readonly isWhole: boolean } | null>;
 
 export interface Asking {
@@ -61,7 +61,7 @@ async function askMembers(
   const ports = asked.map(({ endpoint }) => endpoint.port);
   const endpoints = new Map(members.map((member) => [member, clientEndpoint(member, members, ports)]));
   const isUnclear = [...endpoints.values()].includes(null);
-  // The configuration lists the plain port of a member that has one for TLS too.
+  // A member with both ports has only its plaintext port in the configuration.
   const isUnlisted = ({ endpoint: { tls, port } }: Asked): boolean =>
     tls !== undefined && members.every(({ client }) => client?.port !== port);
   const known = isUnclear || asked.some(isUnlisted) ? await idsOf(asked, members, identify) : new Map<number, Asked>();
@@ -74,12 +74,12 @@ async function askMembers(
     const at = one?.endpoint ?? endpoint;
     if (at === null)
       return { id, address: member.addresses[0].host, type, facts: { kind: 'not asked', reason: noAddress } };
-    // Asked again even so: reading the configuration took a session, which is two transactions, and time.
+    // Query again: the session that read the configuration has advanced the zxid.
     const facts = one?.facts.kind === 'unreachable' ? one.facts : await ask(at);
     return { id, address: shown(at), type, facts };
   };
   const seen = (await Promise.all(members.map(take))).map((one, _, all) => lastOne(one, all, open));
-  // One address was the way in, several are a list of servers that somebody wants to hear of.
+  // A single address is just an entry point. Of several, also report those that match no member.
   if (asked.length === 1 && !isUnclear) return seen;
   return [
     ...seen,
@@ -87,7 +87,7 @@ async function askMembers(
   ];
 }
 
-/** When one member was not found, and one of those that were named does not serve, they are the same. */
+/** Pairs the last unmatched member with the last unmatched address, if that server is not serving. */
 function lastOne(one: Seen, all: readonly Seen[], open: Set<Asked>): Seen {
   const [left, ...others] = open;
   const unknown = all.filter(({ facts }) => facts.kind === 'not asked');
@@ -97,9 +97,9 @@ function lastOne(one: Seen, all: readonly Seen[], open: Set<Asked>): Seen {
   return { ...one, address: shown(left.endpoint), facts: left.facts };
 }
 
-const noAddress = 'the configuration does not say where it serves clients: name it with --server';
+const noAddress = 'its client address is not in the configuration: name it with --server';
 
-/** The id that each serving member claims. A session id has room for one byte of it only. */
+/** Maps server ids to the queried servers. A one-byte id from a session id counts only if it is unambiguous. */
 async function idsOf(
   asked: readonly Asked[],
   members: readonly Member[],
@@ -117,7 +117,7 @@ async function idsOf(
   return found;
 }
 
-/** The server among those asked that listens at this endpoint, whatever name it was called by. */
+/** Finds the queried server with this endpoint, comparing resolved addresses if the names differ. */
 async function sameServer(endpoint: Endpoint, asked: readonly Asked[], resolve: Resolve): Promise<Asked | null> {
   const samePort = asked.filter((one) => one.endpoint.port === endpoint.port);
   const sameName = samePort.find((one) => one.endpoint.host === endpoint.host);
@@ -130,7 +130,7 @@ async function sameServer(endpoint: Endpoint, asked: readonly Asked[], resolve: 
   return null;
 }
 
-/** A name server that takes its time must not hold up the answer. */
+/** Slow DNS must not delay the status. */
 const resolveMsMax = 1000;
 
 async function addressesOf(host: string): Promise<string[]> {

@@ -4,7 +4,7 @@ import { PropertySyntaxError, parseProperties } from '@corral/server/cluster';
 import { UsageError } from '../lib/exit-codes.ts';
 import { decodeFile } from '../lib/user-input.ts';
 
-/** Its Java properties as `key=value`, without the version. */
+/** Parses the file into `key=value` entries, without `version`. */
 export function entriesOfMembersFile(name: string, bytes: Uint8Array): string[] {
   try {
     const entries = parseProperties(decodeFile(name, bytes, 'latin1'));

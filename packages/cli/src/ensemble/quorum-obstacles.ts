@@ -1,4 +1,4 @@
-// The findings of `corral doctor` about servers that run but are in no quorum. Each server words its own reasons.
+// Findings for servers that are running but not in a quorum. Each server reports its own reason and repair.
 
 import { parseAddress } from '@corral/client';
 import type { ClusterStatus, Finding } from '@corral/server/cluster';
@@ -19,7 +19,7 @@ export async function obstacleFindings(
   const ask = async (address: string): Promise<Vote | NoAnswer> => {
     const [endpoint] = parseAddress(address).endpoints;
     const told = await voteAtClientPort({ ...endpoint, tls }, askMs);
-    // The configuration lists the plain port of a member that has one for TLS too.
+    // A member with both ports has only its plaintext port in the configuration.
     return isVote(told) || told.isForbidden === true || tls === undefined ? told : voteAtClientPort(endpoint, askMs);
   };
   const waiting = members.filter(({ state, role }) => state === 'not serving' || role === 'read-only');
@@ -34,7 +34,7 @@ export async function obstacleFindings(
       : [
           {
             level: 'warning',
-            text: `${one.at} does not say whether it has a vote, but its log does`,
+            text: `${one.at} does not report whether it has a vote; see its log`,
             advice: one.failure,
           },
         ],
@@ -53,7 +53,7 @@ const reasons = (votes: readonly Vote[], flag: string): Finding[] =>
     }),
   );
 
-/** Until one history has a quorum, no server can tell that its own is the foreign one. */
+/** Detects differing history ids. Until one history has a quorum, no server can know which is the wrong one. */
 function histories(votes: readonly Vote[]): Finding[] {
   const known = votes.filter(({ historyId, hasVote }) => hasVote && historyId !== null);
   if (new Set(known.map(({ historyId }) => historyId)).size < 2) return [];

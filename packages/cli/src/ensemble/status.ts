@@ -1,4 +1,4 @@
-// Asks the servers of the command line, and those that they name, how they are.
+// Collects the status of all members. `clusterStatus` of the server package computes lag and quorum from it.
 
 import { askMember, clusterStatus, fourLetterWord } from '@corral/server/cluster';
 import type { ClusterStatus, Port } from '@corral/server/cluster';
@@ -35,7 +35,7 @@ export async function survey(
   return clusterStatus(seen, config);
 }
 
-/** The word `conf` says it where it is allowed; the id of a session says the last byte of it everywhere. */
+/** Gets the server id from `conf`, or else its lowest byte from the id of a new session. */
 async function whoIs(
   target: Target,
   endpoint: Port,

@@ -1,11 +1,11 @@
-// A file that is written whole or not at all: what was there before stays when the disk is full or the program is interrupted.
+// Atomic file replacement: the old content survives a full disk or an interruption.
 
 import { randomUUID } from 'node:crypto';
 import { open, realpath, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { hasCode } from './exit-codes.ts';
 
-/** `mode` is that of a new file; one that is there keeps its own. Links are followed; devices and pipes are written to. */
+/** `mode` applies only to a new file. Follows symlinks, and writes directly to devices and pipes. */
 export async function writeWhole(path: string, text: string, { mode = 0o666 } = {}): Promise<void> {
   const there = await stat(path).catch((error: unknown) => {
     if (hasCode(error, 'ENOENT')) return null;
@@ -26,7 +26,7 @@ export async function writeWhole(path: string, text: string, { mode = 0o666 } = 
     if (isPlain) await rename(written, file);
   } catch (error) {
     if (isPlain) await rm(written, { force: true }).catch(() => undefined);
-    // The name that the caller knows.
+    // Report the caller's path, not that of the temporary file.
     throw error instanceof Error && 'path' in error ? Object.assign(error, { path }) : error;
   }
 }

@@ -1,4 +1,4 @@
-// A command of the user's, run by a command of ours: it has the terminal, gets our signals, and its exit code is ours.
+// Runs a user's command as a child process: shares the terminal, forwards signals and propagates the exit code.
 
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { UsageError } from './exit-codes.ts';
 import { graceMs, spawnGuarded } from './child-guard.ts';
 
-/** Carries the exit code of a child to the end of the program. */
+/** Thrown to make corral exit with a child's exit code, without a message. */
 export class ChildEnded extends Error {
   override readonly name = 'ChildEnded';
   readonly exitCode: number;
@@ -19,7 +19,7 @@ export class ChildEnded extends Error {
   }
 }
 
-/** There is no such command, or it is none. */
+/** The command was not found or is not executable. */
 export class NotStarted extends Error {
   override readonly name = 'NotStarted';
   readonly exitCode: number;
@@ -34,40 +34,36 @@ interface Reason {
   readonly why: string;
 }
 
-/** As shells say it. */
+/** The exit codes that shells use. */
 const notStarted: Readonly<Record<string, Reason | undefined>> = {
-  EACCES: { exitCode: 126, why: 'it may not be executed' },
-  ENOENT: { exitCode: 127, why: 'there is no such command' },
+  EACCES: { exitCode: 126, why: 'not executable' },
+  ENOENT: { exitCode: 127, why: 'command not found' },
 };
 
 export interface ChildOptions {
-  /** Ends the child when it aborts: asks first, insists after five seconds. The child does not outlive this process then. */
+  /** On abort, sends SIGTERM, and SIGKILL after `graceMs`. With a signal, the child also never outlives this process. */
   readonly signal?: AbortSignal;
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** For its standard input; the terminal's otherwise. */
+  /** Data for the child's stdin, which is otherwise inherited. */
   readonly input?: Uint8Array | string;
 }
 
-/** The exit code for the end by a signal, as shells say it. */
+/** The shell convention for the exit code of a process killed by a signal. */
 export const signalCode = (name: NodeJS.Signals): number => 128 + constants.signals[name];
 
-/**
- * The words of a command behind `--`.
- *
- * @throws UsageError when there are none, or the first is empty.
- */
+/** Validates the command after `--`. Throws UsageError if it is missing or empty. */
 export function commandOf(words: readonly string[], otherwise = ''): readonly string[] {
   if (words.length > 0 && words[0] !== '') return words;
-  throw new UsageError(`there is no command to run: give one behind --${otherwise}`);
+  throw new UsageError(`there is no command to run: give one after --${otherwise}`);
 }
 
-/** Runs a command to its end; its exit code, or 128 and the signal that ended it, as shells say it. */
+/** Resolves to the exit code, or to 128 plus the number of the signal that killed the command. */
 export async function runChild(words: readonly string[], options: ChildOptions): Promise<number> {
   const { signal, input } = options;
   const env = { ...options.env };
   const stdio = [input === undefined ? 'inherit' : 'pipe', 'inherit', 'inherit'] as const;
-  // At a terminal the keys reach everything that belongs to the command. Elsewhere it gets a process group of its own, so that
-  // our signals reach the parts of a pipeline, too, and nothing of it works on when the lock is lost.
+  // On a terminal, Ctrl-C already reaches all processes of the command. Otherwise it gets its own process group, so
+  // that losing the lock stops a whole pipeline.
   const isGroup = signal !== undefined && !isAtTerminal();
   if (signal !== undefined) refuseUnknown(words[0], env);
   const { child, dismiss } =
@@ -92,7 +88,7 @@ export async function runChild(words: readonly string[], options: ChildOptions):
 
 const isAtTerminal = (): boolean => [process.stdin, process.stdout, process.stderr].some(({ isTTY }) => isTTY);
 
-/** Looked for as the system does: the shell in front of the command would say it in its own words. */
+/** Searches PATH first, because the wrapper shell would print its own error for a missing command. */
 function refuseUnknown(command: string, { PATH = '/bin:/usr/bin' }: NodeJS.ProcessEnv): void {
   const files = command.includes('/') ? [command] : PATH.split(':').map((folder) => join(folder || '.', command));
   const found = files.flatMap((file) => statSync(file, { throwIfNoEntry: false }) ?? []);
@@ -112,11 +108,11 @@ function endOf(child: ChildProcess, command: string): Promise<number> {
 
 const pollMs = 20;
 
-/** The child and its own children, as far as they can be identified. */
+/** The child, and its process group if it leads one. */
 class Family {
   readonly #child: ChildProcess;
   readonly #isGroup: boolean;
-  /** The last signal that asked it to end. */
+  /** The last terminating signal sent; null if none. */
   #told: NodeJS.Signals | null = null;
 
   constructor(child: ChildProcess, isGroup: boolean) {
@@ -124,7 +120,7 @@ class Family {
     this.#isGroup = isGroup;
   }
 
-  /** False when nobody is left. */
+  /** Returns false if no process is left. */
   kill(name: NodeJS.Signals | 0): boolean {
     if (name !== 0 && ending.includes(name)) this.#told = name;
     if (!this.#isGroup || this.#child.pid === undefined) return this.#child.kill(name);
@@ -137,12 +133,12 @@ class Family {
   }
 
   /**
-   * Resolves when all processes that were told to end with the child have ended, because only then has the protected
-   * work stopped. Processes that the command leaves behind when it ends by itself are its own responsibility.
+   * If the child was signaled, waits for its whole group to exit, since only then has the protected work stopped.
+   * Background processes of a child that exited normally are left alone.
    */
   async end(): Promise<void> {
     if (!this.#isGroup || (this.#told === null && this.#child.signalCode === null)) return;
-    // Shells let what they run in the background ignore the signals of the keyboard.
+    // Background jobs of a shell ignore SIGINT and SIGQUIT.
     if (this.#told !== 'SIGTERM') this.kill('SIGTERM');
     for (const late = performance.now() + graceMs; this.kill(0); await sleep(pollMs)) {
       if (performance.now() < late) continue;
@@ -161,9 +157,8 @@ function passSignals(family: Family): () => void {
   const pass = (name: NodeJS.Signals): void => {
     if (!fromKeyboard.includes(name) || !isAtTerminal()) family.kill(name);
   };
-  // Both processes stop and continue together, because a stopped process cannot keep the hold that the child relies on.
-  // At a terminal, the child may clean up before it stops. Without one, its process group may be an orphan, in which
-  // the kernel drops SIGTSTP.
+  // Suspend and resume together, because a suspended corral cannot keep the child's lock. SIGTSTP lets the child clean
+  // up, but without a terminal its group may be orphaned, and the kernel would drop that signal.
   const stop = (): void => {
     family.kill(isAtTerminal() ? 'SIGTSTP' : 'SIGSTOP');
     process.kill(process.pid, 'SIGSTOP');

@@ -1,6 +1,6 @@
 // The parts of the process that a command may use. main.ts creates one; tests create their own.
 
-/** The streams of a terminal, for those who edit lines on it. */
+/** The streams of a terminal, for line editing. */
 export interface Terminal {
   readonly input: NodeJS.ReadableStream;
   readonly output: NodeJS.WritableStream;
@@ -8,19 +8,19 @@ export interface Terminal {
 
 export interface Context {
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** Data. */
+  /** Receives the command's results. */
   readonly stdout: { write(bytes: Uint8Array | string): unknown; readonly isTTY?: boolean | undefined };
-  /** Resolves when all of it has left this process; rejects when it could not. For what is only done when somebody has it. */
+  /** Resolves once stdout is flushed; rejects on a write error. `queue take` awaits it before acknowledging an item. */
   written?(): Promise<void>;
-  /** Talk: notices, questions, errors. */
+  /** Receives notices, prompts and errors. */
   readonly stderr: { write(text: string): unknown; readonly isTTY?: boolean | undefined };
   readonly stdin: AsyncIterable<Uint8Array | string> & { readonly isTTY?: boolean | undefined };
-  /** Present when standard input and output are one. */
+  /** Set only if both stdin and stdout are a terminal. */
   readonly terminal?: Terminal | undefined;
   readFile(path: string): Promise<Uint8Array>;
   /**
-   * Aborts on the first signal that asks to end; the message of the reason is its name. From the first call on, that one no
-   * longer ends the process.
+   * Aborts on the first terminating signal, whose name is the reason's message. After the first call, that signal no
+   * longer kills the process.
    */
   interrupted(): AbortSignal;
 }

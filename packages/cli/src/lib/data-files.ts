@@ -1,10 +1,10 @@
-// The common part of the commands on data files. They work without a server.
+// Helpers for the commands that read data directories without a server.
 
 import { existsSync, readdirSync } from 'node:fs';
 import type { DataDirectories, Diagnosis } from '@corral/server';
 import { UsageError } from './exit-codes.ts';
 
-/** Directories that are there: a wrong name is a mistake on the command line, not an empty directory. */
+/** Throws UsageError for a missing directory, so that a typo is not mistaken for empty data. */
 export function existing(directories: DataDirectories): DataDirectories {
   for (const dir of [directories.dataDir, directories.dataLogDir]) {
     if (dir !== undefined && !existsSync(dir)) throw new UsageError(`${dir} does not exist`);
@@ -13,8 +13,8 @@ export function existing(directories: DataDirectories): DataDirectories {
 }
 
 /**
- * Snapshots without a single log, and no dataLogDir named: the logs are most likely in a directory of their own, and what was
- * written since the last snapshot is in them.
+ * True if there are no logs and no dataLogDir was given. The transactions after the last snapshot are then probably in
+ * another directory.
  */
 export function missesLogs({ dataLogDir }: DataDirectories, { logDir }: Diagnosis): boolean {
   return dataLogDir === undefined && existsSync(logDir) && !readdirSync(logDir).some((name) => name.startsWith('log.'));

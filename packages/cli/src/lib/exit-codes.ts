@@ -6,25 +6,25 @@ export const exitCodes = {
   ok: 0,
   /** The operation was refused. */
   failed: 1,
-  /** The command line makes no sense. */
+  /** Invalid arguments. */
   usage: 2,
-  /** No server could be reached, or the link broke. */
+  /** No server was reachable, or the connection was lost. */
   connect: 3,
   /** Not allowed, or the credentials were refused. */
   auth: 4,
   notFound: 5,
-  /** Exists already, has another version, or has children. */
+  /** NodeExists, BadVersion or NotEmpty. */
   conflict: 6,
   timeout: 124,
 } as const;
 export type ExitCode = (typeof exitCodes)[keyof typeof exitCodes];
 
-/** A mistake on the command line that the parser cannot see. */
+/** An invalid argument that the option parser cannot detect. */
 export class UsageError extends Error {
   override readonly name = 'UsageError';
 }
 
-/** Results of commands that correspond to an error of the client, with the same exit code. */
+/** An error that gets the same exit code as the client error `code`. */
 export class CodedError extends Error {
   override readonly name: string = 'CodedError';
   readonly code: ZkErrorCode;
@@ -35,7 +35,7 @@ export class CodedError extends Error {
   }
 }
 
-/** The findings are printed already. This makes the command fail with one line and exit code 1. */
+/** Fails a command with a one-line summary and exit code 1, after it has printed its findings. */
 export class ProblemsFound extends Error {
   override readonly name = 'ProblemsFound';
 }
@@ -59,27 +59,24 @@ const byCode: { readonly [C in ZkErrorCode]?: ExitCode } = {
 
 const fileProblems: Readonly<Record<string, string | undefined>> = {
   EACCES: 'permission denied',
-  EEXIST: 'it is there already',
-  EISDIR: 'it is a folder',
-  ENOENT: 'there is no such file or folder',
-  ENOTDIR: 'a part of the path is not a folder',
+  EEXIST: 'already exists',
+  EISDIR: 'is a directory',
+  ENOENT: 'no such file or directory',
+  ENOTDIR: 'a part of the path is not a directory',
 };
 
-/**
- * Describes a problem with a file that the command line names, which is a usage error and not a problem of the data.
- * Undefined for other errors.
- */
+/** Describes a file system error that a wrong path argument causes. Undefined for other errors. */
 export function fileProblem(error: unknown): string | undefined {
   if (!(error instanceof Error) || !('syscall' in error) || !('code' in error)) return undefined;
   const problem = fileProblems[String(error.code)];
   if (problem === undefined) return undefined;
-  // A failed read does not say of which file.
-  return `${'path' in error ? String(error.path) : 'a file that was named'}: ${problem}`;
+  // Errors of read() carry no path.
+  return `${'path' in error ? String(error.path) : 'the input file'}: ${problem}`;
 }
 
-/** Judges by shape instead of class, so that no command has to load the client to be told that it failed. */
+/** Checks properties instead of classes, to avoid loading the client package. */
 export function exitCodeOf(error: unknown): ExitCode {
-  // The client's errors for invalid values.
+  // The client throws TypeError and RangeError for invalid arguments.
   const isMistaken = [UsageError, TypeError, RangeError].some((kind) => error instanceof kind);
   if (isMistaken || fileProblem(error) !== undefined) return exitCodes.usage;
   if (!(error instanceof Error) || !('code' in error) || typeof error.code !== 'string') return exitCodes.failed;

@@ -1,4 +1,4 @@
-// Lines of standard input, without their ends. Each is passed on as it arrives.
+// Streams the lines of stdin, without line endings.
 
 import { isUtf8 } from 'node:buffer';
 import { notUtf8, splitLines } from '@corral/server/text';

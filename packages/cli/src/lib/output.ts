@@ -1,5 +1,5 @@
-// How data is printed. JSON is a stable interface: zxids and session ids are hex strings, times are ISO 8601, data is
-// text where it is valid UTF-8 and base64 where it is not.
+// Output formats. JSON is a stable interface: zxids and session ids are hex strings, times are ISO 8601, and data is
+// text if it is valid UTF-8, otherwise base64.
 
 import type { Data, Stat } from '@corral/client';
 import type { Context } from './context.ts';
@@ -56,7 +56,7 @@ export async function printJson(context: Context, format: OutputFormat, value: o
   else context.stdout.write(`${JSON.stringify(value, null, format === 'json' ? 2 : 0)}\n`);
 }
 
-/** Columns are the fields of the rows; one row alone stands upright. */
+/** One column per field. A single row is transposed into name and value columns. */
 async function table(rows: readonly object[]): Promise<string> {
   const { boxTable } = await import('./box-table.ts');
   const cell = (value: unknown): string =>

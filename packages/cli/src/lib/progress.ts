@@ -1,4 +1,4 @@
-// A line on the terminal that counts while something long is going on. Elsewhere it says nothing: logs are for results.
+// A progress indicator on stderr. It prints nothing unless stderr is a terminal.
 
 import type { Context } from './context.ts';
 import { control } from './terminal.ts';
@@ -11,7 +11,7 @@ export interface Progress {
 const everyMs = 100;
 const barWidth = 24;
 
-/** With a total it is a bar. */
+/** Shows a bar if `total` is known, otherwise a counter. */
 export function progress({ stderr }: Context, what: string, total?: number): Progress {
   if (stderr.isTTY !== true) return { count: () => undefined, end: () => undefined };
   let shownAt = 0;
@@ -30,7 +30,7 @@ export function progress({ stderr }: Context, what: string, total?: number): Pro
   };
 }
 
-/** Several changes, one after the other. When one fails, the caller is told how many were made: they stay. */
+/** Shows progress. On failure, reports how many changes were made, since they are not rolled back. */
 export async function countingChanges(
   context: Context,
   total: number,

@@ -3,7 +3,7 @@
 import { UsageError } from './exit-codes.ts';
 import { hex } from './output.ts';
 
-/** In hex, with or without 0x, as the other commands print it. */
+/** Parses a session id in hex, with or without 0x. */
 export function parseSession(text: string): string {
   const [, digits] = /^(?:0x)?([0-9a-f]{1,16})$/i.exec(text) ?? [];
   if (digits === undefined) throw new UsageError(`"${text}" is not a session such as 0x100000a2b3c0001`);

@@ -1,3 +1,3 @@
-/** A word for a command line that somebody will paste into a shell, whatever is in it. */
+/** Quotes an argument so that it is safe to paste into a shell. */
 export const shellWord = (text: string): string =>
   /^[\w.,:/@=+-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { control, harmless, isPlain, oneLine, printable } from './terminal.ts';
 
-/** Everything that a terminal may obey or that deceives its reader, as far as one code unit does. */
+/** Every single code unit that can control a terminal or disguise text. */
 const hostile = [
   ...Array.from({ length: 0x20 }, (_, code) => code),
   0x7f,
@@ -19,8 +19,8 @@ function streams(isTTY: boolean) {
   return { written, ...printable({ stdout: { isTTY, write }, stderr: { isTTY, write } }) };
 }
 
-describe('what reaches a terminal', () => {
-  it('has no character to obey but line end and tab, on either stream, as text and as bytes', () => {
+describe('terminal output', () => {
+  it('escapes all control characters but newline and tab, on both streams, in text and bytes', () => {
     const { written, stdout, stderr } = streams(true);
     for (const one of hostile) {
       stdout.write(`a${one}b`);
@@ -35,27 +35,27 @@ describe('what reaches a terminal', () => {
     expect(written).toHaveLength(3 * hostile.length);
   });
 
-  it('keeps the line ends of other systems, and every script', () => {
+  it('keeps CRLF and non-Latin text', () => {
     const { written, stdout } = streams(true);
     stdout.write('a\r\nb\r\n中文 é 👩‍👩‍👧');
     expect(written).toEqual(['a\r\nb\r\n中文 é 👩‍👩‍👧']);
   });
 
-  it('shows bytes that are no text as such', () => {
+  it('replaces invalid UTF-8', () => {
     const { written, stdout } = streams(true);
     stdout.write(Buffer.from([0x41, 0x9b, 0x42, 0xff]));
     expect(written).toEqual(['A\ufffdB\ufffd']);
   });
 
-  it('lets through what the program itself wants, and nothing that looks like it', () => {
+  it('passes our own escape sequences, but no imitation', () => {
     const { written, stdout } = streams(true);
     stdout.write(`${control('[31m')}\u001b[32mred${control('[39m')}`);
     expect(written).toEqual(['\u001b[31m\\u001b[32mred\u001b[39m']);
   });
 });
 
-describe('what goes into a pipe', () => {
-  it('is exact when it is data, and cannot steer the terminal at its end when it is text', () => {
+describe('piped output', () => {
+  it('keeps bytes exact, and escapes control characters in text', () => {
     const { written, stdout } = streams(false);
     const bytes = Buffer.from('\u001b[2J\u0000\u202e');
     stdout.write(bytes);
@@ -65,12 +65,12 @@ describe('what goes into a pipe', () => {
 });
 
 describe('a line', () => {
-  it('cannot begin another one', () => {
+  it('cannot contain a newline', () => {
     expect(oneLine('a\nb\r\nc\rd')).toBe('a\\u000ab\\u000d\\u000ac\\u000dd');
     expect(harmless('a\nb\u001b')).toBe('a\nb\\u001b');
   });
 
-  it('is plain when all of it is shown', () => {
+  it('is plain if it has no control characters', () => {
     for (const one of hostile) expect(isPlain(`a${one}b`)).toBe(false);
     expect(isPlain('/a b/中文')).toBe(true);
   });

@@ -1,9 +1,6 @@
-// The one way to standard output and standard error. Names, data, access lists and what servers say of themselves come from
-// others, and a terminal obeys the control characters in them: titles, colours, cleared lines, text that reads backwards. So
-// they are written as \uXXXX here, whatever command prints them.
-//
-// Text keeps its line ends and tabs. Bytes are data for another program: they arrive unchanged unless that program is a
-// terminal.
+// Sanitizes all output. Node names, data, ACLs and server responses are untrusted, and a terminal would interpret their
+// control characters, so these are written as \uXXXX. Text keeps its newlines and tabs. Bytes pass unchanged unless
+// stdout is a terminal.
 
 import { randomUUID } from 'node:crypto';
 import type { Context } from './context.ts';
@@ -13,12 +10,9 @@ import type { Context } from './context.ts';
  * return, DEL, and C1.
  */
 const controls = String.raw`\u0000-\u0008\u000b\u000c\u000e-\u001f\u007f-\u009f`;
-/**
- * Characters that change how the surrounding text is displayed: marks and overrides of direction, and line ends that no
- * program splits at.
- */
+/** Bidirectional controls and Unicode line separators, which change how the surrounding text is displayed. */
 const disguises = String.raw`\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069`;
-/** Begins every sequence of our own. No text of others can hold it. */
+/** A random prefix for our own escape sequences, which untrusted text cannot forge. */
 const own = `\u001b${randomUUID()}`;
 
 const inPipes = new RegExp(String.raw`${own}|[${controls}]|\r(?!\n)`, 'g');
@@ -31,16 +25,16 @@ const codeOf = (character: string): string => `\\u${character.charCodeAt(0).toSt
 /** A control sequence that reaches the terminal, such as `[31m`. */
 export const control = (sequence: string): string => `${own}${sequence}`;
 
-/** Whether all characters of a text are shown, on one line. */
+/** True if the text has no control characters, newlines or tabs. */
 export const isPlain = (text: string): boolean => text.search(special) < 0;
 
-/** For text that is a line or a cell: it cannot begin another one. */
+/** Escapes newlines, so that a value cannot forge another line of output. */
 export const oneLine = (text: string): string => text.replace(/\r?\n|\r/g, escaped);
 
-/** Text without anything to obey, line ends apart; for what is measured before it is printed. */
+/** Escapes control characters except newline and tab. Use it on text whose width is measured before printing. */
 export const harmless = (text: string): string => text.replace(onTerminals, escaped);
 
-/** The streams of a context, made safe. */
+/** Wraps stdout and stderr so that they escape control characters. */
 export function printable<C extends Pick<Context, 'stdout' | 'stderr'>>(context: C): C {
   const { stdout, stderr } = context;
   const text = (found: string, isTTY: boolean | undefined): string =>

@@ -1,11 +1,11 @@
-// Waiting for as long as somebody says. Timers of the platform count 32 bits: after 25 days and more they would fire at once.
+// Timers for delays of any length. setTimeout fires immediately beyond 2^31 ms, about 25 days.
 
 import { systemClock } from '@corral/client';
 
 /** Aborts after `ms` milliseconds with a TimeoutError. Does not keep the process alive. */
 export function timeLimit(ms: number): AbortSignal {
   const limit = new AbortController();
-  const reason = new DOMException(`nothing came within ${ms / 1000} s`, 'TimeoutError');
+  const reason = new DOMException(`timed out after ${ms / 1000} s`, 'TimeoutError');
   systemClock.after(ms, () => limit.abort(reason), 'released');
   return limit.signal;
 }

@@ -8,7 +8,7 @@ import { oneLine } from './terminal.ts';
 
 export const warn = ({ stderr }: Context, problem: string): void => void stderr.write(`warning: ${oneLine(problem)}\n`);
 
-/** Names the place of any error that `read` throws. */
+/** Rethrows any error of `read` as a UsageError prefixed with `where`. */
 export function located<T>(where: string, read: () => T): T {
   try {
     return read();
@@ -35,7 +35,7 @@ export const decodePem = (name: string, bytes: Uint8Array): string =>
     .map((line) => line.trim())
     .join('\n');
 
-/** Like JSON.parse, which would drop all but the last value of a duplicate key. The comment key "//" may repeat. */
+/** JSON.parse that rejects duplicate keys. The comment key "//" may repeat. */
 export function parseJson(text: string): unknown {
   const value = parseWithLine(text);
   const open: Set<string>[] = [];
@@ -55,7 +55,7 @@ export function parseJson(text: string): unknown {
 const lineAt = (text: string, index: number): string =>
   text.trimEnd().includes('\n') ? ` (line ${text.slice(0, index).split('\n').length})` : '';
 
-/** Finding an unexpected token takes some twenty parses. */
+/** Limits the search for an error's position, which parses the text about twenty times. */
 const searchedLengthMax = 8 << 20;
 
 function parseWithLine(text: string): unknown {

@@ -1,4 +1,4 @@
-// Values as people write them on a command line.
+// Parsers for command-line values.
 
 import { constants } from 'node:buffer';
 import type { Context } from './context.ts';
@@ -7,7 +7,7 @@ import { decodeFile } from './user-input.ts';
 
 const unitMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
-/** 30 years and more are a mistake in the unit. */
+/** About 30 years. A longer duration must have the wrong unit. */
 const durationMsMax = 1e12;
 
 /** `500ms`, `5s`, `2m`, `1h`, `7d`; a bare number is milliseconds, as in every setting of ZooKeeper. */
@@ -44,7 +44,7 @@ async function readAll(input: AsyncIterable<Uint8Array | string>): Promise<Uint8
   return Buffer.concat(chunks);
 }
 
-/** A whole number from 0 on. */
+/** Parses a non-negative integer. */
 export function parseCount(text: string): number {
   if (/^\d+$/.test(text) && Number.isSafeInteger(Number(text))) return Number(text);
   throw new UsageError(`"${text}" is not a whole number, or too large`);

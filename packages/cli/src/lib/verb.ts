@@ -1,11 +1,11 @@
-// The common part of the files in commands/: examples in the help, lines of text, colours, questions.
+// Helpers for commands: help examples, line output, colors and confirmation prompts.
 
 import type { Command } from 'commander';
 import type { Context } from './context.ts';
 import { UsageError } from './exit-codes.ts';
 import { control, oneLine } from './terminal.ts';
 
-/** Ends a command's help with command lines that work. A command of commands gives each of them those that are its own. */
+/** Appends examples to a command's help, and the matching ones to each subcommand's help. */
 export function examples(command: Command, ...lines: readonly string[]): void {
   command.addHelpText('after', `\nExamples:\n${lines.map((line) => `  $ corral ${line}\n`).join('')}`);
   for (const part of command.commands) {
@@ -14,7 +14,7 @@ export function examples(command: Command, ...lines: readonly string[]): void {
   }
 }
 
-/** A line for each row, whatever is in it. */
+/** Exactly one line per row: embedded newlines are escaped. */
 export const lines = (rows: readonly string[]): string => rows.map(line).join('');
 
 export const line = (row: string): string => `${oneLine(row)}\n`;
@@ -31,7 +31,7 @@ const styles = {
 
 export type Colors = Readonly<Record<keyof typeof styles, (text: string) => string>>;
 
-/** Styles for a terminal that wants them; without one, text as it is. */
+/** The styles do nothing unless the stream is a terminal and color is enabled. */
 export function colorsFor(stream: { readonly isTTY?: boolean | undefined }, context: Context, color: boolean): Colors {
   const isOn = color && stream.isTTY === true && context.env['NO_COLOR'] === undefined;
   const style =
@@ -42,7 +42,7 @@ export function colorsFor(stream: { readonly isTTY?: boolean | undefined }, cont
   return Object.fromEntries(all) as Colors;
 }
 
-/** Asks on the terminal; without one only -y says yes. */
+/** Prompts for confirmation unless -y is given. Throws UsageError if stdin is not a terminal. */
 export async function confirmed(context: Context, globals: { readonly yes: boolean }, question: string): Promise<boolean> {
   if (globals.yes) return true;
   if (context.stdin.isTTY !== true) throw new UsageError(`${question}: confirm with -y`);
@@ -53,7 +53,6 @@ export async function confirmed(context: Context, globals: { readonly yes: boole
 
 export { byteText, counted } from '@corral/protocol';
 
-/** Resolves when it aborts. */
 export const aborted = (signal: AbortSignal): Promise<void> =>
   new Promise((resolve) => {
     if (signal.aborted) resolve();

@@ -1,4 +1,4 @@
-// Reads and changes the access rules of an ensemble, and puts the servers' refusals into words.
+// Reads and updates the access rules of an ensemble, and explains the server's errors.
 
 import { ZkError } from '@corral/client';
 import type { ZkErrorCode } from '@corral/client';
@@ -50,7 +50,7 @@ export async function readRules({ client, call }: Task): Promise<{ document: Acc
   }
 }
 
-/** Starts again when somebody else has changed the rules meanwhile. */
+/** Retries if another client has changed the rules concurrently. */
 export async function changeRules(task: Task, change: Change): Promise<AccessDocument> {
   const { client, call } = task;
   for (;;) {
@@ -68,7 +68,7 @@ export async function changeRules(task: Task, change: Change): Promise<AccessDoc
   }
 }
 
-/** An Apache leader does not know the scheme of the seal. */
+/** An Apache leader rejects the ACL scheme that protects the rules node. */
 function underApache(error: unknown): never {
   throw ZkError.is(error, 'InvalidAcl') ? new CodedError('NewConfigNoQuorum', refusals.NewConfigNoQuorum!) : error;
 }
@@ -84,7 +84,10 @@ export function encodeRules(document: AccessDocument): Uint8Array {
   return data;
 }
 
-/** Hand-written rules as UTF-8. A server would drop a duplicate key, garble another encoding, and name no cause. */
+/**
+ * Validates user-written rules and encodes them as UTF-8. A server would drop a duplicate key, garble another encoding,
+ * or reject them without a reason.
+ */
 export function checkedRules(input: Uint8Array | string): Uint8Array {
   try {
     const text = typeof input === 'string' ? input : decodeFile('the file', input);

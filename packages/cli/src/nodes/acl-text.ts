@@ -1,4 +1,4 @@
-// Access lists as people write them: `world:anyone:r,digest:user:hash:cdrwa`, or a name for the usual ones.
+// Parses and formats ACLs: `world:anyone:r,digest:user:hash:cdrwa`, or a name such as `readOnly`.
 
 import { createHash } from 'node:crypto';
 import type { Acl, AclName } from '@corral/client';
@@ -23,15 +23,15 @@ export function parseAclText(text: string): AclName | Acl[] {
 export function parseEntry(text: string): Acl {
   const [first, last] = [text.indexOf(':'), text.lastIndexOf(':')];
   if (first < 0 || first === last) {
-    throw new UsageError(`"${text}" is not an access rule: give scheme:id:perms, such as world:anyone:r`);
+    throw new UsageError(`"${text}" is not an ACL entry: give scheme:id:perms, such as world:anyone:r`);
   }
   const rule = { scheme: text.slice(0, first), id: text.slice(first + 1, last), perms: bitsOf(text.slice(last + 1)) };
   if (!isMasked(rule)) return rule;
   const advice = 'corral acl hash user:password makes the real one';
-  throw new UsageError(`"${text}" has the mask of a hash, which fits no password: ${advice}`);
+  throw new UsageError(`"${text}" has a masked hash, which matches no password: ${advice}`);
 }
 
-/** Whether a server has put `x` in the place of the hash: it shows that only to those who may administrate the node. */
+/** True if the server replaced the digest hash with `x`, as it does for clients without the admin permission. */
 export const isMasked = ({ scheme, id }: Acl): boolean => scheme === 'digest' && /^[^:]*:x$/.test(id);
 
 function bitsOf(text: string): number {

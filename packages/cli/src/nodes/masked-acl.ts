@@ -1,6 +1,5 @@
-// Servers show the access list of a node to whoever may read it, but the hash of a digest only to those who may administrate
-// it: `bob:x` stands in its place. Written into a copy, that would be the rule for a user nobody is, and the owner would be
-// locked out of the copy for good. So lists with a mask are never written.
+// Servers mask digest hashes as `bob:x` for clients without the admin permission. A copy with such an ACL would lock
+// its owner out permanently, so masked ACLs are never written.
 
 import type { Acl } from '@corral/client';
 import { perms } from '@corral/protocol';
@@ -18,18 +17,17 @@ const masked = (rule: Acl): Acl => (rule.scheme === 'digest' ? { ...rule, id: ru
 
 const keyOf = (acl: readonly Acl[]): string => acl.map(aclEntryText).toSorted().join(',');
 
-/** Whether two lists are the same; null when a mask hides that. */
+/** Compares two ACLs. Null if masked hashes make the result unknown. */
 export function isSameAcl(a: readonly Acl[], b: readonly Acl[]): boolean | null {
   if (!hasMask(a) && !hasMask(b)) return keyOf(a) === keyOf(b);
   return keyOf(a.map(masked)) === keyOf(b.map(masked)) ? null : false;
 }
 
-export const noAclHelp = 'leave the access lists out: the copies are open to everybody';
+export const noAclHelp = 'do not copy ACLs; the copies will be open to all clients';
 
 /**
- * The nodes with access lists that may be written: their own, or with `acl: false` the open one.
- *
- * @throws CodedError when a list is masked; it names the nodes, before anything is written.
+ * Returns the nodes with ACLs that are safe to write: their own, or the open ACL for `acl: false`. Throws CodedError,
+ * listing the nodes, if an ACL is masked.
  */
 export function writable<N extends CopiedNode>(
   nodes: readonly N[],
@@ -42,8 +40,8 @@ export function writable<N extends CopiedNode>(
   const more = hidden.length > shownMax ? `\n  and ${hidden.length - shownMax} more` : '';
   throw new CodedError(
     'NoAuth',
-    `the access lists of these nodes came with masked hashes; a copy would lock their owners out:\n  ` +
+    `the ACLs of these nodes came with masked hashes; a copy would lock their owners out:\n  ` +
       `${hidden.slice(0, shownMax).join('\n  ')}${more}\n` +
-      `give --auth of somebody who may administrate them, or leave access lists out with --no-acl`,
+      `give --auth with the admin permission on them, or omit ACLs with --no-acl`,
   );
 }

@@ -1,10 +1,9 @@
-// The kind of a node, as far as a client can tell. Servers do not say whether a node is a container or has a TTL: both
-// look persistent.
+// The node type that a Stat reveals. Container and TTL nodes look persistent to clients.
 
 import type { Stat } from '@corral/client';
 import { hex } from '../lib/output.ts';
 
 export const isEphemeral = ({ ephemeralOwner }: Stat): boolean => ephemeralOwner !== 0n;
 
-/** For a listing; nothing for the usual kind. */
+/** Empty for a persistent node. */
 export const kindText = (stat: Stat): string => (isEphemeral(stat) ? `ephemeral of ${hex(stat.ephemeralOwner)}` : '');

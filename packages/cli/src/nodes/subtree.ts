@@ -1,4 +1,4 @@
-// Reading a part of a tree whole, and writing it somewhere else: the ground of cp, mv, export, import, diff and sync.
+// Reads a subtree into memory, for cp, mv, export, import, diff and sync.
 
 import type { Acl, CallOptions, Client, CreateOptions, Data } from '@corral/client';
 import { checkDataBytes, checkNodeCount } from './capacity.ts';
@@ -6,27 +6,24 @@ import { isEphemeral } from './node-kind.ts';
 import { ifThere, inWindows, joined, walk } from './walk.ts';
 
 export interface CopiedNode {
-  /** Below the top: '' for the top itself, `/a/b` for others. */
+  /** Relative to the subtree root: '' for the root, `/a/b` for a descendant. */
   readonly path: string;
-  /**
-   * Nodes that are read from a server count as persistent, as far as the server reports their kind; a file may name
-   * other kinds.
-   */
+  /** Always 'persistent' if read from a server, which does not reveal the other types. */
   readonly type: 'persistent' | 'container' | 'ttl';
   readonly ttl?: number;
   /** Null for a node without data. */
   readonly data: Uint8Array | null;
   readonly acl: readonly Acl[];
   readonly ctime: Date;
-  /** When it was read: what has changed since has another one. */
+  /** The data version at the time of the read, for conditional writes. */
   readonly version: number;
 }
 
 export interface Copied {
   readonly nodes: readonly CopiedNode[];
-  /** Paths of ephemerals, which belong to somebody's session and are not copied. */
+  /** Paths of ephemeral nodes, which are not copied. */
   readonly skipped: readonly string[];
-  /** A snapshot has access rules, which are not copied. */
+  /** True if the source snapshot contains access rules, which are not copied. */
   readonly hasRules?: boolean;
 }
 
@@ -37,7 +34,7 @@ export const placed = (top: string, path: string): string => (path === '' ? top 
 export const isWithin = (path: string, top: string): boolean =>
   path === top || path.startsWith(top === '/' ? '/' : `${top}/`);
 
-/** The server's own nodes stay where they are. */
+/** True for /zookeeper and its descendants. */
 export const isOwn = (path: string): boolean => path === '/zookeeper' || path.startsWith('/zookeeper/');
 
 export async function readNodes(
@@ -78,7 +75,7 @@ export function createOptionsOf({ type, ttl, acl }: Pick<CopiedNode, 'type' | 't
   return type === 'ttl' ? { mode: 'ttl', ttl: ttl ?? 1, acl } : { mode: type, acl };
 }
 
-/** All missing parents of a path, as persistent nodes. */
+/** Creates the missing ancestors of a path as persistent nodes. */
 export async function createParents(client: Client, path: string, call: CallOptions): Promise<void> {
   let parent = '/';
   for (const name of path.split('/').slice(1, -1)) {

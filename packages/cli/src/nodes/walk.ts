@@ -1,25 +1,24 @@
-// Walks a tree from the top, parents before their children. The answer is not one moment in time: nodes that vanish
-// during the walk are left out.
+// Walks a subtree in pre-order. The result is not a consistent snapshot: nodes deleted during the walk are skipped.
 
 import type { CallOptions, Client, Stat } from '@corral/client';
 import { hasCode } from '../lib/exit-codes.ts';
 
 export interface WalkedNode {
   readonly path: string;
-  /** 0 for the top of the walk. */
+  /** 0 for the root of the walk. */
   readonly depth: number;
   readonly stat: Stat;
-  /** In order. Empty when they may not be listed. */
+  /** Sorted. Empty if listing was denied. */
   readonly children: readonly string[];
 }
 
 export interface WalkOptions {
   readonly maxDepth?: number;
-  /** False leaves a node out, with everything below it. */
+  /** Return false to skip a node and its descendants. */
   readonly enters?: (path: string) => boolean;
   /**
-   * Called for nodes whose children may not be listed; without it such a node ends the walk with its error. The node
-   * itself is left out if the server refuses its Stat as well.
+   * Called when listing a node fails with NoAuth; without it, the walk throws. The node is skipped if its Stat is
+   * denied too.
    */
   readonly onDenied?: (path: string) => void;
 }
@@ -31,7 +30,7 @@ const windowBytes = 1 << 20;
 
 export const joined = (path: string, name: string): string => (path === '/' ? `/${name}` : `${path}/${name}`);
 
-/** The top and all nodes below it, depth first, names in order. */
+/** Yields `top` and its descendants, depth first and sorted by name. */
 export async function* walk(
   client: Client,
   top: string,
@@ -98,10 +97,10 @@ async function visit(
   }
 }
 
-/** Null for a node that is gone. */
+/** Maps NoNode to null. */
 export const ifThere = <T>(answer: Promise<T>): Promise<T | null> => nullOn('NoNode', answer);
 
-/** Null for a request that is refused. */
+/** Maps NoAuth to null. */
 export const ifAllowed = <T>(answer: Promise<T>): Promise<T | null> => nullOn('NoAuth', answer);
 
 async function nullOn<T>(code: string, answer: Promise<T>): Promise<T | null> {
@@ -134,7 +133,7 @@ export function* windows<T>(items: Iterable<T>, bytesOf: (item: T) => number = (
   if (window.length > 0) yield window;
 }
 
-/** Work on many items, a window at a time, results in order. */
+/** Maps items with bounded concurrency, preserving their order. */
 export async function inWindows<T, R>(
   items: Iterable<T>,
   work: (item: T) => Promise<R>,

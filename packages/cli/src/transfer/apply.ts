@@ -12,7 +12,7 @@ import { unthrottled } from './throttle.ts';
 import type { Write } from '../nodes/write.ts';
 
 export async function apply(task: Task, { writes, isSerial }: Plan, context: Context): Promise<void> {
-  // It also creates the parents of a chroot.
+  // The first create also creates the missing ancestors of a chroot.
   const firstCreate = writes.find(({ op }) => op === 'create');
   const stageOf = (write: Write): unknown => (isSerial ? write : write.op === 'setData' ? 'create' : write.op);
   // A stage waits for the one before it: nothing is deleted after a failed create.

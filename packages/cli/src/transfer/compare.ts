@@ -7,15 +7,15 @@ import { isSameAcl } from '../nodes/masked-acl.ts';
 import type { Write } from '../nodes/write.ts';
 
 export interface Difference {
-  /** Below the tops that are compared. */
+  /** Relative to the roots of the compared subtrees. */
   readonly path: string;
-  /** Of the target: it lacks the node, has one too many, or another content. */
+  /** From the target's point of view: 'missing' means that only the source has the node. */
   readonly kind: 'missing' | 'extra' | 'data' | 'acl' | 'acl unknown';
   readonly source: CopiedNode | null;
   readonly target: CopiedNode | null;
 }
 
-/** Parents first. Access lists count when asked for: they often differ between clusters on purpose. */
+/** Lists parents first. Comparing ACLs is optional, because they often differ between ensembles on purpose. */
 export function compare(
   source: readonly CopiedNode[],
   target: readonly CopiedNode[],
@@ -44,20 +44,17 @@ export function compare(
 const isSameData = (a: CopiedNode, b: CopiedNode): boolean =>
   a.data === null || b.data === null ? a.data === b.data : Buffer.compare(a.data, b.data) === 0;
 
-/** The nodes whose access lists get written. */
+/** The source nodes whose ACLs would be written. */
 export const listed = (differences: readonly Difference[]): CopiedNode[] =>
   differences.flatMap(({ kind, source }) => (kind === 'data' || source === null ? [] : [source]));
 
-/**
- * Refuses before anything is written what would stop halfway: a node cannot take the place of an ephemeral one, nor go while
- * it has one below it.
- */
+/** Fails before any write if a node would replace an ephemeral node, or be deleted while it has an ephemeral child. */
 export function refuseEphemerals(differences: readonly Difference[], top: string, ephemerals: readonly string[]): void {
   const places = new Map(differences.map(({ path, kind }) => [placed(top, path), kind]));
   for (const path of ephemerals) {
     const isInTheWay =
       places.get(path) === 'missing' || places.get(path.slice(0, path.lastIndexOf('/')) || '/') === 'extra';
-    if (isInTheWay) throw new UsageError(`${path} is in the way: it is ephemeral, and goes with its session only`);
+    if (isInTheWay) throw new UsageError(`${path} is in the way: it is ephemeral, and belongs to another session`);
   }
 }
 

@@ -23,7 +23,7 @@ export const lengthMarkers = (rows: readonly { path: string }[]): object => ({
   'x-last-path': rows.at(-1)?.path,
 });
 
-/** Why `rows` may not be all the nodes that the author of the document meant, if there is a reason. */
+/** The reason to suspect that the export has lost nodes; undefined if there is none. */
 export function whyIncomplete(document: Record<string, unknown>, rows: readonly unknown[]): string | undefined {
   const { 'x-node-count': count, 'x-last-path': last } = document;
   const paths = new Set(rows.map(pathOf));

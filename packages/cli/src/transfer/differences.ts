@@ -1,4 +1,4 @@
-// Differences between two places, as text and as data.
+// Prints the differences between two subtrees, for `diff` and `snapshot diff`.
 
 import { ProblemsFound } from '../lib/exit-codes.ts';
 import { aclEntryText } from '../nodes/acl-text.ts';
@@ -46,7 +46,7 @@ function describe({ path, kind, source, target }: Difference, { red, green, bold
   if (kind === 'missing') return [red(`- ${shown}  ${preview(source!)}`)];
   if (kind === 'extra') return [green(`+ ${shown}  ${preview(target!)}`)];
   if (kind === 'acl unknown')
-    return [bold(`? ${shown}  cannot tell: hashes are masked for whoever may not administrate it`)];
+    return [bold(`? ${shown}  cannot compare: digest hashes are masked without the admin permission`)];
   const of = kind === 'acl' ? rules : preview;
   return [bold(`~ ${shown}`), red(`  - ${of(source!)}`), green(`  + ${of(target!)}`)];
 }

@@ -1,4 +1,4 @@
-// Exported trees as text: JSON, YAML, or one JSON object a line. The same fields in each, and each is read back.
+// Writes and parses exports. JSON, YAML and ndjson have the same fields.
 
 import { checkOptions, kinds } from '@corral/client';
 import type { OptionCheck } from '@corral/client';
@@ -100,7 +100,7 @@ function parseNodes(rows: readonly unknown[]): CopiedNode[] {
     if (paths.has(path)) throw new UsageError(`the export has the node ${JSON.stringify(path)} twice`);
     paths.add(path);
   }
-  // Parents first, whoever wrote the file.
+  // Sort parents first, since an edited file may be in any order.
   return nodes.toSorted((a, b) => (a.path < b.path ? -1 : 1));
 }
 
@@ -137,7 +137,7 @@ function rowsOf(document: Record<string, unknown>): unknown[] {
 
 const aclChecks = { scheme: kinds.text, id: kinds.text, perms: kinds.text };
 
-/** A misspelt field would leave a node without its data. */
+/** Unknown fields are rejected, because a misspelled one would silently drop data. */
 const nodeChecks: Readonly<Record<keyof NodeJson, OptionCheck>> = {
   path: kinds.text,
   type: kinds.oneOf('persistent', 'container', 'ttl'),
@@ -152,16 +152,16 @@ function refuseStrange(node: NodeJson): void {
   checkOptions('a node', node, nodeChecks);
   const { type, ttl, data, encoding, acl, ctime } = node;
   if (/\p{Surrogate}/u.test(data ?? ''))
-    throw new UsageError('its data has a lone surrogate, which UTF-8 cannot store');
+    throw new UsageError('"data" has a lone surrogate, which UTF-8 cannot store');
   const problem =
     (type === 'ttl') !== (ttl !== undefined)
-      ? 'ttl belongs to the type ttl'
+      ? '"ttl" is required for the type ttl, and invalid for other types'
       : encoding === 'base64' && !isBase64(data ?? '')
-        ? 'its data is no base64'
+        ? '"data" is not valid base64'
         : acl?.length === 0
-          ? 'its access list is empty'
+          ? '"acl" is empty'
           : ctime !== undefined && Number.isNaN(Date.parse(ctime))
-            ? 'its ctime is no time'
+            ? '"ctime" is not a valid time'
             : undefined;
   if (problem !== undefined) throw new UsageError(problem);
   for (const rule of acl ?? []) {
@@ -175,7 +175,7 @@ const isBase64 = (text: string): boolean => Buffer.from(text, 'base64').toString
 
 async function read(text: string): Promise<unknown> {
   const where = 'the export cannot be read';
-  // A comment in front of JSON gets the error of JSON.
+  // A leading `//` comment counts as JSON, so that it gets a JSON error rather than a YAML one.
   const isJson = /^\s*[{/]/.test(text);
   // Counted before parsing, which is what needs the memory.
   const pathKeys = isJson ? /"path"\s*:/g : /^ {0,4}(?:- )?(?:\{ ?)?path:/gm;
@@ -193,11 +193,11 @@ async function read(text: string): Promise<unknown> {
           `a second YAML document begins at line ${problem.linePos?.[0].line}; an export is one document: split the file, or remove that "---"`,
         );
       if (problem !== undefined) throw problem;
-      // Only aliases of aliases can outnumber the characters.
+      // Only nested aliases (a YAML bomb) can expand more often than the text has characters.
       return document.toJS({ maxAliasCount: text.length });
     } catch (cause) {
       if (!String(cause).includes('Maximum call stack size')) throw cause;
-      throw new UsageError('its YAML is nested too deeply: "nodes" is a flat list', { cause });
+      throw new UsageError('the YAML is nested too deeply: "nodes" is a flat list', { cause });
     }
   });
 }
@@ -221,15 +221,15 @@ function isObject(line: string): boolean {
   }
 }
 
-/** Fields that a hand-written file leaves out have the usual values. */
+/** Omitted fields get their defaults. */
 function parseNode(node: NodeJson): CopiedNode {
   refuseStrange(node);
   const { type = 'persistent', ttl, data = '', encoding = 'utf8', acl, ctime } = node;
   const path = node.path === '/' ? '' : node.path;
-  // Before anything is written: a part of a file that is refused halfway would be worse than none of it.
+  // Validate the path now, so that an import does not fail halfway.
   const problem =
     typeof path !== 'string'
-      ? 'it begins with /, or is empty for the top'
+      ? 'it must start with /, or be empty for the root of the export'
       : path === ''
         ? undefined
         : pathProblem(path);

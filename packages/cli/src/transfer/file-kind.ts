@@ -1,4 +1,4 @@
-// Tells a snapshot from an export by its first bytes.
+// Distinguishes a snapshot from an export by its first bytes.
 
 import { open, stat } from 'node:fs/promises';
 import { UsageError } from '../lib/exit-codes.ts';

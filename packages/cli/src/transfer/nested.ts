@@ -1,4 +1,4 @@
-// A tree that is made like a part of itself would lose all the rest, or grow with every turn.
+// Rejects a sync between nested subtrees, which would delete the rest of the outer one or grow with every pass.
 
 import { parseAddress } from '@corral/client';
 import { below, isWithin, placed } from '../nodes/subtree.ts';
@@ -9,26 +9,26 @@ import type { Place } from './tree-source.ts';
 
 type Tree = Place & { readonly kind: 'tree' };
 
-/** Throws a UsageError when one of the places lies within the other. */
+/** Throws UsageError if one subtree contains the other. */
 export async function refuseNested(source: Tree, target: Tree, globals: GlobalOptions): Promise<void> {
   const [from, to] = [source, target].map((tree) => whole(tree, globals));
   if (from.path === to.path) return;
   const [inner, outer] = isWithin(from.path, to.path) ? [from, to] : [to, from];
   if (!isWithin(inner.path, outer.path)) return;
-  // Servers have many names: a node that both sides can see tells whether they are of one tree.
+  // Different addresses may reach the same ensemble, so compare the Stat of a node that both sides can see.
   const seen = inner.chroot.length > outer.path.length ? inner.chroot : outer.path;
   const marks = await Promise.all(
     [inner, outer].map(({ tree, chroot }) =>
       atTree(tree, globals, 'one command', async ({ client, call }) => {
         const stat = await client.exists(below(chroot, seen) || '/', call);
         if (stat === null) return null;
-        // Every root was made at the beginning of time: what has happened to it differs.
+        // Every root has czxid and ctime 0, so also compare its child changes.
         return [stat.czxid, stat.ctimeMs, ...(seen === '/' ? [stat.pzxid, stat.cversion] : [])].join();
       }),
     ),
   );
   if (marks[0] === null || marks[0] !== marks[1]) return;
-  throw new UsageError(`${inner.path} lies within ${outer.path}: neither can be made like the other`);
+  throw new UsageError(`cannot sync nested subtrees: ${inner.path} is inside ${outer.path}`);
 }
 
 function whole(tree: Tree, { target }: GlobalOptions) {

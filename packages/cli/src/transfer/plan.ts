@@ -34,7 +34,7 @@ export async function plan(
       throw refusal(excess.write, 'QuotaExceeded', excess.problem);
     warn(context, `${excess.problem}; with enforceQuota, they stop at ${JSON.stringify(excess.write.path)}`);
   }
-  // The rehearsal is enough for a single write.
+  // The preflight check is exact for a single write.
   for (const top of writes.length > 1 ? unreadable : [])
     warn(
       context,

@@ -16,7 +16,7 @@ import type { Write } from '../nodes/write.ts';
 
 /** Small, because a server may have a low jute.maxbuffer. */
 const batchBytes = 3000;
-/** Each batch repeats its new ancestors. Beyond this size, some hundred levels deep, the server is not asked. */
+/** Each batch repeats the creates of its ancestors. Beyond this size (hundreds of levels), a write is not checked. */
 const ancestorBytesMax = 64 << 10;
 /** Leaves room for the headers of a multi and its final checks. */
 const multiBytesMax = limits.frameBytesMax - 4096;
@@ -80,7 +80,7 @@ export async function isReadOnly(task: Task, writes: readonly Write[]): Promise<
   return codes.every((code) => code === 'NoAuth');
 }
 
-/** The error that one write would get by itself. */
+/** The error that this write alone would get. */
 export async function errorOf(task: Task, write: Write): Promise<ZkErrorCode | undefined> {
   if (write.op === 'setACL') return errorOfSetAcl(task, write.path, write.node.acl);
   return (await tryBatch(task, [{ write, index: 0 }]))?.code;
@@ -91,7 +91,7 @@ const mayUnlock = ({ node }: Write, { op }: Write): boolean =>
 
 /** Errors that the real run does not get, or ignores. */
 function isHarmless({ op, path, isImplied }: Write, code: ZkErrorCode): boolean {
-  // The children were in an earlier batch. Permissions are checked before them.
+  // The deletes of the children were in another batch. The server checks permissions before NotEmpty.
   if (op === 'delete') return code === 'NotEmpty' || code === 'NoNode';
   // Another client has created the parent, or the parents of the chroot are missing too.
   return isImplied === true && (code === 'NodeExists' || (code === 'NoNode' && path === '/'));
@@ -105,7 +105,7 @@ interface Step {
 
 interface Batch {
   readonly members: Write[];
-  /** The members, each behind those of its ancestors that do not exist yet. */
+  /** The members, each preceded by the creates of its missing ancestors. */
   readonly steps: Step[];
   bytes: number;
 }
@@ -169,7 +169,7 @@ async function tryBatch(
   throw refusal(steps.at(-1)!.write, code, code === 'ConnectionLoss' ? hint : undefined);
 }
 
-/** Servers check the version last, after the list and the permission. */
+/** A dry run of setACL with a wrong version, which servers check after the ACL and the permission. */
 export async function errorOfSetAcl(
   { client, call }: Task,
   path: string,

@@ -1,5 +1,5 @@
 // Finds out whether enforceQuota is on. No request returns the setting, and no single create exceeds a quota that has room
-// for a node. So this puts a quota of 0 nodes on an unused path, rehearses a create there, and removes the quota.
+// for a node. So this puts a quota of 0 nodes on an unused path, dry-runs a create there, and removes the quota.
 
 import { randomUUID } from 'node:crypto';
 import { ZkError } from '@corral/client';
@@ -9,9 +9,9 @@ import type { Task } from '../connection/with-client.ts';
 import { errorOf } from './preflight.ts';
 import { emptyNode } from '../nodes/write.ts';
 
-/** False also if the client lacks the permissions to find out. `top` has a quota. */
+/** `top` must have a quota. Also false if the client lacks the permissions for the probe. */
 export async function enforcesQuotas(task: Task, top: string): Promise<boolean> {
-  // The top may be missing, or forbid new children.
+  // `top` may not exist, or may deny creates.
   return (await probe(task, top)) ?? (await probe(task, '/')) ?? false;
 }
 

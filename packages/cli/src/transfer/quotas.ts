@@ -1,4 +1,5 @@
-// Adds up planned writes against hard quotas. A rehearsal cannot: servers compare each operation with the committed usage.
+// Sums planned writes against hard quotas. The preflight check cannot, because servers compare each operation with the
+// committed usage.
 
 import { parentPath, quotaLimitsName, systemPaths } from '@corral/protocol';
 import { noLimit, parseQuota, readQuota } from '@corral/shell';

@@ -1,5 +1,5 @@
-// A snapshot file as a side of diff, sync and export: what a server held at a moment, without a server. Kinds of nodes that
-// servers hide from clients are in there.
+// Reads the nodes of a snapshot file for diff, sync and export. Unlike a server, a snapshot reveals container and TTL
+// nodes.
 
 import { accessPath } from '@corral/core';
 import type { SnapshotNode } from '@corral/core';
@@ -10,13 +10,13 @@ import { isOwn } from '../nodes/subtree.ts';
 import type { Copied, CopiedNode } from '../nodes/subtree.ts';
 import { UsageError } from '../lib/exit-codes.ts';
 
-/** The one access list that snapshots refer to without writing it down. */
+/** The id of the open ACL, which snapshots do not store in their ACL table. */
 const openAclId = -1;
 const openAcl: readonly Acl[] = [{ perms: perms.all, id: { scheme: 'world', id: 'anyone' } }];
 
 export const pathOf = (node: SnapshotNode): string => decodeText(node.bytes, node.pathStart, node.pathEnd) || '/';
 
-/** The stored 64 bits that say how long a node lives. */
+/** The stored ephemeralOwner, which also encodes container and TTL nodes. */
 export const ownerOf = ({ ownerHigh, ownerLow }: SnapshotNode): bigint =>
   BigInt.asUintN(64, (BigInt(ownerHigh) << 32n) | BigInt(ownerLow >>> 0));
 
@@ -36,7 +36,7 @@ export function lifetimeOf(node: SnapshotNode): Lifetime {
 export const aclOf = ({ aclId }: SnapshotNode, acls: ReadonlyMap<number, readonly Acl[]>): readonly Acl[] | null =>
   aclId === openAclId ? openAcl : (acls.get(aclId) ?? null);
 
-/** Everything but ephemerals and the nodes of the server itself. */
+/** Reads all nodes except ephemeral ones and /zookeeper. */
 export function readSnapshotNodes(file: string): Copied {
   const acls = new Map<number, readonly Acl[]>();
   const nodes: CopiedNode[] = [];
@@ -67,7 +67,7 @@ function copied(
   return {
     path: path === '/' ? '' : path,
     ...lifetime,
-    // The reader uses its memory again for the next node.
+    // Copy, because the reader reuses its buffer.
     data: dataLength < 0 ? null : dataBytes.slice(dataStart, dataStart + dataLength),
     acl: acl.map(({ perms: bits, id: { scheme, id } }) => ({ scheme: scheme ?? '', id: id ?? '', perms: bits })),
     ctime: new Date(ctime),

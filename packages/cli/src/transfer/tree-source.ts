@@ -1,4 +1,4 @@
-// The two sides of export, import, diff and sync: a path on the server of the command line, a path on another one, or a file.
+// A source or target of export, import, diff and sync: a path on --server, a path on another ensemble, or a file.
 
 import { ZkError } from '@corral/client';
 import { accessPath } from '@corral/core';
@@ -22,8 +22,8 @@ export const placeHelp =
   'a path, host:port/path, zk://host/path, or a file (file:/... when it begins with /): an export, or a snapshot';
 
 /**
- * `/path`, `zk://host/path`, `host:2181/path`; anything else is a file, and - standard input. `file:` says so of a file whose
- * path begins with /, and `#/path` names a part of what is in it.
+ * Parses `/path`, `zk://host/path` or `host:2181/path`. Anything else is a file, and `-` is stdin. An absolute file
+ * name needs `file:`, and `#/path` selects a subtree of the file.
  */
 export function parsePlace(text: string): Place {
   if (text.startsWith('/')) return { kind: 'tree', server: null, path: text };
@@ -39,7 +39,7 @@ export function filePlace(text: string): Place & { readonly kind: 'file' } {
   return { kind: 'file', file, top };
 }
 
-/** Runs work on the client of a place in a tree. */
+/** Runs `work` on a client connected to the location's ensemble. */
 export function atTree<T>(
   { server }: Place & { readonly kind: 'tree' },
   globals: GlobalOptions,
@@ -50,7 +50,7 @@ export function atTree<T>(
   return withClient({ ...globals, target }, lifetime, work);
 }
 
-/** Everything at a place. A tree that is not there is an empty one. With `complete`, a file that may lack nodes is an error. */
+/** Reads all nodes; a missing subtree is empty. With `complete`, a possibly truncated file is an error. */
 export async function readPlace(
   place: Place,
   globals: GlobalOptions,
@@ -92,7 +92,7 @@ export async function readExport(
 
 const rulesWarning = 'warning: the access rules are left out; see docs/guide/access.md\n';
 
-/** A client that may not look at the rules learns from the refusal that they exist. Below a chroot nobody can tell. */
+/** NoAuth also proves that access rules exist. Under a chroot they cannot be detected. */
 async function hasRules({ client, call }: Task): Promise<boolean> {
   if (client.fullPath('/') !== '/') return false;
   try {

@@ -1,5 +1,4 @@
-// Facts about one server, from the four-letter word srvr, which every ZooKeeper answers.
-// A server that does not answer is a result, not an error.
+// Sends four-letter words, and parses the status that `srvr` returns. An unreachable server is a status, not an error.
 
 import { connect } from 'node:net';
 import { connect as connectTls } from 'node:tls';
@@ -7,7 +6,7 @@ import type { ConnectionOptions } from 'node:tls';
 import { systemNames, tlsRefusalIn } from '@corral/protocol';
 import type { HostPort } from '@corral/protocol';
 
-/** A port, and how to reach it. */
+/** An endpoint, with TLS options if it uses TLS. */
 export interface Port extends HostPort {
   readonly tls?: ConnectionOptions | undefined;
 }
@@ -23,7 +22,7 @@ export interface ServingFacts {
   /** leader, follower, observer, standalone or read-only, as the server calls it. */
   readonly mode: string;
   readonly zxid: bigint;
-  /** These are null when another server speaks for it. */
+  /** This and the next two fields are null if the status comes from another member. */
   readonly clients: number | null;
   readonly latencyMs: Latency | null;
   readonly version: string | null;
@@ -31,17 +30,17 @@ export interface ServingFacts {
 
 export type ServerFacts =
   | ServingFacts
-  /** It runs but looks for a leader, is loading, or does not know the question. */
+  /** Running, but electing a leader, loading data, or not answering `srvr`. */
   | { readonly kind: 'not serving'; readonly reason: string }
   | { readonly kind: 'unreachable'; readonly reason: string }
-  /** Nobody knows where it serves clients, which says nothing about whether it does. */
+  /** The client address is unknown; the server may still be serving. */
   | { readonly kind: 'not asked'; readonly reason: string };
 
 export type Ask = (endpoint: HostPort) => Promise<ServerFacts>;
 
 const answerBytesMax = 1 << 20;
 
-/** Asks with `srvr` on the client port. */
+/** Sends `srvr` to the client port. Never rejects. */
 export async function askServer(endpoint: Port, timeoutMs: number): Promise<ServerFacts> {
   try {
     return readSrvr(await fourLetterWord('srvr', endpoint, timeoutMs));
@@ -51,7 +50,10 @@ export async function askServer(endpoint: Port, timeoutMs: number): Promise<Serv
   }
 }
 
-/** A configuration does not say which of its ports use TLS. The question is no secret, so it may be asked without. */
+/**
+ * The configuration does not mark TLS ports, so this tries the caller's TLS setting, then plaintext. `srvr` holds no
+ * secret.
+ */
 export async function askMember(
   endpoint: Port,
   { endpoints }: { readonly endpoints: readonly Port[] },
@@ -64,9 +66,8 @@ export async function askMember(
   return plain.kind === 'unreachable' ? facts : plain;
 }
 
-/** Somebody is there and has nothing to say. */
 class NoAnswer extends Error {
-  override readonly message = 'it closes the connection without an answer';
+  override readonly message = 'the server closed the connection without a response';
 }
 
 export function fourLetterWord(word: string, { host, port, tls }: Port, timeoutMs: number): Promise<string> {
@@ -76,7 +77,7 @@ export function fourLetterWord(word: string, { host, port, tls }: Port, timeoutM
     let answer = '';
     const timer = setTimeout(() => socket.destroy(new TimedOut()), timeoutMs);
     socket.setEncoding('utf8');
-    // Not `end`: some servers drop a connection that is closed for writing before they have answered.
+    // Use `write`, not `end`: some servers drop a half-closed connection before they respond.
     let isConnected = false;
     socket.on(tls === undefined ? 'connect' : 'secureConnect', () => {
       isConnected = true;
@@ -84,10 +85,10 @@ export function fourLetterWord(word: string, { host, port, tls }: Port, timeoutM
     });
     socket.on('data', (text: string) => {
       answer += text;
-      if (answer.length > answerBytesMax) socket.destroy(new Error('it answers without end'));
+      if (answer.length > answerBytesMax) socket.destroy(new Error(`the response exceeds ${answerBytesMax >> 20} MiB`));
     });
     socket.on('error', (error: NodeJS.ErrnoException) => {
-      // A server may close with a reset: what it said before counts.
+      // Keep a response that is followed by a reset.
       if (answer === '') reject(isConnected && error.code !== 'ETIMEDOUT' ? new NoAnswer() : error);
     });
     socket.on('close', () => {
@@ -104,16 +105,17 @@ class TimedOut extends Error {
   readonly code = 'ETIMEDOUT';
 }
 
+/** The console translates some of these, and `notServing`, by their exact text (strings/alerts.ts). */
 const reasons: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'nothing listens there',
   ENOTFOUND: 'the name is unknown',
-  EAI_AGAIN: 'the name cannot be resolved now',
+  EAI_AGAIN: 'temporary DNS failure',
   EHOSTUNREACH: 'no way to that host',
-  ENETUNREACH: 'no way to that network',
+  ENETUNREACH: 'network unreachable',
   ECONNRESET: 'it resets the connection',
 };
 
-/** Why a server did not answer, in words. */
+/** Describes a network error in one phrase. */
 export function reasonOf(error: unknown, timeoutMs: number): string {
   if (!(error instanceof Error)) return String(error);
   if (error.name === 'AggregateError') return reasonOf((error as AggregateError).errors[0], timeoutMs);
@@ -123,7 +125,7 @@ export function reasonOf(error: unknown, timeoutMs: number): string {
   return reasons[code] ?? error.message;
 }
 
-/** The text of `srvr`. */
+/** Parses the response to `srvr`. */
 export function readSrvr(text: string): ServerFacts {
   const field = (name: string): string | undefined => new RegExp(`^${name}: *(.*)$`, 'm').exec(text)?.[1];
   const mode = field('Mode');
@@ -133,7 +135,7 @@ export function readSrvr(text: string): ServerFacts {
       return { kind: 'not serving', reason: 'srvr is not in its 4lw.commands.whitelist; try --admin-port' };
     }
     if (text.includes('not currently serving requests')) return { kind: 'not serving', reason: notServing };
-    return { kind: 'not serving', reason: 'it does not answer as a ZooKeeper does' };
+    return { kind: 'not serving', reason: 'not a ZooKeeper server: invalid response to srvr' };
   }
   const [min = 0, avg = 0, max = 0] = (field('Latency min/avg/max') ?? '').split('/').map((ms) => Number(ms) || 0);
   const isReadOnly = text.includes('READ-ONLY mode');
@@ -149,5 +151,5 @@ export function readSrvr(text: string): ServerFacts {
 
 export const notServing = 'it runs, but serves no clients: it looks for a leader or is loading';
 
-/** Without the commit and the date of the build. */
+/** Removes the commit hash and build date. */
 export const shortVersion = (version: string): string => version.split(',', 1)[0].replace(/-[0-9a-f]{40}$/, '');

@@ -1,4 +1,4 @@
-// A command of the compatible shell: a row with its usage and options, and its behaviour.
+// The definition of a zkCli command, and helpers for its arguments.
 
 import type { Link } from '../session/link.ts';
 import type { OptionGroup, OptionTable, Parsed } from '../text/options.ts';
@@ -7,13 +7,13 @@ import { pathComplaint } from '../text/formats.ts';
 
 export interface Call {
   readonly link: Link;
-  /** Options and the words that are none, the command's name left out. */
+  /** The parsed options and positional arguments, without the command name. */
   readonly given: Parsed;
   readonly usage: string;
   /** Corral's version. */
   readonly version: string;
   out(line: string): void;
-  /** Bytes of a node: unchanged, but for a terminal. */
+  /** Writes node data, which the host escapes only for a terminal. */
   data(bytes: Uint8Array): void;
   err(line: string): void;
   readMembersFile(path: string): Promise<string[]>;
@@ -25,11 +25,11 @@ export interface ShellCommand {
   readonly usage: string;
   readonly options?: OptionTable;
   readonly group?: OptionGroup;
-  /** Takes every word as it is. */
+  /** Skips option parsing and ignores all arguments. */
   readonly raw?: boolean;
-  /** Fewest words; with fewer the usage is printed. */
+  /** Minimum number of positional arguments; with fewer, the usage is printed. */
   readonly words?: number;
-  /** Lines about the options that the usage ends with. */
+  /** Option descriptions, printed after the usage. */
   readonly help?: readonly string[];
   run(call: Call): Promise<void> | void;
 }
@@ -37,7 +37,7 @@ export interface ShellCommand {
 export const usageText = ({ name, usage, help }: ShellCommand): string =>
   help === undefined ? `${name} ${usage}` : `${name} ${usage}\n${help.join('\n')}\n`;
 
-/** A path that can be sent. */
+/** Throws the Java client's message for an invalid path. */
 export function checkedPath(path: string): string {
   const complaint = pathComplaint(path);
   if (complaint !== undefined) throw new ShellError(complaint);
@@ -59,6 +59,6 @@ export function wholeNumber(text: string, what: string): number {
   return value;
 }
 
-/** Puts the words of an old form into the new one, with a notice. */
+/** Prints zkCli's warning for a deprecated syntax. */
 export const deprecated = (call: Call, name: string, old: string, now: string): void =>
   call.err(`'${name} ${old}' has been deprecated. Please use '${name} ${now}' instead.`);

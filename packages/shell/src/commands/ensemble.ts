@@ -19,7 +19,7 @@ export const config: ShellCommand = {
   },
 };
 
-/** The part for clients: the version and the client addresses. */
+/** The output of `config -c`: the version and the client addresses. */
 function clientConfig(text: string): string {
   const version = /^version=(.*)$/m.exec(text)?.[1] ?? '';
   const addresses = [...text.matchAll(/^server\.\d+=(.*)$/gm)].flatMap(([, server]) => clientAddress(server));

@@ -1,5 +1,4 @@
-// The commands of the compatible shell, in the order of its help. Those that are about the shell itself have no body here:
-// shell.ts runs them.
+// The zkCli commands, in help order. Built-ins such as `history` are implemented in shell.ts.
 
 import type { ShellCommand } from './command.ts';
 import { config, reconfig } from './ensemble.ts';

@@ -54,7 +54,7 @@ export const setquota: ShellCommand = {
   },
 };
 
-/** Counts are of 32 bits, bytes of 64. */
+/** Node counts are 32-bit, byte counts 64-bit. Null if the value is invalid. */
 function quotaValue(letter: Letter, text: string): bigint | null {
   if (!/^[+-]?\d+$/.test(text)) return null;
   const value = BigInt(text);

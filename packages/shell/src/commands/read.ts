@@ -19,7 +19,7 @@ const watchOption = (call: Call, watch: boolean) => (watch ? { watch: call.link.
 
 const printStat = (call: Call, stat: Stat): void => statLines(stat).forEach((line) => call.out(line));
 
-/** Data as printed: text, decoded as zkCli does, and a word for no data. */
+/** Formats data as zkCli does, with `null` for a node without data. */
 function shown(call: Call, data: Uint8Array, hasData: boolean): string {
   const bytes = hasData ? data : utf8('null');
   if (call.given.has('x')) return hexDump(bytes);
@@ -82,7 +82,7 @@ export const ls: ShellCommand = {
   },
 };
 
-/** A node, then its children in one block, then below each of them. Nodes that vanish meanwhile are left out. */
+/** Prints in zkCli's order: all children of a node, then the subtree of each. Nodes deleted meanwhile are skipped. */
 async function listBelow(call: Call, client: ShellClient, top: string, options: CallOptions): Promise<void> {
   const open = [top];
   for (let path = open.pop(); path !== undefined; path = open.pop()) {

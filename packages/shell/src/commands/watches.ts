@@ -46,7 +46,7 @@ export const removewatches: ShellCommand = {
       try {
         await client.removeWatches(path, { kind, ...options });
       } catch (error) {
-        // -l: forget them here, whatever the server says.
+        // -l removes the watches locally even if the request fails.
         if (!call.given.has('l') || !ZkError.is(error)) throw error;
       }
     });

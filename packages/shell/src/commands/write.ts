@@ -92,7 +92,7 @@ export const deleteCommand: ShellCommand = {
 const defaultBatch = 1000;
 /** Below the default jute.maxbuffer, with room for a chroot before each path. */
 const batchBytes = 800_000;
-/** A delete in a multi, without its path. */
+/** Encoded size of a delete in a multi, without its path. */
 const deleteBytes = 17;
 
 export const deleteall: ShellCommand = {
@@ -111,7 +111,7 @@ export const deleteall: ShellCommand = {
   },
 };
 
-/** Children before parents, this many in one transaction; false when one of these was refused. */
+/** Deletes children before parents, up to `batch` nodes per multi. Returns false if a multi failed. */
 async function deleteBelow(client: ShellClient, top: string, batch: number, options: CallOptions): Promise<boolean> {
   const paths = (await pathsBelow(client, top, options)).reverse();
   let complete = true;
@@ -132,7 +132,7 @@ async function deleteBelow(client: ShellClient, top: string, batch: number, opti
   return complete;
 }
 
-/** A node and all below it, level by level. */
+/** The paths of a subtree, breadth first. */
 async function pathsBelow(client: ShellClient, top: string, options: CallOptions): Promise<string[]> {
   const paths = [top];
   // The list grows while it is read.

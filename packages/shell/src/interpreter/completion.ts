@@ -1,5 +1,4 @@
-// The suggestions of the Tab key in the shell: commands in the first position, then the children of the node that is
-// being typed.
+// Tab completion: command names for the first word, node paths after it.
 
 import { shellCommands } from '../commands/index.ts';
 import type { Link } from '../session/link.ts';

@@ -1,5 +1,4 @@
-// The compatible shell: reads a line, runs the command, and remembers it. Output, streams and exit codes are those of
-// zkCli.
+// The interpreter: runs lines and keeps the history. Output, streams and exit codes match zkCli.
 
 import { usageText } from '../commands/command.ts';
 import type { ShellCommand } from '../commands/command.ts';
@@ -13,13 +12,13 @@ import { tokens } from '../text/tokens.ts';
 const unknownCommandCode = 127;
 const shownHistory = 10;
 
-/** The place where a shell runs: a process, or a web page. */
+/** The environment of a shell: a process or a web page. */
 export interface ShellHost<L extends Link = Link> {
   /** Corral's version. */
   readonly version: string;
   /** zkCli prints its whole usage and then "Command not found" twice, also for `help`. The default is one line. */
   readonly unknownCommands?: 'as zkCli';
-  /** Gets lines with their ends as text, and the data of nodes as bytes. */
+  /** Receives text including its newline, and node data as bytes. */
   readonly stdout: { write(data: string | Uint8Array): unknown };
   readonly stderr: { write(text: string): unknown };
   /** The entries of a dynamic configuration file, as `key=value`. */
@@ -36,7 +35,7 @@ export class Shell<L extends Link = Link> {
   #exitCode = 0;
   /** Set by `quit`. */
   ended = false;
-  /** Told when something was printed that no command printed: the line being typed must be shown again. */
+  /** Called after a watch event is printed, so that the host can redraw the prompt. */
   onInterruption: () => void = () => undefined;
 
   constructor(host: ShellHost<L>, server: string) {
@@ -48,7 +47,7 @@ export class Shell<L extends Link = Link> {
   get link(): L {
     return this.#link;
   }
-  /** Of the last command. */
+  /** The exit code of the last command. */
   get exitCode(): number {
     return this.#exitCode;
   }
@@ -56,7 +55,7 @@ export class Shell<L extends Link = Link> {
     return `[zk: ${this.#link.server}(${this.#link.word}) ${this.#history.length}] `;
   }
 
-  /** A line as it was typed. */
+  /** Adds a line to the history and runs it. */
   async line(text: string): Promise<void> {
     const words = tokens(text);
     if (words.length === 0) return;
@@ -64,7 +63,7 @@ export class Shell<L extends Link = Link> {
     await this.command(words);
   }
 
-  /** One command. Never throws what a command may fail with. */
+  /** Runs one command. A failure is printed and sets `exitCode` instead of being thrown. */
   async command(words: readonly string[]): Promise<void> {
     if (words[0] !== 'quit') this.#exitCode = 0;
     try {
@@ -139,7 +138,7 @@ export class Shell<L extends Link = Link> {
     }
   }
 
-  /** The command of that number takes the place of the redo that asked for it. */
+  /** Reruns a history entry, which replaces the `redo` line in the history. */
   async #redo(number: string | undefined): Promise<void> {
     if (number === undefined) return;
     const line = /^\d+$/.test(number) ? this.#history[Number(number)] : undefined;

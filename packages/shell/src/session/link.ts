@@ -1,4 +1,4 @@
-// All that the commands need of a server. The client has every method of it; a web page has them over HTTP.
+// The shell's interface to a server. The CLI implements it with the client, the console over HTTP.
 
 import type { CallOptions, Client, Data, WatchListener, WatchOption } from '@corral/client/core';
 import type { WatchBook } from './watch-registry.ts';
@@ -13,19 +13,19 @@ export interface ShellClient extends Pick<Client, Reads | Writes | Others> {
   multi(): { delete(path: string): unknown; commit(options?: CallOptions): Promise<unknown> };
 }
 
-/** Prints one line of a watch block. */
+/** Prints a WatchedEvent. */
 export type Announce = (state: string, type: string, path: string | null, zxid: bigint) => void;
 
 /** The shell's connection. */
 export interface Link {
   readonly server: string;
-  /** The state, as it stands in the prompt. */
+  /** The connection state shown in the prompt, such as CONNECTED. */
   readonly word: string;
   readonly alive: boolean;
   readonly watches: WatchBook;
   /** Passed to every watch; prints its events. */
   readonly listener: WatchListener;
-  /** Runs calls of the client; what they are refused with becomes the shell's words, about `path`. */
+  /** Runs client calls, and converts a ZkError to zkCli's message for `path`. */
   call<T>(path: string | null, work: (client: ShellClient, options: CallOptions) => Promise<T>): Promise<T>;
   /** Prints that watches were removed. */
   removed(types: readonly string[], path: string): void;

@@ -1,5 +1,5 @@
-// Quotas. A quota is two nodes under /zookeeper/quota, which the server watches over; their text is
-// `count=2,bytes=-1=;byteHardLimit=-1;countHardLimit=-1`, where -1 stands for no limit.
+// Reads and writes quotas. Each has a limits node and a stats node under /zookeeper/quota, in the format
+// `count=2,bytes=-1=;byteHardLimit=-1;countHardLimit=-1`, where -1 means no limit.
 
 import type { CallOptions } from '@corral/client/core';
 import { quotaLimitsName, quotaStatsName, systemPaths } from '@corral/protocol';
@@ -26,7 +26,7 @@ export function parseQuota(text: string): Quota {
   };
 }
 
-/** Old servers read the first half only. */
+/** Older servers read only `count` and `bytes`. */
 export const quotaText = ({ count, bytes, byteHardLimit, countHardLimit }: Quota): string =>
   `count=${count},bytes=${bytes}=;byteHardLimit=${byteHardLimit};countHardLimit=${countHardLimit}`;
 
@@ -43,7 +43,7 @@ export async function readQuota(client: ShellClient, path: string, call: CallOpt
   return { limits: parseQuota(limits), usage };
 }
 
-/** There is at most one quota on the way from the root to any leaf: the path and the node that has one already. */
+/** Quotas cannot nest. Returns an error message if an ancestor or descendant has one. */
 export async function conflictingQuota(client: ShellClient, path: string, call: CallOptions): Promise<string | null> {
   for (let at = path.lastIndexOf('/'); at > 0; at = path.lastIndexOf('/', at - 1)) {
     const above = path.slice(0, at);
@@ -77,13 +77,13 @@ export async function changeQuota(
   else {
     await createParents(client, path, call);
     await client.create(limitsPath(path), quotaText(quota), call);
-    // The server fills in what it counts.
+    // The server replaces these zeros with the actual usage.
     await client.create(statsPath(path), 'count=0,bytes=0', call);
   }
   return quota;
 }
 
-/** Looks before it creates: a refused creation would leave its mark in the history of the ensemble. */
+/** Checks for existence first, because a failed create still consumes a zxid. */
 async function createParents(client: ShellClient, path: string, call: CallOptions): Promise<void> {
   for (let at = path.indexOf('/', 1); ; at = path.indexOf('/', at + 1)) {
     const parent = `${systemPaths.quota}${at < 0 ? path : path.slice(0, at)}`;
@@ -92,7 +92,7 @@ async function createParents(client: ShellClient, path: string, call: CallOption
   }
 }
 
-/** Removes a quota, and the nodes up to the top that it leaves empty. */
+/** Removes a quota, and its empty ancestors under /zookeeper/quota. */
 export async function removeQuota(client: ShellClient, path: string, call: CallOptions): Promise<void> {
   await client.delete(limitsPath(path), call);
   await client.delete(statsPath(path), call);

@@ -1,4 +1,4 @@
-// The watches that this shell has set and not yet seen fire: `removewatches` may remove these, and prints accordingly.
+// Tracks the shell's active watches, so that `removewatches` can print the same events as zkCli.
 
 import type { WatchEvent } from '@corral/client/core';
 
@@ -39,7 +39,7 @@ export class WatchBook {
     return wanted.some((kind) => this.#kinds.get(path)?.has(kind));
   }
 
-  /** Forgets these kinds of a path; the types of the events that say so. */
+  /** Removes these kinds of watch from a path, and returns the event types to print. */
   remove(path: string, wanted: readonly BookedKind[]): string[] {
     const kinds = this.#kinds.get(path);
     const gone = order.filter((kind) => wanted.includes(kind) && kinds?.delete(kind));

@@ -1,10 +1,10 @@
-// How the compatible shell prints what it found: byte for byte as zkCli does, which prints as Java does.
+// Formats stats, ACLs, dates and path errors byte for byte as zkCli does.
 
 import type { Acl, Stat } from '@corral/client/core';
 import { permOfLetter, permText } from '@corral/protocol';
 import { hex } from './bytes.ts';
 
-/** One after the other until one of them knows a name for the time zone: `CET` is not a word in America. */
+/** Tried in order until one has an abbreviation for the time zone: en-US lacks `CET`, for example. */
 const locales = ['en-US', 'en-GB', 'en-AU', 'en-IN', 'en-ZA'];
 
 /** `Tue Nov 24 19:45:34 UTC 2026` */
@@ -53,7 +53,7 @@ export function statLines(stat: Stat): string[] {
 export const aclLines = (acl: readonly Acl[]): string[] =>
   acl.flatMap(({ scheme, id, perms: bits }) => [`'${scheme},'${id}`, `: ${permText(bits)}`]);
 
-/** Parses `scheme:id:perms,...`. It reports and skips invalid entries; null when none may be skipped. */
+/** Parses `scheme:id:perms,...`. Reports and skips unknown permissions. Reports a malformed entry and returns null. */
 export function parseAcl(text: string, complain: (line: string) => void): Acl[] | null {
   const entries: Acl[] = [];
   for (const entry of text.split(',')) {
@@ -97,7 +97,7 @@ export function hexDump(bytes: Uint8Array): string {
   return [...lines, rule].join('\n');
 }
 
-/** Why a path cannot be sent, in the words of the Java client; undefined when it can. */
+/** The Java client's error message for an invalid path; undefined for a valid one. */
 export function pathComplaint(path: string): string | undefined {
   if (path === '') return 'Path length must be > 0';
   if (!path.startsWith('/')) return 'Path must start with / character';

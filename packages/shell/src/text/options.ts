@@ -1,5 +1,5 @@
-// The options of the compatible shell: one dash, one letter or a word, values behind a space or glued on, letters in one
-// bunch. No library of today reads these; the rules and the texts are those of zkCli.
+// Parses options with the rules and messages of zkCli (Commons CLI): a single dash, short or long names, attached or
+// separate values, and combined flags. No current Node library accepts this syntax.
 
 import { ShellError } from './shell-error.ts';
 
@@ -7,14 +7,14 @@ export interface OptionTable {
   readonly [name: string]: 'flag' | 'value';
 }
 
-/** Options of which only one may be given. `texts` describe them where one is required. */
+/** Mutually exclusive options. If `required` is set, one must be given, and it is the text of the error. */
 export interface OptionGroup {
   readonly names: readonly string[];
   readonly required?: string;
 }
 
 export interface Parsed {
-  /** Words that are no options. */
+  /** The positional arguments. */
   readonly words: readonly string[];
   has(name: string): boolean;
   /** The value that was given first. */
@@ -68,7 +68,7 @@ const taken = (name: string, rival: string): ShellError =>
     `The option '${name}' was specified but an option from this group has already been selected: '${rival}'`,
   );
 
-/** Words that cannot be the value of the preceding option. Negative numbers can. */
+/** True if the argument is an option rather than a value. A negative number is a value. */
 function isOption(arg: string, table: OptionTable): boolean {
   if (!Number.isNaN(Number(arg))) return false;
   const name = arg.slice(1).split('=', 1)[0];

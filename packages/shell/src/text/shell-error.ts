@@ -12,7 +12,7 @@ export class ShellError extends Error {
   }
 }
 
-/** Errors that the shell puts in words of its own, before the path. */
+/** zkCli's message prefixes, which are followed by the path. */
 const plainTexts: { readonly [C in ZkErrorCode]?: string } = {
   BadArguments: 'Arguments are not valid : ',
   BadVersion: 'version No is not valid : ',
@@ -33,7 +33,7 @@ const wholeTexts: { readonly [C in ZkErrorCode]?: string } = {
   ReconfigInProgress: 'Another reconfiguration is in progress -- concurrent reconfigs not supported (yet)',
 };
 
-/** Codes that have another name in messages. */
+/** Codes that zkCli prints under a different name. */
 const spokenNames: { readonly [C in ZkErrorCode]?: string } = {
   Aborted: 'ConnectionLoss',
   ApiError: 'APIError',

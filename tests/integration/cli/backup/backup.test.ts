@@ -34,7 +34,7 @@ describe('a restore', () => {
     expect(await scene.backup('verify')).toMatchObject(failing(0, '2 chains restored in memory'));
   });
 
-  it('ends the sessions, and goes on above every zxid that a client has seen', async () => {
+  it('closes all sessions, and continues above every zxid that a client has seen', async () => {
     const scene = await Scene.begin();
     await scene.ship();
     await scene.client.create('/lock', '', { mode: 'ephemeral' });
@@ -81,7 +81,7 @@ describe('a restore', () => {
 });
 
 describe('shipping', () => {
-  it('goes on across a restart of the server, and stores nothing while nothing is written', async () => {
+  it('resumes after a server restart, and stores nothing without new writes', async () => {
     const scene = await Scene.begin();
     await scene.ship();
     await scene.stop();
@@ -131,7 +131,7 @@ describe('shipping', () => {
     expect(new Set((await scene.rows()).map(({ history }) => history)).size).toBe(1);
   });
 
-  it('takes overlapping segments of one history for sound, and those of a copy for a fork', async () => {
+  it('accepts overlapping segments of one history, and reports those of a copy as a fork', async () => {
     const scene = await Scene.begin();
     await scene.ship();
     const [second, copy] = [join(scene.dir, 'second'), join(scene.dir, 'copy')];
@@ -155,7 +155,7 @@ describe('shipping', () => {
   });
 });
 
-describe('another history in the same place', () => {
+describe('a second history in the same location', () => {
   type Change = (scene: Scene, copy: string) => Promise<unknown>;
   const restart = async (scene: Scene, dataDir: string, writes: number): Promise<void> => {
     await scene.stop();
@@ -165,8 +165,8 @@ describe('another history in the same place', () => {
   };
   it.each<[string, Change]>([
     ['is empty', (scene) => restart(scene, join(scene.dir, 'empty'), 20)],
-    ['was set back', (scene, copy) => restart(scene, copy, 0)],
-    ['was set back and has used the same zxids again', (scene, copy) => restart(scene, copy, 20)],
+    ['was rolled back', (scene, copy) => restart(scene, copy, 0)],
+    ['was rolled back and has used the same zxids again', (scene, copy) => restart(scene, copy, 20)],
     ['was restored from this backup', async (scene) => restart(scene, (await scene.restore()).dataDir, 0)],
     [
       'was given a snapshot',
@@ -230,7 +230,7 @@ describe("a leader's clock that goes back", () => {
     expect(await scene.restore('--time', time)).toMatchObject(failing(1, `came twice, first after ${zxid}`));
   });
 
-  it('together with its data begins one new history, and goes on with that', async () => {
+  it('along with its data starts exactly one new history', async () => {
     const scene = await Scene.begin();
     const copy = join(scene.dir, 'copy');
     cpSync(join(scene.dataDir, 'version-2'), join(copy, 'version-2'), { recursive: true });
@@ -238,7 +238,7 @@ describe("a leader's clock that goes back", () => {
     await anHourAhead(() => scene.set('undone').then(() => scene.ship()));
     await scene.stop();
     await scene.start({ dataDir: copy });
-    expect((await scene.ship()).err).toContain('were set back');
+    expect((await scene.ship()).err).toContain('were rolled back');
     await scene.set('new');
     expect((await scene.ship()).err).toBe('');
   });
@@ -269,7 +269,7 @@ describe('retention', () => {
     expect(left).toEqual([4, 4, 3, 3, 2, 2]);
   });
 
-  it('removes nothing in favour of a damaged chain', async () => {
+  it('removes no chain whose successor is damaged', async () => {
     const scene = await Scene.begin();
     await scene.ship();
     await scene.set('a');
@@ -279,7 +279,7 @@ describe('retention', () => {
     expect(await scene.rows()).toHaveLength(2);
   });
 
-  it('removes an interrupted upload after a day, and never a file of somebody else', async () => {
+  it('removes an interrupted upload after a day, but never an unrelated file', async () => {
     const scene = await Scene.begin();
     await scene.ship();
     const now = new Date().toISOString().replaceAll(/[-:]|\.\d+/g, '');

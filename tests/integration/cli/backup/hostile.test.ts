@@ -1,4 +1,4 @@
-// corral backup against damaged and forged objects, servers that lie, and mistakes on the command line.
+// corral backup with damaged and forged objects, faulty servers and invalid arguments.
 
 import { existsSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -26,7 +26,7 @@ async function shipped(): Promise<{ scene: Scene; first: string }> {
   return { scene, first };
 }
 
-/** Replaces an object by another one with a hash that fits. */
+/** Replaces an object, giving the new one a matching hash. */
 function forge(file: string, bytes: Uint8Array): void {
   rmSync(file);
   writeFileSync(file.replace(/[0-9a-f]{32}(?=\.\w+$)/, hashOf(bytes)), bytes);
@@ -50,7 +50,7 @@ describe('a segment', () => {
     ['is huge', (file) => truncateSync(file, objectBytesMax + 1), 'too large'],
     ['unpacks to too much', (file) => forge(file, bomb()), 'too large'],
     ['is no log', (file) => forge(file, gzipSync('something else altogether')), 'the log is damaged'],
-    ['is an empty log', (file) => forge(file, gzipSync(logFileHeader())), 'does not end where its name says'],
+    ['is an empty log', (file) => forge(file, gzipSync(logFileHeader())), 'does not match the segment name'],
     ['lacks a transaction', (file) => forge(file, gzipSync(withoutFirst(unpacked(file)))), 'are missing'],
   ])('that %s is found, restores nothing wrong, and is shipped again', async (_, damage, problem) => {
     const { scene, first } = await shipped();
@@ -118,7 +118,7 @@ describe('a manifest', () => {
     ['is gone', (file) => renameSync(file, `${file}.away`), 'has lost its manifest'],
     ['is no JSON', (file) => forge(file, Buffer.from('{')), 'unknown format'],
     ['is of a later release', changed({ format: 2 }), 'a later release'],
-    ['points out of its folder', changed({ parts: ['../../../etc/passwd'] }), 'is not a manifest'],
+    ['points out of its directory', changed({ parts: ['../../../etc/passwd'] }), 'is not a manifest'],
     ['has an impossible time', changed({ time: 1e300 }), 'is not a manifest'],
   ])('that %s does not make an older state pass for the newest', async (_, damage, problem) => {
     const { scene, first } = await shipped();
@@ -158,10 +158,10 @@ describe('a server', () => {
     ['falls silent', 'snapshot', (one, to) => to.writeHead(200, one.headers).write('ZKSN'), 'no answer within'],
     ['sends a damaged log', 'after', (one) => (one.body[40] ^= 1), 'is damaged'],
     ['leaves a transaction out', 'after', (one) => (one.body = withoutSecond(one)), 'not in order'],
-    ['sends a path for a history', 'txn_log', (one) => (one.headers['history'] = '../../x'), 'not that of a Corral'],
+    ['sends a path for a history', 'txn_log', (one) => (one.headers['history'] = '../../x'), 'not a Corral server'],
     ['redirects', 'txn_log', (_, to) => to.writeHead(302, { location: 'http://127.0.0.1:1' }).end(), 'redirect'],
-    ['is Apache', 'txn_log', (_, to) => to.writeHead(404).end('{"error":"Unknown command: x"}'), 'it is not Corral'],
-  ])('that %s spoils nothing, and another one is asked', async (_, command, lie, problem) => {
+    ['is Apache', 'txn_log', (_, to) => to.writeHead(404).end('{"error":"Unknown command: x"}'), 'the server is not Corral'],
+  ])('that %s does not corrupt the backup, and another one is used', async (_, command, lie, problem) => {
     const scene = await Scene.begin();
     await scene.ship();
     for (const value of ['a', 'b']) await scene.set(value);
@@ -235,7 +235,7 @@ describe('a bucket', () => {
     return () => void vi.unstubAllEnvs();
   });
 
-  it('that fails is asked three times, and one that only says yes does not pass for a backup', async () => {
+  it('is tried three times on failure, and is rejected if it stores nothing', async () => {
     const scene = await Scene.begin();
     let [status, requests] = [503, 0];
     const at = await listen((request, response) => {
@@ -250,13 +250,13 @@ describe('a bucket', () => {
     expect(await run()).toMatchObject(failing(1, '503'));
     expect(requests).toBe(3);
     status = 200;
-    expect(await run()).toMatchObject(failing(1, 'does not keep'));
+    expect(await run()).toMatchObject(failing(1, 'did not return the manifest'));
   });
 
   it.each([
     ['a web page', '<html>Please log in</html>', 'not a list of objects'],
     ['a part of a list', '<ListBucketResult><Contents><Key>chain-</Key></Contents>', 'not a list of objects'],
-    ['an empty list', '<ListBucketResult></ListBucketResult>\n', 'does not keep'],
+    ['an empty list', '<ListBucketResult></ListBucketResult>\n', 'did not return the manifest'],
   ])('that answers everything with %s does not pass for a backup', async (_, page, problem) => {
     const scene = await Scene.begin();
     const at = await listen((request, response) => request.resume().on('end', () => response.end(page)));
@@ -269,20 +269,20 @@ describe('a bucket', () => {
     const scene = await Scene.begin();
     const mistakes: [args: string, env: Record<string, string>, text: string][] = [
       ['list s3://id:hunter2@bucket', keys, 'keys go into the environment'],
-      ['list https://id:hunter2@host/bucket', keys, 'a folder, or at s3://'],
+      ['list https://id:hunter2@host/bucket', keys, 'a directory or s3://'],
       ['list s3://bucket/../other', keys, 'expected s3://'],
       ['list s3://bucket', { ...keys, AWS_ACCESS_KEY_ID: '' }, 'AWS_ACCESS_KEY_ID'],
       ['list s3://bucket', { ...keys, AWS_ENDPOINT_URL: 'http://id:hunter2@host' }, 'nothing more'],
       ['list s3://bucket', { ...keys, AWS_SESSION_TOKEN: 'hunter2\nx' }, 'white space'],
-      [`list ${scene.place}`, {}, 'no such file or folder'],
-      [`run ${scene.place}/not/mounted --admin ${scene.admin}`, {}, 'no such file or folder'],
+      [`list ${scene.place}`, {}, 'no such file or directory'],
+      [`run ${scene.place}/not/mounted --admin ${scene.admin}`, {}, 'no such file or directory'],
       ['run x --interval 1s', {}, 'needs --follow'],
       ['prune x --keep 7', {}, 'needs a unit'],
       [`restore ${scene.dir} --data-dir=`, {}, '--data-dir is empty'],
       ['prune x', {}, 'either --keep or --history'],
-      ['restore x --data-dir y --time 2026-01-31T12:00', {}, 'with its zone'],
+      ['restore x --data-dir y --time 2026-01-31T12:00', {}, 'with a time zone'],
       ['restore x --data-dir y --time 5', {}, 'an age such as 5m'],
-      ['restore x --data-dir y --time 2026-02-30T12:00Z', {}, 'not a moment'],
+      ['restore x --data-dir y --time 2026-02-30T12:00Z', {}, 'not a timestamp'],
       ['restore x --data-dir y --time 2026-01-31T12:00Z --zxid 1', {}, 'cannot be used with'],
     ];
     for (const [args, env, text] of mistakes) {

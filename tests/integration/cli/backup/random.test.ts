@@ -16,7 +16,7 @@ import type { Store } from '../../../../packages/cli/src/commands/backup/store.t
 const settings = { snapCount: 25, 'znode.container.checkIntervalMs': 3_600_000, 'autopurge.purgeInterval': 0 };
 const paths = ['/a', '/b', '/a/x', '/a/y', '/b/x', '/a/x/z'];
 
-/** Whole numbers below a limit, from a seed. */
+/** A seeded generator of integers below a limit. */
 const diceOf = (seed: number) => (limit: number) => (seed = (seed * 48_271) % (2 ** 31 - 1)) % limit;
 
 function write(client: Client, dice: (limit: number) => number): Promise<unknown> {

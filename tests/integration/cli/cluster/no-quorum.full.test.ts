@@ -23,7 +23,7 @@ const corral = (servers: readonly Server[], ...args: string[]): Promise<Ran> =>
 const logs = (server: Server, text: string): Promise<unknown> =>
   until(() => server.logText().includes(text), { what: `"${text}" in ${server.logFile}` });
 
-/** The words of the command that the logs name, as the doctor completes it. */
+/** The repair command that the logs suggest, with the arguments that `corral doctor` adds. */
 async function advised(servers: readonly Server[], name: string): Promise<string[]> {
   for (const server of servers) await logs(server, name);
   const ask = async (): Promise<string | undefined> => {

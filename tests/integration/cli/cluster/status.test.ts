@@ -1,5 +1,4 @@
-// The state of an ensemble from what its servers say, in words and numbers. The servers are lines of text, recorded from
-// ZooKeeper 3.9.5; one of the tests has real sockets.
+// Ensemble status, computed from srvr responses recorded from ZooKeeper 3.9.5. One test uses real sockets.
 
 import { createServer } from 'node:net';
 import type { AddressInfo, Server } from 'node:net';
@@ -21,7 +20,7 @@ const config =
   [1, 2, 3].map((id) => `server.${id}=zk${id}:2888:3888:participant;0.0.0.0:2181`).join('\n') +
   '\nserver.4=zk4:2888:3888:observer;0.0.0.0:2181\nversion=100000000';
 
-/** The state when these servers say this. */
+/** The status for these responses, keyed by server. */
 async function status(
   said: Readonly<Record<string, ServerFacts>>,
   server = 'zk1',
@@ -76,26 +75,26 @@ describe('cluster status', () => {
     expect(seen.map(({ id, address }) => [id, address])).toEqual([1, 2, 3, 4].map((id) => [id, `zk${id}:2281`]));
   });
 
-  it('says that the quorum is gone', async () => {
+  it('reports a lost quorum', async () => {
     const found = await status({ zk1: { ...all.zk1, mode: 'read-only' } as ServerFacts });
     expect(found.quorum?.summary).toMatch(/^3 voters, 0 up, no quorum, which takes 2/);
     expect(found.problems).toContain('no server says that it leads');
   });
 
-  it('notices two servers that say they lead', async () => {
+  it('reports two leaders', async () => {
     const found = await status({ ...all, zk3: readSrvr(srvr('leader', '0x100000009')) });
     expect(found.leader).toBeNull();
     expect(found.problems[0]).toMatch(/server 2 .*epoch 2.*server 3 .*epoch 1.*highest epoch/);
     expect(found.members.map(({ lag }) => lag)).toEqual([3, 0, 7, 0]);
   });
 
-  it('shows what was asked when nobody tells who the members are', async () => {
+  it('lists the queried servers when the configuration is unavailable', async () => {
     const found = await status({ zk1: readSrvr(looking) }, 'zk1,zk2', null);
     expect(found.members.map(({ state }) => state)).toEqual(['not serving', 'unreachable']);
     expect(found).toMatchObject({ quorum: null, problems: { length: 3 } });
   });
 
-  it('adds servers that were asked and belong to nobody', async () => {
+  it('also lists queried servers that are not members', async () => {
     const found = await status({ ...all, other: all.zk3 }, 'zk1,other');
     expect(found.members.at(-1)).toMatchObject({ id: null, address: 'other:2181', role: 'follower' });
     expect((await status({ ...all, other: all.zk3 }, 'other')).members).toHaveLength(4);
@@ -113,7 +112,7 @@ describe('cluster status', () => {
     const whole = (value: number) => ({ value, isWhole: true });
     const byte = (value: number) => ({ value, isWhole: false });
 
-    it('knows each member by what it says it is', async () => {
+    it('identifies each member by the id that it reports', async () => {
       const found = await status(all, 'zk1,zk2,zk3', oneHost.replace(/\n.*257.*/, ''), {
         zk1: whole(3),
         zk2: whole(1),
@@ -145,12 +144,12 @@ describe('cluster status', () => {
     ])('never says that there is no quorum when it sees %s', async (_, server) => {
       const found = await status(all, server, oneHost);
       expect(statusText(found)).not.toMatch(/no quorum|no server says|unreachable/);
-      expect(found.problems.join()).toContain('was not asked: the configuration does not say where');
+      expect(found.problems.join()).toContain('was not asked: its client address is not in the configuration');
       const known = await status(all, 'zk2', oneHost, { zk2: whole(2) });
       expect(known.quorum?.summary).toBe('4 voters, 1 up, a quorum leads, of which not all was found');
     });
 
-    it('knows the last member by its silence', async () => {
+    it('matches the last member with the last unreachable address', async () => {
       const three = oneHost.replace(/\n.*257.*/, '');
       const found = await status({ ...all, zk3: down }, 'zk1,zk2,zk3', three, { zk1: whole(1), zk2: whole(2) });
       expect(found.members.map(({ id, address, state }) => [id, address, state])).toEqual([
@@ -160,7 +159,7 @@ describe('cluster status', () => {
       ]);
     });
 
-    it('knows the last member while it does not serve', async () => {
+    it('matches the last member with the last server that is not serving', async () => {
       const zk3 = readSrvr('This ZooKeeper instance is not currently serving requests\n');
       const found = await status({ ...all, zk3 }, 'zk1,zk2,zk3', oneHost.replace(/\n.*257.*/, ''), {
         zk1: whole(1),
@@ -169,7 +168,7 @@ describe('cluster status', () => {
       expect(found.members.slice(2)).toMatchObject([{ id: 3, address: 'zk3:2181' }]);
     });
 
-    it('tells apart a member that is down from one that nobody could ask', async () => {
+    it('distinguishes a member that is down from one with an unknown address', async () => {
       const found = await status({ ...all, zk3: down }, 'zk1,zk2,zk3', oneHost, { zk1: whole(1), zk2: whole(2) });
       expect(found.members.map(({ state }) => state)).toEqual([
         'serving',
@@ -181,14 +180,14 @@ describe('cluster status', () => {
     });
   });
 
-  it('calls a server without an ensemble by its name', async () => {
+  it('reports a standalone server as such', async () => {
     const found = await status({ zk1: readSrvr(srvr('standalone', '0x5')) }, 'zk1', '');
     expect(statusText(found)).toContain('a standalone server: survives no failure');
     expect(found.problems).toEqual([]);
   });
 });
 
-describe('a server that is asked', () => {
+describe('a queried server', () => {
   let server: Server | undefined;
   afterEach(() => server?.close());
   const listening = (answer: string | null): Promise<{ host: string; port: number }> =>
@@ -210,12 +209,12 @@ describe('a server that is asked', () => {
     const closed = await listening('');
     expect(await askServer(closed, 1000)).toEqual({
       kind: 'not serving',
-      reason: 'it closes the connection without an answer',
+      reason: 'the server closed the connection without a response',
     });
     expect(await askServer({ host: '127.0.0.1', port: 1 }, 1000)).toEqual(down);
   });
 
-  it('may refuse the word, be no ZooKeeper, or be cut off from the others', () => {
+  it('may block srvr, not be a ZooKeeper, or be partitioned', () => {
     expect(readSrvr('srvr is not executed because it is not in the whitelist.\n')).toMatchObject({
       reason: expect.stringContaining('whitelist'),
     });
@@ -225,7 +224,7 @@ describe('a server that is asked', () => {
     });
   });
 
-  it('says the same through its AdminServer', () => {
+  it('reports the same status through its AdminServer', () => {
     const stats = { last_processed_zxid: 8589934599, server_state: 'leader', avg_latency: 3.4, max_latency: 30 };
     expect(readAdmin({ version: '3.9.5-x, built', read_only: false, server_stats: stats })).toMatchObject({
       mode: 'leader',

@@ -277,7 +277,7 @@ it('contexts keep their annotations, and are not replaced given empty arguments'
   expect(JSON.parse(await readFile(env.CORRAL_CONFIG, 'utf8'))).toEqual(file);
 });
 
-it.each(['a/version-2/log.1', 'b/version-2/snapshot.1'])('purge tells two servers apart by %s', async (file) => {
+it.each(['a/version-2/log.1', 'b/version-2/snapshot.1'])('purge detects directories of two servers by %s', async (file) => {
   const dir = dirname(await saved(''));
   for (const name of ['a', 'b']) await mkdir(join(dir, name, 'version-2'), { recursive: true });
   const purge = (logs: string) => corral(['purge', join(dir, 'a'), '--data-log-dir', join(dir, logs), '-y']);

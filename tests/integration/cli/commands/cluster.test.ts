@@ -1,5 +1,5 @@
-// corral cluster on the command line, against a standalone server. The effects of a change are tested beside the
-// arithmetic, and changes of real ensembles in the tests with real processes.
+// corral cluster against a standalone server. Unit tests cover the quorum arithmetic, and process tests real
+// reconfigurations.
 
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -36,13 +36,13 @@ async function cluster(line: string, port = server.port): Promise<{ code: number
   return { code, out, err };
 }
 
-it('status of a server without an ensemble is well', async () => {
+it('status of a standalone server succeeds', async () => {
   expect(await cluster('status')).toMatchObject({ code: 0, out: expect.stringMatching(/standalone +serving/) });
   const { out } = await cluster('status -o json');
   expect(JSON.parse(out)).toMatchObject({ quorum: null, problems: [], members: [{ role: 'standalone' }] });
 });
 
-it('status of a server that is not there has a row and exit code 1', async () => {
+it('status of an unreachable server prints a row and exits with 1', async () => {
   const { code, out } = await cluster('status', 1);
   expect({ code, out }).toMatchObject({ code: 1, out: expect.stringContaining('127.0.0.1:1') });
   expect(out).toContain('nothing listens there');
@@ -60,6 +60,6 @@ it.each([
   ['status --admin-port none', 'not a port'],
   ['decision 17', 'not a zxid'],
   ['transfer-leader --admin a:b:c', 'expected host:port'],
-])('%s is a mistake of the command line', async (line, message) => {
+])('%s is a usage error', async (line, message) => {
   expect(await cluster(line)).toMatchObject({ code: 2, err: expect.stringContaining(message) });
 });

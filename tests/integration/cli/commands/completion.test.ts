@@ -47,13 +47,13 @@ async function offered(
 }
 
 describe('completion', () => {
-  it('offers each name as one word that stands for itself, and runs none', async () => {
+  it('offers each name as one literal word, and executes none', async () => {
     const { words, ran } = await offered('corral get /', hostile);
     expect(words).toEqual(hostile.flatMap((name) => ['1', name]));
     expect(ran).toBe(false);
   });
 
-  it('offers only what stands behind the last word break, and asks for what was typed without its quoting', async () => {
+  it('offers only the part after the last word break, and unquotes the typed text', async () => {
     expect(await offered('corral get /a\\ b:8', ['/a b:80'])).toMatchObject({
       words: ['1', '/a b:80'],
       asked: 'complete|--|get|/a b:8|',
@@ -62,7 +62,7 @@ describe('completion', () => {
     expect((await offered('corral get "/$(touch RAN)', [])).ran).toBe(false);
   });
 
-  it('does not offer names that are not shown as they are', async () => {
+  it('does not offer names with control characters', async () => {
     await corral(['create', '/shown']);
     await corral(['create', '/hid\u202eden']);
     expect((await corral(['complete', 'get', '/'])).out).toBe('/shown\n/zookeeper\n');

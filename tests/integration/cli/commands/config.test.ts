@@ -1,4 +1,4 @@
-// `corral config` and `corral session` on one server whose root is closed to everybody but the operator.
+// `corral config` and `corral session` on one server whose root is open only to the operator.
 // tests/integration/server/autopsy.test.ts runs them on an ensemble.
 
 import { createHash } from 'node:crypto';
@@ -121,14 +121,14 @@ it('session end needs the admin identity, is audited, and deletes the ephemerals
   });
 });
 
-it('session why says so when nobody remembers the session', async () => {
+it('session why reports an unknown session', async () => {
   expect(await anybody('session why 0xffffffffffffffff')).toMatchObject({
     code: 5,
     out: expect.stringContaining('Nothing is known about this session'),
   });
 });
 
-it('the times of a server whose clock is wrong are moved, and those of the others are not', () => {
+it('only the timestamps of a server with clock skew are corrected', () => {
   const empty = corral.server.server.facts.sessions.view(1n as never);
   const view: SessionView = { ...empty, now: 61_000, outages: [{ kind: 'stall', from: 60_000, to: null }] };
   expect(onOwnClock(view, 900, 1100).outages).toEqual([{ kind: 'stall', from: 100, to: null }]);
@@ -160,5 +160,5 @@ it('a guessed AdminServer is refused when it belongs to another server on that h
   await expect(check({ host, port: 2282, tls: {} })).rejects.toThrow('the client port 2281');
   await expect(check({ host, port: 2181 })).rejects.toThrow('the client port 2281');
   ports = { client_port: -1 };
-  await expect(check({ host, port: 2281, tls: {} })).rejects.toThrow('does not tell its client port');
+  await expect(check({ host, port: 2281, tls: {} })).rejects.toThrow('does not report its client port');
 });

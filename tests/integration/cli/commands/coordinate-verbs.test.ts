@@ -1,4 +1,4 @@
-// Commands of the user's under a lock, as a leader, with a permit, on an item of a queue: against a server in this process.
+// The recipe commands, against an in-process server.
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -18,18 +18,18 @@ beforeAll(async () => {
 });
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
-/** A file that children write to: what they print goes to the terminal of the test. */
+/** Children report through files, because they inherit the stdout of the test runner. */
 const note = (name: string): string => join(folder, name);
 const noted = (name: string): Promise<string> => readFile(note(name), 'utf8').catch(() => '');
 const sh = (script: string): string[] => ['--', 'sh', '-c', script];
 
 describe('corral lock', () => {
-  it('runs the command with a fencing token and ends with its code', async () => {
+  it('runs the command with a fencing token and exits with its code', async () => {
     expect((await corral(['lock', '/l', ...sh(`echo $CORRAL_TOKEN > ${note('token')}; exit 7`)])).code).toBe(7);
     expect(await noted('token')).toMatch(/^0x[0-9a-f]+\n$/);
     expect(await corral(['lock', '/l', '--', 'no-such-command'])).toMatchObject({
       code: 127,
-      err: 'corral: no-such-command: there is no such command\n',
+      err: 'corral: no-such-command: command not found\n',
     });
     expect((await corral(['lock', '/l', '--', folder])).code).toBe(126);
     expect((await corral(['lock', '/l', '--list'])).out).toBe('');
@@ -37,7 +37,7 @@ describe('corral lock', () => {
     expect(nobody).toMatchObject({ code: 3, err: expect.stringContaining('check --server') as string });
   });
 
-  it('waits for its turn, no longer than it is told', async () => {
+  it('waits for the lock, up to --wait', async () => {
     const first = corral([
       'lock',
       '/busy',
@@ -47,7 +47,7 @@ describe('corral lock', () => {
     await until(async () => (await readFile(note('in')).catch(() => null)) !== null);
     expect((await corral(['lock', '/busy', '--now', ...sh('true')])).code).toBe(6);
     expect((await corral(['lock', '/busy', '--wait', '200ms', ...sh('true')])).code).toBe(124);
-    // Longer than the timers of the platform can be.
+    // Beyond the 2^31 ms limit of setTimeout.
     const patient = ['600h', '2000h'].map((wait) => corral(['lock', '/busy', '--wait', wait, ...sh('exit 9')]));
     await until(async () => (await corral(['lock', '/busy', '--list'])).out.split('\n').length === 4);
     const second = corral(['lock', '/busy', ...sh(`echo second >> ${note('order')}`)]);
@@ -103,7 +103,7 @@ describe('corral elect, semaphore, barrier', () => {
     expect((await corral(['barrier', 'wait', '/bar', '--wait', '5s'])).code).toBe(0);
   });
 
-  it('begin and end together', async () => {
+  it('enter and leave a double barrier together', async () => {
     const enter = (name: string) =>
       corral(['barrier', 'enter', '/both', '--parties', '2', ...sh(`echo ${name} >> ${note('both')}`)]);
     expect((await Promise.all([enter('a'), enter('b')])).map(({ code }) => code)).toEqual([0, 0]);
@@ -112,7 +112,7 @@ describe('corral elect, semaphore, barrier', () => {
 });
 
 describe('corral queue and counter', () => {
-  it('hands items out until they are done', async () => {
+  it('redelivers items until they are acknowledged', async () => {
     await corral(['queue', 'put', '/q', 'second']);
     await corral(['queue', 'put', '/q', '-', '--priority', '1'], { stdin: 'first' });
     expect((await corral(['queue', 'put', '/q', 'late', '--priority', '1000'])).code).toBe(2);
@@ -127,7 +127,7 @@ describe('corral queue and counter', () => {
     expect((await corral(['queue', 'dead', '/q', '-o', 'json'])).out).toBe('[]\n');
   });
 
-  it('hands out bytes as they were put, and says so where it shows them as text', async () => {
+  it('delivers bytes unchanged, and marks base64 in text formats', async () => {
     const item = Uint8Array.from({ length: 256 }, (_, at) => at);
     const files = { item };
     for (let copies = 0; copies < 2; copies++) await corral(['queue', 'put', '/bytes', '@item'], { files });
@@ -139,11 +139,11 @@ describe('corral queue and counter', () => {
     expect(taken).toEqual({ value: Buffer.from(item).toString('base64'), encoding: 'base64', attempts: 1 });
   });
 
-  it('keeps an item that nobody could be given', async () => {
+  it('keeps an item that could not be written to stdout', async () => {
     await corral(['queue', 'put', '/full', 'item']);
     const take = [bin, '-s', `127.0.0.1:${corral.port}`, 'queue', 'take', '/full'];
     const full = await open('/dev/full', 'w');
-    // The server is in this process: it must not be waited for without a turn of the event loop.
+    // spawnSync would block the in-process server.
     const [code] = (await once(spawn(process.execPath, take, { stdio: ['ignore', full.fd, 'ignore'] }), 'exit')) as [
       number,
     ];
@@ -152,7 +152,7 @@ describe('corral queue and counter', () => {
     expect((await corral(['queue', 'size', '/full'])).out).toBe('1\n');
   });
 
-  it('shows what waits in a queue, and makes none by looking', async () => {
+  it('peeks without creating the queue', async () => {
     await corral(['queue', 'put', '/seen', 'second']);
     await corral(['queue', 'put', '/seen', 'first', '--priority', '1']);
     expect((await corral(['queue', 'peek', '/seen'])).out).toBe('  1  waits  first\n100  waits  second\n');
@@ -164,7 +164,7 @@ describe('corral queue and counter', () => {
     expect((await corral(['stat', '/unseen'])).code).toBe(5);
   });
 
-  it('counts', async () => {
+  it('updates and reads a counter', async () => {
     expect((await corral(['counter', 'add', '/n', '5'])).out).toBe('5\n');
     expect((await corral(['counter', 'add', '/n', '--', '-2'])).out).toBe('3\n');
     expect((await corral(['counter', 'set', '/n', '10'])).out).toBe('10\n');

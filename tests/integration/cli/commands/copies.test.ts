@@ -1,5 +1,4 @@
-// Copies are what they say, or nothing claims that they are: trees within trees, nodes that others own, files written by hand,
-// numbers that do not fit.
+// A copy is either exact or fails: nested subtrees, ephemeral nodes, edited files and out-of-range numbers.
 
 import { chmod, mkdtemp, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -24,8 +23,8 @@ afterAll(() => rm(folder, { recursive: true, force: true }));
 const refused = (words: string) => ({ code: 2, err: expect.stringContaining(words) as string });
 const inFile = (...nodes: readonly object[]) => ({ files: { file: JSON.stringify({ corral: 1, root: '/', nodes }) } });
 
-describe('a tree and a part of it', () => {
-  it('are not made like each other, by whatever name the server is called', async () => {
+describe('nested subtrees', () => {
+  it('cannot be synchronized, under any address of the server', async () => {
     await corral(['create', '-p', '/whole/part/leaf', 'data']);
     await corral(['create', '/whole/other', 'data']);
     const { port } = corral;
@@ -44,7 +43,7 @@ describe('a tree and a part of it', () => {
     expect((await corral(['ls', '-R', '/whole'])).out).toBe('/whole/other\n/whole/part\n/whole/part/leaf\n');
   });
 
-  it('may be of two servers', async () => {
+  it('are allowed on different servers', async () => {
     await using other = await startOther();
     await corral(['create', '-p', '/app/config', 'data']);
     expect((await corral(['sync', '/app', `${other.connectString}/backup/app`])).code).toBe(0);
@@ -55,8 +54,8 @@ describe('a tree and a part of it', () => {
 
 const startOther = async () => (await import('@corral/testing')).startServer({ tcp: true, leaks: 'ignore' });
 
-describe('nodes that belong to a session', () => {
-  it('are never taken for a copy, nor stop one halfway', async () => {
+describe('ephemeral nodes', () => {
+  it('are never overwritten, and never make a copy fail halfway', async () => {
     const client = await connect(`127.0.0.1:${corral.port}`);
     onTestFinished(() => client.close());
     await client.create('/live', '');
@@ -77,8 +76,8 @@ describe('nodes that belong to a session', () => {
   });
 });
 
-describe('a file of nodes', () => {
-  it('keeps how long they live', async () => {
+describe('an export file', () => {
+  it('preserves node lifetimes', async () => {
     await corral(['create', '/timed', '']);
     await corral(['create', '/timed/short', 'x', '-m', 'ttl', '--ttl', '1h']);
     await corral(['create', '/timed/box', 'x', '-m', 'container']);
@@ -121,7 +120,7 @@ describe('a file of nodes', () => {
     expect((await corral(['stat', '/refused'])).code).toBe(5);
   });
 
-  it('is written whole or not at all', async () => {
+  it('is written atomically', async () => {
     const file = join(folder, 'kept');
     await writeFile(file, 'before');
     await chmod(file, 0o640);
@@ -133,9 +132,9 @@ describe('a file of nodes', () => {
   });
 });
 
-it('what stops halfway says how far it came', async () => {
+it('a failure halfway reports the number of changes made', async () => {
   await corral(['create', '/half', '', '--acl', 'world:anyone:ra']);
-  // No rehearsal can tell whom the new ACL permits to create.
+  // The preflight check cannot know whom the new ACL allows to create.
   const acl = [{ scheme: 'ip', id: '192.0.2.1', perms: 'cdrwa' }];
   expect(await corral(['sync', '--acl', 'file', '/half'], inFile({ path: '', acl }, { path: '/a' }))).toMatchObject({
     code: 4,
@@ -149,7 +148,7 @@ it('a node named zookeeper below a chroot is a node like any other', async () =>
   expect(out).toContain('"/zookeeper/mine"');
 });
 
-it('numbers that do not fit are refused, not cut', async () => {
+it('out-of-range numbers are rejected, not truncated', async () => {
   await corral(['create', '/number', '']);
   for (const version of ['4294967296', '4294967295', '99999999999999999999'])
     for (const line of [

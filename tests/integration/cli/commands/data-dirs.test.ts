@@ -49,7 +49,7 @@ describe('corral import-zk', () => {
     expect(err).not.toContain('corral server --data-dir');
   });
 
-  it('asks for the logs when they are in a directory of their own', async () => {
+  it('asks for --data-log-dir when the logs are elsewhere', async () => {
     const [snapshots, logs] = [path.join(folder, 'data-only'), path.join(folder, 'logs')];
     fs.cpSync(healthy, snapshots, { recursive: true });
     fs.mkdirSync(path.join(logs, 'version-2'), { recursive: true });
@@ -79,9 +79,9 @@ describe('corral import-zk', () => {
 });
 
 describe('corral log dump', () => {
-  it('says what is wrong when it is given a folder', async () => {
+  it('reports a directory given as the file', async () => {
     const { code, err } = await corral(['log', 'dump', folder]);
-    expect({ code, err }).toEqual({ code: 2, err: 'corral: a file that was named: it is a folder\n' });
+    expect({ code, err }).toEqual({ code: 2, err: 'corral: the input file: is a directory\n' });
   });
 });
 
@@ -128,7 +128,7 @@ describe('corral doctor --config', () => {
     return corral(['doctor', '--config', file]);
   };
 
-  it('says of every key whether it is used', async () => {
+  it('reports for every key whether it is used', async () => {
     const { code, out } = await review('tickTime=2000', 'snapCount=5', 'ssl.allowReverseDnsLookup=true');
     expect(code).toBe(0);
     expect(out).toMatch(/^ok {7}.*zoo\.cfg:3: tickTime=2000$/m);
@@ -136,7 +136,7 @@ describe('corral doctor --config', () => {
     expect(fs.existsSync(data)).toBe(false);
   });
 
-  it('ends with 1 when a server would not start with it', async () => {
+  it('exits with 1 when a server would not start with it', async () => {
     expect(await review('tickTime=soon')).toMatchObject({
       code: 1,
       out: expect.stringMatching(/^PROBLEM {2}.*zoo\.cfg:3: tickTime/) as string,

@@ -7,7 +7,7 @@ const corral = corralBesideServer();
 const json = async (...args: string[]): Promise<unknown> => JSON.parse((await corral([...args, '-o', 'json'])).out);
 
 describe('corral tree, find, grep, du, count', () => {
-  it('show what is where', async () => {
+  it('list, search and measure a subtree', async () => {
     await corral(['create', '-p', '/s/db/host', 'db.example']);
     await corral(['create', '/s/db/port', '5432']);
     await corral(['create', '/s/web', 'x'.repeat(2000)]);
@@ -42,7 +42,7 @@ describe('corral cp, mv, touch, txn', () => {
   it('copy and move with everything that belongs to a node', async () => {
     await corral(['create', '-p', '/from/a', 'A', '--acl', 'world:anyone:rwcda']);
     await corral(['create', '/from/a/b', 'B', '-m', 'container']);
-    expect((await corral(['cp', '/from', '/to'])).err).toContain('its 1 children stay behind');
+    expect((await corral(['cp', '/from', '/to'])).err).toContain('skipped 1 children');
     expect((await corral(['cp', '/from', '/to', '-r'])).code).toBe(6);
     expect((await corral(['cp', '/from', '/to', '-r', '--overwrite'])).code).toBe(0);
     expect((await corral(['mv', '/to', '/deep/er/to', '-r', '-p'])).code).toBe(2);
@@ -59,7 +59,7 @@ describe('corral cp, mv, touch, txn', () => {
     expect(await json('get', '/touched/a')).toMatchObject({ data: 'kept', stat: { version: 2 } });
   });
 
-  it('make several writes or none', async () => {
+  it('make several writes atomically', async () => {
     const lines = 'create /txn one\n# a note\n\nset /txn two 0\ncheck /txn 1\ncreate /txn/e x ephemeral\n';
     expect((await corral(['txn'], { stdin: lines })).out).toContain('ok set /txn two 0');
     expect((await corral(['get', '/txn'])).out).toBe('two');
@@ -71,7 +71,7 @@ describe('corral cp, mv, touch, txn', () => {
 });
 
 describe('corral create -m ephemeral', () => {
-  it('ends when the session does, and says that the node went with it', async () => {
+  it('fails when the session expires', async () => {
     let creating: ReturnType<typeof corral> | undefined;
     await new Promise<void>((created) => {
       creating = corral(['create', '-m', 'ephemeral', '/with-session'], { onErr: () => created() });
@@ -86,7 +86,7 @@ describe('corral create -m ephemeral', () => {
 });
 
 describe('corral acl, quota, edit', () => {
-  it('show and change access lists', async () => {
+  it('show and change ACLs', async () => {
     await corral(['create', '/acl']);
     expect((await corral(['acl', 'get', '/acl'])).out).toBe('world:anyone:cdrwa\n');
     const { out } = await corral(['acl', 'hash', 'gil:pw']);
@@ -115,13 +115,13 @@ describe('corral acl, quota, edit', () => {
       usedNodes: 2,
       usedBytes: 3,
     });
-    expect((await corral(['quota', 'set', '/', '--nodes', '1'])).err).toContain('name a part of it');
+    expect((await corral(['quota', 'set', '/', '--nodes', '1'])).err).toContain('name a subtree');
     expect((await corral(['quota', 'set', '/quota/a', '--nodes', '1'])).err).toContain('has a parent /quota');
     expect((await corral(['quota', 'rm', '/quota'])).code).toBe(0);
     expect((await corral(['ls', '/zookeeper/quota'])).out).toBe('');
   });
 
-  it('edit writes back what the editor left, unless somebody was faster', async () => {
+  it('edit writes the edited data, unless another client changed the node', async () => {
     await corral(['create', '/edit', 'before']);
     const editor = (script: string) => ({ env: { EDITOR: `sh -c '${script}'` } });
     expect((await corral(['edit', '/edit'], editor('printf after > $0'))).err).toBe('/edit has version 1 now\n');

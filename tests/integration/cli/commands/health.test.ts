@@ -24,20 +24,20 @@ describe('corral health', () => {
     expect(JSON.parse((await health(corral.port, '-o', 'json')).out)).toEqual({ mode: 'standalone' });
   });
 
-  it('takes a member without a majority for alive, but not for healthy', async () => {
+  it('reports a member without a quorum as live, but not healthy', async () => {
     const port = await portOf((socket) => socket.end(notServing));
     expect(await health(port)).toMatchObject({ code: 1, err: expect.stringContaining('serves no clients') });
     expect(await health(port, '--live')).toMatchObject({ code: 0, out: 'not serving\n' });
   });
 
-  it('waits until the server serves, and no longer than it is told', async () => {
+  it('waits until the server serves, up to --wait', async () => {
     let asked = 0;
     const late = await portOf((socket) => socket.end(++asked < 3 ? notServing : 'Mode: follower\n'));
     expect(await health(late, '--wait', '1m')).toMatchObject({ code: 0, out: 'follower\n' });
     expect((await health(await portOf((socket) => socket.end(notServing)), '--wait', '300ms')).code).toBe(1);
   });
 
-  it('believes neither another program nor a silent one', async () => {
+  it('fails for a wrong response and for no response', async () => {
     const web = await portOf((socket) => socket.end('HTTP/1.1 400 Bad Request\r\n\r\n'));
     expect(await health(web, '--live')).toMatchObject({ code: 1, err: expect.stringContaining('another program') });
     expect((await health(await portOf(() => undefined), '--live', '--timeout', '100ms')).code).toBe(1);

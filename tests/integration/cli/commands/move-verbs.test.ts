@@ -14,7 +14,7 @@ async function seed(top: string): Promise<void> {
 }
 
 describe('corral export and import', () => {
-  it.each(['json', 'yaml', 'ndjson'])('bring a tree to a %s file and back', async (format) => {
+  it.each(['json', 'yaml', 'ndjson'])('round-trip a subtree through a %s file', async (format) => {
     const top = `/e-${format}`;
     await seed(top);
     const exported = await corral(['export', top, '--as', format]);
@@ -27,14 +27,14 @@ describe('corral export and import', () => {
     expect(await corral(['diff', top, 'file', '--acl'], { files })).toMatchObject({ code: 0, out: '' });
   });
 
-  it('keep bytes that are no text', async () => {
+  it('preserve binary data', async () => {
     await corral(['create', '/bytes', '-'], { stdin: '' });
     const files = { bytes: '{"corral":1,"root":"/","nodes":[{"path":"/bytes","data":"/wD+","encoding":"base64"}]}' };
     expect((await corral(['import', 'bytes', '/', '--on-conflict', 'overwrite'], { files })).code).toBe(0);
     expect((await corral(['export', '/bytes'])).out).toContain('"data": "/wD+",\n      "encoding": "base64"');
   });
 
-  it('call the top by nothing or by /', async () => {
+  it('accept an empty path or / for the root', async () => {
     for (const top of ['', '/']) {
       const files = { file: JSON.stringify({ corral: 1, root: '/', nodes: [{ path: top, data: 'x' }] }) };
       expect((await corral(['import', 'file', `/top${top.length}`], { files })).code).toBe(0);
@@ -42,7 +42,7 @@ describe('corral export and import', () => {
     }
   });
 
-  it('meet other data as they are told, and prune only when asked', async () => {
+  it('follow --on-conflict, and delete only with --prune', async () => {
     await seed('/m');
     const files = { file: (await corral(['export', '/m'])).out };
     await corral(['set', '/m/c', 'changed']);
@@ -74,7 +74,7 @@ describe('corral export and import', () => {
 });
 
 describe('corral diff and sync', () => {
-  it('show what differs, and take it away', async () => {
+  it('show and remove differences', async () => {
     await seed('/x');
     await seed('/y');
     await corral(['set', '/y/a', 'uno']);
@@ -97,7 +97,7 @@ describe('corral diff and sync', () => {
     await seed('/live');
     const controller = new AbortController();
     const onErr = (text: string): void => {
-      // The first turn is done when it says how much it changed.
+      // The first pass ends by printing its number of changes.
       if (text === '4 changes\n') void corral(['set', '/live/c', 'news']);
       if (text === '1 change\n') controller.abort();
     };
@@ -106,7 +106,7 @@ describe('corral diff and sync', () => {
     expect((await corral(['get', '/copy/c'])).out).toBe('news');
   });
 
-  it('go on following when the other side was away', async () => {
+  it('keep following after an outage of the other side', async () => {
     await using target = await startServer({ tcp: true, leaks: 'ignore' });
     const place = `${target.connectString}/copy`;
     await seed('/away');
@@ -128,7 +128,7 @@ describe('corral diff and sync', () => {
     expect(new TextDecoder().decode((await (await target.connect()).get('/copy/c')).data)).toBe('news');
   });
 
-  it('know a path, a server and a file apart', () => {
+  it('distinguish a path, a server and a file', () => {
     expect(parsePlace('/a/b')).toEqual({ kind: 'tree', server: null, path: '/a/b' });
     expect(parsePlace('zk://h1,h2/app')).toEqual({ kind: 'tree', server: 'zk://h1,h2', path: '/app' });
     expect(parsePlace('h1:2181,h2:2182/app/')).toEqual({ kind: 'tree', server: 'h1:2181,h2:2182', path: '/app' });
@@ -139,7 +139,7 @@ describe('corral diff and sync', () => {
   });
 });
 
-describe('a copy by somebody who sees access lists with masked hashes', () => {
+describe('a copy by a client that sees masked ACLs', () => {
   const owner = ['--auth', 'digest:bob:b'];
   const rule = (id: string): object => ({ scheme: 'digest', id, perms: 'cdrwa' });
 
@@ -150,7 +150,7 @@ describe('a copy by somebody who sees access lists with masked hashes', () => {
     await corral(['create', `${top}/secret/deep`, 's', ...owner, '--acl', 'auth::cdrwa,world:anyone:r']);
   }
 
-  it('is refused before anything is written, with the paths, in every command that writes lists', async () => {
+  it('fails before any write and lists the paths, in every command that writes ACLs', async () => {
     await secret('/from');
     await corral(['create', '/to', '']);
     const hashed = JSON.stringify({ corral: 1, root: '/', nodes: [{ path: '/m', acl: [rule('bob:x')] }] });
@@ -172,7 +172,7 @@ describe('a copy by somebody who sees access lists with masked hashes', () => {
     expect((await corral(['ls', '-R', '/to'])).out).toBe('');
   });
 
-  it('is made for the owner, or without access lists', async () => {
+  it('works for the owner, or with --no-acl', async () => {
     await secret('/own');
     await corral(['create', '/kept', '']);
     expect((await corral(['cp', '-r', '/own', '/kept/cp', ...owner])).code).toBe(0);
@@ -188,13 +188,13 @@ describe('a copy by somebody who sees access lists with masked hashes', () => {
     for (const line of lines) expect((await corral(line, { files })).code, line.join(' ')).toBe(0);
     for (const name of ['import', 'open', 'sync'])
       expect((await corral(['acl', 'get', `/kept/${name}/secret/deep`])).out).toBe('world:anyone:cdrwa\n');
-    // Data alone needs no list.
+    // Changing only data writes no ACL.
     await corral(['set', '/kept/cp/open', 'newer']);
     expect((await corral(['sync', '/own', '/kept/cp', ...owner])).code).toBe(0);
     expect((await corral(['sync', '/own', '/kept/cp', '-n'])).code).toBe(0);
   });
 
-  it('cannot be compared: neither the same nor another', async () => {
+  it('is reported as not comparable', async () => {
     await secret('/left');
     await corral(['cp', '-r', '/left', '/right', ...owner]);
     expect((await corral(['diff', '--acl', '/left', '/right', ...owner])).code).toBe(0);
@@ -205,7 +205,7 @@ describe('a copy by somebody who sees access lists with masked hashes', () => {
     expect((await corral(['diff', '--acl', '/left', '/right'])).out).toContain('~ /secret\n');
   });
 
-  it('does not begin with a mask that somebody has copied', async () => {
+  it('cannot use a masked hash given as an argument', async () => {
     for (const line of [
       ['acl', 'set', '/', 'digest:bob:x:cdrwa'],
       ['acl', 'add', '/', 'digest:bob:x:r'],

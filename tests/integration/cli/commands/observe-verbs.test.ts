@@ -1,5 +1,4 @@
-// Looking at servers: doctor, top, ping, sessions, watchers, ephemerals, trace, four-letter words, bench; and what helps at
-// the command line: contexts, completion, cheat sheets, dev.
+// The monitoring commands, and context, complete, cheat, bench and dev.
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -29,7 +28,7 @@ const json = async (...args: string[]): Promise<unknown> => JSON.parse((await co
 const admin = (): string => new URL(corral.server.adminUrls[0]).host;
 
 describe('corral doctor', () => {
-  it('finds nothing wrong with a server that is well', async () => {
+  it('finds no problem on a healthy server', async () => {
     const { code, out } = await corral(['doctor']);
     expect(code).toBe(0);
     expect(out).toContain('✔ 1/1 servers answer');
@@ -38,7 +37,7 @@ describe('corral doctor', () => {
     expect(out).toContain('▲ anybody may create and delete nodes at /');
   });
 
-  it('says what is wrong and what to do', () => {
+  it('reports problems with advice', () => {
     const member = {
       id: 1,
       address: 'zk1:2181',
@@ -80,7 +79,7 @@ describe('corral doctor', () => {
     ]);
   });
 
-  it('ends with 3 when there is no server', async () => {
+  it('exits with 3 when there is no server', async () => {
     const { code, out, err } = await corral(['doctor', '-s', '127.0.0.1:2']);
     expect(code).toBe(3);
     expect(out).toContain('✖ the server at 127.0.0.1:2 is unreachable');
@@ -89,7 +88,7 @@ describe('corral doctor', () => {
     expect((await corral(['doctor', '--repair'])).code).toBe(2);
   });
 
-  it('looks at the tree also when the servers may not tell of themselves', async () => {
+  it('examines the tree even if srvr gets no response', async () => {
     const relay = createServer((client) => {
       client.once('data', (first: Buffer) => {
         if (first.toString() === 'srvr') return void client.destroy();
@@ -105,14 +104,14 @@ describe('corral doctor', () => {
     const { code, out } = await corral(['doctor', '-s', `127.0.0.1:${port}`]);
     relay.close();
     expect(code).toBe(1);
-    expect(out).toContain('without an answer');
+    expect(out).toContain('without a response');
     expect(out).toContain('none too large');
     expect(out).not.toContain('far behind');
   });
 });
 
 describe('corral top, ping and four-letter words', () => {
-  it('show what servers do', async () => {
+  it('show the state of the servers', async () => {
     const { out } = await corral(['top', '--count', '2', '--every', '50ms', '-o', 'ndjson']);
     const rows = out
       .trim()
@@ -131,7 +130,7 @@ describe('corral top, ping and four-letter words', () => {
     expect(await json('mntr')).toMatchObject([{ server, zk_server_state: 'standalone' }]);
   });
 
-  it('show who leads a playground', async () => {
+  it('show the leader of a dev ensemble', async () => {
     const { connectString, stop } = await startPlayground({ nodes: 3, port: 0, persist: undefined, tls: false });
     const rows = (await json('top', '-s', connectString)) as { role: string; nodes: number }[];
     await stop();
@@ -139,7 +138,7 @@ describe('corral top, ping and four-letter words', () => {
     expect(rows.every(({ nodes }) => nodes >= 4)).toBe(true);
   });
 
-  it('show what some servers say when others are silent, and end with 3', async () => {
+  it('print the available responses and exit with 3 if a server is unreachable', async () => {
     const here = `127.0.0.1:${corral.port}`;
     const { code, out, err } = await corral(['ruok', '-s', `127.0.0.1:1,${here},127.0.0.1:2`]);
     expect({ code, out }).toEqual({ code: 3, out: `# ${here}\nimok\n` });
@@ -148,7 +147,7 @@ describe('corral top, ping and four-letter words', () => {
     expect(sessions).toMatchObject({ code: 3, out: expect.stringContaining(here) as string });
   });
 
-  it('say how to be allowed to ask', async () => {
+  it('explain how to whitelist a word', async () => {
     expect((await corral(['conf'])).err).toContain('--admin 127.0.0.1:8080');
     expect(await json('conf', '--admin', admin())).toHaveProperty('0.client_port');
     expect(await corral(['srvr', '-s', '127.0.0.1:2'])).toMatchObject({
@@ -159,7 +158,7 @@ describe('corral top, ping and four-letter words', () => {
 });
 
 describe('corral top on a terminal', () => {
-  it('goes on until somebody presses q', async () => {
+  it('runs until q is pressed', async () => {
     const input = Object.assign(new PassThrough(), { setRawMode: vi.fn() });
     let looks = 0;
     const onOut = (text: string): void => {
@@ -173,7 +172,7 @@ describe('corral top on a terminal', () => {
 });
 
 describe('corral sessions, watchers, ephemerals, trace', () => {
-  it('show who is connected and what that means', async () => {
+  it('show sessions with their watches and nodes', async () => {
     await using zk = await connect(`127.0.0.1:${corral.port}`);
     await zk.create('/eph', '', { mode: 'ephemeral' });
     await zk.get('/eph', { watch: () => undefined });
@@ -203,7 +202,7 @@ describe('corral sessions, watchers, ephemerals, trace', () => {
 });
 
 describe('corral watch --exec', () => {
-  it('runs a command for every change, and goes on when it fails', async () => {
+  it('runs a command for every change, and continues if it fails', async () => {
     await corral(['create', '/exec', 'x']);
     const controller = new AbortController();
     const onErr = (text: string): void => {
@@ -217,7 +216,7 @@ describe('corral watch --exec', () => {
 });
 
 describe('corral context', () => {
-  it('keeps connections without their passwords, for the owner alone', async () => {
+  it('saves connections without passwords, readable only by the owner', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'corral-contexts-'));
     onTestFinished(() => rm(folder, { recursive: true }));
     const CORRAL_CONFIG = join(folder, 'contexts.json');
@@ -286,7 +285,7 @@ describe('corral bench', () => {
 });
 
 describe('corral dev', () => {
-  it('starts a server with data, and ends when told', async () => {
+  it('starts a seeded server, and stops on interrupt', async () => {
     const controller = new AbortController();
     const files = { seed: 'corral: 1\nnodes:\n  - path: /a\n    data: one\n  - path: /a/b\n' };
     let connectString = '';
@@ -304,24 +303,24 @@ describe('corral dev', () => {
     expect((await corral(['get', '/a', '-s', connectString])).code).toBe(3);
   });
 
-  it('serves an ensemble until it is told to stop, also without a terminal', async () => {
+  it('runs an ensemble until interrupted, also without a terminal', async () => {
     const dev = spawn(process.execPath, [bin, 'dev', '--nodes', '3'], { stdio: ['ignore', 'pipe', 'pipe'] });
     const said = text(dev.stderr);
     const connectString = String((await once(dev.stdout, 'data'))[0]).trim();
     expect((await corral(['create', '/dev', 'x', '-s', connectString])).code).toBe(0);
     dev.kill('SIGINT');
     expect((await once(dev, 'exit'))[0]).toBe(0);
-    // Nobody can press one.
+    // Without a terminal there are no interactive commands.
     expect(await said).not.toContain('keys');
     expect(new Set((await said).match(/http:\S+\/ui\/#token=\S{32}\n/g)).size).toBe(3);
   });
 
-  it('knows a port when it sees one', async () => {
+  it('rejects an invalid port', async () => {
     expect((await corral(['dev', '--port', '99999'])).err).toContain('99999 is not a port');
     expect((await corral(['dev', '--nodes', '3', '--port', '2300'])).code).toBe(2);
   });
 
-  it('lets an ensemble be mistreated by keys, and gives each member a console', async () => {
+  it('injects faults on typed commands, and gives each member a console', async () => {
     const playground = await startPlayground({ nodes: 3, port: 0, persist: undefined, tls: false });
     onTestFinished(playground.stop);
     const shows = (status: RegExp) => until(async () => status.test((await obey('s', playground))!));
@@ -337,7 +336,7 @@ describe('corral dev', () => {
     await shows(/1 following/);
     expect(await obey('p 2', playground)).toBe('server 2 is cut off from the others');
     await shows(/^(?=.*leading).*2 looking/);
-    expect(await obey('h', playground)).toBe('the network is whole');
+    expect(await obey('h', playground)).toBe('all partitions are healed');
     await shows(/2 following/);
     expect(await obey('k9', playground)).toContain('k1 kill server 1');
     expect(await obey('q', playground)).toBeNull();

@@ -1,4 +1,4 @@
-// Commands reach a server with whatever it runs with, and those that need none ignore the context.
+// Commands work with every security setting of a server, and offline commands ignore the context.
 
 import { join } from 'node:path';
 import { fourLetterWord } from '@corral/server/cluster';

@@ -64,7 +64,7 @@ it('inspect shows that a copy of a certificate is revoked', async () => {
   expect((await certs(`inspect ${file('copy')}`)).out).toContain('(REVOKED)');
 });
 
-it('renewal keeps hosts and lifetime, and keys are for their owner', async () => {
+it('renewal keeps hosts and lifetime, and keys are readable only by their owner', async () => {
   const { certs, file } = await authority();
   const before = readFileSync(file('zk.pem'), 'utf8');
   expect((await certs('renew')).out).toMatch(
@@ -89,7 +89,7 @@ it.each([
   });
 });
 
-it('commands that ask servers one by one use TLS too, and a refused client is told why', async () => {
+it('commands that query each server use TLS too, and report why a client was rejected', async () => {
   const { certs, file } = await authority();
   await certs('issue gone');
   copyFileSync(file('gone.pem'), file('before-renewal'));

@@ -26,7 +26,7 @@ const admin = (): string[] => ['--admin', new URL(corral.server.adminUrls[0]).ho
 const save = async (): Promise<string> => (await corral(['snapshot', 'save', folder, ...admin()])).out.trim();
 
 describe('corral snapshot', () => {
-  it('saves what a server holds, and tells what has changed since', async () => {
+  it('saves a snapshot, and shows later changes', async () => {
     await corral(['create', '-p', '/app/config', 'on']);
     await corral(['create', '/app/gone', 'x']);
     await corral(['create', '/app/lease', 'x', '-m', 'ttl', '--ttl', '1h']);
@@ -46,7 +46,7 @@ describe('corral snapshot', () => {
     expect((await readdir(folder)).filter((name) => name.endsWith('.part'))).toEqual([]);
   });
 
-  it('says what is wrong with a folder that is not there, and how often it may be asked', async () => {
+  it('reports a missing directory and the rate limit', async () => {
     const nowhere = await corral(['snapshot', 'save', `${join(folder, 'none')}/`, ...admin()]);
     expect(nowhere).toMatchObject({ code: 2, err: expect.stringContaining('create it first') as string });
     const strict = createServer((_, response) => response.writeHead(429).end('{"error":"Rate limit exceeded"}'));
@@ -57,7 +57,7 @@ describe('corral snapshot', () => {
     expect(err).toContain('admin.rateLimiterIntervalInMS');
   });
 
-  it('restores a part of it through a client, and all of it through the AdminServer when told to', async () => {
+  it('restores a subtree through a client, and everything through the AdminServer after confirmation', async () => {
     await corral(['create', '-p', '/shop/till', 'open']);
     const saved = await save();
     await corral(['rm', '-r', '-y', '/shop']);
@@ -81,7 +81,7 @@ describe('corral snapshot', () => {
     await corral(['rm', '-r', '-y', '/large']);
   });
 
-  it('does not touch a server with a damaged file, nor the disk without an answer', async () => {
+  it('sends no damaged file, and writes no file without a response', async () => {
     const saved = await save();
     await truncate(saved, 100);
     expect(await corral(['snapshot', 'restore', saved, '-y', ...admin()])).toMatchObject({ code: 2 });
@@ -103,7 +103,7 @@ describe('corral snapshot', () => {
     expect(await readdir(folder)).not.toContain('other');
   });
 
-  it('saves under a number and no other name, whatever the answer says', async () => {
+  it('accepts only a zxid from the response as the file name', async () => {
     await corral(['create', '/k', '\nkey of a stranger\n']);
     const genuine = await readFile(await save());
     const secret = join(folder, 'secret');
@@ -134,7 +134,7 @@ describe('corral snapshot', () => {
     expect(await readdir(into)).toEqual([]);
   });
 
-  it('replaces no file, link or folder that is there, but when told to', async () => {
+  it('replaces no existing file, link or directory without --force', async () => {
     await corral(['create', '/once-more']);
     const saved = await save();
     expect(await save()).toBe(saved);

@@ -1,5 +1,4 @@
-// Signals during a command that runs under a hold, and during the wait for the hold, with real processes and the
-// compiled command. The child never outlives the hold or the process that has it.
+// Signal handling of the recipe commands, with real processes. The child never outlives the lock or the corral process.
 
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
@@ -56,7 +55,7 @@ async function hold(holder: Holder, script: string): Promise<Running> {
   return { ...running, childId };
 }
 
-/** As the kernel has it: S, T, Z, ...; undefined for a process that is gone. */
+/** The kernel's process state: S, T, Z and so on. Undefined if the process is gone. */
 function stateOf(id: number): string | undefined {
   try {
     const state = /\) (\S)/.exec(readFileSync(`/proc/${id}/stat`, 'utf8'))?.[1];
@@ -70,9 +69,9 @@ const forever = 'while :; do sleep 0.05; done';
 const eachHolder = <T>(work: (holder: Holder) => Promise<T>): Promise<T[]> =>
   Promise.all((Object.keys(holders) as Holder[]).map(work));
 
-describe('a command that runs while something is held', () => {
+describe('a command under a lock or another recipe', () => {
   it.each(signals)(
-    'gets %s and decides itself, and its code is ours',
+    'can handle %s, and its exit code is propagated',
     async (signal) => {
       const ends = await eachHolder(async (holder) => {
         const names = signals.map((name) => name.slice(3)).join(' ');
@@ -98,7 +97,7 @@ describe('a command that runs while something is held', () => {
     300_000,
   );
 
-  it.each(signals)('ends by %s when it does nothing about it', async (signal) => {
+  it.each(signals)('is terminated by an unhandled %s', async (signal) => {
     const { process, childId, ended } = await hold('lock', 'exec sleep 600');
     process.kill(signal);
     expect(await ended).toBe(128 + constants.signals[signal]);
@@ -106,7 +105,7 @@ describe('a command that runs while something is held', () => {
     expect((await corral(['lock', '/sig/lock', '--list'])).out).toBe('');
   });
 
-  it('ends when the process that holds is killed, be it with the first sign of life', async () => {
+  it('is terminated if corral is killed, even right after its start', async () => {
     await eachHolder(async (holder) => {
       const { process, childId, ended } = await hold(holder, forever);
       process.kill('SIGKILL');
@@ -115,7 +114,7 @@ describe('a command that runs while something is held', () => {
     });
   });
 
-  it.each(['SIGTERM', 'SIGINT', 'SIGKILL'] as const)('ends by %s with all that it has started', async (signal) => {
+  it.each(['SIGTERM', 'SIGINT', 'SIGKILL'] as const)('is terminated by %s together with its children', async (signal) => {
     await eachHolder(async (holder) => {
       const part = `sh -c "trap 'sleep 0.5; exit' TERM; echo part \\$\\$ >&2; ${forever}"`;
       const { process, err, ended } = await hold(holder, `${part} & ${part} | ${part}`);
@@ -125,26 +124,26 @@ describe('a command that runs while something is held', () => {
       });
       process.kill(signal);
       await ended;
-      // The lock goes with the end of the process, or with its session when that was killed.
+      // The lock is released when corral exits, or after SIGKILL when its session expires.
       if (signal === 'SIGKILL') await until(() => parts.every((id) => stateOf(id) === undefined));
       expect(parts.map(stateOf)).toEqual([undefined, undefined, undefined]);
     });
   });
 
-  it('has the variables of the surroundings, also those that no shell knows', async () => {
+  it('inherits the environment, including names that a shell would drop', async () => {
     const running = start(['lock', '/sig/env', '--', 'env'], { 'a.b': 'c d' });
     expect(await running.ended).toBe(0);
     expect(running.out()).toMatch(/^a\.b=c d$/m);
   });
 
-  it('goes on when nobody listens to notices any more', async () => {
+  it('keeps running when stderr is closed', async () => {
     const running = start(['elect', '/sig/quiet', '--', 'sh', '-c', 'sleep 0.5; echo done']);
     running.process.stderr!.destroy();
     expect(await running.ended).toBe(0);
     expect(running.out()).toBe('done\n');
   });
 
-  it('stops and goes on together with the process that holds', async () => {
+  it('is suspended and resumed together with corral', async () => {
     // No loop here: a shell whose child is stopped between vfork and exec waits in state D, and never reaches T.
     const { process, childId, ended } = await hold('lock', 'exec sleep 600');
     process.kill('SIGTSTP');
@@ -155,7 +154,7 @@ describe('a command that runs while something is held', () => {
     expect(await ended).toBe(143);
   });
 
-  it('must be there', async () => {
+  it('is a required argument', async () => {
     for (const words of Object.values(holders)) {
       expect((await corral([...words, '--', ''])).code, words.join(' ')).toBe(2);
       // An item of a queue can also be printed.
@@ -164,9 +163,9 @@ describe('a command that runs while something is held', () => {
   });
 });
 
-describe('waiting in line', () => {
+describe('waiting for a lock', () => {
   it.each(signals)(
-    'ends by %s, and the place is given up',
+    'is interrupted by %s, and leaves the queue',
     async (signal) => {
       await using zk = await connect(`127.0.0.1:${corral.port}`);
       const { election, lock, semaphore } = await import('@corral/recipes');

@@ -26,7 +26,7 @@ it('refuses --html without a scenario, and names a file that it cannot write', a
   expect((await corral(['sim', '--scenario', 'failing', '--html', page], { files })).err).toContain(page);
 });
 
-it('draws the decision that an AdminServer remembers', async () => {
+it('draws the commit trace from an AdminServer', async () => {
   const step = { at: 2, after_ms: 1 };
   const prepare = { proposed_by: 1, at: 1 };
   const answer = { zxid: '0x1', asked_server: 1, prepare, accept: [{ ...step, accepted_by: 2 }], decide: step };

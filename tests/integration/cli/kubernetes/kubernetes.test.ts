@@ -43,7 +43,7 @@ describe('the start of a pod', () => {
     'data/zoo.cfg.dynamic.100000000': lines(2).join('\n'),
   });
 
-  it('gives an empty volume its id and the founders of today, but no permission to begin', () => {
+  it('gives an empty volume its id and the current initial members, but no initialize marker', () => {
     expect([loaded().config.myId, voters()]).toEqual([2, [1, 2, 3]]);
     put(listOf(5));
     expect(voters()).toEqual([1, 2, 3, 4, 5]);
@@ -73,7 +73,7 @@ describe('the start of a pod', () => {
     expect(() => prepared('$(POD_IP)')).toThrow('expected an IP address');
   });
 
-  it('is repeated for other founders only until the ensemble has begun', () => {
+  it('restarts for changed initial members only until the ensemble has formed', () => {
     const { refresh } = prepared();
     expect(refresh()).toBe(true);
     put(listOf(5));
@@ -114,7 +114,7 @@ describe('the start of a pod', () => {
     ['zk-1', { 'etc/super-password': '' }, 'expected a password'],
     ['zk-1', { 'etc/client-users': 'a,b', 'etc/client-passwords': 'x' }, 'expected 2 passwords'],
     ['zk-1', { 'etc/client-users': 'super', 'etc/client-passwords': 'x' }, '"super" is taken'],
-    ['zk-1', { 'etc/member-user': 'member' }, 'member-password: there is no such file'],
+    ['zk-1', { 'etc/member-user': 'member' }, 'member-password: no such file'],
   ])('is refused for %s with %o', async (pod, files, message) => {
     put(files);
     const flags = ['--config', at('etc'), '--data-dir', at('data'), '--keys', at('keys')];

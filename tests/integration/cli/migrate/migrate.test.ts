@@ -1,4 +1,4 @@
-// The judgements of `corral migrate` on made-up facts. tests/packaging/migrate moves real ensembles.
+// The checks of `corral migrate` on synthetic ensembles. tests/packaging/migrate migrates real ones.
 
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -73,13 +73,13 @@ describe('the steps', () => {
     expect(text).not.toContain('systemctl');
   });
 
-  it('quote an address that a shell would obey', () => {
+  it('quote an address with shell metacharacters', () => {
     expect(planReport(well, there, ['-s', "zk1;rm -r '/'"]).text()).toContain(String.raw`-s 'zk1;rm -r '\''/'\''' &&`);
   });
 });
 
 describe('the findings', () => {
-  it('do not take silence for a default, nor a default that is written down for a difference', () => {
+  it('treat an unreported value as unknown, and an explicit default as equal to the default', () => {
     const silent = { hasProperties: false, connections: null };
     const { members } = ensemble(set('snapCount=5\nforceSync=yes\ndataDir=/a'), set('snapCount=5\ndataDir=/b'), silent);
     expect(differences(members)).toEqual([]);
@@ -121,7 +121,7 @@ describe('an AdminServer', () => {
   });
 
   it.each([{ server_id: 2 }, { client_port: 2 }, { server_id: [1] }, { error: 'no' }])(
-    'is not believed with %j',
+    'is ignored if it responds with %j',
     async (other) =>
       expect(await detailsFrom({ ...own, ...other })).toMatchObject({ hasProperties: false, settings: [] }),
   );

@@ -1,4 +1,4 @@
-// A server in the background: started, asked, stopped, with the words and codes of zkServer.sh.
+// A background server, with the messages and exit codes of zkServer.sh.
 
 import { execFile, spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
@@ -74,17 +74,17 @@ test('a server is started, asked, restarted and stopped', async () => {
   expect(fs.existsSync(pidFile())).toBe(false);
 });
 
-test('a process that an old pid file names by chance is left alone', async () => {
+test('an unrelated process in a stale pid file is left alone', async () => {
   fs.mkdirSync(path.join(folder, 'data'));
   fs.writeFileSync(pidFile(), `${process.pid}\n`);
   expect(await zkServer('stop')).toMatchObject({
     code: 0,
-    out: expect.stringContaining(`process ${process.pid}, which that file names, is not a server of it`) as string,
+    out: expect.stringContaining(`process ${process.pid}, which that file names, is not the server of this data directory`) as string,
   });
   expect(fs.existsSync(pidFile())).toBe(false);
 });
 
-/** As systemd and containers run it. */
+/** Runs a server in the foreground, as systemd and containers do. */
 async function inForeground(): Promise<ChildProcess> {
   const server = spawn(process.execPath, [bin, 'server', path.join(folder, 'zoo.cfg')], {
     cwd: folder,
@@ -95,7 +95,7 @@ async function inForeground(): Promise<ChildProcess> {
   return server;
 }
 
-test('the server of the directory is stopped, whether the pid file is lost or names a stranger', async () => {
+test('the server is stopped even if its pid file is missing or wrong', async () => {
   const stranger = spawn('sleep', ['600']);
   onTestFinished(() => void stranger.kill('SIGKILL'));
   for (const content of [undefined, `${stranger.pid}\n`, '1\n', 'nonsense', '-1\n']) {
@@ -112,19 +112,19 @@ test('the server of the directory is stopped, whether the pid file is lost or na
   }
 });
 
-test('a program that runs a server among other things is not ended, nor one that does not say who it is', async () => {
+test('stop refuses an embedded server, and one with an unknown pid', async () => {
   const own = await startServer({ clientPort: 0, dataDir: path.join(folder, 'data') });
   fs.writeFileSync(pidFile(), `${process.pid}\n`);
   expect(await zkServer('stop')).toMatchObject({
     code: 1,
-    err: expect.stringContaining(`process ${process.pid} runs a server`) as string,
+    err: expect.stringContaining(`process ${process.pid} is a program with an embedded server`) as string,
   });
   await own.stop();
   const silent = createServer((caller) => caller.end()).listen(path.join(folder, 'data/corral-lock.0123456789abcdef'));
   await once(silent, 'listening');
   expect(await zkServer('stop')).toMatchObject({
     code: 1,
-    err: expect.stringContaining('does not say as which process') as string,
+    err: expect.stringContaining('with an unknown process id') as string,
   });
   silent.close();
   await once(silent, 'close');

@@ -1,5 +1,4 @@
-// The compatible shell's parts, and whole sessions against a server in this process. That its output is zkCli's, byte for
-// byte, is for tests/compat/clients/shell.
+// The zkCli shell against an in-process server. tests/compat/clients/shell compares its output with zkCli's.
 
 import { mkdtemp, readFile, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -51,7 +50,7 @@ describe('a line', () => {
     expect(tokens('set /a ""')).toEqual(['set', '/a', '']);
   });
 
-  it('has options in bunches, with values glued on or behind, anywhere', () => {
+  it('may have combined flags and attached or separate values, in any position', () => {
     const table = { s: 'flag', R: 'flag', v: 'value', add: 'value' } as const;
     const read = (...args: string[]) => {
       const given = parseOptions(args, table);
@@ -95,7 +94,7 @@ describe('a text', () => {
     expect(pathComplaint('/a\u0001')).toContain('invalid character @2');
   });
 
-  it('of an access list may have colons in the id', () => {
+  it('of an ACL may have colons in the id', () => {
     const said: string[] = [];
     expect(parseAcl('digest:a:b=:cd,world:anyone:q', (line) => said.push(line))).toEqual([
       { scheme: 'digest', id: 'a:b=', perms: 12 },
@@ -152,7 +151,7 @@ describe('corral cli', () => {
     expect(out.at(-1)).toBe('[config, quota]');
   });
 
-  it('goes on where zkCli ends with a stack trace', async () => {
+  it('continues where zkCli exits with a stack trace', async () => {
     const { code, out, err } = await shell([], ['set /two x -v x', 'addWatch two', 'redo x', 'ls /zookeeper']);
     expect(err).toEqual(['"x" is not a version', 'Path must start with / character', 'Command index out of range']);
     expect({ code, last: out.at(-1) }).toEqual({ code: 0, last: '[config, quota]' });
@@ -182,7 +181,7 @@ describe('corral cli', () => {
 });
 
 describe('a terminal', () => {
-  it('has prompts, and a history for the next time without what is secret', async () => {
+  it('shows prompts, and saves the history without passwords', async () => {
     const input = new PassThrough();
     const output = new PassThrough();
     let shown = '';

@@ -58,7 +58,7 @@ describe('the assignments of a script', () => {
   );
 
   it.each(['. other', 'if true; then A=1; fi', 'A=1 java', 'test -f x && A=1', 'A="open', 'A+=x', 'unset A'])(
-    'are in doubt after %j',
+    'are reported as incomplete after %j',
     (script) => expect(readAssignments(`B="1\n2"\n${script}`, new Map())).toEqual([3]),
   );
 
@@ -113,7 +113,7 @@ describe('corral init --from', () => {
     );
   });
 
-  it('does not bring a variable to life that zkServer.sh has ignored', async () => {
+  it('ignores a variable that zkServer.sh ignores', async () => {
     put('java.env', 'JAVA_OPTS=-Dzookeeper.skipACL=yes\nJVMFLAGS=-Dzookeeper.snapCount=111\n');
     await init();
     expect(written('corral.env')).toContain('SERVER_JVMFLAGS="-Dzookeeper.snapCount=111"');
@@ -128,7 +128,7 @@ describe('corral init --from', () => {
     expect((await init('--jvm-flags', '-Dzookeeper.snapCount=500')).out).toContain('snapCount=500');
   });
 
-  it('believes a running ZooKeeper before the files, but only one of the owner of the data', async () => {
+  it('prefers a running ZooKeeper to the scripts, but only if its user owns the data', async () => {
     put('java.env', 'JVMFLAGS=-Dzookeeper.snapCount=111\n');
     const main = 'org.apache.zookeeper.server.quorum.QuorumPeerMain';
     const args = ['-c', 'echo; read line', '-Dzookeeper.snapCount=222', main, 'zookeeper/conf/zoo.cfg'];
@@ -137,13 +137,13 @@ describe('corral init --from', () => {
     await once(child.stdout, 'data');
     expect((await init()).out).toContain('snapCount=222');
     expect(written('corral.service')).toContain(`WorkingDirectory=${at('etc')}\n`);
-    // Only root can give a folder away; everybody else finds one of root's.
+    // Only root can chown. Other users take a directory that root owns.
     if (process.getuid!() === 0) chownSync(at('data'), 4711, 4711);
     else put('zoo.cfg', 'dataDir=/usr\nclientPort=2181\n');
     expect((await init('--force')).out).toContain('snapCount=111');
   });
 
-  it('overwrites only with --force, and then closes the file of the secrets', async () => {
+  it('overwrites only with --force, and then makes the secrets file private', async () => {
     await init();
     chmodSync(at('out/corral.env'), 0o644);
     expect(await init()).toMatchObject({ code: 2, err: expect.stringContaining('--force') as string });
@@ -165,7 +165,7 @@ describe('corral init --from', () => {
         mkdirSync(at('x\nExecStartPre=id'));
         configure(`dataLogDir=${at('x')}\\nExecStartPre=id\n`);
       },
-      'cannot stand in a unit',
+      'is not allowed in a systemd unit',
     ],
   ])('writes nothing for %s', async (_, prepare, message) => {
     prepare();

@@ -1,4 +1,4 @@
-// corral backup run | list | verify | restore | prune: snapshots and every transaction between them, in a folder or a bucket.
+// corral backup run | list | verify | restore | prune: options and help. verbs.ts is loaded when one runs.
 
 import { Option } from 'commander';
 import type { Command } from 'commander';
@@ -10,20 +10,20 @@ import { examples } from '../../lib/verb.ts';
 import { globalsOf } from '../../connection/with-client.ts';
 import { parseZxid } from '../../lib/data-files.ts';
 
-const keepOption = ['--keep <time>', 'remove what no moment of this last period needs: 36h, 7d', parseSpan] as const;
+const keepOption = ['--keep <time>', 'remove backups not needed to restore within this period: 36h, 7d', parseSpan] as const;
 
 const environment = `
-A place is a folder or s3://bucket/prefix. Secrets come from the environment:
-  CORRAL_AUTH                                the identity at the servers, such as digest:super:password
+<place> is a directory or s3://bucket/prefix. Secrets come from the environment:
+  CORRAL_AUTH                                the identity for the servers, such as digest:super:password
   AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY   the keys of the bucket, with AWS_SESSION_TOKEN if temporary;
                                              without them: AWS_PROFILE, a web identity, or the machine's role
-  AWS_REGION, AWS_ENDPOINT_URL               where it is (default: us-east-1, at Amazon)
+  AWS_REGION, AWS_ENDPOINT_URL               region and endpoint (default: us-east-1, at Amazon)
   AWS_S3_ADDRESSING_STYLE, AWS_CA_BUNDLE     path or virtual; the certificate authority of a private store`;
 
 export function registerBackup(program: Command, context: Context): void {
   const backup = program
     .command('backup')
-    .description('snapshots and all transactions in a folder or in S3; restore to a zxid or a time')
+    .description('back up to a directory or S3; restore to a zxid or a time')
     .addHelpText('afterAll', environment);
   const verb = (name: keyof typeof verbs, description: string): Command =>
     backup
@@ -33,32 +33,32 @@ export function registerBackup(program: Command, context: Context): void {
         const act = (await import('./verbs.ts'))[name];
         await act({ place, globals: globalsOf(command), context }, flags as never);
       });
-  verb('run', 'ship what the servers have decided since the last run, and a snapshot when one is due')
+  verb('run', 'back up the transactions committed since the last run, and a snapshot when one is due')
     .option('--admin <host:port,...>', 'the AdminServers of the members (default: port 8080 of each --server)')
-    .option('--follow', 'go on until interrupted')
+    .option('--follow', 'run until interrupted')
     .option('--interval <time>', 'with --follow: the pause between two rounds (default: 10s)', parseSpan)
     .addOption(
-      new Option('--snapshot-every <time>', 'take a snapshot when the last one is so old')
+      new Option('--snapshot-every <time>', 'take a snapshot when the last one reaches this age')
         .argParser(parseSpan)
         .default(parseDuration('24h'), '24h'),
     )
     .option(...keepOption);
-  verb('list', 'show the moments that can be restored');
-  verb('verify', 'restore every chain in memory; ends with 1 when one is damaged');
-  verb('restore', 'write the state of a moment into an unused data directory; by default the newest')
-    .requiredOption('--data-dir <folder>', 'the dataDir of a server that is stopped')
-    .addOption(new Option('--zxid <zxid>', 'up to this transaction, which is included').argParser(parseZxid))
+  verb('list', 'list the time and zxid ranges that can be restored');
+  verb('verify', 'test-restore every snapshot and its log in memory; exit with 1 on damage');
+  verb('restore', 'restore into an unused data directory; by default the newest state')
+    .requiredOption('--data-dir <dir>', 'the dataDir of a server that is stopped')
+    .addOption(new Option('--zxid <zxid>', 'up to and including this transaction').argParser(parseZxid))
     .addOption(
-      new Option('--time <time>', 'as of this moment: 2026-01-31T12:00:00Z, or so long ago: 5m')
+      new Option('--time <time>', 'as of a time (2026-01-31T12:00:00Z) or an age (5m)')
         .argParser(parseMoment)
         .conflicts('zxid'),
     )
-    .option('--history <id>', 'which one, if the place holds several')
-    .option('--epoch <n>', 'the epoch to go on in (default: 1000 above the last one of the history)', parseCount)
+    .option('--history <id>', 'the history to restore, if the backup has several')
+    .option('--epoch <n>', 'the epoch of the restored data (default: the last epoch plus 1000)', parseCount)
     .option('--ignore-digests', 'accept a tree that differs from the digests in the log');
   verb('prune', 'remove old backups')
     .option(...keepOption)
-    .option('--history <id>', 'remove all of one history, such as that of an ensemble which is gone');
+    .option('--history <id>', 'remove all backups of one history, such as that of a retired ensemble');
   examples(
     backup,
     'backup run /backups --keep 7d',
@@ -76,15 +76,15 @@ function parseSpan(text: string): number {
   return parseDuration(text);
 }
 
-/** A date needs its zone, because the machines that restore an ensemble must agree on the moment. */
+/** A timestamp needs a time zone, so that all members restore to the same instant. */
 function parseMoment(text: string): number {
   const age = /^([\d.]+) ?(s|m|h|d|(?:second|minute|hour|day)s?)(?: ago)?$/.exec(text);
   if (age !== null) return Date.now() - parseDuration(age[1] + age[2][0]);
   const day = /^(\d{4}-\d\d-\d\d)T\d\d:\d\d(:\d\d(\.\d{1,3})?)?(Z|[+-]\d\d:\d\d)$/.exec(text)?.[1];
   const time = Date.parse(text);
-  // Date.parse takes the 30th of February for a day in March.
+  // Date.parse rolls February 30 over into March.
   if (day !== undefined && !Number.isNaN(time) && new Date(day).toISOString().startsWith(day)) return time;
   throw new UsageError(
-    `"${text}" is not a moment with its zone, such as 2026-01-31T12:00:00Z or 2026-01-31T13:00+01:00, or an age such as 5m`,
+    `"${text}" is not a timestamp with a time zone, such as 2026-01-31T12:00:00Z or 2026-01-31T13:00+01:00, or an age such as 5m`,
   );
 }

@@ -1,4 +1,4 @@
-// The content of a place, as far as names and manifests tell. There is no index that could disagree with the objects.
+// Lists the chains of a backup from object names and manifests. There is no index that could go out of sync.
 
 import { formatZxid } from '@corral/protocol';
 import { getManifest, isManifest, isPart, parseChainId, parseSegment, positionText } from './objects.ts';
@@ -9,27 +9,27 @@ import type { Store } from './store.ts';
 /** The objects of one chain, which may be unfinished or damaged. */
 export interface Folder {
   readonly id: string;
-  /** Chains of one history continue each other. A restored or replaced ensemble has another one. */
+  /** Shared by chains that continue each other. A restored or replaced ensemble starts a new history. */
   readonly history: string;
   readonly time: number;
-  /** Only those that a backup has written. */
+  /** Only keys that follow the backup's naming scheme. */
   readonly keys: readonly string[];
-  /** Why it cannot be restored to its end. */
+  /** Set if the chain cannot be restored in full. */
   readonly problem?: string | undefined;
 }
 
 export interface Chain extends Folder, Manifest {
   readonly manifestKey: string;
-  /** Each begins where the one before ends. */
+  /** Contiguous: each segment starts where the previous one ends. */
   readonly segments: Segment[];
-  /** The others: two shippers cut the same transactions in different ways. */
+  /** Segments not in `segments`. Concurrent backup runs may split the same transactions differently. */
   readonly spare: readonly Segment[];
 }
 
 export interface Catalogue {
   /** Oldest first. */
   readonly chains: readonly Chain[];
-  /** Folders that are no chains. Without a problem, they are uploads that go on or were interrupted. */
+  /** Directories without a valid manifest. Those without a `problem` are running or interrupted uploads. */
   readonly others: readonly Folder[];
 }
 
@@ -37,7 +37,7 @@ export const endOf = (chain: Chain): Position => chain.segments.at(-1)?.to ?? ch
 /** The time up to which a chain is known to be complete. */
 export const endTimeOf = (chain: Chain): number => Math.max(chain.time, chain.segments.at(-1)?.time ?? 0);
 
-/** The chains of one history in the order of their snapshots, which no clock can disturb. */
+/** The chains of one history, sorted by snapshot zxid so that clock skew has no effect. */
 export const chainsOf = (chains: readonly Chain[], history: string): Chain[] =>
   chains.filter((chain) => chain.history === history).sort((a, b) => a.from.zxid - b.from.zxid);
 
@@ -86,7 +86,7 @@ function whatIsMissing(chain: Chain): string | undefined {
   return isCut ? `${chain.id} lacks the segment after ${formatZxid(zxid)}` : undefined;
 }
 
-/** `all` is in the order of names, so a segment comes after every one that can lead to it. */
+/** The contiguous segments that reach the highest zxid. `all` must be sorted by name, which puts predecessors first. */
 function longestPath(start: Position, all: readonly Segment[]): Segment[] {
   const arrivals = new Map<string, Segment | undefined>([[positionText(start), undefined]]);
   let last: Segment | undefined;

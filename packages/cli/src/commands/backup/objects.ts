@@ -1,4 +1,4 @@
-// The objects of a backup. A chain is a snapshot and the transactions after it, in a folder of its own:
+// The objects of a backup. A chain is a snapshot and the transactions after it, in one directory:
 //
 //   chain-TIME-HISTORY-RANDOM/snapshot.N.HASH.gz         the snapshot, in parts
 //   chain-TIME-HISTORY-RANDOM/manifest.HASH.json         written after the parts: without it there is no chain
@@ -17,7 +17,7 @@ import type { Zxid } from '@corral/protocol';
 import { Damaged, chainPrefix, objectBytesMax } from './store.ts';
 import type { Store } from './store.ts';
 
-/** A place in a history. */
+/** A position in the transaction history. */
 export interface Position {
   readonly zxid: Zxid;
   /** Hash of the transaction. It is `unmarked` for a snapshot whose last transaction was in no log. */
@@ -28,20 +28,20 @@ export interface Segment {
   readonly key: string;
   readonly from: Position;
   readonly to: Position;
-  /** Of its last transaction, in ms since 1970. */
+  /** Time of the last transaction, in Unix milliseconds. */
   readonly time: number;
 }
 
 export const ttlModes = ['off', 'on', '3.5.3'] as const;
 
 export interface Manifest {
-  /** The servers' name for their history. */
+  /** The history id that the servers report. */
   readonly source: string;
-  /** Of the snapshot. */
+  /** The position of the snapshot. */
   readonly from: Position;
   /** The server's clock just after the snapshot, or the time of its last transaction if that is later; in ms since 1970. */
   readonly time: number;
-  /** How the server read the owners of nodes. */
+  /** The server's TTL mode, which determines how ephemeralOwner is decoded. */
   readonly ttlNodes: (typeof ttlModes)[number];
   /** Names of the parts of the snapshot. */
   readonly parts: readonly string[];
@@ -66,13 +66,13 @@ function parsePosition(text: unknown): Position | undefined {
   return isSafeZxid(zxid) ? { zxid, mark: text.slice(17) } : undefined;
 }
 
-/** Whether a number is a time that names and dates can hold. */
+/** True for a timestamp that fits in an object name and a Date. */
 export const isTime = (ms: unknown): ms is number => typeof ms === 'number' && /^\d{1,13}$/.test(String(ms));
 
 export const newChainId = (history: string, time: number): string =>
   `${chainPrefix}${new Date(time).toISOString().replaceAll(/[-:]|\.\d+/g, '')}-${history}-${randomBytes(4).toString('hex')}`;
 
-/** The history of a chain, and the second in which it began; undefined for a folder of somebody else. */
+/** Parses the history and start time (in whole seconds) from a directory name. Undefined for unrelated directories. */
 export function parseChainId(id: string): { readonly history: string; readonly time: number } | undefined {
   const found = /^chain-(\d{4})(\d\d)(\d\dT\d\d)(\d\d)(\d\dZ)-([0-9a-f]{8})-[0-9a-f]{8}$/.exec(id);
   if (found === null) return undefined;
@@ -105,7 +105,7 @@ export async function putManifest(store: Store, id: string, manifest: Manifest):
   return key;
 }
 
-/** The content of an object, unpacked. Throws Damaged. */
+/** Reads an object, verifies its hash and decompresses it. Throws Damaged. */
 export async function getChecked(store: Store, key: string): Promise<Uint8Array> {
   const bytes = await store.get(key);
   if (bytes === undefined) throw new Damaged(`${key} is missing`);
@@ -136,7 +136,7 @@ function fieldsOf(json: string): Readonly<Record<string, unknown>> {
   }
 }
 
-/** The records of a log file. Throws ProtocolError unless it is whole. */
+/** Parses a log file. Throws ProtocolError if it is truncated or corrupt. */
 export function recordsIn(log: Uint8Array): LogRecord[] {
   const scanner = new LogScanner({ size: log.length, read: (at, length) => log.subarray(at, at + length) });
   const records: LogRecord[] = [];

@@ -1,4 +1,4 @@
-// Retention. A chain needs no other one, so only whole chains are removed, and never the last one of a history.
+// Retention. Chains are self-contained, so only whole chains are removed, and never the last one of a history.
 
 import { chainsOf, endOf, endTimeOf } from './catalog.ts';
 import type { Catalogue, Chain, Folder } from './catalog.ts';
@@ -6,13 +6,13 @@ import { contentsOf, partKeysOf } from './replay.ts';
 import { Damaged } from './store.ts';
 import type { Store } from './store.ts';
 
-/** No upload of a snapshot takes this long. */
+/** An unfinished snapshot upload older than this is considered abandoned. */
 const abandonedMs = 24 * 3_600_000;
 const removedAtOnce = 16;
 
 /**
- * Removes the chains that no moment since `now - keepMs` needs, and interrupted uploads. Returns their names.
- * Throws Damaged, and removes nothing, when a chain that would take their place is damaged.
+ * Removes abandoned uploads and chains not needed to restore to `now - keepMs` or later, and returns their ids. Throws
+ * Damaged, and removes nothing, if the chain that supersedes them is damaged.
  */
 export async function prune(
   store: Store,
@@ -45,7 +45,10 @@ async function demandSound(store: Store, chain: Chain): Promise<void> {
   }
 }
 
-/** Segments from the newest on, then the manifest, then the snapshot: an interruption leaves a shorter chain, or none. */
+/**
+ * Deletes segments newest first, then the manifest, then the snapshot, so that an interruption leaves a valid chain or
+ * none.
+ */
 export async function removeFolder(store: Store, { keys }: Folder): Promise<void> {
   const isSegment = (key: string): boolean => key.includes('/log.');
   const segments = keys.filter(isSegment).reverse();

@@ -1,4 +1,4 @@
-// Builds the tree of a backup with the code that a server starts with, and checks everything on the way.
+// Rebuilds and verifies the tree of a backup with the server's recovery code.
 
 import { randomInt } from 'node:crypto';
 import { crc32 } from 'node:zlib';
@@ -14,14 +14,14 @@ import type { Store } from './store.ts';
 
 export interface Reading {
   readonly store: Store;
-  /** Told about every object that was read. */
+  /** Called after each object is read. */
   readonly onObject?: () => void;
 }
 
-/** A bucket answers slowly, but many requests at once. */
+/** Concurrent reads, to hide the latency of S3. */
 const readAhead = 4;
 
-/** The contents in the order of their keys. An object that is read ahead fails only when its turn comes. */
+/** Yields the objects in order. A failed read-ahead throws only when its object is reached. */
 export async function* contentsOf({ store, onObject }: Reading, keys: readonly string[]) {
   for (let at = 0; at < keys.length; at += readAhead) {
     const batch = keys.slice(at, at + readAhead);
@@ -46,7 +46,7 @@ function orDamaged<T>(key: string, decode: () => T): T {
 /** The state at the beginning of a chain. Throws Damaged. */
 export async function loadSnapshot(reading: Reading, chain: Chain): Promise<RestoredState> {
   const types = { extendedTypes: chain.ttlNodes !== 'off', emulate353: chain.ttlNodes === '3.5.3' };
-  // No session expires here, so any tick will do.
+  // No session expires during a replay, so the tick time is arbitrary.
   const state = new RestoredState({ tickMs: 2000, seed: randomInt(2 ** 31), crc32, ...types });
   const reader = new SnapshotReader(state);
   for await (const { key, bytes } of contentsOf(reading, partKeysOf(chain))) orDamaged(key, () => reader.push(bytes));
@@ -60,8 +60,8 @@ export async function loadSnapshot(reading: Reading, chain: Chain): Promise<Rest
 }
 
 /**
- * Applies the transactions that the state lacks, as long as `wants` says yes. The first segment may begin before the state.
- * Throws Damaged; the state is then good for nothing but its last zxid.
+ * Applies transactions until `wants` returns false, skipping those already applied. Throws Damaged; only the last zxid
+ * of the state is then valid.
  */
 export async function replay(
   reading: Reading,
@@ -75,7 +75,7 @@ export async function replay(
       const records = recordsIn(bytes);
       const last = records.at(-1);
       if (last === undefined || positionText(positionOf(last)) !== positionText(segments[index].to))
-        throw new ProtocolError('it does not end where its name says');
+        throw new ProtocolError('the last transaction does not match the segment name');
       for (const record of records) {
         if (record.zxid <= state.tree.lastZxid) continue;
         if (!follows(record.zxid, state.tree.lastZxid))
@@ -93,9 +93,9 @@ export async function replay(
 export const digestProblem = ({ digestMismatches }: RestoredState): string | undefined =>
   digestMismatches === 0 ? undefined : `after ${digestMismatches} of the transactions, the tree has a wrong digest`;
 
-/** Restores a chain in memory. Returns what is wrong with it; undefined when it is sound. */
+/** Restores a chain in memory. Returns the problem, if there is one. */
 export async function verify(reading: Reading, chain: Chain): Promise<string | undefined> {
-  // A second shipper has cut the same transactions elsewhere, unless it has shipped a copy of the servers.
+  // A spare segment must end on a transaction of this chain. Otherwise it came from a diverged copy of the servers.
   const unseen = new Set(chain.spare.map(({ to }) => positionText(to)));
   try {
     const state = await loadSnapshot(reading, chain);
@@ -103,7 +103,7 @@ export async function verify(reading: Reading, chain: Chain): Promise<string | u
       if (unseen.size > 0) unseen.delete(positionText(positionOf(record)));
       return true;
     });
-    const fork = unseen.size > 0 ? 'two copies of one server have continued it, and only one is restored' : undefined;
+    const fork = unseen.size > 0 ? 'the chain is forked: two copies of one server have continued it, and only one is restored' : undefined;
     const problem = digestProblem(state) ?? fork;
     return chain.problem ?? (problem && `${chain.id}: ${problem}`);
   } catch (error) {

@@ -1,14 +1,14 @@
-// The choice of a chain for a restore. It never settles for another moment, and never guesses a history.
+// Selects the chain for a restore. Fails rather than restore a different point or guess the history.
 
 import { formatZxid } from '@corral/protocol';
 import { UsageError } from '../../lib/exit-codes.ts';
 import { chainsOf, endOf, endTimeOf } from './catalog.ts';
 import type { Catalogue, Chain, Folder } from './catalog.ts';
 
-/** Without a zxid and a time: the newest state. */
+/** The restore point. Without `zxid` and `time`, it is the newest state. */
 export interface Point {
   readonly zxid?: number | undefined;
-  /** In ms since 1970. */
+  /** Unix milliseconds. */
   readonly time?: number | undefined;
   readonly history?: string | undefined;
 }
@@ -18,14 +18,14 @@ const listed = 'corral backup list shows what can be restored';
 export function chainFor({ chains, others }: Catalogue, point: Point): Chain {
   const damaged = others.filter(({ problem }) => problem !== undefined);
   const all = [...new Set([...chains, ...damaged].map(({ history }) => history))];
-  if (all.length === 0) throw new Error('there is no backup in this place');
+  if (all.length === 0) throw new Error('there is no backup in this location');
   if (point.history !== undefined && !all.includes(point.history))
     throw new UsageError(`there is no history ${point.history} here, only ${all.join(', ')}`);
   const histories = point.history === undefined ? all : [point.history];
   const found = histories.flatMap((history) => within(chainsOf(chains, history), point) ?? []);
   const isNewest = point.zxid === undefined && point.time === undefined;
   if (isNewest ? histories.length > 1 : found.length > 1)
-    throw new UsageError(`this place holds the histories ${all.join(', ')}: choose one with --history; ${listed}`);
+    throw new UsageError(`the backup contains the histories ${all.join(', ')}: choose one with --history; ${listed}`);
   const chain = found.at(0);
   if (isNewest) {
     const hidden = [...chains, ...damaged].find((one) => one.history === histories[0] && mayGoBeyond(one, chain));
@@ -36,7 +36,7 @@ export function chainFor({ chains, others }: Catalogue, point: Point): Chain {
   throw new Error(`the backup does not cover ${asked}; ${listed}, and without --zxid and --time you get the newest`);
 }
 
-/** Without a manifest there is only the name of the folder, which has whole seconds. */
+/** True if `one` may hold newer data than `chosen`. Without a manifest, its time is known only to the second. */
 function mayGoBeyond(one: Chain | Folder, chosen: Chain | undefined): boolean {
   if (chosen === undefined) return true;
   return 'spare' in one ? one.spare.some(({ to }) => to.zxid > endOf(chosen).zxid) : one.time > chosen.time - 1000;
@@ -59,7 +59,7 @@ export function onwardsFrom(chains: readonly Chain[], first: Chain): Chain[] {
 function within(chains: readonly Chain[], { zxid, time }: Point): Chain | undefined {
   if (zxid !== undefined) return chains.findLast((chain) => chain.from.zxid <= zxid && zxid <= endOf(chain).zxid);
   if (time === undefined) return chains.toSorted((a, b) => endOf(a).zxid - endOf(b).zxid).at(-1);
-  // Only a later transaction or snapshot proves that nothing else had happened by then.
+  // Only a later transaction or snapshot proves that the chain is complete up to `time`.
   const isKnown = (chain: Chain): boolean =>
     time <= endTimeOf(chain) || chains.some((next) => next.time >= time && leadsTo(chain, next));
   return chains.findLast((chain) => chain.time <= time && isKnown(chain));

@@ -1,5 +1,5 @@
-// From a backup to a data directory: one snapshot of the chosen moment, without sessions and members, in an epoch of its own.
-// The same backup and moment give the same state on every machine. Decision 31 has the reasons.
+// Restores a backup into a data directory as one snapshot in a new epoch, without sessions or members. The result is
+// the same on every machine. Decision 31 has the reasons.
 
 import { existsSync } from 'node:fs';
 import { mkdir, readdir } from 'node:fs/promises';
@@ -28,10 +28,10 @@ interface Restoring extends Reading {
   readonly say: (text: string) => void;
 }
 
-/** The old ensemble may have held elections that the backup has not seen. */
+/** Added to the last epoch, because the old ensemble may have held elections after the last backup. */
 const epochMargin = 1000;
 
-/** Nothing is written unless the whole state was read and found sound. */
+/** Writes nothing until the whole state has been read and verified. */
 export async function restore(restoring: Restoring, options: RestoreOptions) {
   if (options.dataDir === '') throw new UsageError('--data-dir is empty: name the dataDir of the server');
   const folder = join(options.dataDir, 'version-2');
@@ -42,9 +42,9 @@ export async function restore(restoring: Restoring, options: RestoreOptions) {
   const { state, time } = await stateAt(restoring, chainsOf(catalogue.chains, chain.history), chain, options);
   const problem = digestProblem(state);
   if (problem !== undefined && options.ignoreDigests !== true)
-    throw new Error(`${problem}: restore an earlier moment, or accept this tree with --ignore-digests`);
+    throw new Error(`${problem}: restore to an earlier point, or accept this tree with --ignore-digests`);
   const reached = formatZxid(state.tree.lastZxid);
-  // Members that were restored to different moments by mistake must not look alike to their leader.
+  // Members restored to different points by mistake must get different zxids, so that the leader resynchronizes them.
   const zxid = zxidOf(epoch, 1 + Number.parseInt(hashOf(`${chain.history} ${reached}`, 6), 16));
   const sessionsEnded = beginAnew(state, zxid, time);
   const file = join(folder, snapshotFileName(zxid));
@@ -58,17 +58,17 @@ export async function restore(restoring: Restoring, options: RestoreOptions) {
 
 async function refuseUsed(folder: string): Promise<void> {
   if (existsSync(folder) && (await readdir(folder)).some((name) => !name.startsWith(partialPrefix)))
-    throw new UsageError(`${folder} holds data: stop the server, and move that folder away first`);
+    throw new UsageError(`${folder} holds data: stop the server, and move that directory away first`);
 }
 
-/** A server refuses clients that have seen a higher zxid than its own, and fencing tokens must go on growing. */
+/** The new epoch must be higher: servers reject clients that have seen a higher zxid, and fencing tokens must increase. */
 function epochFor(chains: readonly Chain[], history: string, given: number | undefined): number {
   const highestOf = (some: readonly Chain[]): number => Math.max(...some.map((chain) => epochOf(endOf(chain).zxid)));
   const [own, highest] = [highestOf(chainsOf(chains, history)), highestOf(chains)];
   const epoch = given ?? own + epochMargin;
   if (epoch <= own || epoch > epochMax - epochMargin)
     throw new UsageError(`--epoch must lie between ${own + 1} and ${epochMax - epochMargin}`);
-  // Going higher unasked would let a member that is restored late overrule an ensemble that runs again.
+  // Never raise the epoch automatically: a member restored late would win an election against the running ensemble.
   if (given === undefined && epoch <= highest)
     throw new UsageError(
       `another history here has reached epoch ${highest}. To restore all members once more, give each ` +
@@ -77,10 +77,10 @@ function epochFor(chains: readonly Chain[], history: string, given: number | und
   return epoch;
 }
 
-/** The time is that of the last transaction, or of the snapshot. */
+/** The state at `point`, with the time of its last transaction or else of the snapshot. */
 async function stateAt(restoring: Restoring, chains: readonly Chain[], chain: Chain, point: Point) {
   const { zxid = Infinity, time: until = Infinity } = point;
-  // The time of a snapshot is that of any member's clock, so the moment may lie in a later chain.
+  // A snapshot's time comes from any member's clock, so the requested time may be in a later chain.
   const ahead = until === Infinity ? [chain] : onwardsFrom(chains, chain);
   const { state, route } = await soundSnapshot(restoring, chains, ahead);
   let { time } = chain;
@@ -102,7 +102,7 @@ async function stateAt(restoring: Restoring, chains: readonly Chain[], chain: Ch
   return { state, time };
 }
 
-/** An older snapshot stands in for a damaged one if its transactions lead there. `route`: the chains from that one on. */
+/** Falls back from a damaged snapshot to an older one whose log reaches it. `route` lists the chains to replay. */
 async function soundSnapshot(
   restoring: Restoring,
   chains: readonly Chain[],
@@ -119,8 +119,8 @@ async function soundSnapshot(
 }
 
 /**
- * Ends all sessions, because a client that kept its own would not notice that the tree has gone back. Forgets the members,
- * because restored servers would otherwise call the old machines. Returns the number of sessions.
+ * Closes all sessions, so that clients notice the rollback, and clears the configuration, so that restored servers do
+ * not contact the old hosts. Returns the number of closed sessions.
  */
 function beginAnew(state: RestoredState, zxid: Zxid, time: number): number {
   state.finish();

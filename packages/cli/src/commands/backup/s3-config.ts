@@ -11,7 +11,7 @@ import { decodeFile } from '../../lib/user-input.ts';
 
 type Env = Context['env'];
 
-/** A secret that was made from a file often ends in a line break. */
+/** Trims the value, because secrets created from files often end in a newline. */
 const given = (env: Env, name: string): string | undefined =>
   env[name]?.trim() === '' ? undefined : env[name]?.trim();
 

@@ -82,7 +82,7 @@ it.each([
   await expect(store.get('k')).rejects.toThrow(message);
 });
 
-it('lists all pages, and does not take a part for the whole', async () => {
+it('lists all pages, and rejects a truncated listing', async () => {
   const truncated = '<IsTruncated>true</IsTruncated>';
   const { store } = await bucket([
     page('a', `${truncated}<NextContinuationToken>t</NextContinuationToken>`),

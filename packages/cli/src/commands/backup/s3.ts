@@ -1,4 +1,4 @@
-// A bucket as the place of a backup. This file and the AWS SDK are loaded only for a place that begins with s3://.
+// The S3 backup store. This file and the AWS SDK are loaded only for s3:// locations.
 
 import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
@@ -17,14 +17,14 @@ import { s3Config } from './s3-config.ts';
 import { Damaged, bounded, chainPrefix } from './store.ts';
 import type { Store } from './store.ts';
 
-/** For one object, or for all pages of a listing. */
+/** Timeout for one object, or for all pages of a listing. */
 const operationMsMax = 300_000;
 const keysMax = 2_000_000;
 
 type Operation<T> = (client: S3Client, options: { readonly abortSignal: AbortSignal }) => Promise<T>;
 type SdkError = Error & { readonly code?: string; readonly $metadata?: { readonly httpStatusCode?: number } };
 
-/** Throws UsageError when the place is invalid. No message repeats it: it may hold a secret. */
+/** Throws UsageError for an invalid URL. Messages never quote the URL, which may hold a secret. */
 export function s3Store(place: string, env: Context['env'], interrupted?: AbortSignal): Store {
   const [, Bucket, path] = /^s3:\/\/([a-z0-9][a-z0-9.-]*)((?:\/[\w.=-]+)*)\/?$/.exec(place) ?? [];
   if (Bucket === undefined || /\/\.\.?(\/|$)/.test(path))
@@ -75,7 +75,7 @@ async function openClient(env: Context['env']): Promise<S3Client> {
         const response = result.response as { readonly statusCode: number; body: Readable };
         const bytes = await bounded(response.body);
         if (bytes === undefined) throw new Damaged('the response is too large');
-        // The SDK takes any other page for an empty bucket.
+        // The SDK would parse any other page as an empty bucket.
         if (
           commandName === 'ListObjectsV2Command' &&
           response.statusCode < 300 &&
@@ -90,7 +90,10 @@ async function openClient(env: Context['env']): Promise<S3Client> {
   return client;
 }
 
-/** A step of its own, so that a failure of STS is not blamed on the bucket. The SDK caches and renews the credentials. */
+/**
+ * Resolves credentials separately, so that an STS failure is not reported as a bucket error. The SDK caches and renews
+ * them.
+ */
 async function authenticate(client: S3Client, signal: AbortSignal): Promise<void> {
   signal.throwIfAborted();
   let forget = (): void => undefined;
@@ -131,7 +134,7 @@ function unlessMissing(error: SdkError): undefined {
   return undefined;
 }
 
-/** Further lines of the SDK's messages are for programmers. */
+/** Keeps the first line of the SDK's message; the rest is debugging advice. */
 function described({ name, message, code, $metadata }: SdkError): string {
   const text = message === '' ? (code ?? name) : message.split('\n')[0].replace(/\.$/, '');
   return $metadata?.httpStatusCode === undefined ? text : `${$metadata.httpStatusCode} ${name}: ${text}`;

@@ -1,5 +1,5 @@
-// Brings a backup up to date: the newest chain gets the transactions that it lacks, and a new chain begins when that one is old
-// or cannot be continued. Every step leaves a valid backup, so the program may be killed at any time.
+// Brings a backup up to date: appends new transactions to the newest chain, and starts a new chain when that one is too
+// old or cannot be continued. Every step leaves a valid backup, so the process may be killed at any time.
 
 import { SnapshotReader, logFileHeader } from '@corral/core';
 import type { LogRecord, SnapshotSummary } from '@corral/core';
@@ -32,14 +32,14 @@ export interface Shipping {
   readonly say: (text: string) => void;
 }
 
-/** Before compression. A part is held in memory, so the program needs no disk of its own. */
+/** Uncompressed size of a snapshot part. Parts are buffered in memory, so no local disk is needed. */
 const partBytes = 8 << 20;
-/** Any member may apply a transaction a moment after another one, the leader too. */
+/** Retries for a lagging member. Even the leader may apply a transaction later than a follower. */
 const lag = { attempts: 10, pauseMs: 200 };
 
 type Outcome = 'current' | 'lost' | 'foreign';
 
-/** Returns the chain to go on with. Given as `known`, it saves the next call a listing of the place. */
+/** Returns the current chain. Passing it to the next call as `known` avoids listing the store. */
 export async function ship(shipping: Shipping, known?: Chain): Promise<Chain> {
   const { store, say } = shipping;
   const { servers, source, time } = await survey(shipping.servers);
@@ -49,24 +49,24 @@ export async function ship(shipping: Shipping, known?: Chain): Promise<Chain> {
       : await newestChain(shipping, source);
   const catchUp = (behind: Chain): Promise<Outcome> => bestOutcome(servers, (one) => extend(shipping, one, behind));
   const outcome = chain && (await catchUp(chain));
-  // A snapshot that a wrong clock has dated in the future must not put off the next one.
+  // A snapshot dated in the future by a wrong clock must not delay the next one.
   if (chain && outcome === 'current' && Math.abs(time - chain.time) < shipping.snapshotEveryMs) return chain;
   let history = chain?.history ?? source.slice(0, 8);
   if (chain && outcome === 'foreign') {
     history = historyAfter(chain);
-    say(`the servers were set back, or are a copy: they do not continue history ${chain.history}; ${history} begins`);
+    say(`the servers were rolled back, or are a copy: they do not continue history ${chain.history}; ${history} begins`);
   } else if (chain && outcome === 'lost') {
     say(`no server has the log after ${formatZxid(endOf(chain).zxid)} any more: the backup has a gap from there on`);
   }
-  // The old chain reaches the snapshot before the new one exists, so no moment ever lies between them.
+  // Extend the old chain up to the snapshot before the new chain appears, so that there is never a gap.
   const overlap = async () => chain && outcome === 'current' && catchUp(chain);
   const begun = await firstSuccess(servers, (one) => begin(shipping, one, { source, history }, overlap));
   if ((await catchUp(begun)) !== 'current')
-    throw new Error('the servers do not continue their own snapshot; try again');
+    throw new Error('no server has the log that follows the snapshot; try again');
   return begun;
 }
 
-/** It is derived, so that two shippers agree on it, and so that the order of histories needs no clock. */
+/** Derives the next history id from the chain, so that concurrent runs agree on it and ordering needs no clock. */
 const historyAfter = ({ id }: Chain): string => hashOf(id, 8);
 
 async function newestChain({ store, say }: Shipping, source: string): Promise<Chain | undefined> {
@@ -77,12 +77,12 @@ async function newestChain({ store, say }: Shipping, source: string): Promise<Ch
   const own = latest && chainsOf(chains, latest.history).at(-1);
   if (own === undefined && chains.length > 0)
     say(`these servers are new to this backup, restored or replaced: history ${source.slice(0, 8)} begins`);
-  // Missing segments are shipped again, but a part of a snapshot cannot be.
+  // Missing segments can be fetched again, snapshot parts cannot. Time 0 forces a new snapshot.
   const isWhole = own?.parts.every((name) => own.keys.includes(`${own.id}/${name}`));
   return own && isWhole === false ? { ...own, time: 0 } : own;
 }
 
-/** The servers that answer, the most advanced first. */
+/** The servers that respond, highest zxid first. */
 async function survey(all: readonly Source[]): Promise<{ servers: Source[] } & Pick<Page, 'source' | 'time'>> {
   const failures: SourceFailed[] = [];
   const ask = (server: Source) => readPage(server).then((page) => ({ server, ...page }), noteIn(failures));
@@ -104,7 +104,7 @@ const noteIn =
 
 function together(failures: readonly SourceFailed[]): SourceFailed {
   const code = failures.find((one) => one.code !== 'ConnectFailed')?.code ?? 'ConnectFailed';
-  const advice = 'name the AdminServers with --admin; other machines reach them only where admin.serverAddress says so';
+  const advice = 'name the AdminServers with --admin; for remote access, check admin.serverAddress on the servers';
   const lines = [...failures.map(({ message }) => message), ...(code === 'ConnectFailed' ? [advice] : [])];
   return new SourceFailed(lines.join('\n'), code);
 }
@@ -131,13 +131,13 @@ async function bestOutcome(servers: readonly Source[], work: (server: Source) =>
   return verdict;
 }
 
-/** Waits a little for a server that has not come so far. */
+/** Retries briefly while the server has not reached `zxid`. */
 async function pageAfter(server: Source, zxid: Zxid, source: string): Promise<Page> {
   for (let attempt = 1; ; attempt++) {
     const page = await readPage(server, zxid);
     if (page.source !== source) throw failure(server, 'its history has just been replaced');
     if (page.reach !== 'behind' || (attempt === lag.attempts && page.decides)) return page;
-    if (attempt === lag.attempts) throw failure(server, `it has not reached ${formatZxid(zxid)}; name the leader too`);
+    if (attempt === lag.attempts) throw failure(server, `the server has not reached ${formatZxid(zxid)}; name the leader too`);
     await pause(lag.pauseMs, server.signal);
   }
 }
@@ -155,7 +155,7 @@ function timeOf(server: Source, record: LogRecord): number {
   return isTime(time) ? time : 0;
 }
 
-/** Ships what the server had decided when it was first asked, so that it ends under any load. */
+/** Copies the transactions committed before the first request. The fixed goal makes the loop end under any write load. */
 async function extend({ store }: Shipping, server: Source, chain: Chain): Promise<Outcome> {
   for (let goal: Zxid | undefined; goal === undefined || endOf(chain).zxid < goal;) {
     const from = endOf(chain);
@@ -168,7 +168,7 @@ async function extend({ store }: Shipping, server: Source, chain: Chain): Promis
     const key = await putPacked(store, `${chain.id}/log.${positionText(from)}.${positionText(to)}.${time}`, log);
     if ((await store.get(chain.manifestKey)) === undefined) {
       await store.remove(key);
-      throw new Error(`${chain.id} was removed while it was being continued; the next run begins anew`);
+      throw new Error(`${chain.id} was removed while it was being continued; the next run starts a new chain`);
     }
     chain.segments.push({ key, from, to, time });
   }
@@ -186,7 +186,7 @@ async function begin(
   const keys: string[] = [];
   try {
     const { zxid, body } = await openSnapshot(server);
-    // A member without a quorum gives snapshots too, and they may hold transactions that will be undone.
+    // A member without a quorum also serves snapshots, which may contain uncommitted transactions.
     const { reach, anchor, time: now, ttlNodes } = await pageAfter(server, zxid, source);
     if (reach !== 'follows') throw failure(server, `its log does not continue its snapshot at ${formatZxid(zxid)}`);
     // This member's clock may be behind the leader's, but a snapshot is never older than its content.
@@ -203,22 +203,22 @@ async function begin(
     const from = anchor === undefined ? { zxid, mark: unmarked } : positionOf(anchor);
     const manifest = { source, from, time, ttlNodes, parts: keys.map((key) => key.slice(id.length + 1)) };
     await beforeManifest();
-    // From here on the parts stay: a manifest whose upload fails may have arrived all the same.
+    // Keep the parts from here on: the manifest may be stored even if its upload reports a failure.
     const written = keys.splice(0);
     const manifestKey = await putManifest(store, id, manifest);
     await getChecked(store, manifestKey).catch((error: unknown) => {
-      throw error instanceof Damaged ? new Error('the place does not keep what it is given') : error;
+      throw error instanceof Damaged ? new Error('the backup store did not return the manifest that was just written') : error;
     });
     say(`snapshot at ${formatZxid(zxid)}: ${counted(summary.nodes, 'node')}, ${byteText(summary.bytes)}`);
     return { id, history, ...manifest, manifestKey, keys: [...written, manifestKey], segments: [], spare: [] };
   } finally {
     ended.abort();
-    // Retention removes what is left here.
+    // If this cleanup fails, `prune` removes the leftovers.
     await Promise.allSettled(keys.map((key) => store.remove(key)));
   }
 }
 
-/** Checks a snapshot while it is being passed on. */
+/** Validates a snapshot while uploading it in parts. */
 async function inParts(
   server: Source,
   body: AsyncIterable<Uint8Array>,

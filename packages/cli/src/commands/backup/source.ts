@@ -1,4 +1,4 @@
-// A server as the source of a backup: the admin commands `txn_log` and `snapshot`. Nothing that it answers is believed unchecked.
+// Reads backup data with the admin commands `txn_log` and `snapshot`, and validates every response.
 
 import { systemClock } from '@corral/client';
 import { readTxnPayload } from '@corral/core';
@@ -14,14 +14,14 @@ import { bounded } from './store.ts';
 
 export interface Source {
   readonly endpoint: Port;
-  /** Scheme and credential, as the Authorization header has them. */
+  /** The value of the Authorization header. */
   readonly authorization: string;
-  /** The longest silence. */
+  /** Idle timeout of a response. */
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
 }
 
-/** This server is of no use now; another one may be. The code decides how the program ends. */
+/** A failure of one server; the caller may try another. `code` selects the exit code. */
 export class SourceFailed extends Error {
   override readonly name = 'SourceFailed';
   readonly code: 'ConnectFailed' | 'NoAuth' | 'Refused';
@@ -40,19 +40,19 @@ const snapshotMsMax = 300_000;
 
 export interface Page extends Pick<Manifest, 'source' | 'time' | 'ttlNodes'> {
   readonly reach: (typeof reaches)[number];
-  /** It leads, or is alone. */
+  /** True for a leader or a standalone server. */
   readonly decides: boolean;
   readonly lastZxid: Zxid;
-  /** The transaction that was asked for, if the server has it. */
+  /** The transaction with the requested zxid, if the server has it. */
   readonly anchor: LogRecord | undefined;
-  /** The later ones, all decided. */
+  /** The committed transactions after the requested zxid, without gaps. */
   readonly records: readonly LogRecord[];
   readonly bytes: Uint8Array;
 }
 
 export const txnOf = ({ bytes, start, payloadEnd }: LogRecord): TxnRecord => readTxnPayload(bytes, start, payloadEnd);
 
-/** Zxids are dense inside an epoch, and an epoch starts at 1. */
+/** Zxids are consecutive within an epoch, and each epoch's counter starts at 1. */
 export const follows = (zxid: Zxid, last: Zxid): boolean => zxid === last + 1 || (zxid > last && counterOf(zxid) === 1);
 
 /** Without `after`, the page has no transactions. Throws SourceFailed. */
@@ -64,7 +64,7 @@ export async function readPage(server: Source, after?: Zxid): Promise<Page> {
   const reach = reaches.find((one) => one === headers.get('reach'));
   const ttlNodes = ttlModes.find((one) => one === headers.get('ttl_nodes'));
   if (!bytes || !reach || !ttlNodes || !isTime(time) || !/^[0-9a-f]{16}$/.test(source))
-    throw failure(server, 'its answer is not that of a Corral server');
+    throw failure(server, 'invalid response: not a Corral server');
   const all = orFailure(server, () => recordsIn(bytes));
   const anchor = all.at(0)?.zxid === after ? all.at(0) : undefined;
   const records = anchor === undefined ? all : all.slice(1);
@@ -80,19 +80,19 @@ export async function openSnapshot(server: Source): Promise<{ zxid: Zxid; body: 
   return { zxid: zxidIn(headers, server), body };
 }
 
-/** Blames the server for bytes that cannot be decoded. */
+/** Converts a decoding error to SourceFailed. */
 export function orFailure<T>(server: Source, decode: () => T): T {
   try {
     return decode();
   } catch (error) {
-    throw failure(server, `its answer is damaged: ${error instanceof Error ? error.message : String(error)}`);
+    throw failure(server, `the response is damaged: ${error instanceof Error ? error.message : String(error)}`);
   }
 }
 
 function zxidIn(headers: Headers, server: Source): Zxid {
   const zxid = Number(/^0x[0-9a-f]+$/.exec(headers.get('last_zxid') ?? '')?.[0]);
   if (isSafeZxid(zxid)) return zxid;
-  throw failure(server, 'its answer names no zxid');
+  throw failure(server, 'the response has no zxid');
 }
 
 async function request(server: Source, command: string, firstByteMs: number) {
@@ -143,7 +143,7 @@ function refusal(server: Source, status: number, error: string | null | undefine
     return failure(server, `${error}; ${advice}`, 'NoAuth');
   }
   if (error.startsWith('Unknown command'))
-    return failure(server, 'it cannot send its log: it is not Corral, or an older release; use corral snapshot save');
+    return failure(server, 'txn_log is unsupported: the server is not Corral, or an older release; use corral snapshot save');
   const isEarly = error.startsWith('Rate limit');
-  return failure(server, isEarly ? 'it gives one snapshot in five minutes (admin.rateLimiterIntervalInMS)' : error);
+  return failure(server, isEarly ? 'the server allows one snapshot in five minutes (admin.rateLimiterIntervalInMS)' : error);
 }

@@ -1,4 +1,4 @@
-// The place of a backup: a folder, or a bucket. Objects are written once and never changed, so neither needs a lock.
+// The backup store interface, and its implementation on a directory. Objects are immutable, so no lock is needed.
 
 import { randomUUID } from 'node:crypto';
 import { mkdir, open, readFile, readdir, rename, rm, rmdir, stat, writeFile } from 'node:fs/promises';
@@ -8,24 +8,24 @@ import { hasCode } from '../../lib/exit-codes.ts';
 /** Keys are `chain-…/name`. */
 export interface Store {
   list(): Promise<string[]>;
-  /** Undefined when there is no such object. Throws Damaged when it is larger than any that a backup has. */
+  /** Undefined if the object does not exist. Throws Damaged if it exceeds `objectBytesMax`. */
   get(key: string): Promise<Uint8Array | undefined>;
-  /** The object is durable afterwards, and nobody sees a part of it. */
+  /** Atomic and durable. */
   put(key: string, bytes: Uint8Array): Promise<void>;
-  /** The object may be gone already. */
+  /** Succeeds if the object does not exist. */
   remove(key: string): Promise<void>;
 }
 
-/** An object is missing, or is not what its name says. */
+/** An object is missing or corrupt. */
 export class Damaged extends Error {
   override readonly name = 'Damaged';
 }
 
-/** Everything else in the place belongs to somebody else. */
+/** Keys without this prefix are not part of the backup and are never touched. */
 export const chainPrefix = 'chain-';
-/** Begins the name of a file that is being written. */
+/** Prefix of temporary files. */
 export const partialPrefix = '.partial-';
-/** Packed or unpacked. Objects have a few megabytes, unless a single transaction has more. */
+/** Size limit of an object, compressed or not. Only a huge transaction makes one exceed a few megabytes. */
 export const objectBytesMax = 128 << 20;
 
 export const folderStore = (root: string): Store => ({
@@ -61,11 +61,11 @@ const unless =
     return undefined;
   };
 
-/** Durably, and for this user alone. It may be there already. */
+/** Durably creates a directory with mode 0700, unless it exists. */
 export const makeFolder = (path: string): Promise<void> =>
   mkdir(path, { mode: 0o700 }).then(() => syncFolder(dirname(path)), unless('EEXIST'));
 
-/** Writes a file whole or not at all, durably, and for this user alone. */
+/** Writes a file atomically and durably, with mode 0600. */
 export async function writePrivately(path: string, chunks: Iterable<Uint8Array>): Promise<void> {
   const partial = join(dirname(path), `${partialPrefix}${randomUUID()}`);
   try {
@@ -79,14 +79,14 @@ export async function writePrivately(path: string, chunks: Iterable<Uint8Array>)
 
 async function syncFolder(path: string): Promise<void> {
   const folder = await open(path);
-  // Some network file systems cannot, and need not.
+  // Some network file systems neither support nor need fsync on a directory.
   await folder
     .sync()
     .catch(unless('EINVAL'))
     .finally(() => folder.close());
 }
 
-/** All of a body; undefined as soon as it is larger than an object may be. */
+/** Buffers a body. Returns undefined as soon as it exceeds `objectBytesMax`. */
 export async function bounded(
   body: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
 ): Promise<Buffer<ArrayBuffer> | undefined> {

@@ -1,4 +1,4 @@
-// The work and the output of the verbs of `corral backup`.
+// Implements the subcommands of `corral backup`.
 
 import { counted, formatZxid } from '@corral/protocol';
 import { authorizationOf } from '../../admin-client/http.ts';
@@ -38,7 +38,7 @@ interface RunFlags {
 }
 
 const defaultIntervalMs = 10_000;
-/** A shipper that fails for so long ends, so that whoever supervises it notices. */
+/** --follow exits after failing for this long, so that its supervisor notices. */
 const failingMsMax = 600_000;
 const pruneEveryMs = 3_600_000;
 
@@ -50,7 +50,7 @@ export async function run({ place, globals, context }: Call, flags: RunFlags): P
   const { follow = false, interval = defaultIntervalMs, keep } = flags;
   if (!follow && flags.interval !== undefined) throw new UsageError('--interval needs --follow');
   const authorization = authorizationOf(globals, serversOf(globals.target)).trim();
-  // The error of the HTTP client would quote it.
+  // Checked here, because the HTTP client's error would quote the password.
   if (!/^[ -~\xa0-\xff]+$/.test(authorization))
     throw new UsageError('the identity has a character that HTTP cannot carry, such as a line break');
   const endpoints = await adminServers(flags.admin, globals, 'named');
@@ -72,22 +72,22 @@ export async function run({ place, globals, context }: Call, flags: RunFlags): P
     if (keep !== undefined && performance.now() - prunedAt >= pruneEveryMs) {
       prunedAt = performance.now();
       const pruning = removeOld(store, keep).then((ids) => ids.forEach((id) => say(`removed ${id}`)));
-      // New transactions matter more than free space.
+      // A failed prune must not stop a continuous backup.
       await (follow ? pruning.catch((error: unknown) => say(messageOf(error))) : pruning);
     }
     return chain;
   };
   try {
-    // The first round shows mistakes in the set-up, so it is not repeated.
+    // The first round is not retried, so that setup mistakes fail fast.
     const chain = await round();
     if (follow) await repeat(round, chain, { interval, signal, say });
   } catch (error) {
     if (!signal.aborted) throw error;
-    if (!follow) throw new Error('interrupted; the next run goes on from here', { cause: error });
+    if (!follow) throw new Error('interrupted; the next run resumes from here', { cause: error });
   }
 }
 
-/** Ends only by throwing: the reason of the signal, or an error that has lasted. */
+/** Loops until the signal aborts or an error persists for `failingMsMax`, then throws. */
 async function repeat(
   round: (known?: Chain) => Promise<Chain>,
   first: Chain,
@@ -157,7 +157,7 @@ export async function verify(call: Call): Promise<void> {
   });
   const problems = await show(call, verified);
   if (problems > 0) throw new ProblemsFound(`${counted(problems, 'chain')} cannot be restored to the end`);
-  call.context.stderr.write(line(`${counted(verified.chains.length, 'chain')} restored in memory; all is sound`));
+  call.context.stderr.write(line(`${counted(verified.chains.length, 'chain')} restored in memory; no damage found`));
 }
 
 export async function restore(call: Call, options: RestoreOptions): Promise<void> {

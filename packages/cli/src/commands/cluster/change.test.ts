@@ -13,7 +13,7 @@ const incremental = (joining: readonly string[], leaving: readonly number[] = []
   leaving,
 });
 
-describe('a change of the members', () => {
+describe('a membership change', () => {
   it('is shown with the quorum before and after', () => {
     const text = previewText(preview(three, incremental(['server.4=h4:2888:3888;2181', 'server.5=h5:2888:3888;2181'])));
     expect(text).toContain('voters     1, 2, 3             1, 2, 3, 4, 5\n');
@@ -22,14 +22,14 @@ describe('a change of the members', () => {
     expect(text).toContain('server 4 joins as participant: h4:2888:3888:participant;0.0.0.0:2181\n');
   });
 
-  it('that lowers the tolerance says so', () => {
+  it('warns when it lowers the fault tolerance', () => {
     const shown = preview(three, incremental([], [2]));
     expect(shown).toMatchObject({ lowersTolerance: true, steps: [expect.stringContaining('server 2 leaves')] });
     expect(shown.warnings.join()).toContain('0 instead of 1');
     expect(preview(three, incremental(['server.4=h4:2888:3888:observer;2181'])).lowersTolerance).toBe(false);
   });
 
-  it('names who changes role, who moves, and when nothing changes', () => {
+  it('reports role changes, address changes and no-ops', () => {
     expect(preview(three, incremental(['server.3=h3:2888:3888:observer;2181'])).steps).toEqual([
       'server 3 changes from participant to observer',
     ]);
@@ -54,7 +54,7 @@ describe('a change of the members', () => {
     [incremental(['server.4=h3:2888:3888;2182']), /servers 3 and 4 would share h3:2888/],
     [incremental(['server.4=h4:2888:3888;2888']), /server 4 would use h4:2888 twice/],
     [incremental(['4=h4:2888:3888;2181']), /write server\.N=/],
-  ])('is refused before anybody is asked: %j', (change, message) => {
+  ])('is rejected before any request: %j', (change, message) => {
     expect(() => preview(three, change)).toThrow(message);
   });
 
@@ -63,7 +63,7 @@ describe('a change of the members', () => {
     expect(() => preview(grouped, incremental([], [1]))).toThrow(/--members/);
   });
 
-  it('takes ids and files as people write them', () => {
+  it('parses id lists and member files', () => {
     expect(parseLeaving(['2,3', 'server.4'])).toEqual([2, 3, 4]);
     expect(() => parseLeaving(['two'])).toThrow(/not the id/);
     for (const bytes of [

@@ -1,4 +1,4 @@
-// A change of the members, as the command line reads and prints it. The server package computes what follows from it.
+// Parses and prints a membership change. The server package computes its effect on the quorum.
 
 import { EnsembleConfigError, parseEnsembleConfig } from '@corral/protocol';
 import { count, listed, observersOf, quorumFacts, survivesWords } from '@corral/server/cluster';
@@ -6,7 +6,7 @@ import type { Preview } from '@corral/server/cluster';
 import { tableText } from '../../lib/text-table.ts';
 import { entriesOfMembersFile } from '../../ensemble/members-file.ts';
 
-/** Ids as people list them: `2`, `2,3`, `server.2`. */
+/** Accepts `2`, `2,3` and `server.2`. */
 export function parseLeaving(texts: readonly string[]): number[] {
   const pieces = texts.flatMap((text) => text.split(',')).filter((text) => text.trim() !== '');
   return pieces.map((piece) => {

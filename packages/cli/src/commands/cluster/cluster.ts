@@ -1,4 +1,4 @@
-// corral cluster status | add | remove | reconfig: how the ensemble is, and who belongs to it.
+// corral cluster: ensemble status, reconfiguration, leader transfer and quorum repairs.
 
 import type { Command } from 'commander';
 import { EnsembleConfigError } from '@corral/protocol';
@@ -12,10 +12,10 @@ import type { Lifted } from './lift-guard.ts';
 import type { ReconfigureFlags } from './reconfigure.ts';
 
 export function registerCluster(program: Command, context: Context): void {
-  const cluster = program.command('cluster').description('show an ensemble, change its members');
+  const cluster = program.command('cluster').description('show the status of an ensemble, or change its members');
   cluster
     .command('status')
-    .description('the members with their roles, and what the quorum survives; works with ZooKeeper too')
+    .description('show members, roles and fault tolerance; works with ZooKeeper too')
     .option(
       '--admin-port <port>',
       'ask the AdminServer on this port[/path] of each host instead of srvr on the client port',
@@ -24,20 +24,20 @@ export function registerCluster(program: Command, context: Context): void {
   registerAdmin(cluster, context);
   registerRepairs(cluster, context);
   changing(cluster.command('add').argument('<server...>', 'server.4=host:2888:3888:participant;2181'))
-    .description('let servers join, or change the role of members')
+    .description('add servers, or change the role of members')
     .action((joining: string[], flags: ReconfigureFlags, command: Command) =>
       change(() => ({ kind: 'incremental', joining: commas(joining), leaving: [] }), flags, command, context),
     );
   changing(cluster.command('remove').argument('<id...>', 'ids of members'))
-    .description('let members leave')
+    .description('remove members')
     .action((ids: string[], flags: ReconfigureFlags, command: Command) =>
       change(async () => incremental({ leaving: ids }), flags, command, context),
     );
   changing(cluster.command('reconfig'))
-    .description('let servers join and leave in one step, or replace the whole list')
+    .description('add and remove servers in one step, or replace the member list')
     .option('--joining <servers>', 'server.N lines, separated by commas')
     .option('--leaving <ids>', 'ids, separated by commas')
-    .option('--members <file>', 'a file with all server.N lines, and group.N and weight.N where there are any')
+    .option('--members <file>', 'a file with all server.N lines, and any group.N and weight.N lines')
     .action((flags: ReconfigFlags, command: Command) =>
       change(() => changeOf(flags, context), flags, command, context),
     );
@@ -56,22 +56,22 @@ export function registerCluster(program: Command, context: Context): void {
 
 const adminOption = ['--admin <host:port,...>', 'AdminServers to ask (default: port 8080 of each --server)'] as const;
 
-/** Options for questions to AdminServers. */
+/** Registers the subcommands that need an AdminServer. */
 function registerAdmin(cluster: Command, context: Context): void {
   cluster
     .command('decision')
     .argument('<zxid>', 'a hexadecimal number such as 0x100000002')
-    .description('show when a write was proposed, accepted and decided, and by whom')
+    .description('show when a write was proposed, acknowledged and committed, and by which servers')
     .option(...adminOption)
     .action((zxid: string, { admin }: AdminFlag, command: Command) => decision(zxid, admin, command, context));
   cluster
     .command('transfer-leader')
-    .description('let the leader hand over to another server, and wait until one leads')
+    .description('transfer leadership to another server, and wait for the new leader')
     .option(...adminOption)
     .action(({ admin }: AdminFlag, command: Command) => transfer(admin, command, context));
 }
 
-/** For servers that run but form no quorum. `corral doctor` says which one applies. */
+/** Registers the repairs for running servers without a quorum. `corral doctor` reports which one applies. */
 function registerRepairs(cluster: Command, context: Context): void {
   const instead = [adminOption[0], 'AdminServers to ask instead of those of --server'] as const;
   cluster
@@ -118,8 +118,8 @@ async function decision(zxid: string, admin: string | undefined, command: Comman
   const { askDecision, decisionText } = await import('./decision.ts');
   const { heard, best } = await askDecision(zxid, admin, globals);
   if (best === null) {
-    const said = heard.map(({ at, answer, reason }) => `${at}: ${reason ?? answer?.error ?? 'an unknown answer'}`);
-    throw new ProblemsFound(`nobody remembers ${zxid}\n  ${said.join('\n  ')}`);
+    const said = heard.map(({ at, answer, reason }) => `${at}: ${reason ?? answer?.error ?? 'invalid response'}`);
+    throw new ProblemsFound(`no server has a record of ${zxid}\n  ${said.join('\n  ')}`);
   }
   if (globals.output === 'text') context.stdout.write(decisionText(best));
   else await printJson(context, globals.output, best);

@@ -1,4 +1,4 @@
-// corral config get|set|diff: the settings of running servers. The servers check and apply a change; this asks and prints.
+// corral config get | set | diff: the settings of running servers. The servers validate and apply changes.
 
 import type { AdminSetting, AdminSettingChange } from '@corral/protocol';
 import { Option } from 'commander';
@@ -23,7 +23,7 @@ interface Options {
 type Setting = Pick<AdminSetting, 'key' | 'value' | 'started' | 'source' | 'hot'>;
 
 interface Server {
-  /** `server 2`, or the address of one that stands alone. */
+  /** `server 2`, or the address of a standalone server. */
   readonly name: string;
   readonly settings: ReadonlyMap<string, Setting>;
 }
@@ -35,23 +35,23 @@ export function registerConfig(program: Command, context: Context): void {
   const config = program.command('config').description('show, change and compare the settings of running servers');
   config
     .command('get')
-    .argument('[key...]', 'a key of zoo.cfg, or its beginning with * behind it')
+    .argument('[key...]', 'a zoo.cfg key, or a prefix followed by *')
     .option(...adminOption)
     .addOption(allOption())
     .option('--hot', 'only the settings that can be changed without a restart')
-    .description('the values in force, and whether a change needs a restart')
+    .description('show the current values, and whether a change needs a restart')
     .action((keys: string[], options: Options, command: Command) => get(keys, options, globalsOf(command), context));
   config
     .command('set')
     .argument('<key=value...>')
     .option(...adminOption)
     .addOption(allOption())
-    .description('change hot settings until the next restart: on each server all or none; needs the admin identity')
+    .description('change hot settings until the next restart, atomically per server; needs an admin identity')
     .action((pairs: string[], options: Options, command: Command) => set(pairs, options, globalsOf(command), context));
   config
     .command('diff')
     .option('--admin <host:port,...>', 'AdminServers to ask (default: port 8080 of every member)')
-    .description('settings that differ between the members, and those that were changed since the start')
+    .description('show settings that differ between members or have changed since startup')
     .action((options: Options, command: Command) => diff(options, globalsOf(command), context));
   examples(
     config,
@@ -93,7 +93,7 @@ function failIfIncomplete(failed: readonly Heard[]): void {
   if (failed.length > 0) throw new ProblemsFound(failed.map((one) => `${one.at}: ${failureOf(one)}`).join('\n'));
 }
 
-/** One row for each key that any server has: releases differ. */
+/** One row per key of any server, since different releases have different keys. */
 function rowsOf(
   servers: readonly Server[],
 ): { key: string; hot: boolean; values: Record<string, string | null | undefined> }[] {
@@ -139,7 +139,7 @@ async function diff(options: Options, globals: GlobalOptions, context: Context):
       .map(({ key, value, started, source }) => ({ server: name, key, value, started, source })),
   );
   const betweenText = (): string => {
-    if (servers.length === 1) return lines([`Only ${servers[0].name} was heard, so no servers are compared.`]);
+    if (servers.length === 1) return lines([`Only ${servers[0].name} responded, so no servers are compared.`]);
     if (between.length === 0) return lines(['The servers have the same settings. Secrets are not compared.']);
     return lines(['Different between the servers (secrets are not compared):']) + valuesTable(servers, between);
   };
@@ -178,7 +178,7 @@ async function set(
   const command = `set_settings?${queryOf(pairs).toString()}` as const;
   const results = new Map<string, { server: string; changes: AdminSettingChange[]; notices: string[] }>();
   const failed: Heard[] = [];
-  // In turn: of two names for one server, the first answer has the value from before.
+  // Sequential: if two addresses reach the same server, only the first response has the old value.
   for (const endpoint of await adminServers(admin, globals, all === true ? 'all members' : 'named')) {
     const heard = await askAsAdmin<'set_settings'>(endpoint, 'POST', command, globals);
     const { changes: told, notices } = heard.answer ?? {};

@@ -1,11 +1,11 @@
-// The diagram of one write of a real ensemble, from what a server remembers of it.
+// Builds the sequence diagram of one write from a server's commit trace.
 
 import type { Phase } from '@corral/sim';
 import type { DecisionAnswer } from './decision.ts';
 import { inEnglish, lanesOf } from '../../diagram/diagram.ts';
 import type { Diagram } from '../../diagram/diagram.ts';
 
-/** Ids of servers are 1 to 255, whatever an answer says. */
+/** Bounds an untrusted response: an ensemble has at most 255 servers. */
 const acceptsMax = 255;
 
 export function decisionDiagram(path: string, answer: DecisionAnswer, say = inEnglish): Diagram {
@@ -14,7 +14,7 @@ export function decisionDiagram(path: string, answer: DecisionAnswer, say = inEn
   const nameOf = (id: number): string => `${say('server', '服务器')} ${JSON.stringify(id)}`;
   const ids = [prepare?.proposed_by ?? asked, ...accept.map((one) => one.accepted_by)];
   const { lanes, laneOf } = lanesOf(ids.map(nameOf), say);
-  // Without the proposal, the leader is unknown, and so are the ends of the arrows.
+  // Without the proposal the leader is unknown, so no arrows can be drawn.
   const followers = prepare === null ? [] : lanes.map((_, lane) => lane).slice(1);
 
   const startedAt = Math.min(...[prepare, ...accept, decide].flatMap((one) => one?.at ?? []));
@@ -57,9 +57,9 @@ export function decisionDiagram(path: string, answer: DecisionAnswer, say = inEn
       `Transaction ${zxid}, as ${nameOf(asked)} saw it. It has not recorded when packets arrived at others, so arrows show only their direction.`,
       `${nameOf(asked)} 所见的事务 ${zxid}。它没有记录数据包到达其他服务器的时间，所以箭头只表示方向。`,
     ),
-    ...(prepare === null ? [say('The proposal is not remembered.', '提案已不在记录中。')] : []),
+    ...(prepare === null ? [say('The proposal is no longer on record.', '提案已不在记录中。')] : []),
     ...(decide === null
-      ? [say('It is not decided, as far as this server knows.', '就这台服务器所知，该事务尚未决定。')]
+      ? [say('The transaction is not committed, as far as this server knows.', '就这台服务器所知，该事务尚未提交。')]
       : []),
   ];
   return { title: say(`The last write of ${path}`, `${path} 的最近一次写入`), remarks, lanes, steps };

@@ -17,13 +17,13 @@ const full = {
 const partial = { ...full, asked_server: 1, accept: [full.accept[1]] };
 const heard = (answer: object | null) => ({ at: 'x', answer: answer as never, reason: null });
 
-test('of several answers the one that knows most is shown', () => {
+test('the most complete trace is chosen', () => {
   const answers = [heard(null), heard({ error: 'nothing is remembered' }), heard(partial), heard(full)];
   expect(bestAnswer(answers)).toBe(full);
   expect(bestAnswer(answers.slice(0, 2))).toBeNull();
 });
 
-test('the three phases stand in order, with who and when', () => {
+test('proposal, ACKs and commit are listed in order, with server and time', () => {
   expect(decisionText(full).split('\n')).toEqual([
     '0x100000002, as server 3 saw it',
     'prepare  proposed by server 3      1970-01-01T00:00:01.000Z',
@@ -48,7 +48,7 @@ test('AdminServers are those named, or port 8080 of each host', () => {
   expect(() => adminAddresses('a b', address)).toThrow(UsageError);
 });
 
-test('an AdminServer that is not there is a fact with a reason', async () => {
+test('an unreachable AdminServer yields a reason instead of an exception', async () => {
   const refused = () =>
     Promise.reject(new TypeError('fetch failed', { cause: Object.assign(new Error('x'), { code: 'ECONNREFUSED' }) }));
   expect(await askCommand({ host: '::1', port: 1 }, 'leader', 100, {}, refused)).toEqual({

@@ -1,5 +1,5 @@
-// One write, and how the ensemble came to agree on it: prepare, accept, decide. Every server remembers what it saw; the one
-// that led then has seen all of it.
+// Fetches and prints the commit trace of a write: proposal, ACKs and commit. Only the leader of that time has all of
+// it.
 
 import type { AdminAnswers } from '@corral/protocol';
 import { askMsMax } from '../../connection/servers.ts';
@@ -23,7 +23,7 @@ export async function askDecision(
   return { heard, best: bestAnswer(heard) };
 }
 
-/** The answer that knows most; null when nobody remembers anything. */
+/** The most complete trace; null if no server has one. */
 export function bestAnswer(heard: readonly Heard<'decision'>[]): DecisionAnswer | null {
   const answers = heard.flatMap(({ answer }) => (answer !== null && isDecision(answer) ? [answer] : []));
   const known = ({ prepare, accept, decide }: DecisionAnswer): number =>
@@ -34,7 +34,7 @@ export function bestAnswer(heard: readonly Heard<'decision'>[]): DecisionAnswer 
   );
 }
 
-/** The answer may contain anything; an entry without a time cannot be shown. */
+/** Validates an untrusted response. Every step needs a valid timestamp. */
 function isDecision(answer: Answer<'decision'>): answer is Answer<'decision'> & DecisionAnswer {
   const { error, zxid, accept, prepare, decide } = answer;
   const steps = [...objectsIn([prepare, decide]), ...objectsIn(accept)];
@@ -49,11 +49,11 @@ const later = (ms: number | null): string => (ms === null ? '' : `+${ms} ms`);
 export function decisionText({ zxid, asked_server: asked, prepare, accept, decide }: DecisionAnswer): string {
   const rows = [
     prepare === null
-      ? ['prepare', 'not remembered', '', '']
+      ? ['prepare', 'not recorded', '', '']
       : ['prepare', `proposed by server ${prepare.proposed_by}`, clock(prepare.at), ''],
     ...accept.map((one) => ['accept', `durable on server ${one.accepted_by}`, clock(one.at), later(one.after_ms)]),
     decide === null
-      ? ['decide', 'not decided, as far as this server knows', '', '']
+      ? ['decide', 'not committed, as far as this server knows', '', '']
       : ['decide', 'a quorum has accepted it', clock(decide.at), later(decide.after_ms)],
   ];
   return `${zxid}, as server ${asked} saw it\n${tableText(rows)}`;

@@ -37,7 +37,7 @@ describe('the diagram of a scenario', () => {
     expect(diagram.remarks.join()).toContain('FAILED: line 9');
   });
 
-  it('opens at the decision of the first write of a node, and at the end of a run that fails', () => {
+  it('opens at the commit of the first write, or at the end of a failed run', () => {
     const { steps, opening } = drawn(scenario('put x=1 @A', 'put y=1 @A'));
     expect(steps[opening!].text).toBe('COMMIT 1.2');
     expect(drawn(scenario('put x=1 @A', 'expect x=2 in A')).opening).toBeUndefined();
@@ -66,7 +66,7 @@ describe('the diagram of a decision', () => {
     decide: { at: 102, after_ms: 2 },
   };
 
-  it('has the steps in the order of time, a late acknowledgement behind the decision', () => {
+  it('orders the steps by time, with a late ACK after the commit', () => {
     const diagram = decisionDiagram('/a', answer);
     expect(told(diagram).map((line) => line.split(' ', 2).join(' '))).toEqual([
       'prepare 3>12',
@@ -78,7 +78,7 @@ describe('the diagram of a decision', () => {
     expect(diagram.steps.at(-1)!.time).toBe('+9 ms');
   });
 
-  it('invents no arrows when the proposal is not remembered', () => {
+  it('draws no arrows without a record of the proposal', () => {
     expect(decisionDiagram('/a', { ...answer, prepare: null }).steps.flatMap(({ arrows }) => arrows)).toEqual([]);
   });
 

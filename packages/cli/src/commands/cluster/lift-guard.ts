@@ -1,4 +1,4 @@
-// corral cluster initialize | accept-config: an operator lifts the guard that keeps running servers from a quorum.
+// corral cluster initialize | accept-config: overrides a safety check that stops running servers from forming a quorum.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Port } from '@corral/server/cluster';
@@ -13,7 +13,7 @@ import type { Vote } from '../../admin-client/votes.ts';
 type Globals = Pick<GlobalOptions, 'target' | 'timeout'>;
 
 export interface Lifted {
-  /** The servers that the command was for. */
+  /** Ids of the servers that received the command. */
   readonly servers: readonly number[];
   /** Null if no quorum has formed yet. */
   readonly leader: number | null;
@@ -24,7 +24,7 @@ export interface Lifted {
 const electionMsMax = 5000;
 const pollMs = 100;
 
-/** Every server checks its own view of the others. None is changed unless all of them agree. */
+/** Does a dry run on every voter first, and changes none unless all accept. */
 export async function initialize(admin: string | undefined, dryRun: boolean, globals: Globals): Promise<Lifted> {
   const { votes, skipped } = await askAll(admin, globals);
   const used = votes.find(({ hasData }) => hasData);
@@ -41,7 +41,7 @@ export async function initialize(admin: string | undefined, dryRun: boolean, glo
   try {
     await post(ports, command, globals);
   } catch (error) {
-    // The first ones may be a quorum, whose leader the last ones have found already.
+    // The first servers may already have elected a leader, which makes the others reject the command.
     if ((await leaderAt(ports, globals)) === null) throw error;
   }
   return { servers, leader: await leaderAt(ports, globals), skipped };

@@ -1,4 +1,4 @@
-// A change of the members from the question to the outcome, with a client that answers as told.
+// Reconfiguration from the prompt to the result, with a mocked client.
 
 import { ZkError } from '@corral/client';
 import type { ZkErrorCode } from '@corral/client';
@@ -81,7 +81,7 @@ const refuse =
     throw new ZkError(code, { op: 'reconfig', ambiguous });
   };
 
-describe('a change of the members', () => {
+describe('a membership change', () => {
   it('is only shown on a dry run', async () => {
     const { code, out } = await change(leaving(2), { dryRun: true });
     expect(code).toBe(0);
@@ -89,7 +89,7 @@ describe('a change of the members', () => {
     expect(ensemble.asked).toEqual([]);
   });
 
-  it('that lowers the tolerance is confirmed by flag or by hand', async () => {
+  it('needs --yes or a confirmation if it lowers the fault tolerance', async () => {
     expect(await change(leaving(2))).toMatchObject({ code: 2, err: expect.stringContaining('--yes') });
     expect((await change(leaving(2), {}, { stdin: 'n\n' })).code).toBe(0);
     expect(ensemble.asked).toEqual([]);
@@ -97,13 +97,13 @@ describe('a change of the members', () => {
     expect(ensemble.asked).toEqual([{ leaving: ['2'], fromConfig: 0x100000000n }]);
   });
 
-  it('is not asked for when nothing would change', async () => {
+  it('is not submitted when nothing would change', async () => {
     const joining = ['server.2=127.0.0.1:2882:3882;127.0.0.1:2'];
     expect((await change({ kind: 'incremental', joining, leaving: [] })).err).toContain('nothing changes');
     expect(ensemble.asked).toEqual([]);
   });
 
-  it('lets a voter join unasked only if it runs', async () => {
+  it('adds a voter without confirmation only if it is running', async () => {
     const joining = ['server.4=127.0.0.1:2884:3884;127.0.0.1:4'];
     const { code, err } = await change({ kind: 'incremental', joining, leaving: [] });
     expect({ code, err }).toMatchObject({ code: 2, err: expect.stringContaining('server 4 does not answer') });
@@ -118,7 +118,7 @@ describe('a change of the members', () => {
     ['BadVersion', 6, 'somebody else'],
     ['ReconfigInProgress', 1, 'wait until it is done'],
     ['BadArguments', 1, 'fewer than two voters'],
-  ])('refused with %s ends with code %i and says what to do', async (code, exitCode, advice) => {
+  ])('rejected with %s exits with %i and gives advice', async (code, exitCode, advice) => {
     ensemble.answer = refuse(code);
     expect(await change(leaving(2), { yes: true })).toMatchObject({
       code: exitCode,
@@ -126,7 +126,7 @@ describe('a change of the members', () => {
     });
   });
 
-  it('whose answer is lost is looked up', async () => {
+  it('reads the configuration if the response is lost', async () => {
     ensemble.answer = () => {
       ensemble.config = configOf([1, 3], '100000005');
       return refuse('ConnectionLoss', true)();
@@ -140,7 +140,7 @@ describe('a change of the members', () => {
     });
   });
 
-  it('is told as JSON', async () => {
+  it('is reported as JSON', async () => {
     const { out } = await change(leaving(2), { yes: true }, { json: true });
     expect(JSON.parse(out)).toMatchObject({
       dryRun: false,
@@ -151,7 +151,7 @@ describe('a change of the members', () => {
     });
   });
 
-  it('of a server that stands alone is refused', async () => {
+  it('is refused on a standalone server', async () => {
     ensemble.config = '';
     expect(await change(leaving(2))).toMatchObject({ code: 1, err: expect.stringContaining('stands alone') });
   });

@@ -1,5 +1,5 @@
-// corral cluster add, remove, reconfig: reads the configuration, shows what the change would do to the quorum, asks where
-// that is for the worse, and changes it only if it is still the one that was shown.
+// corral cluster add | remove | reconfig. Previews the effect on the quorum, asks for confirmation if fault tolerance
+// drops, and submits the change conditional on the previewed configuration version.
 
 import { EnsembleConfigError, parseEnsembleConfig, sameMembers, zxidHex } from '@corral/protocol';
 import type { EnsembleConfig } from '@corral/protocol';
@@ -19,10 +19,10 @@ export interface ReconfigureFlags {
   readonly yes?: boolean;
 }
 
-/** A server that joins runs next to others: it answers soon or not at all. */
+/** Timeout for probing a joining server, which should be on the same network. */
 const askMsMax = 3000;
 
-/** A refusal, with what to do about it. Keeps the code, which decides the exit code. */
+/** A rejected reconfiguration with advice as its message. `code` selects the exit code. */
 class ReconfigRefused extends Error {
   override readonly name = 'ReconfigRefused';
   readonly code: string;
@@ -68,7 +68,7 @@ export async function reconfigure(
   });
 }
 
-/** Mistakes in what was written are mistakes of the command line. */
+/** Reports an invalid member specification as a usage error. */
 function plan(before: EnsembleConfig, change: Change): Preview {
   try {
     return preview(before, change);
@@ -83,13 +83,13 @@ async function currentConfig(client: Client, call: CallOptions): Promise<Ensembl
   await client.sync('/zookeeper/config', call);
   const { config } = await client.getConfig(call);
   if (config === '') {
-    throw new ReconfigRefused('Unimplemented', 'this server stands alone: it is not part of an ensemble', undefined);
+    throw new ReconfigRefused('Unimplemented', 'the server is standalone: it is not part of an ensemble', undefined);
   }
   return parseEnsembleConfig(config);
 }
 
 async function confirmed(context: Context): Promise<boolean> {
-  if (context.stdin.isTTY !== true) throw new UsageError('the change lowers the tolerance: confirm with --yes');
+  if (context.stdin.isTTY !== true) throw new UsageError('the ensemble would survive fewer failures: confirm with --yes');
   context.stderr.write('Do it anyway? [y/N] ');
   for await (const line of context.stdin) return /^y(es)?\s*$/i.test(line.toString());
   return false;
@@ -124,7 +124,10 @@ async function submit(
 
 const isAmbiguous = (error: unknown): boolean => (error as { readonly ambiguous?: boolean }).ambiguous === true;
 
-/** A change of the leader breaks connections, also that of whoever asked for it: the configuration tells how it went. */
+/**
+ * A reconfiguration that changes the leader drops our connection. Reads the configuration to learn whether it
+ * committed.
+ */
 async function outcomeOf(planned: Preview, globals: GlobalOptions, error: unknown): Promise<EnsembleConfig> {
   const deadline = Date.now() + globals.timeout;
   for (;;) {

@@ -1,4 +1,4 @@
-// How `corral cluster status` looks.
+// The text output of `corral cluster status`.
 
 import type { ClusterStatus, MemberStatus } from '@corral/server/cluster';
 import { tableText } from '../../lib/text-table.ts';

@@ -1,4 +1,4 @@
-// corral trace <path>: the last write to a node, and how the ensemble came to agree on it.
+// corral trace <path>: shows how the last write to a node was committed.
 
 import type { Command } from 'commander';
 import { ProblemsFound } from '../../lib/exit-codes.ts';
@@ -16,8 +16,8 @@ export function registerTrace(program: Command, context: Context): void {
     .command('trace')
     .argument('<path>')
     .option('--admin <host:port,...>', 'AdminServers to ask (default: port 8080 of each --server)')
-    .option('--html <file>', 'also draw the decision, as a page with a slider')
-    .description('when a node was written last, who proposed that, who accepted it, when it was decided')
+    .option('--html <file>', 'also write an interactive sequence diagram')
+    .description('show the proposal, ACKs and commit of the last write to a node')
     .action(async (path: string, { admin, html }: { admin?: string; html?: string }, command: Command) => {
       const globals = globalsOf(command);
       const { stat } = await withClient(globals, 'one command', ({ client, call }) => client.children(path, call));
@@ -30,13 +30,13 @@ export function registerTrace(program: Command, context: Context): void {
         `  children ${hex(stat.pzxid)}  cversion ${stat.cversion}`,
       ];
       const silent = heard.map(
-        ({ at, answer, reason }) => `  ${at}: ${reason ?? answer?.error ?? 'does not remember'}`,
+        ({ at, answer, reason }) => `  ${at}: ${reason ?? answer?.error ?? 'no record'}`,
       );
       const text = () =>
-        `${lines(facts)}\n${best === null ? lines(['nobody remembers how it was decided:', ...silent]) : decisionText(best)}`;
+        `${lines(facts)}\n${best === null ? lines(['no server has a record of its commit:', ...silent]) : decisionText(best)}`;
       await report(context, globals.output, { value: { path, stat: statJson(stat), decision: best }, text });
       if (heard.every(({ answer }) => answer === null))
-        throw new ProblemsFound('no AdminServer was heard: name them with --admin host:port,...');
+        throw new ProblemsFound('no AdminServer responded: name them with --admin host:port,...');
       if (html === undefined) return;
       if (best === null)
         throw new ProblemsFound(`nothing to draw, so ${html} was not written: trace a more recent write`);

@@ -22,13 +22,13 @@ function ensemble(answerOfLeader: object = { handed_over_by: 3, error: null }): 
   return { request, posted };
 }
 
-test('the leader is asked, and the next one is named', async () => {
+test('the request goes to the leader, and its successor is reported', async () => {
   const { request, posted } = ensemble();
   expect(await transferLeader(endpoints, nobody, 1000, request)).toMatchObject({ from: 3, to: 2 });
   expect(posted).toEqual(['http://zk3:8080/commands/hand_over ip']);
 });
 
-test('the first identity of the command line asks, or that of the address', async () => {
+test('the first --auth identity is used, or else the credentials in the URL', async () => {
   const nobodyThere = { credentials: null };
   const target = { auth: [{ scheme: 'digest', id: 'super:x' }] };
   expect(authorizationOf({ target }, nobodyThere)).toBe('digest super:x');
@@ -39,12 +39,12 @@ test('the first identity of the command line asks, or that of the address', asyn
   expect(posted[0]).toMatch(/digest super:x$/);
 });
 
-test('a refusal is told in the words of the server', async () => {
+test('a refusal quotes the error of the server', async () => {
   const { request } = ensemble({ error: 'Not authorized' });
   await expect(transferLeader(endpoints, nobody, 1000, request)).rejects.toThrow('Not authorized');
 });
 
-test('without a leader among those asked, what each said is told', async () => {
+test('without a leader, the error lists the response of each server', async () => {
   const { request } = ensemble();
   await expect(transferLeader(endpoints.slice(0, 2), nobody, 1000, request)).rejects.toThrow(
     'no leader answers at zk1:8080 (follows), zk2:8080 (follows)',

@@ -1,4 +1,4 @@
-// corral cluster transfer-leader: asks the server that leads to let another one, and waits until one does.
+// corral cluster transfer-leader: asks the leader to step down, and waits for its successor.
 
 import type { Endpoint } from '@corral/client';
 import { askCommand } from '../../admin-client/http.ts';
@@ -7,13 +7,13 @@ import type { Fetch, Heard } from '../../admin-client/http.ts';
 export interface Transfer {
   readonly from: number;
   readonly to: number;
-  /** From asking to hearing of the next leader. */
+  /** Time from the request until a server reported the new leader. */
   readonly ms: number;
 }
 
 const pollMs = 50;
 
-/** The AdminServer of the leader, as the servers themselves see it. */
+/** Finds the AdminServer that reports itself as the leader. */
 async function leaderAmong(
   endpoints: readonly Endpoint[],
   timeoutMs: number,
@@ -23,7 +23,7 @@ async function leaderAmong(
   return { leader: endpoints.find((_, i) => heard[i]?.answer?.is_leader === true), heard };
 }
 
-/** Throws when no leader is found, when it refuses, and when nobody leads in time. */
+/** Throws if there is no leader, if it refuses, or if no new leader appears within the timeout. */
 export async function transferLeader(
   endpoints: readonly Endpoint[],
   authorization: string,
@@ -46,7 +46,7 @@ export async function transferLeader(
     const to = asked.map(({ answer: told }) => told?.leader_id).find((id) => typeof id === 'number' && id !== from);
     if (typeof to === 'number') return { from, to, ms: Math.round(performance.now() - started) };
     if (performance.now() - started > timeoutMs)
-      throw new Error(`server ${from} has handed over, but nobody leads after ${timeoutMs / 1000} s`);
+      throw new Error(`server ${from} has handed over, but there is no leader after ${timeoutMs / 1000} s`);
     await new Promise((resolve) => setTimeout(resolve, pollMs));
   }
 }

@@ -1,4 +1,4 @@
-// corral context add | ls | use | rm: connections by name, so that nobody types hosts and passwords.
+// corral context add | ls | use | rm: saved connections.
 
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
@@ -23,11 +23,11 @@ interface AddFlags {
 }
 
 export function registerContext(program: Command, context: Context): void {
-  const saved = program.command('context').description('connections by name');
+  const saved = program.command('context').description('manage saved connections');
   registerAdd(saved, context);
   saved
     .command('ls')
-    .description('the saved connections')
+    .description('list the saved connections')
     .action(async (_options: unknown, command: Command) => {
       const { current, contexts } = await readContexts(context);
       const rows = Object.entries(contexts).map(([name, entry]) => ({
@@ -47,7 +47,7 @@ export function registerContext(program: Command, context: Context): void {
   saved
     .command('use')
     .argument('<name>')
-    .description('connect there when nothing else is said')
+    .description('set the default context')
     .action(async (name: string) => {
       const { contexts, ...others } = await readContexts(context);
       if (!Object.hasOwn(contexts, name)) throw unknown(name);
@@ -56,7 +56,7 @@ export function registerContext(program: Command, context: Context): void {
   saved
     .command('rm')
     .argument('<name>')
-    .description('forget a connection')
+    .description('delete a context')
     .action(async (name: string) => {
       const { current, contexts, ...others } = await readContexts(context);
       if (!Object.hasOwn(contexts, name)) throw unknown(name);
@@ -82,23 +82,23 @@ function registerAdd(saved: Command, context: Context): void {
     .command('add')
     .argument('<name>')
     .argument('<hosts>', 'h1,h2:2181/chroot')
-    .option('--user <name>', 'of the digest scheme')
-    .option('--sasl', 'the user logs in by SASL instead')
-    .option('--password-env <variable>', 'where its password is')
-    .option('--password-command <command>', 'prints its password: pass show zk')
-    .option('--ca <file>', 'PEM file that signs the servers; switches TLS on')
-    .option('--cert <file>', 'PEM file of our certificate')
-    .option('--key <file>', 'PEM file of its key, unless that is in the same file')
+    .option('--user <name>', 'user name for digest authentication')
+    .option('--sasl', 'authenticate with SASL instead of digest')
+    .option('--password-env <variable>', 'environment variable that holds the password')
+    .option('--password-command <command>', 'command that prints the password, such as: pass show zk')
+    .option('--ca <file>', 'CA certificate of the servers (PEM); enables TLS')
+    .option('--cert <file>', 'client certificate (PEM)')
+    .option('--key <file>', 'client key (PEM), unless it is in the --cert file')
     .option(
       '--client-configuration <file>',
-      'instead of these three: the TLS properties of a Java client, with any key store',
+      'TLS properties of a Java client, with any key store; replaces --ca, --cert and --key',
     )
-    .description('save a connection and use it; passwords are not saved, only where they are')
+    .description('save a connection and make it the default; the password itself is not saved')
     .action((name: string, hosts: string, flags: AddFlags) => add(name, entryOf(hosts, flags), context));
 }
 
 const unknown = (name: string): UsageError =>
-  new UsageError(`there is no context "${name}"; corral context ls shows those there are`);
+  new UsageError(`there is no context "${name}"; corral context ls lists them`);
 
 function entryOf(server: string, flags: AddFlags): SavedContext {
   const { user, sasl, passwordEnv, passwordCommand, ca, cert, key, clientConfiguration } = flags;
@@ -116,7 +116,7 @@ function entryOf(server: string, flags: AddFlags): SavedContext {
   }
   if (sasl === true && user === undefined) throw new UsageError('--sasl needs --user');
   if (key !== undefined && cert === undefined) throw new UsageError('--key needs --cert');
-  // The context is used from other directories too.
+  // Save absolute paths, so that the context works from any directory.
   const tls = {
     ...(ca && { ca: resolve(ca) }),
     ...(cert && { cert: resolve(cert) }),
@@ -137,5 +137,5 @@ async function add(name: string, entry: SavedContext, context: Context): Promise
   await savedTls(entry, context);
   const { contexts, ...others } = await readContexts(context);
   await writeContexts(context, { ...others, current: name, contexts: { ...contexts, [name]: entry } });
-  context.stderr.write(`saved in ${contextsFile(context)} and in use\n`);
+  context.stderr.write(`saved in ${contextsFile(context)} as the default context\n`);
 }

@@ -1,4 +1,4 @@
-// The common part of cp and mv: the copied properties, and the messages.
+// Options, source checks and output shared by cp and mv.
 
 import type { Context } from '../../lib/context.ts';
 import { readNodes } from '../../nodes/subtree.ts';
@@ -29,12 +29,12 @@ export async function source(
   context: Context,
 ): Promise<Copied> {
   if (to === from || to.startsWith(from === '/' ? '/' : `${from}/`)) {
-    throw new UsageError(`${to} lies within ${from}`);
+    throw new UsageError(`${to} is inside ${from}`);
   }
   const found = await readNodes(task.client, from, task.call, { recursive: flags.recursive === true });
   const children = (await task.client.exists(from, task.call))?.numChildren ?? 0;
   if (flags.recursive !== true && children > 0)
-    context.stderr.write(line(`its ${children} children stay behind: -r takes them along`));
+    context.stderr.write(line(`skipped ${children} children: use -r to include them`));
   for (const path of found.skipped) context.stderr.write(line(`skipped ${path}: it is ephemeral`));
   if (found.nodes.length === 0)
     throw new UsageError(`${from} is ephemeral: it belongs to a session and cannot be copied`);

@@ -1,5 +1,3 @@
-// corral count [path]: how many nodes there are.
-
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
 import { hasCode } from '../../lib/exit-codes.ts';
@@ -12,8 +10,8 @@ import type { Task } from '../../connection/with-client.ts';
 export function registerCount(program: Command, context: Context): void {
   const command = program
     .command('count')
-    .argument('[path]', 'the top', '/')
-    .description('number of nodes below a node')
+    .argument('[path]', 'root of the subtree', '/')
+    .description('count the descendants of a node')
     .action(async (path: string, _options: unknown, command: Command) => {
       const globals = globalsOf(command);
       const count = await withClient(globals, 'one command', (task) => countBelow(task, path));
@@ -22,7 +20,7 @@ export function registerCount(program: Command, context: Context): void {
   examples(command, 'count /', 'count /queue');
 }
 
-/** Servers before 3.6 cannot count: then it is done by walking. */
+/** Servers before 3.6 lack getAllChildrenNumber, so this falls back to walking the tree. */
 async function countBelow({ client, call }: Task, path: string): Promise<number> {
   try {
     return await client.countDescendants(path, call);

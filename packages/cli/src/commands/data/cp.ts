@@ -1,5 +1,3 @@
-// corral cp <from> <to>: a node, or with -r all of it, once more.
-
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
 import { placed } from '../../nodes/subtree.ts';
@@ -25,11 +23,11 @@ export function registerCp(program: Command, context: Context): void {
     .command('cp')
     .argument('<from>')
     .argument('<to>')
-    .option('-r, --recursive', 'everything below it, too')
-    .option('-p, --parents', 'make missing parents of <to>')
+    .option('-r, --recursive', 'include all descendants')
+    .option('-p, --parents', 'create missing parents of <to>')
     .option('--no-acl', noAclHelp)
-    .option('--overwrite', 'replace data of nodes that are there')
-    .description('copy a node with its data and access list')
+    .option('--overwrite', 'replace the data of existing nodes')
+    .description('copy a node with its data and ACL')
     .action(async (from: string, to: string, flags: CpFlags, command: Command) => {
       const globals = globalsOf(command);
       const count = await withClient(globals, 'one command', async (task) => {
@@ -46,6 +44,6 @@ export function registerCp(program: Command, context: Context): void {
 async function writeOf(task: Task, node: CopiedNode, path: string, { overwrite }: CpFlags): Promise<Write> {
   const there = overwrite === true ? await lookUp(task, path) : null;
   if (there === null) return { op: 'create', path, node };
-  if (there.ephemeral) throw new UsageError(`${path} is ephemeral: the copy would go with the session of its owner`);
+  if (there.ephemeral) throw new UsageError(`${path} is ephemeral: the copy would be deleted with the session of its owner`);
   return { op: 'setData', path, node, oldBytes: there.dataLength };
 }

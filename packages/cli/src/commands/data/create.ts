@@ -1,4 +1,4 @@
-// corral create <path> [data]: makes a node and prints its path, which for a sequential one is news.
+// corral create <path> [data]. Prints the created path, which includes the suffix of a sequential node.
 
 import { Option } from 'commander';
 import type { Command } from 'commander';
@@ -37,9 +37,9 @@ export function registerCreate(program: Command, context: Context): void {
     .argument('[data]', 'the data, - for standard input, @file for a file, @@x for @x', '')
     .addOption(new Option('-m, --mode <mode>', 'kind of node').choices(modes).default('persistent'))
     .option('--ttl <time>', 'time to live for the ttl modes: 500ms, 5s, 2m')
-    .option('--acl <rules>', 'who may do what: open, readOnly, creatorAll, or scheme:id:perms,...', 'open')
-    .option('-p, --parents', 'make missing parents as persistent nodes')
-    .option('--container-parents', 'make missing parents as containers, which vanish when empty again')
+    .option('--acl <rules>', 'ACL: open, readOnly, creatorAll, or scheme:id:perms,...', 'open')
+    .option('-p, --parents', 'create missing parents as persistent nodes')
+    .option('--container-parents', 'create missing parents as containers, which are deleted once empty')
     .description('create a node; an ephemeral one lives until the command is interrupted')
     .action(async (path: string, argument: string, flags: CreateFlags, command: Command) => {
       const globals = globalsOf(command);
@@ -81,7 +81,7 @@ function createOptions({ mode, ttl, acl: rules }: CreateFlags): CreateOptions {
   return { mode, acl };
 }
 
-/** Rejects when the session ends, and the node with it. */
+/** Rejects when the session expires, which deletes the ephemeral node. */
 async function lost(client: Client, path: string): Promise<never> {
   const { ZkError } = await import('@corral/client');
   return new Promise((_, reject) => {

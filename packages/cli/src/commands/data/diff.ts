@@ -1,4 +1,4 @@
-// corral diff <a> <b>: what differs between two trees, on one server, on two, or in a file.
+// corral diff <a> <b>: compares two subtrees, each on a server or in a file.
 
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
@@ -12,9 +12,9 @@ export function registerDiff(program: Command, context: Context): void {
   const command = program
     .command('diff')
     .argument('<a>', placeHelp)
-    .argument('<b>', 'the same')
-    .option('--acl', 'compare access lists, too')
-    .description('compare two parts of trees; ends with 1 when they differ')
+    .argument('<b>', 'same forms as <a>')
+    .option('--acl', 'also compare ACLs')
+    .description('compare two subtrees; exit with 1 if they differ')
     .action((a: string, b: string, flags: DiffFlags, command: Command) =>
       showDifferences(parsePlace(a), parsePlace(b), flags, globalsOf(command), context),
     );

@@ -1,5 +1,3 @@
-// corral du [path]: where the bytes and the nodes are.
-
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
 import { below, placed } from '../../nodes/subtree.ts';
@@ -24,8 +22,8 @@ export function registerDu(program: Command, context: Context): void {
     .command('du')
     .argument('[path]', placeHelp, '/')
     .option('--depth <n>', 'levels to show', '1')
-    .option('--top <n>', 'only the largest')
-    .description('bytes of data and number of nodes, largest part first')
+    .option('--top <n>', 'show only the n largest')
+    .description('show data size and node count per subtree, largest first')
     .action(async (path: string, flags: { depth: string; top?: string }, command: Command) => {
       const globals = globalsOf(command);
       const depth = parseCount(flags.depth);
@@ -49,7 +47,7 @@ export function registerDu(program: Command, context: Context): void {
 }
 
 interface Measured {
-  /** Below the top: '' for the top itself. */
+  /** Relative to the subtree root, which is ''. */
   readonly path: string;
   readonly bytes: number;
 }
@@ -65,7 +63,7 @@ async function* walked({ client, call }: Task, top: string, context: Context): A
     yield { path: below(top, path), bytes: stat.dataLength };
 }
 
-/** Every node counts for each of its ancestors that are shown. */
+/** Adds each node to the totals of its ancestors down to `depth`. */
 async function sharesOf(nodes: AsyncIterable<Measured>, top: string, depth: number): Promise<Share[]> {
   const shares = new Map<string, Share>();
   for await (const { path, bytes } of nodes) {

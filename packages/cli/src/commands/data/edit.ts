@@ -1,4 +1,4 @@
-// corral edit <path>: the data of a node in your editor. Written back only if nobody changed it meanwhile.
+// corral edit <path>. The write is conditional on the version that was opened in the editor.
 
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -18,7 +18,7 @@ export function registerEdit(program: Command, context: Context): void {
     .argument('<path>')
     .description('change the data of a node in your editor (VISUAL, EDITOR, or vi)')
     .action(async (path: string, _options: unknown, command: Command) => {
-      // The editor may stay open for hours; the session lives on beside it.
+      // The editor may stay open for hours, so the client must keep reconnecting.
       await withClient(globalsOf(command), 'until interrupted', (task) => edit(task, path, context));
     });
   examples(command, 'edit /config', 'edit /config --auth digest:ann:pw');
@@ -35,7 +35,7 @@ async function edit({ client, call }: Task, path: string, context: Context): Pro
   const code = await runChild(['sh', '-c', `${editor} "$1"`, 'sh', file], { env: context.env });
   if (code !== 0) {
     await rm(folder, { recursive: true });
-    throw new UsageError(`${editor} ended with ${code}; nothing was written`);
+    throw new UsageError(`${editor} exited with ${code}; nothing was written`);
   }
   const changed = await readFile(file);
   if (changed.equals(data)) context.stderr.write('nothing was changed\n');
@@ -43,10 +43,7 @@ async function edit({ client, call }: Task, path: string, context: Context): Pro
   await rm(folder, { recursive: true });
 }
 
-/**
- * The name of the node is not trusted as a file name: only its plain characters are used, up to the length that file
- * systems allow.
- */
+/** Node names are untrusted: replace special characters and limit the length. */
 const fileNameOf = (path: string): string =>
   path
     .slice(path.lastIndexOf('/') + 1)
@@ -67,8 +64,8 @@ async function put(
     const written = await client.set(path, data, { version, ...call });
     context.stderr.write(`${path} has version ${written.version} now\n`);
   } catch (error) {
-    // Keep the typed text.
-    if (hasCode(error, 'BadVersion')) context.stderr.write(`somebody was faster; your text is in ${file}\n`);
+    // Leave the file in place, so that the edit is not lost.
+    if (hasCode(error, 'BadVersion')) context.stderr.write(`another client changed the node; your text is in ${file}\n`);
     else context.stderr.write(`your text is in ${file}\n`);
     throw error;
   }

@@ -1,5 +1,3 @@
-// corral ephemerals: nodes that live with a session, by session.
-
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
 import { isEphemeral } from '../../nodes/node-kind.ts';
@@ -16,9 +14,9 @@ interface EphemeralsFlags {
 export function registerEphemerals(program: Command, context: Context): void {
   const command = program
     .command('ephemerals')
-    .argument('[path]', 'where to look', '/')
-    .option('--session <id>', 'of this session alone: 0x100000a2b3c0001')
-    .description('nodes that live with a session, and whose')
+    .argument('[path]', 'root of the subtree', '/')
+    .option('--session <id>', 'only nodes of this session: 0x100000a2b3c0001')
+    .description('list ephemeral nodes and their owners')
     .action(async (path: string, { session }: EphemeralsFlags, command: Command) => {
       const globals = globalsOf(command);
       const wanted = session === undefined ? undefined : parseSession(session);

@@ -1,5 +1,3 @@
-// corral export <path>: a part of the tree as text that `corral import` reads.
-
 import { Option } from 'commander';
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
@@ -26,10 +24,10 @@ export function registerExport(program: Command, context: Context): void {
   const command = program
     .command('export')
     .argument('<path>', placeHelp)
-    .option('-f, --file <file>', 'where to write; standard output otherwise')
-    .addOption(new Option('--as <format>', 'by default as the file is called, or json').choices([...documentFormats]))
-    .option('--no-acl', 'leave the access lists out: what is imported is open to everybody')
-    .description('write a part of the tree as JSON, YAML or ndjson: data, access lists, times')
+    .option('-f, --file <file>', 'output file (default: standard output)')
+    .addOption(new Option('--as <format>', 'file format (default: from the file extension, or json)').choices([...documentFormats]))
+    .option('--no-acl', 'omit ACLs; imported nodes will be open to all clients')
+    .description('export a subtree as JSON, YAML or ndjson, with data, ACLs and times')
     .action(async (path: string, flags: ExportFlags, command: Command) => {
       const globals = globalsOf(command);
       const place = parsePlace(path);

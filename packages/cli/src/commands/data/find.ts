@@ -1,5 +1,3 @@
-// corral find [path]: nodes by name, kind, size or age.
-
 import { Option } from 'commander';
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
@@ -27,14 +25,14 @@ type Test = (node: WalkedNode) => boolean;
 export function registerFind(program: Command, context: Context): void {
   const command = program
     .command('find')
-    .argument('[path]', 'where to look', '/')
-    .option('--name <pattern>', 'last part of the path, with * and ?')
+    .argument('[path]', 'root of the subtree', '/')
+    .option('--name <pattern>', 'node name, with the wildcards * and ?')
     .addOption(new Option('--type <kind>', 'kind of node').choices(['persistent', 'ephemeral']))
     .option('--larger <size>', 'data of at least 100, 64k, 1M')
-    .option('--children <n>', 'at least so many children')
+    .option('--children <n>', 'at least n children')
     .option('--newer <time>', 'changed within the last 5m, 2h')
     .option('--older <time>', 'not changed within the last 5m, 2h')
-    .option('--depth <n>', 'levels to look at')
+    .option('--depth <n>', 'maximum depth')
     .description('find nodes by name, kind, size or age')
     .action(async (path: string, flags: FindFlags, command: Command) => {
       const { output, ...globals } = globalsOf(command);

@@ -1,5 +1,3 @@
-// corral get <path>: the data of a node, byte for byte.
-
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
 import { dataJson, printJson, statJson } from '../../lib/output.ts';
@@ -19,7 +17,7 @@ export function registerGet(program: Command, context: Context): void {
         return;
       }
       context.stdout.write(found.data);
-      // On a terminal the prompt should not stick to the data; in a pipe not one byte is added.
+      // Add a newline before the prompt on a terminal. Piped data stays byte-exact.
       if (context.stdout.isTTY === true && found.data.at(-1) !== 10) context.stdout.write('\n');
     });
   examples(getting, 'get /config', 'get /config > config.json', 'get /config -o json');

@@ -1,5 +1,3 @@
-// corral grep <pattern> [path]: nodes by what they hold.
-
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
 import { UsageError, hasCode } from '../../lib/exit-codes.ts';
@@ -19,10 +17,10 @@ export function registerGrep(program: Command, context: Context): void {
   const command = program
     .command('grep')
     .argument('<pattern>', 'a regular expression')
-    .argument('[path]', 'where to look', '/')
-    .option('-i, --ignore-case', 'large and small letters are the same')
+    .argument('[path]', 'root of the subtree', '/')
+    .option('-i, --ignore-case', 'match case-insensitively')
     .option('-F, --fixed', 'the pattern is plain text')
-    .option('-l, --list', 'paths alone')
+    .option('-l, --list', 'print only the paths')
     .description('find nodes by their data')
     .action(async (text: string, path: string, flags: GrepFlags, command: Command) => {
       const { output, ...globals } = globalsOf(command);

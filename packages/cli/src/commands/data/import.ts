@@ -1,5 +1,3 @@
-// corral import <file> [path]: what `corral export` wrote, back into a tree.
-
 import { Option } from 'commander';
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
@@ -27,16 +25,16 @@ export function registerImport(program: Command, context: Context): void {
   const command = program
     .command('import')
     .argument('<file>', 'JSON, YAML or ndjson; - for standard input')
-    .argument('[path]', 'where to', '/')
-    .option('-n, --dry-run', 'say what would be done, change nothing')
+    .argument('[path]', 'target path', '/')
+    .option('-n, --dry-run', 'print the changes without making them')
     .option('--no-acl', noAclHelp)
     .option('--prune', 'delete nodes that the file does not have')
     .addOption(
-      new Option('--on-conflict <what>', 'with nodes that are there with other data')
+      new Option('--on-conflict <what>', 'action for existing nodes with different data')
         .choices(['skip', 'overwrite', 'fail'])
         .default('fail'),
     )
-    .description('create the nodes of an export')
+    .description('import nodes from an export file')
     .action((file: string, path: string, _flags: unknown, command: Command) =>
       importFile(file, path, command, context),
     );
@@ -87,9 +85,9 @@ const actions: Readonly<Record<Difference['kind'], string>> = {
   extra: 'delete',
 };
 
-/** The changes that this import makes, out of all that would make the tree equal to the file. */
+/** Selects the differences to apply, according to --on-conflict and --prune. */
 function choose(differences: readonly Difference[], path: string, flags: ImportFlags): Difference[] {
-  // The root is there in every tree, and its data is nobody's.
+  // The root always exists, and an import never changes its data.
   const counted = differences.filter(({ path: below }) => placed(path, below) !== '/');
   const conflicts = counted.filter(({ kind }) => kind === 'data');
   if (flags.onConflict === 'fail' && conflicts.length > 0) {

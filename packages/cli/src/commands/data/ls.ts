@@ -1,5 +1,3 @@
-// corral ls [path]: the names below a node.
-
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
 import { printJson, report, statJson } from '../../lib/output.ts';
@@ -33,7 +31,7 @@ async function listOne({ client, call }: Task, path: string, { output }: GlobalO
   });
 }
 
-/** Prints as it goes: the tree may be large. */
+/** Streams text and ndjson output, because the tree may be large. */
 async function listAll({ client, call }: Task, path: string, { output }: GlobalOptions, context: Context) {
   const paths: string[] = [];
   for await (const found of descendants(client, path, call)) {

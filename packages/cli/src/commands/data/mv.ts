@@ -1,6 +1,3 @@
-// corral mv <from> <to>: a node, or with -r all of it, somewhere else, in one transaction: there is no moment with both or
-// with neither.
-
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
 import { createOptionsOf, createParents, placed } from '../../nodes/subtree.ts';
@@ -19,8 +16,8 @@ export function registerMv(program: Command, context: Context): void {
     .command('mv')
     .argument('<from>')
     .argument('<to>')
-    .option('-r, --recursive', 'everything below it, too')
-    .option('-p, --parents', 'make missing parents of <to>')
+    .option('-r, --recursive', 'include all descendants')
+    .option('-p, --parents', 'create missing parents of <to>')
     .option('--no-acl', noAclHelp)
     .description('move a node in one transaction')
     .action(async (from: string, to: string, flags: CopyFlags, command: Command) => {
@@ -46,7 +43,7 @@ export function registerMv(program: Command, context: Context): void {
   examples(command, 'mv /jobs/7 /done/7', 'mv /app /app-old -r -y');
 }
 
-/** Only if nothing has changed since it was read. */
+/** One multi, which fails if a source node has changed since it was read. */
 async function move({ client, call }: Task, nodes: readonly CopiedNode[], from: string, to: string): Promise<void> {
   const multi = client.multi();
   for (const node of nodes) multi.create(placed(to, node.path), node.data, createOptionsOf(node));

@@ -1,5 +1,3 @@
-// corral quota get | set | rm: how much may be stored in a part of the tree.
-
 import type { Command } from 'commander';
 import { changeQuota, conflictingQuota, noLimit, parseQuota, readQuota, removeQuota } from '@corral/shell';
 import type { Quota } from '@corral/shell';
@@ -17,11 +15,11 @@ interface QuotaFlags {
 }
 
 export function registerQuota(program: Command, context: Context): void {
-  const quota = program.command('quota').description('how much may be stored in a part of the tree');
+  const quota = program.command('quota').description('manage quotas on subtrees');
   quota
     .command('get')
     .argument('<path>')
-    .description('limits, and what is used of them')
+    .description('show limits and usage')
     .action(async (path: string, _options: unknown, command: Command) => {
       const globals = globalsOf(command);
       const found = await withClient(globals, 'one command', ({ client, call }) => readQuota(client, path, call));
@@ -33,15 +31,15 @@ export function registerQuota(program: Command, context: Context): void {
   quota
     .command('set')
     .argument('<path>')
-    .option('--nodes <n>', 'nodes, the top included')
+    .option('--nodes <n>', 'node count, including the root of the subtree')
     .option('--bytes <size>', 'data: 100, 64k, 1M')
     .option(
       '--hard',
-      'refuse what goes beyond (enforceQuota=true on the servers), where the soft limit only warns in their log',
+      'reject writes over the limit (needs enforceQuota=true); a soft limit only logs a warning',
     )
-    .description('set limits; those not named stay as they are')
+    .description('set limits; other limits are unchanged')
     .action(async (path: string, flags: QuotaFlags, command: Command) => {
-      if (path === '/') throw new UsageError('all of the tree can have no quota: name a part of it');
+      if (path === '/') throw new UsageError('the root cannot have a quota: name a subtree');
       const change = changeOf(flags);
       const { ZkError } = await import('@corral/client');
       await withClient(globalsOf(command), 'one command', async ({ client, call }) => {

@@ -1,4 +1,4 @@
-// corral rm <path>: deletes a node, or with -r everything below it first. More than one node is never deleted unasked.
+// corral rm <path>. Deleting more than one node requires confirmation.
 
 import type { Command } from 'commander';
 import type { CallOptions, Client } from '@corral/client';
@@ -24,7 +24,7 @@ export function registerRm(program: Command, context: Context): void {
     .command('rm')
     .argument('<path>')
     .option('--version <n|any>', 'only if the node has this version', 'any')
-    .option('-r, --recursive', 'delete everything below it, too')
+    .option('-r, --recursive', 'also delete all descendants')
     .description('delete a node')
     .action(async (path: string, flags: RmFlags, command: Command) => {
       const globals = globalsOf(command);
@@ -62,7 +62,7 @@ async function checkDeletes(task: Task, paths: readonly string[]): Promise<void>
   );
 }
 
-/** Children come before their parents in the list; somebody else may have been faster. */
+/** `paths` lists children before their parents. Nodes already deleted by another client are ignored. */
 async function deleteAll(client: Client, paths: readonly string[], call: CallOptions): Promise<void> {
   for (let at = 0; at < paths.length; at += windowSize) {
     await Promise.all(paths.slice(at, at + windowSize).map((path) => deleteIfThere(client, path, call)));

@@ -1,5 +1,3 @@
-// corral set <path> <data>: replaces the data of a node.
-
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
 import { printJson, statJson } from '../../lib/output.ts';
@@ -20,7 +18,7 @@ export function registerSet(program: Command, context: Context): void {
       const version = parseVersion(options.version);
       const data = await readData(argument, context);
       const stat = await withClient(globals, 'one command', async ({ client, call }) => {
-        // A literal, so that an ordinary set does not load the core.
+        // The path is a literal rather than an import, so that an ordinary set does not load @corral/core.
         const isRules = client.fullPath(path) === '/zookeeper/access';
         const checked = isRules ? (await import('../../nodes/access-rules.ts')).checkedRules(data) : data;
         await checkSize({ client, call }, plainWrite('setData', path, checked));

@@ -1,5 +1,3 @@
-// corral stat <path>: the metadata of a node.
-
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
 import { printJson, statJson, statText } from '../../lib/output.ts';

@@ -1,5 +1,3 @@
-// corral sync <from> <to>: makes one tree like another, once or as long as it runs.
-
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
 import { placed } from '../../nodes/subtree.ts';
@@ -31,12 +29,12 @@ export function registerSync(program: Command, context: Context): void {
     .command('sync')
     .argument('<from>', placeHelp)
     .argument('<to>', 'a path, host:port/path, or zk://host/path')
-    .option('--keep', 'leave nodes alone that <from> does not have')
-    .option('--acl', 'access lists, too')
+    .option('--keep', 'keep nodes that are not in <from>')
+    .option('--acl', 'also synchronize ACLs')
     .option('--no-acl', noAclHelp)
-    .option('-n, --dry-run', 'say how much would change')
-    .option('--watch', 'go on: follow every change until interrupted')
-    .description('make one tree like another')
+    .option('-n, --dry-run', 'print the number of changes without making them')
+    .option('--watch', 'keep synchronizing until interrupted')
+    .description('mirror one subtree to another')
     .action(async (from: string, to: string, flags: SyncFlags, command: Command) => {
       const globals = globalsOf(command);
       const [source, target] = [parsePlace(from), parsePlace(to)];
@@ -87,12 +85,12 @@ async function tell(changes: number, { output }: GlobalOptions, context: Context
   else context.stderr.write(line(counted(changes, 'change')));
 }
 
-/** Changes that come close together are one turn. */
+/** Delay after an event, so that one pass covers a burst of changes. */
 const settleMs = 200;
-/** Between two attempts during an outage. */
+/** Backoff between attempts during an outage. */
 const againMs = 2000;
 
-/** An outage on either side does not end what follows until it is interrupted: it tries again, and says why. */
+/** Logs and retries connection errors until interrupted, so that --watch survives an outage of either side. */
 async function insist(work: () => Promise<unknown>, signal: AbortSignal, context: Context): Promise<void> {
   const { ZkError } = await import('@corral/client');
   for (;;) {
@@ -109,10 +107,10 @@ async function insist(work: () => Promise<unknown>, signal: AbortSignal, context
   }
 }
 
-/** The watch says that something changed; what it is, the comparison finds: so nothing is missed after a broken link. */
+/** Each event triggers a full comparison, so changes made during a disconnect are not missed. */
 async function follow(source: Tree, target: Tree, flags: SyncFlags, globals: GlobalOptions, context: Context) {
   const signal = context.interrupted();
-  // In continuous mode, nobody can answer a question each time.
+  // Deletions are confirmed once, up front, instead of in every pass.
   const asked = { ...globals, yes: true };
   const extraAllowed = await confirmed(context, globals, `Follow ${source.path}, deletions included`);
   if (!extraAllowed) return;

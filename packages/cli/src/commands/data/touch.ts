@@ -1,5 +1,3 @@
-// corral touch <path>: a node that is there afterwards, with a new modification time.
-
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
 import { hasCode } from '../../lib/exit-codes.ts';
@@ -13,8 +11,8 @@ export function registerTouch(program: Command, context: Context): void {
   const command = program
     .command('touch')
     .argument('<path>')
-    .option('-p, --parents', 'make missing parents')
-    .description('create a node unless it is there; write its data again if it is')
+    .option('-p, --parents', 'create missing parents')
+    .description('create a node, or rewrite its data to update its mtime')
     .action(async (path: string, flags: { parents?: boolean }, command: Command) => {
       const globals = globalsOf(command);
       const stat = await withClient(globals, 'one command', (task) => touch(task, path, flags.parents === true));
@@ -23,7 +21,7 @@ export function registerTouch(program: Command, context: Context): void {
   examples(command, 'touch /ready', 'touch -p /a/b/c');
 }
 
-/** Never undoes the write of somebody else: the data goes back only where it has not changed. */
+/** Rewrites the data with a version check, so that it never reverts a concurrent write. */
 async function touch({ client, call }: Task, path: string, parents: boolean) {
   for (;;) {
     try {

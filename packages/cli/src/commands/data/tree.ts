@@ -1,5 +1,3 @@
-// corral tree [path]: the shape of a part of the tree.
-
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
 import { kindText } from '../../nodes/node-kind.ts';
@@ -19,10 +17,10 @@ interface TreeFlags {
 export function registerTree(program: Command, context: Context): void {
   const command = program
     .command('tree')
-    .argument('[path]', 'the top', '/')
+    .argument('[path]', 'root of the subtree', '/')
     .option('--depth <n>', 'levels to show')
-    .option('--stat', 'size, version and kind of every node')
-    .description('draw a part of the tree')
+    .option('--stat', 'show size, version and kind of every node')
+    .description('draw a subtree')
     .action(async (path: string, flags: TreeFlags, command: Command) => {
       const globals = globalsOf(command);
       const maxDepth = flags.depth === undefined ? Infinity : parseCount(flags.depth);
@@ -51,7 +49,7 @@ interface Look {
   readonly colors: Colors;
 }
 
-/** Nodes come parents first, as a walk gives them. */
+/** `nodes` must be in pre-order, as `walk` yields them. */
 function draw(nodes: readonly WalkedNode[], look: Look): string[] {
   const more = hasNextSibling(nodes);
   // For every depth, the vertical lines of the ancestors.

@@ -1,5 +1,3 @@
-// corral txn: several writes in one transaction, read from a file or standard input.
-
 import type { Command } from 'commander';
 import type { CreateMode, Multi } from '@corral/client';
 import { tokens } from '@corral/shell';
@@ -16,8 +14,8 @@ import { globalsOf, withClient } from '../../connection/with-client.ts';
 export function registerTxn(program: Command, context: Context): void {
   const command = program
     .command('txn')
-    .argument('[file]', 'one operation a line; - for standard input', '-')
-    .description('make several writes at once: all of them or none')
+    .argument('[file]', 'one operation per line; - for standard input', '-')
+    .description('run several writes as one atomic transaction (multi)')
     .addHelpText(
       'after',
       '\nOperations:\n  check  <path> <version>\n  create <path> [data] [persistent|ephemeral|container|...]\n' +
@@ -84,7 +82,7 @@ function operation(line: string): (multi: Multi) => void {
   return known[verb]();
 }
 
-/** The tokenizer of zkCli drops stray quotes, and an ignored word may be a part of the data. */
+/** Rejects stray quotes and extra words, which zkCli's tokenizer would drop silently along with part of the data. */
 function wordsProblem(line: string, verb: string): string | undefined {
   const wordsMax = verb === 'set' || verb === 'create' ? 4 : 3;
   const unread = line.replace(new RegExp(String.raw`^(?:(?:[^"'\s]\S*|"[^"]*"|'[^']*')(?:\s+|$)){0,${wordsMax}}`), '');

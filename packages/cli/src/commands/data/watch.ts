@@ -1,5 +1,4 @@
-// corral watch <path>: prints changes as they happen, until interrupted. Survives reconnects and new sessions; `reset`
-// says that something may have been missed.
+// corral watch <path>. Survives reconnects and session expiry; a `reset` event means that changes may have been missed.
 
 import type { Command } from 'commander';
 import type { CallOptions, Client, StreamEvent } from '@corral/client';
@@ -19,13 +18,13 @@ export function registerWatch(program: Command, context: Context): void {
   const watching = program
     .command('watch')
     .argument('<path>')
-    .option('-R, --recursive', 'watch everything below it, too')
-    .option('--exec <command>', 'run this for every change, with CORRAL_EVENT and CORRAL_PATH, the data on its input')
+    .option('-R, --recursive', 'also watch all descendants')
+    .option('--exec <command>', 'run on every change, with CORRAL_EVENT and CORRAL_PATH set and the data on stdin')
     .description('print changes of a node until interrupted')
     .action(async (path: string, options: WatchFlags, command: Command) => {
       const globals = globalsOf(command);
       const signal = context.interrupted();
-      // The watch outlasts an outage, and so does looking at what has changed: its call has no limit but the interruption.
+      // No timeout: like the watch, the read after an event must outlast an outage.
       const call: CallOptions = { timeout: Infinity, signal };
       await withClient(globals, 'until interrupted', async ({ client }) => {
         client.on('state', (state) => context.stderr.write(line(state)));
@@ -63,10 +62,10 @@ async function execute(
   const env = { ...context.env, CORRAL_EVENT: type, CORRAL_PATH: path };
   const input = found?.data ?? '';
   const code = await runChild(['sh', '-c', script], { env, input });
-  if (code !== 0) context.stderr.write(line(`${script} ended with ${code} after ${type} ${path}`));
+  if (code !== 0) context.stderr.write(line(`${script} exited with ${code} after ${type} ${path}`));
 }
 
-/** The event with what the node holds now, which may be newer than the event. */
+/** Adds the node's current data, which may be newer than the event. */
 async function describe(client: Client, event: StreamEvent, call: CallOptions): Promise<object> {
   const { type, path } = event;
   const shown = { type, path, zxid: event.zxid === null ? null : hex(event.zxid) };
@@ -75,7 +74,7 @@ async function describe(client: Client, event: StreamEvent, call: CallOptions): 
     const found = await client.get(path, call);
     return { ...shown, version: found.stat.version, ...dataJson(found) };
   } catch (error) {
-    // Gone again, or not ours to read: the event itself still stands.
+    // Report the event even if the node is now deleted or unreadable.
     if (error instanceof Error && 'code' in error && (error.code === 'NoNode' || error.code === 'NoAuth')) return shown;
     throw error;
   }

@@ -1,4 +1,4 @@
-// corral bench: how many requests a second the servers answer to this machine, and how fast.
+// corral bench: a small closed-loop load generator.
 
 import { createHistogram } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -26,7 +26,7 @@ interface BenchFlags {
 }
 
 interface Plan {
-  /** Part of the requests that read, from 0 to 1. */
+  /** Fraction of requests that are reads, from 0 to 1. */
   readonly reads: number;
   readonly clients: number;
   readonly inFlight: number;
@@ -39,13 +39,13 @@ interface Plan {
 export function registerBench(program: Command, context: Context): void {
   const command = program
     .command('bench')
-    .option('--mix <r90w10>', 'reads and writes in a hundred requests', 'r90w10')
+    .option('--mix <r90w10>', 'ratio of reads to writes', 'r90w10')
     .option('--clients <n>', 'connections', '10')
-    .option('--in-flight <n>', 'requests under way on each', '8')
-    .option('--size <bytes>', 'data of a node', '128')
+    .option('--in-flight <n>', 'outstanding requests per connection', '8')
+    .option('--size <bytes>', 'data size of each node', '128')
     .option('--nodes <n>', 'nodes that are read and written', '100')
-    .option('--duration <time>', 'how long', '5s')
-    .option('--path <path>', 'under which nodes are made, and deleted afterwards', '/corral-bench')
+    .option('--duration <time>', 'duration of the run', '5s')
+    .option('--path <path>', 'parent of the test nodes, deleted afterwards', '/corral-bench')
     .description('measure requests per second and latency')
     .action(async (flags: BenchFlags, command: Command) => {
       const globals = globalsOf(command);
@@ -77,7 +77,7 @@ function planOf(flags: BenchFlags): Plan {
 function positive(text: string): number {
   const count = parseCount(text);
   if (count > 0) return count;
-  throw new UsageError('--clients, --in-flight and --nodes begin with 1');
+  throw new UsageError('--clients, --in-flight and --nodes must be at least 1');
 }
 
 type Kind = 'read' | 'write';
@@ -144,7 +144,7 @@ async function load(plan: Plan, paths: readonly string[], globals: GlobalOptions
     );
   const began = performance.now();
   const running = Promise.all(Array.from({ length: plan.clients }, connection));
-  // Interrupted, the work ends before its time, and the timer must not keep the program waiting.
+  // The timer is unreferenced, so that an interrupted run exits at once.
   await Promise.race([sleep(plan.durationMs, undefined, { ref: false }), running]);
   stop.abort();
   const elapsed = performance.now() - began;

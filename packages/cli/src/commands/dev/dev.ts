@@ -1,4 +1,4 @@
-// corral dev: a server, or an ensemble, to play with. Its data goes with Ctrl-C, unless told otherwise.
+// corral dev: a local server or ensemble. Its data is deleted on exit unless --persist is given.
 
 import { Option } from 'commander';
 import type { Command } from 'commander';
@@ -24,17 +24,17 @@ interface DevFlags {
 export function registerDev(program: Command, context: Context): void {
   const command = program
     .command('dev')
-    .option('--nodes <n>', 'servers: 1, or up to 9 that form an ensemble', '1')
-    .option('--port <port>', 'for clients of one server; the next free one when it is taken', '2181')
-    .option('--seed <file>', 'an export to begin with')
-    .option('--persist <folder>', 'keep the data there; otherwise it goes with the process')
+    .option('--nodes <n>', 'number of servers, 1 to 9', '1')
+    .option('--port <port>', 'client port of a single server; if in use, the next free one', '2181')
+    .option('--seed <file>', 'an export file to load at startup')
+    .option('--persist <dir>', 'keep the data in this directory instead of deleting it on exit')
     .option('--base-port <port>', 'first client port of an ensemble with --persist', '2181')
     .addOption(
       new Option('--console <mode>', 'console.mode of an ensemble with --persist').choices(['off', 'read', 'write']),
     )
-    .option('--tls', 'clients need TLS; the certificate is made for this run')
+    .option('--tls', 'require TLS, with a temporary certificate')
     .addOption(new Option('--command-name <name>', 'the program in the printed examples').default('corral').hideHelp())
-    .description('start servers to play with')
+    .description('start a local server or ensemble for development')
     .action(async (flags: DevFlags, command: Command) => {
       const nodes = parseCount(flags.nodes);
       if (nodes < 1 || nodes > 9) throw new UsageError('--nodes is 1 to 9');
@@ -47,7 +47,7 @@ export function registerDev(program: Command, context: Context): void {
         throw new UsageError('--base-port is for an ensemble with --persist');
       if (persist === undefined && (flags.console ?? 'write') !== 'write')
         throw new UsageError(`--console ${flags.console} is for an ensemble with --persist`);
-      // From now on Ctrl-C ends it in order, and leaves no folder behind.
+      // Install the signal handlers now, so that Ctrl-C shuts down cleanly and removes the temporary directory.
       context.interrupted();
       const playground = await start(nodes, flags, context);
       try {
@@ -105,7 +105,7 @@ function greet(
     stderr.write(
       `${bold('keys')}    k1 kill server 1   r1 restart it   p1 cut it off   h heal   s status   q quit; then Enter\n`,
     );
-  else stderr.write('Ctrl-C ends it\n');
+  else stderr.write('Press Ctrl-C to stop\n');
 }
 
 async function seed({ connectString, caFile }: Playground, file: string, context: Context): Promise<void> {
@@ -134,7 +134,7 @@ async function seed({ connectString, caFile }: Playground, file: string, context
     caFile === undefined ? {} : { tls: { ca: await readText(caFile, context) } },
   );
   try {
-    // With --persist most of it may be there from the last time, and have changed since: that stays.
+    // Create only missing nodes, so that changes made in an earlier --persist run are kept.
     const there = await readNodes(client, '/', {});
     const differences = compare(nodes, there.nodes, { acls: false }).filter(({ kind }) => kind === 'missing');
     const task = { client, call: {} };

@@ -1,4 +1,4 @@
-// The keys of `corral dev --nodes 3`: what people want to see an ensemble survive.
+// The interactive commands of `corral dev --nodes 3`: kill, restart, partition and heal.
 
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
@@ -22,7 +22,7 @@ export async function obeyKeys(playground: Playground, terminal: Terminal, conte
   }
 }
 
-/** Shows the roles as they change, until q or Ctrl-C. Commands may come from a pipe, whose end does not stop the servers. */
+/** Prints role changes until q or Ctrl-C. End of input does not stop the servers, since commands may be piped in. */
 export async function supervise(playground: Playground, context: Context): Promise<void> {
   const { stdin, stdout } = context;
   const signal = context.interrupted();
@@ -53,14 +53,14 @@ export async function supervise(playground: Playground, context: Context): Promi
   }
 }
 
-/** Returns a message, or null to end. */
+/** Runs one command. Returns the message to print, or null to quit. */
 export async function obey(line: string, { members }: Playground): Promise<string | null> {
   if (line === '') return '';
   if (line === 'q') return null;
   if (line === 's') return members.map(({ role }, at) => `${at + 1} ${role}`).join('   ');
   if (line === 'h') {
     for (const member of members) member.cutOff(false);
-    return 'the network is whole';
+    return 'all partitions are healed';
   }
   const [, key, id] = /^([krp])\s*(\d+)$/.exec(line) ?? [];
   const chosen = members.find((_, at) => at + 1 === Number(id));

@@ -1,17 +1,15 @@
-// One server of `corral dev --nodes 3`. It is a real server, so it has a console, and it keeps its files and ports when it is
-// killed and started again.
+// An in-process member of `corral dev --nodes 3`. It keeps its files and ports across restarts.
 
 import { startServer } from '@corral/server';
 import type { FlatSettings, RunningServer } from '@corral/server';
 
-/** The address of a server's console, with a token that logs in once and allows writes. */
+/** The console URL, with a one-time login token that allows writes. */
 export const consoleUrlOf = ({ adminUrls, server }: RunningServer): string =>
   `${adminUrls[0]}/ui/#token=${server.oneTimeToken()!}`;
 
-/** A server that the typed commands act on. */
+/** The operations that keys.ts needs from a member. */
 export type Member = Pick<PlayMember, 'role' | 'restart' | 'kill' | 'cutOff'>;
 
-/** A member that runs in this process. */
 export class PlayMember {
   readonly #settings: FlatSettings;
   #running: RunningServer | undefined;
@@ -30,7 +28,10 @@ export class PlayMember {
     return this.#running?.server.facts.serving().serving === true;
   }
 
-  /** Starts it, after a kill if it runs. Logins do not survive that, so the result is a new address of its console. */
+  /**
+   * Kills the server if it is running, then starts it. Returns a new console URL, because logins do not survive a
+   * restart.
+   */
   async restart(): Promise<string> {
     await this.kill();
     const running = (this.#running = await startServer(this.#settings));
@@ -38,7 +39,7 @@ export class PlayMember {
     return consoleUrlOf(running);
   }
 
-  /** It is cut off first, so that it cannot hand over: the others see a crash. */
+  /** Partitions the server first to prevent a leader handover, so that its peers see a crash. */
   async kill(): Promise<void> {
     const running = this.#running;
     this.#running = undefined;
@@ -46,7 +47,7 @@ export class PlayMember {
     await running?.stop();
   }
 
-  /** Cuts it off from the other members, or ends that. Clients and browsers still reach it. */
+  /** Partitions the server from its peers, or heals the partition. Clients and browsers can still connect. */
   cutOff(isCutOff: boolean): void {
     this.#isCutOff = isCutOff;
     this.#running?.server.host.ports?.cutOff(isCutOff);

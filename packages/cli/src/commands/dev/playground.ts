@@ -1,4 +1,4 @@
-// Servers to play with, in this process: one server or an ensemble, with their files in a temporary folder.
+// Starts the in-process servers of `corral dev`, with their files in a temporary directory.
 
 import { randomInt } from 'node:crypto';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -19,11 +19,11 @@ export interface Playground {
   readonly connectString: string;
   /** One for each server. */
   readonly adminUrls: readonly string[];
-  /** One for each server, with a token that logs in once and allows writes. */
+  /** One for each server, with a one-time login token that allows writes. */
   readonly consoleUrls: readonly string[];
-  /** The authority that clients must trust, if they need TLS. */
+  /** The CA certificate that clients must trust. Set only with TLS. */
   readonly caFile?: string;
-  /** The servers of an ensemble, from server 1 on; none when one server stands alone. */
+  /** Ordered by server id. Empty for a standalone server. */
   readonly members: readonly Member[];
   readonly stop: () => Promise<void>;
 }
@@ -32,7 +32,7 @@ export interface PlaygroundOptions {
   readonly nodes: number;
   readonly tls: boolean;
   readonly port: number;
-  /** For one server; persistent.ts runs an ensemble on disk. */
+  /** The data directory of a standalone server. Persistent ensembles are in persistent.ts. */
   readonly persist: string | undefined;
 }
 
@@ -59,7 +59,6 @@ const playSettings = {
   extendedTypesEnabled: true,
 } as const;
 
-/** A real server: everything that production has, the admin pages among it. */
 async function alone({ port, persist, tls }: PlaygroundOptions, scratch: string): Promise<Playground> {
   const clientPort = await freePortFrom(port);
   const ports = tls ? { secureClientPort: clientPort, ...(await keyStoreIn(scratch)) } : { clientPort };
@@ -115,7 +114,7 @@ async function ensemble({ nodes, tls }: PlaygroundOptions, scratch: string): Pro
   }
 }
 
-/** The files go with the process, so they need neither fsync nor much room. */
+/** The data is temporary, so fsync is off and log preallocation is small. */
 const ensembleSettings = {
   tickTime: 500,
   initLimit: 20,
@@ -126,7 +125,7 @@ const ensembleSettings = {
   preAllocSize: 1024,
 } as const;
 
-/** The ports lie below those of outgoing connections, so that a server that was killed finds its own still free. */
+/** Picks ports below the ephemeral range, so that no outgoing connection takes the port of a killed server. */
 async function placesFor(nodes: number) {
   let last = randomInt(11_000, 32_000);
   const next = async (): Promise<number> => (last = await freePortFrom(last + 1));
@@ -152,10 +151,10 @@ async function untilServing(members: readonly PlayMember[]): Promise<void> {
   }
 }
 
-/** The port that was asked for, or the next one that nobody has. */
+/** The first free port at or above `wanted`. */
 async function freePortFrom(wanted: number): Promise<number> {
   if (wanted === 0) return 0;
-  if (wanted > portMax) throw new UsageError(`${wanted} is not a port: they end with ${portMax}`);
+  if (wanted > portMax) throw new UsageError(`${wanted} is not a port: the maximum is ${portMax}`);
   for (let port = wanted; port < Math.min(wanted + 100, portMax + 1); port++) if (await isFree(port)) return port;
   throw new UsageError(`no port from ${wanted} on is free`);
 }

@@ -1,4 +1,4 @@
-// The review of a zoo.cfg and its files, for `corral doctor --config` and `corral migrate check --config`.
+// Checks a zoo.cfg and the files that it names, for `corral doctor --config` and `corral migrate check --config`.
 
 import { loadConfig, lookUpOwnHost, reviewConfig, voteNotes } from '@corral/server';
 import type { Context } from '../../lib/context.ts';

@@ -1,5 +1,4 @@
-// `corral doctor`: how a running ensemble is; or, with --data-dir, whether a stopped server can start on a data directory,
-// why not, and what to do.
+// corral doctor: diagnoses a running ensemble, a configuration or a data directory, and repairs data directories.
 
 import { describeDiagnosis, diagnose, repair, restoreVote, tidyUp, voteFindings } from '@corral/server';
 import type { DataDirectories } from '@corral/server';
@@ -29,23 +28,23 @@ interface DoctorOptions {
 export function registerDoctor(program: Command, context: Context): void {
   const command = program
     .command('doctor')
-    .description('examine a running ensemble, a configuration, or the data directory of a stopped server')
-    .option('--config <file>', 'tell what of a zoo.cfg is used, what is not, and what a server refuses')
+    .description('diagnose an ensemble, a configuration or a data directory')
+    .option('--config <file>', 'report which settings of a zoo.cfg are used, ignored or rejected')
     .option('--data-dir <dir>', 'the dataDir of a stopped server')
     .option('--data-log-dir <dir>', 'the dataLogDir, when it is another directory')
-    .option('--fix', 'put right what costs nothing: delete leftovers of interrupted writes')
-    .option('-n, --dry-run', 'with --fix, --repair or --restore-vote: say what would be done')
-    .option('--repair', 'move damaged files into a quarantine folder; says which transactions are lost')
+    .option('--fix', 'delete leftovers of interrupted writes; loses no data')
+    .option('-n, --dry-run', 'with --fix, --repair or --restore-vote: print what would be done')
+    .option('--repair', 'move damaged files to a quarantine directory, and report the lost transactions')
     .option(
       '--restore-vote',
-      'let a member vote on the data it has left, when the intact ones are no quorum; may lose writes',
+      'let a member vote with its remaining data when the intact members form no quorum; may lose writes',
     )
-    .option('--admin <host:port,...>', 'ask these AdminServers why servers wait, instead of the client ports')
-    .option('--json', 'the findings as JSON')
+    .option('--admin <host:port,...>', 'query these AdminServers instead of the client ports for why there is no quorum')
+    .option('--json', 'print the findings as JSON')
     .action((options: DoctorOptions, command: Command) => {
       const { dataDir, config } = options;
       if (config !== undefined && dataDir !== undefined)
-        throw new UsageError('--config and --data-dir are two examinations: run one after the other');
+        throw new UsageError('--config and --data-dir cannot be combined: run one after the other');
       if (options.restoreVote === true && dataDir === undefined)
         throw new UsageError('--restore-vote needs --data-dir, and the server stopped');
       if (config !== undefined) return reviewAndTell(config, outputOf(options, command), context);
@@ -109,7 +108,7 @@ function failOn(found: readonly { readonly level: string }[]): void {
 
 type OnDirectory = DoctorOptions & { readonly dataDir: string };
 
-/** `--json` is older than `-o json`, and means the same on one line. */
+/** `--json` is like `-o json`, but prints one line. */
 const outputOf = ({ json }: DoctorOptions, command: Command): OutputFormat =>
   json === true ? 'ndjson' : globalsOf(command).output;
 
@@ -123,9 +122,7 @@ function doctor(options: OnDirectory, output: OutputFormat, context: Context): P
   return examine(directories, output, context);
 }
 
-/**
- * Repairs that cost nothing, because the deleted files are useless. --repair deals with damage, and says what is lost.
- */
+/** Deletes only useless files. Repairs that can lose data need --repair. */
 async function fixAndTell(
   directories: DataDirectories,
   dryRun: boolean,

@@ -1,4 +1,4 @@
-// Brings the facts for `corral doctor` from a running ensemble.
+// Collects the status, metrics and tree statistics of a running ensemble for `corral doctor`.
 
 import { perms } from '@corral/protocol';
 import { fourLetterWord, treeLimits } from '@corral/server/cluster';
@@ -23,8 +23,8 @@ export async function examineLive(globals: GlobalOptions, context: Context): Pro
     }));
     return { status, metrics: await metricsOf(globals), ...rest };
   } catch (error) {
-    // Then what the servers say of themselves, or why they say nothing, is all there is. A server whose whitelist keeps it
-    // from telling may serve all the same.
+    // Without a session, report the status alone. A session is always attempted, because a server that blocks `srvr`
+    // may still be serving.
     if (!(error instanceof Error) || error.name !== 'ConnectError' || hasCode(error, 'AuthFailed')) throw error;
     return { status, tree: null, clockAheadMs: null, writeMs: null };
   }
@@ -55,7 +55,7 @@ async function lookAtTree({ client, call }: Task): Promise<TreeFacts> {
   return { nodes, complete: nodes < treeLimits.nodes && denied.length === 0, crowded, heavy, worldWritable };
 }
 
-/** A node that is gone a moment later: how long a write takes, and what time it is over there. */
+/** Creates and deletes a node to measure write latency and clock skew. */
 async function tryWrite({ client, call }: Task): Promise<{ writeMs: number | null; clockAheadMs: number | null }> {
   const began = performance.now();
   try {

@@ -1,5 +1,3 @@
-// corral cheat: the command lines that one looks up.
-
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
@@ -10,10 +8,10 @@ import { globalsOf } from '../../connection/with-client.ts';
 const sheets: Readonly<Record<string, readonly (readonly [string, string])[]>> = {
   data: [
     ['see the shape of the tree', 'corral tree / --depth 2 --stat'],
-    ['read, change only what you read, delete', 'corral get /a; corral set /a new --version 3; corral rm /a'],
+    ['read, update with a version check, delete', 'corral get /a; corral set /a new --version 3; corral rm /a'],
     ['from a file, from standard input', 'corral set /a @file; echo x | corral set /a -'],
-    ['several writes or none', "printf 'check /lock 0\\nset /a on\\n' | corral txn"],
-    ['find what is large, old, or says something', 'corral find / --larger 64k --older 24h; corral grep -i host /'],
+    ['several writes in one transaction', "printf 'check /lock 0\\nset /a on\\n' | corral txn"],
+    ['find nodes by size, age or content', 'corral find / --larger 64k --older 24h; corral grep -i host /'],
   ],
   move: [
     ['back up and restore', 'corral export /app -f app.json; corral import app.json /app --on-conflict overwrite'],
@@ -23,22 +21,22 @@ const sheets: Readonly<Record<string, readonly (readonly [string, string])[]>> =
     ],
   ],
   observe: [
-    ['is all well', 'corral doctor; corral cluster status; corral top'],
+    ['check health', 'corral doctor; corral cluster status; corral top'],
     ['every change as it happens', 'corral watch -R / -o ndjson'],
     ['do something on every change', 'corral watch /config --exec ./reload.sh'],
-    ['who is connected, who watches, whose ephemerals', 'corral sessions; corral watchers; corral ephemerals'],
-    ['who agreed to the last write of a node', 'corral trace /a'],
+    ['list sessions, watches and ephemeral nodes', 'corral sessions; corral watchers; corral ephemerals'],
+    ['show how the last write to a node was committed', 'corral trace /a'],
   ],
   coordinate: [
-    ['one at a time', 'corral lock /locks/backup -- ./backup.sh'],
+    ['mutual exclusion', 'corral lock /locks/backup -- ./backup.sh'],
     ['at most three at a time', 'corral semaphore /limits/db -n 3 -- ./query'],
-    ['on one machine of many', 'corral elect /leader/cron -- ./scheduler'],
+    ['leader election', 'corral elect /leader/cron -- ./scheduler'],
     ['a queue of jobs', 'corral queue put /jobs text; corral queue take /jobs --loop -- ./worker'],
   ],
   access: [
-    ['who may do what', 'corral acl get /a; corral acl add /a world:anyone:r'],
-    ['connect as somebody', 'corral get /a --auth digest:user:password'],
-    ['connections by name', 'corral context add prod zk1,zk2,zk3; corral context use prod'],
+    ['show and change an ACL', 'corral acl get /a; corral acl add /a world:anyone:r'],
+    ['authenticate', 'corral get /a --auth digest:user:password'],
+    ['save a connection', 'corral context add prod zk1,zk2,zk3; corral context use prod'],
   ],
 };
 
@@ -46,7 +44,7 @@ export function registerCheat(program: Command, context: Context): void {
   const command = program
     .command('cheat')
     .argument('[topic]', Object.keys(sheets).join(', '))
-    .description('command lines for what people want most')
+    .description('print a cheat sheet of common commands')
     .action((topic: string | undefined, _options: unknown, own: Command) => {
       if (topic !== undefined && !Object.hasOwn(sheets, topic)) {
         throw new UsageError(`there is no sheet "${topic}"; there are ${Object.keys(sheets).join(', ')}`);

@@ -1,4 +1,4 @@
-// corral complete -- <words>: what the scripts of `corral completion` ask. The last word is the one being typed.
+// corral complete -- <words>: the back end of the completion scripts. The last word is the one being typed.
 
 import type { Command, Option } from 'commander';
 import { explanations } from '@corral/shell/explanations';
@@ -10,7 +10,7 @@ import { joined } from '../../nodes/walk.ts';
 import { lines } from '../../lib/verb.ts';
 import { withClient } from '../../connection/with-client.ts';
 
-/** Nobody waits longer for a Tab. */
+/** A short timeout keeps Tab responsive. */
 const askMs = 1000;
 
 export function registerComplete(program: Command, context: Context): void {
@@ -18,7 +18,7 @@ export function registerComplete(program: Command, context: Context): void {
     .command('complete', { hidden: true })
     .argument('[words...]')
     .action(async (words: string[]) => {
-      // Bytes: the shell gets names as they are. Those that would not be shown as they are it does not get at all.
+      // Written as bytes, so that names reach the shell unescaped. Names with control characters are dropped.
       const found = (await candidates(program, words, context)).filter(isPlain);
       context.stdout.write(Buffer.from(lines(found)));
     });
@@ -44,7 +44,7 @@ async function candidates(program: Command, words: readonly string[], context: C
 const isFlag = ({ long, short }: Option, word: string | undefined): boolean =>
   word !== undefined && (word === long || word === short);
 
-/** The command that the words before lead to, and the names that may come next; none once there are arguments. */
+/** The command that the preceding words select, and the names of its subcommands. */
 function commandOf(program: Command, before: readonly string[]): { command: Command; names: string[] } {
   let command = program;
   for (const word of before) {
@@ -59,7 +59,7 @@ async function valuesOf(option: Option, context: Context): Promise<readonly stri
   return option.argChoices ?? [];
 }
 
-/** Children of the node that is being typed. A server that cannot be asked offers nothing. */
+/** Completes a node path. Empty if the server is unreachable. */
 async function paths(word: string, before: readonly string[], context: Context): Promise<string[]> {
   const optionValue = (...names: string[]): string | undefined => {
     const at = before.findIndex((one) => names.includes(one));
@@ -74,7 +74,7 @@ async function paths(word: string, before: readonly string[], context: Context):
       return children.map((name) => joined(parent, name));
     });
   } catch {
-    // The Tab key is not the place to report an error.
+    // An error message would garble the line being typed.
     return [];
   }
 }

@@ -1,14 +1,12 @@
-// corral completion bash | zsh | fish: a script that lets the Tab key complete commands, options and paths.
-
 import { Argument } from 'commander';
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
 import { examples } from '../../lib/verb.ts';
 
-// Anybody may give a node any name. Each name becomes one quoted word of the command line, so that no shell treats it
-// as code, pattern or variable. The typed text is read without evaluation for the same reason.
+// Node names are untrusted. Each becomes one quoted word, so that no shell treats it as code, a glob or a variable. For
+// the same reason the typed text is never evaluated.
 const scripts = {
-  // Readline replaces what stands behind the last of its word breaks (`:` is one), so only that part is offered.
+  // Readline replaces only the text after the last word break, such as `:`, so only that part is offered.
   bash: String.raw`_corral() {
   local line=${'$'}{COMP_LINE:0:COMP_POINT} current=$2 open= typed name part
   local -a words
@@ -56,7 +54,7 @@ export function registerCompletion(program: Command, context: Context): void {
   const command = program
     .command('completion')
     .addArgument(new Argument('<shell>').choices(Object.keys(scripts)))
-    .description('print a script for the shell: completes commands, options and paths')
+    .description('print a shell completion script for commands, options and paths')
     .action((shell: keyof typeof scripts) => void context.stdout.write(scripts[shell]));
   examples(
     command,

@@ -1,5 +1,3 @@
-// corral explain <error>: what an error means and what to do about it.
-
 import type { Command } from 'commander';
 import { explainedErrors, findError } from '@corral/shell/explanations';
 import type { Explained } from '@corral/shell/explanations';

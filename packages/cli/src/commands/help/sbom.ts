@@ -1,4 +1,4 @@
-// corral sbom: what the single executable is made of. Its build has put both texts into the file.
+// corral sbom: prints texts that the build embeds in the single executable.
 
 import { getAsset, isSea } from 'node:sea';
 import type { Command } from 'commander';
@@ -8,7 +8,7 @@ import { examples } from '../../lib/verb.ts';
 export function registerSbom(program: Command, context: Context): void {
   const command = program
     .command('sbom')
-    .option('--licences', 'print the licences of all parts instead')
+    .option('--licences', 'print the licenses of all components instead')
     .description('print the bill of materials of the single executable, as CycloneDX')
     .action(({ licences }: { licences?: boolean }) => {
       if (!isSea())

@@ -1,4 +1,4 @@
-// The certificates that the lines of tls.ts name.
+// Issues the certificates that the settings in tls.ts refer to.
 
 import { join } from 'node:path';
 import { CertificateFolder, readPem } from '../security/ca-directory.ts';
@@ -10,8 +10,8 @@ const authorityDays = 3650;
 const days = 1825;
 
 /**
- * Issues them in `dir`/certs, and returns the copies for each machine and for Kubernetes. An authority that is there already
- * stays, because servers may trust it.
+ * Issues certificates in `dir`/certs, and returns the copies for each machine and for Kubernetes. An existing CA is
+ * kept, because servers may already trust it.
  */
 export async function certificateFiles(plan: Plan, dir: string): Promise<Files> {
   const files = new Map<string, string>();

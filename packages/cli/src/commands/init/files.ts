@@ -1,4 +1,4 @@
-// Everything `corral init` writes, and the examples in the folder deploy, from the same templates.
+// The file sets of `corral init` and of the repository's deploy directory, from the same templates.
 
 import { dockerfile, dockerignore } from './container.ts';
 import { kubernetesManifest } from './kubernetes.ts';
@@ -18,7 +18,7 @@ export function ensembleFiles(plan: Plan): Files {
   ]);
 }
 
-/** The folder deploy of the repository: what the defaults lead to. A test keeps it in step. */
+/** The generated files in deploy/, with default options. A test keeps them up to date. */
 export function deployFiles(): Files {
   const plan = makePlan({
     ensemble: '3',

@@ -1,5 +1,5 @@
-// The output of `corral init`, and that the folder deploy has the same files. After a change of a template: npx vitest
-// run packages/cli/src/init -u
+// Checks the output of `corral init`, and that deploy/ matches it. After changing a template, run this file with
+// `vitest -u`.
 
 import { spawnSync } from 'node:child_process';
 import { chmod, mkdir, mkdtemp, readFile, readdir, rm, stat, writeFile } from 'node:fs/promises';
@@ -38,7 +38,7 @@ async function init(...args: readonly string[]) {
 const text = (...path: string[]): Promise<string> => readFile(join(dir, ...path), 'utf8');
 
 describe('corral init', () => {
-  it('writes a folder per machine, with the same members in each', async () => {
+  it('writes a directory per machine, with the same members in each', async () => {
     const { code, out, err } = await init(
       '--ensemble',
       '3',
@@ -64,14 +64,14 @@ describe('corral init', () => {
     expect(await text('server-2', 'data', 'myid')).toBe('2\n');
   });
 
-  it('lets voters begin a new ensemble, in the place of the log, and observers not', async () => {
+  it('writes the initialize marker to the log directory of voters only', async () => {
     await init('--ensemble', '3', '--observers', '1', '--data-log-dir', '/log');
     expect(await readdir(join(dir, 'server-1', 'data-log'))).toEqual(['initialize']);
     expect(await readdir(join(dir, 'server-4'))).not.toContain('data-log');
     expect(await text('server-1', 'corral.service')).toContain('ReadWritePaths=/var/lib/corral /log\n');
   });
 
-  it('tells the settings with which a console asks the other members, and opens no port for that by itself', async () => {
+  it('documents the settings for console.members, but opens no port by default', async () => {
     await init('--ensemble', '3', '--hosts', 'zk1,10.0.0.2,[fd00::3]');
     const forMachines = (await text('README.txt')).replace('=TOKEN', `=${'a'.repeat(48)}`);
     const zooCfg = await text('server-1', 'zoo.cfg');
@@ -92,7 +92,7 @@ describe('corral init', () => {
     });
   });
 
-  it('overwrites nothing unless told to', async () => {
+  it('overwrites nothing without --force', async () => {
     await init('--ensemble', '3');
     await writeFile(join(dir, 'server-1', 'zoo.cfg'), 'mine');
     expect(await init('--ensemble', '3')).toMatchObject({ code: 2, err: expect.stringContaining('--force') });
@@ -117,7 +117,7 @@ describe('corral init', () => {
     ['--ensemble 1', 'survives nothing'],
     ['--ensemble three', 'expected a number'],
     ['--ensemble 3 --hosts a,b', 'names 2, but there are 3'],
-    ['--ensemble 3 --hosts a,b,a', 'a is there twice'],
+    ['--ensemble 3 --hosts a,b,a', 'a is listed twice'],
     ['--ensemble 3 --hosts a,b,c:2181', 'without ports'],
     ['--ensemble 3 --hosts a,b,localhost', 'corral dev'],
     ['--ensemble 3 --hosts a,b,300.1.1.1', 'not an IPv4 address'],
@@ -131,9 +131,9 @@ describe('corral init', () => {
     expect(await readdir(dir)).toEqual([]);
   });
 
-  it('tells of names it made up and of even numbers', async () => {
+  it('warns of placeholder host names and an even number of voters', async () => {
     const { err } = await init('--ensemble', '4');
-    expect(err).toContain('made up');
+    expect(err).toContain('placeholders');
     expect(err).toContain('no more failures than 3');
   });
 
@@ -144,7 +144,7 @@ describe('corral init', () => {
   });
 });
 
-it('the folder deploy holds what the templates make', async () => {
+it('deploy/ matches the templates', async () => {
   for (const [name, content] of deployFiles()) await expect(content).toMatchFileSnapshot(join(deploy, name));
 });
 

@@ -1,5 +1,5 @@
-// corral init --ensemble 3: writes what several machines need to run an ensemble. Touches nothing but its
-// own folder, and no file that is there already. With --from, it writes what takes over the ZooKeeper of this machine.
+// corral init: generates the files for a new ensemble, or with --from for replacing the local ZooKeeper. Writes only
+// inside --dir, and overwrites nothing without --force.
 
 import { existsSync, readdirSync } from 'node:fs';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
@@ -25,23 +25,23 @@ interface InitFlags extends Omit<InitOptions, 'ensemble'> {
 export function registerInit(program: Command, context: Context): void {
   const command = program
     .command('init')
-    .description('write the configuration of an ensemble for separate machines, systemd, Docker and Kubernetes')
-    .option('--ensemble <n>', 'servers that vote: 3 survive the loss of one, 5 of two')
-    .option('--observers <n>', 'servers that follow without a vote', '0')
-    .option('--hosts <a,b,c>', 'the machines, observers last')
-    .option('--dir <folder>', 'where to write', 'corral-ensemble')
-    .option('--client-port <port>', 'for clients', '2181')
-    .option('--quorum-port <port>', 'between leader and followers', '2888')
-    .option('--election-port <port>', 'for electing a leader', '3888')
+    .description('generate an ensemble configuration for systemd, Docker and Kubernetes')
+    .option('--ensemble <n>', 'number of voters: 3 tolerate one failure, 5 tolerate two')
+    .option('--observers <n>', 'number of observers (non-voting members)', '0')
+    .option('--hosts <a,b,c>', 'host names, observers last')
+    .option('--dir <dir>', 'output directory', 'corral-ensemble')
+    .option('--client-port <port>', 'port for clients', '2181')
+    .option('--quorum-port <port>', 'port between leader and followers', '2888')
+    .option('--election-port <port>', 'port for leader election', '3888')
     .option('--data-dir <path>', 'dataDir on the machines', '/var/lib/corral')
-    .option('--data-log-dir <path>', 'dataLogDir on the machines, when the log has a disk of its own')
-    .option('--conf-dir <path>', 'where zoo.cfg goes on the machines', '/etc/corral')
+    .option('--data-log-dir <path>', 'dataLogDir on the machines, for a dedicated log disk')
+    .option('--conf-dir <path>', 'directory of zoo.cfg on the machines', '/etc/corral')
     .option('--install-dir <path>', 'a clone that the machines run instead of the installed command')
-    .option('--user <name>', 'the user it runs as', 'corral')
-    .option('--reconfig', 'members can be changed while the ensemble runs (reconfigEnabled=true)')
-    .option('--tls', 'clients need TLS and a certificate too, as members do')
-    .option('--no-member-tls', 'members neither encrypt nor authenticate')
-    .option('--force', 'overwrite files that are there; certificate authorities stay')
+    .option('--user <name>', 'the user that runs the server', 'corral')
+    .option('--reconfig', 'enable dynamic reconfiguration (reconfigEnabled=true)')
+    .option('--tls', 'require TLS and a certificate from clients too')
+    .option('--no-member-tls', 'disable TLS between members: no encryption or authentication')
+    .option('--force', 'overwrite existing files, except certificate authorities')
     .action((flags: InitFlags, own: Command) =>
       flags.from === undefined ? init(flags, own, context) : takeOver(flags.from, flags, own, context),
     );
@@ -50,7 +50,7 @@ export function registerInit(program: Command, context: Context): void {
     .filter((name) => !['dir', 'force'].includes(name));
   command
     .addOption(
-      new Option('--from <zoo.cfg>', 'instead, take over the ZooKeeper of this machine').conflicts(ofEnsembles),
+      new Option('--from <zoo.cfg>', 'generate the files to replace the ZooKeeper on this machine').conflicts(ofEnsembles),
     )
     .addOption(
       new Option('--jvm-flags <text>', "with --from: Java's -D arguments, if they cannot be found").conflicts(
@@ -102,10 +102,10 @@ async function init({ ensemble, ...flags }: InitFlags, command: Command, context
     return;
   }
   for (const path of paths) context.stdout.write(`${path}\n`);
-  if (plan.hostsAreInvented) context.stderr.write('The host names are made up: give yours with --hosts a,b,c\n');
+  if (plan.hostsAreInvented) context.stderr.write('The host names are placeholders: give yours with --hosts a,b,c\n');
   if (plan.voters % 2 === 0) {
     context.stderr.write(
-      `${plan.voters} voters survive no more failures than ${plan.voters - 1}; odd numbers are worth it\n`,
+      `${plan.voters} voters survive no more failures than ${plan.voters - 1}; use an odd number\n`,
     );
   }
   context.stderr.write(`Next steps: ${join(flags.dir, 'README.txt')}\n`);
@@ -115,7 +115,7 @@ async function writeFiles(dir: string, files: Files, isSecret: (name: string) =>
   for (const [name, content] of files) {
     const path = join(dir, name);
     await mkdir(dirname(path), { recursive: true });
-    // A file that is there would keep its mode, and a link would lead elsewhere.
+    // Remove first: an existing file would keep its mode, and a symlink would be followed.
     await rm(path, { force: true });
     await writeFile(path, content, { flag: 'wx', mode: isSecret(name) ? 0o600 : 0o666 });
   }

@@ -1,4 +1,4 @@
-// Finds the arguments of ZooKeeper's Java machine: in the process if it runs, otherwise in the files of its start scripts.
+// Finds ZooKeeper's JVM options, in the running process or else in its startup scripts.
 
 import { readFileSync, readdirSync, readlinkSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
@@ -8,10 +8,10 @@ import { decodeFile } from '../../lib/user-input.ts';
 import { readAssignments, unknown } from './shell-assignments.ts';
 
 export interface Java {
-  /** Where the arguments come from. */
+  /** The process or files from which `flags` was read. */
   readonly source: string;
   readonly flags: readonly string[];
-  /** The reasons why there may be others. */
+  /** Reasons why `flags` may be incomplete. */
   readonly doubts: readonly string[];
 }
 
@@ -21,12 +21,12 @@ export interface JavaProcess extends Java {
 }
 
 const mainClass = /^org\.apache\.zookeeper\.server\.(quorum\.QuorumPeerMain|ZooKeeperServerMain)$/;
-/** Java reads arguments from these by itself: the first two before its command line, the last one after it. */
+/** The JVM also reads options from these variables: the first two before its command line, the last after it. */
 const ownVariables = ['JAVA_TOOL_OPTIONS', 'JDK_JAVA_OPTIONS', '_JAVA_OPTIONS'];
 
 export const wordsOf = (text: string): string[] => text.split(/\s+/).filter((word) => word !== '');
 
-/** The processes that say that they are a ZooKeeper with this configuration. Any user can start one that says so. */
+/** Processes whose command line is that of a ZooKeeper with this configuration. Any user can fake one. */
 export function processesOf(configFile: string): JavaProcess[] {
   const wanted = realpathSync(configFile);
   const pids = attempt(() => readdirSync('/proc'))?.filter((name) => /^\d+$/.test(name)) ?? [];
@@ -40,14 +40,14 @@ function processOf(pid: string, configFile: string): JavaProcess | undefined {
   if (at < 0) return undefined;
   const cwd = readlinkSync(`/proc/${pid}/cwd`);
   if (realpathSync(resolve(cwd, words[at + 1])) !== configFile) return undefined;
-  // The same path in a container is another file.
+  // Compare inodes, because a container may have a different file at the same path.
   if (statSync(`/proc/${pid}/root${configFile}`).ino !== statSync(configFile).ino) return undefined;
   const environment = list('environ');
   const [tool, launcher, last] = ownVariables.map((name) =>
     wordsOf(environment.find((entry) => entry.startsWith(`${name}=`))?.slice(name.length + 1) ?? ''),
   );
   const flags = [...tool, ...launcher, ...words.slice(1, at), ...last];
-  // The real user: a program with the set-user-id bit runs as its owner, with the arguments of whoever starts it.
+  // Use the real uid: a setuid program runs as its owner, but with arguments chosen by the caller.
   const uid = Number(/^Uid:\s+(\d+)/m.exec(list('status')[0])?.[1]);
   return { source: `the running ZooKeeper (process ${pid})`, flags, doubts: argumentFiles(flags), uid, cwd };
 }
@@ -55,7 +55,7 @@ function processOf(pid: string, configFile: string): JavaProcess | undefined {
 const argumentFiles = (flags: readonly string[]): string[] =>
   flags.filter((flag) => flag.startsWith('@')).map((flag) => `Java reads further arguments from ${flag.slice(1)}`);
 
-/** Processes end, and those of other users are closed to all but root. */
+/** Ignores system errors: a process may exit meanwhile, and only root can read those of other users. */
 function attempt<T>(read: () => T): T | undefined {
   try {
     return read();
@@ -65,7 +65,7 @@ function attempt<T>(read: () => T): T | undefined {
   }
 }
 
-/** Debian's service passes on the first, zkServer.sh the other two. */
+/** Debian's service passes JAVA_OPTS to the JVM; zkServer.sh passes the other two. */
 const flagVariables = ['JAVA_OPTS', 'SERVER_JVMFLAGS', 'JVMFLAGS'];
 const scriptBytesMax = 1 << 16;
 
@@ -93,7 +93,7 @@ export function scriptsOf(configFile: string): Java {
   return { source, flags, doubts: [...doubts, ...argumentFiles(flags)] };
 }
 
-/** The size of the heap or the folder of the log may well be unknown. */
+/** True if an unresolved part of the word could affect Corral. The heap size or log directory cannot. */
 function mayHideSetting(word: string): boolean {
   if (!word.includes(unknown) || word.startsWith('-X')) return false;
   const key = /^-D([\w.-]+)=/.exec(word)?.[1];

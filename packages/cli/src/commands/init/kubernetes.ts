@@ -11,7 +11,7 @@ const name = 'corral';
 const peers = `${name}-peers`;
 const adminPort = 8080;
 
-/** For the leader handover and the writes in flight. */
+/** Time for the leader handover and the writes in flight. */
 const graceSeconds = 60;
 
 type KubernetesPlan = Pick<Plan, 'members' | 'ports' | 'reconfig' | 'tls'>;
@@ -87,7 +87,7 @@ function prepareScript(reconfig: boolean): string[] {
     'fi',
     ...(reconfig
       ? [
-          '# The server rewrites its configuration when members change, so it lies on the volume.',
+          '# The server rewrites its configuration when members change, so it is kept on the volume.',
           'mkdir -p /data/conf',
           `[ -f ${config} ] || cp /etc/corral/zoo.cfg ${config}`,
         ]
@@ -137,7 +137,7 @@ spec:
 
 const networkPolicy = ({
   ports,
-}: KubernetesPlan): string => `# Nobody but the servers themselves speaks on the quorum and election ports.
+}: KubernetesPlan): string => `# Only the servers may connect to the quorum and election ports.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -168,9 +168,9 @@ metadata:
 spec:
   serviceName: ${peers}
   replicas: ${members.length}
-  # All at once: the first one could never become ready alone.
+  # Start all pods together: the first cannot become ready without a quorum.
   podManagementPolicy: Parallel
-  # One at a time, each only when the one before is in the quorum again.
+  # Restart a pod only after the previous one has rejoined the quorum.
   updateStrategy: { type: RollingUpdate }
   minReadySeconds: 10
   selector:
@@ -249,7 +249,7 @@ ${indented(unsetVariables, 12)}          ports:
             - { name: quorum, containerPort: ${ports.quorum} }
             - { name: election, containerPort: ${ports.election} }
             - { name: admin, containerPort: ${adminPort} }
-          # Loading a large tree takes its time: five minutes before the process counts as stuck.
+          # Allow five minutes to load a large tree.
           startupProbe:
             httpGet: { path: /livez, port: admin }
             periodSeconds: 5

@@ -1,10 +1,10 @@
-// The files of one machine: zoo.cfg, myid, the mark that a new ensemble may begin here, and the systemd unit.
+// The files of one machine: zoo.cfg, myid, the `initialize` marker and the systemd unit.
 
 import { formatMember } from '@corral/protocol';
 import type { Plan, PlannedMember } from './plan.ts';
 import { tlsLines } from './tls.ts';
 
-/** Files by name, as they will stand below the folder of `corral init`. */
+/** File contents by path, relative to the output directory. */
 export type Files = ReadonlyMap<string, string>;
 
 /** All `server.N` lines: the same on every machine. */
@@ -18,9 +18,9 @@ export function serverLines({ members, ports }: Pick<Plan, 'members' | 'ports'>)
 export const timing = [
   '# Milliseconds. Sessions last between 2 and 20 ticks.',
   'tickTime=2000',
-  '# Ticks a server may take to get the data of the leader. Make it longer for trees of many gigabytes.',
+  '# Ticks that a follower may take to sync with the leader. Raise it for trees of many gigabytes.',
   'initLimit=10',
-  '# Ticks of silence after which leader and follower give each other up.',
+  '# Ticks without a packet after which leader and follower disconnect.',
   'syncLimit=5',
 ];
 
@@ -32,12 +32,12 @@ export const reconfigLines = [
 export function zooCfg(plan: Plan, { id, host, role }: PlannedMember): string {
   const { dataDir, dataLogDir, reconfig } = plan;
   return [
-    `# Server ${id} of ${plan.members.length}: ${host}. The number itself stands in ${dataDir}/myid.`,
+    `# Server ${id} of ${plan.members.length}: ${host}. The server id is in ${dataDir}/myid.`,
     '',
     `dataDir=${dataDir}`,
     ...(dataLogDir === dataDir
       ? []
-      : ['# The log on a disk of its own makes writes faster.', `dataLogDir=${dataLogDir}`]),
+      : ['# A dedicated log disk makes writes faster.', `dataLogDir=${dataLogDir}`]),
     '',
     ...timing,
     '',
@@ -50,7 +50,7 @@ export function zooCfg(plan: Plan, { id, host, role }: PlannedMember): string {
   ].join('\n');
 }
 
-/** The folder `server-N`. */
+/** The contents of the directory `server-N`. */
 export function machineFiles(plan: Plan, member: PlannedMember): Files {
   const folder = `server-${member.id}`;
   const files = new Map([
@@ -62,7 +62,7 @@ export function machineFiles(plan: Plan, member: PlannedMember): Files {
   return files;
 }
 
-/** Where files for dataLogDir lie below the folder of a machine. */
+/** The subdirectory of `server-N` for files that belong in dataLogDir. */
 export const logFolder = ({ dataDir, dataLogDir }: Plan): string => (dataLogDir === dataDir ? 'data' : 'data-log');
 
 /** The command on the machines. For a bare name, systemd looks in /usr/local/bin and /usr/bin. */
@@ -80,23 +80,23 @@ Wants=network-online.target
 RequiresMountsFor=${writable.join(' ')}
 
 [Service]
-# Started means that the data is loaded and the ports are open. The server says so through systemd-notify.
+# The server calls systemd-notify once its data is loaded and its ports are open.
 Type=notify
 NotifyAccess=all
 TimeoutStartSec=15min
 User=${user}
 Group=${user}
 ExecStart=${commandIn(installDir)} server ${confDir}/zoo.cfg
-# Writes in flight are finished and leadership is handed over before it stops.
+# Time to finish the writes in flight and hand over leadership.
 TimeoutStopSec=60
 Restart=on-failure
 RestartSec=3
-# The configuration cannot be used: starting again does not help.
+# Exit code 2 is a configuration error, which a restart cannot fix.
 RestartPreventExitStatus=2
 LimitNOFILE=65536
 UMask=0027
 
-# It needs its data, the network, and nothing else.
+# The server needs only its data directories and the network.
 ReadWritePaths=${writable.join(' ')}
 ProtectSystem=strict
 ProtectHome=yes
@@ -121,7 +121,7 @@ RemoveIPC=yes
 SystemCallArchitectures=native
 SystemCallFilter=@system-service
 SystemCallErrorNumber=EPERM
-# Not MemoryDenyWriteExecute: the JavaScript engine compiles while it runs.
+# No MemoryDenyWriteExecute: the JIT compiler needs executable memory.
 
 [Install]
 WantedBy=multi-user.target

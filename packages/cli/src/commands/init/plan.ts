@@ -1,4 +1,4 @@
-// The plan of `corral init`, checked before it writes a file.
+// Validates the options of `corral init` before any file is written.
 
 import { UsageError } from '../../lib/exit-codes.ts';
 
@@ -48,20 +48,20 @@ export interface Plan {
   readonly reconfig: boolean;
   /** The connections that use TLS. */
   readonly tls: readonly Purpose[];
-  /** The hosts were not given: the names in the files have to be replaced. */
+  /** True without --hosts: the files then contain placeholder names. */
   readonly hostsAreInvented: boolean;
 }
 
 const membersMax = 99;
 
-/** Throws UsageError with what to change. */
+/** Throws UsageError for an invalid option. */
 export function makePlan(options: InitOptions): Plan {
   const voters = parseCount(options.ensemble, '--ensemble', 1);
   const observers = parseCount(options.observers, '--observers', 0);
-  if (voters + observers > membersMax) throw new UsageError(`more than ${membersMax} servers make no ensemble`);
+  if (voters + observers > membersMax) throw new UsageError(`an ensemble has at most ${membersMax} servers`);
   if (voters === 1) {
     throw new UsageError(
-      'an ensemble of one survives nothing: use 3, or 5; a single server needs no init, see corral server --help',
+      'an ensemble of one survives no failure: use 3 or 5; a single server needs no init, see corral server --help',
     );
   }
   const hosts = hostsOf(options.hosts, voters + observers);
@@ -99,7 +99,7 @@ function hostsOf(text: string | undefined, wanted: number): string[] {
   for (const host of hosts) checkHost(host);
   const twice = hosts.find((host, index) => hosts.indexOf(host) !== index);
   if (twice !== undefined) {
-    throw new UsageError(`--hosts: ${twice} is there twice: members on one machine fail together`);
+    throw new UsageError(`--hosts: ${twice} is listed twice: members on one machine fail together`);
   }
   return hosts.map((host) => host.replace(/^\[(.*)\]$/, '$1'));
 }

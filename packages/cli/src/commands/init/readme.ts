@@ -1,4 +1,4 @@
-// README.txt beside what `corral init` wrote: the next steps, with the commands to copy.
+// The README.txt that `corral init` writes: installation steps, with commands to copy.
 
 import { zxidZero } from '@corral/protocol';
 import { count, quorumFacts, survivesWords } from '@corral/server/cluster';
@@ -15,17 +15,17 @@ export function readme(plan: Plan): string {
     `An ensemble of ${count(plan.voters, 'voter')}${observersWords(plan)}: ${toleranceOf(plan.voters)}.`,
     '',
     ...(plan.hostsAreInvented
-      ? ['The host names are made up: run corral init again with --hosts a,b,c --force.', '']
+      ? ['The host names are placeholders: run corral init again with --hosts a,b,c --force.', '']
       : []),
-    'On every machine (server-N is the folder for server N):',
+    'On every machine (server-N is the directory for server N):',
     ...members.map(({ id, host, role }) => `  server-${id}  ${host}${role === 'observer' ? '  (observer)' : ''}`),
     '',
     'MACHINES WITH SYSTEMD',
     '',
     ...installLines(plan),
     `2. Open the ports: ${ports.client} for clients; ${ports.quorum} and ${ports.election} for the other servers`,
-    `   and for nobody else${plan.tls.includes('members') ? '' : ', as nothing on them asks for a password'}.`,
-    '3. Copy the folder of that machine to it, and there, as root, inside of the folder:',
+    `   only${plan.tls.includes('members') ? '' : ', because these two ports have no authentication'}.`,
+    '3. Copy its directory to each machine, and run there as root, inside that directory:',
     '',
     `     id ${user} || useradd --system --home-dir ${dataDir} --shell /usr/sbin/nologin ${user}`,
     `     install -d -o ${user} -g ${user} -m 0750 ${dirs}`,
@@ -60,8 +60,8 @@ export function readme(plan: Plan): string {
 const installLines = ({ installDir }: Plan): string[] =>
   installDir === undefined
     ? [
-        '1. Install the command corral in /usr/local/bin or /usr/bin: the one file, the Debian package, or the npm package',
-        '   with Node in one of these folders too. The service sees nothing in /home and /root.',
+        '1. Install the command corral in /usr/local/bin or /usr/bin: the executable, the Debian package, or the npm package',
+        '   with Node in one of these directories too. The service cannot read /home and /root.',
       ]
     : [
         `1. Node 20.19 or newer as /usr/bin/node, and a compiled clone of Corral in ${installDir}`,
@@ -82,7 +82,7 @@ function certificateLines({ tls, confDir }: Plan): string[] {
   return [
     'CERTIFICATES',
     '',
-    'The folder certs holds the keys that sign certificates. Keep it safe, and off the servers.',
+    'The directory certs holds the keys that sign certificates. Keep it safe, and off the servers.',
     'The certificates expire in five years, and the servers warn 30 days before. Renewal needs no restart:',
     '',
     ...tls.flatMap((purpose) => [
@@ -101,19 +101,19 @@ function certificateLines({ tls, confDir }: Plan): string[] {
   ];
 }
 
-/** These are not in zoo.cfg: they open a port and need a secret, and the operator has to decide on both. */
+/** Optional steps, not in zoo.cfg, because they open a port and need a secret. */
 function autopsyLines({ members, tls }: Plan): string[] {
   const urls = members.map(({ id, host }) => `${id}=https://${shown({ host, port: adminPort })}`).join();
   const hosts = members.map(({ host }) => host);
   return [
-    'THE STORY OF A SESSION FROM ALL MEMBERS (optional)',
+    'SESSION DIAGNOSIS ACROSS ALL MEMBERS (optional)',
     '',
-    'The console of each server tells what that server knows about a session. To let it ask the others, too:',
+    'Each console shows only what its own server recorded about a session. To let it query the other members:',
     '',
     ...(tls.includes('members')
       ? []
       : ['0. Give the servers certificates (ssl.quorum.*): corral init makes them unless you pass --no-member-tls.']),
-    `1. Open port ${adminPort} for the other servers, and for nobody else.`,
+    `1. Open port ${adminPort} for the other servers only.`,
     '2. Make one token for all servers: openssl rand -hex 24. It logs in as an administrator, so let only',
     "   the server's user read zoo.cfg from now on.",
     '3. Add these lines to every zoo.cfg, and restart the servers one at a time:',
@@ -137,5 +137,5 @@ function toleranceOf(voters: number): string {
     ]),
   );
   const { size, survives } = quorumFacts({ version: zxidZero, members });
-  return `${size} decide, so it ${survivesWords(survives)}`;
+  return `the quorum is ${size}, so it ${survivesWords(survives)}`;
 }

@@ -1,7 +1,7 @@
-// Reads the variables that a shell script assigns, without running it: `corral init --from` runs as root, and the scripts
-// may belong to somebody else. It understands assignments, quotes and variables, and admits to everything else.
+// Reads variable assignments from a shell script without running it, because `corral init --from` runs as root and
+// another user may own the script. Supports quotes and variable expansion, and reports all other syntax.
 
-/** Stands in a value for a part that only a shell could work out. */
+/** Placeholder for a part of a value that only a shell could evaluate. */
 export const unknown = '\0';
 
 const substitution = String.raw`\$\([^()]{0,1000}\)|\x60[^\x60]{0,1000}\x60|\$\{[^}]{0,1000}\}`;
@@ -13,10 +13,13 @@ const inQuotes = new RegExp(String.raw`\\[\n"\\$\x60]|${substitution}|\$\w+|\$[(
 
 /** Commands that assign nothing. */
 const harmless = ['ulimit', 'umask', 'echo', 'mkdir', ':'];
-/** `A=$A$A` doubles a value with each line. */
+/** Bounds expansion, since `A=$A$A` doubles a value with each line. */
 const valueLengthMax = 1 << 16;
 
-/** Adds the script's variables to these. Returns the numbers of the lines that do something else, and so might change any. */
+/**
+ * Adds the script's assignments to `variables`. Returns the numbers of unsupported lines, which might change any
+ * variable.
+ */
 export function readAssignments(script: string, variables: Map<string, string>): number[] {
   const unread = new Set<number>();
   let words: string[] = [];
@@ -37,7 +40,7 @@ function assign(words: readonly string[], variables: Map<string, string>): boole
   const rest = words[0] === 'export' ? words.slice(1).filter((word) => !/^\w+$/.test(word)) : words;
   const found = rest.map((word) => /^([A-Za-z_]\w*)=([^]*)$/.exec(word));
   if (!found.every((one) => one !== null)) return false;
-  // The arguments of export are worked out before any of them is assigned.
+  // A shell expands all arguments of export before it assigns any.
   const known = words[0] === 'export' ? new Map(variables) : variables;
   for (const [, name, value] of found) variables.set(name, expanded(value, known));
   return true;

@@ -1,4 +1,4 @@
-// The files with which Corral takes over a machine: a unit, the properties of Java, and what to do with both.
+// The output of `corral init --from`: a systemd unit, the Java system properties, and instructions.
 
 import { dirname, resolve } from 'node:path';
 import { systemdUnit } from './machine.ts';
@@ -7,7 +7,7 @@ import { UsageError } from '../../lib/exit-codes.ts';
 import { lines } from '../../lib/verb.ts';
 import type { Host } from './zookeeper-host.ts';
 
-/** It may hold passwords, which a unit or a command line would show to every user. */
+/** A separate file, because the properties may hold passwords, which a unit or command line would expose to all users. */
 export const secretFile = 'corral.env';
 
 export function hostFiles(host: Host): Files {
@@ -19,7 +19,7 @@ export function hostFiles(host: Host): Files {
   ]);
 }
 
-/** The unit of every other machine, with the lines that differ here. */
+/** The standard unit, with this host's user and paths. */
 function unit({ configFile, loaded, cwd, user, group, program }: Host): string {
   const { dataDir, dataLogDir, reconfigEnabled, auditFile } = loaded.config;
   const confDir = dirname(configFile);
@@ -29,7 +29,7 @@ function unit({ configFile, loaded, cwd, user, group, program }: Host): string {
   const usesBelow = (top: RegExp): boolean => used.some((path) => top.test(path));
   const own: Readonly<Record<string, string | undefined>> = {
     Description: "Corral, in ZooKeeper's place",
-    // ZooKeeper does not heed the lock on the data, so systemd has to keep the two apart.
+    // ZooKeeper ignores Corral's data directory lock, so systemd must never run both.
     Wants: 'network-online.target\nConflicts=zookeeper.service\nAfter=zookeeper.service',
     User: checked(user),
     ExecStart: [...program, 'server', configFile].map(checked).join(' '),
@@ -49,10 +49,10 @@ function unit({ configFile, loaded, cwd, user, group, program }: Host): string {
   }).replaceAll(/^(\w+)=.*$/gm, (line, key: string) => (own[key] === undefined ? line : `${key}=${own[key]}`));
 }
 
-/** To systemd, blanks, quotes, `%`, `$` and line ends all mean something. */
+/** Rejects characters that are special to systemd: spaces, quotes, `%`, `$` and newlines. */
 function checked(word: string): string {
   if (/^[\w./@+-]+$/.test(word)) return word;
-  throw new UsageError(`${JSON.stringify(word)} cannot stand in a unit: use a name of letters, digits, and . _ - /`);
+  throw new UsageError(`${JSON.stringify(word)} is not allowed in a systemd unit: use a name of letters, digits, and . _ - /`);
 }
 
 export function summary({ configFile, loaded, user, group, source, kept, changes }: Host): string {
@@ -78,7 +78,7 @@ function steps({ loaded: { ensemble } }: Host): string {
     `  sudo systemctl disable --now ${from} && sudo systemctl enable --now ${to}`,
   ];
   return lines([
-    'Install the files of this folder. That does not disturb ZooKeeper:',
+    'Install the files of this directory. That does not disturb ZooKeeper:',
     '  sudo install -m 0644 corral.service /etc/systemd/system/',
     `  sudo install -D -m 0600 ${secretFile} /etc/corral/${secretFile}`,
     '  sudo systemctl daemon-reload',

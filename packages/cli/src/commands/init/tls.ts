@@ -1,5 +1,5 @@
-// TLS in the files of `corral init`. Members and clients have separate authorities, so that no certificate of a client
-// is any good on the ports between members.
+// The TLS settings of `corral init`. Members and clients have separate CAs, so that a client certificate is not valid
+// on the quorum ports.
 
 import type { Plan, Purpose } from './plan.ts';
 
@@ -22,7 +22,7 @@ export function tlsLines({ tls, ports }: Pick<Plan, 'tls' | 'ports'>, dir: strin
       `secureClientPort=${ports.client}`,
       ...storeLines('ssl', dir, 'clients'),
       'X509AuthenticationProvider.superUser=CN=admin',
-      '# Also if a mistake in a server line should open a port without TLS.',
+      '# Requires a certificate even if a wrong server line opens a plaintext port.',
       'enforce.auth.enabled=true',
       'enforce.auth.schemes=x509',
     ],

@@ -1,4 +1,4 @@
-// Finds out how the ZooKeeper of this machine is set up, and what Corral would make of it. It only reads.
+// Inspects the local ZooKeeper installation, read-only, and checks that Corral can run with its configuration.
 
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -15,15 +15,15 @@ export interface Host {
   readonly configFile: string;
   readonly loaded: LoadedConfig;
   readonly cwd: string;
-  /** Names, or numbers where this machine lists none. */
+  /** The owner of the data: names, or numeric ids if they have no name. */
   readonly user: string;
   readonly group: string;
-  /** The words that start this very Corral. */
+  /** The command that starts this installation of Corral. */
   readonly program: readonly string[];
   readonly source: string;
   /** The `-D` arguments that have an effect. They may hold secrets. */
   readonly properties: readonly string[];
-  /** The same as `key=value`, with secrets masked. */
+  /** `properties` as `key=value`, with secrets masked. */
   readonly kept: readonly string[];
   readonly changes: readonly string[];
 }
@@ -37,7 +37,7 @@ export async function examineHost(file: string, jvmFlags: string | undefined): P
   if (!statSync(configFile).isFile()) throw new UsageError(`--from ${file}: expected a zoo.cfg, which is a file`);
   const text = decodeFile(configFile, readFileSync(configFile), 'latin1');
   const dataDir = reviewLines(text)?.findLast(({ key }) => key === 'dataDir')?.value ?? '';
-  // Another user's process could slip in a super user of its own. The owner of the data has all of it anyway.
+  // Trust only a process of the data's owner. Another user could fake one to inject a superuser.
   const running = processesOf(configFile).find(({ uid, cwd }) => uid === ownerOf(resolve(cwd, dataDir))?.uid);
   const cwd = running?.cwd ?? '/';
   const java: Java =
@@ -58,13 +58,13 @@ export async function examineHost(file: string, jvmFlags: string | undefined): P
   refuse(
     used.flatMap(({ flag, key }) =>
       /[\s\p{Cc}]/u.test(flag)
-        ? [`the value of ${key} holds a blank: set it in zoo.cfg, and leave it out of --jvm-flags`]
+        ? [`the value of ${key} contains white space: set it in zoo.cfg, and leave it out of --jvm-flags`]
         : [],
     ),
   );
   const properties = used.map(({ flag }) => flag);
   await lookUpOwnHost(inputWith(properties));
-  // A flag that is left out may be a misplaced protection, on which the server refuses to start.
+  // Also validate the dropped flags: one may be a misplaced security setting, which must be an error.
   load(inputWith(flags));
   const { loaded, notes } = load(inputWith(properties));
   const owner = ownerOf(loaded.config.dataDir)!;
@@ -100,7 +100,7 @@ function reviewed(flag: string, inJaas: readonly string[]) {
   return { ...reviewSetting('property', key, value.join('=')), key: key.replace(/^zookeeper\./, ''), flag };
 }
 
-/** Checks what a start would check, key stores and JAAS files included. */
+/** Runs the server's startup checks, including those of key stores and JAAS files. */
 function load(input: Parameters<typeof loadConfig>[0]): { loaded: LoadedConfig; notes: string[] } {
   try {
     const loaded = loadConfig(input);
@@ -123,7 +123,7 @@ function refuse(problems: readonly string[]): void {
     throw new ProblemsFound(['Corral cannot take over yet, and nothing was written:', ...problems].join('\n  '));
 }
 
-/** ZooKeeper makes the folder version-2 itself, while dataDir may be a mount point of root's. */
+/** Prefers the owner of version-2, which ZooKeeper creates. dataDir may be a mount point owned by root. */
 const ownerOf = (dataDir: string) =>
   [join(dataDir, 'version-2'), dataDir]
     .filter(existsSync)

@@ -1,4 +1,4 @@
-// From the Secrets of Kubernetes to the files that a server reads: key stores with key and certificate in one, and logins.
+// Converts Kubernetes Secrets to the server's PEM key stores and JAAS file.
 
 import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,7 +13,7 @@ export class Keys {
   readonly #dir: string;
   readonly #written = new Map<string, string>();
 
-  /** `dir` is where the files go. */
+  /** `dir` is the output directory. */
   constructor(mounted: Mounted, dir: string) {
     this.#mounted = mounted;
     this.#dir = dir;
@@ -67,7 +67,7 @@ function clientLogins(mounted: Mounted): (readonly [user: string, password: stri
   if (passwords.length !== users.length || passwords.includes(''))
     throw new UsageError(`expected ${users.length} passwords, separated by commas, for the users ${users.join(', ')}`);
   if (new Set([superUser, ...users]).size <= users.length)
-    throw new UsageError(`each of the users ${users.join(', ')} needs a name of its own, and "${superUser}" is taken`);
+    throw new UsageError(`each of the users ${users.join(', ')} needs a unique name, and "${superUser}" is taken`);
   return users.map((user, at) => [user, passwords[at]]);
 }
 

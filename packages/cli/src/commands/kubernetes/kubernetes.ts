@@ -1,4 +1,4 @@
-// corral kubernetes start | scale: what the pods of the Helm chart run. Their image has no shell.
+// corral kubernetes start | scale: entry points for the Helm chart, whose image has no shell.
 
 import type { Command } from 'commander';
 import { ChildEnded } from '../../lib/child.ts';
@@ -20,12 +20,12 @@ export function registerKubernetes(program: Command, context: Context): void {
   const kubernetes = program.command('kubernetes').description('start and scale the pods of the Helm chart');
   kubernetes
     .command('start')
-    .argument('<pod>', 'the name of this pod, which decides its server id')
+    .argument('<pod>', 'the name of this pod, which determines its server id')
     .description('prepare the volume of a pod and run its server')
     .option(...configOption)
-    .option('--ip <address>', 'of this pod; with one of IPv6, the HTTP ports listen for IPv6 too')
-    .option('--data-dir <dir>', 'a folder on the volume of the pod', '/data/data')
-    .option('--keys <dir>', 'a folder in memory, for key stores and passwords', '/run/corral')
+    .option('--ip <address>', 'the pod IP; if it is IPv6, the HTTP ports listen on IPv6 too')
+    .option('--data-dir <dir>', 'a directory on the volume of the pod', '/data/data')
+    .option('--keys <dir>', 'a directory in memory, for key stores and passwords', '/run/corral')
     .action(async (pod: string, flags: StartFlags, command: Command) => {
       const { start } = await import('./start.ts');
       const code = await start(pod, flags, globalsOf(command), context);

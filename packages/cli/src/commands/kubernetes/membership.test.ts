@@ -48,7 +48,7 @@ describe('a hook', () => {
     await expect(after(5, 3, 'drrdt')).rejects.toThrow('zk-0 does not serve');
   });
 
-  it('leaves members alone that are no pods of the chart', async () => {
+  it('keeps members that are not pods of the chart', async () => {
     const current = [...pods(3), ...membersIn('server.9=old.example:2888:3888;2181', '')];
     expect(await nextChange(current, pods(3), false, asking('drr'))).toBeUndefined();
   });

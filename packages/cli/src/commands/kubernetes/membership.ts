@@ -1,4 +1,4 @@
-// Which reconfiguration brings the ensemble closer to the chart's list of members, for the hooks and for the pods.
+// Computes the next reconfiguration toward the chart's member list. Used by the hooks and by the pods.
 
 import { formatMember } from '@corral/protocol';
 import type { Member } from '@corral/protocol';
@@ -9,14 +9,17 @@ import type { PodView } from './termination.ts';
 
 type Step = Extract<Change, { kind: 'incremental' }>;
 
-/** A removed pod may be about to be deleted, and the kubelet updates the mounted list only after a minute or two. */
+/**
+ * Delay before a removed pod rejoins. It may be about to be deleted, and the kubelet takes a minute or two to update
+ * the mounted list.
+ */
 const rejoinMs = 300_000;
 
 const isIn = (list: readonly Member[], { sid }: Member): boolean => list.some((other) => other.sid === sid);
 const domainOf = (member: Member): string => hostOf(member).slice(podOf(member).length);
 const lineOf = (member: Member): string => `server.${member.sid}=${formatMember(member)}`;
 
-/** Members outside of the pods' domain stay. */
+/** The members to remove. Members outside the pods' DNS domain are never removed. */
 const surplus = (current: readonly Member[], wanted: readonly Member[]): Member[] =>
   current.filter((member) => !isIn(wanted, member) && domainOf(member) === domainOf(wanted[0]));
 
@@ -46,17 +49,17 @@ export async function nextChange(
   if (!beforeUpgrade && running.length > 0)
     throw new Error(`the chart no longer lists ${running.join(', ')}, but the StatefulSet has not scaled down`);
   const sids = leaving.map(({ sid }) => sid);
-  // As one of two voters, a terminating pod waits only briefly. So all leave in one step.
+  // Remove all in one step, because a terminating pod waits only briefly once two voters are left.
   if (!beforeUpgrade && leaving.some(({ state }) => state !== undefined))
     return { kind: 'incremental', joining: [], leaving: sids };
-  // One that is down goes first, or it might be needed for the smaller quorum.
+  // Remove a failed member first, or the smaller quorum might depend on it.
   return { kind: 'incremental', joining: [], leaving: [down.at(0)?.sid ?? Math.max(...sids)] };
 }
 
 /** A running pod adds itself, and removes the members whose pods are gone. Its mounted list may be out of date. */
 export class Membership {
   readonly #view: PodView;
-  /** A member that has joined without being on this pod's list shows that the list is out of date. */
+  /** The members that this pod knows of. If any other member joins, the mounted list is stale. */
   #known: readonly Member[] | undefined;
   #memberAt = -Infinity;
 
@@ -64,7 +67,7 @@ export class Membership {
     this.#view = view;
   }
 
-  /** The step that is this pod's to take. Rejects as `nextChange` does. */
+  /** The reconfiguration that this pod should submit, if any. Rejects as `nextChange` does. */
   async next(listed: readonly Member[]): Promise<Step | undefined> {
     const { self, members, ask, now } = this.#view;
     const current = members();

@@ -1,4 +1,4 @@
-// The folder into which the Helm chart mounts its ConfigMap and its Secrets:
+// The directory into which the Helm chart mounts its ConfigMap and its Secrets:
 //
 //   zoo.cfg                        the settings that all pods share
 //   members                        a server.N line for each pod, in the order of their ordinals
@@ -39,7 +39,7 @@ export class Mounted {
     return decodeFile(file, readFileSync(file), /\.(cfg|crt|key)$/.test(name) ? 'latin1' : 'refuse');
   }
 
-  /** Throws UsageError for an empty one, and for a line break, which other readers of the Secret would keep. */
+  /** Throws UsageError if the password is empty or has a newline, which other readers of the Secret would not trim. */
   password(name: string): string {
     const text = this.text(name);
     if (/^[^\r\n]+$/.test(text)) return text;
@@ -50,7 +50,10 @@ export class Mounted {
     return membersIn(this.text('members'), this.path('members'));
   }
 
-  /** If there are volumes beyond the last pod, one more founder, which never answers, prevents a new ensemble. */
+  /**
+   * The initial member list. If volumes exist beyond the last pod, it includes one absent server, so that empty pods
+   * cannot start a new ensemble.
+   */
   founders(): string {
     const linesOf = (name: string): string[] => this.text(name).trim().split('\n');
     const [founders, members] = [linesOf('founders'), linesOf('members')];
@@ -59,7 +62,7 @@ export class Mounted {
   }
 }
 
-/** The members of some server.N lines, by ascending id. Throws UsageError, which begins with `where`. */
+/** Parses server.N lines, sorted by id. Throws a UsageError prefixed with `where`. */
 export function membersIn(lines: string, where: string): Member[] {
   try {
     const members = [...parseEnsembleConfig(lines).members.values()].sort((a, b) => a.sid - b.sid);

@@ -19,7 +19,7 @@ export type PodState = (typeof states)[number];
 export interface Peer {
   /** Undefined if the pod is down, or runs an older image or chart. */
   readonly state: PodState | undefined;
-  /** Why it serves no clients. Undefined if it does. */
+  /** The reason why the pod is not serving; undefined if it is. */
   readonly problem: string | undefined;
 }
 
@@ -28,7 +28,10 @@ export type AskPeer = (member: Member) => Promise<Peer>;
 /** Longer than cluster DNS caches the answers from before this pod started. */
 const dnsSettledSeconds = 60;
 
-/** Only a chart whose grace period lets a pod wait sets the port. It is no flag, because older images would reject one. */
+/**
+ * Set only by charts whose grace period lets a pod wait. It is a variable because older images would reject an unknown
+ * flag.
+ */
 export function statePortOf({ POD_STATE_PORT: text }: NodeJS.ProcessEnv): number | undefined {
   if (text === undefined) return undefined;
   if (/^[1-9]\d*$/.test(text) && Number(text) <= 65_535) return Number(text);
@@ -47,7 +50,7 @@ export async function serveState(self: Member, port: number, host: string, state
 }
 
 export async function askPeer(member: Member, statePort: number | undefined, host = hostOf(member)): Promise<Peer> {
-  // The state comes first: a pod that exits between the two questions then counts as down.
+  // Query the state first, so that a pod that exits between the two requests counts as down.
   const answer =
     statePort === undefined ? '' : await fourLetterWord('stat', { host, port: statePort }, askMsMax).catch(() => '');
   const [word, name] = answer.split(' ');
@@ -62,8 +65,8 @@ export async function askPeer(member: Member, statePort: number | undefined, hos
 }
 
 /**
- * Whether DNS denies that `host` is this pod, as after an uninstall or a forced deletion. A DNS outage denies nothing.
- * The shared resolver would hide the answer behind the last known address.
+ * True if `host` no longer resolves to this pod, as after an uninstall or forced deletion. False during a DNS outage.
+ * Bypasses the shared resolver, which would return the last known address.
  */
 export async function hasLostName(host: string): Promise<boolean> {
   if (process.uptime() < dnsSettledSeconds) return false;

@@ -1,6 +1,6 @@
-// corral kubernetes scale: the hooks of the Helm chart. The one before an upgrade checks that the ensemble can shrink, and
-// the one after it completes the change. Each round reads the ensemble anew and takes one step, so a hook may end at any
-// moment and be run again.
+// corral kubernetes scale: the Helm hooks. The pre-upgrade hook checks that the ensemble can shrink, and the
+// post-upgrade hook completes the change. Each round rereads the configuration and takes one step, so a hook can be
+// killed and rerun.
 
 import { parseEnsembleConfig } from '@corral/protocol';
 import type { Member } from '@corral/protocol';
@@ -17,7 +17,7 @@ import { askPeer, statePortOf } from './peers.ts';
 import type { AskPeer } from './peers.ts';
 
 export interface ScaleOptions {
-  /** The folder of mounted.ts. Before an upgrade, it still has the old list of members. */
+  /** The mounted configuration directory. Before an upgrade, it still has the old member list. */
   readonly config: string;
   readonly downOnly: boolean;
   readonly waitMs: number;
@@ -38,7 +38,7 @@ export async function scale(
   // Tools that render the chart themselves run this hook before the first installation too.
   const present = downOnly && !mounted.has('members') ? [] : mounted.members();
   refuseRenaming(present, wanted);
-  // The ensemble is not asked, because this upgrade may be the one that repairs it.
+  // Do not contact the ensemble: it may be down, and this upgrade may be the repair.
   if (downOnly && present.length <= wanted.length) return say('no pod goes away, so no member has to leave');
   const globals = superLogin(wanted, mounted, flags)();
   const statePort = statePortOf(context.env);
@@ -52,7 +52,7 @@ export async function scale(
         return say(`done: ${downOnly ? 'the StatefulSet can scale down to' : 'the voters are'} ${names(wanted)}`);
       await reconfigure(change, { yes: true }, globals, context);
     } catch (error) {
-      // A refused password may pass as well: it is new, and the pods are still being replaced.
+      // Retry authentication failures too: pods with the old password may still be running.
       const { message } = error as Error;
       if (Date.now() >= deadline)
         throw new CodedError('OperationTimeout', `gave up: ${message}\nRepair the pods, and upgrade again`, {
@@ -67,7 +67,7 @@ export async function scale(
 
 const names = (members: readonly Member[]): string => members.map(podOf).join(', ');
 
-/** With another minServerId, the hook would take pods that stay for members that go. */
+/** If minServerId changed, the hook would remove members whose pods are staying. */
 function refuseRenaming(present: readonly Member[], wanted: readonly Member[]): void {
   const nameOf = (member: Member): string => `server ${member.sid} at ${hostOf(member)}`;
   const at = wanted.findIndex((member, index) => index < present.length && nameOf(member) !== nameOf(present[index]));
@@ -78,8 +78,8 @@ function refuseRenaming(present: readonly Member[], wanted: readonly Member[]): 
 }
 
 /**
- * By SASL, so that the password does not cross the network. Like a running server, the result keeps the port and the
- * password, and follows renewed certificates.
+ * Logs in with SASL, so that the password never crosses the network. Like the server, it reads the port and password
+ * once, but rereads the certificates.
  */
 export function superLogin(members: readonly Member[], mounted: Mounted, flags: GlobalOptions): () => GlobalOptions {
   const securePort = /^secureClientPort=(\d+)$/m.exec(mounted.text('zoo.cfg'))?.[1];

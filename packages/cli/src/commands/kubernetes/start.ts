@@ -1,6 +1,6 @@
-// corral kubernetes start: the settings come from the chart at every start, the list of members only until the ensemble has
-// written its own to the volume. Nothing here decides whether an ensemble is new, and the file `initialize` is never
-// written: an empty server gets its vote from a leader, or when all founders say that they are empty (decision 30).
+// corral kubernetes start. Settings come from the chart at every start; the member list only until the volume has a
+// committed configuration. It never writes `initialize`: an empty server may vote after syncing with a leader, or once
+// all initial members report that they are empty (decision 30).
 
 import { existsSync, readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
@@ -29,13 +29,13 @@ export interface StartFlags {
 export interface Prepared extends SupervisedPod {
   /** The arguments of `corral server`. */
   readonly argv: readonly string[];
-  /** Takes over renewed certificates. Returns false when the server must start again, with other founders. */
+  /** Picks up renewed certificates. Returns false if the initial member list has changed and the server must restart. */
   readonly refresh: () => boolean;
 }
 
 const refreshMs = 2000;
 
-/** With other values of these, a pod could serve alone or lose its data. */
+/** Settings that users cannot override, because a pod could then run standalone or lose its data. */
 const ownKeys =
   /^\s*((?:server|group|weight)\.\d+|dataDir|dataLogDir|dynamicConfigFile|peerType|reconfigEnabled|standaloneEnabled)\b/m;
 
@@ -52,7 +52,7 @@ export async function start(pod: string, flags: StartFlags, globals: GlobalOptio
       if (refresh()) return;
       clearInterval(timer);
       context.stderr.write(
-        'the founders have changed before the ensemble began: this server ends, to start with them\n',
+        'the initial members changed before the ensemble formed: exiting to restart with the new list\n',
       );
       stop.abort();
     } catch (error) {
@@ -61,7 +61,7 @@ export async function start(pod: string, flags: StartFlags, globals: GlobalOptio
       lastProblem = message;
     }
   }, refreshMs);
-  // The defaults of the image do not count beside a file, and each would cause a warning.
+  // With a zoo.cfg, each ZOO_* default of the image would be ignored with a warning.
   const env = Object.fromEntries(Object.entries(context.env).filter(([name]) => !name.startsWith('ZOO_')));
   return runServer(argv, env, stop.signal).finally(() => {
     clearInterval(timer);

@@ -1,4 +1,4 @@
-// Runs beside the server of a pod: follows the chart's list of members until SIGTERM, then decides when the server stops.
+// Supervises a pod's server: applies the chart's member list until SIGTERM, then decides when the server may stop.
 
 import { reconfigure } from '../cluster/reconfigure.ts';
 import type { Context } from '../../lib/context.ts';
@@ -49,7 +49,7 @@ export async function supervise(
     if (reason === undefined) return;
     log(`${podOf(self)} stops: ${reason}`);
     stop.abort();
-    // The kubelet would kill a shutdown that hangs, on a disk for example, only after the long grace period.
+    // Kill a hung shutdown ourselves. The kubelet would wait for the whole, long grace period.
     setTimeout(() => process.kill(process.pid, 'SIGKILL'), stopMsMax).unref();
   }
 

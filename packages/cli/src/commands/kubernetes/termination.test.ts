@@ -73,7 +73,7 @@ test('without a quorum a pod waits only for an election, so that an update can r
   expect([await pods.after(5), await pods.after(10)]).toEqual([[], [2]]);
 });
 
-test('the second of two voters leaves the first time to remove it', async () => {
+test('the second of two voters waits so that the first can remove it', async () => {
   const pods = ensemble('rt');
   expect([await pods.after(100), await pods.after(20)]).toEqual([[], [1]]);
 });

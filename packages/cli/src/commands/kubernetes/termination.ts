@@ -1,5 +1,5 @@
-// When a pod may stop after SIGTERM. The StatefulSet controller deletes a pod without regard to the pods below it or to
-// the disruption budget, so the pod keeps voting until the others have a quorum without it (decision 30).
+// Decides when a pod may stop after SIGTERM. The StatefulSet controller ignores the disruption budget and the health of
+// lower ordinals, so the pod keeps voting until the others have a quorum without it (decision 30).
 
 import type { Member } from '@corral/protocol';
 import { podOf } from './mounted.ts';
@@ -17,15 +17,15 @@ export interface PodView {
 
 type Voter = Member & Peer;
 
-/** An election in progress at SIGTERM has ended by then. */
+/** Time allowed for an election that is in progress at SIGTERM. */
 const electionMs = 15_000;
-/** A quorum that is lost while the pod waits may return with a restart. */
+/** Time allowed for a restart to restore a quorum that is lost while the pod waits. */
 const recoveryMs = 120_000;
-/** The kubelet has updated the list of members in the other pods by then. */
+/** Time for the kubelet to update the mounted member list in the other pods. */
 const removalMs = 120_000;
 /** Pods that receive SIGTERM within this time were deleted together. */
 const togetherMs = 30_000;
-/** If all pods were deleted together and none is back by then, the StatefulSet was scaled to 0 or deleted. */
+/** If all pods were deleted together and none returns within this time, the StatefulSet was scaled to 0 or deleted. */
 const shutdownMs = 300_000;
 
 /** Created at SIGTERM. */

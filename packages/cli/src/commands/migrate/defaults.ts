@@ -1,8 +1,8 @@
-// Where an operator who has set nothing notices that Corral is not ZooKeeper.
+// Defaults that differ between Corral and ZooKeeper.
 
 const otherDefaults: readonly (readonly [key: string, text: string])[] = [
   ['autopurge.purgeInterval', 'Corral deletes old snapshots and logs at its start and every hour; 0 keeps them'],
-  ['4lw.commands.whitelist', 'Corral answers the words that only read and show no client; ZooKeeper only srvr'],
+  ['4lw.commands.whitelist', 'Corral allows the read-only four-letter words that reveal no client; ZooKeeper only srvr'],
   ['admin.serverAddress', 'the AdminServer of Corral listens on 127.0.0.1; that of ZooKeeper on all addresses'],
   [
     'session.passwords',
@@ -11,6 +11,6 @@ const otherDefaults: readonly (readonly [key: string, text: string])[] = [
   ],
 ];
 
-/** A sentence for each of these keys that is not among those that are set. */
+/** Describes each differing default whose key is not in `set`. */
 export const changedDefaults = (set: ReadonlySet<string>): string[] =>
   otherDefaults.filter(([key]) => !set.has(key)).map(([key, text]) => `unless ${key} is set, ${text}`);

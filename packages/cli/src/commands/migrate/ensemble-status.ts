@@ -1,4 +1,4 @@
-// Brings the facts for `corral migrate` from a running ensemble. It opens sessions and changes no node.
+// Collects the state of a running ensemble for `corral migrate`. It opens sessions but changes no node.
 
 import { parseAddress } from '@corral/client';
 import { accessPath, isKeyedId } from '@corral/core';
@@ -19,17 +19,17 @@ import type { Details } from '../../admin-client/member-details.ts';
 export type Make = 'ZooKeeper' | 'Corral';
 
 export interface Member extends MemberStatus, Details {
-  /** Null while it does not serve. */
+  /** Null while the member is not serving. */
   readonly runs: Make | null;
-  /** It has everything that the leader had a moment before. */
+  /** True if the member has reached the zxid that the leader reported just before. */
   readonly isCaughtUp: boolean;
 }
 
 export interface Facts extends Pick<ClusterStatus, 'quorum' | 'problems'> {
   readonly members: readonly Member[];
-  /** For --server: every member that is reached as the command line asks, with or without TLS. It has no credentials. */
+  /** A --server value without credentials. Lists the members reachable with the caller's TLS setting. */
   readonly connectString: string;
-  /** These two are only looked for on the way back, while every member runs Corral. */
+  /** This and `hasKeyedSessions` are checked only with --back, while every member runs Corral. */
   readonly hasAccessRules: boolean;
   readonly hasKeyedSessions: boolean;
 }
@@ -45,7 +45,7 @@ export async function look(
   const servers = serversOf(globals.target);
   const named = admin === undefined ? null : adminAddresses(admin, servers);
   const askMs = Math.min(globals.timeout, askMsMax);
-  // A firewall may swallow the question to a port that was only guessed.
+  // Use a short timeout for a guessed port, since a firewall may drop the packets.
   const adminMs = named === null ? askMs : globals.timeout;
   const complaints: string[] = [];
   const status = await survey(globals, { ...context, stderr: { write: (text) => complaints.push(text.trim()) } });
@@ -59,7 +59,7 @@ export async function look(
       const endpoint = ports[at];
       const admins = named ?? adminAddresses(undefined, { ...servers, endpoints: [endpoint] });
       const details = id === null ? noDetails : await askDetails({ id, endpoint, admins, askMs, adminMs });
-      // Under load a member is always a little behind, so it is asked again and held against the leader's earlier answer.
+      // A member always lags under load, so compare its current zxid with the leader's earlier one.
       const now = await askServer(endpoint, askMs);
       const isCaughtUp = now.kind === 'serving' && hasReached(now.zxid, BigInt(leader?.zxid ?? 0));
       return { ...member, ...details, runs: version?.includes('corral') === true ? 'Corral' : 'ZooKeeper', isCaughtUp };
@@ -75,7 +75,7 @@ export async function look(
   try {
     return { ...facts, ...(await onlyOfCorral(ports, globals)) };
   } catch (error) {
-    const problem = `a member gave no session, so access rules and passwords are unknown: ${(error as Error).message}`;
+    const problem = `cannot open a session on a member, so access rules and passwords are unknown: ${(error as Error).message}`;
     return { ...facts, ...nothing, problems: [...facts.problems, problem] };
   }
 }
@@ -87,12 +87,12 @@ async function portOf({ address, state }: MemberStatus, tls: Port['tls'], askMs:
   return (await askServer({ ...plain, tls }, askMs)).kind === 'unreachable' ? plain : { ...plain, tls };
 }
 
-/** A new leader shows the start of its epoch, which is no transaction that anybody else could have. */
+/** A new leader reports counter 0 of its epoch, which is not a transaction that followers could have. */
 const hasReached = (zxid: bigint, leaders: bigint): boolean => zxid >= leaders || (leaders & 0xffff_ffffn) === 0n;
 
-/** The id of a new session shows which kind of password a member hands out, and takes no permission to see. */
+/** Detects features that ZooKeeper lacks. The id of a new session reveals its password scheme, and needs no permission. */
 async function onlyOfCorral(endpoints: readonly Port[], { target, timeout }: GlobalOptions) {
-  // Credentials that were given for TLS never travel without it.
+  // Never send the credentials of a TLS target over a plaintext port.
   const anonymous = (endpoint: Port) => ({ server: shown(endpoint), auth: [], tls: undefined });
   const isSecure = serversOf(target).endpoints[0].tls !== undefined;
   const seen = await Promise.all(

@@ -1,4 +1,4 @@
-// Draws conclusions about settings and clients from what the members have told, and names what they have not.
+// Analyzes the settings and clients that the members report, and lists the missing information.
 
 import { ops } from '@corral/protocol';
 import type { Connection } from '../../admin-client/connections.ts';
@@ -20,10 +20,10 @@ function grouped<T>(items: readonly T[], keyOf: (item: T) => string): [string, T
   return [...groups];
 }
 
-/** Addresses, ports and files are each member's own. */
+/** Addresses, ports and paths are expected to differ between members. */
 const ownKeys = /(Port|Address|Host|Dir|File|Path|\.location|\.config)$|^(peerType$|authProvider)/;
 
-/** Settings that Corral uses and that are not the same on all members that have told them. */
+/** Settings that Corral uses and whose reported values differ between members. */
 export function differences(members: readonly Member[]): { key: string; text: string }[] {
   const used = members
     .flatMap(({ settings }) => settings)
@@ -41,7 +41,7 @@ export function differences(members: readonly Member[]): { key: string; text: st
   });
 }
 
-/** Sentences about the settings of the members that still run ZooKeeper. */
+/** Describes how Corral would treat the settings of the remaining ZooKeeper members differently. */
 export function changes(members: readonly Member[]): string[] {
   const apache = members.filter(({ runs }) => runs === 'ZooKeeper');
   if (apache.length === 0) return [];
@@ -59,7 +59,7 @@ export interface ClientHost {
   readonly shortestTimeoutMs: number;
   /** The last request of each session, abbreviated as by `cons`. */
   readonly lastOps: readonly string[];
-  /** The oldest release of ZooKeeper whose client sends all of these; null if that says nothing. */
+  /** The oldest ZooKeeper release that has all of `lastOps`; null if 3.4 already has them. */
   readonly atLeast: string | null;
 }
 
@@ -77,7 +77,7 @@ export function clients(members: readonly Member[]): ClientHost[] {
 
 const hasSession = ({ session }: Connection): boolean => session !== null && session !== '0x0';
 
-/** Several operations share an abbreviation, so the oldest of them counts. Every client in use knows those of 3.4. */
+/** The first release with an operation of this abbreviation, if newer than 3.4. */
 function releaseOf(short: string): string[] {
   const releases = Object.values(ops).flatMap((op) => (op.short === short ? [op.since] : []));
   return releases
@@ -93,7 +93,7 @@ const signs = [
   ['local_sessions', 'local sessions', (a: number, b: number) => a + b],
 ] as const;
 
-/** Counts by feature, from the members that tell their metrics. */
+/** Usage counts by feature, from the members that report metrics. */
 export function features(members: readonly Member[]): Record<string, number> {
   const told = members.flatMap(({ metrics }) => (metrics === null ? [] : [metrics]));
   if (told.length === 0) return {};
@@ -106,7 +106,7 @@ const gaps: readonly (readonly [lacks: (member: Member) => boolean, text: (names
   [
     ({ hasProperties }) => !hasProperties,
     (names) =>
-      `the system properties of ${names}, such as jute.maxbuffer: only an AdminServer tells them. ` +
+      `the system properties of ${names}, such as jute.maxbuffer: only an AdminServer reports them. ` +
       'Name it with --admin, or read what corral init --from says on the machine',
   ],
   [
@@ -124,16 +124,16 @@ const gaps: readonly (readonly [lacks: (member: Member) => boolean, text: (names
   ],
 ];
 
-/** The questions that the members have left open, each with a way to answer it. */
+/** The information that members did not report, each with a way to get it. */
 export const unknowns = (members: readonly Member[]): string[] =>
   gaps.flatMap(([lacks, text]) => {
     const silent = members.filter((member) => member.runs !== null && lacks(member));
     return silent.length === 0 ? [] : [text(namesOf(silent))];
   });
 
-/** No server tells these. */
+/** Information that no server reports. */
 export const unknowable = [
-  'some keys of zoo.cfg, such as reconfigEnabled, sslQuorum and autopurge.*: ZooKeeper tells nobody; corral init --from reads them',
+  'some keys of zoo.cfg, such as reconfigEnabled, sslQuorum and autopurge.*: ZooKeeper does not report them; corral init --from reads them',
   'the library and version of a client: the protocol carries neither, and only a last request can hint at a release',
   'whether a client knows the addresses of all members: one that knows a single address is cut off during that step',
 ];

@@ -1,4 +1,4 @@
-// corral migrate plan | status | check: guides the move of a running ensemble from ZooKeeper to Corral, and back.
+// corral migrate plan | status | check: options and help. verbs.ts is loaded when one runs.
 
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
@@ -6,7 +6,7 @@ import type { Options } from './verbs.ts';
 import { examples } from '../../lib/verb.ts';
 
 export function registerMigrate(program: Command, context: Context): void {
-  const migrate = program.command('migrate').description('move a running ensemble from ZooKeeper to Corral, or back');
+  const migrate = program.command('migrate').description('migrate a running ensemble from ZooKeeper to Corral, or back');
   const verb = (name: string, description: string): Command =>
     migrate
       .command(name)
@@ -15,16 +15,16 @@ export function registerMigrate(program: Command, context: Context): void {
       .option('--expire-sessions', 'with --back: accept that sessions which began at Corral expire')
       .option('--admin <host:port,...>', 'AdminServers of the members (default: port 8080 of each)');
   const load = () => import('./verbs.ts');
-  verb('plan', 'compare the settings, list the clients, and write the steps member by member').action(
+  verb('plan', 'compare the settings, list the clients, and print the steps for each member').action(
     async (_: unknown, command: Command) => (await load()).plan(command.optsWithGlobals<Options>(), context),
   );
-  verb('status', 'which member runs what, and which one is next').action(async (_: unknown, command: Command) =>
+  verb('status', 'show which software each member runs, and which member is next').action(async (_: unknown, command: Command) =>
     (await load()).status(command.optsWithGlobals<Options>(), context),
   );
-  verb('check', 'succeed only if the next member may be stopped now, or if all have moved and are well')
+  verb('check', 'succeed only if the next member may be stopped now, or if all are migrated and healthy')
     .argument('[id]', 'fail unless this member is the next one')
     .option('--config <file>', 'also check the zoo.cfg of this machine and its files; -D properties come from JVMFLAGS')
-    .option('--wait <time>', 'watch the ensemble for this long until the step is safe: 30s, 5m')
+    .option('--wait <time>', 'wait up to this long for the step to become safe: 30s, 5m')
     .action(async (id: string | undefined, _: unknown, command: Command) =>
       (await load()).check(id, command.optsWithGlobals<Options>(), context),
     );

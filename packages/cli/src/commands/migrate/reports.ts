@@ -34,13 +34,13 @@ export function statusReport(facts: Facts, goal: Goal) {
   return { value, rows: members, text } satisfies Report;
 }
 
-/** `check` holds the words of a check that reaches the ensemble as this command did. */
+/** `check` holds the connection options to repeat in the printed commands. */
 export function planReport(facts: Facts, goal: Goal, check: readonly string[]): Report {
   const status = statusReport(facts, goal);
   const { members } = facts;
   const command = (...words: string[]): string =>
     ['corral migrate check', ...words, '--wait 5m', ...check.map(shellWord)].join(' ');
-  // The address of a silent member may be a guess, and every command would carry it.
+  // Print no steps while a member is unreachable: its address may be a wrong guess.
   const isComplete = members.every(({ state }) => state !== 'unreachable');
   const steps = (isComplete ? remaining(facts, goal) : []).map((member) => ({
     id: member.id,
@@ -98,7 +98,7 @@ function clientLines(hosts: readonly ClientHost[], used: Record<string, number>,
       atLeast === null ? 'unknown' : `${atLeast} or newer`,
     ]);
   const table = tableText([['HOST', 'SESSIONS', 'SHORTEST TIMEOUT', 'LAST REQUESTS', 'PROTOCOL'], ...rows]);
-  // srvr counts the connection that asks.
+  // srvr counts our own connection too.
   const total = members.reduce((sum, member) => sum + Math.max(0, (member.clients ?? 0) - 1), 0);
   const inUse = Object.entries(used).map(([feature, count]) => `${feature}: ${count}`);
   return [

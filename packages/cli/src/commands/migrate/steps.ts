@@ -1,12 +1,12 @@
-// The order of a migration, and the reasons not to take its next step. Both follow from what the members run now, so there
-// is no state to keep, and a move can turn round at any time.
+// The order of a migration, and what blocks its next step. Both derive from the live ensemble, so no state is stored
+// and a migration can be reversed at any time.
 
 import type { Facts, Make, Member } from './ensemble-status.ts';
 import { differences, nameOf } from './findings.ts';
 
 export interface Goal {
   readonly to: Make;
-  /** Sessions with Corral's passwords may expire on the way back. */
+  /** With --back, accept that sessions with Corral's passwords expire. */
   readonly mayExpireSessions: boolean;
 }
 
@@ -21,7 +21,7 @@ export function remaining({ members }: Facts, { to }: Goal): Member[] {
     .sort((a, b) => turn(a) - turn(b) || direction * ((a.id ?? 0) - (b.id ?? 0)));
 }
 
-/** Sentences that say why no member may be stopped now. After the last step, they say why the move is not finished. */
+/** The reasons why no member may be stopped now, or, after the last step, why the migration is not complete. */
 export function obstacles(facts: Facts, goal: Goal): string[] {
   const unwell = [...facts.problems, ...facts.members.flatMap(ailments)];
   if (unwell.length > 0) return unwell;
@@ -36,12 +36,12 @@ export function obstacles(facts: Facts, goal: Goal): string[] {
   ];
 }
 
-/** With different values, one member accepts what another cannot read or refuses. */
+/** Settings that must match, or one member would accept writes that another rejects or cannot read. */
 const shared = ['jute.maxbuffer', 'extendedTypesEnabled'];
 
 function ailments(member: Member): string[] {
   const { id, state, role, isCaughtUp } = member;
-  // The survey has said why.
+  // Already reported in the `problems` of the ensemble.
   if (state !== 'serving') return [];
   if (id === null) return [`${nameOf(member)} is not known as a member of the ensemble`];
   if (!['leader', 'follower', 'observer'].includes(role ?? '')) return [`${nameOf(member)} is ${role}`];

@@ -1,4 +1,4 @@
-// The three verbs of `corral migrate`. They look and judge; the operator stops and starts the servers.
+// Implements the subcommands of `corral migrate`. They are read-only; the operator stops and starts the servers.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Context } from '../../lib/context.ts';
@@ -47,11 +47,11 @@ export async function plan(options: Options, context: Context): Promise<void> {
   const facts = await lookAtEnsemble(goal, options, context);
   failIfUnreachable(facts);
   if (facts.quorum === null)
-    throw new ProblemsFound(`there is no plan without the members: ${facts.problems.join('; ')}`);
+    throw new ProblemsFound(`cannot plan without the member list: ${facts.problems.join('; ')}`);
   const check = [
     ...(goal.to === 'ZooKeeper' ? ['--back'] : []),
     ...(goal.mayExpireSessions ? ['--expire-sessions'] : []),
-    // All addresses, because each member is away at some time.
+    // List all addresses, because each member is down during its step.
     ...['-s', facts.connectString],
     ...(options.target.context === undefined ? [] : ['--context', options.target.context]),
     ...(options.admin === undefined ? [] : ['--admin', options.admin]),
@@ -89,7 +89,7 @@ export async function check(member: string | undefined, options: Options, contex
   }
 }
 
-/** No server reports its files, and waiting does not repair them. */
+/** Checked locally and only once: servers do not report their files, and waiting cannot fix them. */
 async function checkFile(file: string, context: Context): Promise<void> {
   const found = await reviewFile(file, context);
   const texts = (wanted: string): string[] => found.filter(({ level }) => level === wanted).map(({ text }) => text);
@@ -109,7 +109,7 @@ async function conclude(facts: Facts, goal: Goal, against: string[], { output }:
   const caveat =
     unread.length === 0
       ? ''
-      : line(`not checked: the system properties of ${unread.join(', ')}; no AdminServer told them`);
+      : line(`not checked: the system properties of ${unread.join(', ')}; no AdminServer reported them`);
   const text = (): string => (isSafe ? line(verdict) + caveat : lines(against.map((reason) => `! ${reason}`)));
   await report(context, output, { value: { ...status, isSafe, obstacles: against }, text });
   if (!isSafe) throw new ProblemsFound('this step is not safe');

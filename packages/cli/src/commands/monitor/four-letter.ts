@@ -1,4 +1,4 @@
-// corral mntr, srvr, cons, ...: what servers say of themselves.
+// corral srvr, mntr, cons, ...: four-letter words as commands.
 
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';

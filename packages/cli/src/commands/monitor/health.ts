@@ -1,5 +1,5 @@
-// corral health: whether the server on this machine serves. It is made for probes, which cannot be told ports and keys:
-// it finds them in the configuration, as the server does.
+// corral health: a probe for the local server. It reads ports and keys from the server's configuration, so it needs no
+// options.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
@@ -14,15 +14,15 @@ import { shown } from '../../lib/host-port.ts';
 
 const pollMs = 200;
 
-/** The role of a server that answers, or why it has none. */
+/** The server's mode if it is healthy, or else the problem. */
 type Health = { readonly mode: string } | { readonly problem: string };
 
 export function registerHealth(program: Command, context: Context): void {
   const command = program
     .command('health')
-    .argument('[zoo.cfg]', 'the configuration of the server; without it, the variables of the image count')
-    .option('--live', 'any answer will do, also that of a member without a majority')
-    .option('--wait <time>', 'ask again until the server is healthy, for at most this long')
+    .argument('[zoo.cfg]', 'the server configuration (default: the ZOO_* environment variables)')
+    .option('--live', 'liveness only: also succeed for a member without a quorum')
+    .option('--wait <time>', 'retry for up to this long until the server is healthy')
     .description('exit with 0 if the server on this machine serves clients, else with 1')
     .action(async (file: string | undefined, flags: { live?: boolean; wait?: string }, own: Command) => {
       const { output, timeout } = globalsOf(own);
@@ -59,7 +59,7 @@ async function ask(config: Config, anyAnswerWillDo: boolean, timeoutMs: number):
     const mode = /^Mode: ([\w-]+)$/m.exec(answer)?.[1];
     if (mode !== undefined) return { mode };
     if (!answer.includes('not currently serving'))
-      return { problem: `${shown({ host, port })}: another program answers there` };
+      return { problem: `${shown({ host, port })}: not a ZooKeeper server` };
     if (anyAnswerWillDo) return { mode: 'not serving' };
     return {
       problem: `${shown({ host, port })}: the server runs, but serves no clients; corral cluster status shows the members`,

@@ -1,5 +1,3 @@
-// corral ping: how long each server takes to answer.
-
 import type { Command } from 'commander';
 import { parseAddress } from '@corral/client';
 import type { Endpoint } from '@corral/client';
@@ -28,7 +26,7 @@ export function registerPing(program: Command, context: Context): void {
   const command = program
     .command('ping')
     .option('--count <n>', 'requests for each server', '10')
-    .description('connect to each server and time its answers')
+    .description('measure the connect time and request latency of each server')
     .action(async (flags: { count: string }, command: Command) => {
       const globals = globalsOf(command);
       const count = Math.max(1, parseCount(flags.count));
@@ -54,7 +52,7 @@ async function ping(endpoint: Endpoint, count: number, globals: GlobalOptions): 
       const times: number[] = [];
       for (let n = 0; n < count; n++) {
         const sent = performance.now();
-        await ifAllowed(client.exists('/', { timeout })); // a refusal is an answer, too
+        await ifAllowed(client.exists('/', { timeout })); // NoAuth is a round trip too
         times.push(performance.now() - sent);
       }
       const sum = times.reduce((total, time) => total + time, 0);

@@ -1,13 +1,13 @@
-// Programs that fill the screen end with the key q, without Enter.
+// Lets the q key quit a full-screen command.
 
 import type { Terminal } from '../../lib/context.ts';
 
-/** Not every stream has keys: only a real terminal has to be told not to wait for Enter. */
+/** Only a TTY has raw mode, which delivers keys without Enter. */
 type Keys = Terminal['input'] & { setRawMode?(isRaw: boolean): unknown };
 
 /**
- * Runs `work` with a signal that aborts with `interrupted`, and when somebody presses q. Ctrl-C and Ctrl-D come as characters
- * meanwhile, so they are keys as well.
+ * Runs `work` with a signal that aborts on `interrupted` or on q. In raw mode Ctrl-C and Ctrl-D arrive as characters,
+ * so they are handled here too.
  */
 export async function untilQuit(
   terminal: Terminal | undefined,

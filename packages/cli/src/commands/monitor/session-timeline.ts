@@ -1,4 +1,4 @@
-// The views that several servers have of one session, put on one clock and told as one story.
+// The text output of `corral session why`: merges the members' records of a session into one timeline.
 
 import { durationText, serverText } from '@corral/api';
 import type { SessionEnd, SessionView, Verdict, Visit } from '@corral/api';
@@ -25,7 +25,7 @@ export function autopsyText({ id, verdict, end, views, unheard }: Autopsy): stri
   const notes = [
     ...(untold > 0 ? [`not shown: ${counted(untold, 'earlier connection')}`] : []),
     `asked: ${views.map(({ server, role }) => `${serverText(server)} (${role})`).join(', ')}`,
-    ...unheard.map(({ at, reason }) => `not heard: ${at}: ${reason}`),
+    ...unheard.map(({ at, reason }) => `no response: ${at}: ${reason}`),
   ];
   return [
     head ? lines(head) : '',
@@ -49,10 +49,10 @@ function timeline(views: readonly SessionView[], end: SessionEnd | null): Event[
     const name = serverText(view.server);
     return [
       ...view.visits.flatMap((visit) => visitEvents(visit, name, end)),
-      // A server that was asked tells of its own connections.
+      // Skip moves to servers that responded, since those report the connection themselves.
       ...view.moves.filter(({ to }) => !asked.has(to)).map(({ at, to }): Event => [at, `moved to ${serverText(to)}`]),
       ...view.outages.map(({ kind, from, to }): Event => {
-        const what = kind === 'stall' ? 'stood still' : 'had no leader';
+        const what = kind === 'stall' ? 'stalled' : 'had no leader';
         return [from, `${name} ${what} ${to === null ? 'from here on' : `for ${durationText(to - from)}`}`];
       }),
       ...(view.returnedAt === null ? [] : [[view.returnedAt, `the client came back to ${name}, too late`] as const]),
@@ -65,14 +65,14 @@ function timeline(views: readonly SessionView[], end: SessionEnd | null): Event[
 
 const closers = {
   client: 'by the client or the network',
-  election: 'because the role of that server ended',
+  election: 'because that server entered leader election',
   server: 'by that server',
 } as const;
 
 function visitEvents(visit: Visit, name: string, end: SessionEnd | null): Event[] {
   const who = visit.identities.length === 0 ? '' : ` as ${visit.identities.join(', ')}`;
   const events: Event[] = [[visit.from, `connected to ${name} from ${visit.address}${who}`]];
-  if (end?.how !== 'closed') events.push([visit.lastHeardAt, `last heard by ${name}`]);
+  if (end?.how !== 'closed') events.push([visit.lastHeardAt, `last packet received by ${name}`]);
   if (visit.to !== null && visit.closedBy !== null && visit.closedBy !== 'end')
     events.push([visit.to, `connection to ${name} closed ${closers[visit.closedBy]}`]);
   return events;
@@ -84,7 +84,7 @@ function endText({ how, decidedBy, silenceMs }: SessionEnd): string {
     closed: 'closed by the client',
     operator: 'ended by an operator',
     expired: `expired by ${leader}${silenceMs === null ? '' : ` after ${durationText(silenceMs)} of silence`}`,
-    lost: 'ended with the role of its server',
+    lost: 'lost when its server changed role',
     unseen: 'found to have ended',
   };
   return texts[how];

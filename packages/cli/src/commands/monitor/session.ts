@@ -1,5 +1,3 @@
-// corral session why|end <id>: the story of one session from all members, and its end by an operator.
-
 import { endOf, onOwnClock, sessionView, verdictOf } from '@corral/api';
 import type { SessionView } from '@corral/api';
 import type { Command } from 'commander';
@@ -21,12 +19,12 @@ interface Options {
 const adminOption = ['--admin <host:port,...>', 'AdminServers to ask (default: port 8080 of every member)'] as const;
 
 export function registerSession(program: Command, context: Context): void {
-  const session = program.command('session').description('why a session ended, and how to end one');
+  const session = program.command('session').description('diagnose or close a session');
   session
     .command('why')
     .argument('<id>', 'as `corral sessions` and the logs show it')
     .option(...adminOption)
-    .description('heartbeats, moves, silences and stalls of a session on all members, and a verdict')
+    .description('show the timeline of a session on all members, and why it ended')
     .action((id: string, options: Options, command: Command) =>
       why(parseSession(id), options, globalsOf(command), context),
     );
@@ -69,7 +67,7 @@ async function why(id: string, { admin }: Options, globals: GlobalOptions, conte
   if (autopsy.verdict.reason === 'forgotten') throw new CodedError('NoNode', `no server remembers the session ${id}`);
 }
 
-/** Any member with a leader can end a session, and only its own server a local one: they are asked in turn. */
+/** Tries the members in turn: any member in the quorum can close a global session, but only its owner a local one. */
 async function end(id: string, { admin }: Options, globals: GlobalOptions, context: Context): Promise<void> {
   if (!(await confirmed(context, globals, `end the session ${id} and delete its ephemeral nodes`)))
     throw new UsageError('nothing was ended');

@@ -1,5 +1,3 @@
-// corral sessions: the connections of a server, with their sessions.
-
 import type { Command } from 'commander';
 import { connectionsOf } from '../../admin-client/connections.ts';
 import type { Connection } from '../../admin-client/connections.ts';
@@ -13,8 +11,8 @@ import { globalsOf } from '../../connection/with-client.ts';
 export function registerSessions(program: Command, context: Context): void {
   const command = program
     .command('sessions')
-    .option('--admin <host:port,...>', 'ask these AdminServers instead of the word cons')
-    .description('connections of the servers, with their sessions')
+    .option('--admin <host:port,...>', 'query these AdminServers instead of sending cons')
+    .description('list client connections and their sessions')
     .action(async ({ admin }: { admin?: string }, command: Command) => {
       const globals = globalsOf(command);
       const { answers, silent } = await askWord('cons', globals, admin);

@@ -1,5 +1,3 @@
-// corral top: the servers and what they do, again and again.
-
 import type { Command } from 'commander';
 import { fourLetterWord } from '@corral/server/cluster';
 import { serversOf } from '../../connection/servers.ts';
@@ -27,7 +25,7 @@ interface Row {
   readonly role: string;
   readonly zxid: string | null;
   readonly clients: number | null;
-  /** Requests and answers a second since the last look. */
+  /** Packets per second since the previous sample; null for the first. The same holds for `sent`. */
   readonly received: number | null;
   readonly sent: number | null;
   readonly queued: number | null;
@@ -45,9 +43,9 @@ interface Sample {
 export function registerTop(program: Command, context: Context): void {
   const command = program
     .command('top')
-    .option('--every <time>', 'between two looks', '2s')
-    .option('--count <n>', 'looks; without it until you press q, or once when the output is not a terminal')
-    .description('roles, load and latency of the servers, as they change')
+    .option('--every <time>', 'refresh interval', '2s')
+    .option('--count <n>', 'number of samples (default: until q on a terminal, otherwise 1)')
+    .description('show roles, load and latency of the servers, live')
     .action(async (flags: TopFlags, command: Command) => {
       const globals = globalsOf(command);
       const { endpoints } = serversOf(globals.target);

@@ -1,5 +1,3 @@
-// corral watchers: which paths are watched, and by which sessions.
-
 import type { Command } from 'commander';
 import { hexOf, objectsIn } from '../../admin-client/http.ts';
 import type { Answer } from '../../admin-client/http.ts';
@@ -19,8 +17,8 @@ interface Row {
 export function registerWatchers(program: Command, context: Context): void {
   const command = program
     .command('watchers')
-    .option('--admin <host:port,...>', 'ask these AdminServers instead of the word wchp')
-    .description('watched paths, the most watched first')
+    .option('--admin <host:port,...>', 'query these AdminServers instead of sending wchp')
+    .description('list watched paths and their sessions, most watched first')
     .action(async ({ admin }: { admin?: string }, command: Command) => {
       const globals = globalsOf(command);
       const { answers, silent } = await askWord(admin === undefined ? 'wchp' : 'watches_by_path', globals, admin);

@@ -1,5 +1,3 @@
-// corral barrier: holds processes back until the barrier is lifted.
-
 import type { Command } from 'commander';
 import { commandOf } from '../../lib/child.ts';
 import type { Context } from '../../lib/context.ts';
@@ -15,7 +13,7 @@ interface EnterFlags {
 }
 
 export function registerBarrier(program: Command, context: Context): void {
-  const barrier = program.command('barrier').description('hold processes back until they may all go on');
+  const barrier = program.command('barrier').description('block processes at a barrier or double barrier');
   const simple = (name: 'raise' | 'lift', description: string): void => {
     barrier
       .command(name)
@@ -26,13 +24,13 @@ export function registerBarrier(program: Command, context: Context): void {
         await whileConnected(globalsOf(command), context, ({ client }) => recipes.barrier(client, path)[name]());
       });
   };
-  simple('raise', 'close the way');
-  simple('lift', 'open the way for all who wait');
+  simple('raise', 'set the barrier');
+  simple('lift', 'remove the barrier, releasing all waiters');
   barrier
     .command('wait')
     .argument('<path>')
-    .option('--wait <time>', 'end with 124 when it is not lifted by then')
-    .description('wait until the way is open')
+    .option('--wait <time>', 'exit with 124 if the barrier is still set after this time')
+    .description('wait until the barrier is removed')
     .action(async (path: string, flags: { wait?: string }, command: Command) => {
       const recipes = await import('@corral/recipes');
       await whileConnected(globalsOf(command), context, ({ client }) =>
@@ -43,9 +41,9 @@ export function registerBarrier(program: Command, context: Context): void {
     .command('enter')
     .argument('<path>')
     .argument('<command...>', 'after --')
-    .requiredOption('--parties <n>', 'how many begin together')
-    .option('--wait <time>', 'end with 124 when they are not all there by then')
-    .description('begin a command together with others, and end when all have ended theirs')
+    .requiredOption('--parties <n>', 'number of participants')
+    .option('--wait <time>', 'exit with 124 if not all have entered within this time')
+    .description('double barrier: run a command once all have entered, and exit once all have finished')
     .action((path: string, child: string[], flags: EnterFlags, command: Command) =>
       enter(path, child, flags, command, context),
     );
@@ -61,7 +59,7 @@ export function registerBarrier(program: Command, context: Context): void {
 async function enter(path: string, child: string[], flags: EnterFlags, command: Command, context: Context) {
   commandOf(child);
   const parties = parseCount(flags.parties);
-  if (parties < 1) throw new UsageError('--parties begins with 1');
+  if (parties < 1) throw new UsageError('--parties must be at least 1');
   const { doubleBarrier } = await import('@corral/recipes');
   const code = await whileConnected(globalsOf(command), context, async ({ client }) => {
     const meeting = doubleBarrier(client, path, { parties });

@@ -1,5 +1,3 @@
-// corral counter get | add | set: a number that many change at once.
-
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
 import { whileConnected } from './run-while-held.ts';
@@ -14,7 +12,7 @@ type Work = (count: {
 }) => Promise<bigint>;
 
 export function registerCounter(program: Command, context: Context): void {
-  const counter = program.command('counter').description('a number that many change at once');
+  const counter = program.command('counter').description('a shared atomic counter');
   const run = async (path: string, command: Command, work: Work): Promise<void> => {
     const globals = globalsOf(command);
     const recipes = await import('@corral/recipes');
@@ -24,13 +22,13 @@ export function registerCounter(program: Command, context: Context): void {
   counter
     .command('get')
     .argument('<path>')
-    .description('print it')
+    .description('print the value')
     .action((path: string, _options: unknown, command: Command) => run(path, command, (count) => count.value()));
   counter
     .command('add')
     .argument('<path>')
     .argument('[amount]', 'may be negative', '1')
-    .description('add to it and print what comes out')
+    .description('increment and print the new value')
     .action((path: string, text: string, _options: unknown, command: Command) => {
       const amount = parseAmount(text);
       return run(path, command, async (count) => (await count.update((value) => value + amount)).after);
@@ -39,7 +37,7 @@ export function registerCounter(program: Command, context: Context): void {
     .command('set')
     .argument('<path>')
     .argument('<value>')
-    .description('replace it')
+    .description('set the value')
     .action((path: string, text: string, _options: unknown, command: Command) => {
       const wanted = parseAmount(text);
       return run(path, command, async (count) => (await count.update(() => wanted)).after);

@@ -1,5 +1,3 @@
-// corral elect <path> -- command: runs a command on one machine of many, and on another one when that fails.
-
 import type { Command } from 'commander';
 import { commandOf } from '../../lib/child.ts';
 import type { Context } from '../../lib/context.ts';
@@ -19,10 +17,10 @@ export function registerElect(program: Command, context: Context): void {
     .command('elect')
     .argument('<path>')
     .argument('[command...]', 'after --')
-    .option('--wait <time>', 'end with 124 when we do not lead by then')
-    .option('--id <name>', 'what others see')
-    .option('--list', 'who leads and who else stands')
-    .description('run a command while being the leader; stand again when the term is lost')
+    .option('--wait <time>', 'exit with 124 if not elected within this time')
+    .option('--id <name>', 'candidate name, as --list shows it')
+    .option('--list', 'list the leader and the other candidates')
+    .description('run a command as the elected leader; rejoin the election if leadership is lost')
     .action(async (path: string, child: string[], flags: ElectFlags, command: Command) => {
       const globals = globalsOf(command);
       if (flags.list !== true) commandOf(child, ', or --list to see who leads');

@@ -1,4 +1,5 @@
-// Lets the server's jute.maxbuffer decide the size of a queue item. Taking and reviving an item write it again.
+// Allows queue items up to the server's jute.maxbuffer. `take` and `revive` need this too, because they rewrite the
+// item.
 
 import type { Context } from '../../lib/context.ts';
 import { withClient } from '../../connection/with-client.ts';

@@ -1,5 +1,3 @@
-// corral lock <path> -- command: runs a command while holding a lock.
-
 import type { Command } from 'commander';
 import { commandOf } from '../../lib/child.ts';
 import type { Context } from '../../lib/context.ts';
@@ -22,9 +20,9 @@ export function registerLock(program: Command, context: Context): void {
     .command('lock')
     .argument('<path>')
     .argument('[command...]', 'after --')
-    .option('--now', 'do not wait: end with 6 when somebody has it')
-    .option('--wait <time>', 'end with 124 when it is not ours by then: 10s, 2m')
-    .option('--list', 'who has it and who waits')
+    .option('--now', 'do not wait: exit with 6 if the lock is held')
+    .option('--wait <time>', 'exit with 124 if not acquired within this time: 10s, 2m')
+    .option('--list', 'list the holder and the waiters')
     .option('--kazoo', 'share the lock with kazoo instead of Curator')
     .description('run a command while holding a lock')
     .action(async (path: string, child: string[], flags: LockFlags, command: Command) => {
@@ -64,6 +62,6 @@ export function registerLock(program: Command, context: Context): void {
   );
   command.addHelpText(
     'after',
-    '\nThe command finds its fencing token in CORRAL_TOKEN. Its exit code is ours; it is ended when the lock is lost.',
+    '\nThe command gets its fencing token in CORRAL_TOKEN, and is terminated if the lock is lost. corral exits with its exit code.',
   );
 }

@@ -1,5 +1,3 @@
-// corral queue put | take | peek | size | dead | revive: a queue whose items come again until somebody has done them.
-
 import type { Command } from 'commander';
 import type { Message } from '@corral/recipes';
 import { commandOf } from '../../lib/child.ts';
@@ -28,10 +26,10 @@ interface TakeFlags {
 /** Larger items are probed first, because a server may also have a low jute.maxbuffer. */
 const safeBytes = 8192;
 
-/** Items are bytes as they are; those that programs put as JSON are read as JSON text. */
+/** The identity codec. Items that programs enqueue as JSON are read as JSON text. */
 const bytes = { encode: (value: Uint8Array) => value, decode: (value: Uint8Array) => value.slice() };
 
-/** Text as it is; other bytes in base64, and then the result says so. */
+/** Valid UTF-8 as text; anything else in base64, marked by `encoding`. */
 function shown(value: Uint8Array | null): { value: string; encoding?: 'base64' } {
   const { data, encoding } = dataJson({ data: value ?? new Uint8Array(), hasData: true });
   return { value: data ?? '', ...(encoding === 'base64' ? { encoding } : {}) };
@@ -43,14 +41,14 @@ async function open({ client }: Task, path: string) {
 }
 
 export function registerQueue(program: Command, context: Context): void {
-  const queue = program.command('queue').description('items that come again until somebody has done them');
+  const queue = program.command('queue').description('a work queue with at-least-once delivery');
   registerPut(queue, context);
   registerTake(queue, context);
   registerPeek(queue, context);
   queue
     .command('size')
     .argument('<path>')
-    .description('items that are there, those in work included')
+    .description('count the items, including those being processed')
     .action(async (path: string, _options: unknown, command: Command) => {
       const globals = globalsOf(command);
       const size = await whileConnected(globals, context, async (task) => (await open(task, path)).size());
@@ -59,7 +57,7 @@ export function registerQueue(program: Command, context: Context): void {
   queue
     .command('dead')
     .argument('<path>')
-    .description('items that failed too often')
+    .description('list the dead letters: items that failed too often')
     .action(async (path: string, _options: unknown, command: Command) => {
       const globals = globalsOf(command);
       const found = await whileConnected(globals, context, async (task) => (await open(task, path)).deadLetters());
@@ -71,7 +69,7 @@ export function registerQueue(program: Command, context: Context): void {
     .command('revive')
     .argument('<path>')
     .argument('<name>', 'as `queue dead` shows it')
-    .description('put an item that failed too often back into the queue')
+    .description('move a dead letter back into the queue')
     .action(async (path: string, name: string, _options: unknown, command: Command) => {
       await withLargeItems(globalsOf(command), context, { path }, async (task) =>
         (await open(task, path)).revive(name),
@@ -101,8 +99,8 @@ function registerPut(queue: Command, context: Context): void {
     .argument('<path>')
     .argument('<item>', 'the text, - for standard input, @file for a file, @@x for @x')
     .option('--priority <n>', '0 to 999, smaller ones come first')
-    .option('--delay <time>', 'not before that')
-    .option('--key <text>', 'not if an item with this key is there')
+    .option('--delay <time>', 'delay delivery by this time')
+    .option('--key <text>', 'deduplication key: do nothing if an item with this key is queued')
     .description('add an item')
     .action(async (path: string, item: string, flags: PutFlags, command: Command) => {
       const globals = globalsOf(command);
@@ -116,7 +114,7 @@ function registerPut(queue: Command, context: Context): void {
         (await open(task, path)).put(value, options),
       );
       if (globals.output !== 'text') await printJson(context, globals.output, { path, added });
-      else if (!added) context.stderr.write(`an item with the key ${flags.key ?? ''} is there already\n`);
+      else if (!added) context.stderr.write(`an item with the key ${flags.key ?? ''} is already queued\n`);
     });
 }
 
@@ -125,9 +123,9 @@ function registerTake(queue: Command, context: Context): void {
     .command('take')
     .argument('<path>')
     .argument('[command...]', 'after --: gets the item on standard input')
-    .option('--wait <time>', 'end with 124 when there is none by then')
-    .option('--loop', 'one after the other, until interrupted')
-    .description('take an item; it is done when the command ends with 0, and comes again otherwise')
+    .option('--wait <time>', 'exit with 124 if no item arrives within this time')
+    .option('--loop', 'keep taking items until interrupted')
+    .description('take an item; it is acknowledged if the command exits with 0, and redelivered otherwise')
     .action(async (path: string, child: string[], flags: TakeFlags, command: Command) => {
       if (child.length > 0) commandOf(child);
       const code = await withLargeItems(globalsOf(command), context, { path }, (task) =>
@@ -141,8 +139,8 @@ function registerPeek(queue: Command, context: Context): void {
   queue
     .command('peek')
     .argument('<path>')
-    .option('--count <n>', 'how many', '10')
-    .description('show the next items, take none')
+    .option('--count <n>', 'number of items', '10')
+    .description('show the next items without taking them')
     .action(async (path: string, flags: { count: string }, command: Command) => {
       const globals = globalsOf(command);
       const limit = parseCount(flags.count);
@@ -170,20 +168,20 @@ async function take(task: Task, path: string, taking: Taking, context: Context):
         if (code === 0) await message.ack();
         else if (!message.signal.aborted) await message.nack();
       } catch (error) {
-        // Lost during an outage: the item comes again, to us or to somebody else.
+        // The claim was lost in an outage, so the item will be redelivered.
         if (taking.loop !== true || !message.signal.aborted) throw error;
-        context.stderr.write(line(`an item was lost on the way: ${(error as Error).message}`));
+        context.stderr.write(line(`lost the claim on an item, which will be redelivered: ${(error as Error).message}`));
       }
       if (taking.loop !== true) return code;
     }
-    // The loop ends quietly with its signal; whoever waited for an item is told that none came.
+    // `consume` ends without an error on abort, but a timeout must still fail the command.
     signal.throwIfAborted();
     return 0;
   };
   return waitFor(context, taking.wait, work);
 }
 
-/** Without a command the item is printed, which counts as done once somebody has it. */
+/** Without a command, prints the item. It may be acknowledged only after stdout is flushed. */
 async function deliver(
   { value: item, attempts, signal }: Message<Uint8Array>,
   path: string,

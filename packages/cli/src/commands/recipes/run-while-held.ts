@@ -1,5 +1,4 @@
-// The common part of lock, elect, semaphore and barrier: they wait for a hold, run the user's command while they have
-// it, and end the command as soon as they lose it.
+// Shared by the recipe commands: acquire, run the user's command, and terminate it if the lock, term or permit is lost.
 
 import { constants } from 'node:os';
 import { limits } from '@corral/protocol';
@@ -20,8 +19,8 @@ const interruptedCode = ({ reason }: AbortSignal): number =>
   );
 
 /**
- * For as long as it takes: the client survives broken links, which are told, and holds end with its session.
- * Recipes retry after a lost connection, so the server must accept `maxRequestBytes`, or they would retry forever.
+ * Runs `work` on a client that keeps reconnecting, and logs outages. Recipes retry after a connection loss, so the
+ * server must accept `maxRequestBytes`, or they would retry forever.
  */
 export const whileConnected = <T>(
   globals: GlobalOptions,
@@ -32,7 +31,7 @@ export const whileConnected = <T>(
   const reporting = (task: Task): Promise<T> => {
     let isAway = false;
     task.client.on('state', (state) => {
-      if (state === 'suspended') stderr.write('corral: no server answers; it goes on when one does\n');
+      if (state === 'suspended') stderr.write('corral: connection lost; reconnecting\n');
       else if (isAway && state === 'connected') stderr.write('corral: connected again\n');
       isAway = state === 'suspended' || state === 'lost';
     });
@@ -41,7 +40,7 @@ export const whileConnected = <T>(
   return withClient(globals, 'until interrupted', reporting, { maxRequestBytes });
 };
 
-/** Waits for something. `--wait` limits that: then it throws a TimeoutError, and Ctrl-C ends the program. */
+/** Runs `work` until --wait expires (OperationTimeout) or a signal arrives (exit code 128 + signal). */
 export async function waitFor<T>(
   context: Context,
   wait: string | undefined,
@@ -54,7 +53,7 @@ export async function waitFor<T>(
   } catch (error) {
     if (interrupted.aborted) throw new ChildEnded(interruptedCode(interrupted));
     if (limit.some(({ aborted }) => aborted))
-      throw new CodedError('OperationTimeout', `nothing came of it within ${wait!}`);
+      throw new CodedError('OperationTimeout', `timed out after ${wait!}`);
     throw error;
   }
 }
@@ -66,29 +65,26 @@ interface Held {
   readonly input?: Uint8Array;
 }
 
-/**
- * Runs the command during a hold and returns its exit code, which is never 0 if the command was ended. Facts about the
- * hold are in its environment.
- */
+/** Runs the command with CORRAL_PATH and CORRAL_TOKEN set. Returns its exit code, which is never 0 if `signal` aborted. */
 export async function runHeld(
   command: readonly string[],
   { signal, token, input }: Held,
   what: string,
   context: Context,
 ): Promise<number> {
-  // The signal that asked for the end before there was a command to pass it to.
+  // A signal may have arrived before there was a child to forward it to.
   const interrupted = context.interrupted();
   if (interrupted.aborted) return interruptedCode(interrupted);
   const env = { ...context.env, CORRAL_PATH: what, ...(token === undefined ? {} : { CORRAL_TOKEN: hex(token) }) };
   const code = await runChild(command, { signal, env, ...(input === undefined ? {} : { input }) });
   if (signal.aborted) {
     const reason = signal.reason instanceof Error ? signal.reason.message : 'unknown';
-    context.stderr.write(`corral: ${what} is lost (${reason}): the command was ended\n`);
+    context.stderr.write(`corral: ${what} is lost (${reason}): the command was terminated\n`);
   }
   return signal.aborted && code === 0 ? exitCodes.failed : code;
 }
 
-/** The end of the program with the code of the command. */
+/** Makes corral exit with the child's exit code. */
 export function endWith(code: number): void {
   if (code !== 0) throw new ChildEnded(code);
 }

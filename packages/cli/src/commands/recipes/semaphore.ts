@@ -1,5 +1,3 @@
-// corral semaphore <path> -n 3 -- command: runs a command while fewer than n others do.
-
 import type { Command } from 'commander';
 import { commandOf } from '../../lib/child.ts';
 import type { Context } from '../../lib/context.ts';
@@ -22,16 +20,16 @@ export function registerSemaphore(program: Command, context: Context): void {
     .command('semaphore')
     .argument('<path>')
     .argument('[command...]', 'after --')
-    .option('-n, --permits <n>', 'how many there are; everybody gives the same number', '1')
-    .option('--take <n>', 'how many this command needs', '1')
-    .option('--wait <time>', 'end with 124 when it is not our turn by then')
-    .option('--list', 'who has permits')
-    .description('run a command while holding one of a number of permits')
+    .option('-n, --permits <n>', 'total permits; all clients must use the same number', '1')
+    .option('--take <n>', 'permits to acquire', '1')
+    .option('--wait <time>', 'exit with 124 if not acquired within this time')
+    .option('--list', 'list the holders')
+    .description('run a command while holding permits of a semaphore')
     .action(async (path: string, child: string[], flags: SemaphoreFlags, command: Command) => {
       const globals = globalsOf(command);
       if (flags.list !== true) commandOf(child, ', or --list to see who has permits');
       const [permits, take] = [parseCount(flags.permits), parseCount(flags.take)];
-      if (take < 1 || take > permits) throw new UsageError(`--take ${take} of ${permits} permits cannot be`);
+      if (take < 1 || take > permits) throw new UsageError(`--take ${take}: expected 1 to ${permits}, the number of permits`);
       const { semaphore } = await import('@corral/recipes');
       const code = await whileConnected(globals, context, async ({ client }) => {
         const shared = semaphore(client, path, { permits });

@@ -33,17 +33,17 @@ interface Flags {
 type Edit = (before: AccessDocument, words: readonly string[], password: string | undefined) => AccessDocument;
 
 export function registerAccess(program: Command, context: Context): void {
-  const access = program.command('access').description('give roles permissions on subtrees');
+  const access = program.command('access').description('manage role-based permissions on subtrees');
   const editing = (usage: string, description: string, edit: Edit): Command =>
     access
       .command(usage)
       .description(description)
       .option('-n, --dry-run', 'print the rules as they would be, and change nothing')
-      .option('--force', 'go ahead even if you could not change the rules afterwards')
+      .option('--force', 'apply the change even if it locks you out of the rules')
       .action((...args: unknown[]) => carryOut(context, args.at(-1) as Command, edit));
   access
     .command('list')
-    .description('the roles, with their members and rules')
+    .description('list the roles, with their members and rules')
     .action(async (_options: unknown, command: Command) => {
       await list(context, command, (await withClient(globalsOf(command), 'one command', readRules)).document);
     });
@@ -55,7 +55,7 @@ export function registerAccess(program: Command, context: Context): void {
   editing('revoke <role> <path>', 'remove a rule, so that the next one above it applies', revoke);
   editing('bind <role> <who>', 'add world, digest:USER, sasl:NAME, x509:SUBJECT or ip:RANGE to a role', bind).option(
     '--password-env <variable>',
-    'where the password of a digest user is',
+    'environment variable that holds the password of a digest user',
   );
   editing('unbind <role> <who>', 'remove a member from a role', unbind);
   editing('enable', 'enforce the rules, and deny everything that they do not grant', (rules) => ({
@@ -122,7 +122,7 @@ function memberFor(document: AccessDocument, who: string, password: string | und
     password === undefined ? membersNamed(document, who).at(0) : `digest:${digestId(`${user}:${password}`)}`;
   if (member !== undefined) return member;
   throw new UsageError(
-    `anybody can log in as ${who}, so the rule needs the password: add --password-env, or bind the output of corral acl hash`,
+    `any client can log in as ${who}, so the rule needs the password: add --password-env, or bind the output of corral acl hash`,
   );
 }
 
@@ -158,11 +158,11 @@ function warningsOf(document: AccessDocument): string[] {
   const isOpen = new AccessRules(document).grants([], perms.admin, accessPath);
   return [
     ...idle.map(([role]) => `warning: role ${role} has members, but no rules`),
-    ...(isOpen ? [`warning: anybody can change the rules, because world has admin on ${accessPath}`] : []),
+    ...(isOpen ? [`warning: any client can change the rules, because world has admin on ${accessPath}`] : []),
   ];
 }
 
-/** Foresees a lock-out by the names of the caller's identities. */
+/** A dry run. Predicts a lockout from the identity names that whoAmI returns. */
 async function rehearse(task: Task, change: Change): Promise<AccessDocument> {
   const next = change((await readRules(task)).document);
   encodeRules(next);

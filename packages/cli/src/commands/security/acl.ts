@@ -1,5 +1,3 @@
-// corral acl get | set | add | remove | hash: who may do what with a node.
-
 import type { Command } from 'commander';
 import type { Acl, AclName } from '@corral/client';
 import { perms } from '@corral/protocol';
@@ -17,11 +15,11 @@ import type { Task } from '../../connection/with-client.ts';
 import { passwordIn } from '../../lib/values.ts';
 
 export function registerAcl(program: Command, context: Context): void {
-  const acl = program.command('acl').description('show and change access lists');
+  const acl = program.command('acl').description('show and change ACLs');
   acl
     .command('get')
     .argument('<path>')
-    .description('print the access list of a node, one rule a line')
+    .description('print the ACL of a node, one entry per line')
     .action(async (path: string, _options: unknown, command: Command) => {
       const globals = globalsOf(command);
       const { acl: found, stat } = await withClient(globals, 'one command', ({ client, call }) =>
@@ -34,8 +32,8 @@ export function registerAcl(program: Command, context: Context): void {
     .command('set')
     .argument('<path>')
     .argument('<rules>', `scheme:id:perms,... or ${aclNames.join(', ')}`)
-    .option('-R, --recursive', 'for everything below it, too')
-    .description('replace the access list')
+    .option('-R, --recursive', 'also for all descendants')
+    .description('replace the ACL')
     .action((path: string, rules: string, _flags: unknown, command: Command) => setAcl(path, rules, command, context));
   changing(acl, 'add', 'add a rule, or replace the one for the same identity', (before, rule) => [
     ...before.filter((other) => !isSameIdentity(other, rule)),
@@ -51,8 +49,8 @@ export function registerAcl(program: Command, context: Context): void {
     .command('hash')
     .argument('<user:password>')
     .option('--algorithm <name>', 'the DigestAuthenticationProvider.digestAlg of the servers, if it is not SHA1')
-    .description('the id that stands for a user of the digest scheme in access lists')
-    .option('--password-env <variable>', 'where the password is; the argument is then only the user')
+    .description('print the digest id of a user, for use in ACLs')
+    .option('--password-env <variable>', 'environment variable that holds the password; the argument is then only the user')
     .action(async (user: string, { passwordEnv, algorithm }: HashFlags, command: Command) => {
       if (passwordEnv !== undefined && user.includes(':'))
         throw new UsageError('with --password-env, give only the user');
@@ -86,7 +84,7 @@ function changing(acl: Command, name: string, description: string, change: (befo
         const { acl: before, stat } = await client.getAcl(path, call);
         const after = change([...before], rule);
         if (after.length === 0)
-          throw new UsageError('nobody could reach the node any more: a list needs one rule at least');
+          throw new UsageError('cannot remove the last entry: an ACL must not be empty');
         checkAdminHashes(after);
         await client.setAcl(path, after, { version: stat.aversion, ...call });
       });
@@ -100,7 +98,7 @@ async function setAcl(path: string, rules: string, command: Command, context: Co
   const { recursive = false } = command.opts<{ recursive?: boolean }>();
   await withClient(globals, 'one command', async (task) => {
     const paths = recursive ? await checkedPaths(task, path, wanted, context) : [path];
-    const question = `Replace the access lists of ${paths.length} nodes`;
+    const question = `Replace the ACLs of ${paths.length} nodes`;
     if (paths.length > 1 && !(await confirmed(context, globals, question))) return;
     await countingChanges(context, paths.length, async (onDone) => {
       for (const target of paths) {
@@ -119,7 +117,7 @@ function checkAdminHashes(acl: readonly Acl[]): void {
     admins.every(({ scheme, id }) => scheme === 'digest' && !/:[A-Za-z\d+/]{22,}={0,2}$/.test(id))
   )
     throw new UsageError(
-      'no rule with the admin permission has a valid digest hash, so nobody could change the ACL again: ' +
+      'no rule with the admin permission has a valid digest hash, so no client could change the ACL again: ' +
         'use the output of corral acl hash user:password',
     );
 }

@@ -1,4 +1,4 @@
-// The folder of a certificate authority, as `corral certs` and `corral init` keep it.
+// The directory of a certificate authority (CA), used by `corral certs` and `corral init`.
 
 import { createPrivateKey } from 'node:crypto';
 import type { X509Certificate } from 'node:crypto';
@@ -45,20 +45,20 @@ export class CertificateFolder {
     await writeWhole(this.crlFile, await revocationList(authority, []));
   }
 
-  /** Holders of certificates. */
+  /** The names that have a key store in this directory. */
   names(): string[] {
     this.#mustExist();
     const files = readdirSync(this.#dir).filter((file) => file.endsWith('.pem'));
     return files.map((file) => file.slice(0, -'.pem'.length)).filter(isName);
   }
 
-  /** The key store of a holder. */
+  /** The path of the key store for `name`. */
   fileOf(name: string): string {
     if (isName(name)) return join(this.#dir, `${name}.pem`);
     throw new UsageError(`"${name}": a name has up to 64 letters, digits and . _ @ -, and is not ca, crl or issued`);
   }
 
-  /** Throws unless this authority has issued it: a file that somebody put here must not get signed by a renewal. */
+  /** Throws unless this CA issued the certificate, so that a renewal never signs a planted file. */
   certificateOf(name: string): X509Certificate {
     const [certificate] = readCertificates({ file: this.fileOf(name) });
     if (this.#issuedTo(name).some(({ raw }) => raw.equals(certificate.raw))) return certificate;
@@ -75,7 +75,7 @@ export class CertificateFolder {
     return file;
   }
 
-  /** Removes the key store too, or the next renewal would bring its holder back. */
+  /** Also deletes the key store, or the next renewal would issue a valid certificate again. */
   async revoke(name: string): Promise<void> {
     const certs = this.#issuedTo(name).map(String);
     const list = await revocationList(this.#authority(), certs, readPem(this.crlFile));
@@ -109,7 +109,7 @@ export class CertificateFolder {
   #mustExist(): void {
     if (!this.exists)
       throw new UsageError(
-        `${this.#dir} has no authority; name its folder with --dir (corral init makes certs/members and certs/clients), or make one with corral certs init`,
+        `${this.#dir} has no authority; name its directory with --dir (corral init makes certs/members and certs/clients), or make one with corral certs init`,
       );
   }
 }

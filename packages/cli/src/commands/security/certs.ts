@@ -1,4 +1,4 @@
-// corral certs init | issue | renew | revoke | inspect: a certificate authority in a folder, without openssl or keytool.
+// corral certs: a small certificate authority that needs neither openssl nor keytool.
 
 import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
@@ -28,10 +28,10 @@ type Verb = (
 ) => Promise<readonly string[]>;
 
 export function registerCerts(program: Command, context: Context): void {
-  const certs = program.command('certs').description('make, renew and inspect certificates for TLS');
+  const certs = program.command('certs').description('issue, renew and inspect TLS certificates');
   const verb = (usage: string, description: string, run: Verb): Command => {
     const command = certs.command(usage).description(description);
-    return command.option('--dir <folder>', 'folder of the authority', 'certs').action(async () => {
+    return command.option('--dir <dir>', 'directory of the certificate authority', 'certs').action(async () => {
       const flags = command.opts<Flags>();
       const { CertificateFolder } = await import('./ca-directory.ts');
       const folder = new CertificateFolder(flags.dir);
@@ -45,13 +45,13 @@ export function registerCerts(program: Command, context: Context): void {
       await folder.create(parseDays(days));
       return [folder.caFile];
     },
-  ).option('--days <n>', 'how long it is valid', '3650');
+  ).option('--days <n>', 'validity in days', '3650');
   verb('issue <name>', 'write the key store <name>.pem, for the identity x509:CN=<name>', issue)
     .option('--hosts <a,b>', 'names and addresses of a server; a client needs none')
-    .option('--days <n>', 'how long it is valid', '730');
+    .option('--days <n>', 'validity in days', '730');
   verb('renew [names...]', 'replace these key stores, or all; servers load them without a restart', renew)
-    .option('--hosts <a,b>', 'other names and addresses than before')
-    .option('--days <n>', 'how long they are valid (default: as long as before)');
+    .option('--hosts <a,b>', 'new host names and addresses')
+    .option('--days <n>', 'validity in days (default: unchanged)');
   verb(
     'revoke <name>',
     'add all certificates of a holder to crl.pem, and delete its key store',
@@ -64,9 +64,9 @@ export function registerCerts(program: Command, context: Context): void {
       return [];
     },
   );
-  verb('inspect [files...]', 'show the certificates of the folder, or of PEM, PKCS12 and JKS files', (folder, files) =>
+  verb('inspect [files...]', 'show the certificates in --dir, or of PEM, PKCS12 and JKS files', (folder, files) =>
     Promise.resolve(files.length > 0 ? files : [folder.caFile, ...folder.names().map((name) => folder.fileOf(name))]),
-  ).option('--password-env <variable>', 'where the password of the files is');
+  ).option('--password-env <variable>', 'environment variable that holds the password of the files');
   examples(
     certs,
     'certs init',
@@ -90,7 +90,7 @@ const renew: Verb = async (folder, names, { hosts, days }) => {
     throw new UsageError('--hosts is for one certificate: corral certs renew NAME --hosts a,b');
   const requests = (names.length > 0 ? names : folder.names()).map((name) => {
     const old = folder.certificateOf(name);
-    // A certificate begins a day before it is issued.
+    // Certificates are backdated by one day.
     const daysBefore = Math.max(1, daysUntil(Date.parse(old.validTo), Date.parse(old.validFrom)) - 1);
     return {
       name,

@@ -19,11 +19,11 @@ interface Flags {
 }
 
 export function registerUsers(program: Command, context: Context): void {
-  const users = program.command('users').description('keep the file of users that log in by SASL');
+  const users = program.command('users').description('manage the SASL users file');
   const verb = (usage: string, description: string): Command =>
     users.command(usage).description(description).option('--file <path>', 'the setting sasl.usersFile', 'users');
   verb('add <name>', 'add a user, or change a password; prints a random password unless one is given')
-    .option('--password-env <variable>', 'where the password is')
+    .option('--password-env <variable>', 'environment variable that holds the password')
     .action(async (username: string, { file, passwordEnv }: Flags, command: Command) => {
       if (!/^[\p{L}\d_][\p{L}\d_./@-]{0,127}$/u.test(username))
         throw new UsageError(`"${username}": a name has up to 128 letters, digits and _ . / @ -`);
@@ -41,14 +41,14 @@ export function registerUsers(program: Command, context: Context): void {
     const rows = names.map((username) => ({ username }));
     await report(context, globalsOf(command).output, { value: names, rows, text: () => lines(names) });
   });
-  verb('rm <name>', 'remove a user; connections that are open stay').action(async (name: string, { file }: Flags) => {
+  verb('rm <name>', 'remove a user; open connections are not closed').action(async (name: string, { file }: Flags) => {
     if (!readUsersFile(file).has(name)) throw new UsageError(`${file} has no user ${name}`);
     await replaceUser(file, name, '');
   });
   examples(users, 'users add bob', 'users add app --password-env APP_PASSWORD', 'users ls', 'users rm bob');
 }
 
-/** Keeps comments. */
+/** Replaces or removes the user's line, and preserves comments. */
 async function replaceUser(file: string, name: string, line: string): Promise<void> {
   const before = existsSync(file) ? (decodeFile(file, readFileSync(file)).match(/.+/g) ?? []) : [];
   const others = before.filter((other) => !other.trim().startsWith(`${name}:`));

@@ -1,4 +1,4 @@
-// A background process that outlives this one, and the file with its id.
+// Starts a detached process, and manages its pid file.
 
 import { spawn } from 'node:child_process';
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
@@ -6,22 +6,22 @@ import { basename, dirname } from 'node:path';
 import { isSea } from 'node:sea';
 
 export interface Launched {
-  /** Null while it runs. */
+  /** Null while the process is running. */
   readonly exitCode: () => number | null;
-  /** The end of its output, with the reason when it has ended. */
+  /** The spawn error, if any, and the last lines of output. */
   readonly lastWords: () => string;
 }
 
 interface LaunchOptions {
   readonly cwd: string;
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** Gets all that it writes, behind what is there. */
+  /** The file to which stdout and stderr are appended. */
   readonly log: string;
   readonly pidFile: string;
 }
 
 const wordsMax = 10;
-/** From the start of a process to the file with its number. */
+/** Tolerance when comparing a process's start time with the mtime of its pid file. */
 const startMs = 5000;
 /** Unit of start times in /proc, on every machine that Node supports. */
 const ticksPerSecond = 100;
@@ -57,8 +57,8 @@ export function readPid(file: string): number | undefined {
 export const removePid = (file: string): void => rmSync(file, { force: true });
 
 /**
- * Whether a process is `corral server`, under whatever name that is called. With a file: and whether it is older than that
- * file. Systems without /proc do not tell, and the process is believed.
+ * True if the process is `corral server` or zkServer, and started before the file `writtenAfter` was written. Without
+ * /proc, any live process passes.
  */
 export function isServer(pid: number, writtenAfter?: string): boolean {
   if (!existsSync('/proc/self/cmdline')) return isAlive(pid);
@@ -76,7 +76,7 @@ export function isServer(pid: number, writtenAfter?: string): boolean {
   }
 }
 
-/** Milliseconds since 1970. */
+/** Start time in Unix milliseconds. */
 function startedAt(pid: number): number {
   const boot = Number(/^btime (\d+)$/m.exec(readFileSync('/proc/stat', 'utf8'))?.[1]);
   return (boot + Number(factsOf(pid)[19]) / ticksPerSecond) * 1000;
@@ -95,7 +95,7 @@ export function isAlive(pid: number): boolean {
     if ((error as NodeJS.ErrnoException).code !== 'EPERM') return false;
   }
   try {
-    // One that has ended stays until its parent looks.
+    // A zombie has exited, but stays listed until its parent reaps it.
     return factsOf(pid)[0] !== 'Z';
   } catch {
     return !existsSync('/proc/self/stat');

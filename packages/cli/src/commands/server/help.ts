@@ -1,4 +1,4 @@
-// The server's line in the help. main.ts runs the command itself; see server.ts.
+// The help entry of `corral server`. main.ts dispatches the command to server.ts.
 
 import type { Command } from 'commander';
 import { examples } from '../../lib/verb.ts';

@@ -1,5 +1,5 @@
-// corral server [verb] [zoo.cfg] [-Dname=value ...]: loaded by main.ts alone, so that nothing but the server starts with it.
-// The verbs are those of zkServer.sh, and bring their own code.
+// corral server [verb] [zoo.cfg] [-Dname=value ...]. main.ts loads it directly, without the rest of the CLI. The verbs
+// of zkServer.sh load on demand.
 
 import { runServer } from '@corral/server';
 import type { Service } from './verbs.ts';
@@ -25,7 +25,7 @@ export async function server({ argv, ...service }: Service): Promise<number> {
   }
 }
 
-/** Called as zkServer. */
+/** The entry point when the program is invoked as zkServer. */
 export async function zkServer(service: Service): Promise<number> {
   const { parseZkServer, zkServerUsage } = await import('./zk-server.ts');
   const line = parseZkServer(service.argv, service.context.env);

@@ -1,5 +1,5 @@
-// corral server start | stop | restart | status | ...: a server in the background, as zkServer.sh runs one, with its words, its
-// pid file and its exit codes. Service managers do better: they run `corral server` in the foreground.
+// corral server start | stop | restart | status: a background server with the messages, pid file and exit codes of
+// zkServer.sh. Under a service manager, run `corral server` in the foreground instead.
 
 import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -25,7 +25,7 @@ export interface Service {
 }
 
 const pollMs = 100;
-/** After that it runs, and takes its time to load what it has. */
+/** A process that is still alive after this time counts as started; it may still be loading data. */
 const startMsMax = 10_000;
 const stopMsMax = 60_000;
 const askMs = 3000;
@@ -61,12 +61,12 @@ const quoted = (word: string): string => (/^[\w@%+=:,./-]+$/.test(word) ? word :
 const pidFileOf = ({ dataDir }: Config, { cwd, context }: Service): string =>
   context.env['ZOOPIDFILE'] ?? join(resolve(cwd, dataDir), 'zookeeper_server.pid');
 
-/** The user of the directory: a process, an unknown one, or none. */
+/** The process that holds the data directory: 'unnamed' if its pid is unknown, null if there is none. */
 type Running = { readonly pid: number } | 'unnamed' | null;
 
 /**
- * The lock of the directory tells, whatever a pid file says: that may be lost, or old, and name a stranger by now. Only where
- * directories have no locks the file counts, if its process is a server that is older than the file.
+ * Trusts the directory lock over the pid file, which may be missing or stale. The pid file is used only where locks are
+ * unsupported.
  */
 async function running(config: Config, service: Service): Promise<Running> {
   const holder = await dataDirHolder(resolve(service.cwd, config.dataDir));
@@ -86,7 +86,7 @@ async function start(config: Config, service: Service): Promise<number> {
     context.stdout.write(`already running${found === 'unnamed' ? '' : ` as process ${found.pid}`}.\n`);
     return exitCodes.failed;
   }
-  // Its answers would be taken for those of the one that is started here.
+  // Another server on the port would make the startup check succeed by mistake.
   if ((await answers(config)) !== undefined) {
     context.stdout.write('FAILED TO START\n');
     context.stderr.write(
@@ -109,7 +109,7 @@ async function start(config: Config, service: Service): Promise<number> {
   }
   removePid(pidFileOf(config, service));
   context.stdout.write('FAILED TO START\n');
-  context.stderr.write(`${server.lastWords()}${log} has all of it\n`);
+  context.stderr.write(`${server.lastWords()}see ${log} for the full log\n`);
   return exitCodes.failed;
 }
 
@@ -121,20 +121,20 @@ async function stop(config: Config, service: Service): Promise<number> {
   if (found === null) {
     const old = readPid(file);
     const stranger =
-      old !== undefined && isAlive(old) ? `; process ${old}, which that file names, is not a server of it` : '';
+      old !== undefined && isAlive(old) ? `; process ${old}, which that file names, is not the server of this data directory` : '';
     removePid(file);
     return say(context, `no zookeeper to stop (could not find a process of ${file})${stranger}`);
   }
   const advice = 'stop it where it was started: its container, its service manager, its program';
   if (found === 'unnamed') {
     context.stdout.write('FAILED\n');
-    context.stderr.write(`a server runs on ${config.dataDir} and does not say as which process: ${advice}\n`);
+    context.stderr.write(`a server runs on ${config.dataDir} with an unknown process id: ${advice}\n`);
     return exitCodes.failed;
   }
   const { pid } = found;
   if (!isServer(pid)) {
     context.stdout.write('FAILED\n');
-    context.stderr.write(`process ${pid} runs a server on ${config.dataDir} among other things: ${advice}\n`);
+    context.stderr.write(`process ${pid} is a program with an embedded server on ${config.dataDir}: ${advice}\n`);
     return exitCodes.failed;
   }
   try {

@@ -1,4 +1,4 @@
-// The command line of zkServer.sh: [--config <folder>] verb [zoo.cfg]. A name of a file counts in the folder, too.
+// Parses the arguments of zkServer.sh: [--config <dir>] verb [zoo.cfg]. The file is also looked up in <dir>.
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ export interface ZkServerLine {
   readonly argv: readonly string[];
 }
 
-/** Undefined for a line that zkServer.sh answers with its usage. */
+/** Undefined for arguments on which zkServer.sh prints its usage. */
 export function parseZkServer(
   words: readonly string[],
   env: Readonly<Record<string, string | undefined>>,

@@ -1,4 +1,4 @@
-// `corral sim --play`: an ensemble on the desk. It carries out each command that is typed, and reports the consequences.
+// `corral sim --play`: an interactive simulator that runs each typed statement and prints the resulting events.
 
 import { createInterface } from 'node:readline';
 import { Lab, ScenarioError } from '@corral/sim';
@@ -6,12 +6,12 @@ import type { Context } from '../../lib/context.ts';
 import { linesOf } from '../../lib/lines.ts';
 import { tableText } from '../../lib/text-table.ts';
 
-/** So many events without any that is told: the servers only say that they are alive. */
+/** After this many events without output, the ensemble is idle except for heartbeats. */
 const quietEventsMax = 5000;
 
-const help = `Enter     until the next thing happens
-back      takes the last line back; back 3, the last three
-state     what every server is
+const help = `Enter     run until the next event
+back      undo the last line; back 3 undoes three
+state     show the state of every server
 quit
 Everything else is a statement of the scenario language:
 ${Lab.statements.map((usage) => `  ${usage}`).join('\n')}`;
@@ -35,11 +35,11 @@ export async function playLab(boot: string, context: Context): Promise<void> {
       print(line === '' ? next(lab) : lab.do(line));
     }
     const { violation } = lab.state;
-    if (violation !== undefined) stdout.write(`A rule is broken, and nothing happens any more: ${violation}\n`);
+    if (violation !== undefined) stdout.write(`The simulation stopped on an invariant violation: ${violation}\n`);
   };
   const input = terminal === undefined ? undefined : createInterface({ ...terminal, terminal: true, prompt: '> ' });
   if (input !== undefined)
-    stdout.write(`${describe(lab)}\nhelp says what to write; Enter lets the next thing happen.\n`);
+    stdout.write(`${describe(lab)}\nType help for the commands, or press Enter for the next event.\n`);
   input?.prompt();
   for await (const line of input ?? linesOf(context.stdin)) {
     if (input === undefined) stdout.write(`> ${line}\n`);
@@ -55,13 +55,13 @@ export async function playLab(boot: string, context: Context): Promise<void> {
   input?.close();
 }
 
-/** Lets events happen until there is something to tell. */
+/** Steps until an event produces output. */
 function next(lab: Lab): readonly string[] {
   for (let events = 0; events < quietEventsMax; events++) {
     const told = lab.step();
     if (told.length > 0) return told;
   }
-  return ['nothing new: the servers only say that they are alive'];
+  return ['nothing new: only heartbeats'];
 }
 
 function describe({ state }: Lab): string {
@@ -70,5 +70,5 @@ function describe({ state }: Lab): string {
     return [name, role, `${epoch}`, isServing ? 'yes' : 'no', applied, durable];
   });
   const text = tableText([['server', 'role', 'epoch', 'serves', 'in memory to', 'on disk to'], ...rows]);
-  return `${text}decided to ${state.decided}, after ${state.now} ms`;
+  return `${text}committed to ${state.decided}, after ${state.now} ms`;
 }

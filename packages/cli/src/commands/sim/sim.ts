@@ -1,5 +1,5 @@
-// `corral sim`: one run of a simulated ensemble, by its seed. The same seed does the same on every machine, so a failure
-// that a campaign of thousands has found can be watched again, line by line. `corral sim --scenario FILE` plays a script.
+// corral sim: runs one seed or scenario of the deterministic simulator. A seed gives the same run on every machine, so
+// any failure of a campaign can be replayed.
 
 import { basename } from 'node:path';
 import {
@@ -51,9 +51,9 @@ export function registerSim(program: Command, context: Context): void {
   const command = program
     .command('sim')
     .description(
-      'run a simulated ensemble with faults, by seed; every rule of the protocol is checked after every event',
+      'simulate an ensemble under faults, checking all invariants after every event',
     )
-    .option('--seed <number>', 'which run', parseSeed)
+    .option('--seed <number>', 'seed of the random run', parseSeed)
     .addOption(
       new Option(
         '--scenario <file>',
@@ -66,13 +66,13 @@ export function registerSim(program: Command, context: Context): void {
         'defect',
       ]),
     )
-    .option('--html <file>', 'with --scenario: also draw the packets, as a page with a slider')
+    .option('--html <file>', 'with --scenario: also write an interactive sequence diagram')
     .option('--defect <name>', 'in a clone: apply the patch of a known defect (repeatable)', collect, [])
-    .option('--knobs <list>', 'name=value,... instead of what the seed draws: voters=5,tickMs=100', '')
-    .option('--only <steps>', 'leave out all other steps that the seed draws: write1,crash0, or nothing')
+    .option('--knobs <list>', 'override parameters that the seed picks: voters=5,tickMs=100', '')
+    .option('--only <steps>', 'run only these steps of the seed: write1,crash0, or nothing')
     .option('--long', 'a run of up to 200,000 events')
-    .option('--shrink', 'cut a run that breaks a rule down to what it needs to break it')
-    .option('--verbose', 'tell what every server does')
+    .option('--shrink', 'reduce a failing run to the steps that it needs to fail')
+    .option('--verbose', 'log what every server does')
     .action(async (options: SimOptions) => {
       if (command.optsWithGlobals().output !== 'text') throw new UsageError('sim prints text only; leave out --output');
       const { seed, scenario, html, play: boot } = options;
@@ -81,7 +81,7 @@ export function registerSim(program: Command, context: Context): void {
       if (boot !== undefined) await playLab(boot === true ? 'boot A B C' : boot, context);
       else if (scenario !== undefined) await playScenario(scenario, options, context);
       else if (seed !== undefined) await simulate(seed, options, context);
-      else throw new UsageError('say which run: --seed NUMBER, --scenario FILE or --play');
+      else throw new UsageError('specify --seed NUMBER, --scenario FILE or --play');
     });
   examples(
     command,
@@ -96,7 +96,7 @@ export function registerSim(program: Command, context: Context): void {
   command.addHelpText('after', '\nPrints one line about the run; exit code 1 when a rule was broken.');
 }
 
-/** Prints what happens; fails when something does not come as the script says. */
+/** Prints the transcript. Throws if an expectation of the scenario fails. */
 async function playScenario(file: string, { html, defect }: SimOptions, context: Context): Promise<void> {
   const linked = linkedScenario(file);
   const name = linked === undefined ? file : 'the link';
@@ -106,7 +106,7 @@ async function playScenario(file: string, { html, defect }: SimOptions, context:
   const { transcript, trace, failure } = recording ?? sim.runScenario(text);
   const isCaught = violation?.test(failure ?? '') ?? false;
   context.stdout.write(isCaught ? transcript.replace(/^ {4}FAILED:/m, '    caught:') : transcript);
-  // It is no part of the transcript, which stays the same when something takes a millisecond longer.
+  // The hash goes to stderr, so that the transcript is stable under small timing changes.
   context.stderr.write(`trace hash ${trace}\n`);
   if (recording !== undefined)
     await writeWhole(
@@ -124,7 +124,7 @@ function linkedScenario(link: string): string | undefined {
   if (scenario === undefined && /^(https?|file):/.test(link))
     throw new UsageError('the link has no scenario; copy it from the explorer, and put it in quotes');
   if (scenario === undefined) return undefined;
-  // A link may come from anybody, so it first has to pass the limits of the explorer.
+  // Links are untrusted, so the explorer's limits apply.
   const writes = [...scenario.matchAll(/^ *puts +(\d+)/gm)].reduce((sum, [, count]) => sum + Number(count), 0);
   if (writes > labLimits.moments)
     throw new Error(`the link has ${writes} writes, but a run has at most ${labLimits.moments} events; use a file`);

@@ -1,4 +1,4 @@
-// corral import-zk <dataDir> <to>: the data of a stopped ZooKeeper into a folder for Corral. The original stays as it is.
+// corral import-zk <dataDir> <to>: copies the data of a stopped ZooKeeper. The source is never modified.
 
 import { isUnused, planImport, runImport } from '@corral/server';
 import type { DataDirectories } from '@corral/server';
@@ -27,7 +27,7 @@ export function registerImportZk(program: Command, context: Context): void {
     .argument('<to>', 'a new dataDir, for corral server')
     .option('--data-log-dir <dir>', 'its dataLogDir, when that is another directory')
     .option('--to-log-dir <dir>', 'a new dataLogDir, if it should be another directory')
-    .option('-n, --dry-run', 'read everything, say what would be copied, copy nothing')
+    .option('-n, --dry-run', 'validate and list the files without copying them')
     .description('copy the snapshots and logs of ZooKeeper, and check that a server starts on the copy')
     .action((from: string, to: string, flags: ImportFlags, command: Command) => {
       const source = existing({ dataDir: from, dataLogDir: flags.dataLogDir });
@@ -48,13 +48,13 @@ async function importZk(
   globals: GlobalOptions,
   context: Context,
 ): Promise<void> {
-  if (!isUnused(to)) throw new UsageError(`${to.dataDir} is in use: give a folder that is empty or not there yet`);
+  if (!isUnused(to)) throw new UsageError(`${to.dataDir} is in use: give an empty or new directory`);
   const plan = planImport(from, to);
   const { starts, refused, lastZxid } = plan.diagnosis;
   if (plan.copies.length === 0)
     throw new UsageError(`${from.dataDir} holds no data of ZooKeeper: no version-2 with files`);
   if (!starts) {
-    const what = `corral doctor --data-dir ${shellWord(from.dataDir)} tells all of it`;
+    const what = `corral doctor --data-dir ${shellWord(from.dataDir)} shows the details`;
     throw new ProblemsFound(
       `no server could start on ${from.dataDir}: ${refused?.problem ?? 'it is damaged'}; ${what}`,
     );
@@ -81,7 +81,7 @@ async function importZk(
   });
   context.stderr.write(`${counted(value.files, 'file')}, as of ${value.zxid}${dryRun ? '; nothing was copied' : ''}\n`);
   if (dryRun) return;
-  // No server serves the data of a member alone.
+  // A standalone server refuses to start on the data of an ensemble member.
   const next = plan.copies.some(({ to: file }) => file.endsWith('currentEpoch'))
     ? `dataDir=${to.dataDir} in the zoo.cfg of this member; for a standalone server, delete currentEpoch and acceptedEpoch in the copy`
     : `corral server --data-dir ${shellWord(to.dataDir)}, or dataDir=${to.dataDir} in zoo.cfg`;

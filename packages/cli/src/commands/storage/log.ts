@@ -1,5 +1,3 @@
-// `corral log`: what a transaction log holds, and whether it is sound.
-
 import { readTxnPayload } from '@corral/core';
 import type { LogRecord } from '@corral/core';
 import { ProtocolError, formatZxid } from '@corral/protocol';
@@ -20,11 +18,11 @@ interface DumpOptions {
 }
 
 export function registerLog(program: Command, context: Context): void {
-  const log = program.command('log').description('transaction logs: log.<zxid> files');
+  const log = program.command('log').description('dump and verify transaction logs');
   log
     .command('dump <file>')
-    .description('print the transactions of a log file, one a line')
-    .option('--json', 'one JSON object a line')
+    .description('print the transactions of a log file, one per line')
+    .option('--json', 'one JSON object per line')
     .option('--from <zxid>', 'start at this zxid (hex)')
     .action((file: string, options: DumpOptions, command: Command) => {
       const json = options.json === true || globalsOf(command).output !== 'text';
@@ -32,7 +30,7 @@ export function registerLog(program: Command, context: Context): void {
     });
   log
     .command('verify <files...>')
-    .description('read log files to their last byte and say how they end')
+    .description('verify all checksums of log files, and report a truncated or corrupt tail')
     .action((files: string[], _options: unknown, command: Command) =>
       verifyLogs(files, globalsOf(command).output, context),
     );
@@ -61,7 +59,7 @@ function dumpLog(file: string, options: DumpOptions, { stdout }: Context): void 
   if (unknown > 0) throw new ProblemsFound(`${file}: ${unknown} transactions cannot be decoded`);
 }
 
-/** Undefined for a record whose checksum fits but whose content is of no known kind. */
+/** Undefined for a record with a valid checksum that cannot be decoded. */
 function textOf(record: LogRecord, json: boolean): string | undefined {
   try {
     const decoded = readTxnPayload(record.bytes, record.start, record.payloadEnd);

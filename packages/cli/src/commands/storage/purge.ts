@@ -1,5 +1,4 @@
-// corral purge <dataDir>: old snapshots and logs, by hand. Servers do it themselves unless told not to
-// (autopurge.purgeInterval=0).
+// corral purge <dataDir>: manual cleanup, for servers with autopurge.purgeInterval=0.
 
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import * as path from 'node:path';
@@ -24,15 +23,15 @@ const keepMin = 3;
 export function registerPurge(program: Command, context: Context): void {
   const command = program
     .command('purge')
-    .argument('<dataDir>', 'of a server, which may run')
+    .argument('<dataDir>', 'the dataDir of a server, which may be running')
     .option('--data-log-dir <dir>', 'its dataLogDir, when that is another directory')
-    .option('--keep <n>', 'good snapshots that stay, with the logs behind them; 3 at least', '3')
-    .option('-n, --dry-run', 'say what would be deleted, delete nothing')
+    .option('--keep <n>', 'valid snapshots to keep, with the logs after them; at least 3', '3')
+    .option('-n, --dry-run', 'list the files without deleting them')
     .description('delete old snapshots and logs; snapshots that cannot be read do not count as kept')
     .action(async (dataDir: string, flags: PurgeFlags, command: Command) => {
       const globals = globalsOf(command);
       const keep = parseCount(flags.keep);
-      if (keep < keepMin) throw new UsageError(`--keep begins with ${keepMin}: a snapshot may turn out to be damaged`);
+      if (keep < keepMin) throw new UsageError(`--keep must be at least ${keepMin}: a snapshot may turn out to be damaged`);
       const { dataLogDir } = existing({ dataDir, dataLogDir: flags.dataLogDir });
       const dirs = { snapDir: path.join(dataDir, 'version-2'), logDir: path.join(dataLogDir ?? dataDir, 'version-2') };
       checkSameServer(dirs.snapDir, dirs.logDir);

@@ -1,5 +1,3 @@
-// corral snapshot save | restore | inspect | diff: what a server held at a moment, as a file.
-
 import { formatSessionId, formatZxid } from '@corral/protocol';
 import type { Acl } from '@corral/protocol';
 import type { SnapshotNode } from '@corral/core';
@@ -39,23 +37,23 @@ const adminOption = [
 ] as const;
 
 export function registerSnapshot(program: Command, context: Context): void {
-  const snapshot = program.command('snapshot').description('snapshots: snapshot.<zxid> files');
+  const snapshot = program.command('snapshot').description('save, restore, inspect and compare snapshots');
   snapshot
     .command('save <file>')
-    .description('get the state of a running server as a file; into a folder under the name that servers give it')
+    .description('download a snapshot from a running server, to a file or into a directory')
     .option(...adminOption)
-    .option('--force', 'replace the file when it is there already')
+    .option('--force', 'overwrite an existing file')
     .action((file: string, flags: SaveFlags, command: Command) => save(file, flags, globalsOf(command), context));
   snapshot
     .command('restore <file>')
-    .description('replace all that a standalone server holds; an ensemble takes a snapshot through corral sync')
+    .description('replace all data of a standalone server; for an ensemble, use corral sync')
     .option(...adminOption)
     .action((file: string, { admin }: AdminFlag, command: Command) =>
       restore(file, admin, globalsOf(command), context),
     );
   snapshot
     .command('inspect <file>')
-    .description('read a snapshot to its last byte and describe it')
+    .description('verify a snapshot and print a summary')
     .option('--json', 'as JSON')
     .option('--sessions', 'list the sessions')
     .option('--nodes', 'list the nodes')
@@ -65,8 +63,8 @@ export function registerSnapshot(program: Command, context: Context): void {
     });
   snapshot
     .command('diff <a> <b>')
-    .description('compare two snapshots; ends with 1 when they differ')
-    .option('--acl', 'compare access lists, too')
+    .description('compare two snapshots; exit with 1 if they differ')
+    .option('--acl', 'also compare ACLs')
     .action((a: string, b: string, flags: { acl?: boolean }, command: Command) =>
       showDifferences(filePlace(a), filePlace(b), flags, globalsOf(command), context),
     );
@@ -105,13 +103,13 @@ async function save(
     const saved = await saveSnapshot(await asking(admin, globals, context), file, { replace: force, progress: shown });
     const text = () => `${saved.file}\n`;
     await report(context, globals.output, { value: saved, text });
-    context.stderr.write(line(`${saved.nodes} nodes, ${byteText(saved.bytes)}, as of ${saved.zxid}; checksums fit`));
+    context.stderr.write(line(`${saved.nodes} nodes, ${byteText(saved.bytes)}, as of ${saved.zxid}; checksums match`));
   } finally {
     shown.end();
   }
 }
 
-/** Each server restores a damaged file in its own way, so the file is checked before any server is asked. */
+/** Validates the file first, because servers differ in how they handle a corrupt snapshot. */
 async function restore(
   file: string,
   admin: string | undefined,
@@ -121,13 +119,13 @@ async function restore(
   const facts = inspectSnapshot(new NodeFiles(), file);
   if (!facts.valid) throw new UsageError(`${file} is damaged: ${facts.problem}`);
   const asked = await asking(admin, globals, context);
-  const question = `Replace all that the server at ${shown(asked.endpoint)} holds by ${facts.summary.nodes} nodes`;
+  const question = `Replace all data of the server at ${shown(asked.endpoint)} with ${facts.summary.nodes} nodes`;
   if (!(await confirmed(context, globals, question))) return;
   const { restoreSnapshot } = await import('../../admin-client/snapshots.ts');
   const zxid = await restoreSnapshot(asked, file);
   await report(context, globals.output, {
     value: { file, nodes: facts.summary.nodes, zxid },
-    text: () => `${facts.summary.nodes} nodes restored; the server goes on from ${zxid}\n`,
+    text: () => `${facts.summary.nodes} nodes restored; the server continues from ${zxid}\n`,
   });
 }
 
@@ -154,7 +152,7 @@ function inspectFile(file: string, options: InspectOptions, { stdout }: Context)
 function describe(facts: SnapshotFacts): string {
   if (!facts.valid) return `DAMAGED  ${facts.path}: ${facts.problem}`;
   const { nodes, sessions, bytes, digest, lastZxid } = facts.summary;
-  const lines = [`ok       ${facts.path}: checksums fit`, `  nodes      ${nodes}`, `  sessions   ${sessions}`];
+  const lines = [`ok       ${facts.path}: checksums match`, `  nodes      ${nodes}`, `  sessions   ${sessions}`];
   lines.push(`  bytes      ${bytes} unpacked`);
   if (digest !== undefined) lines.push(`  digest     0x${digest.value.toString(16)} at ${formatZxid(digest.zxid)}`);
   if (lastZxid !== undefined) lines.push(`  last zxid  ${formatZxid(lastZxid)}`);

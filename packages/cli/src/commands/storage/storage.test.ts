@@ -37,7 +37,7 @@ test('log dump prints every transaction and how the file ends', async () => {
   expect(lines.at(-1)).toContain('ends clean');
 });
 
-test('log dump starts where it is told and speaks JSON', async () => {
+test('log dump supports --from and --json', async () => {
   const { out } = await corral('log', 'dump', path.join(standalone, 'log.1'), '--json', '--from', '0x210');
   const lines = out
     .trimEnd()
@@ -47,7 +47,7 @@ test('log dump starts where it is told and speaks JSON', async () => {
   expect(lines.length).toBe(8);
 });
 
-test('log verify finds the damaged file among sound ones', async () => {
+test('log verify finds the damaged file among valid ones', async () => {
   const { out, code, error } = await corral('log', 'verify', path.join(standalone, 'log.217'), damaged);
   expect(code).toBe(1);
   expect(error).toBe('corral: one file is damaged\n');
@@ -73,7 +73,7 @@ test('snapshot inspect refuses a damaged one', async () => {
   });
 });
 
-test('doctor examines, repairs, and is content afterwards', async () => {
+test('doctor finds damage, repairs it, and then reports no problem', async () => {
   fs.cpSync(path.join(golden, 'damaged/flipped-payload-byte'), dir, { recursive: true });
   expect(await corral('doctor', '--data-dir', dir)).toMatchObject({ code: 1 });
   const files = (): string[] => fs.readdirSync(dir, { recursive: true }).map(String).sort();
@@ -91,7 +91,7 @@ test('doctor examines, repairs, and is content afterwards', async () => {
   expect((await corral('doctor', '--data-dir', dir, '--json')).code).toBe(0);
 });
 
-test('a path that is not there or a zxid that is none is a mistake of the caller', async () => {
+test('a missing path or an invalid zxid is a usage error', async () => {
   for (const argv of [
     ['doctor', '--data-dir', path.join(dir, 'none')],
     ['log', 'verify', path.join(dir, 'none')],
@@ -102,7 +102,7 @@ test('a path that is not there or a zxid that is none is a mistake of the caller
   }
 });
 
-test('what is found comes in every format that is asked for', async () => {
+test('findings are printed in every output format', async () => {
   const verified = await corral('log', 'verify', path.join(standalone, 'log.1'), '-o', 'json');
   expect(JSON.parse(verified.out)).toMatchObject([{ sound: true, records: 534, first: '0x1', last: '0x216' }]);
   const dumped = await corral('log', 'dump', path.join(standalone, 'log.1'), '-o', 'ndjson');

@@ -41,11 +41,11 @@ function describeSingle(txn: SingleTxn): string {
   }
 }
 
-/** Names come from clients and may hold anything; a terminal must not be told what to do by one. */
+/** Quotes unusual paths, which come from clients and may contain terminal escapes. */
 export const quote = (path: string): string => (/^[\x21-\x7e]+$/.test(path) ? path : JSON.stringify(path));
 const size = (data: Uint8Array | null): string => (data === null ? 'no data' : `${data.length} bytes`);
 
-/** Numbers beyond what JSON readers keep exact become hex, bytes become base64. */
+/** Writes bigints as hex strings and bytes as base64. */
 export function toJson(value: unknown): string {
   return JSON.stringify(value, (_key, item: unknown) => {
     if (typeof item === 'bigint') return `0x${BigInt.asUintN(64, item).toString(16)}`;

@@ -1,4 +1,4 @@
-// The shell's line in the help. run.ts runs the command itself; see shell/start.ts.
+// The help entry of `corral cli`. run.ts dispatches the command to start.ts.
 
 import type { Command } from 'commander';
 import { examples } from '../../lib/verb.ts';
@@ -7,7 +7,7 @@ export function registerCli(program: Command): void {
   const command = program
     .command('cli')
     .argument('[options and command...]', '-server host:port, -timeout ms, -r, and a command of zkCli')
-    .description('the shell that zkCli users know, with the same commands, output and exit codes')
+    .description('an interactive shell with the commands, output and exit codes of zkCli')
     .action(() => program.error('cli must be the first word: corral cli ...'));
   examples(
     command,

@@ -1,5 +1,5 @@
-// The shell's connection: a client, the events that it prints, and the watches that it knows to have set. A call that
-// finds no server fails after one round, as zkCli's does; the connection itself keeps trying.
+// The shell's connection over TCP. As in zkCli, a call fails once every server has been tried, while the client keeps
+// reconnecting.
 
 import { createClient, digestMd5, exponentialBackoff, ZkError } from '@corral/client';
 import type { CallOptions, Client, ClientOptions, ClientState, WatchEvent } from '@corral/client';
@@ -13,7 +13,7 @@ export interface LinkOptions {
   readonly sessionTimeout: number;
   readonly readOnly: boolean;
   readonly tls: ClientOptions['tls'];
-  /** A context. Its identities go to its servers only, not to others that `connect` names. */
+  /** The saved context. Its credentials are never sent to other servers named in `connect`. */
   readonly saved?: Target | undefined;
 }
 
@@ -64,7 +64,7 @@ export class ClientLink implements Link {
       ...frameLimits,
       sessionRecovery: 'fail',
       retry: (attempt, random) => {
-        // A closed connection is not a failed round.
+        // After a disconnect, allow several reconnect attempts before pending calls fail.
         if (attempt > (this.#wasConnected ? reconnectsMax : 0)) this.#roundFailed();
         this.#wasConnected = false;
         return exponentialBackoff(attempt, random);
@@ -79,12 +79,10 @@ export class ClientLink implements Link {
   get alive(): boolean {
     return this.client.state !== 'closed' && !this.#refused;
   }
-  /** As it stands in the prompt. */
   get word(): string {
     return this.#refused ? 'AUTH_FAILED' : stateWords[this.client.state];
   }
 
-  /** Runs calls of the client; what they are refused with becomes the shell's words. */
   async call<T>(path: string | null, work: (client: Client, options: CallOptions) => Promise<T>): Promise<T> {
     const controller = new AbortController();
     this.#pending.add(controller);
@@ -99,7 +97,7 @@ export class ClientLink implements Link {
     }
   }
 
-  /** Prints an event. Passed to every watch, so that the same event counts once however many watches it fires. */
+  /** Prints an event once, even if it fires several watches. */
   readonly listener = (event: WatchEvent): void => {
     this.watches.fired(event);
     if (event.type === 'reset' || isSame(this.#lastEvent, event)) return;
@@ -123,7 +121,7 @@ export class ClientLink implements Link {
     });
   }
 
-  /** Waits until a server has taken the session, however long that takes. */
+  /** Waits for a session, without a timeout. */
   connected(): Promise<void> {
     return this.client.connect();
   }

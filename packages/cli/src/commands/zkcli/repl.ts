@@ -1,4 +1,4 @@
-// The shell at a terminal: line editing, a history that outlives it, completion of commands and paths.
+// The interactive shell: line editing, persistent history and Tab completion.
 
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -11,7 +11,7 @@ import { home } from '../../connection/contexts.ts';
 import { isPlain } from '../../lib/terminal.ts';
 
 const historyMax = 500;
-/** Lines with a password in them are not written down. */
+/** Lines with a password are not saved in the history. */
 const isSecret = (line: string): boolean => /^\s*addauth\b/.test(line);
 
 export async function repl(shell: Shell, terminal: Terminal, context: Context): Promise<void> {
@@ -37,7 +37,7 @@ export async function repl(shell: Shell, terminal: Terminal, context: Context): 
     shell.onInterruption = () => undefined;
     rl.close();
     const kept = history.filter((line) => !isSecret(line)).slice(0, historyMax);
-    // A home that cannot be written to costs the history, not the session.
+    // An unwritable home directory only loses the history.
     if (kept.length > 0) await writeFile(file, `${kept.join('\n')}\n`, { mode: 0o600 }).catch(() => undefined);
   }
 }
@@ -47,7 +47,7 @@ async function readLines(rl: Interface, shell: Shell): Promise<void> {
     rl.setPrompt(shell.prompt);
     rl.prompt(keepLine);
   };
-  // An event at the prompt pushes the line that is being typed down; during a command the prompt comes by itself.
+  // Redraw the prompt after a watch event, except while a command is running.
   shell.onInterruption = () => prompt(true);
   prompt(false);
   for await (const line of rl) {

@@ -1,5 +1,4 @@
-// corral cli (also installed as zkCli): one command of the line it was called with, or a shell: typed in at a terminal,
-// with history and completion, or read from standard input.
+// corral cli, also installed as zkCli: runs the command in its arguments, or reads commands from a terminal or stdin.
 
 import { Shell, ShellError, helpLines } from '@corral/shell';
 import type { Context } from '../../lib/context.ts';
@@ -51,7 +50,7 @@ export async function zkCli(argv: readonly string[], context: Context): Promise<
   }
 }
 
-/** Options come before the command; the first word that is none begins it. */
+/** Parses the options up to the first other word, which starts the command. */
 async function readStart(argv: readonly string[], context: Context): Promise<Start> {
   let { sessionTimeout } = defaults;
   let server: string | undefined;
@@ -71,7 +70,7 @@ async function readStart(argv: readonly string[], context: Context): Promise<Sta
     else if (option === '-r') readOnly = true;
     else if (option === '-waitforconnection') wait = true;
     else if (option === '-client-configuration') file = value(option) ?? '';
-    // zkCli skips unknown options. Without one of these, the connection would lack its protection.
+    // zkCli ignores unknown options, but a misspelled security option would leave the connection unprotected.
     else if (/conf|context|secure|ssl|tls|auth/i.test(option))
       throw new ShellError(`unknown option ${option.split('=')[0]}; use -client-configuration FILE or --context NAME`);
   }
