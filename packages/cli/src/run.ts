@@ -6,7 +6,7 @@ import { adviceOn } from '@corral/shell/explanations';
 import { ChildEnded, NotStarted } from './lib/child.ts';
 import { commands } from './commands/index.ts';
 import type { Context } from './lib/context.ts';
-import { exitCodeOf, exitCodes, fileProblem } from './lib/exit-codes.ts';
+import { AllUnreachable, exitCodeOf, exitCodes, fileProblem } from './lib/exit-codes.ts';
 import { outputFormats } from './lib/output.ts';
 import { resolveTarget } from './connection/target.ts';
 import type { Target } from './connection/target.ts';
@@ -52,8 +52,8 @@ export async function run(argv: readonly string[], process: Context): Promise<nu
 /** After a connection error, names the source of an address that is not on the command line. */
 function serverHint(error: unknown, program: Command): string | undefined {
   const source = program.opts<{ target?: Target }>().target?.serverSource;
-  if (source === undefined || exitCodeOf(error) !== exitCodes.connect) return undefined;
-  return `--server is set by ${source}`;
+  const isUnreachable = error instanceof AllUnreachable || exitCodeOf(error) === exitCodes.connect;
+  return source !== undefined && isUnreachable ? `--server is set by ${source}` : undefined;
 }
 
 /** The equivalents of zkCli commands. */

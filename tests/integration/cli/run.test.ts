@@ -58,7 +58,7 @@ describe('corral', () => {
     onTestFinished(async () => void (await corral(['context', 'rm', 'stopped'])));
     const errorOf = async (line: string, CORRAL_SERVER = ''): Promise<string> =>
       (await corral(line.split(' '), { env: { CORRAL_SERVER } })).err;
-    for (const line of ['get /a', 'get /a --context stopped', 'srvr', 'cluster status', 'ping -c 1'])
+    for (const line of ['get /a', 'get /a --context stopped', 'srvr', 'cluster status', 'ping'])
       expect.soft(await errorOf(line), line).toContain('--server is set by the context "stopped"');
     expect(await errorOf('get /a', server)).toContain('--server is set by CORRAL_SERVER');
     expect(await errorOf(`get /a --context stopped -s ${server}`)).not.toContain('is set by');

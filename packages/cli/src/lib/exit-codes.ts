@@ -40,6 +40,9 @@ export class ProblemsFound extends Error {
   override readonly name = 'ProblemsFound';
 }
 
+/** The finding that no server was reachable. The error then also names the source of the addresses. */
+export class AllUnreachable extends ProblemsFound {}
+
 export const hasCode = (error: unknown, code: string): boolean =>
   error instanceof Error && 'code' in error && error.code === code;
 

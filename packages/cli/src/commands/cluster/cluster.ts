@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import { EnsembleConfigError } from '@corral/protocol';
 import type { Change } from '@corral/server/cluster';
 import type { Context } from '../../lib/context.ts';
-import { ProblemsFound, UsageError } from '../../lib/exit-codes.ts';
+import { AllUnreachable, ProblemsFound, UsageError } from '../../lib/exit-codes.ts';
 import { printJson } from '../../lib/output.ts';
 import { examples, lines } from '../../lib/verb.ts';
 import { globalsOf } from '../../connection/with-client.ts';
@@ -157,7 +157,8 @@ async function status({ adminPort }: StatusOptions, command: Command, context: C
     context.stdout.write(statusText(found));
   } else await printJson(context, globals.output, found);
   if (found.problems.length > 0) {
-    throw new ProblemsFound(
+    const Failure = found.members.every(({ state }) => state === 'unreachable') ? AllUnreachable : ProblemsFound;
+    throw new Failure(
       found.problems.length === 1 ? 'one problem found' : `${found.problems.length} problems found`,
     );
   }

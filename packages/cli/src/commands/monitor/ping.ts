@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { parseAddress } from '@corral/client';
 import type { Endpoint } from '@corral/client';
-import { ProblemsFound } from '../../lib/exit-codes.ts';
+import { AllUnreachable, ProblemsFound } from '../../lib/exit-codes.ts';
 import { shown } from '../../lib/host-port.ts';
 import { tableText } from '../../lib/text-table.ts';
 import { withSession } from '../../connection/servers.ts';
@@ -35,7 +35,8 @@ export function registerPing(program: Command, context: Context): void {
       for (const endpoint of endpoints) rows.push(await ping(endpoint, count, globals));
       await report(context, globals.output, { value: rows, rows, text: () => tableText([head, ...rows.map(cells)]) });
       const silent = rows.filter(({ problem }) => problem !== null).length;
-      if (silent > 0) throw new ProblemsFound(`${silent} of ${rows.length} servers do not answer`);
+      const Failure = silent === rows.length ? AllUnreachable : ProblemsFound;
+      if (silent > 0) throw new Failure(`${silent} of ${rows.length} servers do not answer`);
     });
   examples(command, 'ping', 'ping -s zk1:2181,zk2:2181,zk3:2181 --count 100');
 }
