@@ -148,6 +148,7 @@ export async function makeProgram(argv: readonly string[], context: Context): Pr
     program.commands.find((command) => command.name() === row.name)?.helpGroup(row.group);
   }
   for (const command of program.commands) inherit(command, program);
+  program.commandsGroup('Help:').helpCommand(true);
   return program;
 }
 

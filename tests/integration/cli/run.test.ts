@@ -153,6 +153,14 @@ describe('corral', () => {
 });
 
 describe('the help', () => {
+  it('leads with the everyday commands, and leaves none ungrouped', async () => {
+    const { out } = await corral(['--help']);
+    const headings = out.match(/^\w[\w -]*:$/gm)!;
+    expect(headings.slice(0, 2)).toEqual(['Options:', 'Everyday:']);
+    expect(headings).not.toContain('Commands:');
+    expect(out).toMatch(/^Everyday:\n {2}ls /m);
+  });
+
   it('shows examples for every command, with options that it has', async () => {
     const names = [...(await cliReference()).matchAll(/^### corral (.*)$/gm)].map(([, name]) => name);
     expect(names.length).toBeGreaterThan(70);
