@@ -1,7 +1,7 @@
 // Sends a four-letter word to every server of --server, or the equivalent command to the AdminServers of --admin.
 
 import { fourLetterWord, reasonOf } from '@corral/server/cluster';
-import { shown } from '../lib/host-port.ts';
+import { formatHostPort } from '@corral/protocol';
 import { serversOf } from '../connection/servers.ts';
 import type { Endpoint } from '@corral/client';
 import { adminAddresses, askByWord } from './http.ts';
@@ -58,7 +58,7 @@ export function failIfSilent(silent: readonly UnreachableServer[], { stderr }: C
 }
 
 async function askOne(word: string, endpoint: Endpoint, askMs: number): Promise<WordAnswer> {
-  const server = shown(endpoint);
+  const server = formatHostPort(endpoint);
   const text = await fourLetterWord(word, endpoint, askMs).catch((error: unknown) => {
     throw new UnreachableServer('ConnectFailed', `${server}: ${reasonOf(error, askMs)}`, { cause: error });
   });

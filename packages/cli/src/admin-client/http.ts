@@ -8,7 +8,7 @@ import type { ConnectionOptions } from 'node:tls';
 import type { Address, Endpoint } from '@corral/client';
 import type { AdminAnswers, AdminCommandName } from '@corral/protocol';
 import type { Port } from '@corral/server/cluster';
-import { shown } from '../lib/host-port.ts';
+import { formatHostPort } from '@corral/protocol';
 import { UsageError } from '../lib/exit-codes.ts';
 import { hex } from '../lib/output.ts';
 import type { Target } from '../connection/target.ts';
@@ -84,7 +84,7 @@ export function sendCommand(
   init: RequestInit,
   send: Fetch = fetchWith(endpoint.tls),
 ): Promise<Response> {
-  const url = `${endpoint.tls === undefined ? 'http' : 'https'}://${shown(endpoint)}${endpoint.commandUrl ?? '/commands'}/${command}`;
+  const url = `${endpoint.tls === undefined ? 'http' : 'https'}://${formatHostPort(endpoint)}${endpoint.commandUrl ?? '/commands'}/${command}`;
   return send(url, { redirect: 'error', ...init });
 }
 
@@ -105,7 +105,7 @@ export async function askByWord(
   init: RequestInit = {},
   send?: Fetch,
 ): Promise<Heard> {
-  const at = shown(endpoint);
+  const at = formatHostPort(endpoint);
   try {
     const response = await sendCommand(endpoint, command, { ...init, signal: timeLimit(timeoutMs) }, send);
     return { at, answer: await readAnswer(response), reason: null };

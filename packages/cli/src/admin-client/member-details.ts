@@ -5,11 +5,11 @@ import { reviewProperties, reviewSetting } from '@corral/server';
 import type { ReviewedSetting } from '@corral/server';
 import { fourLetterWord } from '@corral/server/cluster';
 import type { Port } from '@corral/server/cluster';
+import { formatHostPort } from '@corral/protocol';
 import { askByWord, textOf } from './http.ts';
 import type { Answer } from './http.ts';
 import { connectionsOf } from './connections.ts';
 import type { Connection } from './connections.ts';
-import { shown } from '../lib/host-port.ts';
 import { fieldsOf } from './four-letter.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -56,7 +56,7 @@ export async function askDetails(asked: Asked): Promise<Details> {
     return value === null ? [] : [{ ...reviewSetting('cfg', key, value), fallback: null }];
   });
   const written = admin?.properties ? propertiesOf(admin.properties) : null;
-  const server = shown(asked.endpoint);
+  const server = formatHostPort(asked.endpoint);
   const json = admin?.connections ?? null;
   return {
     settings: [...running, ...(written ?? [])],

@@ -11,7 +11,7 @@ import type { ReadableStream } from 'node:stream/web';
 import { systemClock } from '@corral/client';
 import { NodeFiles, inspectSnapshot } from '@corral/server';
 import type { Port } from '@corral/server/cluster';
-import { shown } from '../lib/host-port.ts';
+import { formatHostPort } from '@corral/protocol';
 import { askCommand, hexOf, readAnswer, sendCommand } from './http.ts';
 import { UsageError, hasCode } from '../lib/exit-codes.ts';
 import type { Progress } from '../lib/progress.ts';
@@ -123,7 +123,7 @@ const counted = ({ count }: Progress) =>
   };
 
 async function request({ endpoint, authorization, timeoutMs, signal }: Asking): Promise<Response> {
-  const at = shown(endpoint);
+  const at = formatHostPort(endpoint);
   const late = new AbortController();
   const cancel = systemClock.after(timeoutMs, () => late.abort());
   try {

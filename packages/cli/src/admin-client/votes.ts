@@ -3,10 +3,10 @@
 
 import { fourLetterWord, reasonOf } from '@corral/server/cluster';
 import type { Port } from '@corral/server/cluster';
+import { formatHostPort } from '@corral/protocol';
 import { askCommand, defaultPort, objectsIn, readAnswer, textOf } from './http.ts';
 import type { Answer } from './http.ts';
 import { failureOf } from './servers.ts';
-import { shown } from '../lib/host-port.ts';
 
 export interface Vote {
   readonly id: number;
@@ -38,7 +38,7 @@ export async function voteAtAdminPort(admin: Port, timeoutMs: number): Promise<V
 }
 
 export async function voteAtClientPort(endpoint: Port, timeoutMs: number): Promise<Vote | NoAnswer> {
-  const at = shown(endpoint);
+  const at = formatHostPort(endpoint);
   try {
     const text = await fourLetterWord('vote', endpoint, timeoutMs);
     if (text.startsWith('vote is not executed')) return await voteAtUsualAdminPort(endpoint, timeoutMs);
@@ -53,7 +53,7 @@ export async function voteAtClientPort(endpoint: Port, timeoutMs: number): Promi
 }
 
 async function voteAtUsualAdminPort(endpoint: Port, timeoutMs: number): Promise<Vote | NoAnswer> {
-  const at = shown(endpoint);
+  const at = formatHostPort(endpoint);
   const told = await voteAtAdminPort({ host: endpoint.host, port: defaultPort }, timeoutMs);
   if (isVote(told) && told.clientPorts.includes(endpoint.port)) return { ...told, at };
   const failure = 'vote is not in its 4lw.commands.whitelist; name its AdminServer with --admin';

@@ -3,7 +3,7 @@
 import { parseAddress } from '@corral/client';
 import type { Address, Client, Endpoint } from '@corral/client';
 import type { Port } from '@corral/server/cluster';
-import { shown } from '../lib/host-port.ts';
+import { formatHostPort } from '@corral/protocol';
 import type { Target } from './target.ts';
 import { withClient } from './with-client.ts';
 
@@ -31,7 +31,7 @@ export async function withSession<T>(
   work: (client: Client) => Promise<T>,
 ): Promise<T> {
   const { credentials, tls } = parseAddress(target.server);
-  const server = endpoints.map(shown).join();
+  const server = endpoints.map(formatHostPort).join();
   const auth = [...target.auth, ...(credentials === null ? [] : [{ scheme: 'digest', id: credentials }])];
   const chosen = { ...target, server, auth, tls: target.tls ?? (tls ? {} : undefined) };
   return withClient({ target: chosen, timeout }, 'one command', ({ client }) => work(client), { readOnly: 'allow' });

@@ -3,11 +3,10 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Endpoint } from '@corral/client';
-import { systemNames } from '@corral/protocol';
+import { formatHostPort, systemNames } from '@corral/protocol';
 import type { EnsembleConfig, Member } from '@corral/protocol';
 import { clientEndpoint } from '@corral/server/cluster';
 import type { Ask, Port, Seen, ServerFacts } from '@corral/server/cluster';
-import { shown } from '../lib/host-port.ts';
 
 export interface Collected {
   readonly seen: readonly Seen[];
@@ -43,7 +42,7 @@ export async function collect(
   const serving = asked.filter(({ facts }) => facts.kind === 'serving').map(({ endpoint }) => endpoint);
   const text = serving.length === 0 ? null : await readConfig(serving);
   if (text === null || text === '') {
-    const seen = asked.map(({ endpoint, facts }) => ({ id: null, address: shown(endpoint), type: null, facts }));
+    const seen = asked.map(({ endpoint, facts }) => ({ id: null, address: formatHostPort(endpoint), type: null, facts }));
     return { seen, config: text === '' ? 'standalone' : null };
   }
   const { parseEnsembleConfig } = await import('@corral/protocol');
@@ -76,14 +75,14 @@ async function askMembers(
       return { id, address: member.addresses[0].host, type, facts: { kind: 'not asked', reason: noAddress } };
     // Query again: the session that read the configuration has advanced the zxid.
     const facts = one?.facts.kind === 'unreachable' ? one.facts : await ask(at);
-    return { id, address: shown(at), type, facts };
+    return { id, address: formatHostPort(at), type, facts };
   };
   const seen = (await Promise.all(members.map(take))).map((one, _, all) => lastOne(one, all, open));
   // A single address is just an entry point. Of several, also report those that match no member.
   if (asked.length === 1 && !isUnclear) return seen;
   return [
     ...seen,
-    ...[...open].map(({ endpoint, facts }) => ({ id: null, address: shown(endpoint), type: null, facts })),
+    ...[...open].map(({ endpoint, facts }) => ({ id: null, address: formatHostPort(endpoint), type: null, facts })),
   ];
 }
 
@@ -94,7 +93,7 @@ function lastOne(one: Seen, all: readonly Seen[], open: Set<Asked>): Seen {
   if (one.facts.kind !== 'not asked' || unknown.length > 1 || others.length > 0) return one;
   if (open.size === 0 || left.facts.kind === 'serving') return one;
   open.delete(left);
-  return { ...one, address: shown(left.endpoint), facts: left.facts };
+  return { ...one, address: formatHostPort(left.endpoint), facts: left.facts };
 }
 
 const noAddress = 'its client address is not in the configuration: name it with --server';

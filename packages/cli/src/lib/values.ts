@@ -3,6 +3,7 @@
 import { constants } from 'node:buffer';
 import type { Context } from './context.ts';
 import { UsageError } from './exit-codes.ts';
+import { hex } from './output.ts';
 import { decodeFile } from './user-input.ts';
 
 const unitMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
@@ -71,4 +72,11 @@ export function passwordIn({ env }: Context, variable: string): string {
   const password = env[variable] ?? '';
   if (password === '') throw new UsageError(`the password is expected in ${variable}, which is empty or not set`);
   return password;
+}
+
+/** Parses a session id in hex, with or without 0x. */
+export function parseSession(text: string): string {
+  const [, digits] = /^(?:0x)?([0-9a-f]{1,16})$/i.exec(text) ?? [];
+  if (digits === undefined) throw new UsageError(`"${text}" is not a session such as 0x100000a2b3c0001`);
+  return hex(BigInt(`0x${digits}`));
 }

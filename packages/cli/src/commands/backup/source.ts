@@ -3,11 +3,10 @@
 import { systemClock } from '@corral/client';
 import { readTxnPayload } from '@corral/core';
 import type { LogRecord, TxnRecord } from '@corral/core';
-import { counterOf, formatZxid, isSafeZxid } from '@corral/protocol';
+import { counterOf, formatHostPort, formatZxid, isSafeZxid } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
 import type { Port } from '@corral/server/cluster';
 import { readAnswer, reasonOf, sendCommand } from '../../admin-client/http.ts';
-import { shown } from '../../lib/host-port.ts';
 import { isTime, recordsIn, ttlModes } from './objects.ts';
 import type { Manifest } from './objects.ts';
 import { bounded } from './store.ts';
@@ -32,7 +31,7 @@ export class SourceFailed extends Error {
 }
 
 export const failure = ({ endpoint }: Source, why: string, code?: SourceFailed['code']): SourceFailed =>
-  new SourceFailed(`${shown(endpoint)}: ${why}`, code);
+  new SourceFailed(`${formatHostPort(endpoint)}: ${why}`, code);
 
 const reaches = ['follows', 'behind', 'lost', 'foreign'] as const;
 /** A server writes a snapshot to its disk before it sends the first byte. */

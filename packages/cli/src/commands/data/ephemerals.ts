@@ -1,9 +1,9 @@
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
+import { parseSession } from '../../lib/values.ts';
 import { isEphemeral } from '../../nodes/node-kind.ts';
 import { hex, report } from '../../lib/output.ts';
 import { walk } from '../../nodes/walk.ts';
-import { parseSession } from '../../lib/session-id.ts';
 import { examples, line, lines } from '../../lib/verb.ts';
 import { globalsOf, withClient } from '../../connection/with-client.ts';
 

@@ -1,10 +1,9 @@
 // Collects the status, metrics and tree statistics of a running ensemble for `corral doctor`.
 
-import { perms } from '@corral/protocol';
+import { formatHostPort, perms } from '@corral/protocol';
 import { fourLetterWord, treeLimits } from '@corral/server/cluster';
 import type { LiveFacts, TreeFacts } from '@corral/server/cluster';
 import { hasCode } from '../../lib/exit-codes.ts';
-import { shown } from '../../lib/host-port.ts';
 import { askMsMax, serversOf } from '../../connection/servers.ts';
 import { survey } from '../../ensemble/status.ts';
 import type { Context } from '../../lib/context.ts';
@@ -34,7 +33,7 @@ async function metricsOf({ target }: GlobalOptions): Promise<Map<string, Record<
   const asked = serversOf(target).endpoints.map(async (endpoint) => {
     const text = await fourLetterWord('mntr', endpoint, askMsMax).catch(() => '');
     const values = [...text.matchAll(/^zk_(\S+)\s+(\S+)/gm)].map(([, name, value]) => [name, Number(value)] as const);
-    return [shown(endpoint), Object.fromEntries(values)] as const;
+    return [formatHostPort(endpoint), Object.fromEntries(values)] as const;
   });
   return new Map(await Promise.all(asked));
 }

@@ -1,8 +1,7 @@
 // The README.txt that `corral init` writes: installation steps, with commands to copy.
 
-import { zxidZero } from '@corral/protocol';
+import { formatHostPort, zxidZero } from '@corral/protocol';
 import { count, quorumFacts, survivesWords } from '@corral/server/cluster';
-import { shown } from '../../lib/host-port.ts';
 import { commandIn, logFolder } from './machine.ts';
 import type { Plan } from './plan.ts';
 
@@ -69,7 +68,7 @@ const installLines = ({ installDir }: Plan): string[] =>
       ];
 
 function statusCommands({ members, ports, tls }: Plan): string[] {
-  const servers = members.map(({ host }) => shown({ host, port: ports.client }));
+  const servers = members.map(({ host }) => formatHostPort({ host, port: ports.client }));
   if (!tls.includes('clients')) return [`cluster status --server ${servers[0]}`];
   return [
     `context add admin ${servers.join()} --ca certs/clients/ca.pem --cert certs/clients/admin.pem`,
@@ -103,7 +102,7 @@ function certificateLines({ tls, confDir }: Plan): string[] {
 
 /** Optional steps, not in zoo.cfg, because they open a port and need a secret. */
 function autopsyLines({ members, tls }: Plan): string[] {
-  const urls = members.map(({ id, host }) => `${id}=https://${shown({ host, port: adminPort })}`).join();
+  const urls = members.map(({ id, host }) => `${id}=https://${formatHostPort({ host, port: adminPort })}`).join();
   const hosts = members.map(({ host }) => host);
   return [
     'SESSION DIAGNOSIS ACROSS ALL MEMBERS (optional)',

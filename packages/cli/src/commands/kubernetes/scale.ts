@@ -2,12 +2,11 @@
 // post-upgrade hook completes the change. Each round rereads the configuration and takes one step, so a hook can be
 // killed and rerun.
 
-import { parseEnsembleConfig } from '@corral/protocol';
+import { formatHostPort, parseEnsembleConfig } from '@corral/protocol';
 import type { Member } from '@corral/protocol';
 import { reconfigure } from '../cluster/reconfigure.ts';
 import type { Context } from '../../lib/context.ts';
 import { CodedError, UsageError } from '../../lib/exit-codes.ts';
-import { shown } from '../../lib/host-port.ts';
 import { pause } from '../../lib/time.ts';
 import { withClient } from '../../connection/with-client.ts';
 import type { GlobalOptions } from '../../connection/with-client.ts';
@@ -85,7 +84,7 @@ export function superLogin(members: readonly Member[], mounted: Mounted, flags: 
   const securePort = /^secureClientPort=(\d+)$/m.exec(mounted.text('zoo.cfg'))?.[1];
   const pem = (name: string): string => mounted.text(`clients-tls/${name}`);
   const server = members
-    .map((one) => shown({ host: hostOf(one), port: Number(securePort ?? one.client!.port) }))
+    .map((one) => formatHostPort({ host: hostOf(one), port: Number(securePort ?? one.client!.port) }))
     .join();
   const sasl = { username: superUser, password: mounted.password('super-password') };
   return () => {

@@ -5,13 +5,13 @@ import { accessPath, isKeyedId } from '@corral/core';
 import type { SessionId } from '@corral/protocol';
 import { askServer } from '@corral/server/cluster';
 import type { ClusterStatus, MemberStatus, Port } from '@corral/server/cluster';
+import { formatHostPort } from '@corral/protocol';
 import { adminAddresses } from '../../admin-client/http.ts';
 import { askMsMax, serversOf, withSession } from '../../connection/servers.ts';
 import { survey } from '../../ensemble/status.ts';
 import type { Context } from '../../lib/context.ts';
 import { obstacleFindings } from '../../ensemble/quorum-obstacles.ts';
 import { hasCode } from '../../lib/exit-codes.ts';
-import { shown } from '../../lib/host-port.ts';
 import type { GlobalOptions } from '../../connection/with-client.ts';
 import { askDetails } from '../../admin-client/member-details.ts';
 import type { Details } from '../../admin-client/member-details.ts';
@@ -65,7 +65,7 @@ export async function look(
       return { ...member, ...details, runs: version?.includes('corral') === true ? 'Corral' : 'ZooKeeper', isCaughtUp };
     }),
   );
-  const connectString = `${tls ? 'zks://' : ''}${ports.flatMap((port) => (port.tls === tls ? shown(port) : [])).join()}`;
+  const connectString = `${tls ? 'zks://' : ''}${ports.flatMap((port) => (port.tls === tls ? formatHostPort(port) : [])).join()}`;
   if (status.members.some(({ state }) => state === 'not serving'))
     for (const { level, text, advice } of await obstacleFindings(status, admin, globals))
       if (level === 'problem') complaints.push(`${text}. ${advice}`);
@@ -93,7 +93,7 @@ const hasReached = (zxid: bigint, leaders: bigint): boolean => zxid >= leaders |
 /** Detects features that ZooKeeper lacks. The id of a new session reveals its password scheme, and needs no permission. */
 async function onlyOfCorral(endpoints: readonly Port[], { target, timeout }: GlobalOptions) {
   // Never send the credentials of a TLS target over a plaintext port.
-  const anonymous = (endpoint: Port) => ({ server: shown(endpoint), auth: [], tls: undefined });
+  const anonymous = (endpoint: Port) => ({ server: formatHostPort(endpoint), auth: [], tls: undefined });
   const isSecure = serversOf(target).endpoints[0].tls !== undefined;
   const seen = await Promise.all(
     endpoints.map((endpoint) =>

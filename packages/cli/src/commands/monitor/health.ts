@@ -4,13 +4,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
 import type { Config } from '@corral/server';
+import { formatHostPort } from '@corral/protocol';
 import type { Context } from '../../lib/context.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
 import { report } from '../../lib/output.ts';
 import { parseDuration } from '../../lib/values.ts';
 import { examples, line } from '../../lib/verb.ts';
 import { globalsOf } from '../../connection/with-client.ts';
-import { shown } from '../../lib/host-port.ts';
 
 const pollMs = 200;
 
@@ -59,12 +59,12 @@ async function ask(config: Config, anyAnswerWillDo: boolean, timeoutMs: number):
     const mode = /^Mode: ([\w-]+)$/m.exec(answer)?.[1];
     if (mode !== undefined) return { mode };
     if (!answer.includes('not currently serving'))
-      return { problem: `${shown({ host, port })}: not a ZooKeeper server` };
+      return { problem: `${formatHostPort({ host, port })}: not a ZooKeeper server` };
     if (anyAnswerWillDo) return { mode: 'not serving' };
     return {
-      problem: `${shown({ host, port })}: the server runs, but serves no clients; corral cluster status shows the members`,
+      problem: `${formatHostPort({ host, port })}: the server runs, but serves no clients; corral cluster status shows the members`,
     };
   } catch (error) {
-    return { problem: `${shown({ host, port })}: ${reasonOf(error, timeoutMs)}` };
+    return { problem: `${formatHostPort({ host, port })}: ${reasonOf(error, timeoutMs)}` };
   }
 }

@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
 import { parseAddress } from '@corral/client';
 import type { Endpoint } from '@corral/client';
+import { formatHostPort } from '@corral/protocol';
 import { AllUnreachable, ProblemsFound } from '../../lib/exit-codes.ts';
-import { shown } from '../../lib/host-port.ts';
 import { tableText } from '../../lib/text-table.ts';
 import { withSession } from '../../connection/servers.ts';
 import type { Context } from '../../lib/context.ts';
@@ -44,7 +44,7 @@ export function registerPing(program: Command, context: Context): void {
 const round = (ms: number): number => Math.round(ms * 100) / 100;
 
 async function ping(endpoint: Endpoint, count: number, globals: GlobalOptions): Promise<Row> {
-  const server = shown(endpoint);
+  const server = formatHostPort(endpoint);
   const began = performance.now();
   try {
     const { target, timeout } = globals;

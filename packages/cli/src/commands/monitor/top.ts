@@ -1,19 +1,18 @@
 import type { Command } from 'commander';
 import { fourLetterWord } from '@corral/server/cluster';
+import { formatHostPort } from '@corral/protocol';
 import { serversOf } from '../../connection/servers.ts';
 import type { Endpoint } from '@corral/client';
 import { tableText } from '../../lib/text-table.ts';
-import type { Context } from '../../lib/context.ts';
+import type { Context, Terminal } from '../../lib/context.ts';
 import { CodedError } from '../../lib/exit-codes.ts';
 import { report } from '../../lib/output.ts';
-import { untilQuit } from './quit-key.ts';
 import { control } from '../../lib/terminal.ts';
 import { pause } from '../../lib/time.ts';
 import { parseCount, parseDuration } from '../../lib/values.ts';
 import { examples } from '../../lib/verb.ts';
 import { fieldsOf } from '../../admin-client/four-letter.ts';
 import { globalsOf } from '../../connection/with-client.ts';
-import { shown } from '../../lib/host-port.ts';
 
 interface TopFlags {
   readonly every: string;
@@ -76,7 +75,7 @@ const askMsMax = 2000;
 const down = { zxid: null, clients: null, received: null, sent: null, queued: null, latency: null, nodes: null };
 
 async function look(endpoint: Endpoint, timeout: number, samples: Map<string, Sample>): Promise<Row> {
-  const server = shown(endpoint);
+  const server = formatHostPort(endpoint);
   const text = await fourLetterWord('srvr', endpoint, Math.min(timeout, askMsMax)).catch(() => null);
   if (text === null) return { server, role: 'unreachable', ...down };
   const fields = fieldsOf(text);
@@ -112,3 +111,32 @@ const rounded = (latency: string): string =>
 const head = ['SERVER', 'ROLE', 'ZXID', 'CLIENTS', 'IN/s', 'OUT/s', 'QUEUED', 'MIN/AVG/MAX ms', 'NODES'];
 const cells = (row: Row): string[] =>
   Object.values(row).map((value: string | number | null) => (value === null ? '-' : String(value)));
+
+/** Only a TTY has raw mode, which delivers keys without Enter. */
+type Keys = Terminal['input'] & { setRawMode?(isRaw: boolean): unknown };
+
+/**
+ * Runs `work` with a signal that aborts on `interrupted` or on q. In raw mode Ctrl-C and Ctrl-D arrive as characters,
+ * so they are handled here too.
+ */
+async function untilQuit(
+  terminal: Terminal | undefined,
+  interrupted: AbortSignal,
+  work: (signal: AbortSignal) => Promise<void>,
+): Promise<void> {
+  if (terminal === undefined) return work(interrupted);
+  const input: Keys = terminal.input;
+  const quit = new AbortController();
+  const onData = (typed: Buffer | string): void => {
+    if (/[qQ\u0003\u0004]/.test(String(typed))) quit.abort();
+  };
+  input.setRawMode?.(true);
+  input.on('data', onData);
+  try {
+    await work(AbortSignal.any([interrupted, quit.signal]));
+  } finally {
+    input.off('data', onData);
+    input.setRawMode?.(false);
+    input.pause();
+  }
+}

@@ -1,11 +1,10 @@
-import { formatSessionId, formatZxid } from '@corral/protocol';
+import { formatHostPort, formatSessionId, formatZxid } from '@corral/protocol';
 import type { Acl } from '@corral/protocol';
 import type { SnapshotNode } from '@corral/core';
 import { NodeFiles, inspectSnapshot } from '@corral/server';
 import type { SnapshotFacts } from '@corral/server';
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
-import { shown } from '../../lib/host-port.ts';
 import { ProblemsFound, UsageError } from '../../lib/exit-codes.ts';
 import { showDifferences } from '../../transfer/differences.ts';
 import { filePlace } from '../../transfer/tree-source.ts';
@@ -119,7 +118,7 @@ async function restore(
   const facts = inspectSnapshot(new NodeFiles(), file);
   if (!facts.valid) throw new UsageError(`${file} is damaged: ${facts.problem}`);
   const asked = await asking(admin, globals, context);
-  const question = `Replace all data of the server at ${shown(asked.endpoint)} with ${facts.summary.nodes} nodes`;
+  const question = `Replace all data of the server at ${formatHostPort(asked.endpoint)} with ${facts.summary.nodes} nodes`;
   if (!(await confirmed(context, globals, question))) return;
   const { restoreSnapshot } = await import('../../admin-client/snapshots.ts');
   const zxid = await restoreSnapshot(asked, file);
