@@ -37,7 +37,7 @@ export async function run(argv: readonly string[], process: Context): Promise<nu
   } catch (error) {
     // Commander has already printed the message. It also throws for --help, with exit code 0.
     if (error instanceof CommanderError) {
-      if (error.code === 'commander.unknownCommand') context.stderr.write(`${elsewhere(argv, program)}\n`);
+      if (error.code === 'commander.unknownCommand') context.stderr.write(`${unknownCommandHint(argv, program)}\n`);
       return error.exitCode === 0 ? exitCodes.ok : exitCodes.usage;
     }
     if (error instanceof ChildEnded) return error.exitCode;
@@ -57,7 +57,7 @@ function serverHint(error: unknown, program: Command): string | undefined {
 }
 
 /** The equivalents of zkCli commands. */
-const namesInShell = new Map(
+const zkCliEquivalents = new Map(
   Object.entries({
     addWatch: 'watch -R',
     addauth: 'context add',
@@ -76,7 +76,7 @@ const namesInShell = new Map(
   }),
 );
 
-function elsewhere(argv: readonly string[], program: Command): string {
+function unknownCommandHint(argv: readonly string[], program: Command): string {
   const group = program.commands.find((command) => command.commands.length > 0 && argv.includes(command.name()));
   if (group !== undefined && argv.indexOf(group.name()) === 0)
     return `corral ${group.name()} --help lists its commands`;
@@ -84,7 +84,7 @@ function elsewhere(argv: readonly string[], program: Command): string {
 }
 
 /** Common wrong guesses for command names. */
-const namesElsewhere = new Map(
+const commonGuesses = new Map(
   Object.entries({
     metrics: 'mntr',
     start: 'server',
@@ -93,10 +93,10 @@ const namesElsewhere = new Map(
 
 /** A hint for an unknown command that exists under another name or as a subcommand. */
 function otherName(argv: readonly string[], program: Command): string | undefined {
-  const name = argv.find((word) => namesInShell.has(word));
+  const name = argv.find((word) => zkCliEquivalents.has(word));
   if (name !== undefined)
-    return `use corral ${namesInShell.get(name)}, or corral cli ${name} for the zkCli command`;
-  const meant = namesElsewhere.get(argv[0]);
+    return `use corral ${zkCliEquivalents.get(name)}, or corral cli ${name} for the zkCli command`;
+  const meant = commonGuesses.get(argv[0]);
   if (meant !== undefined) return `use corral ${meant}`;
   const inGroups = program.commands.flatMap((group) =>
     group.commands.filter((command) => command.name() === argv[0]).map(() => `corral ${group.name()} ${argv[0]}`),
@@ -118,9 +118,9 @@ export async function makeProgram(argv: readonly string[], context: Context): Pr
       writeOut: (text) => context.stdout.write(text),
       writeErr: (text) => context.stderr.write(text),
       outputError: (text, write) => {
-        const said = text.replace(/^error:/, 'corral:');
-        const isKnown = said.includes('unknown command') && otherName(argv, program) !== undefined;
-        write(isKnown ? withoutGuess(said) : said);
+        const printed = text.replace(/^error:/, 'corral:');
+        const isKnown = printed.includes('unknown command') && otherName(argv, program) !== undefined;
+        write(isKnown ? withoutGuess(printed) : printed);
       },
     })
     .configureHelp({ showGlobalOptions: true })

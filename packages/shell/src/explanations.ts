@@ -28,7 +28,8 @@ export const explanations: Readonly<Record<string, Explanation>> = {
       'check --server; corral ping tests each server, corral dev starts a local one; for TLS see corral context add --help',
   },
   ConnectionLoss: {
-    meaning: 'The connection was lost before the response arrived. A write in flight may or may not have been committed.',
+    meaning:
+      'The connection was lost before the response arrived. A write in flight may or may not have been committed.',
     advice: 'check the node before you retry a write; corral cluster status shows the state of the servers',
   },
   InvalidAcl: {
@@ -42,7 +43,8 @@ export const explanations: Readonly<Record<string, Explanation>> = {
   },
   NoAuth: {
     meaning: 'The ACL of the node, or an access rule, does not allow this to any identity of this connection.',
-    advice: 'corral acl get <path> and corral access list show the permissions; log in with --auth digest:user:password',
+    advice:
+      'corral acl get <path> and corral access list show the permissions; log in with --auth digest:user:password',
   },
   NoChildrenForEphemerals: {
     meaning: 'Ephemeral nodes live as long as their session and cannot have children.',
@@ -86,7 +88,8 @@ export const explanations: Readonly<Record<string, Explanation>> = {
     advice: 'give one: --auth sasl:user:password, or corral context add with --sasl or --cert',
   },
   SessionExpired: {
-    meaning: 'The ensemble received no heartbeat within the session timeout, so it expired the session and deleted its ephemeral nodes.',
+    meaning:
+      'The ensemble received no heartbeat within the session timeout, so it expired the session and deleted its ephemeral nodes.',
     advice: 'connect again; if it happens often look for long pauses of this machine or a slow network',
   },
   SessionMoved: {

@@ -20,7 +20,7 @@ interface Row {
 
 export class Scene {
   readonly dir = mkdtempSync(join(tmpdir(), 'corral-backup-'));
-  readonly place = join(this.dir, 'place');
+  readonly location = join(this.dir, 'place');
   readonly dataDir = join(this.dir, 'data');
   server: RunningServer | undefined;
   client!: Client;
@@ -60,7 +60,7 @@ export class Scene {
   }
 
   backup(verb: string, ...args: readonly string[]): Promise<Ran> {
-    return this.corral(['backup', verb, this.place, ...args]);
+    return this.corral(['backup', verb, this.location, ...args]);
   }
 
   /** A run that has to succeed. */
@@ -86,8 +86,8 @@ export class Scene {
   /** Paths of the objects of one kind, oldest first. */
   async objects(kind: 'log' | 'snapshot' | 'manifest'): Promise<string[]> {
     return (await this.rows()).flatMap(({ chain }) => {
-      const names = readdirSync(join(this.place, chain)).filter((name) => name.startsWith(kind));
-      return names.sort().map((name) => join(this.place, chain, name));
+      const names = readdirSync(join(this.location, chain)).filter((name) => name.startsWith(kind));
+      return names.sort().map((name) => join(this.location, chain, name));
     });
   }
 

@@ -24,12 +24,12 @@ const corral = corralBesideServer({
   'admin.serverPort': 0,
   extendedTypesEnabled: true,
 });
-let folder = '';
+let directory = '';
 let [word, admin] = ['', ''];
 const stops: (() => unknown)[] = [];
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'corral-hostile-'));
+  directory = await mkdtemp(join(tmpdir(), 'corral-hostile-'));
   const client = await connect(`127.0.0.1:${corral.port}`);
   stops.push(() => client.close());
   await client.create('/h', evil);
@@ -51,15 +51,15 @@ beforeAll(async () => {
   await corral(['queue', 'put', '/q', evil]);
   await corral(['queue', 'put', '/q', evil]);
   await corral(['queue', 'put', '/q', evil]);
-  await corral(['export', '/h', '-f', join(folder, 'export.json')]);
-  await corral(['snapshot', 'save', folder, '--admin', new URL(corral.server.adminUrls[0]).host]);
-  writeFileSync(join(folder, 'txn'), `check /h/${evilName}\n`);
+  await corral(['export', '/h', '-f', join(directory, 'export.json')]);
+  await corral(['snapshot', 'save', directory, '--admin', new URL(corral.server.adminUrls[0]).host]);
+  writeFileSync(join(directory, 'txn'), `check /h/${evilName}\n`);
   await listen();
 });
 
 afterAll(async () => {
   for (const stop of stops) await stop();
-  await rm(folder, { recursive: true, force: true });
+  await rm(directory, { recursive: true, force: true });
 });
 
 /** Mock servers that answer four-letter words and HTTP with hostile text. */
@@ -102,7 +102,7 @@ function linesOf(files: readonly string[]): string[][] {
   const logs = files.filter((name) => name.includes('log.'));
   const snapshot = files.find((name) => name.includes('snapshot.'))!;
   const node = `/h/${evilName}`;
-  const place = join(folder, `backups${evil}`);
+  const location = join(directory, `backups${evil}`);
   const asked = [
     'srvr', 'mntr', 'cons', 'conf', 'envi', 'ruok', 'wchs', 'watchers', 'sessions', 'top --count 1', 'ping --count 1',
     'doctor', 'cluster status', 'cluster initialize', 'cluster accept-config 0x1', 'migrate plan', 'migrate status', 'migrate check',
@@ -115,15 +115,15 @@ function linesOf(files: readonly string[]): string[][] {
       (line) => `${line} --admin ${admin}`,
     ),
     'cluster remove @',
-    `snapshot save ${folder} --admin ${admin}`,
+    `snapshot save ${directory} --admin ${admin}`,
     `snapshot restore ${snapshot} -y --admin ${admin}`,
     `snapshot inspect ${snapshot} --nodes --sessions`,
     `snapshot diff ${snapshot} ${snapshot}`,
-    `snapshot diff ${snapshot} ${join(folder, 'export.json')}`,
+    `snapshot diff ${snapshot} ${join(directory, 'export.json')}`,
     ...logs.flatMap((file) => [`log dump ${file}`, `log verify ${file}`]),
     `trace /h --admin ${admin}`,
-    `purge ${folder} -n`,
-    `import-zk ${folder} ${join(folder, 'new')}`,
+    `purge ${directory} -n`,
+    `import-zk ${directory} ${join(directory, 'new')}`,
     'ls /h', 'ls -R /h', 'get /h', 'tree / --stat', 'find /', 'grep PWNED /', 'grep -l PWNED /', 'du /', 'count /h',
     'ephemerals', 'export /h', 'export /h --as yaml', 'stat /h', 'acl get /acl', 'acl hash @:pw', 'quota get /h',
     'diff /h /acl', 'diff /h /acl --acl', 'sync /h /h/to -n', 'lock /locks/job --list', 'semaphore /locks/job --list',
@@ -137,9 +137,9 @@ function linesOf(files: readonly string[]): string[][] {
     ['cluster', 'add', evil],
     ['cluster', 'reconfig', '--joining', evil],
     ['init', '--hosts', evil],
-    ['import', join(folder, 'export.json'), '/copy'],
-    ['import', join(folder, 'export.json'), '/copy2', '-n'],
-    ['txn', join(folder, 'txn')],
+    ['import', join(directory, 'export.json'), '/copy'],
+    ['import', join(directory, 'export.json'), '/copy2', '-n'],
+    ['txn', join(directory, 'txn')],
     ['set', node, evil],
     ['get', node],
     ['create', `${node}/new`, evil],
@@ -169,23 +169,30 @@ function linesOf(files: readonly string[]): string[][] {
     ['queue', 'revive', '/q', evil],
     ['counter', 'add', node],
     ['counter', 'set', node, evil],
-    ['certs', 'init', '--dir', join(folder, `certs${evil}`)],
-    ['certs', 'inspect', '--dir', join(folder, `certs${evil}`)],
-    ...['issue', 'renew', 'revoke'].map((verb) => ['certs', verb, evil, '-y', '--dir', join(folder, `certs${evil}`)]),
+    ['certs', 'init', '--dir', join(directory, `certs${evil}`)],
+    ['certs', 'inspect', '--dir', join(directory, `certs${evil}`)],
+    ...['issue', 'renew', 'revoke'].map((verb) => [
+      'certs',
+      verb,
+      evil,
+      '-y',
+      '--dir',
+      join(directory, `certs${evil}`),
+    ]),
     ...[['add', evil], ['rm', evil], ['ls']].map((words) => [
       'users',
       ...words,
       '--file',
-      join(folder, `users${evil}`),
+      join(directory, `users${evil}`),
     ]),
-    ['backup', 'run', place, '--admin', admin],
-    ['backup', 'list', place],
-    ['backup', 'verify', place],
-    ['backup', 'restore', place, '--data-dir', join(folder, `restored${evil}`)],
-    ['backup', 'prune', place, '--history', evil],
-    ['kubernetes', 'start', evil, '--config', place, '--data-dir', place, '--keys', place],
-    ['kubernetes', 'scale', evil, '--config', place],
-    ['health', place],
+    ['backup', 'run', location, '--admin', admin],
+    ['backup', 'list', location],
+    ['backup', 'verify', location],
+    ['backup', 'restore', location, '--data-dir', join(directory, `restored${evil}`)],
+    ['backup', 'prune', location, '--history', evil],
+    ['kubernetes', 'start', evil, '--config', location, '--data-dir', location, '--keys', location],
+    ['kubernetes', 'scale', evil, '--config', location],
+    ['health', location],
     ['sbom', evil],
     ['context', 'add', evil, evil],
     ['context', 'use', evil],
@@ -206,7 +213,7 @@ const raw = /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u061c\u200e\u200f\u2028-\u
 
 describe('hostile text', () => {
   it('never reaches a terminal unescaped', async () => {
-    const files = (await readdir(folder)).map((name) => join(folder, name));
+    const files = (await readdir(directory)).map((name) => join(directory, name));
     const lines = linesOf(files);
     const program = await makeProgram([], {
       env: {},
@@ -240,9 +247,9 @@ describe('hostile text', () => {
         const globals = line[0] === 'cli' ? [] : ['--no-color', '-o', format, '--timeout', '2s'];
         const { out, err } = await corral([...globals, ...line], around);
         // Sequences that progress and `top` use to move the cursor.
-        const said = `${out}${err}`.replaceAll(/\u001b\[(?:G|K|H|2J)/g, '');
-        if (said.includes('PWNED') || said.includes('gnp')) shown += 1;
-        if (raw.test(said)) found.push({ line, format, said });
+        const printed = `${out}${err}`.replaceAll(/\u001b\[(?:G|K|H|2J)/g, '');
+        if (printed.includes('PWNED') || printed.includes('gnp')) shown += 1;
+        if (raw.test(printed)) found.push({ line, format, printed });
       }
     }
     expect(found).toEqual([]);

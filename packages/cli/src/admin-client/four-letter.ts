@@ -18,29 +18,29 @@ export interface WordAnswer {
   readonly json: Answer | null;
 }
 
-const askMsMax = 5000;
+const queryTimeoutMs = 5000;
 
-export interface Heard {
+export interface WordResults {
   readonly answers: readonly WordAnswer[];
   /** One error for each server that did not respond. */
-  readonly silent: readonly UnreachableServer[];
+  readonly failures: readonly UnreachableServer[];
 }
 
-export async function askWord(word: string, globals: GlobalOptions, admin?: string): Promise<Heard> {
+export async function askWord(word: string, globals: GlobalOptions, admin?: string): Promise<WordResults> {
   const address = serversOf(globals.target);
-  const askMs = Math.min(globals.timeout, askMsMax);
+  const queryMs = Math.min(globals.timeout, queryTimeoutMs);
   const asked =
     admin === undefined
-      ? address.endpoints.map((endpoint) => askOne(word, endpoint, askMs))
+      ? address.endpoints.map((endpoint) => askOne(word, endpoint, queryMs))
       : adminAddresses(admin, address).map(async (one): Promise<WordAnswer> => {
-          const { at, answer, reason } = await askByWord(one, word, askMs);
+          const { at, answer, reason } = await askByWord(one, word, queryMs);
           if (answer === null) throw new UnreachableServer('ConnectFailed', `${at}: ${reason ?? 'no answer'}`);
           return { server: at, text: null, json: answer };
         });
-  const heard = await Promise.all(asked.map((one) => one.catch(unreachable)));
+  const results = await Promise.all(asked.map((one) => one.catch(unreachable)));
   return {
-    answers: heard.filter((one): one is WordAnswer => !(one instanceof UnreachableServer)),
-    silent: heard.filter((one) => one instanceof UnreachableServer),
+    answers: results.filter((one): one is WordAnswer => !(one instanceof UnreachableServer)),
+    failures: results.filter((one) => one instanceof UnreachableServer),
   };
 }
 
@@ -50,17 +50,17 @@ function unreachable(error: unknown): UnreachableServer {
 }
 
 /** Prints all errors but the last, and throws the last so that it sets the exit code. */
-export function failIfSilent(silent: readonly UnreachableServer[], { stderr }: Context): void {
-  const last = silent.at(-1);
+export function failIfUnanswered(failures: readonly UnreachableServer[], { stderr }: Context): void {
+  const last = failures.at(-1);
   if (last === undefined) return;
-  for (const { message } of silent.slice(0, -1)) stderr.write(line(`corral: ${message}`));
+  for (const { message } of failures.slice(0, -1)) stderr.write(line(`corral: ${message}`));
   throw last;
 }
 
-async function askOne(word: string, endpoint: Endpoint, askMs: number): Promise<WordAnswer> {
+async function askOne(word: string, endpoint: Endpoint, queryMs: number): Promise<WordAnswer> {
   const server = formatHostPort(endpoint);
-  const text = await fourLetterWord(word, endpoint, askMs).catch((error: unknown) => {
-    throw new UnreachableServer('ConnectFailed', `${server}: ${reasonOf(error, askMs)}`, { cause: error });
+  const text = await fourLetterWord(word, endpoint, queryMs).catch((error: unknown) => {
+    throw new UnreachableServer('ConnectFailed', `${server}: ${reasonOf(error, queryMs)}`, { cause: error });
   });
   if (!text.includes('is not in the whitelist')) return { server, text, json: null };
   const advice = `set 4lw.commands.whitelist=${word} there, or ask its AdminServer: --admin ${endpoint.host}:8080`;

@@ -16,14 +16,14 @@ import { timeLimit } from '../lib/time.ts';
 import type { Servers } from '../connection/servers.ts';
 
 /** A response whose field names are known but whose values are not validated. */
-export type Unread<T> = { readonly [Field in keyof T]?: unknown };
+export type Unvalidated<T> = { readonly [Field in keyof T]?: unknown };
 
-export type Answer<Name extends AdminCommandName = 'ruok'> = Unread<AdminAnswers[Name]> & {
+export type Answer<Name extends AdminCommandName = 'ruok'> = Unvalidated<AdminAnswers[Name]> & {
   readonly error?: string | null;
 };
 
 /** The result of a request to the address `at`. Exactly one of `answer` and `reason` is null. */
-export interface Heard<Name extends AdminCommandName = 'ruok'> {
+export interface AdminResult<Name extends AdminCommandName = 'ruok'> {
   readonly at: string;
   readonly answer: Answer<Name> | null;
   readonly reason: string | null;
@@ -43,7 +43,8 @@ export function adminAddresses(text: string | undefined, { endpoints }: Servers)
         part.trim().replace(/^https?:\/\//, ''),
       ) ?? [];
     const host = bracketed ?? bare;
-    if (host === undefined) throw new UsageError(`--admin ${part}: expected host:port, with an IPv6 address in brackets`);
+    if (host === undefined)
+      throw new UsageError(`--admin ${part}: expected host:port, with an IPv6 address in brackets`);
     const secure = part.trim().startsWith('https://') && { tls: endpoints.at(0)?.tls ?? {} };
     return {
       host,
@@ -95,7 +96,7 @@ export const askCommand: <Name extends AdminCommandName>(
   timeoutMs: number,
   init?: RequestInit,
   send?: Fetch,
-) => Promise<Heard<Name>> = askByWord;
+) => Promise<AdminResult<Name>> = askByWord;
 
 /** Sends a command by any name, such as its four-letter alias. Never rejects. */
 export async function askByWord(
@@ -104,7 +105,7 @@ export async function askByWord(
   timeoutMs: number,
   init: RequestInit = {},
   send?: Fetch,
-): Promise<Heard> {
+): Promise<AdminResult> {
   const at = formatHostPort(endpoint);
   try {
     const response = await sendCommand(endpoint, command, { ...init, signal: timeLimit(timeoutMs) }, send);

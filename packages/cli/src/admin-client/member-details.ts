@@ -24,17 +24,17 @@ export interface Details {
   readonly metrics: Fields | null;
 }
 
-export interface Asked {
+export interface MemberQuery {
   readonly id: number;
   readonly endpoint: Port;
   /** Candidate addresses of this member's AdminServer. */
   readonly admins: readonly Port[];
-  readonly askMs: number;
+  readonly queryMs: number;
   readonly adminMs: number;
 }
 
 /** Keys of the word `conf`, with their names in the AdminServer's `configuration`. */
-const inForce = {
+const runtimeSettings = {
   tickTime: 'tick_time',
   maxClientCnxns: 'max_client_cnxns',
   minSessionTimeout: 'min_session_timeout',
@@ -43,16 +43,16 @@ const inForce = {
   syncLimit: null,
 } as const;
 
-export async function askDetails(asked: Asked): Promise<Details> {
+export async function askDetails(asked: MemberQuery): Promise<Details> {
   const [conf, cons, mntr, admin] = await Promise.all([
     word('conf', asked),
     word('cons', asked),
     word('mntr', asked),
     askAdmin(asked),
   ]);
-  const told = fieldsOf(conf ?? '');
-  const running = Object.entries(inForce).flatMap(([key, name]) => {
-    const value = textOf(told[key] ?? (name === null ? null : admin?.configuration[name]));
+  const reported = fieldsOf(conf ?? '');
+  const running = Object.entries(runtimeSettings).flatMap(([key, name]) => {
+    const value = textOf(reported[key] ?? (name === null ? null : admin?.configuration[name]));
     return value === null ? [] : [{ ...reviewSetting('cfg', key, value), fallback: null }];
   });
   const written = admin?.properties ? propertiesOf(admin.properties) : null;
@@ -67,8 +67,8 @@ export async function askDetails(asked: Asked): Promise<Details> {
 }
 
 /** Null when the word is not allowed or not answered. */
-async function word(name: string, { endpoint, askMs }: Asked): Promise<string | null> {
-  const text = await fourLetterWord(name, endpoint, askMs).catch(() => null);
+async function word(name: string, { endpoint, queryMs }: MemberQuery): Promise<string | null> {
+  const text = await fourLetterWord(name, endpoint, queryMs).catch(() => null);
   return text === null || /not in the whitelist|not currently serving/.test(text) ? null : text;
 }
 
@@ -80,7 +80,7 @@ interface AdminFacts {
 }
 
 /** No credentials are sent: the port may be a guess, and anything may listen there. */
-async function askAdmin({ id, endpoint, admins, adminMs }: Asked): Promise<AdminFacts | null> {
+async function askAdmin({ id, endpoint, admins, adminMs }: MemberQuery): Promise<AdminFacts | null> {
   const ask = async (admin: Port, command: string): Promise<(Answer & Fields) | null> => {
     const { answer } = await askByWord(admin, command, adminMs);
     return answer?.error === null ? answer : null;

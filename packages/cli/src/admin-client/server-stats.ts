@@ -27,8 +27,8 @@ export function readAdmin({ version, read_only, error, server_stats }: Answer<'s
   const [stats = {}] = objectsIn<keyof Stats>([server_stats]);
   const zxid = hexOf(stats.last_processed_zxid);
   if (zxid === null) {
-    const silent = error === undefined || error === null || /not (currently serving|initialized)/.test(error);
-    return { kind: 'not serving', reason: silent ? notServing : error };
+    const isStarting = error === undefined || error === null || /not (currently serving|initialized)/.test(error);
+    return { kind: 'not serving', reason: isStarting ? notServing : error };
   }
   const number = (name: keyof Stats): number => Number(stats[name]) || 0;
   return {

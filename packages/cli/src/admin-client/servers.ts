@@ -6,8 +6,8 @@ import type { Port } from '@corral/server/cluster';
 import { CodedError, UsageError } from '../lib/exit-codes.ts';
 import type { GlobalOptions } from '../connection/with-client.ts';
 import { adminAddresses, askCommand, authorizationOf } from './http.ts';
-import type { Heard } from './http.ts';
-import { askMsMax, serversOf, withSession } from '../connection/servers.ts';
+import type { AdminResult } from './http.ts';
+import { queryTimeoutMs, serversOf, withSession } from '../connection/servers.ts';
 
 type Globals = Pick<GlobalOptions, 'target' | 'timeout'>;
 
@@ -19,9 +19,9 @@ export async function adminServers(
 ): Promise<Port[]> {
   const address = serversOf(target);
   if (admin !== undefined) return adminAddresses(admin, address);
-  const askMs = Math.min(timeout, askMsMax);
-  const guessed = adminAddresses(undefined, which === 'named' ? address : await withMembers(target, address, askMs));
-  await Promise.all(guessed.map((one) => refuseStranger(one, address.endpoints, askMs)));
+  const queryMs = Math.min(timeout, queryTimeoutMs);
+  const guessed = adminAddresses(undefined, which === 'named' ? address : await withMembers(target, address, queryMs));
+  await Promise.all(guessed.map((one) => checkGuessedAdmin(one, address.endpoints, queryMs)));
   return guessed;
 }
 
@@ -29,17 +29,19 @@ export async function adminServers(
  * Throws UsageError if a guessed AdminServer belongs to another server on the same host, which the command would read
  * or change by mistake. Apache does not report its TLS port, so its TLS clients must pass --admin.
  */
-export async function refuseStranger(guessed: Port, named: readonly Port[], askMs: number): Promise<void> {
+export async function checkGuessedAdmin(guessed: Port, named: readonly Port[], queryMs: number): Promise<void> {
   const here = named.filter(({ host }) => host === guessed.host);
   if (here.length === 0) return;
-  const { at, answer } = await askCommand(guessed, 'configuration', askMs);
+  const { at, answer } = await askCommand(guessed, 'configuration', queryMs);
   if (typeof answer?.client_port !== 'number') return;
-  const told = [answer.client_port, (answer as { secure_client_port?: unknown }).secure_client_port];
+  const reported = [answer.client_port, (answer as { secure_client_port?: unknown }).secure_client_port];
   // Port 0 is assigned by the OS, so it cannot be compared.
-  if (told.includes(0) || here.some(({ port }) => told.includes(port))) return;
-  const ports = told.filter((port): port is number => typeof port === 'number' && port > 0).join(' and ');
+  if (reported.includes(0) || here.some(({ port }) => reported.includes(port))) return;
+  const ports = reported.filter((port): port is number => typeof port === 'number' && port > 0).join(' and ');
   const which =
-    ports === '' ? 'that does not report its client port' : `with the client port ${ports}, which --server does not name`;
+    ports === ''
+      ? 'that does not report its client port'
+      : `with the client port ${ports}, which --server does not name`;
   throw new UsageError(
     `${at} is the AdminServer of a server ${which}; name the AdminServers with --admin host:port,...`,
   );
@@ -54,33 +56,32 @@ export function askAsAdmin<Name extends AdminCommandName>(
   method: 'GET' | 'POST',
   command: Name | `${Name}?${string}`,
   globals: Globals,
-): Promise<Heard<Name>> {
+): Promise<AdminResult<Name>> {
   const headers = { authorization: authorizationOf(globals, serversOf(globals.target)) };
   return askCommand(endpoint, command, globals.timeout, { method, headers });
 }
 
 /** Describes a failed request, with advice if there is any. */
-export function failureOf({ answer, reason }: Heard): string {
+export function failureOf({ answer, reason }: AdminResult): string {
   const error = reason ?? answer?.error ?? 'invalid response';
-  if (error.startsWith('Unknown command'))
-    return 'unsupported command: the server is not Corral, or an older release';
+  if (error.startsWith('Unknown command')) return 'unsupported command: the server is not Corral, or an older release';
   return isDenial(error) ? `${error}; give an identity with all permissions on / with --auth` : error;
 }
 
 const isDenial = (error: string | null | undefined): boolean => /^Not auth(orized|enticated)$/.test(error ?? '');
 
 /** The error when all servers failed. Its exit code distinguishes denied, rejected and unreachable. */
-export function nobodyAnswered(heard: readonly Heard[]): Error {
-  const said = heard.map((one) => `${one.at}: ${failureOf(one)}`).join('\n');
-  if (heard.some(({ answer }) => isDenial(answer?.error))) return new CodedError('NoAuth', said);
-  if (heard.some(({ answer }) => answer !== null)) return new Error(said);
-  return new CodedError('ConnectFailed', `${said}\nno AdminServer responded: name them with --admin host:port,...`);
+export function allFailedError(result: readonly AdminResult[]): Error {
+  const printed = result.map((one) => `${one.at}: ${failureOf(one)}`).join('\n');
+  if (result.some(({ answer }) => isDenial(answer?.error))) return new CodedError('NoAuth', printed);
+  if (result.some(({ answer }) => answer !== null)) return new Error(printed);
+  return new CodedError('ConnectFailed', `${printed}\nno AdminServer responded: name them with --admin host:port,...`);
 }
 
 /** Adds the hosts of the members that are not on the command line. */
-async function withMembers(target: GlobalOptions['target'], address: Address, askMs: number): Promise<Address> {
-  const text = await withSession(target, address.endpoints, askMs, (client) =>
-    client.getConfig({ timeout: askMs }),
+async function withMembers(target: GlobalOptions['target'], address: Address, queryMs: number): Promise<Address> {
+  const text = await withSession(target, address.endpoints, queryMs, (client) =>
+    client.getConfig({ timeout: queryMs }),
   ).then(
     ({ config }) => config,
     () => '',

@@ -23,7 +23,7 @@ export interface Saved {
   readonly bytes: number;
 }
 
-interface Asking {
+interface SnapshotRequest {
   readonly endpoint: Port;
   /** The value of the Authorization header. */
   readonly authorization: string;
@@ -47,31 +47,31 @@ class Refused extends Error {
  * only with `replace`, and only by a complete snapshot.
  */
 export async function saveSnapshot(
-  asking: Asking,
+  adminRequest: SnapshotRequest,
   target: string,
   { replace, progress }: { replace: boolean; progress: Progress },
 ): Promise<Saved> {
-  const isFolder = await isFolderThere(target);
-  if (!isFolder && target.endsWith('/')) throw new UsageError(`there is no directory ${target}: create it first`);
-  const folder = isFolder ? target : dirname(target);
-  await stat(folder);
+  const isDir = await isExistingDir(target);
+  if (!isDir && target.endsWith('/')) throw new UsageError(`there is no directory ${target}: create it first`);
+  const directory = isDir ? target : dirname(target);
+  await stat(directory);
   // Fail before the download rather than after it.
-  if (!isFolder && !replace) await notThere(target);
-  const response = await request(asking);
-  const told = zxidOf(response);
-  const partial = join(folder, `.corral-snapshot-${randomUUID()}.part`);
+  if (!isDir && !replace) await requireAbsent(target);
+  const response = await request(adminRequest);
+  const reported = zxidOf(response);
+  const partial = join(directory, `.corral-snapshot-${randomUUID()}.part`);
   try {
     const body = Readable.fromWeb(response.body as ReadableStream<Uint8Array>);
     const output = createWriteStream(partial, { flags: 'wx', mode: 0o600, flush: true });
-    await pipeline(body, counted(progress), output, { signal: asking.signal });
+    await pipeline(body, counted(progress), output, { signal: adminRequest.signal });
     const facts = inspectSnapshot(new NodeFiles(), partial);
     if (!facts.valid) throw new Error(`the snapshot is incomplete: ${facts.problem}`);
     const { nodes, lastZxid } = facts.summary;
-    const zxid = lastZxid === undefined ? told : `0x${lastZxid.toString(16)}`;
-    const file = isFolder ? join(folder, `snapshot.${told.replace(/^0x/, '')}`) : target;
+    const zxid = lastZxid === undefined ? reported : `0x${lastZxid.toString(16)}`;
+    const file = isDir ? join(directory, `snapshot.${reported.replace(/^0x/, '')}`) : target;
     if (replace) await rename(partial, file);
     // A valid snapshot with the same zxid holds the same state, so finding one is not an error.
-    else if (!isFolder || !isWhole(file)) await keepAs(file, partial).catch(refuseToReplace(file));
+    else if (!isDir || !isWhole(file)) await keepAs(file, partial).catch(refuseToReplace(file));
     return { file, zxid, nodes, bytes: (await stat(file)).size };
   } finally {
     await rm(partial, { force: true });
@@ -87,7 +87,7 @@ const keepAs = (file: string, partial: string): Promise<void> =>
     return copyFile(partial, file, constants.COPYFILE_EXCL);
   });
 
-const notThere = (file: string): Promise<void> =>
+const requireAbsent = (file: string): Promise<void> =>
   lstat(file).then(
     () => refuseToReplace(file)(Object.assign(new Error('file exists'), { code: 'EEXIST' })),
     () => undefined,
@@ -102,12 +102,12 @@ const refuseToReplace =
 
 /** Validates the header, because it becomes part of a file name. */
 function zxidOf(response: Response): string {
-  const told = response.headers.get('last_zxid') ?? '';
-  if (/^0x[0-9a-f]{1,16}$/.test(told)) return told;
-  throw new Refused('Refused', `not a ZooKeeper AdminServer: the last_zxid header "${told}" is not a zxid`);
+  const reported = response.headers.get('last_zxid') ?? '';
+  if (/^0x[0-9a-f]{1,16}$/.test(reported)) return reported;
+  throw new Refused('Refused', `not a ZooKeeper AdminServer: the last_zxid header "${reported}" is not a zxid`);
 }
 
-const isFolderThere = (target: string): Promise<boolean> =>
+const isExistingDir = (target: string): Promise<boolean> =>
   stat(target).then(
     (found) => found.isDirectory(),
     () => false,
@@ -122,7 +122,7 @@ const counted = ({ count }: Progress) =>
     }
   };
 
-async function request({ endpoint, authorization, timeoutMs, signal }: Asking): Promise<Response> {
+async function request({ endpoint, authorization, timeoutMs, signal }: SnapshotRequest): Promise<Response> {
   const at = formatHostPort(endpoint);
   const late = new AbortController();
   const cancel = systemClock.after(timeoutMs, () => late.abort());
@@ -159,8 +159,8 @@ function* copiedChunks(file: string): Iterable<Uint8Array> {
 }
 
 /** Sends a snapshot to a server, which replaces all of its data, and returns the resulting zxid. */
-export async function restoreSnapshot(asking: Asking, file: string): Promise<string> {
-  const { endpoint, authorization, timeoutMs } = asking;
+export async function restoreSnapshot(adminRequest: SnapshotRequest, file: string): Promise<string> {
+  const { endpoint, authorization, timeoutMs } = adminRequest;
   const body = Readable.toWeb(Readable.from(copiedChunks(file))) as ReadableStream<Uint8Array>;
   const headers = { authorization, 'content-type': 'application/octet-stream' };
   const init = { method: 'POST', headers, body, duplex: 'half' } as RequestInit;

@@ -30,11 +30,11 @@ export interface NoAnswer {
   readonly isForbidden?: boolean;
 }
 
-export const isVote = (told: Vote | NoAnswer): told is Vote => 'id' in told;
+export const isVote = (reply: Vote | NoAnswer): reply is Vote => 'id' in reply;
 
 export async function voteAtAdminPort(admin: Port, timeoutMs: number): Promise<Vote | NoAnswer> {
-  const heard = await askCommand(admin, 'vote', timeoutMs);
-  return readVote(heard.answer ?? {}, heard.at, admin) ?? { at: heard.at, failure: failureOf(heard) };
+  const result = await askCommand(admin, 'vote', timeoutMs);
+  return readVote(result.answer ?? {}, result.at, admin) ?? { at: result.at, failure: failureOf(result) };
 }
 
 export async function voteAtClientPort(endpoint: Port, timeoutMs: number): Promise<Vote | NoAnswer> {
@@ -46,7 +46,9 @@ export async function voteAtClientPort(endpoint: Port, timeoutMs: number): Promi
     const port = Number(answer.admin_port);
     const tls = answer.admin_https === true ? (endpoint.tls ?? {}) : undefined;
     const admin = port > 0 ? { host: endpoint.host, port, tls } : undefined;
-    return readVote(answer, at, admin) ?? { at, failure: answer.error ?? 'the server is not Corral, or an older release' };
+    return (
+      readVote(answer, at, admin) ?? { at, failure: answer.error ?? 'the server is not Corral, or an older release' }
+    );
   } catch (error) {
     return { at, failure: reasonOf(error, timeoutMs) };
   }
@@ -54,8 +56,8 @@ export async function voteAtClientPort(endpoint: Port, timeoutMs: number): Promi
 
 async function voteAtUsualAdminPort(endpoint: Port, timeoutMs: number): Promise<Vote | NoAnswer> {
   const at = formatHostPort(endpoint);
-  const told = await voteAtAdminPort({ host: endpoint.host, port: defaultPort }, timeoutMs);
-  if (isVote(told) && told.clientPorts.includes(endpoint.port)) return { ...told, at };
+  const reply = await voteAtAdminPort({ host: endpoint.host, port: defaultPort }, timeoutMs);
+  if (isVote(reply) && reply.clientPorts.includes(endpoint.port)) return { ...reply, at };
   const failure = 'vote is not in its 4lw.commands.whitelist; name its AdminServer with --admin';
   return { at, failure, isForbidden: true };
 }

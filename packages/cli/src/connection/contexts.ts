@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import type { Context } from '../lib/context.ts';
 import { UsageError } from '../lib/exit-codes.ts';
 import { decodeFile, isRecord, located, parseJson } from '../lib/user-input.ts';
-import { writeWhole } from '../lib/atomic-file.ts';
+import { writeAtomically } from '../lib/atomic-file.ts';
 
 export interface SavedContext {
   readonly server: string;
@@ -113,7 +113,7 @@ const ownerOnly = 0o600;
 export async function writeContexts(context: Context, saved: SavedContexts): Promise<void> {
   const file = contextsFile(context);
   await mkdir(dirname(file), { recursive: true });
-  await writeWhole(file, `${JSON.stringify(saved, null, 2)}\n`, { mode: ownerOnly });
+  await writeAtomically(file, `${JSON.stringify(saved, null, 2)}\n`, { mode: ownerOnly });
   // `mode` applies only to a new file.
   await chmod(file, ownerOnly);
 }

@@ -8,7 +8,7 @@ import type { Target } from './target.ts';
 import { withClient } from './with-client.ts';
 
 /** Upper bound on --timeout for status queries. A slower server counts as down. */
-export const askMsMax = 3000;
+export const queryTimeoutMs = 3000;
 
 export interface Servers extends Address {
   readonly endpoints: readonly Port[];

@@ -20,7 +20,7 @@ export interface Target {
   readonly serverSource?: string | undefined;
 }
 
-interface Asked {
+interface TargetFlags {
   /** Undefined unless --server was given. */
   readonly server: string | undefined;
   readonly context: string | undefined;
@@ -35,11 +35,11 @@ function given({ env }: Context, name: string): string | undefined {
   return env[name] === '' ? undefined : env[name];
 }
 
-export async function resolveTarget(asked: Asked, context: Context, fallback = defaultServer): Promise<Target> {
-  const saved = await chosen(asked, context);
-  const server = asked.server ?? saved?.server ?? given(context, 'CORRAL_SERVER') ?? fallback;
+export async function resolveTarget(flags: TargetFlags, context: Context, fallback = defaultServer): Promise<Target> {
+  const saved = await chosen(flags, context);
+  const server = flags.server ?? saved?.server ?? given(context, 'CORRAL_SERVER') ?? fallback;
   const fromEnv = given(context, 'CORRAL_AUTH');
-  const identities = [...asked.auth, ...(fromEnv === undefined ? [] : [fromEnv])];
+  const identities = [...flags.auth, ...(fromEnv === undefined ? [] : [fromEnv])];
   const auth = [...identities.map(identity), ...(saved === undefined ? [] : await savedAuth(saved, context))];
   return {
     server,
@@ -47,7 +47,7 @@ export async function resolveTarget(asked: Asked, context: Context, fallback = d
     sasl: loginOf(auth.find(({ scheme }) => scheme === 'sasl')?.id),
     tls: saved === undefined ? undefined : await savedTls(saved, context),
     context: saved?.name,
-    serverSource: asked.server === undefined ? serverSource(saved?.name, context) : undefined,
+    serverSource: flags.server === undefined ? serverSource(saved?.name, context) : undefined,
   };
 }
 
@@ -65,7 +65,7 @@ function loginOf(id: string | undefined): DigestMd5Options | undefined {
 
 /** Precedence: a named context, then --server or CORRAL_SERVER, then the default context. */
 async function chosen(
-  { server, context: name }: Asked,
+  { server, context: name }: TargetFlags,
   context: Context,
 ): Promise<(SavedContext & { readonly name: string }) | undefined> {
   const wanted = name ?? given(context, 'CORRAL_CONTEXT');

@@ -4,9 +4,9 @@
 import type { Phase } from '@corral/sim';
 
 /** Selects the English or the Chinese text. */
-export type Say = (english: string, chinese: string) => string;
-export const inEnglish: Say = (english) => english;
-export const inChinese: Say = (_, chinese) => chinese;
+export type Localize = (english: string, chinese: string) => string;
+export const inEnglish: Localize = (english) => english;
+export const inChinese: Localize = (_, chinese) => chinese;
 
 const phasesInChinese: Readonly<Record<Phase, string>> = {
   election: '选举',
@@ -20,7 +20,7 @@ const phasesInChinese: Readonly<Record<Phase, string>> = {
   housekeeping: '杂务',
 };
 
-export const phaseName = (phase: Phase, say: Say): string => say(phase, phasesInChinese[phase]);
+export const phaseName = (phase: Phase, localize: Localize): string => localize(phase, phasesInChinese[phase]);
 
 export interface Arrow {
   /** Index of the receiver's lane. */
@@ -56,9 +56,12 @@ export interface Diagram {
 const lanesMax = 16;
 
 /** The lanes for some names, and the index of each name's lane. */
-export function lanesOf(names: readonly string[], say: Say): { lanes: string[]; laneOf: (name: string) => number } {
+export function lanesOf(
+  names: readonly string[],
+  localize: Localize,
+): { lanes: string[]; laneOf: (name: string) => number } {
   const all = [...new Set(names)];
   const others = all.length - lanesMax + 1;
-  const lanes = others > 1 ? [...all.slice(0, lanesMax - 1), say(`${others} others`, `其余 ${others} 个`)] : all;
+  const lanes = others > 1 ? [...all.slice(0, lanesMax - 1), localize(`${others} others`, `其余 ${others} 个`)] : all;
   return { lanes, laneOf: (name) => Math.min(all.indexOf(name), lanesMax - 1) };
 }

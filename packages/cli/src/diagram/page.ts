@@ -2,7 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import { inChinese, inEnglish, phaseName } from './diagram.ts';
-import type { Diagram, Say, Step } from './diagram.ts';
+import type { Diagram, Localize, Step } from './diagram.ts';
 import { drawHead, drawSteps, drawingStyle, headHeight, heightOf, markup, widthOf } from './svg.ts';
 
 /** Text lengths, in characters. */
@@ -63,49 +63,53 @@ for (const button of statements) button.onclick = () => show(button.value, 'star
 show(slider.defaultValue, 'end');
 `;
 
-function captionOf({ time, lane, text, phase, arrows, detail }: Step, lanes: readonly string[], say: Say): string {
-  const fates = { lost: say(' (lost)', '（已丢失）'), 'under way': say(' (under way)', '（在途中）') };
+function captionOf(
+  { time, lane, text, phase, arrows, detail }: Step,
+  lanes: readonly string[],
+  localize: Localize,
+): string {
+  const fates = { lost: localize(' (lost)', '（已丢失）'), 'under way': localize(' (under way)', '（在途中）') };
   const receivers = arrows.map(({ to, arrival }) => lanes[to] + (typeof arrival === 'string' ? fates[arrival] : ''));
   const actors =
     lane === undefined
-      ? say('scenario', '场景')
+      ? localize('scenario', '场景')
       : lanes[lane] + (arrows.length > 0 ? ` → ${receivers.join(', ')}` : '');
-  return [time, phase && phaseName(phase, say), `${actors}: ${text}`, detail].filter(Boolean).join(' · ');
+  return [time, phase && phaseName(phase, localize), `${actors}: ${text}`, detail].filter(Boolean).join(' · ');
 }
 
-function mainOf(diagram: Diagram, say: Say): string {
+function mainOf(diagram: Diagram, localize: Localize): string {
   const { title, remarks, lanes, steps, opening = steps.length - 1 } = diagram;
   const width = widthOf(diagram);
   const legend = [
-    ['prepare', say('The leader proposes a write.', 'Leader 发出提案。')],
-    ['accept', say('A server has it on its disk.', '服务器已把它存到磁盘。')],
-    ['decide', say('A quorum has logged it, so it is committed.', '已达到法定人数，绝不会再撤回。')],
+    ['prepare', localize('The leader proposes a write.', 'Leader 发出提案。')],
+    ['accept', localize('A server has it on its disk.', '服务器已把它存到磁盘。')],
+    ['decide', localize('A quorum has logged it, so it is committed.', '已达到法定人数，绝不会再撤回。')],
   ] as const;
   const statements = steps.map(({ lane, text }, at) =>
     lane === undefined ? `<button value="${at + 1}">${markup(text, statementMax)}</button>` : '',
   );
   return `<main>
 <div id="about" tabindex="0"><h1>${markup(title, titleMax)}</h1>${remarks.map((remark) => `<p>${markup(remark, remarkMax)}</p>`).join('')}</div>
-<p>${legend.map(([phase, meaning]) => `<b class="${phase}">● ${phaseName(phase, say)}</b> ${meaning}`).join('\n')}</p>
-<div id="controls"><button id="back">${say('Back', '上一步')}</button>
-<input type="range" min="1" max="${steps.length}" value="${opening + 1}" aria-label="${say('Step', '步骤')}">
-<button id="next">${say('Next', '下一步')}</button></div>
+<p>${legend.map(([phase, meaning]) => `<b class="${phase}">● ${phaseName(phase, localize)}</b> ${meaning}`).join('\n')}</p>
+<div id="controls"><button id="back">${localize('Back', '上一步')}</button>
+<input type="range" min="1" max="${steps.length}" value="${opening + 1}" aria-label="${localize('Step', '步骤')}">
+<button id="next">${localize('Next', '下一步')}</button></div>
 <output></output>
 <div id="panes">
-<nav aria-label="${say('Statements', '语句')}">${statements.join('')}</nav>
+<nav aria-label="${localize('Statements', '语句')}">${statements.join('')}</nav>
 <div id="drawing" tabindex="0">
 <svg id="head" width="${width}" height="${headHeight}" aria-hidden="true">${drawHead(diagram)}</svg>
-<svg width="${width}" height="${heightOf(diagram)}" role="img" aria-label="${say('Sequence diagram; the slider describes each step', '时序图；滑块会说明每一步')}">
-${drawSteps(diagram, say)}
+<svg width="${width}" height="${heightOf(diagram)}" role="img" aria-label="${localize('Sequence diagram; the slider describes each step', '时序图；滑块会说明每一步')}">
+${drawSteps(diagram, localize)}
 </svg>
 </div>
 </div>
-<ol id="captions" hidden>${steps.map((step) => `<li>${markup(captionOf(step, lanes, say), captionMax)}</li>`).join('\n')}</ol>
+<ol id="captions" hidden>${steps.map((step) => `<li>${markup(captionOf(step, lanes, localize), captionMax)}</li>`).join('\n')}</ol>
 </main>`;
 }
 
 /** The file holds the diagram once in each language. */
-export function diagramPage(diagramIn: (say: Say) => Diagram): string {
+export function diagramPage(diagramIn: (localize: Localize) => Diagram): string {
   const english = diagramIn(inEnglish);
   const scriptHash = createHash('sha256').update(script).digest('base64');
   return `<!doctype html>

@@ -13,26 +13,26 @@ interface OpenArrow {
 }
 type OpenStep = Step & { readonly arrows: OpenArrow[] };
 
-export function scenarioDiagram(title: string, recording: Recording, say = inEnglish): Diagram {
+export function scenarioDiagram(title: string, recording: Recording, localize = inEnglish): Diagram {
   const { story, failure, ensembles, servers, happenings, omitted } = recording;
   const ends = happenings.flatMap((one) => (one.kind === 'sent' ? [one.packet.from, one.packet.to] : []));
   const nameOf = (name: string) =>
-    `${servers.includes(name) ? say('server', '服务器') : say('client', '客户端')} ${name}`;
-  const { lanes, laneOf } = lanesOf([...servers, ...ends].map(nameOf), say);
+    `${servers.includes(name) ? localize('server', '服务器') : localize('client', '客户端')} ${name}`;
+  const { lanes, laneOf } = lanesOf([...servers, ...ends].map(nameOf), localize);
   const remarks = [
     story,
-    failure !== undefined && say(`FAILED: ${failure}`, `失败：${failure}`),
+    failure !== undefined && localize(`FAILED: ${failure}`, `失败：${failure}`),
     ensembles > 1 &&
-      say(
+      localize(
         `The scenario booted ${ensembles} ensembles. This is the last one.`,
         `场景启动了 ${ensembles} 个集群，图中是最后一个。`,
       ),
     omitted > 0 &&
-      say(
+      localize(
         `The scenario is too long to draw: the last ${omitted} packets and other steps are left out.`,
         `场景太长，省略了最后 ${omitted} 个数据包和其他步骤。`,
       ),
-    say(
+    localize(
       'Times are simulated. Heartbeats and housekeeping are not drawn. A dashed packet has not arrived by the last statement; one with a cross is lost.',
       '时间是模拟的。图中不画心跳和杂务数据包。虚线表示数据包到最后一条语句时仍未到达，带叉的表示已丢失。',
     ),

@@ -1,8 +1,8 @@
 // Draws a diagram as SVG. Time runs downwards, one row for each step, so labels never overlap however dense the traffic is.
 
-import { harmless, oneLine } from '../lib/terminal.ts';
+import { sanitize, oneLine } from '../lib/terminal.ts';
 import { phaseName } from './diagram.ts';
-import type { Arrow, Diagram, Say, Step } from './diagram.ts';
+import type { Arrow, Diagram, Localize, Step } from './diagram.ts';
 
 const timeWidth = 70;
 const laneWidth = 170;
@@ -15,7 +15,7 @@ const laneNameMax = 16;
 
 /** Truncates text and escapes it for HTML and SVG, including control characters. */
 export function markup(text: string, lengthMax: number): string {
-  const shown = harmless(oneLine(text));
+  const shown = sanitize(oneLine(text));
   const cut = shown.length > lengthMax ? `${shown.slice(0, lengthMax - 1)}…` : shown;
   return cut.replaceAll(/[&<>"]/g, (char) => `&#${char.charCodeAt(0)};`);
 }
@@ -49,7 +49,7 @@ export const drawHead = ({ lanes }: Diagram): string =>
     .join('\n');
 
 /** The lanes and the steps, each step in a group of the class `step`. */
-export function drawSteps(diagram: Diagram, say: Say): string {
+export function drawSteps(diagram: Diagram, localize: Localize): string {
   const { lanes, steps } = diagram;
   const width = widthOf(diagram);
   const lines = lanes.map((_, lane) => `<path class="lane" d="M${xOf(lane)} 0V${heightOf(diagram)}"/>`);
@@ -60,7 +60,9 @@ export function drawSteps(diagram: Diagram, say: Say): string {
       time === steps[at - 1]?.time ? '' : `<text class="time end" x="${timeWidth - 6}" y="${y + 4}">${time}</text>`,
       ...step.arrows.map((arrow) => drawArrow(step.lane!, at, arrow)),
       drawLabel(step, y, diagram),
-      phase === undefined ? '' : `<text class="end" x="${width - 14}" y="${y + 4}">${phaseName(phase, say)}</text>`,
+      phase === undefined
+        ? ''
+        : `<text class="end" x="${width - 14}" y="${y + 4}">${phaseName(phase, localize)}</text>`,
     ];
     return `<g class="step ${phase ?? 'note'}">${parts.join('')}</g>`;
   });
@@ -76,8 +78,8 @@ function drawLabel({ lane, text, arrows }: Step, y: number, diagram: Diagram): s
   const x = xOf(lane);
   const goesLeft =
     arrows.length > 0 ? arrows.every(({ to }) => to < lane) : lane > 0 && lane === diagram.lanes.length - 1;
-  const place = `class="label${goesLeft ? ' end' : ''}" x="${x + (goesLeft ? -9 : 9)}" y="${y + (arrows.length > 0 ? -5 : 4)}"`;
-  return `<circle class="tip" cx="${x}" cy="${y}" r="4"/><text ${place}>${markup(text, labelMax)}</text>`;
+  const location = `class="label${goesLeft ? ' end' : ''}" x="${x + (goesLeft ? -9 : 9)}" y="${y + (arrows.length > 0 ? -5 : 4)}"`;
+  return `<circle class="tip" cx="${x}" cy="${y}" r="4"/><text ${location}>${markup(text, labelMax)}</text>`;
 }
 
 function drawArrow(from: number, step: number, { to, arrival }: Arrow): string {
@@ -94,14 +96,14 @@ function drawArrow(from: number, step: number, { to, arrival }: Arrow): string {
 }
 
 /** A diagram as an image file. */
-export function diagramPicture(diagram: Diagram, say: Say): string {
+export function diagramPicture(diagram: Diagram, localize: Localize): string {
   const [width, height] = [widthOf(diagram), headHeight + heightOf(diagram)];
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" width="${width}" height="${height}" role="img" aria-label="${markup(diagram.title, 200)}">
 <style>${drawingStyle}</style>
 <rect width="${width}" height="${height}" fill="#fff"/>
 ${drawHead(diagram)}
 <g transform="translate(0 ${headHeight - 4})">
-${drawSteps(diagram, say)}
+${drawSteps(diagram, localize)}
 </g>
 </svg>
 `;

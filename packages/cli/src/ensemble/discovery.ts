@@ -13,7 +13,7 @@ export interface Collected {
   readonly config: EnsembleConfig | 'standalone' | null;
 }
 
-interface Asked {
+interface Queried {
   readonly endpoint: Port;
   readonly facts: ServerFacts;
 }
@@ -27,7 +27,7 @@ export type Resolve = (host: string) => Promise<readonly string[]>;
 /** A server's id, or only its lowest byte unless `isWhole`. Null if unknown. */
 export type Identify = (endpoint: Endpoint) => Promise<{ readonly value: number; readonly isWhole: boolean } | null>;
 
-export interface Asking {
+export interface Queries {
   readonly ask: Ask;
   readonly readConfig: ReadConfig;
   readonly identify: Identify;
@@ -36,13 +36,18 @@ export interface Asking {
 
 export async function collect(
   { endpoints }: { readonly endpoints: readonly Port[] },
-  { ask, readConfig, identify, resolve = addressesOf }: Asking,
+  { ask, readConfig, identify, resolve = addressesOf }: Queries,
 ): Promise<Collected> {
   const asked = await Promise.all(endpoints.map(async (endpoint) => ({ endpoint, facts: await ask(endpoint) })));
   const serving = asked.filter(({ facts }) => facts.kind === 'serving').map(({ endpoint }) => endpoint);
   const text = serving.length === 0 ? null : await readConfig(serving);
   if (text === null || text === '') {
-    const seen = asked.map(({ endpoint, facts }) => ({ id: null, address: formatHostPort(endpoint), type: null, facts }));
+    const seen = asked.map(({ endpoint, facts }) => ({
+      id: null,
+      address: formatHostPort(endpoint),
+      type: null,
+      facts,
+    }));
     return { seen, config: text === '' ? 'standalone' : null };
   }
   const { parseEnsembleConfig } = await import('@corral/protocol');
@@ -52,8 +57,8 @@ export async function collect(
 
 async function askMembers(
   config: EnsembleConfig,
-  asked: readonly Asked[],
-  { ask, identify, resolve }: Required<Asking>,
+  asked: readonly Queried[],
+  { ask, identify, resolve }: Required<Queries>,
 ): Promise<Seen[]> {
   const members = [...config.members.values()].sort((a, b) => a.sid - b.sid);
   const open = new Set(asked);
@@ -61,9 +66,10 @@ async function askMembers(
   const endpoints = new Map(members.map((member) => [member, clientEndpoint(member, members, ports)]));
   const isUnclear = [...endpoints.values()].includes(null);
   // A member with both ports has only its plaintext port in the configuration.
-  const isUnlisted = ({ endpoint: { tls, port } }: Asked): boolean =>
+  const isUnlisted = ({ endpoint: { tls, port } }: Queried): boolean =>
     tls !== undefined && members.every(({ client }) => client?.port !== port);
-  const known = isUnclear || asked.some(isUnlisted) ? await idsOf(asked, members, identify) : new Map<number, Asked>();
+  const known =
+    isUnclear || asked.some(isUnlisted) ? await idsOf(asked, members, identify) : new Map<number, Queried>();
   for (const one of known.values()) open.delete(one);
   const take = async (member: Member): Promise<Seen> => {
     const { sid: id, role: type } = member;
@@ -77,7 +83,7 @@ async function askMembers(
     const facts = one?.facts.kind === 'unreachable' ? one.facts : await ask(at);
     return { id, address: formatHostPort(at), type, facts };
   };
-  const seen = (await Promise.all(members.map(take))).map((one, _, all) => lastOne(one, all, open));
+  const seen = (await Promise.all(members.map(take))).map((one, _, all) => matchLast(one, all, open));
   // A single address is just an entry point. Of several, also report those that match no member.
   if (asked.length === 1 && !isUnclear) return seen;
   return [
@@ -87,7 +93,7 @@ async function askMembers(
 }
 
 /** Pairs the last unmatched member with the last unmatched address, if that server is not serving. */
-function lastOne(one: Seen, all: readonly Seen[], open: Set<Asked>): Seen {
+function matchLast(one: Seen, all: readonly Seen[], open: Set<Queried>): Seen {
   const [left, ...others] = open;
   const unknown = all.filter(({ facts }) => facts.kind === 'not asked');
   if (one.facts.kind !== 'not asked' || unknown.length > 1 || others.length > 0) return one;
@@ -100,15 +106,15 @@ const noAddress = 'its client address is not in the configuration: name it with 
 
 /** Maps server ids to the queried servers. A one-byte id from a session id counts only if it is unambiguous. */
 async function idsOf(
-  asked: readonly Asked[],
+  asked: readonly Queried[],
   members: readonly Member[],
   identify: Identify,
-): Promise<Map<number, Asked>> {
-  const told = await Promise.all(
+): Promise<Map<number, Queried>> {
+  const reported = await Promise.all(
     asked.map(async (one) => ({ one, id: one.facts.kind === 'serving' ? await identify(one.endpoint) : null })),
   );
-  const found = new Map<number, Asked>();
-  for (const { one, id } of told) {
+  const found = new Map<number, Queried>();
+  for (const { one, id } of reported) {
     const fitting =
       id === null ? [] : members.filter(({ sid }) => (id.isWhole ? sid === id.value : sid % 256 === id.value));
     if (fitting.length === 1) found.set(fitting[0].sid, one);
@@ -117,7 +123,7 @@ async function idsOf(
 }
 
 /** Finds the queried server with this endpoint, comparing resolved addresses if the names differ. */
-async function sameServer(endpoint: Endpoint, asked: readonly Asked[], resolve: Resolve): Promise<Asked | null> {
+async function sameServer(endpoint: Endpoint, asked: readonly Queried[], resolve: Resolve): Promise<Queried | null> {
   const samePort = asked.filter((one) => one.endpoint.port === endpoint.port);
   const sameName = samePort.find((one) => one.endpoint.host === endpoint.host);
   if (sameName !== undefined || samePort.length === 0) return sameName ?? null;

@@ -3,7 +3,7 @@
 import { parseAddress } from '@corral/client';
 import type { ClusterStatus, Finding } from '@corral/server/cluster';
 import { adminAddresses } from '../admin-client/http.ts';
-import { askMsMax, serversOf } from '../connection/servers.ts';
+import { queryTimeoutMs, serversOf } from '../connection/servers.ts';
 import { isVote, voteAtAdminPort, voteAtClientPort } from '../admin-client/votes.ts';
 import type { NoAnswer, Vote } from '../admin-client/votes.ts';
 import type { GlobalOptions } from '../connection/with-client.ts';
@@ -14,21 +14,23 @@ export async function obstacleFindings(
   { target, timeout }: GlobalOptions,
 ): Promise<Finding[]> {
   const servers = serversOf(target);
-  const askMs = Math.min(timeout, askMsMax);
+  const queryMs = Math.min(timeout, queryTimeoutMs);
   const tls = servers.endpoints.at(0)?.tls;
   const ask = async (address: string): Promise<Vote | NoAnswer> => {
     const [endpoint] = parseAddress(address).endpoints;
-    const told = await voteAtClientPort({ ...endpoint, tls }, askMs);
+    const reply = await voteAtClientPort({ ...endpoint, tls }, queryMs);
     // A member with both ports has only its plaintext port in the configuration.
-    return isVote(told) || told.isForbidden === true || tls === undefined ? told : voteAtClientPort(endpoint, askMs);
+    return isVote(reply) || reply.isForbidden === true || tls === undefined
+      ? reply
+      : voteAtClientPort(endpoint, queryMs);
   };
   const waiting = members.filter(({ state, role }) => state === 'not serving' || role === 'read-only');
-  const told = await Promise.all(
+  const reply = await Promise.all(
     admin === undefined
       ? waiting.map(({ address }) => ask(address))
-      : adminAddresses(admin, servers).map((endpoint) => voteAtAdminPort(endpoint, askMs)),
+      : adminAddresses(admin, servers).map((endpoint) => voteAtAdminPort(endpoint, queryMs)),
   );
-  const unasked = told.flatMap((one): Finding[] =>
+  const unasked = reply.flatMap((one): Finding[] =>
     isVote(one) || (one.isForbidden !== true && admin === undefined)
       ? []
       : [
@@ -39,7 +41,7 @@ export async function obstacleFindings(
           },
         ],
   );
-  const votes = told.filter(isVote);
+  const votes = reply.filter(isVote);
   return [...reasons(votes, admin === undefined ? '--server' : '--admin'), ...histories(votes), ...unasked];
 }
 

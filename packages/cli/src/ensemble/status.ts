@@ -7,7 +7,7 @@ import type { GlobalOptions } from '../connection/with-client.ts';
 import type { Target } from '../connection/target.ts';
 import { askAdmin } from '../admin-client/server-stats.ts';
 import { collect } from './discovery.ts';
-import { askMsMax, serversOf, withSession } from '../connection/servers.ts';
+import { queryTimeoutMs, serversOf, withSession } from '../connection/servers.ts';
 
 export async function survey(
   { target, timeout }: Pick<GlobalOptions, 'target' | 'timeout'>,
@@ -16,12 +16,12 @@ export async function survey(
   commandUrl = '/commands',
 ): Promise<ClusterStatus> {
   const address = serversOf(target);
-  const askMs = Math.min(timeout, askMsMax);
+  const queryMs = Math.min(timeout, queryTimeoutMs);
   const { seen, config } = await collect(address, {
     ask: (endpoint) =>
       adminPort === undefined
-        ? askMember(endpoint, address, askMs)
-        : askAdmin(endpoint, adminPort, askMs, { tls: address.endpoints.at(0)?.tls, commandUrl }),
+        ? askMember(endpoint, address, queryMs)
+        : askAdmin(endpoint, adminPort, queryMs, { tls: address.endpoints.at(0)?.tls, commandUrl }),
     async readConfig(endpoints) {
       try {
         return (await withSession(target, endpoints, timeout, (client) => client.getConfig({ timeout }))).config;
@@ -30,21 +30,21 @@ export async function survey(
         return null;
       }
     },
-    identify: (endpoint) => whoIs(target, endpoint, askMs),
+    identify: (endpoint) => serverIdOf(target, endpoint, queryMs),
   });
   return clusterStatus(seen, config);
 }
 
 /** Gets the server id from `conf`, or else its lowest byte from the id of a new session. */
-async function whoIs(
+async function serverIdOf(
   target: Target,
   endpoint: Port,
-  askMs: number,
+  queryMs: number,
 ): Promise<{ value: number; isWhole: boolean } | null> {
-  const conf = await fourLetterWord('conf', endpoint, askMs).catch(() => '');
-  const told = /^serverId=(\d+)$/m.exec(conf)?.[1];
-  if (told !== undefined) return { value: Number(told), isWhole: true };
-  return withSession(target, [endpoint], askMs, ({ session }) => {
+  const conf = await fourLetterWord('conf', endpoint, queryMs).catch(() => '');
+  const reported = /^serverId=(\d+)$/m.exec(conf)?.[1];
+  if (reported !== undefined) return { value: Number(reported), isWhole: true };
+  return withSession(target, [endpoint], queryMs, ({ session }) => {
     const id = session === null ? null : Number(BigInt.asUintN(64, session.id) >> 56n);
     return Promise.resolve(id === null ? null : { value: id, isWhole: false });
   }).catch(() => null);

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { hasCode } from './exit-codes.ts';
 
 /** `mode` applies only to a new file. Follows symlinks, and writes directly to devices and pipes. */
-export async function writeWhole(path: string, text: string, { mode = 0o666 } = {}): Promise<void> {
+export async function writeAtomically(path: string, text: string, { mode = 0o666 } = {}): Promise<void> {
   const there = await stat(path).catch((error: unknown) => {
     if (hasCode(error, 'ENOENT')) return null;
     throw error;

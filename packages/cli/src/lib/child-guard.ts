@@ -30,7 +30,7 @@ export function spawnGuarded(
   const options: SpawnOptions = { env, detached: isGroup };
   if (guard.pid === undefined)
     return { child: spawn(words[0], words.slice(1), { ...options, stdio: [...stdio] }), dismiss: () => undefined };
-  const behindGate = ['-c', gateScript, 'sh', ...unnameable(env), ...words];
+  const behindGate = ['-c', gateScript, 'sh', ...envWrapper(env), ...words];
   const child = spawn('sh', behindGate, { ...options, stdio: [...stdio, 'pipe'] });
   guard.stdin.on('error', () => undefined);
   const dismiss = (): void => void guard.stdin.end('ended\n');
@@ -45,7 +45,7 @@ export function spawnGuarded(
 }
 
 /** Shells drop variables whose names are not identifiers, so `env` restores them. */
-function unnameable(env: NodeJS.ProcessEnv): string[] {
+function envWrapper(env: NodeJS.ProcessEnv): string[] {
   const lost = Object.entries(env).filter(([name, value]) => value !== undefined && !/^[A-Za-z_]\w*$/.test(name));
   return lost.length === 0 ? [] : ['env', ...lost.map(([name, value]) => `${name}=${value!}`)];
 }

@@ -74,11 +74,11 @@ export async function runChild(words: readonly string[], options: ChildOptions):
     child.stdin?.on('error', () => undefined);
     child.stdin?.end(input);
   }
-  const family = new Family(child, isGroup);
-  const ends = [passSignals(family), endOnAbort(family, signal)];
+  const group = new ProcessGroup(child, isGroup);
+  const ends = [passSignals(group), endOnAbort(group, signal)];
   try {
     const code = await endOf(child, words[0]);
-    await family.end();
+    await group.end();
     return code;
   } finally {
     ends.forEach((end) => end());
@@ -90,7 +90,7 @@ const isAtTerminal = (): boolean => [process.stdin, process.stdout, process.stde
 
 /** Searches PATH first, because the wrapper shell would print its own error for a missing command. */
 function refuseUnknown(command: string, { PATH = '/bin:/usr/bin' }: NodeJS.ProcessEnv): void {
-  const files = command.includes('/') ? [command] : PATH.split(':').map((folder) => join(folder || '.', command));
+  const files = command.includes('/') ? [command] : PATH.split(':').map((directory) => join(directory || '.', command));
   const found = files.flatMap((file) => statSync(file, { throwIfNoEntry: false }) ?? []);
   if (found.some((stat) => stat.isFile() && (stat.mode & 0o111) !== 0)) return;
   throw new NotStarted(command, notStarted[found.length > 0 ? 'EACCES' : 'ENOENT']!);
@@ -109,11 +109,11 @@ function endOf(child: ChildProcess, command: string): Promise<number> {
 const pollMs = 20;
 
 /** The child, and its process group if it leads one. */
-class Family {
+class ProcessGroup {
   readonly #child: ChildProcess;
   readonly #isGroup: boolean;
   /** The last terminating signal sent; null if none. */
-  #told: NodeJS.Signals | null = null;
+  #lastSignal: NodeJS.Signals | null = null;
 
   constructor(child: ChildProcess, isGroup: boolean) {
     this.#child = child;
@@ -122,7 +122,7 @@ class Family {
 
   /** Returns false if no process is left. */
   kill(name: NodeJS.Signals | 0): boolean {
-    if (name !== 0 && ending.includes(name)) this.#told = name;
+    if (name !== 0 && ending.includes(name)) this.#lastSignal = name;
     if (!this.#isGroup || this.#child.pid === undefined) return this.#child.kill(name);
     try {
       return process.kill(-this.#child.pid, name);
@@ -137,9 +137,9 @@ class Family {
    * Background processes of a child that exited normally are left alone.
    */
   async end(): Promise<void> {
-    if (!this.#isGroup || (this.#told === null && this.#child.signalCode === null)) return;
+    if (!this.#isGroup || (this.#lastSignal === null && this.#child.signalCode === null)) return;
     // Background jobs of a shell ignore SIGINT and SIGQUIT.
-    if (this.#told !== 'SIGTERM') this.kill('SIGTERM');
+    if (this.#lastSignal !== 'SIGTERM') this.kill('SIGTERM');
     for (const late = performance.now() + graceMs; this.kill(0); await sleep(pollMs)) {
       if (performance.now() < late) continue;
       this.kill('SIGKILL');
@@ -153,32 +153,32 @@ const passed = ['SIGTERM', 'SIGHUP', 'SIGINT', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2'] 
 const ending: readonly string[] = ['SIGTERM', 'SIGHUP', 'SIGINT', 'SIGQUIT', 'SIGKILL'];
 const fromKeyboard: readonly string[] = ['SIGINT', 'SIGQUIT'];
 
-function passSignals(family: Family): () => void {
+function passSignals(group: ProcessGroup): () => void {
   const pass = (name: NodeJS.Signals): void => {
-    if (!fromKeyboard.includes(name) || !isAtTerminal()) family.kill(name);
+    if (!fromKeyboard.includes(name) || !isAtTerminal()) group.kill(name);
   };
   // Suspend and resume together, because a suspended corral cannot keep the child's lock. SIGTSTP lets the child clean
   // up, but without a terminal its group may be orphaned, and the kernel would drop that signal.
   const stop = (): void => {
-    family.kill(isAtTerminal() ? 'SIGTSTP' : 'SIGSTOP');
+    group.kill(isAtTerminal() ? 'SIGTSTP' : 'SIGSTOP');
     process.kill(process.pid, 'SIGSTOP');
   };
-  const goOn = (): void => void family.kill('SIGCONT');
+  const resume = (): void => void group.kill('SIGCONT');
   const handlers: (readonly [NodeJS.Signals, (name: NodeJS.Signals) => void])[] = [
     ...passed.map((name) => [name, pass] as const),
     ['SIGTSTP', stop],
-    ['SIGCONT', goOn],
+    ['SIGCONT', resume],
   ];
   for (const [name, handler] of handlers) process.on(name, handler);
   return () => handlers.forEach(([name, handler]) => process.off(name, handler));
 }
 
-function endOnAbort(family: Family, signal: AbortSignal | undefined): () => void {
+function endOnAbort(group: ProcessGroup, signal: AbortSignal | undefined): () => void {
   if (signal === undefined) return () => undefined;
   let timer: NodeJS.Timeout | undefined;
   const onAbort = (): void => {
-    family.kill('SIGTERM');
-    timer = setTimeout(() => family.kill('SIGKILL'), graceMs);
+    group.kill('SIGTERM');
+    timer = setTimeout(() => group.kill('SIGKILL'), graceMs);
   };
   if (signal.aborted) onAbort();
   else signal.addEventListener('abort', onAbort, { once: true });

@@ -3,7 +3,7 @@
 
 import type { Data, Stat } from '@corral/client';
 import type { Context } from './context.ts';
-import { harmless } from './terminal.ts';
+import { sanitize } from './terminal.ts';
 
 export const outputFormats = ['text', 'table', 'json', 'ndjson', 'yaml'] as const;
 export type OutputFormat = (typeof outputFormats)[number];
@@ -60,7 +60,7 @@ export async function printJson(context: Context, format: OutputFormat, value: o
 async function table(rows: readonly object[]): Promise<string> {
   const { boxTable } = await import('./box-table.ts');
   const cell = (value: unknown): string =>
-    typeof value === 'string' ? harmless(value) : value === undefined || value === null ? '' : JSON.stringify(value);
+    typeof value === 'string' ? sanitize(value) : value === undefined || value === null ? '' : JSON.stringify(value);
   if (rows.length === 1) return boxTable(Object.entries(rows[0]).map(([name, value]) => [name, cell(value)]));
   const head = [...new Set(rows.flatMap((row) => Object.keys(row)))];
   const body = rows.map((row) => head.map((name) => cell((row as Readonly<Record<string, unknown>>)[name])));

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { control, harmless, isPlain, oneLine, printable } from './terminal.ts';
+import { control, sanitize, isPlain, oneLine, printable } from './terminal.ts';
 
 /** Every single code unit that can control a terminal or disguise text. */
 const hostile = [
@@ -67,7 +67,7 @@ describe('piped output', () => {
 describe('a line', () => {
   it('cannot contain a newline', () => {
     expect(oneLine('a\nb\r\nc\rd')).toBe('a\\u000ab\\u000d\\u000ac\\u000dd');
-    expect(harmless('a\nb\u001b')).toBe('a\nb\\u001b');
+    expect(sanitize('a\nb\u001b')).toBe('a\nb\\u001b');
   });
 
   it('is plain if it has no control characters', () => {

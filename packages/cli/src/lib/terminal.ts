@@ -11,13 +11,13 @@ import type { Context } from './context.ts';
  */
 const controls = String.raw`\u0000-\u0008\u000b\u000c\u000e-\u001f\u007f-\u009f`;
 /** Bidirectional controls and Unicode line separators, which change how the surrounding text is displayed. */
-const disguises = String.raw`\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069`;
+const bidiControls = String.raw`\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069`;
 /** A random prefix for our own escape sequences, which untrusted text cannot forge. */
 const own = `\u001b${randomUUID()}`;
 
 const inPipes = new RegExp(String.raw`${own}|[${controls}]|\r(?!\n)`, 'g');
-const onTerminals = new RegExp(String.raw`${own}|[${controls}${disguises}]|\r(?!\n)`, 'g');
-const special = new RegExp(`[${controls}${disguises}\\r\\n\\t]`);
+const onTerminals = new RegExp(String.raw`${own}|[${controls}${bidiControls}]|\r(?!\n)`, 'g');
+const special = new RegExp(`[${controls}${bidiControls}\\r\\n\\t]`);
 
 const escaped = (text: string): string => text.replace(/[^]/g, codeOf);
 const codeOf = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
@@ -32,7 +32,7 @@ export const isPlain = (text: string): boolean => text.search(special) < 0;
 export const oneLine = (text: string): string => text.replace(/\r?\n|\r/g, escaped);
 
 /** Escapes control characters except newline and tab. Use it on text whose width is measured before printing. */
-export const harmless = (text: string): string => text.replace(onTerminals, escaped);
+export const sanitize = (text: string): string => text.replace(onTerminals, escaped);
 
 /** Wraps stdout and stderr so that they escape control characters. */
 export function printable<C extends Pick<Context, 'stdout' | 'stderr'>>(context: C): C {

@@ -43,7 +43,11 @@ export function colorsFor(stream: { readonly isTTY?: boolean | undefined }, cont
 }
 
 /** Prompts for confirmation unless -y is given. Throws UsageError if stdin is not a terminal. */
-export async function confirmed(context: Context, globals: { readonly yes: boolean }, question: string): Promise<boolean> {
+export async function confirmed(
+  context: Context,
+  globals: { readonly yes: boolean },
+  question: string,
+): Promise<boolean> {
   if (globals.yes) return true;
   if (context.stdin.isTTY !== true) throw new UsageError(`${question}: confirm with -y`);
   context.stderr.write(`${question}? [y/N] `);

@@ -4,7 +4,7 @@
 import type { Acl } from '@corral/client';
 import { perms } from '@corral/protocol';
 import { aclEntryText, isMasked } from './acl-text.ts';
-import { placed } from './subtree.ts';
+import { absolutePath } from './subtree.ts';
 import type { CopiedNode } from './subtree.ts';
 import { CodedError } from '../lib/exit-codes.ts';
 
@@ -35,7 +35,7 @@ export function writable<N extends CopiedNode>(
   { acl }: { acl: boolean },
 ): readonly N[] {
   if (!acl) return nodes.map((node) => ({ ...node, acl: openAcl }));
-  const hidden = nodes.filter((node) => hasMask(node.acl)).map(({ path }) => placed(top, path));
+  const hidden = nodes.filter((node) => hasMask(node.acl)).map(({ path }) => absolutePath(top, path));
   if (hidden.length === 0) return nodes;
   const more = hidden.length > shownMax ? `\n  and ${hidden.length - shownMax} more` : '';
   throw new CodedError(

@@ -3,7 +3,7 @@
 import type { Acl, CallOptions, Client, CreateOptions, Data } from '@corral/client';
 import { checkDataBytes, checkNodeCount } from './capacity.ts';
 import { isEphemeral } from './node-kind.ts';
-import { ifThere, inWindows, joined, walk } from './walk.ts';
+import { ifExists, inWindows, joined, walk } from './walk.ts';
 
 export interface CopiedNode {
   /** Relative to the subtree root: '' for the root, `/a/b` for a descendant. */
@@ -29,13 +29,14 @@ export interface Copied {
 
 export const below = (top: string, path: string): string =>
   top === '/' ? (path === '/' ? '' : path) : path.slice(top.length);
-export const placed = (top: string, path: string): string => (path === '' ? top : top === '/' ? path : `${top}${path}`);
+export const absolutePath = (top: string, path: string): string =>
+  path === '' ? top : top === '/' ? path : `${top}${path}`;
 
 export const isWithin = (path: string, top: string): boolean =>
   path === top || path.startsWith(top === '/' ? '/' : `${top}/`);
 
 /** True for /zookeeper and its descendants. */
-export const isOwn = (path: string): boolean => path === '/zookeeper' || path.startsWith('/zookeeper/');
+export const isSystemPath = (path: string): boolean => path === '/zookeeper' || path.startsWith('/zookeeper/');
 
 export async function readNodes(
   client: Client,
@@ -45,7 +46,7 @@ export async function readNodes(
 ): Promise<Copied> {
   const found: { path: string; bytes: number }[] = [];
   const skipped: string[] = [];
-  const isLeftOut = (path: string): boolean => client.fullPath(top) === '/' && isOwn(path);
+  const isLeftOut = (path: string): boolean => client.fullPath(top) === '/' && isSystemPath(path);
   const enters = (path: string): boolean => !isLeftOut(path);
   let [listed, dataBytes] = [1, 0];
   for await (const { path, stat } of walk(client, top, call, { maxDepth: recursive ? Infinity : 0, enters })) {
@@ -58,7 +59,7 @@ export async function readNodes(
   }
   let count = 0;
   const read = async ({ path }: { path: string }): Promise<CopiedNode | null> => {
-    const [data, acl] = await Promise.all([ifThere(client.get(path, call)), ifThere(client.getAcl(path, call))]);
+    const [data, acl] = await Promise.all([ifExists(client.get(path, call)), ifExists(client.getAcl(path, call))]);
     onProgress?.(++count);
     return data === null || acl === null ? null : copied(below(top, path), data, acl.acl);
   };

@@ -38,7 +38,7 @@ export async function* walk(
   options: WalkOptions = {},
 ): AsyncGenerator<WalkedNode> {
   const { onDenied, enters } = options;
-  const look: Look = async (path, depth) => {
+  const visitChild: Visitor = async (path, depth) => {
     if (enters?.(path) === false) return null;
     const visited = visit(client, path, depth, call, options);
     const node = await (onDenied === undefined ? visited : ifAllowed(visited));
@@ -48,13 +48,13 @@ export async function* walk(
   // An explicit stack: trees can be deeper than the call stack.
   const levels: Level[] = [];
   let node: WalkedNode | undefined = await visit(client, top, 0, call, options);
-  for (; node !== undefined; node = await nextNode(levels, look)) {
+  for (; node !== undefined; node = await nextNode(levels, visitChild)) {
     yield node;
     if (node.depth < (options.maxDepth ?? Infinity)) levels.push({ parent: node, requested: 0, ready: [] });
   }
 }
 
-type Look = (path: string, depth: number) => Promise<WalkedNode | null>;
+type Visitor = (path: string, depth: number) => Promise<WalkedNode | null>;
 
 interface Level {
   readonly parent: WalkedNode;
@@ -63,7 +63,7 @@ interface Level {
   ready: WalkedNode[];
 }
 
-async function nextNode(levels: Level[], look: Look): Promise<WalkedNode | undefined> {
+async function nextNode(levels: Level[], visitChild: Visitor): Promise<WalkedNode | undefined> {
   for (let level = levels.at(-1); level !== undefined; level = levels.at(-1)) {
     if (level.ready.length > 0) return level.ready.shift();
     const { path, depth, children } = level.parent;
@@ -71,7 +71,7 @@ async function nextNode(levels: Level[], look: Look): Promise<WalkedNode | undef
     level.requested += names.length;
     if (names.length === 0) levels.pop();
     else {
-      const found = await Promise.all(names.map((name) => ifThere(look(joined(path, name), depth + 1))));
+      const found = await Promise.all(names.map((name) => ifExists(visitChild(joined(path, name), depth + 1))));
       level.ready = found.filter((node) => node !== null);
     }
   }
@@ -98,7 +98,7 @@ async function visit(
 }
 
 /** Maps NoNode to null. */
-export const ifThere = <T>(answer: Promise<T>): Promise<T | null> => nullOn('NoNode', answer);
+export const ifExists = <T>(answer: Promise<T>): Promise<T | null> => nullOn('NoNode', answer);
 
 /** Maps NoAuth to null. */
 export const ifAllowed = <T>(answer: Promise<T>): Promise<T | null> => nullOn('NoAuth', answer);

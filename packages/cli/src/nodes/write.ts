@@ -2,7 +2,7 @@
 
 import { ZkError } from '@corral/client';
 import type { Client, Version, ZkErrorCode } from '@corral/client';
-import { placed } from './subtree.ts';
+import { absolutePath } from './subtree.ts';
 import type { CopiedNode } from './subtree.ts';
 import { openAcl } from './masked-acl.ts';
 
@@ -27,7 +27,7 @@ export function requestBytes(client: Client, { op, path, node }: Write): number 
   const body = { create: data + acl + (node.type === 'ttl' ? 8 : 0), setData: data, setACL: acl, delete: 0 };
   // The path is not validated here: the prefix of a sequential node may end in a slash.
   const chroot = client.fullPath('/');
-  const fullPath = placed(chroot, path === '/' ? '' : path);
+  const fullPath = absolutePath(chroot, path === '/' ? '' : path);
   // The header, and the flags or the version.
   return 8 + 4 + field(fullPath) + body[op];
 }

@@ -4,7 +4,7 @@
 import type { Context } from '../lib/context.ts';
 import { hasCode } from '../lib/exit-codes.ts';
 import { createOptionsOf } from '../nodes/subtree.ts';
-import { ifThere, windows } from '../nodes/walk.ts';
+import { ifExists, windows } from '../nodes/walk.ts';
 import type { Task } from '../connection/with-client.ts';
 import type { Plan } from './plan.ts';
 import { countingChanges } from '../lib/progress.ts';
@@ -82,6 +82,6 @@ function send({ client, call }: Task, { op, path, node, version = 'any' }: Write
     case 'setACL':
       return client.setAcl(path, node.acl, call);
     case 'delete':
-      return ifThere(client.delete(path, call));
+      return ifExists(client.delete(path, call));
   }
 }

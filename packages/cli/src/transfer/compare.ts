@@ -1,6 +1,6 @@
 // Differences between two trees, and the steps that make them equal.
 
-import { placed } from '../nodes/subtree.ts';
+import { absolutePath } from '../nodes/subtree.ts';
 import type { CopiedNode } from '../nodes/subtree.ts';
 import { UsageError } from '../lib/exit-codes.ts';
 import { isSameAcl } from '../nodes/masked-acl.ts';
@@ -50,7 +50,7 @@ export const listed = (differences: readonly Difference[]): CopiedNode[] =>
 
 /** Fails before any write if a node would replace an ephemeral node, or be deleted while it has an ephemeral child. */
 export function refuseEphemerals(differences: readonly Difference[], top: string, ephemerals: readonly string[]): void {
-  const places = new Map(differences.map(({ path, kind }) => [placed(top, path), kind]));
+  const places = new Map(differences.map(({ path, kind }) => [absolutePath(top, path), kind]));
   for (const path of ephemerals) {
     const isInTheWay =
       places.get(path) === 'missing' || places.get(path.slice(0, path.lastIndexOf('/')) || '/') === 'extra';
@@ -72,7 +72,7 @@ const ops = { missing: 'create', data: 'setData', acl: 'setACL', 'acl unknown': 
 export function writesOf(differences: readonly Difference[], top: string): Write[] {
   const writes = differences.map(({ path, kind, source, target }) => ({
     op: ops[kind],
-    path: placed(top, path),
+    path: absolutePath(top, path),
     node: source ?? target!,
     version: target?.version,
     oldBytes: target?.data?.length,

@@ -10,21 +10,21 @@ import type { Colors } from '../lib/verb.ts';
 import type { GlobalOptions } from '../connection/with-client.ts';
 import { compare } from './compare.ts';
 import type { Difference } from './compare.ts';
-import { readPlace } from './tree-source.ts';
-import type { Place } from './tree-source.ts';
+import { readTreeSource } from './tree-source.ts';
+import type { TreeSource } from './tree-source.ts';
 
 export interface DiffFlags {
   readonly acl?: boolean;
 }
 
 export async function showDifferences(
-  a: Place,
-  b: Place,
+  a: TreeSource,
+  b: TreeSource,
   { acl = false }: DiffFlags,
   globals: GlobalOptions,
   context: Context,
 ): Promise<void> {
-  const [left, right] = [await readPlace(a, globals, context), await readPlace(b, globals, context)];
+  const [left, right] = [await readTreeSource(a, globals, context), await readTreeSource(b, globals, context)];
   const found = compare(left.nodes, right.nodes, { acls: acl });
   const rows = found.map(({ path, kind }) => ({ path: path === '' ? '/' : path, difference: words[kind] }));
   const colors = colorsFor(context.stdout, context, globals.color);

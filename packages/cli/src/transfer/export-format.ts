@@ -148,11 +148,10 @@ const nodeChecks: Readonly<Record<keyof NodeJson, OptionCheck>> = {
   ctime: kinds.text,
 };
 
-function refuseStrange(node: NodeJson): void {
+function validateNode(node: NodeJson): void {
   checkOptions('a node', node, nodeChecks);
   const { type, ttl, data, encoding, acl, ctime } = node;
-  if (/\p{Surrogate}/u.test(data ?? ''))
-    throw new UsageError('"data" has a lone surrogate, which UTF-8 cannot store');
+  if (/\p{Surrogate}/u.test(data ?? '')) throw new UsageError('"data" has a lone surrogate, which UTF-8 cannot store');
   const problem =
     (type === 'ttl') !== (ttl !== undefined)
       ? '"ttl" is required for the type ttl, and invalid for other types'
@@ -223,7 +222,7 @@ function isObject(line: string): boolean {
 
 /** Omitted fields get their defaults. */
 function parseNode(node: NodeJson): CopiedNode {
-  refuseStrange(node);
+  validateNode(node);
   const { type = 'persistent', ttl, data = '', encoding = 'utf8', acl, ctime } = node;
   const path = node.path === '/' ? '' : node.path;
   // Validate the path now, so that an import does not fail halfway.

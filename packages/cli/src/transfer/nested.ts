@@ -1,13 +1,13 @@
 // Rejects a sync between nested subtrees, which would delete the rest of the outer one or grow with every pass.
 
 import { parseAddress } from '@corral/client';
-import { below, isWithin, placed } from '../nodes/subtree.ts';
+import { below, isWithin, absolutePath } from '../nodes/subtree.ts';
 import { UsageError } from '../lib/exit-codes.ts';
 import type { GlobalOptions } from '../connection/with-client.ts';
 import { atTree } from './tree-source.ts';
-import type { Place } from './tree-source.ts';
+import type { TreeSource } from './tree-source.ts';
 
-type Tree = Place & { readonly kind: 'tree' };
+type Tree = TreeSource & { readonly kind: 'tree' };
 
 /** Throws UsageError if one subtree contains the other. */
 export async function refuseNested(source: Tree, target: Tree, globals: GlobalOptions): Promise<void> {
@@ -33,5 +33,5 @@ export async function refuseNested(source: Tree, target: Tree, globals: GlobalOp
 
 function whole(tree: Tree, { target }: GlobalOptions) {
   const chroot = parseAddress(tree.server ?? target.server).chroot || '/';
-  return { tree, chroot, path: placed(chroot, tree.path === '/' ? '' : tree.path) };
+  return { tree, chroot, path: absolutePath(chroot, tree.path === '/' ? '' : tree.path) };
 }

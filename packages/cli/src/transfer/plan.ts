@@ -7,7 +7,7 @@ import { warn } from '../lib/user-input.ts';
 import type { Task } from '../connection/with-client.ts';
 import { enforcesQuotas } from './quota-probe.ts';
 import { atRoot, sumQuotas } from './quotas.ts';
-import { isReadOnly, rehearse } from './preflight.ts';
+import { isReadOnly, preflight } from './preflight.ts';
 import { emptyNode, refusal } from '../nodes/write.ts';
 import type { Write } from '../nodes/write.ts';
 
@@ -27,7 +27,7 @@ export async function plan(
   const writes = parents ? await withParents(task, wanted) : wanted;
   const { sums, unreadable } = await sumQuotas(task, writes);
   const withinQuota = sums.filter(({ excess }) => excess === undefined).map(({ top }) => top);
-  const unlocking = await rehearse(task, writes, withinQuota);
+  const unlocking = await preflight(task, writes, withinQuota);
   for (const { top, excess } of sums) {
     if (excess === undefined) continue;
     if (await atRoot(task, (root) => enforcesQuotas(root, top)))

@@ -27,7 +27,7 @@ const wrongVersion = -2;
  * Throws the first refusal. Returns the ACL changes without which other writes would be refused.
  * @param withinQuota full paths whose writes are known to fit their quota: one write may free the bytes that the next needs
  */
-export async function rehearse(
+export async function preflight(
   task: Task,
   writes: readonly Write[],
   withinQuota: readonly string[] = [],

@@ -5,7 +5,7 @@ import { parentPath, quotaLimitsName, systemPaths } from '@corral/protocol';
 import { noLimit, parseQuota, readQuota } from '@corral/shell';
 import { hasCode } from '../lib/exit-codes.ts';
 import { isWithin } from '../nodes/subtree.ts';
-import { ifThere, joined } from '../nodes/walk.ts';
+import { ifExists, joined } from '../nodes/walk.ts';
 import type { Task } from '../connection/with-client.ts';
 import type { Write } from '../nodes/write.ts';
 
@@ -52,7 +52,7 @@ async function findQuotas(task: Task, growing: readonly Write[]): Promise<Quotas
   for (const path of open) {
     if (!touched.has(path)) continue;
     try {
-      const found = await ifThere(client.children(systemPaths.quota + (path === '/' ? '' : path), call));
+      const found = await ifExists(client.children(systemPaths.quota + (path === '/' ? '' : path), call));
       for (const name of found?.children ?? []) {
         if (name === quotaLimitsName && path !== '/') sums.push(await sumQuota(task, path, growing));
         else open.push(joined(path, name));

@@ -6,7 +6,7 @@ import type { SnapshotNode } from '@corral/core';
 import { decodeText, perms } from '@corral/protocol';
 import type { Acl } from '@corral/protocol';
 import { NodeFiles, inspectSnapshot } from '@corral/server';
-import { isOwn } from '../nodes/subtree.ts';
+import { isSystemPath } from '../nodes/subtree.ts';
 import type { Copied, CopiedNode } from '../nodes/subtree.ts';
 import { UsageError } from '../lib/exit-codes.ts';
 
@@ -50,7 +50,7 @@ export function readSnapshotNodes(file: string): Copied {
       const lifetime = lifetimeOf(node);
       hasRules ||= path === accessPath;
       if (lifetime.type === 'ephemeral') skipped.push(path);
-      else if (!isOwn(path)) nodes.push(copied(path, node, lifetime, aclOf(node, acls) ?? []));
+      else if (!isSystemPath(path)) nodes.push(copied(path, node, lifetime, aclOf(node, acls) ?? []));
     },
   });
   if (!facts.valid) throw new UsageError(`${file} is damaged: ${facts.problem}`);

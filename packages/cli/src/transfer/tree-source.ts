@@ -14,34 +14,34 @@ import { parseExport } from './export-format.ts';
 import { kindOfFile } from './file-kind.ts';
 import { progress } from '../lib/progress.ts';
 
-export type Place =
+export type TreeSource =
   | { readonly kind: 'file'; readonly file: string; readonly top: string }
   | { readonly kind: 'tree'; readonly server: string | null; readonly path: string };
 
-export const placeHelp =
+export const treeSourceHelp =
   'a path, host:port/path, zk://host/path, or a file (file:/... when it begins with /): an export, or a snapshot';
 
 /**
  * Parses `/path`, `zk://host/path` or `host:2181/path`. Anything else is a file, and `-` is stdin. An absolute file
  * name needs `file:`, and `#/path` selects a subtree of the file.
  */
-export function parsePlace(text: string): Place {
+export function parseTreeSource(text: string): TreeSource {
   if (text.startsWith('/')) return { kind: 'tree', server: null, path: text };
   const match = /^((?:zks?:\/\/)?[^/\s]*:\d+|zks?:\/\/[^/]+)(\/.*)?$/.exec(text);
-  if (match === null || text.startsWith('file:')) return filePlace(text);
+  if (match === null || text.startsWith('file:')) return fileSource(text);
   // The TLS option of a URL belongs to the address, not to the name of the node.
-  const [place, query = ''] = match[1].includes('://') ? (match[2] ?? '/').split(/(\?tls=.*)/i) : [match[2] ?? '/'];
-  return { kind: 'tree', server: match[1] + query, path: place.replace(/(.)\/+$/, '$1') };
+  const [location, query = ''] = match[1].includes('://') ? (match[2] ?? '/').split(/(\?tls=.*)/i) : [match[2] ?? '/'];
+  return { kind: 'tree', server: match[1] + query, path: location.replace(/(.)\/+$/, '$1') };
 }
 
-export function filePlace(text: string): Place & { readonly kind: 'file' } {
+export function fileSource(text: string): TreeSource & { readonly kind: 'file' } {
   const [, file, top = '/'] = /^(?:file:)?(.*?)(?:#(\/.*))?$/.exec(text) ?? [];
   return { kind: 'file', file, top };
 }
 
 /** Runs `work` on a client connected to the location's ensemble. */
 export function atTree<T>(
-  { server }: Place & { readonly kind: 'tree' },
+  { server }: TreeSource & { readonly kind: 'tree' },
   globals: GlobalOptions,
   lifetime: 'one command' | 'until interrupted',
   work: (task: Task) => Promise<T>,
@@ -51,14 +51,14 @@ export function atTree<T>(
 }
 
 /** Reads all nodes; a missing subtree is empty. With `complete`, a possibly truncated file is an error. */
-export async function readPlace(
-  place: Place,
+export async function readTreeSource(
+  location: TreeSource,
   globals: GlobalOptions,
   context: Context,
   { complete = false } = {},
 ): Promise<Copied> {
-  if (place.kind === 'file') return part(await readExport(place.file, context, complete), place.top);
-  return atTree(place, globals, 'one command', (task) => readTree(task, place.path, context));
+  if (location.kind === 'file') return part(await readExport(location.file, context, complete), location.top);
+  return atTree(location, globals, 'one command', (task) => readTree(task, location.path, context));
 }
 
 /** The nodes at and below a path. */

@@ -39,8 +39,8 @@ export const usageText = ({ name, usage, help }: ShellCommand): string =>
 
 /** Throws the Java client's message for an invalid path. */
 export function checkedPath(path: string): string {
-  const complaint = pathComplaint(path);
-  if (complaint !== undefined) throw new ShellError(complaint);
+  const parseError = pathComplaint(path);
+  if (parseError !== undefined) throw new ShellError(parseError);
   return path;
 }
 

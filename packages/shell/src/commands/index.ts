@@ -3,17 +3,7 @@
 import type { ShellCommand } from './command.ts';
 import { config, reconfig } from './ensemble.ts';
 import { delquota, listquota, setquota } from './quota.ts';
-import {
-  get,
-  getAcl,
-  getAllChildrenNumber,
-  getEphemerals,
-  ls,
-  stat,
-  sync,
-  versionCommand,
-  whoami,
-} from './read.ts';
+import { get, getAcl, getAllChildrenNumber, getEphemerals, ls, stat, sync, versionCommand, whoami } from './read.ts';
 import { addWatch, removewatches } from './watches.ts';
 import { addauth, create, deleteall, deleteCommand, set, setAcl } from './write.ts';
 

@@ -5,7 +5,7 @@ import { ZkError } from '@corral/client/core';
 import { checkedPath } from './command.ts';
 import type { ShellCommand } from './command.ts';
 import { ShellError, errorLine } from '../text/shell-error.ts';
-import type { BookedKind } from '../session/watch-registry.ts';
+import type { WatchKind } from '../session/watch-registry.ts';
 
 const modes = new Map([
   ['PERSISTENT', 'persistent'],
@@ -30,7 +30,7 @@ export const addWatch: ShellCommand = {
   },
 };
 
-const all: readonly BookedKind[] = ['children', 'data', 'persistent', 'persistentRecursive'];
+const all: readonly WatchKind[] = ['children', 'data', 'persistent', 'persistentRecursive'];
 
 export const removewatches: ShellCommand = {
   name: 'removewatches',
@@ -40,7 +40,7 @@ export const removewatches: ShellCommand = {
   async run(call) {
     const path = checkedPath(call.given.words[0]);
     const kind: RemoveKind = call.given.has('c') ? 'children' : call.given.has('d') ? 'data' : 'any';
-    const kinds: readonly BookedKind[] = kind === 'any' ? all : [kind];
+    const kinds: readonly WatchKind[] = kind === 'any' ? all : [kind];
     if (!call.link.watches.has(path, kinds)) throw new ShellError(errorLine('NoWatcher', path));
     await call.link.call(path, async (client, options) => {
       try {

@@ -2,11 +2,11 @@
 
 import type { WatchEvent } from '@corral/client/core';
 
-export type BookedKind = 'data' | 'children' | 'persistent' | 'persistentRecursive';
+export type WatchKind = 'data' | 'children' | 'persistent' | 'persistentRecursive';
 type Event = Pick<WatchEvent, 'type' | 'path'>;
 
 /** Watches that an event removes. Persistent watches stay. */
-const consumedBy: Readonly<Record<WatchEvent['type'], readonly BookedKind[]>> = {
+const consumedBy: Readonly<Record<WatchEvent['type'], readonly WatchKind[]>> = {
   created: ['data'],
   changed: ['data'],
   deleted: ['data', 'children'],
@@ -14,18 +14,18 @@ const consumedBy: Readonly<Record<WatchEvent['type'], readonly BookedKind[]>> = 
   reset: [],
 };
 
-const removedWords: Readonly<Record<BookedKind, string>> = {
+const removedWords: Readonly<Record<WatchKind, string>> = {
   children: 'ChildWatchRemoved',
   data: 'DataWatchRemoved',
   persistent: 'PersistentWatchRemoved',
   persistentRecursive: 'PersistentWatchRemoved',
 };
-const order: readonly BookedKind[] = ['children', 'data', 'persistent', 'persistentRecursive'];
+const order: readonly WatchKind[] = ['children', 'data', 'persistent', 'persistentRecursive'];
 
 export class WatchBook {
-  readonly #kinds = new Map<string, Set<BookedKind>>();
+  readonly #kinds = new Map<string, Set<WatchKind>>();
 
-  add(path: string, kind: BookedKind): void {
+  add(path: string, kind: WatchKind): void {
     const kinds = this.#kinds.get(path);
     if (kinds === undefined) this.#kinds.set(path, new Set([kind]));
     else kinds.add(kind);
@@ -35,12 +35,12 @@ export class WatchBook {
     for (const kind of consumedBy[event.type]) this.#kinds.get(event.path)?.delete(kind);
   }
 
-  has(path: string, wanted: readonly BookedKind[]): boolean {
+  has(path: string, wanted: readonly WatchKind[]): boolean {
     return wanted.some((kind) => this.#kinds.get(path)?.has(kind));
   }
 
   /** Removes these kinds of watch from a path, and returns the event types to print. */
-  remove(path: string, wanted: readonly BookedKind[]): string[] {
+  remove(path: string, wanted: readonly WatchKind[]): string[] {
     const kinds = this.#kinds.get(path);
     const gone = order.filter((kind) => wanted.includes(kind) && kinds?.delete(kind));
     return [...new Set(gone.map((kind) => removedWords[kind]))];

@@ -54,26 +54,26 @@ export const aclLines = (acl: readonly Acl[]): string[] =>
   acl.flatMap(({ scheme, id, perms: bits }) => [`'${scheme},'${id}`, `: ${permText(bits)}`]);
 
 /** Parses `scheme:id:perms,...`. Reports and skips unknown permissions. Reports a malformed entry and returns null. */
-export function parseAcl(text: string, complain: (line: string) => void): Acl[] | null {
+export function parseAcl(text: string, report: (line: string) => void): Acl[] | null {
   const entries: Acl[] = [];
   for (const entry of text.split(',')) {
     const first = entry.indexOf(':');
     const last = entry.lastIndexOf(':');
     if (first < 0 || first === last) {
-      complain(`${entry} does not have the form scheme:id:perm`);
+      report(`${entry} does not have the form scheme:id:perm`);
       return null;
     }
     const scheme = entry.slice(0, first);
-    entries.push({ scheme, id: entry.slice(first + 1, last), perms: parsePerms(entry.slice(last + 1), complain) });
+    entries.push({ scheme, id: entry.slice(first + 1, last), perms: parsePerms(entry.slice(last + 1), report) });
   }
   return entries;
 }
 
-function parsePerms(letters: string, complain: (line: string) => void): number {
+function parsePerms(letters: string, report: (line: string) => void): number {
   let bits = 0;
   for (const letter of letters) {
     const known = permOfLetter.get(letter);
-    if (known === undefined) complain(`Unknown perm type: ${letter}`);
+    if (known === undefined) report(`Unknown perm type: ${letter}`);
     else bits |= known;
   }
   return bits;
@@ -102,11 +102,11 @@ export function pathComplaint(path: string): string | undefined {
   if (path === '') return 'Path length must be > 0';
   if (!path.startsWith('/')) return 'Path must start with / character';
   if (path.length > 1 && path.endsWith('/')) return 'Path must not end with / character';
-  const reason = path.length === 1 ? undefined : elementComplaint(path);
+  const reason = path.length === 1 ? undefined : elementError(path);
   return reason === undefined ? undefined : `Invalid path string "${path}" caused by ${reason}`;
 }
 
-function elementComplaint(path: string): string | undefined {
+function elementError(path: string): string | undefined {
   for (let at = 1; at < path.length; at++) {
     const unit = path.charCodeAt(at);
     if (unit === 0) return `null character not allowed @${at}`;

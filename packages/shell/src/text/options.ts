@@ -22,7 +22,7 @@ export interface Parsed {
   values(name: string): readonly string[];
 }
 
-const complaint = (kind: string, text: string): ShellError =>
+const parseError = (kind: string, text: string): ShellError =>
   new ShellError(`org.apache.commons.cli.${kind}Exception: ${text}`);
 
 export function parseOptions(args: readonly string[], table: OptionTable, group?: OptionGroup): Parsed {
@@ -51,7 +51,7 @@ export function parseOptions(args: readonly string[], table: OptionTable, group?
   }
   if (open !== null) throw missing(open);
   if (group?.required !== undefined && !group.names.some((name) => given.has(name))) {
-    throw complaint('MissingOption', `Missing required option: ${group.required}`);
+    throw parseError('MissingOption', `Missing required option: ${group.required}`);
   }
   return {
     words,
@@ -61,9 +61,9 @@ export function parseOptions(args: readonly string[], table: OptionTable, group?
   };
 }
 
-const missing = (name: string): ShellError => complaint('MissingArgument', `Missing argument for option: ${name}`);
+const missing = (name: string): ShellError => parseError('MissingArgument', `Missing argument for option: ${name}`);
 const taken = (name: string, rival: string): ShellError =>
-  complaint(
+  parseError(
     'AlreadySelected',
     `The option '${name}' was specified but an option from this group has already been selected: '${rival}'`,
   );
@@ -83,7 +83,7 @@ function readOption(
 ): void {
   const name = arg.slice(1);
   if (Object.hasOwn(table, name)) return start(name);
-  const unknown = complaint('UnrecognizedOption', `Unrecognized option: ${arg}`);
+  const unknown = parseError('UnrecognizedOption', `Unrecognized option: ${arg}`);
   const assignment = /^(.)=(.*)$/s.exec(name);
   if (assignment !== null) {
     if (table[assignment[1]] !== 'value') throw unknown;

@@ -34,7 +34,7 @@ const wholeTexts: { readonly [C in ZkErrorCode]?: string } = {
 };
 
 /** Codes that zkCli prints under a different name. */
-const spokenNames: { readonly [C in ZkErrorCode]?: string } = {
+const zkCliNames: { readonly [C in ZkErrorCode]?: string } = {
   Aborted: 'ConnectionLoss',
   ApiError: 'APIError',
   Closing: 'Session expired',
@@ -53,5 +53,5 @@ const spokenNames: { readonly [C in ZkErrorCode]?: string } = {
 export function errorLine(code: ZkErrorCode, path: string | null): string {
   const plain = plainTexts[code];
   if (plain !== undefined) return `${plain}${path}`;
-  return wholeTexts[code] ?? `KeeperErrorCode = ${spokenNames[code] ?? code}${path === null ? '' : ` for ${path}`}`;
+  return wholeTexts[code] ?? `KeeperErrorCode = ${zkCliNames[code] ?? code}${path === null ? '' : ` for ${path}`}`;
 }

@@ -6,7 +6,7 @@ import { basename, dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it, vi } from 'vitest';
 import { Scene, failing, moment } from '../backups.ts';
-import { readCatalogue } from '../../../../packages/cli/src/commands/backup/catalog.ts';
+import { readCatalog } from '../../../../packages/cli/src/commands/backup/catalog.ts';
 import { openStore } from '../../../../packages/cli/src/commands/backup/location.ts';
 import { prune } from '../../../../packages/cli/src/commands/backup/prune.ts';
 import { eventually } from '../../../harness/wait.ts';
@@ -100,8 +100,8 @@ describe('shipping', () => {
     await scene.set('later');
     await scene.corral(['snapshot', 'save', scene.dir, '--admin', scene.admin]);
     await scene.stop();
-    const folder = join(scene.dataDir, 'version-2');
-    for (const name of readdirSync(folder)) if (/^(log\.|newestLog)/.test(name)) rmSync(join(folder, name));
+    const directory = join(scene.dataDir, 'version-2');
+    for (const name of readdirSync(directory)) if (/^(log\.|newestLog)/.test(name)) rmSync(join(directory, name));
     await scene.start();
     expect((await scene.ship()).err).toContain('the backup has a gap');
     for (const point of [`--zxid=${zxid}`, `--time=${time}`])
@@ -113,7 +113,7 @@ describe('shipping', () => {
     const scene = await Scene.begin();
     const stop = new AbortController();
     const follow = (interval: string) => {
-      const args = ['backup', 'run', scene.place, '--admin', scene.admin, '--follow', '--interval', interval];
+      const args = ['backup', 'run', scene.location, '--admin', scene.admin, '--follow', '--interval', interval];
       return scene.corral(args, { interrupted: stop.signal });
     };
     const shippers = [follow('7ms'), follow('23ms')];
@@ -139,9 +139,9 @@ describe('shipping', () => {
       rmSync(second, { recursive: true, force: true });
       cpSync(join(scene.dir, 'start'), second, { recursive: true });
       await scene.corral(['backup', 'run', second, '--admin', scene.admin]);
-      cpSync(second, scene.place, { recursive: true });
+      cpSync(second, scene.location, { recursive: true });
     };
-    cpSync(scene.place, join(scene.dir, 'start'), { recursive: true });
+    cpSync(scene.location, join(scene.dir, 'start'), { recursive: true });
     cpSync(join(scene.dataDir, 'version-2'), join(copy, 'version-2'), { recursive: true });
     rmSync(join(copy, 'version-2', 'newestLog'));
     for (const value of ['a', 'b', 'c', 'd']) await scene.set(value).then(shipBeside);
@@ -254,13 +254,13 @@ describe('retention', () => {
       points.push([value, await moment()]);
       await (points.length % 2 === 0 ? scene.newChain() : scene.ship());
     }
-    const store = await openStore(scene.place, {});
+    const store = await openStore(scene.location, {});
     const left: number[] = [];
     for (const [at, [, start]] of points.entries()) {
       for (let isDone = false; !isDone;) {
         let removals = 0;
         const remove = (key: string) => (removals++ === 0 ? store.remove(key) : Promise.reject(new Error('killed')));
-        const pruning = prune({ ...store, remove }, await readCatalogue(store), 0, Date.parse(start));
+        const pruning = prune({ ...store, remove }, await readCatalog(store), 0, Date.parse(start));
         isDone = await pruning.then(Boolean, async () => sleep(20, false));
         for (const [value, time] of points.slice(at)) expect(await scene.restoredValue('--time', time)).toBe(value);
       }
@@ -286,12 +286,12 @@ describe('retention', () => {
     const part = `snapshot.000000.${'0'.repeat(32)}.gz`;
     const old = 'chain-20200101T000000Z-00000000-00000000';
     const files = [`${old}/${part}`, `chain-${now}-00000000-00000000/${part}`, `${old}/notes`, `chain-saw/${part}`];
-    for (const file of files.map((name) => join(scene.place, name))) {
+    for (const file of files.map((name) => join(scene.location, name))) {
       mkdirSync(dirname(file), { recursive: true });
       writeFileSync(file, '');
     }
     expect((await scene.backup('verify')).code).toBe(0);
     expect((await scene.backup('prune', '--keep', '1s')).out).toBe(`removed ${old}\n`);
-    expect(files.map((name) => existsSync(join(scene.place, name)))).toEqual([false, true, true, true]);
+    expect(files.map((name) => existsSync(join(scene.location, name)))).toEqual([false, true, true, true]);
   });
 });

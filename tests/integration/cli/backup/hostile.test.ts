@@ -160,7 +160,12 @@ describe('a server', () => {
     ['leaves a transaction out', 'after', (one) => (one.body = withoutSecond(one)), 'not in order'],
     ['sends a path for a history', 'txn_log', (one) => (one.headers['history'] = '../../x'), 'not a Corral server'],
     ['redirects', 'txn_log', (_, to) => to.writeHead(302, { location: 'http://127.0.0.1:1' }).end(), 'redirect'],
-    ['is Apache', 'txn_log', (_, to) => to.writeHead(404).end('{"error":"Unknown command: x"}'), 'the server is not Corral'],
+    [
+      'is Apache',
+      'txn_log',
+      (_, to) => to.writeHead(404).end('{"error":"Unknown command: x"}'),
+      'the server is not Corral',
+    ],
   ])('that %s does not corrupt the backup, and another one is used', async (_, command, lie, problem) => {
     const scene = await Scene.begin();
     await scene.ship();
@@ -217,7 +222,7 @@ describe('a server', () => {
     const scene = await Scene.begin({ 'DigestAuthenticationProvider.superDigest': superDigest });
     await scene.corral(['acl', 'set', '/', 'world:anyone:r', '-y', '-s', `127.0.0.1:${scene.server!.port}`]);
     const as = (identity: string) =>
-      scene.corral(['backup', 'run', scene.place, '--admin', scene.admin], { env: { CORRAL_AUTH: identity } });
+      scene.corral(['backup', 'run', scene.location, '--admin', scene.admin], { env: { CORRAL_AUTH: identity } });
     const runs = [await as(''), await as('digest:super:hunter3'), await as('digest:super:hunter\n2')];
     runs.push(await as('digest:super:hunter2\n'));
     expect(runs.map(({ code }) => code)).toEqual([4, 4, 2, 0]);
@@ -274,8 +279,8 @@ describe('a bucket', () => {
       ['list s3://bucket', { ...keys, AWS_ACCESS_KEY_ID: '' }, 'AWS_ACCESS_KEY_ID'],
       ['list s3://bucket', { ...keys, AWS_ENDPOINT_URL: 'http://id:hunter2@host' }, 'nothing more'],
       ['list s3://bucket', { ...keys, AWS_SESSION_TOKEN: 'hunter2\nx' }, 'white space'],
-      [`list ${scene.place}`, {}, 'no such file or directory'],
-      [`run ${scene.place}/not/mounted --admin ${scene.admin}`, {}, 'no such file or directory'],
+      [`list ${scene.location}`, {}, 'no such file or directory'],
+      [`run ${scene.location}/not/mounted --admin ${scene.admin}`, {}, 'no such file or directory'],
       ['run x --interval 1s', {}, 'needs --follow'],
       ['prune x --keep 7', {}, 'needs a unit'],
       [`restore ${scene.dir} --data-dir=`, {}, '--data-dir is empty'],

@@ -6,7 +6,7 @@ import { ZkError } from '@corral/client';
 import { formatZxid } from '@corral/protocol';
 import { expect, it } from 'vitest';
 import { Scene } from '../backups.ts';
-import { endOf, readCatalogue } from '../../../../packages/cli/src/commands/backup/catalog.ts';
+import { endOf, readCatalog } from '../../../../packages/cli/src/commands/backup/catalog.ts';
 import { openStore } from '../../../../packages/cli/src/commands/backup/location.ts';
 import { ship } from '../../../../packages/cli/src/commands/backup/ship.ts';
 import { readPage } from '../../../../packages/cli/src/commands/backup/source.ts';
@@ -58,7 +58,7 @@ it('every zxid since the first snapshot can be restored, and has its tree', asyn
     await write(scene.client, dice);
     trees.set((await readPage(source())).lastZxid, await treeOf(scene.client));
   };
-  const folder = await openStore(scene.place, {});
+  const directory = await openStore(scene.location, {});
   const killed = new Error('killed');
   for (let round = 0; round < 14; round++) {
     // Nodes with a time to live are switched on in the middle of a chain.
@@ -66,22 +66,22 @@ it('every zxid since the first snapshot can be restored, and has its tree', asyn
     await step();
     let putsLeft = round % 7;
     const store: Store = {
-      ...folder,
+      ...directory,
       put: (key, bytes) =>
         putsLeft-- <= 0
           ? Promise.reject(killed)
           : step()
               .then(step)
-              .then(() => folder.put(key, bytes)),
-      remove: (key) => (putsLeft < 0 ? Promise.reject(killed) : folder.remove(key)),
+              .then(() => directory.put(key, bytes)),
+      remove: (key) => (putsLeft < 0 ? Promise.reject(killed) : directory.remove(key)),
     };
     const snapshotEveryMs = round >= 7 ? 0 : Infinity;
-    const shipping = { store, servers: [source()], snapshotEveryMs, say: () => undefined };
+    const shipping = { store, servers: [source()], snapshotEveryMs, notify: () => undefined };
     await ship(shipping).catch((error: unknown) => expect(error).toBe(killed));
   }
   await scene.ship();
   expect(await scene.backup('verify')).toMatchObject({ code: 0 });
-  const { chains } = await readCatalogue(folder);
+  const { chains } = await readCatalog(directory);
   const isCovered = (zxid: number): boolean =>
     chains.some((chain) => chain.from.zxid <= zxid && zxid <= endOf(chain).zxid);
   const zxids = [...trees.keys()];

@@ -22,13 +22,13 @@ const config =
 
 /** The status for these responses, keyed by server. */
 async function status(
-  said: Readonly<Record<string, ServerFacts>>,
+  printed: Readonly<Record<string, ServerFacts>>,
   server = 'zk1',
   text: string | null = config,
   ids: Readonly<Record<string, { value: number; isWhole: boolean }>> = {},
 ) {
   const endpoints = server.split(',').map((host) => ({ host, port: 2181 }));
-  const ask = ({ host }: { readonly host: string }) => Promise.resolve(said[host] ?? down);
+  const ask = ({ host }: { readonly host: string }) => Promise.resolve(printed[host] ?? down);
   const address = { endpoints, chroot: '', credentials: null, tls: false };
   const readConfig = () => Promise.resolve(text);
   const identify = ({ host }: { readonly host: string }) => Promise.resolve(ids[host] ?? null);

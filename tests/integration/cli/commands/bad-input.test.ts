@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { connect } from '@corral/client';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { parsePlace } from '../../../../packages/cli/src/transfer/tree-source.ts';
+import { parseTreeSource } from '../../../../packages/cli/src/transfer/tree-source.ts';
 import { corralBesideServer } from '../corral.ts';
 
 const corral = corralBesideServer({ enforceQuota: true, extendedTypesEnabled: false });
@@ -138,7 +138,11 @@ describe('import and sync', () => {
   });
 
   it('keep the TLS option of a URL out of the path', () => {
-    expect(parsePlace('zk://h:1/app/?tls=true')).toEqual({ kind: 'tree', server: 'zk://h:1?tls=true', path: '/app' });
+    expect(parseTreeSource('zk://h:1/app/?tls=true')).toEqual({
+      kind: 'tree',
+      server: 'zk://h:1?tls=true',
+      path: '/app',
+    });
   });
 
   it.each(['utf8', 'utf16le'] as const)('read %s with a byte order mark', async (encoding) => {
@@ -277,15 +281,18 @@ it('contexts keep their annotations, and are not replaced given empty arguments'
   expect(JSON.parse(await readFile(env.CORRAL_CONFIG, 'utf8'))).toEqual(file);
 });
 
-it.each(['a/version-2/log.1', 'b/version-2/snapshot.1'])('purge detects directories of two servers by %s', async (file) => {
-  const dir = dirname(await saved(''));
-  for (const name of ['a', 'b']) await mkdir(join(dir, name, 'version-2'), { recursive: true });
-  const purge = (logs: string) => corral(['purge', join(dir, 'a'), '--data-log-dir', join(dir, logs), '-y']);
-  expect((await purge('b')).code).toBe(0);
-  await writeFile(join(dir, file), '');
-  expect((await purge('b')).err).toContain('of one server');
-  expect((await purge('a')).code).toBe(0);
-});
+it.each(['a/version-2/log.1', 'b/version-2/snapshot.1'])(
+  'purge detects directories of two servers by %s',
+  async (file) => {
+    const dir = dirname(await saved(''));
+    for (const name of ['a', 'b']) await mkdir(join(dir, name, 'version-2'), { recursive: true });
+    const purge = (logs: string) => corral(['purge', join(dir, 'a'), '--data-log-dir', join(dir, logs), '-y']);
+    expect((await purge('b')).code).toBe(0);
+    await writeFile(join(dir, file), '');
+    expect((await purge('b')).err).toContain('of one server');
+    expect((await purge('a')).code).toBe(0);
+  },
+);
 
 it('set checks hand-written access rules', async () => {
   await succeeds('access grant a r /a');

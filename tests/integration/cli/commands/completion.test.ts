@@ -20,12 +20,12 @@ async function offered(
   line: string,
   names: readonly string[],
 ): Promise<{ words: string[]; asked: string; ran: boolean }> {
-  const folder = mkdtempSync(join(tmpdir(), 'corral-tab-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  writeFileSync(join(folder, 'names'), names.map((name) => `${name}\n`).join(''));
-  writeFileSync(join(folder, 'corral'), `#!/bin/sh\nprintf '%s|' "$@" > asked\ncat names\n`);
-  chmodSync(join(folder, 'corral'), 0o755);
-  writeFileSync(join(folder, 'completion'), (await corral(['completion', 'bash'])).out);
+  const directory = mkdtempSync(join(tmpdir(), 'corral-tab-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  writeFileSync(join(directory, 'names'), names.map((name) => `${name}\n`).join(''));
+  writeFileSync(join(directory, 'corral'), `#!/bin/sh\nprintf '%s|' "$@" > asked\ncat names\n`);
+  chmodSync(join(directory, 'corral'), 0o755);
+  writeFileSync(join(directory, 'completion'), (await corral(['completion', 'bash'])).out);
   const script = `
     shopt -s nullglob; compopt() { :; }; source ./completion
     COMP_LINE=$1 COMP_POINT=\${#1}
@@ -35,14 +35,14 @@ async function offered(
   const current = word.slice(word.lastIndexOf(':') + 1);
   const typed = word.slice(0, word.length - current.length);
   const out = execFileSync('bash', ['--norc', '-c', script, 'bash', line, current, typed], {
-    cwd: folder,
-    env: { PATH: `${folder}:${process.env['PATH'] ?? ''}`, HOME: folder, LANG: 'C.UTF-8' },
+    cwd: directory,
+    env: { PATH: `${directory}:${process.env['PATH'] ?? ''}`, HOME: directory, LANG: 'C.UTF-8' },
     encoding: 'utf8',
   });
   return {
     words: out.split('\n').slice(0, -1),
-    asked: readFileSync(join(folder, 'asked'), 'utf8'),
-    ran: existsSync(join(folder, 'RAN')),
+    asked: readFileSync(join(directory, 'asked'), 'utf8'),
+    ran: existsSync(join(directory, 'RAN')),
   };
 }
 

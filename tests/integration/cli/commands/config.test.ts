@@ -13,7 +13,7 @@ import type { SessionView } from '@corral/api';
 import { connect } from '@corral/client';
 import type { Port } from '@corral/server/cluster';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { refuseStranger } from '../../../../packages/cli/src/admin-client/servers.ts';
+import { checkGuessedAdmin } from '../../../../packages/cli/src/admin-client/servers.ts';
 import { hex } from '../../../../packages/cli/src/lib/output.ts';
 import { corralBesideServer } from '../corral.ts';
 
@@ -28,9 +28,9 @@ const corral = corralBesideServer({
   'audit.format': 'json',
   'audit.file': auditFile,
 });
-const anybody = (line: string) =>
+const anonymous = (line: string) =>
   corral([...line.split(' '), '--admin', corral.server.adminUrls[0], '--timeout', '300s']);
-const operator = (line: string) => anybody(`${line} --auth digest:root:hidden`);
+const operator = (line: string) => anonymous(`${line} --auth digest:root:hidden`);
 const lastAudited = (operation: string): unknown =>
   readFileSync(auditFile, 'utf8')
     .trim()
@@ -47,7 +47,7 @@ beforeAll(async () => {
 afterAll(() => rmSync(dir, { recursive: true }));
 
 it('get shows values and what a change needs, but no secret', async () => {
-  const { out } = await anybody('config get tickTime budget.* DigestAuthenticationProvider.superDigest');
+  const { out } = await anonymous('config get tickTime budget.* DigestAuthenticationProvider.superDigest');
   expect(
     out
       .split('\n')
@@ -59,18 +59,21 @@ it('get shows values and what a change needs, but no secret', async () => {
     ['budget.perIdentity', 'hot', '0'],
     ['DigestAuthenticationProvider.superDigest', 'restart', '[secret]'],
   ]);
-  expect((await anybody('config get -o json')).out).not.toContain(digest);
-  expect((await anybody('config get --hot')).out).not.toContain('restart');
-  expect(await anybody('config get ticktime')).toMatchObject({
+  expect((await anonymous('config get -o json')).out).not.toContain(digest);
+  expect((await anonymous('config get --hot')).out).not.toContain('restart');
+  expect(await anonymous('config get ticktime')).toMatchObject({
     code: 2,
     err: expect.stringContaining('no such setting'),
   });
 });
 
 it('set needs the admin identity, is audited, and shows in diff', async () => {
-  expect(await anybody('config set snapCount=500')).toMatchObject({ code: 4, err: expect.stringContaining('--auth') });
+  expect(await anonymous('config set snapCount=500')).toMatchObject({
+    code: 4,
+    err: expect.stringContaining('--auth'),
+  });
   expect(lastAudited('admin.set_settings')).toMatchObject({ result: 'failure', error: 'NoAuth' });
-  expect((await anybody('config diff')).out).toContain('Nothing was changed since the start.');
+  expect((await anonymous('config diff')).out).toContain('Nothing was changed since the start.');
   expect((await operator('config set snapCount=500')).out).toMatch(
     /snapCount: \(unset\) -> 500\nThis lasts until the server restarts. To keep it:\n {2}write snapCount=500 into/,
   );
@@ -79,7 +82,7 @@ it('set needs the admin identity, is audited, and shows in diff', async () => {
     result: 'success',
     detail: 'snapCount: unset -> 500',
   });
-  expect((await anybody('config diff')).out).toMatch(/snapCount +500 +\(unset\) +default/);
+  expect((await anonymous('config diff')).out).toMatch(/snapCount +500 +\(unset\) +default/);
 });
 
 it('set changes nothing when one setting needs a restart', async () => {
@@ -110,8 +113,8 @@ it('session end needs the admin identity, is audited, and deletes the ephemerals
   onTestFinished(() => client.close());
   await client.create('/open/e', '', { mode: 'ephemeral' });
   const id = hex(client.session!.id);
-  expect((await anybody(`session why ${id}`)).out).toContain('verdict: The session is alive.');
-  expect((await anybody(`session end ${id} -y`)).code).toBe(4);
+  expect((await anonymous(`session why ${id}`)).out).toContain('verdict: The session is alive.');
+  expect((await anonymous(`session end ${id} -y`)).code).toBe(4);
   expect((await operator(`session end ${id} -y`)).out).toBe(`ended ${id}, and deleted 1 ephemeral node\n`);
   expect(lastAudited('admin.end_session')).toMatchObject({ result: 'success', detail: `session ${id}` });
   expect((await corral(['get', '/open/e'])).code).toBe(5);
@@ -122,7 +125,7 @@ it('session end needs the admin identity, is audited, and deletes the ephemerals
 });
 
 it('session why reports an unknown session', async () => {
-  expect(await anybody('session why 0xffffffffffffffff')).toMatchObject({
+  expect(await anonymous('session why 0xffffffffffffffff')).toMatchObject({
     code: 5,
     out: expect.stringContaining('Nothing is known about this session'),
   });
@@ -140,7 +143,7 @@ it('--all is refused beside --admin, which would decide alone', async () => {
     code: 2,
     err: expect.stringContaining('--admin'),
   });
-  expect((await anybody('config get snapCount')).out).not.toContain('777');
+  expect((await anonymous('config get snapCount')).out).not.toContain('777');
 });
 
 it('a guessed AdminServer is refused when it belongs to another server on that host', async () => {
@@ -150,7 +153,7 @@ it('a guessed AdminServer is refused when it belongs to another server on that h
   onTestFinished(() => void admin.close());
   await once(admin.listen(0, host), 'listening');
   const guessed = { host, port: (admin.address() as AddressInfo).port };
-  const check = (...named: Port[]) => refuseStranger(guessed, named, 300_000);
+  const check = (...named: Port[]) => checkGuessedAdmin(guessed, named, 300_000);
   await expect(check({ host, port: 2182 })).rejects.toThrow('a server with the client port 2181');
   await expect(check({ host, port: 2182 }, { host, port: 2181 })).resolves.toBeUndefined();
   await expect(check({ host, port: 2281, tls: {} })).rejects.toThrow('the client port 2181');

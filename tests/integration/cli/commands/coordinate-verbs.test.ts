@@ -12,14 +12,14 @@ import { corral as bin } from '../../../harness/places.ts';
 import { until } from '../../../harness/wait.ts';
 
 const corral = corralBesideServer();
-let folder = '';
+let directory = '';
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'corral-coordinate-'));
+  directory = await mkdtemp(join(tmpdir(), 'corral-coordinate-'));
 });
-afterAll(() => rm(folder, { recursive: true, force: true }));
+afterAll(() => rm(directory, { recursive: true, force: true }));
 
 /** Children report through files, because they inherit the stdout of the test runner. */
-const note = (name: string): string => join(folder, name);
+const note = (name: string): string => join(directory, name);
 const noted = (name: string): Promise<string> => readFile(note(name), 'utf8').catch(() => '');
 const sh = (script: string): string[] => ['--', 'sh', '-c', script];
 
@@ -31,7 +31,7 @@ describe('corral lock', () => {
       code: 127,
       err: 'corral: no-such-command: command not found\n',
     });
-    expect((await corral(['lock', '/l', '--', folder])).code).toBe(126);
+    expect((await corral(['lock', '/l', '--', directory])).code).toBe(126);
     expect((await corral(['lock', '/l', '--list'])).out).toBe('');
     const nobody = await corral(['lock', '/l', '-s', '127.0.0.1:1', '--timeout', '300ms', '--', 'true']);
     expect(nobody).toMatchObject({ code: 3, err: expect.stringContaining('check --server') as string });
@@ -85,8 +85,8 @@ describe('corral lock', () => {
     interruption.abort();
     expect((await waiting).code).toBe(130);
     expect((await zk.children('/waiting')).children).toHaveLength(1);
-    const told = AbortSignal.abort(new DOMException('SIGTERM', 'AbortError'));
-    expect((await corral(['lock', '/waiting', ...sh('true')], { interrupted: told })).code).toBe(143);
+    const reported = AbortSignal.abort(new DOMException('SIGTERM', 'AbortError'));
+    expect((await corral(['lock', '/waiting', ...sh('true')], { interrupted: reported })).code).toBe(143);
     await held.release();
   });
 });

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { connect } from '@corral/client';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { corralBesideServer } from '../corral.ts';
-import { writeWhole } from '../../../../packages/cli/src/lib/atomic-file.ts';
+import { writeAtomically } from '../../../../packages/cli/src/lib/atomic-file.ts';
 
 const corral = corralBesideServer({
   'admin.enableServer': true,
@@ -14,11 +14,11 @@ const corral = corralBesideServer({
   'admin.serverPort': 0,
   extendedTypesEnabled: true,
 });
-let folder = '';
+let directory = '';
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'corral-copies-'));
+  directory = await mkdtemp(join(tmpdir(), 'corral-copies-'));
 });
-afterAll(() => rm(folder, { recursive: true, force: true }));
+afterAll(() => rm(directory, { recursive: true, force: true }));
 
 const refused = (words: string) => ({ code: 2, err: expect.stringContaining(words) as string });
 const inFile = (...nodes: readonly object[]) => ({ files: { file: JSON.stringify({ corral: 1, root: '/', nodes }) } });
@@ -81,7 +81,7 @@ describe('an export file', () => {
     await corral(['create', '/timed', '']);
     await corral(['create', '/timed/short', 'x', '-m', 'ttl', '--ttl', '1h']);
     await corral(['create', '/timed/box', 'x', '-m', 'container']);
-    const { out } = await corral(['snapshot', 'save', folder, '--admin', new URL(corral.server.adminUrls[0]).host]);
+    const { out } = await corral(['snapshot', 'save', directory, '--admin', new URL(corral.server.adminUrls[0]).host]);
     for (const format of ['json', 'yaml', 'ndjson']) {
       const text = (await corral(['export', `file:${out.trim()}#/timed`, '--as', format])).out;
       expect(text).toMatch(/"?type"?: ?"?ttl"?,?\s*"?ttl"?: ?3600000/);
@@ -121,14 +121,14 @@ describe('an export file', () => {
   });
 
   it('is written atomically', async () => {
-    const file = join(folder, 'kept');
+    const file = join(directory, 'kept');
     await writeFile(file, 'before');
     await chmod(file, 0o640);
-    await symlink(file, join(folder, 'link'));
-    await writeWhole(join(folder, 'link'), 'after');
+    await symlink(file, join(directory, 'link'));
+    await writeAtomically(join(directory, 'link'), 'after');
     expect([await readFile(file, 'utf8'), (await stat(file)).mode & 0o777]).toEqual(['after', 0o640]);
-    await expect(writeWhole('/dev/full', 'x')).rejects.toMatchObject({ code: 'ENOSPC' });
-    await expect(writeWhole(folder, 'x')).rejects.toMatchObject({ code: 'EISDIR' });
+    await expect(writeAtomically('/dev/full', 'x')).rejects.toMatchObject({ code: 'ENOSPC' });
+    await expect(writeAtomically(directory, 'x')).rejects.toMatchObject({ code: 'EISDIR' });
   });
 });
 

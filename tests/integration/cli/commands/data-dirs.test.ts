@@ -11,13 +11,13 @@ import { corralBesideServer } from '../corral.ts';
 const corral = corralBesideServer();
 const golden = fileURLToPath(new URL('../../../../packages/server/test-data/golden', import.meta.url));
 const healthy = path.join(golden, 'apache-3.8.0-standalone');
-let folder: string;
+let directory: string;
 let data: string;
 beforeEach(() => {
-  folder = fs.mkdtempSync(path.join(tmpdir(), 'corral-dirs-'));
-  data = path.join(folder, 'data');
+  directory = fs.mkdtempSync(path.join(tmpdir(), 'corral-dirs-'));
+  data = path.join(directory, 'data');
 });
-afterEach(() => fs.rmSync(folder, { recursive: true, force: true }));
+afterEach(() => fs.rmSync(directory, { recursive: true, force: true }));
 
 const contentOf = (dir: string): [string, string][] =>
   fs
@@ -41,7 +41,7 @@ describe('corral import-zk', () => {
   });
 
   it('does not suggest a standalone start on the data of a member, which would be refused', async () => {
-    const member = path.join(folder, 'member');
+    const member = path.join(directory, 'member');
     fs.cpSync(healthy, member, { recursive: true });
     for (const name of ['currentEpoch', 'acceptedEpoch']) fs.writeFileSync(path.join(member, 'version-2', name), '0');
     const { code, err } = await corral(['import-zk', member, data]);
@@ -50,7 +50,7 @@ describe('corral import-zk', () => {
   });
 
   it('asks for --data-log-dir when the logs are elsewhere', async () => {
-    const [snapshots, logs] = [path.join(folder, 'data-only'), path.join(folder, 'logs')];
+    const [snapshots, logs] = [path.join(directory, 'data-only'), path.join(directory, 'logs')];
     fs.cpSync(healthy, snapshots, { recursive: true });
     fs.mkdirSync(path.join(logs, 'version-2'), { recursive: true });
     for (const name of fs.readdirSync(path.join(snapshots, 'version-2')).filter((name) => name.startsWith('log.')))
@@ -71,8 +71,8 @@ describe('corral import-zk', () => {
       code: 1,
       err: expect.stringContaining('corral doctor --data-dir') as string,
     });
-    expect((await corral(['import-zk', folder, data])).err).toContain('holds no data of ZooKeeper');
-    expect((await corral(['import-zk', path.join(folder, 'none'), data])).err).toContain('does not exist');
+    expect((await corral(['import-zk', directory, data])).err).toContain('holds no data of ZooKeeper');
+    expect((await corral(['import-zk', path.join(directory, 'none'), data])).err).toContain('does not exist');
     expect(fs.existsSync(data)).toBe(false);
     expect((await corral(['import-zk', healthy, damaged])).err).toContain('is in use');
   });
@@ -80,7 +80,7 @@ describe('corral import-zk', () => {
 
 describe('corral log dump', () => {
   it('reports a directory given as the file', async () => {
-    const { code, err } = await corral(['log', 'dump', folder]);
+    const { code, err } = await corral(['log', 'dump', directory]);
     expect({ code, err }).toEqual({ code: 2, err: 'corral: the input file: is a directory\n' });
   });
 });
@@ -123,7 +123,7 @@ describe('corral doctor --fix', () => {
 
 describe('corral doctor --config', () => {
   const review = async (...written: string[]) => {
-    const file = path.join(folder, 'zoo.cfg');
+    const file = path.join(directory, 'zoo.cfg');
     fs.writeFileSync(file, [`dataDir=${data}`, 'clientPort=2181', ...written, ''].join('\n'));
     return corral(['doctor', '--config', file]);
   };

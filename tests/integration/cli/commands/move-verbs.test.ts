@@ -2,7 +2,7 @@
 
 import { startServer } from '@corral/testing';
 import { describe, expect, it } from 'vitest';
-import { parsePlace } from '../../../../packages/cli/src/transfer/tree-source.ts';
+import { parseTreeSource } from '../../../../packages/cli/src/transfer/tree-source.ts';
 import { corralBesideServer } from '../corral.ts';
 
 const corral = corralBesideServer();
@@ -108,7 +108,7 @@ describe('corral diff and sync', () => {
 
   it('keep following after an outage of the other side', async () => {
     await using target = await startServer({ tcp: true, leaks: 'ignore' });
-    const place = `${target.connectString}/copy`;
+    const location = `${target.connectString}/copy`;
     await seed('/away');
     const controller = new AbortController();
     let stopped = Promise.resolve();
@@ -121,7 +121,7 @@ describe('corral diff and sync', () => {
       if (text.includes('trying again')) started ??= target.start();
       if (text === '1 change\n') controller.abort();
     };
-    const following = corral(['sync', '/away', place, '--watch', '-y'], { interrupted: controller.signal, onErr });
+    const following = corral(['sync', '/away', location, '--watch', '-y'], { interrupted: controller.signal, onErr });
     expect((await following).code).toBe(0);
     await Promise.all([stopped, started]);
     expect(started).toBeDefined();
@@ -129,13 +129,17 @@ describe('corral diff and sync', () => {
   });
 
   it('distinguish a path, a server and a file', () => {
-    expect(parsePlace('/a/b')).toEqual({ kind: 'tree', server: null, path: '/a/b' });
-    expect(parsePlace('zk://h1,h2/app')).toEqual({ kind: 'tree', server: 'zk://h1,h2', path: '/app' });
-    expect(parsePlace('h1:2181,h2:2182/app/')).toEqual({ kind: 'tree', server: 'h1:2181,h2:2182', path: '/app' });
-    expect(parsePlace('h1:2181')).toEqual({ kind: 'tree', server: 'h1:2181', path: '/' });
-    expect(parsePlace('backup.json')).toEqual({ kind: 'file', file: 'backup.json', top: '/' });
-    expect(parsePlace('dir/backup.json')).toEqual({ kind: 'file', file: 'dir/backup.json', top: '/' });
-    expect(parsePlace('file:/tmp/snapshot.1f#/app')).toEqual({ kind: 'file', file: '/tmp/snapshot.1f', top: '/app' });
+    expect(parseTreeSource('/a/b')).toEqual({ kind: 'tree', server: null, path: '/a/b' });
+    expect(parseTreeSource('zk://h1,h2/app')).toEqual({ kind: 'tree', server: 'zk://h1,h2', path: '/app' });
+    expect(parseTreeSource('h1:2181,h2:2182/app/')).toEqual({ kind: 'tree', server: 'h1:2181,h2:2182', path: '/app' });
+    expect(parseTreeSource('h1:2181')).toEqual({ kind: 'tree', server: 'h1:2181', path: '/' });
+    expect(parseTreeSource('backup.json')).toEqual({ kind: 'file', file: 'backup.json', top: '/' });
+    expect(parseTreeSource('dir/backup.json')).toEqual({ kind: 'file', file: 'dir/backup.json', top: '/' });
+    expect(parseTreeSource('file:/tmp/snapshot.1f#/app')).toEqual({
+      kind: 'file',
+      file: '/tmp/snapshot.1f',
+      top: '/app',
+    });
   });
 });
 

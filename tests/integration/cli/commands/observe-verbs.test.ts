@@ -12,7 +12,7 @@ import { text } from 'node:stream/consumers';
 import { connect } from '@corral/client';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { findings } from '@corral/server/cluster';
-import { obey } from '../../../../packages/cli/src/commands/dev/keys.ts';
+import { runKey } from '../../../../packages/cli/src/commands/dev/keys.ts';
 import { startPlayground } from '../../../../packages/cli/src/commands/dev/playground.ts';
 import { corralBesideServer } from '../corral.ts';
 import { corral as bin } from '../../../harness/places.ts';
@@ -217,9 +217,9 @@ describe('corral watch --exec', () => {
 
 describe('corral context', () => {
   it('saves connections without passwords, readable only by the owner', async () => {
-    const folder = await mkdtemp(join(tmpdir(), 'corral-contexts-'));
-    onTestFinished(() => rm(folder, { recursive: true }));
-    const CORRAL_CONFIG = join(folder, 'contexts.json');
+    const directory = await mkdtemp(join(tmpdir(), 'corral-contexts-'));
+    onTestFinished(() => rm(directory, { recursive: true }));
+    const CORRAL_CONFIG = join(directory, 'contexts.json');
     const env = { CORRAL_CONFIG };
     const here = `127.0.0.1:${corral.port}`;
     expect((await corral(['context', 'add', 'x', 'zk://u:p@h'], { env })).code).toBe(2);
@@ -305,14 +305,14 @@ describe('corral dev', () => {
 
   it('runs an ensemble until interrupted, also without a terminal', async () => {
     const dev = spawn(process.execPath, [bin, 'dev', '--nodes', '3'], { stdio: ['ignore', 'pipe', 'pipe'] });
-    const said = text(dev.stderr);
+    const printed = text(dev.stderr);
     const connectString = String((await once(dev.stdout, 'data'))[0]).trim();
     expect((await corral(['create', '/dev', 'x', '-s', connectString])).code).toBe(0);
     dev.kill('SIGINT');
     expect((await once(dev, 'exit'))[0]).toBe(0);
     // Without a terminal there are no interactive commands.
-    expect(await said).not.toContain('keys');
-    expect(new Set((await said).match(/http:\S+\/ui\/#token=\S{32}\n/g)).size).toBe(3);
+    expect(await printed).not.toContain('keys');
+    expect(new Set((await printed).match(/http:\S+\/ui\/#token=\S{32}\n/g)).size).toBe(3);
   });
 
   it('rejects an invalid port', async () => {
@@ -323,23 +323,23 @@ describe('corral dev', () => {
   it('injects faults on typed commands, and gives each member a console', async () => {
     const playground = await startPlayground({ nodes: 3, port: 0, persist: undefined, tls: false });
     onTestFinished(playground.stop);
-    const shows = (status: RegExp) => until(async () => status.test((await obey('s', playground))!));
+    const shows = (status: RegExp) => until(async () => status.test((await runKey('s', playground))!));
     const logIn = async (address: string): Promise<number> => {
       const [, base, token] = /(http\S+)\/ui\/#token=(.*)/.exec(address)!;
       const headers = { authorization: `Bearer ${token}`, connection: 'close' };
       return (await fetch(`${base}/api/v1/me`, { headers })).status;
     };
     for (const url of playground.consoleUrls) expect([await logIn(url), await logIn(url)]).toEqual([200, 401]);
-    expect(await obey('k1', playground)).toBe('server 1 is dead');
+    expect(await runKey('k1', playground)).toBe('server 1 is dead');
     await shows(/1 down.*leading/);
-    expect(await logIn((await obey('r1', playground))!)).toBe(200);
+    expect(await logIn((await runKey('r1', playground))!)).toBe(200);
     await shows(/1 following/);
-    expect(await obey('p 2', playground)).toBe('server 2 is cut off from the others');
+    expect(await runKey('p 2', playground)).toBe('server 2 is cut off from the others');
     await shows(/^(?=.*leading).*2 looking/);
-    expect(await obey('h', playground)).toBe('all partitions are healed');
+    expect(await runKey('h', playground)).toBe('all partitions are healed');
     await shows(/2 following/);
-    expect(await obey('k9', playground)).toContain('k1 kill server 1');
-    expect(await obey('q', playground)).toBeNull();
+    expect(await runKey('k9', playground)).toContain('k1 kill server 1');
+    expect(await runKey('q', playground)).toBeNull();
     // On a busy machine another election may cut the connection.
     const write = async () => (await corral(['touch', '/dev', '-s', playground.connectString])).code;
     await until(async () => (await write()) === 0);

@@ -16,14 +16,14 @@ const corral = corralBesideServer({
   'admin.rateLimiterIntervalInMS': 0,
   extendedTypesEnabled: true,
 });
-let folder = '';
+let directory = '';
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'corral-snapshots-'));
+  directory = await mkdtemp(join(tmpdir(), 'corral-snapshots-'));
 });
-afterAll(() => rm(folder, { recursive: true, force: true }));
+afterAll(() => rm(directory, { recursive: true, force: true }));
 
 const admin = (): string[] => ['--admin', new URL(corral.server.adminUrls[0]).host];
-const save = async (): Promise<string> => (await corral(['snapshot', 'save', folder, ...admin()])).out.trim();
+const save = async (): Promise<string> => (await corral(['snapshot', 'save', directory, ...admin()])).out.trim();
 
 describe('corral snapshot', () => {
   it('saves a snapshot, and shows later changes', async () => {
@@ -43,17 +43,17 @@ describe('corral snapshot', () => {
     expect(parts[0]).toEqual({ path: '/app', bytes: 4, nodes: 4 });
     expect(parts).toContainEqual({ path: '/app/config', bytes: 2, nodes: 1 });
     expect((await corral(['export', `file:${before}#/app/lease`])).out).toContain('"type": "ttl"');
-    expect((await readdir(folder)).filter((name) => name.endsWith('.part'))).toEqual([]);
+    expect((await readdir(directory)).filter((name) => name.endsWith('.part'))).toEqual([]);
   });
 
   it('reports a missing directory and the rate limit', async () => {
-    const nowhere = await corral(['snapshot', 'save', `${join(folder, 'none')}/`, ...admin()]);
+    const nowhere = await corral(['snapshot', 'save', `${join(directory, 'none')}/`, ...admin()]);
     expect(nowhere).toMatchObject({ code: 2, err: expect.stringContaining('create it first') as string });
     const strict = createServer((_, response) => response.writeHead(429).end('{"error":"Rate limit exceeded"}'));
     await new Promise<void>((resolve) => strict.listen(0, '127.0.0.1', resolve));
     onTestFinished(() => void strict.close());
     const at = `127.0.0.1:${(strict.address() as AddressInfo).port}`;
-    const { err } = await corral(['snapshot', 'save', folder, '--admin', at]);
+    const { err } = await corral(['snapshot', 'save', directory, '--admin', at]);
     expect(err).toContain('admin.rateLimiterIntervalInMS');
   });
 
@@ -86,7 +86,7 @@ describe('corral snapshot', () => {
     await truncate(saved, 100);
     expect(await corral(['snapshot', 'restore', saved, '-y', ...admin()])).toMatchObject({ code: 2 });
     expect(await corral(['diff', `file:${saved}`, '/'])).toMatchObject({ code: 2 });
-    const target = join(folder, 'other');
+    const target = join(directory, 'other');
     const codes = async (...lines: string[][]): Promise<number[]> => {
       const ran: Ran[] = [];
       for (const line of lines) ran.push(await corral(['snapshot', ...line]));
@@ -100,17 +100,17 @@ describe('corral snapshot', () => {
         ['restore', target, ...admin()],
       ),
     ).toEqual([3, 4, 2, 2]);
-    expect(await readdir(folder)).not.toContain('other');
+    expect(await readdir(directory)).not.toContain('other');
   });
 
   it('accepts only a zxid from the response as the file name', async () => {
     await corral(['create', '/k', '\nkey of a stranger\n']);
     const genuine = await readFile(await save());
-    const secret = join(folder, 'secret');
-    const into = join(folder, 'into');
+    const secret = join(directory, 'secret');
+    const into = join(directory, 'into');
     await mkdir(into);
     await writeFile(secret, 'mine');
-    for (const told of [
+    for (const reported of [
       '/../../secret',
       '../secret',
       '0x1/../../secret',
@@ -121,14 +121,14 @@ describe('corral snapshot', () => {
       undefined,
     ]) {
       const server = createServer((_request, response) => {
-        response.writeHead(200, told === undefined ? {} : { last_zxid: told });
+        response.writeHead(200, reported === undefined ? {} : { last_zxid: reported });
         response.end(genuine);
       });
       await new Promise<void>((done) => server.listen(0, '127.0.0.1', done));
       onTestFinished(() => void server.close());
       const at = `127.0.0.1:${(server.address() as AddressInfo).port}`;
       const { code, err } = await corral(['snapshot', 'save', into, '--admin', at]);
-      expect({ told, code, err }).toMatchObject({ code: 1, err: expect.stringContaining('not a zxid') as string });
+      expect({ reported, code, err }).toMatchObject({ code: 1, err: expect.stringContaining('not a zxid') as string });
     }
     expect(await readFile(secret, 'utf8')).toBe('mine');
     expect(await readdir(into)).toEqual([]);
@@ -138,10 +138,10 @@ describe('corral snapshot', () => {
     await corral(['create', '/once-more']);
     const saved = await save();
     expect(await save()).toBe(saved);
-    const link = join(folder, 'link');
-    await symlink(join(folder, 'nowhere'), link);
+    const link = join(directory, 'link');
+    await symlink(join(directory, 'nowhere'), link);
     await writeFile(saved, 'mine');
-    for (const target of [folder, saved, link]) {
+    for (const target of [directory, saved, link]) {
       const { code, err } = await corral(['snapshot', 'save', target, ...admin()]);
       expect({ target, code, err }).toMatchObject({ code: 2, err: expect.stringContaining('--force') as string });
     }
@@ -149,6 +149,6 @@ describe('corral snapshot', () => {
     expect((await corral(['snapshot', 'save', saved, '--force', ...admin()])).code).toBe(0);
     expect((await corral(['snapshot', 'inspect', saved])).code).toBe(0);
     expect((await stat(saved)).mode & 0o777).toBe(0o600);
-    expect((await readdir(folder)).filter((name) => name.includes('.part'))).toEqual([]);
+    expect((await readdir(directory)).filter((name) => name.includes('.part'))).toEqual([]);
   });
 });

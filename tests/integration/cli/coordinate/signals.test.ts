@@ -114,21 +114,24 @@ describe('a command under a lock or another recipe', () => {
     });
   });
 
-  it.each(['SIGTERM', 'SIGINT', 'SIGKILL'] as const)('is terminated by %s together with its children', async (signal) => {
-    await eachHolder(async (holder) => {
-      const part = `sh -c "trap 'sleep 0.5; exit' TERM; echo part \\$\\$ >&2; ${forever}"`;
-      const { process, err, ended } = await hold(holder, `${part} & ${part} | ${part}`);
-      const parts = await until(() => {
-        const found = [...err().matchAll(/^part (\d+)$/gm)].map(([, id]) => Number(id));
-        return found.length === 3 && found;
+  it.each(['SIGTERM', 'SIGINT', 'SIGKILL'] as const)(
+    'is terminated by %s together with its children',
+    async (signal) => {
+      await eachHolder(async (holder) => {
+        const part = `sh -c "trap 'sleep 0.5; exit' TERM; echo part \\$\\$ >&2; ${forever}"`;
+        const { process, err, ended } = await hold(holder, `${part} & ${part} | ${part}`);
+        const parts = await until(() => {
+          const found = [...err().matchAll(/^part (\d+)$/gm)].map(([, id]) => Number(id));
+          return found.length === 3 && found;
+        });
+        process.kill(signal);
+        await ended;
+        // The lock is released when corral exits, or after SIGKILL when its session expires.
+        if (signal === 'SIGKILL') await until(() => parts.every((id) => stateOf(id) === undefined));
+        expect(parts.map(stateOf)).toEqual([undefined, undefined, undefined]);
       });
-      process.kill(signal);
-      await ended;
-      // The lock is released when corral exits, or after SIGKILL when its session expires.
-      if (signal === 'SIGKILL') await until(() => parts.every((id) => stateOf(id) === undefined));
-      expect(parts.map(stateOf)).toEqual([undefined, undefined, undefined]);
-    });
-  });
+    },
+  );
 
   it('inherits the environment, including names that a shell would drop', async () => {
     const running = start(['lock', '/sig/env', '--', 'env'], { 'a.b': 'c d' });

@@ -9,20 +9,20 @@ import { afterAll, expect, it, onTestFinished } from 'vitest';
 import { corralBesideServer } from '../corral.ts';
 
 const corral = corralBesideServer();
-const folder = mkdtempSync(join(tmpdir(), 'corral-html-'));
-afterAll(() => rmSync(folder, { recursive: true }));
+const directory = mkdtempSync(join(tmpdir(), 'corral-html-'));
+afterAll(() => rmSync(directory, { recursive: true }));
 
 const files = { failing: '# A story.\nboot A B C\nelect C\nexpect x=1 in A\n' };
 
 it('draws a scenario that fails, and still fails', async () => {
-  const page = join(folder, 'failing.html');
+  const page = join(directory, 'failing.html');
   expect((await corral(['sim', '--scenario', 'failing', '--html', page], { files })).code).toBe(1);
   expect(readFileSync(page, 'utf8')).toMatch(/FAILED: line 4[^]*LEADERINFO/);
 });
 
 it('refuses --html without a scenario, and names a file that it cannot write', async () => {
-  expect(await corral(['sim', '--seed', '1', '--html', join(folder, 'x')])).toMatchObject({ code: 2, out: '' });
-  const page = join(folder, 'missing', 'x.html');
+  expect(await corral(['sim', '--seed', '1', '--html', join(directory, 'x')])).toMatchObject({ code: 2, out: '' });
+  const page = join(directory, 'missing', 'x.html');
   expect((await corral(['sim', '--scenario', 'failing', '--html', page], { files })).err).toContain(page);
 });
 
@@ -33,7 +33,7 @@ it('draws the commit trace from an AdminServer', async () => {
   const admin = createServer((_, response) => response.end(JSON.stringify(answer)));
   await new Promise<void>((listening) => admin.listen(0, '127.0.0.1', listening));
   onTestFinished(() => void admin.close());
-  const page = join(folder, 'trace.html');
+  const page = join(directory, 'trace.html');
   const address = `127.0.0.1:${(admin.address() as AddressInfo).port}`;
   await corral(['create', '/<b>']);
   expect((await corral(['trace', '/<b>', '--admin', address, '--html', page])).code).toBe(0);

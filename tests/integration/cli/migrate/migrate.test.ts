@@ -105,7 +105,7 @@ describe('an AdminServer', () => {
     await new Promise<void>((done) => server.listen(0, '127.0.0.1', done));
     onTestFinished(() => void server.close());
     const admins = [{ host: '127.0.0.1', port: (server.address() as AddressInfo).port }];
-    return askDetails({ id: 1, endpoint: { host: '127.0.0.1', port: 1 }, admins, askMs: 30_000, adminMs: 30_000 });
+    return askDetails({ id: 1, endpoint: { host: '127.0.0.1', port: 1 }, admins, queryMs: 30_000, adminMs: 30_000 });
   }
   const own = { server_id: 1, client_port: 1, 'zookeeper.ssl.keyStore.password': 'hush', 'zookeeper.myToken': 'hush' };
 

@@ -14,19 +14,19 @@ import { freePort } from '../../../harness/ports.ts';
 import { corral as bin } from '../../../harness/places.ts';
 import { until } from '../../../harness/wait.ts';
 
-let folder = '';
+let directory = '';
 let port = 0;
 beforeEach(async () => {
-  folder = fs.mkdtempSync(path.join(tmpdir(), 'corral-service-'));
+  directory = fs.mkdtempSync(path.join(tmpdir(), 'corral-service-'));
   port = await freePort();
-  const settings = { clientPort: port, clientPortAddress: '127.0.0.1', dataDir: path.join(folder, 'data') };
+  const settings = { clientPort: port, clientPortAddress: '127.0.0.1', dataDir: path.join(directory, 'data') };
   const lines = Object.entries({ ...settings, 'admin.enableServer': false }).map(([key, value]) => `${key}=${value}\n`);
-  fs.writeFileSync(path.join(folder, 'zoo.cfg'), lines.join(''));
-  fs.symlinkSync(bin, path.join(folder, 'zkServer.sh'));
+  fs.writeFileSync(path.join(directory, 'zoo.cfg'), lines.join(''));
+  fs.symlinkSync(bin, path.join(directory, 'zkServer.sh'));
 });
 afterEach(async () => {
   await zkServer('stop');
-  fs.rmSync(folder, { recursive: true, force: true });
+  fs.rmSync(directory, { recursive: true, force: true });
 });
 
 interface Said {
@@ -36,25 +36,25 @@ interface Said {
 }
 
 function zkServer(...words: string[]): Promise<Said> {
-  const line = [path.join(folder, 'zkServer.sh'), '--config', folder, ...words];
+  const line = [path.join(directory, 'zkServer.sh'), '--config', directory, ...words];
   return new Promise((resolve) => {
     execFile(process.execPath, line, (error, out, err) =>
       resolve({ code: error === null ? 0 : Number(error.code), out, err }),
     );
   });
 }
-const pidFile = (): string => path.join(folder, 'data/zookeeper_server.pid');
+const pidFile = (): string => path.join(directory, 'data/zookeeper_server.pid');
 
 test('a server is started, asked, restarted and stopped', async () => {
   expect(await zkServer('status')).toMatchObject({
     code: 1,
     out: expect.stringContaining('Error contacting service') as string,
   });
-  const log = path.join(folder, `data/corral-server-${hostname()}.out`);
+  const log = path.join(directory, `data/corral-server-${hostname()}.out`);
   expect(await zkServer('start')).toEqual({
     code: 0,
     out: 'Starting zookeeper ... STARTED\n',
-    err: `Using config: ${path.join(folder, 'zoo.cfg')}\nlog: ${log}\n`,
+    err: `Using config: ${path.join(directory, 'zoo.cfg')}\nlog: ${log}\n`,
   });
   const first = fs.readFileSync(pidFile(), 'utf8').trim();
   expect((await zkServer('status')).out).toBe(
@@ -75,19 +75,21 @@ test('a server is started, asked, restarted and stopped', async () => {
 });
 
 test('an unrelated process in a stale pid file is left alone', async () => {
-  fs.mkdirSync(path.join(folder, 'data'));
+  fs.mkdirSync(path.join(directory, 'data'));
   fs.writeFileSync(pidFile(), `${process.pid}\n`);
   expect(await zkServer('stop')).toMatchObject({
     code: 0,
-    out: expect.stringContaining(`process ${process.pid}, which that file names, is not the server of this data directory`) as string,
+    out: expect.stringContaining(
+      `process ${process.pid}, which that file names, is not the server of this data directory`,
+    ) as string,
   });
   expect(fs.existsSync(pidFile())).toBe(false);
 });
 
 /** Runs a server in the foreground, as systemd and containers do. */
 async function inForeground(): Promise<ChildProcess> {
-  const server = spawn(process.execPath, [bin, 'server', path.join(folder, 'zoo.cfg')], {
-    cwd: folder,
+  const server = spawn(process.execPath, [bin, 'server', path.join(directory, 'zoo.cfg')], {
+    cwd: directory,
     stdio: 'ignore',
   });
   onTestFinished(() => void server.kill('SIGKILL'));
@@ -113,14 +115,16 @@ test('the server is stopped even if its pid file is missing or wrong', async () 
 });
 
 test('stop refuses an embedded server, and one with an unknown pid', async () => {
-  const own = await startServer({ clientPort: 0, dataDir: path.join(folder, 'data') });
+  const own = await startServer({ clientPort: 0, dataDir: path.join(directory, 'data') });
   fs.writeFileSync(pidFile(), `${process.pid}\n`);
   expect(await zkServer('stop')).toMatchObject({
     code: 1,
     err: expect.stringContaining(`process ${process.pid} is a program with an embedded server`) as string,
   });
   await own.stop();
-  const silent = createServer((caller) => caller.end()).listen(path.join(folder, 'data/corral-lock.0123456789abcdef'));
+  const silent = createServer((caller) => caller.end()).listen(
+    path.join(directory, 'data/corral-lock.0123456789abcdef'),
+  );
   await once(silent, 'listening');
   expect(await zkServer('stop')).toMatchObject({
     code: 1,
@@ -131,12 +135,12 @@ test('stop refuses an embedded server, and one with an unknown pid', async () =>
 });
 
 test('a server that cannot start says why', async () => {
-  const other = await startServer({ clientPort: port, dataDir: path.join(folder, 'other') });
+  const other = await startServer({ clientPort: port, dataDir: path.join(directory, 'other') });
   const { code, out, err } = await zkServer('start');
   expect({ code, out }).toEqual({ code: 1, out: 'Starting zookeeper ... FAILED TO START\n' });
   expect(err).toContain(`another server answers on port ${port}`);
   await other.stop();
-  const log = path.join(folder, 'data/version-2/log.1');
+  const log = path.join(directory, 'data/version-2/log.1');
   fs.mkdirSync(path.dirname(log), { recursive: true });
   fs.writeFileSync(log, 'no log at all, but longer than a header');
   expect(await zkServer('start')).toMatchObject({ code: 1, err: expect.stringContaining('log.1') as string });
@@ -150,7 +154,9 @@ test('the command line is the one of zkServer.sh', async () => {
     verb: 'stop',
     argv: ['/conf/other.cfg'],
   });
-  expect(parseZkServer(['status', path.join(folder, 'zoo.cfg')], env)?.argv).toEqual([path.join(folder, 'zoo.cfg')]);
+  expect(parseZkServer(['status', path.join(directory, 'zoo.cfg')], env)?.argv).toEqual([
+    path.join(directory, 'zoo.cfg'),
+  ]);
   expect(parseZkServer(['start'], {})).toEqual({ verb: 'start', argv: [] });
   expect(parseZkServer(['begin'], env)).toBeUndefined();
   expect(parseZkServer(['--config'], env)).toBeUndefined();

@@ -37,8 +37,8 @@ async function shell(args: readonly string[], typed: readonly string[] = []) {
     interrupted: () => new AbortController().signal,
     written: () => Promise.resolve(),
   });
-  const said = out.replaceAll(/\[zk: \S+\(\w+\) \d+\] /g, '').split('\n');
-  return { code, out: said.filter((line) => line !== ''), err: err.split('\n').filter((line) => line !== '') };
+  const printed = out.replaceAll(/\[zk: \S+\(\w+\) \d+\] /g, '').split('\n');
+  return { code, out: printed.filter((line) => line !== ''), err: err.split('\n').filter((line) => line !== '') };
 }
 
 const events = (out: readonly string[]): string[] => out.filter((line) => line.startsWith('WatchedEvent state:Sync'));
@@ -95,12 +95,12 @@ describe('a text', () => {
   });
 
   it('of an ACL may have colons in the id', () => {
-    const said: string[] = [];
-    expect(parseAcl('digest:a:b=:cd,world:anyone:q', (line) => said.push(line))).toEqual([
+    const printed: string[] = [];
+    expect(parseAcl('digest:a:b=:cd,world:anyone:q', (line) => printed.push(line))).toEqual([
       { scheme: 'digest', id: 'a:b=', perms: 12 },
       { scheme: 'world', id: 'anyone', perms: 0 },
     ]);
-    expect(said).toEqual(['Unknown perm type: q']);
+    expect(printed).toEqual(['Unknown perm type: q']);
     expect(parseAcl('open', () => undefined)).toBeNull();
   });
 });

@@ -30,7 +30,7 @@ const written = (name: string): string => readFileSync(at('out', name), 'utf8');
 
 beforeEach(() => {
   dir = mkdtempSync(join(tmpdir(), 'corral-takeover-'));
-  for (const folder of ['etc/zookeeper/conf', 'etc/default', 'data']) mkdirSync(at(folder), { recursive: true });
+  for (const directory of ['etc/zookeeper/conf', 'etc/default', 'data']) mkdirSync(at(directory), { recursive: true });
   configure();
 });
 afterEach(() => rmSync(dir, { recursive: true, force: true }));

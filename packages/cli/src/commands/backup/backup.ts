@@ -10,7 +10,11 @@ import { examples } from '../../lib/verb.ts';
 import { globalsOf } from '../../connection/with-client.ts';
 import { parseZxid } from '../../lib/data-files.ts';
 
-const keepOption = ['--keep <time>', 'remove backups not needed to restore within this period: 36h, 7d', parseSpan] as const;
+const keepOption = [
+  '--keep <time>',
+  'remove backups not needed to restore within this period: 36h, 7d',
+  parseSpan,
+] as const;
 
 const environment = `
 <place> is a directory or s3://bucket/prefix. Secrets come from the environment:
@@ -29,9 +33,9 @@ export function registerBackup(program: Command, context: Context): void {
     backup
       .command(`${name} <place>`)
       .description(description)
-      .action(async (place: string, flags: unknown, command: Command) => {
+      .action(async (location: string, flags: unknown, command: Command) => {
         const act = (await import('./verbs.ts'))[name];
-        await act({ place, globals: globalsOf(command), context }, flags as never);
+        await act({ location, globals: globalsOf(command), context }, flags as never);
       });
   verb('run', 'back up the transactions committed since the last run, and a snapshot when one is due')
     .option('--admin <host:port,...>', 'the AdminServers of the members (default: port 8080 of each --server)')

@@ -7,7 +7,7 @@ import { Damaged, partialPrefix } from './store.ts';
 import type { Store } from './store.ts';
 
 /** The objects of one chain, which may be unfinished or damaged. */
-export interface Folder {
+export interface ChainDir {
   readonly id: string;
   /** Shared by chains that continue each other. A restored or replaced ensemble starts a new history. */
   readonly history: string;
@@ -18,7 +18,7 @@ export interface Folder {
   readonly problem?: string | undefined;
 }
 
-export interface Chain extends Folder, Manifest {
+export interface Chain extends ChainDir, Manifest {
   readonly manifestKey: string;
   /** Contiguous: each segment starts where the previous one ends. */
   readonly segments: Segment[];
@@ -26,11 +26,11 @@ export interface Chain extends Folder, Manifest {
   readonly spare: readonly Segment[];
 }
 
-export interface Catalogue {
+export interface Catalog {
   /** Oldest first. */
   readonly chains: readonly Chain[];
   /** Directories without a valid manifest. Those without a `problem` are running or interrupted uploads. */
-  readonly others: readonly Folder[];
+  readonly others: readonly ChainDir[];
 }
 
 export const endOf = (chain: Chain): Position => chain.segments.at(-1)?.to ?? chain.from;
@@ -41,40 +41,40 @@ export const endTimeOf = (chain: Chain): number => Math.max(chain.time, chain.se
 export const chainsOf = (chains: readonly Chain[], history: string): Chain[] =>
   chains.filter((chain) => chain.history === history).sort((a, b) => a.from.zxid - b.from.zxid);
 
-export async function readCatalogue(store: Store): Promise<Catalogue> {
-  const folders = new Map<string, string[]>();
+export async function readCatalog(store: Store): Promise<Catalog> {
+  const directories = new Map<string, string[]>();
   for (const key of await store.list()) {
     const [id, name = '', ...deeper] = key.split('/');
     const isOurs = isPart(name) || isManifest(name) || name.startsWith(partialPrefix) || parseSegment(key);
     if (!isOurs || deeper.length > 0) continue;
-    if (!folders.has(id)) folders.set(id, []);
-    folders.get(id)!.push(key);
+    if (!directories.has(id)) directories.set(id, []);
+    directories.get(id)!.push(key);
   }
-  const [chains, others]: [Chain[], Folder[]] = [[], []];
-  for (const [id, keys] of folders) {
+  const [chains, others]: [Chain[], ChainDir[]] = [[], []];
+  for (const [id, keys] of directories) {
     const named = parseChainId(id);
     if (named === undefined) continue;
-    const found = await readFolder(store, { id, ...named, keys: keys.sort() });
+    const found = await readChainDir(store, { id, ...named, keys: keys.sort() });
     if ('segments' in found) chains.push(found);
     else others.push(found);
   }
   return { chains: chains.sort((a, b) => a.time - b.time || (a.id < b.id ? -1 : 1)), others };
 }
 
-async function readFolder(store: Store, folder: Folder): Promise<Chain | Folder> {
-  const all = folder.keys.flatMap((key) => parseSegment(key) ?? []);
-  const manifestKey = folder.keys.find((key) => isManifest(key.split('/')[1]));
+async function readChainDir(store: Store, directory: ChainDir): Promise<Chain | ChainDir> {
+  const all = directory.keys.flatMap((key) => parseSegment(key) ?? []);
+  const manifestKey = directory.keys.find((key) => isManifest(key.split('/')[1]));
   if (manifestKey === undefined)
-    return all.length === 0 ? folder : { ...folder, problem: `${folder.id} has lost its manifest` };
+    return all.length === 0 ? directory : { ...directory, problem: `${directory.id} has lost its manifest` };
   try {
     const manifest = await getManifest(store, manifestKey);
     const segments = longestPath(manifest.from, all);
     const used = new Set(segments);
-    const chain = { ...folder, ...manifest, manifestKey, segments, spare: all.filter((one) => !used.has(one)) };
+    const chain = { ...directory, ...manifest, manifestKey, segments, spare: all.filter((one) => !used.has(one)) };
     return { ...chain, problem: whatIsMissing(chain) };
   } catch (error) {
     if (!(error instanceof Damaged)) throw error;
-    return { ...folder, problem: error.message };
+    return { ...directory, problem: error.message };
   }
 }
 

@@ -1,7 +1,7 @@
 // Retention. Chains are self-contained, so only whole chains are removed, and never the last one of a history.
 
 import { chainsOf, endOf, endTimeOf } from './catalog.ts';
-import type { Catalogue, Chain, Folder } from './catalog.ts';
+import type { Catalog, Chain, ChainDir } from './catalog.ts';
 import { contentsOf, partKeysOf } from './replay.ts';
 import { Damaged } from './store.ts';
 import type { Store } from './store.ts';
@@ -14,27 +14,22 @@ const removedAtOnce = 16;
  * Removes abandoned uploads and chains not needed to restore to `now - keepMs` or later, and returns their ids. Throws
  * Damaged, and removes nothing, if the chain that supersedes them is damaged.
  */
-export async function prune(
-  store: Store,
-  { chains, others }: Catalogue,
-  keepMs: number,
-  now: number,
-): Promise<string[]> {
+export async function prune(store: Store, { chains, others }: Catalog, keepMs: number, now: number): Promise<string[]> {
   const cutoff = now - keepMs;
-  const obsolete: Folder[] = others.filter(({ problem, time }) => problem === undefined && time < now - abandonedMs);
+  const obsolete: ChainDir[] = others.filter(({ problem, time }) => problem === undefined && time < now - abandonedMs);
   for (const history of new Set(chains.map((chain) => chain.history))) {
     const before = chainsOf(chains, history).filter(({ time }) => time <= cutoff);
-    const heir = before.pop();
-    if (heir === undefined) continue;
-    const replaced = before.filter((chain) => endTimeOf(chain) < cutoff && endOf(chain).zxid <= endOf(heir).zxid);
-    if (replaced.length > 0) await demandSound(store, heir);
+    const successor = before.pop();
+    if (successor === undefined) continue;
+    const replaced = before.filter((chain) => endTimeOf(chain) < cutoff && endOf(chain).zxid <= endOf(successor).zxid);
+    if (replaced.length > 0) await requireValid(store, successor);
     obsolete.push(...replaced);
   }
-  for (const folder of obsolete) await removeFolder(store, folder);
+  for (const directory of obsolete) await removeChainDir(store, directory);
   return obsolete.map(({ id }) => id);
 }
 
-async function demandSound(store: Store, chain: Chain): Promise<void> {
+async function requireValid(store: Store, chain: Chain): Promise<void> {
   try {
     if (chain.problem !== undefined) throw new Damaged(chain.problem);
     const contents = contentsOf({ store }, [...partKeysOf(chain), ...chain.segments.map(({ key }) => key)]);
@@ -49,7 +44,7 @@ async function demandSound(store: Store, chain: Chain): Promise<void> {
  * Deletes segments newest first, then the manifest, then the snapshot, so that an interruption leaves a valid chain or
  * none.
  */
-export async function removeFolder(store: Store, { keys }: Folder): Promise<void> {
+export async function removeChainDir(store: Store, { keys }: ChainDir): Promise<void> {
   const isSegment = (key: string): boolean => key.includes('/log.');
   const segments = keys.filter(isSegment).reverse();
   for (let at = 0; at < segments.length; at += removedAtOnce)

@@ -71,7 +71,7 @@ export async function replay(
 ): Promise<void> {
   const keys = segments.map(({ key }) => key);
   for await (const { index, key, bytes } of contentsOf(reading, keys)) {
-    const goesOn = orDamaged(key, () => {
+    const continues = orDamaged(key, () => {
       const records = recordsIn(bytes);
       const last = records.at(-1);
       if (last === undefined || positionText(positionOf(last)) !== positionText(segments[index].to))
@@ -86,7 +86,7 @@ export async function replay(
       }
       return true;
     });
-    if (!goesOn) return;
+    if (!continues) return;
   }
 }
 
@@ -103,7 +103,10 @@ export async function verify(reading: Reading, chain: Chain): Promise<string | u
       if (unseen.size > 0) unseen.delete(positionText(positionOf(record)));
       return true;
     });
-    const fork = unseen.size > 0 ? 'the chain is forked: two copies of one server have continued it, and only one is restored' : undefined;
+    const fork =
+      unseen.size > 0
+        ? 'the chain is forked: two copies of one server have continued it, and only one is restored'
+        : undefined;
     const problem = digestProblem(state) ?? fork;
     return chain.problem ?? (problem && `${chain.id}: ${problem}`);
   } catch (error) {

@@ -3,7 +3,7 @@
 import { formatZxid } from '@corral/protocol';
 import { UsageError } from '../../lib/exit-codes.ts';
 import { chainsOf, endOf, endTimeOf } from './catalog.ts';
-import type { Catalogue, Chain, Folder } from './catalog.ts';
+import type { Catalog, Chain, ChainDir } from './catalog.ts';
 
 /** The restore point. Without `zxid` and `time`, it is the newest state. */
 export interface Point {
@@ -15,7 +15,7 @@ export interface Point {
 
 const listed = 'corral backup list shows what can be restored';
 
-export function chainFor({ chains, others }: Catalogue, point: Point): Chain {
+export function chainFor({ chains, others }: Catalog, point: Point): Chain {
   const damaged = others.filter(({ problem }) => problem !== undefined);
   const all = [...new Set([...chains, ...damaged].map(({ history }) => history))];
   if (all.length === 0) throw new Error('there is no backup in this location');
@@ -37,7 +37,7 @@ export function chainFor({ chains, others }: Catalogue, point: Point): Chain {
 }
 
 /** True if `one` may hold newer data than `chosen`. Without a manifest, its time is known only to the second. */
-function mayGoBeyond(one: Chain | Folder, chosen: Chain | undefined): boolean {
+function mayGoBeyond(one: Chain | ChainDir, chosen: Chain | undefined): boolean {
   if (chosen === undefined) return true;
   return 'spare' in one ? one.spare.some(({ to }) => to.zxid > endOf(chosen).zxid) : one.time > chosen.time - 1000;
 }

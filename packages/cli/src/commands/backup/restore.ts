@@ -9,14 +9,14 @@ import type { RestoredState } from '@corral/core';
 import { epochMax, epochOf, formatZxid, systemPaths, zxidOf, zxidZero } from '@corral/protocol';
 import type { SessionId, Zxid } from '@corral/protocol';
 import { UsageError } from '../../lib/exit-codes.ts';
-import { chainsOf, endOf, readCatalogue } from './catalog.ts';
+import { chainsOf, endOf, readCatalog } from './catalog.ts';
 import type { Chain } from './catalog.ts';
 import { chainFor, leadsTo, onwardsFrom } from './restore-point.ts';
 import type { Point } from './restore-point.ts';
 import { hashOf } from './objects.ts';
 import { digestProblem, loadSnapshot, replay } from './replay.ts';
 import type { Reading } from './replay.ts';
-import { Damaged, makeFolder, partialPrefix, writePrivately } from './store.ts';
+import { Damaged, makeDirectory, partialPrefix, writePrivately } from './store.ts';
 
 export interface RestoreOptions extends Point {
   readonly dataDir: string;
@@ -25,7 +25,7 @@ export interface RestoreOptions extends Point {
 }
 
 interface Restoring extends Reading {
-  readonly say: (text: string) => void;
+  readonly notify: (text: string) => void;
 }
 
 /** Added to the last epoch, because the old ensemble may have held elections after the last backup. */
@@ -34,31 +34,31 @@ const epochMargin = 1000;
 /** Writes nothing until the whole state has been read and verified. */
 export async function restore(restoring: Restoring, options: RestoreOptions) {
   if (options.dataDir === '') throw new UsageError('--data-dir is empty: name the dataDir of the server');
-  const folder = join(options.dataDir, 'version-2');
-  await refuseUsed(folder);
-  const catalogue = await readCatalogue(restoring.store);
-  const chain = chainFor(catalogue, options);
-  const epoch = epochFor(catalogue.chains, chain.history, options.epoch);
-  const { state, time } = await stateAt(restoring, chainsOf(catalogue.chains, chain.history), chain, options);
+  const directory = join(options.dataDir, 'version-2');
+  await refuseUsed(directory);
+  const catalog = await readCatalog(restoring.store);
+  const chain = chainFor(catalog, options);
+  const epoch = epochFor(catalog.chains, chain.history, options.epoch);
+  const { state, time } = await stateAt(restoring, chainsOf(catalog.chains, chain.history), chain, options);
   const problem = digestProblem(state);
   if (problem !== undefined && options.ignoreDigests !== true)
     throw new Error(`${problem}: restore to an earlier point, or accept this tree with --ignore-digests`);
   const reached = formatZxid(state.tree.lastZxid);
   // Members restored to different points by mistake must get different zxids, so that the leader resynchronizes them.
   const zxid = zxidOf(epoch, 1 + Number.parseInt(hashOf(`${chain.history} ${reached}`, 6), 16));
-  const sessionsEnded = beginAnew(state, zxid, time);
-  const file = join(folder, snapshotFileName(zxid));
+  const sessionsEnded = resetSessionsAndConfig(state, zxid, time);
+  const file = join(directory, snapshotFileName(zxid));
   // The parents are not private: the server may run as another user.
   await mkdir(dirname(options.dataDir), { recursive: true });
-  for (const path of [options.dataDir, folder]) await makeFolder(path);
+  for (const path of [options.dataDir, directory]) await makeDirectory(path);
   await writePrivately(file, chunksOf(state, zxid));
   const moment = { history: chain.history, zxid: reached, time: new Date(time).toISOString() };
   return { file, ...moment, nodes: state.tree.count, sessionsEnded, newZxid: formatZxid(zxid) };
 }
 
-async function refuseUsed(folder: string): Promise<void> {
-  if (existsSync(folder) && (await readdir(folder)).some((name) => !name.startsWith(partialPrefix)))
-    throw new UsageError(`${folder} holds data: stop the server, and move that directory away first`);
+async function refuseUsed(directory: string): Promise<void> {
+  if (existsSync(directory) && (await readdir(directory)).some((name) => !name.startsWith(partialPrefix)))
+    throw new UsageError(`${directory} holds data: stop the server, and move that directory away first`);
 }
 
 /** The new epoch must be higher: servers reject clients that have seen a higher zxid, and fencing tokens must increase. */
@@ -82,7 +82,7 @@ async function stateAt(restoring: Restoring, chains: readonly Chain[], chain: Ch
   const { zxid = Infinity, time: until = Infinity } = point;
   // A snapshot's time comes from any member's clock, so the requested time may be in a later chain.
   const ahead = until === Infinity ? [chain] : onwardsFrom(chains, chain);
-  const { state, route } = await soundSnapshot(restoring, chains, ahead);
+  const { state, route } = await loadValidSnapshot(restoring, chains, ahead);
   let { time } = chain;
   const segments = route.flatMap((one) => one.segments).filter(({ from }) => from.zxid < zxid);
   await replay(restoring, state, segments, (header) => {
@@ -103,7 +103,7 @@ async function stateAt(restoring: Restoring, chains: readonly Chain[], chain: Ch
 }
 
 /** Falls back from a damaged snapshot to an older one whose log reaches it. `route` lists the chains to replay. */
-async function soundSnapshot(
+async function loadValidSnapshot(
   restoring: Restoring,
   chains: readonly Chain[],
   route: readonly Chain[],
@@ -113,8 +113,8 @@ async function soundSnapshot(
   } catch (error) {
     const older = chains.slice(0, chains.indexOf(route[0])).findLast((chain) => leadsTo(chain, route[0]));
     if (!(error instanceof Damaged) || older === undefined) throw error;
-    restoring.say(`${error.message}; trying the snapshot before`);
-    return soundSnapshot(restoring, chains, [older, ...route]);
+    restoring.notify(`${error.message}; trying the snapshot before`);
+    return loadValidSnapshot(restoring, chains, [older, ...route]);
   }
 }
 
@@ -122,7 +122,7 @@ async function soundSnapshot(
  * Closes all sessions, so that clients notice the rollback, and clears the configuration, so that restored servers do
  * not contact the old hosts. Returns the number of closed sessions.
  */
-function beginAnew(state: RestoredState, zxid: Zxid, time: number): number {
+function resetSessionsAndConfig(state: RestoredState, zxid: Zxid, time: number): number {
   state.finish();
   const forget = { kind: 'setData', code: 5, path: systemPaths.config, data: new Uint8Array(), version: -1 } as const;
   state.apply({ clientId: 0n as SessionId, cxid: 0, zxid: zxidZero, time: 0 }, forget);

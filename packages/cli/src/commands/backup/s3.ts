@@ -25,8 +25,8 @@ type Operation<T> = (client: S3Client, options: { readonly abortSignal: AbortSig
 type SdkError = Error & { readonly code?: string; readonly $metadata?: { readonly httpStatusCode?: number } };
 
 /** Throws UsageError for an invalid URL. Messages never quote the URL, which may hold a secret. */
-export function s3Store(place: string, env: Context['env'], interrupted?: AbortSignal): Store {
-  const [, Bucket, path] = /^s3:\/\/([a-z0-9][a-z0-9.-]*)((?:\/[\w.=-]+)*)\/?$/.exec(place) ?? [];
+export function s3Store(location: string, env: Context['env'], interrupted?: AbortSignal): Store {
+  const [, Bucket, path] = /^s3:\/\/([a-z0-9][a-z0-9.-]*)((?:\/[\w.=-]+)*)\/?$/.exec(location) ?? [];
   if (Bucket === undefined || /\/\.\.?(\/|$)/.test(path))
     throw new UsageError('expected s3://bucket/prefix, in letters, digits and . _ - =; keys go into the environment');
   const prefix = `${path}/`.slice(1);

@@ -6,7 +6,7 @@ import type { LogRecord, SnapshotSummary } from '@corral/core';
 import { byteText, counted, formatZxid } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
 import { pause } from '../../lib/time.ts';
-import { chainsOf, endOf, readCatalogue } from './catalog.ts';
+import { chainsOf, endOf, readCatalog } from './catalog.ts';
 import type { Chain } from './catalog.ts';
 import {
   getChecked,
@@ -29,7 +29,7 @@ export interface Shipping {
   readonly store: Store;
   readonly servers: readonly Source[];
   readonly snapshotEveryMs: number;
-  readonly say: (text: string) => void;
+  readonly notify: (text: string) => void;
 }
 
 /** Uncompressed size of a snapshot part. Parts are buffered in memory, so no local disk is needed. */
@@ -41,7 +41,7 @@ type Outcome = 'current' | 'lost' | 'foreign';
 
 /** Returns the current chain. Passing it to the next call as `known` avoids listing the store. */
 export async function ship(shipping: Shipping, known?: Chain): Promise<Chain> {
-  const { store, say } = shipping;
+  const { store, notify } = shipping;
   const { servers, source, time } = await survey(shipping.servers);
   const chain =
     known?.source === source && (await store.get(known.manifestKey)) !== undefined
@@ -54,9 +54,11 @@ export async function ship(shipping: Shipping, known?: Chain): Promise<Chain> {
   let history = chain?.history ?? source.slice(0, 8);
   if (chain && outcome === 'foreign') {
     history = historyAfter(chain);
-    say(`the servers were rolled back, or are a copy: they do not continue history ${chain.history}; ${history} begins`);
+    notify(
+      `the servers were rolled back, or are a copy: they do not continue history ${chain.history}; ${history} begins`,
+    );
   } else if (chain && outcome === 'lost') {
-    say(`no server has the log after ${formatZxid(endOf(chain).zxid)} any more: the backup has a gap from there on`);
+    notify(`no server has the log after ${formatZxid(endOf(chain).zxid)} any more: the backup has a gap from there on`);
   }
   // Extend the old chain up to the snapshot before the new chain appears, so that there is never a gap.
   const overlap = async () => chain && outcome === 'current' && catchUp(chain);
@@ -69,14 +71,14 @@ export async function ship(shipping: Shipping, known?: Chain): Promise<Chain> {
 /** Derives the next history id from the chain, so that concurrent runs agree on it and ordering needs no clock. */
 const historyAfter = ({ id }: Chain): string => hashOf(id, 8);
 
-async function newestChain({ store, say }: Shipping, source: string): Promise<Chain | undefined> {
-  const { chains } = await readCatalogue(store);
+async function newestChain({ store, notify }: Shipping, source: string): Promise<Chain | undefined> {
+  const { chains } = await readCatalog(store);
   const histories = new Set(chains.map(({ history }) => history));
   const ended = new Set(chains.filter((chain) => histories.has(historyAfter(chain))).map(({ history }) => history));
   const latest = chains.findLast((chain) => chain.source === source && !ended.has(chain.history));
   const own = latest && chainsOf(chains, latest.history).at(-1);
   if (own === undefined && chains.length > 0)
-    say(`these servers are new to this backup, restored or replaced: history ${source.slice(0, 8)} begins`);
+    notify(`these servers are new to this backup, restored or replaced: history ${source.slice(0, 8)} begins`);
   // Missing segments can be fetched again, snapshot parts cannot. Time 0 forces a new snapshot.
   const isWhole = own?.parts.every((name) => own.keys.includes(`${own.id}/${name}`));
   return own && isWhole === false ? { ...own, time: 0 } : own;
@@ -86,12 +88,12 @@ async function newestChain({ store, say }: Shipping, source: string): Promise<Ch
 async function survey(all: readonly Source[]): Promise<{ servers: Source[] } & Pick<Page, 'source' | 'time'>> {
   const failures: SourceFailed[] = [];
   const ask = (server: Source) => readPage(server).then((page) => ({ server, ...page }), noteIn(failures));
-  const heard = (await Promise.all(all.map(ask))).filter((one) => one !== undefined);
-  if (heard.length === 0) throw together(failures);
-  const [{ source, time }] = heard.sort((a, b) => b.lastZxid - a.lastZxid);
-  if (heard.some((one) => one.source !== source))
+  const results = (await Promise.all(all.map(ask))).filter((one) => one !== undefined);
+  if (results.length === 0) throw together(failures);
+  const [{ source, time }] = results.sort((a, b) => b.lastZxid - a.lastZxid);
+  if (results.some((one) => one.source !== source))
     throw new Error('the servers have different histories: name the members of one ensemble with --admin');
-  return { servers: heard.map(({ server }) => server), source, time };
+  return { servers: results.map(({ server }) => server), source, time };
 }
 
 const noteIn =
@@ -136,8 +138,9 @@ async function pageAfter(server: Source, zxid: Zxid, source: string): Promise<Pa
   for (let attempt = 1; ; attempt++) {
     const page = await readPage(server, zxid);
     if (page.source !== source) throw failure(server, 'its history has just been replaced');
-    if (page.reach !== 'behind' || (attempt === lag.attempts && page.decides)) return page;
-    if (attempt === lag.attempts) throw failure(server, `the server has not reached ${formatZxid(zxid)}; name the leader too`);
+    if (page.reach !== 'behind' || (attempt === lag.attempts && page.isLeader)) return page;
+    if (attempt === lag.attempts)
+      throw failure(server, `the server has not reached ${formatZxid(zxid)}; name the leader too`);
     await pause(lag.pauseMs, server.signal);
   }
 }
@@ -176,7 +179,7 @@ async function extend({ store }: Shipping, server: Source, chain: Chain): Promis
 }
 
 async function begin(
-  { store, say }: Shipping,
+  { store, notify }: Shipping,
   given: Source,
   { source, history }: Pick<Chain, 'source' | 'history'>,
   beforeManifest: () => Promise<unknown>,
@@ -207,9 +210,11 @@ async function begin(
     const written = keys.splice(0);
     const manifestKey = await putManifest(store, id, manifest);
     await getChecked(store, manifestKey).catch((error: unknown) => {
-      throw error instanceof Damaged ? new Error('the backup store did not return the manifest that was just written') : error;
+      throw error instanceof Damaged
+        ? new Error('the backup store did not return the manifest that was just written')
+        : error;
     });
-    say(`snapshot at ${formatZxid(zxid)}: ${counted(summary.nodes, 'node')}, ${byteText(summary.bytes)}`);
+    notify(`snapshot at ${formatZxid(zxid)}: ${counted(summary.nodes, 'node')}, ${byteText(summary.bytes)}`);
     return { id, history, ...manifest, manifestKey, keys: [...written, manifestKey], segments: [], spare: [] };
   } finally {
     ended.abort();

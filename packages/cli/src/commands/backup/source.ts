@@ -40,7 +40,7 @@ const snapshotMsMax = 300_000;
 export interface Page extends Pick<Manifest, 'source' | 'time' | 'ttlNodes'> {
   readonly reach: (typeof reaches)[number];
   /** True for a leader or a standalone server. */
-  readonly decides: boolean;
+  readonly isLeader: boolean;
   readonly lastZxid: Zxid;
   /** The transaction with the requested zxid, if the server has it. */
   readonly anchor: LogRecord | undefined;
@@ -69,8 +69,8 @@ export async function readPage(server: Source, after?: Zxid): Promise<Page> {
   const records = anchor === undefined ? all : all.slice(1);
   if (records.some(({ zxid }, at) => after === undefined || !follows(zxid, at === 0 ? after : records[at - 1].zxid)))
     throw failure(server, 'its transactions are not in order');
-  const decides = ['leader', 'standalone'].includes(headers.get('mode') ?? '');
-  return { source, time, ttlNodes, reach, decides, lastZxid: zxidIn(headers, server), anchor, records, bytes };
+  const isLeader = ['leader', 'standalone'].includes(headers.get('mode') ?? '');
+  return { source, time, ttlNodes, reach, isLeader, lastZxid: zxidIn(headers, server), anchor, records, bytes };
 }
 
 /** The caller reads the body to its end, or aborts the signal of the source. Throws SourceFailed. */
@@ -142,7 +142,13 @@ function refusal(server: Source, status: number, error: string | null | undefine
     return failure(server, `${error}; ${advice}`, 'NoAuth');
   }
   if (error.startsWith('Unknown command'))
-    return failure(server, 'txn_log is unsupported: the server is not Corral, or an older release; use corral snapshot save');
+    return failure(
+      server,
+      'txn_log is unsupported: the server is not Corral, or an older release; use corral snapshot save',
+    );
   const isEarly = error.startsWith('Rate limit');
-  return failure(server, isEarly ? 'the server allows one snapshot in five minutes (admin.rateLimiterIntervalInMS)' : error);
+  return failure(
+    server,
+    isEarly ? 'the server allows one snapshot in five minutes (admin.rateLimiterIntervalInMS)' : error,
+  );
 }

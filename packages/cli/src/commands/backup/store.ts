@@ -28,13 +28,13 @@ export const partialPrefix = '.partial-';
 /** Size limit of an object, compressed or not. Only a huge transaction makes one exceed a few megabytes. */
 export const objectBytesMax = 128 << 20;
 
-export const folderStore = (root: string): Store => ({
+export const directoryStore = (root: string): Store => ({
   async list() {
     const keys: string[] = [];
-    for (const folder of await readdir(root, { withFileTypes: true })) {
-      if (!folder.isDirectory() || !folder.name.startsWith(chainPrefix)) continue;
-      const entries = await readdir(join(root, folder.name), { withFileTypes: true }).catch(unless('ENOENT'));
-      for (const entry of entries ?? []) if (entry.isFile()) keys.push(`${folder.name}/${entry.name}`);
+    for (const directory of await readdir(root, { withFileTypes: true })) {
+      if (!directory.isDirectory() || !directory.name.startsWith(chainPrefix)) continue;
+      const entries = await readdir(join(root, directory.name), { withFileTypes: true }).catch(unless('ENOENT'));
+      for (const entry of entries ?? []) if (entry.isFile()) keys.push(`${directory.name}/${entry.name}`);
     }
     return keys;
   },
@@ -45,7 +45,7 @@ export const folderStore = (root: string): Store => ({
     return readFile(join(root, key)).catch(unless('ENOENT'));
   },
   async put(key, bytes) {
-    await makeFolder(dirname(join(root, key)));
+    await makeDirectory(dirname(join(root, key)));
     await writePrivately(join(root, key), [bytes]);
   },
   async remove(key) {
@@ -62,8 +62,8 @@ const unless =
   };
 
 /** Durably creates a directory with mode 0700, unless it exists. */
-export const makeFolder = (path: string): Promise<void> =>
-  mkdir(path, { mode: 0o700 }).then(() => syncFolder(dirname(path)), unless('EEXIST'));
+export const makeDirectory = (path: string): Promise<void> =>
+  mkdir(path, { mode: 0o700 }).then(() => syncDirectory(dirname(path)), unless('EEXIST'));
 
 /** Writes a file atomically and durably, with mode 0600. */
 export async function writePrivately(path: string, chunks: Iterable<Uint8Array>): Promise<void> {
@@ -74,16 +74,16 @@ export async function writePrivately(path: string, chunks: Iterable<Uint8Array>)
   } finally {
     await rm(partial, { force: true });
   }
-  await syncFolder(dirname(path));
+  await syncDirectory(dirname(path));
 }
 
-async function syncFolder(path: string): Promise<void> {
-  const folder = await open(path);
+async function syncDirectory(path: string): Promise<void> {
+  const directory = await open(path);
   // Some network file systems neither support nor need fsync on a directory.
-  await folder
+  await directory
     .sync()
     .catch(unless('EINVAL'))
-    .finally(() => folder.close());
+    .finally(() => directory.close());
 }
 
 /** Buffers a body. Returns undefined as soon as it exceeds `objectBytesMax`. */

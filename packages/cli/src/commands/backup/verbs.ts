@@ -11,10 +11,10 @@ import { report } from '../../lib/output.ts';
 import { pause } from '../../lib/time.ts';
 import { confirmed, line, lines } from '../../lib/verb.ts';
 import type { GlobalOptions } from '../../connection/with-client.ts';
-import { endOf, endTimeOf, readCatalogue } from './catalog.ts';
-import type { Catalogue, Chain } from './catalog.ts';
+import { endOf, endTimeOf, readCatalog } from './catalog.ts';
+import type { Catalog, Chain } from './catalog.ts';
 import { openStore } from './location.ts';
-import { prune as pruneChains, removeFolder } from './prune.ts';
+import { prune as pruneChains, removeChainDir } from './prune.ts';
 import { verify as verifyChain } from './replay.ts';
 import type { Reading } from './replay.ts';
 import { restore as restoreTo } from './restore.ts';
@@ -23,7 +23,7 @@ import { ship } from './ship.ts';
 import type { Store } from './store.ts';
 
 export interface Call {
-  readonly place: string;
+  readonly location: string;
   readonly globals: GlobalOptions;
   readonly context: Context;
 }
@@ -43,10 +43,10 @@ const failingMsMax = 600_000;
 const pruneEveryMs = 3_600_000;
 
 const iso = (time: number): string => new Date(time).toISOString();
-const sayTo = (context: Context) => (text: string) => void context.stderr.write(lines(text.split('\n')));
+const notifier = (context: Context) => (text: string) => void context.stderr.write(lines(text.split('\n')));
 const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
-export async function run({ place, globals, context }: Call, flags: RunFlags): Promise<void> {
+export async function run({ location, globals, context }: Call, flags: RunFlags): Promise<void> {
   const { follow = false, interval = defaultIntervalMs, keep } = flags;
   if (!follow && flags.interval !== undefined) throw new UsageError('--interval needs --follow');
   const authorization = authorizationOf(globals, serversOf(globals.target)).trim();
@@ -55,10 +55,10 @@ export async function run({ place, globals, context }: Call, flags: RunFlags): P
     throw new UsageError('the identity has a character that HTTP cannot carry, such as a line break');
   const endpoints = await adminServers(flags.admin, globals, 'named');
   const signal = context.interrupted();
-  const store = await openStore(place, context.env, { create: true, signal });
+  const store = await openStore(location, context.env, { create: true, signal });
   const servers = endpoints.map((endpoint) => ({ endpoint, authorization, timeoutMs: globals.timeout, signal }));
-  const say = sayTo(context);
-  const shipping = { store, servers, snapshotEveryMs: flags.snapshotEvery, say };
+  const notify = notifier(context);
+  const shipping = { store, servers, snapshotEveryMs: flags.snapshotEvery, notify };
   let prunedAt = -Infinity;
   const round = async (known?: Chain): Promise<Chain> => {
     const chain = await ship(shipping, known);
@@ -71,16 +71,16 @@ export async function run({ place, globals, context }: Call, flags: RunFlags): P
     }
     if (keep !== undefined && performance.now() - prunedAt >= pruneEveryMs) {
       prunedAt = performance.now();
-      const pruning = removeOld(store, keep).then((ids) => ids.forEach((id) => say(`removed ${id}`)));
+      const pruning = removeOld(store, keep).then((ids) => ids.forEach((id) => notify(`removed ${id}`)));
       // A failed prune must not stop a continuous backup.
-      await (follow ? pruning.catch((error: unknown) => say(messageOf(error))) : pruning);
+      await (follow ? pruning.catch((error: unknown) => notify(messageOf(error))) : pruning);
     }
     return chain;
   };
   try {
     // The first round is not retried, so that setup mistakes fail fast.
     const chain = await round();
-    if (follow) await repeat(round, chain, { interval, signal, say });
+    if (follow) await repeat(round, chain, { interval, signal, notify });
   } catch (error) {
     if (!signal.aborted) throw error;
     if (!follow) throw new Error('interrupted; the next run resumes from here', { cause: error });
@@ -91,7 +91,7 @@ export async function run({ place, globals, context }: Call, flags: RunFlags): P
 async function repeat(
   round: (known?: Chain) => Promise<Chain>,
   first: Chain,
-  { interval, signal, say }: { interval: number; signal: AbortSignal; say: (text: string) => void },
+  { interval, signal, notify }: { interval: number; signal: AbortSignal; notify: (text: string) => void },
 ): Promise<never> {
   let chain: Chain | undefined = first;
   let failingSince: number | undefined;
@@ -104,14 +104,14 @@ async function repeat(
     } catch (error) {
       failingSince ??= performance.now();
       if (signal.aborted || performance.now() - failingSince > failingMsMax) throw error;
-      say(`${messageOf(error)}; trying again`);
+      notify(`${messageOf(error)}; trying again`);
       chain = undefined;
     }
   }
 }
 
 const removeOld = async (store: Store, keepMs: number): Promise<string[]> =>
-  pruneChains(store, await readCatalogue(store), keepMs, Date.now());
+  pruneChains(store, await readCatalog(store), keepMs, Date.now());
 
 const rowOf = (chain: Chain) => ({
   chain: chain.id,
@@ -125,10 +125,10 @@ const rowOf = (chain: Chain) => ({
 });
 
 /** Returns the number of problems. */
-async function show({ place, globals, context }: Call, { chains, others }: Catalogue): Promise<number> {
+async function show({ location, globals, context }: Call, { chains, others }: Catalog): Promise<number> {
   const unreadable = others.flatMap(({ id, history, problem }) => (problem ? [{ chain: id, history, problem }] : []));
   const rows = [...chains.map(rowOf), ...unreadable];
-  if (rows.length === 0) throw new Error(`there is no backup in ${place}`);
+  if (rows.length === 0) throw new Error(`there is no backup in ${location}`);
   const spans = chains.map(rowOf).map((row) => {
     return `history ${row.history}  ${row.fromTime} to ${row.toTime}  ${row.from} to ${row.to}`;
   });
@@ -138,11 +138,11 @@ async function show({ place, globals, context }: Call, { chains, others }: Catal
 }
 
 export async function list(call: Call): Promise<void> {
-  await show(call, await readCatalogue(await openStore(call.place, call.context.env)));
+  await show(call, await readCatalog(await openStore(call.location, call.context.env)));
 }
 
-async function reading<T>({ place, context }: Call, work: (reading: Reading) => Promise<T>): Promise<T> {
-  const store = await openStore(place, context.env);
+async function reading<T>({ location, context }: Call, work: (reading: Reading) => Promise<T>): Promise<T> {
+  const store = await openStore(location, context.env);
   const shown = progress(context, 'objects');
   let count = 0;
   return work({ store, onObject: () => shown.count(++count) }).finally(shown.end);
@@ -150,7 +150,7 @@ async function reading<T>({ place, context }: Call, work: (reading: Reading) => 
 
 export async function verify(call: Call): Promise<void> {
   const verified = await reading(call, async (from) => {
-    const { chains, others } = await readCatalogue(from.store);
+    const { chains, others } = await readCatalog(from.store);
     const judged: Chain[] = [];
     for (const chain of chains) judged.push({ ...chain, problem: await verifyChain(from, chain) });
     return { chains: judged, others };
@@ -162,16 +162,16 @@ export async function verify(call: Call): Promise<void> {
 
 export async function restore(call: Call, options: RestoreOptions): Promise<void> {
   const { context, globals } = call;
-  const value = await reading(call, (from) => restoreTo({ ...from, say: sayTo(context) }, options));
+  const value = await reading(call, (from) => restoreTo({ ...from, notify: notifier(context) }, options));
   await report(context, globals.output, { value, text: () => line(value.file) });
   const content = `${counted(value.nodes, 'node')}, ${counted(value.sessionsEnded, 'session')} ended`;
   context.stderr.write(line(`history ${value.history} as of ${value.zxid} (${value.time}): ${content}`));
 }
 
 export async function prune(call: Call, { keep, history }: { keep?: number; history?: string }): Promise<void> {
-  const { place, context, globals } = call;
+  const { location, context, globals } = call;
   if ((keep === undefined) === (history === undefined)) throw new UsageError('give either --keep or --history');
-  const store = await openStore(place, context.env);
+  const store = await openStore(location, context.env);
   const removed = keep === undefined ? await removeHistory(call, store, history!) : await removeOld(store, keep);
   await report(context, globals.output, {
     value: { removed },
@@ -180,10 +180,11 @@ export async function prune(call: Call, { keep, history }: { keep?: number; hist
 }
 
 async function removeHistory({ context, globals }: Call, store: Store, history: string): Promise<string[]> {
-  const { chains, others } = await readCatalogue(store);
-  const folders = [...chains, ...others].filter((folder) => folder.history === history);
-  if (folders.length === 0) throw new UsageError(`there is no history ${history} here; corral backup list shows them`);
+  const { chains, others } = await readCatalog(store);
+  const directories = [...chains, ...others].filter((directory) => directory.history === history);
+  if (directories.length === 0)
+    throw new UsageError(`there is no history ${history} here; corral backup list shows them`);
   if (!(await confirmed(context, globals, `Remove all backups of history ${history}`))) return [];
-  for (const folder of folders) await removeFolder(store, folder);
-  return folders.map(({ id }) => id);
+  for (const directory of directories) await removeChainDir(store, directory);
+  return directories.map(({ id }) => id);
 }

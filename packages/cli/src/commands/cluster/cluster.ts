@@ -8,7 +8,7 @@ import { AllUnreachable, ProblemsFound, UsageError } from '../../lib/exit-codes.
 import { printJson } from '../../lib/output.ts';
 import { examples, lines } from '../../lib/verb.ts';
 import { globalsOf } from '../../connection/with-client.ts';
-import type { Lifted } from './lift-guard.ts';
+import type { GuardOverride } from './lift-guard.ts';
 import type { ReconfigureFlags } from './reconfigure.ts';
 
 export function registerCluster(program: Command, context: Context): void {
@@ -82,9 +82,9 @@ function registerRepairs(cluster: Command, context: Context): void {
     .action(async ({ admin, dryRun = false }: AdminFlag & { readonly dryRun?: boolean }, command: Command) => {
       const { initialize } = await import('./lift-guard.ts');
       const done = await initialize(admin, dryRun, globalsOf(command));
-      if (dryRun) return tellLifted(done, 'would vote in a new ensemble', 'nothing was changed', command, context);
+      if (dryRun) return printOverride(done, 'would vote in a new ensemble', 'nothing was changed', command, context);
       const next = 'no leader yet: run this command on the other waiting voters, until a majority votes';
-      return tellLifted(done, 'votes in a new ensemble', next, command, context);
+      return printOverride(done, 'votes in a new ensemble', next, command, context);
     });
   cluster
     .command('accept-config')
@@ -96,11 +96,17 @@ function registerRepairs(cluster: Command, context: Context): void {
         throw new UsageError(`"${version}" is not a version such as 0x200000000`);
       const { acceptConfig } = await import('./lift-guard.ts');
       const done = await acceptConfig(version, admin, globalsOf(command));
-      await tellLifted(done, `has accepted ${version}`, 'no leader yet: run corral doctor', command, context);
+      await printOverride(done, `has accepted ${version}`, 'no leader yet: run corral doctor', command, context);
     });
 }
 
-async function tellLifted(done: Lifted, what: string, next: string, command: Command, context: Context): Promise<void> {
+async function printOverride(
+  done: GuardOverride,
+  what: string,
+  next: string,
+  command: Command,
+  context: Context,
+): Promise<void> {
   const { output } = globalsOf(command);
   if (output !== 'text') return printJson(context, output, done);
   context.stderr.write(lines(done.skipped.map((one) => `skipped ${one}`)));
@@ -116,10 +122,10 @@ async function decision(zxid: string, admin: string | undefined, command: Comman
   if (!/^0x[0-9a-f]{1,16}$/i.test(zxid)) throw new UsageError(`"${zxid}" is not a zxid such as 0x100000002`);
   const globals = globalsOf(command);
   const { askDecision, decisionText } = await import('./decision.ts');
-  const { heard, best } = await askDecision(zxid, admin, globals);
+  const { results, best } = await askDecision(zxid, admin, globals);
   if (best === null) {
-    const said = heard.map(({ at, answer, reason }) => `${at}: ${reason ?? answer?.error ?? 'invalid response'}`);
-    throw new ProblemsFound(`no server has a record of ${zxid}\n  ${said.join('\n  ')}`);
+    const printed = results.map(({ at, answer, reason }) => `${at}: ${reason ?? answer?.error ?? 'invalid response'}`);
+    throw new ProblemsFound(`no server has a record of ${zxid}\n  ${printed.join('\n  ')}`);
   }
   if (globals.output === 'text') context.stdout.write(decisionText(best));
   else await printJson(context, globals.output, best);
@@ -158,9 +164,7 @@ async function status({ adminPort }: StatusOptions, command: Command, context: C
   } else await printJson(context, globals.output, found);
   if (found.problems.length > 0) {
     const Failure = found.members.every(({ state }) => state === 'unreachable') ? AllUnreachable : ProblemsFound;
-    throw new Failure(
-      found.problems.length === 1 ? 'one problem found' : `${found.problems.length} problems found`,
-    );
+    throw new Failure(found.problems.length === 1 ? 'one problem found' : `${found.problems.length} problems found`);
   }
 }
 

@@ -4,8 +4,8 @@ import type { AdminSetting, AdminSettingChange } from '@corral/protocol';
 import { Option } from 'commander';
 import type { Command } from 'commander';
 import { objectsIn, textOf } from '../../admin-client/http.ts';
-import type { Heard } from '../../admin-client/http.ts';
-import { adminServers, askAsAdmin, failureOf, nobodyAnswered } from '../../admin-client/servers.ts';
+import type { AdminResult } from '../../admin-client/http.ts';
+import { adminServers, askAsAdmin, failureOf, allFailedError } from '../../admin-client/servers.ts';
 import { tableText } from '../../lib/text-table.ts';
 import type { Context } from '../../lib/context.ts';
 import { ProblemsFound, UsageError } from '../../lib/exit-codes.ts';
@@ -63,17 +63,20 @@ export function registerConfig(program: Command, context: Context): void {
   );
 }
 
-const nameOf = ({ at, answer }: Heard<'settings' | 'set_settings'>): string =>
+const nameOf = ({ at, answer }: AdminResult<'settings' | 'set_settings'>): string =>
   typeof answer?.server_id === 'number' && answer.server_id > 0 ? `server ${answer.server_id}` : at;
 
 const shown = (value: string | null | undefined): string => (value === undefined ? '?' : (value ?? '(unset)'));
 
-async function read({ admin, all }: Options, globals: GlobalOptions): Promise<{ servers: Server[]; failed: Heard[] }> {
+async function read(
+  { admin, all }: Options,
+  globals: GlobalOptions,
+): Promise<{ servers: Server[]; failed: AdminResult[] }> {
   const endpoints = await adminServers(admin, globals, all === true ? 'all members' : 'named');
-  const heard = await Promise.all(endpoints.map((one) => askAsAdmin(one, 'GET', 'settings', globals)));
+  const result = await Promise.all(endpoints.map((one) => askAsAdmin(one, 'GET', 'settings', globals)));
   const servers = new Map<string, Server>(); // two names may lead to the same server
-  const failed: Heard[] = [];
-  for (const one of heard) {
+  const failed: AdminResult[] = [];
+  for (const one of result) {
     const rows = objectsIn<keyof Setting>(one.answer?.settings).map((row) => ({
       key: textOf(row.key) ?? '',
       value: textOf(row.value),
@@ -84,12 +87,12 @@ async function read({ admin, all }: Options, globals: GlobalOptions): Promise<{ 
     if (rows.length === 0) failed.push(one);
     else servers.set(nameOf(one), { name: nameOf(one), settings: new Map(rows.map((row) => [row.key, row])) });
   }
-  if (servers.size === 0) throw nobodyAnswered(failed);
+  if (servers.size === 0) throw allFailedError(failed);
   return { servers: [...servers.values()], failed };
 }
 
 /** Fails when the output is incomplete because a server gave no answer. */
-function failIfIncomplete(failed: readonly Heard[]): void {
+function failIfIncomplete(failed: readonly AdminResult[]): void {
   if (failed.length > 0) throw new ProblemsFound(failed.map((one) => `${one.at}: ${failureOf(one)}`).join('\n'));
 }
 
@@ -177,19 +180,19 @@ async function set(
 ): Promise<void> {
   const command = `set_settings?${queryOf(pairs).toString()}` as const;
   const results = new Map<string, { server: string; changes: AdminSettingChange[]; notices: string[] }>();
-  const failed: Heard[] = [];
+  const failed: AdminResult[] = [];
   // Sequential: if two addresses reach the same server, only the first response has the old value.
   for (const endpoint of await adminServers(admin, globals, all === true ? 'all members' : 'named')) {
-    const heard = await askAsAdmin<'set_settings'>(endpoint, 'POST', command, globals);
-    const { changes: told, notices } = heard.answer ?? {};
-    const changes = objectsIn<keyof AdminSettingChange>(told).map(({ key, before, value, keep }) => ({
+    const result = await askAsAdmin<'set_settings'>(endpoint, 'POST', command, globals);
+    const { changes: reported, notices } = result.answer ?? {};
+    const changes = objectsIn<keyof AdminSettingChange>(reported).map(({ key, before, value, keep }) => ({
       key: textOf(key) ?? '',
       before: textOf(before),
       value: textOf(value),
       keep: textOf(keep) ?? '',
     }));
-    const server = nameOf(heard);
-    if (changes.length === 0) failed.push(heard);
+    const server = nameOf(result);
+    if (changes.length === 0) failed.push(result);
     else if (!results.has(server))
       results.set(server, {
         server,
@@ -197,7 +200,7 @@ async function set(
         notices: Array.isArray(notices) ? notices.flatMap((one) => textOf(one) ?? []) : [],
       });
   }
-  if (results.size === 0) throw nobodyAnswered(failed);
+  if (results.size === 0) throw allFailedError(failed);
   const rows = [...results.values()];
   const text = (): string =>
     lines([

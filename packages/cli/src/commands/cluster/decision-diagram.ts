@@ -8,12 +8,12 @@ import type { Diagram } from '../../diagram/diagram.ts';
 /** Bounds an untrusted response: an ensemble has at most 255 servers. */
 const acceptsMax = 255;
 
-export function decisionDiagram(path: string, answer: DecisionAnswer, say = inEnglish): Diagram {
+export function decisionDiagram(path: string, answer: DecisionAnswer, localize = inEnglish): Diagram {
   const { zxid, asked_server: asked, prepare, decide } = answer;
   const accept = answer.accept.slice(0, acceptsMax);
-  const nameOf = (id: number): string => `${say('server', '服务器')} ${JSON.stringify(id)}`;
+  const nameOf = (id: number): string => `${localize('server', '服务器')} ${JSON.stringify(id)}`;
   const ids = [prepare?.proposed_by ?? asked, ...accept.map((one) => one.accepted_by)];
-  const { lanes, laneOf } = lanesOf(ids.map(nameOf), say);
+  const { lanes, laneOf } = lanesOf(ids.map(nameOf), localize);
   // Without the proposal the leader is unknown, so no arrows can be drawn.
   const followers = prepare === null ? [] : lanes.map((_, lane) => lane).slice(1);
 
@@ -39,12 +39,12 @@ export function decisionDiagram(path: string, answer: DecisionAnswer, say = inEn
         lane,
         to,
         'accept',
-        to.length > 0 ? say('ACK: on its disk', 'ACK：已落盘') : say('on its own disk', '自己已落盘'),
+        to.length > 0 ? localize('ACK: on its disk', 'ACK：已落盘') : localize('on its own disk', '自己已落盘'),
       );
     }),
     ...(decide === null
       ? []
-      : [event(decide, 0, followers, 'decide', say('COMMIT: a quorum has it', 'COMMIT：已达到法定人数'))]),
+      : [event(decide, 0, followers, 'decide', localize('COMMIT: a quorum has it', 'COMMIT：已达到法定人数'))]),
   ].sort((one, other) => one.ms - other.ms);
 
   const steps = events.map(({ ms, to, ...step }, index) => ({
@@ -53,14 +53,19 @@ export function decisionDiagram(path: string, answer: DecisionAnswer, say = inEn
     arrows: to.map((lane) => ({ to: lane, arrival: index })),
   }));
   const remarks = [
-    say(
+    localize(
       `Transaction ${zxid}, as ${nameOf(asked)} saw it. It has not recorded when packets arrived at others, so arrows show only their direction.`,
       `${nameOf(asked)} 所见的事务 ${zxid}。它没有记录数据包到达其他服务器的时间，所以箭头只表示方向。`,
     ),
-    ...(prepare === null ? [say('The proposal is no longer on record.', '提案已不在记录中。')] : []),
+    ...(prepare === null ? [localize('The proposal is no longer on record.', '提案已不在记录中。')] : []),
     ...(decide === null
-      ? [say('The transaction is not committed, as far as this server knows.', '就这台服务器所知，该事务尚未提交。')]
+      ? [
+          localize(
+            'The transaction is not committed, as far as this server knows.',
+            '就这台服务器所知，该事务尚未提交。',
+          ),
+        ]
       : []),
   ];
-  return { title: say(`The last write of ${path}`, `${path} 的最近一次写入`), remarks, lanes, steps };
+  return { title: localize(`The last write of ${path}`, `${path} 的最近一次写入`), remarks, lanes, steps };
 }

@@ -15,10 +15,10 @@ const full = {
   decide: { at: 1002, after_ms: 2.1 },
 };
 const partial = { ...full, asked_server: 1, accept: [full.accept[1]] };
-const heard = (answer: object | null) => ({ at: 'x', answer: answer as never, reason: null });
+const results = (answer: object | null) => ({ at: 'x', answer: answer as never, reason: null });
 
 test('the most complete trace is chosen', () => {
-  const answers = [heard(null), heard({ error: 'nothing is remembered' }), heard(partial), heard(full)];
+  const answers = [results(null), results({ error: 'nothing is remembered' }), results(partial), results(full)];
   expect(bestAnswer(answers)).toBe(full);
   expect(bestAnswer(answers.slice(0, 2))).toBeNull();
 });

@@ -2,10 +2,10 @@
 // it.
 
 import type { AdminAnswers } from '@corral/protocol';
-import { askMsMax } from '../../connection/servers.ts';
+import { queryTimeoutMs } from '../../connection/servers.ts';
 import type { GlobalOptions } from '../../connection/with-client.ts';
 import { askCommand, objectsIn } from '../../admin-client/http.ts';
-import type { Answer, Heard } from '../../admin-client/http.ts';
+import type { Answer, AdminResult } from '../../admin-client/http.ts';
 import { adminServers } from '../../admin-client/servers.ts';
 import { tableText } from '../../lib/text-table.ts';
 
@@ -16,16 +16,16 @@ export async function askDecision(
   zxid: string,
   admin: string | undefined,
   globals: Pick<GlobalOptions, 'target' | 'timeout'>,
-): Promise<{ heard: Heard<'decision'>[]; best: DecisionAnswer | null }> {
-  const askMs = Math.min(globals.timeout, askMsMax);
+): Promise<{ results: AdminResult<'decision'>[]; best: DecisionAnswer | null }> {
+  const queryMs = Math.min(globals.timeout, queryTimeoutMs);
   const endpoints = await adminServers(admin, globals, 'all members');
-  const heard = await Promise.all(endpoints.map((one) => askCommand(one, `decision?zxid=${zxid}`, askMs)));
-  return { heard, best: bestAnswer(heard) };
+  const results = await Promise.all(endpoints.map((one) => askCommand(one, `decision?zxid=${zxid}`, queryMs)));
+  return { results, best: bestAnswer(results) };
 }
 
 /** The most complete trace; null if no server has one. */
-export function bestAnswer(heard: readonly Heard<'decision'>[]): DecisionAnswer | null {
-  const answers = heard.flatMap(({ answer }) => (answer !== null && isDecision(answer) ? [answer] : []));
+export function bestAnswer(results: readonly AdminResult<'decision'>[]): DecisionAnswer | null {
+  const answers = results.flatMap(({ answer }) => (answer !== null && isDecision(answer) ? [answer] : []));
   const known = ({ prepare, accept, decide }: DecisionAnswer): number =>
     accept.length + (prepare?.proposed_by === undefined ? 0 : 1) + (decide === null ? 0 : 1);
   return answers.reduce<DecisionAnswer | null>(

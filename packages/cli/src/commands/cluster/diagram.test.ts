@@ -10,7 +10,7 @@ import { scenarioDiagram, stepsMax } from '../../diagram/scenario.ts';
 
 const scenario = (...lines: string[]): string => ['# A story.', 'boot A B C', 'elect C', 'settle', ...lines].join('\n');
 const drawn = (text: string, limit = stepsMax): Diagram => scenarioDiagram('title', recordScenario(text, limit));
-const told = ({ lanes, steps }: Diagram): string[] =>
+const reported = ({ lanes, steps }: Diagram): string[] =>
   steps.map(({ phase, lane, text, arrows }) => {
     const ends = arrows.map(({ to, arrival }) => lanes[to].at(-1)! + (typeof arrival === 'string' ? '?' : ''));
     return `${phase} ${lanes[lane!]?.at(-1)}>${ends.sort().join('')} ${text}`;
@@ -20,7 +20,7 @@ describe('the diagram of a scenario', () => {
   it('shows a write as prepare, accept and decide, and changes nothing in the run', () => {
     const text = scenario('put x=1 @C', 'settle');
     const diagram = drawn(text);
-    const write = told(diagram).filter((line) => line.includes(' 1.2'));
+    const write = reported(diagram).filter((line) => line.includes(' 1.2'));
     expect(write[0]).toBe('prepare C>AB PROPOSAL 1.2 x=1');
     expect(write.slice(1).sort()).toEqual(['accept A>C ACK 1.2', 'accept B>C ACK 1.2', 'decide C>AB COMMIT 1.2']);
     expect(
@@ -33,7 +33,7 @@ describe('the diagram of a scenario', () => {
 
   it('shows packets that never arrive, and a failure', () => {
     const diagram = drawn(scenario('connect @C', 'cut C|AB', 'ask put x=1 @C', 'await C logs x=1', 'expect x=1 in A'));
-    expect(told(diagram)).toContain('prepare C>A?B? PROPOSAL 1.2 x=1');
+    expect(reported(diagram)).toContain('prepare C>A?B? PROPOSAL 1.2 x=1');
     expect(diagram.remarks.join()).toContain('FAILED: line 9');
   });
 
@@ -68,7 +68,7 @@ describe('the diagram of a decision', () => {
 
   it('orders the steps by time, with a late ACK after the commit', () => {
     const diagram = decisionDiagram('/a', answer);
-    expect(told(diagram).map((line) => line.split(' ', 2).join(' '))).toEqual([
+    expect(reported(diagram).map((line) => line.split(' ', 2).join(' '))).toEqual([
       'prepare 3>12',
       'accept 3>',
       'accept 1>3',
@@ -86,7 +86,7 @@ describe('the diagram of a decision', () => {
     const name = `"></title></svg><script>alert(1)</script>\u202e\u0007${'x'.repeat(100_000)}`;
     const accept = Array.from({ length: 10_000 }, (_, at) => accepted(at === 0 ? (name as never) : at, 101));
     const hostile = { ...answer, zxid: name, accept };
-    const page = diagramPage((say) => decisionDiagram(name, hostile, say));
+    const page = diagramPage((localize) => decisionDiagram(name, hostile, localize));
     expect(decisionDiagram(name, hostile).lanes).toHaveLength(16);
     expect(page.match(/<script|<\/title|<\/svg/g)).toEqual(['</title', '</svg', '</svg', '</svg', '</svg', '<script']);
     expect(page).toContain('\\u202e\\u0007');

@@ -3,16 +3,16 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Port } from '@corral/server/cluster';
 import { adminAddresses } from '../../admin-client/http.ts';
-import { askAsAdmin, nobodyAnswered } from '../../admin-client/servers.ts';
+import { askAsAdmin, allFailedError } from '../../admin-client/servers.ts';
 import { CodedError } from '../../lib/exit-codes.ts';
 import type { GlobalOptions } from '../../connection/with-client.ts';
-import { askMsMax, serversOf } from '../../connection/servers.ts';
+import { queryTimeoutMs, serversOf } from '../../connection/servers.ts';
 import { isVote, voteAtAdminPort, voteAtClientPort } from '../../admin-client/votes.ts';
 import type { Vote } from '../../admin-client/votes.ts';
 
 type Globals = Pick<GlobalOptions, 'target' | 'timeout'>;
 
-export interface Lifted {
+export interface GuardOverride {
   /** Ids of the servers that received the command. */
   readonly servers: readonly number[];
   /** Null if no quorum has formed yet. */
@@ -25,7 +25,7 @@ const electionMsMax = 5000;
 const pollMs = 100;
 
 /** Does a dry run on every voter first, and changes none unless all accept. */
-export async function initialize(admin: string | undefined, dryRun: boolean, globals: Globals): Promise<Lifted> {
+export async function initialize(admin: string | undefined, dryRun: boolean, globals: Globals): Promise<GuardOverride> {
   const { votes, skipped } = await askAll(admin, globals);
   const used = votes.find(({ hasData }) => hasData);
   if (used !== undefined)
@@ -47,7 +47,11 @@ export async function initialize(admin: string | undefined, dryRun: boolean, glo
   return { servers, leader: await leaderAt(ports, globals), skipped };
 }
 
-export async function acceptConfig(version: string, admin: string | undefined, globals: Globals): Promise<Lifted> {
+export async function acceptConfig(
+  version: string,
+  admin: string | undefined,
+  globals: Globals,
+): Promise<GuardOverride> {
   const { votes, skipped } = await askAll(admin, globals);
   const waiting = votes.filter(({ obstacles }) => obstacles.some(({ kind }) => kind === 'newerConfig'));
   if (waiting.length === 0)
@@ -59,26 +63,26 @@ export async function acceptConfig(version: string, admin: string | undefined, g
 
 async function askAll(admin: string | undefined, globals: Globals): Promise<{ votes: Vote[]; skipped: string[] }> {
   const servers = serversOf(globals.target);
-  const askMs = Math.min(globals.timeout, askMsMax);
-  const told = await Promise.all(
+  const queryMs = Math.min(globals.timeout, queryTimeoutMs);
+  const reply = await Promise.all(
     admin === undefined
-      ? servers.endpoints.map((endpoint) => voteAtClientPort(endpoint, askMs))
-      : adminAddresses(admin, servers).map((endpoint) => voteAtAdminPort(endpoint, askMs)),
+      ? servers.endpoints.map((endpoint) => voteAtClientPort(endpoint, queryMs))
+      : adminAddresses(admin, servers).map((endpoint) => voteAtAdminPort(endpoint, queryMs)),
   );
-  const skipped = told.flatMap((one) => (isVote(one) ? [] : [`${one.at}: ${one.failure}`]));
-  if (skipped.length === told.length) throw new CodedError('ConnectFailed', skipped.join('\n'));
-  return { votes: told.filter(isVote), skipped };
+  const skipped = reply.flatMap((one) => (isVote(one) ? [] : [`${one.at}: ${one.failure}`]));
+  if (skipped.length === reply.length) throw new CodedError('ConnectFailed', skipped.join('\n'));
+  return { votes: reply.filter(isVote), skipped };
 }
 
 /** Behind a port mapping, the port that a server reports may lead to another server, which must not get the credentials. */
 async function adminOf({ id, admin, clientPorts }: Vote, { timeout }: Globals): Promise<Port> {
   if (admin === undefined)
     throw new Error(`server ${id} reports no AdminServer: set admin.enableServer=true, or name it with --admin`);
-  const told = await voteAtAdminPort(admin, timeout);
-  if (isVote(told) && told.id === id && told.clientPorts.join() === clientPorts.join()) return admin;
+  const reply = await voteAtAdminPort(admin, timeout);
+  if (isVote(reply) && reply.id === id && reply.clientPorts.join() === clientPorts.join()) return admin;
   throw new CodedError(
     'ConnectFailed',
-    `the AdminServer of server ${id} is not at ${told.at}: ${isVote(told) ? 'another server answers' : told.failure}. ` +
+    `the AdminServer of server ${id} is not at ${reply.at}: ${isVote(reply) ? 'another server answers' : reply.failure}. ` +
       'Run this command on the machine of each server with --server localhost:<clientPort>, or use --admin',
   );
 }
@@ -88,18 +92,18 @@ async function post(
   command: `${'initialize' | 'accept_config'}?${string}`,
   globals: Globals,
 ): Promise<void> {
-  const heard = await Promise.all(
+  const results = await Promise.all(
     ports.map((port) => askAsAdmin<'initialize' | 'accept_config'>(port, 'POST', command, globals)),
   );
-  const refused = heard.filter(({ answer }) => typeof answer?.server_id !== 'number');
-  if (refused.length > 0) throw nobodyAnswered(refused);
+  const refused = results.filter(({ answer }) => typeof answer?.server_id !== 'number');
+  if (refused.length > 0) throw allFailedError(refused);
 }
 
 async function leaderAt(ports: readonly Port[], { timeout }: Globals): Promise<number | null> {
   const deadline = performance.now() + Math.min(timeout, electionMsMax);
   for (; performance.now() < deadline; await sleep(pollMs)) {
-    const told = await Promise.all(ports.map((port) => voteAtAdminPort(port, timeout)));
-    const leader = told.filter(isVote).find((vote) => vote.leader !== undefined)?.leader;
+    const reply = await Promise.all(ports.map((port) => voteAtAdminPort(port, timeout)));
+    const leader = reply.filter(isVote).find((vote) => vote.leader !== undefined)?.leader;
     if (leader !== undefined) return leader;
   }
   return null;

@@ -20,7 +20,7 @@ export interface ReconfigureFlags {
 }
 
 /** Timeout for probing a joining server, which should be on the same network. */
-const askMsMax = 3000;
+const queryTimeoutMs = 3000;
 
 /** A rejected reconfiguration with advice as its message. `code` selects the exit code. */
 class ReconfigRefused extends Error {
@@ -40,9 +40,9 @@ export async function reconfigure(
 ): Promise<void> {
   await withClient(globals, 'one command', async ({ client, call }) => {
     const before = await currentConfig(client, call);
-    const askMs = Math.min(globals.timeout, askMsMax);
+    const queryMs = Math.min(globals.timeout, queryTimeoutMs);
     const planned = await withSilentJoiners(plan(before, change), (at) =>
-      askMember(at, serversOf(globals.target), askMs),
+      askMember(at, serversOf(globals.target), queryMs),
     );
     const isText = globals.output === 'text';
     if (flags.dryRun === true) {
@@ -89,7 +89,8 @@ async function currentConfig(client: Client, call: CallOptions): Promise<Ensembl
 }
 
 async function confirmed(context: Context): Promise<boolean> {
-  if (context.stdin.isTTY !== true) throw new UsageError('the ensemble would survive fewer failures: confirm with --yes');
+  if (context.stdin.isTTY !== true)
+    throw new UsageError('the ensemble would survive fewer failures: confirm with --yes');
   context.stderr.write('Do it anyway? [y/N] ');
   for await (const line of context.stdin) return /^y(es)?\s*$/i.test(line.toString());
   return false;

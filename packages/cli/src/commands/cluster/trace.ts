@@ -8,7 +8,7 @@ import { decisionDiagram } from './decision-diagram.ts';
 import { diagramPage } from '../../diagram/page.ts';
 import { hex, report, statJson } from '../../lib/output.ts';
 import { examples, lines } from '../../lib/verb.ts';
-import { writeWhole } from '../../lib/atomic-file.ts';
+import { writeAtomically } from '../../lib/atomic-file.ts';
 import { globalsOf, withClient } from '../../connection/with-client.ts';
 
 export function registerTrace(program: Command, context: Context): void {
@@ -22,27 +22,25 @@ export function registerTrace(program: Command, context: Context): void {
       const globals = globalsOf(command);
       const { stat } = await withClient(globals, 'one command', ({ client, call }) => client.children(path, call));
       const zxid = hex(stat.mzxid);
-      const { best, heard } = await askDecision(zxid, admin, globals);
+      const { best, results } = await askDecision(zxid, admin, globals);
       const facts = [
         path,
         `  created  ${hex(stat.czxid)}  ${stat.ctime.toISOString()}`,
         `  changed  ${zxid}  ${stat.mtime.toISOString()}  version ${stat.version}`,
         `  children ${hex(stat.pzxid)}  cversion ${stat.cversion}`,
       ];
-      const silent = heard.map(
-        ({ at, answer, reason }) => `  ${at}: ${reason ?? answer?.error ?? 'no record'}`,
-      );
+      const failures = results.map(({ at, answer, reason }) => `  ${at}: ${reason ?? answer?.error ?? 'no record'}`);
       const text = () =>
-        `${lines(facts)}\n${best === null ? lines(['no server has a record of its commit:', ...silent]) : decisionText(best)}`;
+        `${lines(facts)}\n${best === null ? lines(['no server has a record of its commit:', ...failures]) : decisionText(best)}`;
       await report(context, globals.output, { value: { path, stat: statJson(stat), decision: best }, text });
-      if (heard.every(({ answer }) => answer === null))
+      if (results.every(({ answer }) => answer === null))
         throw new ProblemsFound('no AdminServer responded: name them with --admin host:port,...');
       if (html === undefined) return;
       if (best === null)
         throw new ProblemsFound(`nothing to draw, so ${html} was not written: trace a more recent write`);
-      await writeWhole(
+      await writeAtomically(
         html,
-        diagramPage((say) => decisionDiagram(path, best, say)),
+        diagramPage((localize) => decisionDiagram(path, best, localize)),
       );
     });
   examples(command, 'trace /config', 'trace /config --admin zk1:8080,zk2:8080', 'trace /config --html write.html');

@@ -2,7 +2,7 @@
 
 import type { Endpoint } from '@corral/client';
 import { askCommand } from '../../admin-client/http.ts';
-import type { Fetch, Heard } from '../../admin-client/http.ts';
+import type { Fetch, AdminResult } from '../../admin-client/http.ts';
 
 export interface Transfer {
   readonly from: number;
@@ -18,9 +18,11 @@ async function leaderAmong(
   endpoints: readonly Endpoint[],
   timeoutMs: number,
   request?: Fetch,
-): Promise<{ leader: Endpoint | undefined; heard: Heard<'leader'>[] }> {
-  const heard = await Promise.all(endpoints.map((endpoint) => askCommand(endpoint, 'leader', timeoutMs, {}, request)));
-  return { leader: endpoints.find((_, i) => heard[i]?.answer?.is_leader === true), heard };
+): Promise<{ leader: Endpoint | undefined; results: AdminResult<'leader'>[] }> {
+  const results = await Promise.all(
+    endpoints.map((endpoint) => askCommand(endpoint, 'leader', timeoutMs, {}, request)),
+  );
+  return { leader: endpoints.find((_, i) => results[i]?.answer?.is_leader === true), results };
 }
 
 /** Throws if there is no leader, if it refuses, or if no new leader appears within the timeout. */
@@ -30,9 +32,11 @@ export async function transferLeader(
   timeoutMs: number,
   request?: Fetch,
 ): Promise<Transfer> {
-  const { leader, heard } = await leaderAmong(endpoints, timeoutMs, request);
+  const { leader, results } = await leaderAmong(endpoints, timeoutMs, request);
   if (leader === undefined)
-    throw new Error(`no leader answers at ${heard.map(said).join(', ')}; name its AdminServer with --admin`);
+    throw new Error(
+      `no leader answers at ${results.map(describeResult).join(', ')}; name its AdminServer with --admin`,
+    );
   const started = performance.now();
   const init = { method: 'POST', headers: { authorization } };
   const { answer, reason } = await askCommand(leader, 'hand_over', timeoutMs, init, request);
@@ -43,7 +47,9 @@ export async function transferLeader(
     const asked = await Promise.all(
       endpoints.map((endpoint) => askCommand(endpoint, 'leader', timeoutMs, {}, request)),
     );
-    const to = asked.map(({ answer: told }) => told?.leader_id).find((id) => typeof id === 'number' && id !== from);
+    const to = asked
+      .map(({ answer: reported }) => reported?.leader_id)
+      .find((id) => typeof id === 'number' && id !== from);
     if (typeof to === 'number') return { from, to, ms: Math.round(performance.now() - started) };
     if (performance.now() - started > timeoutMs)
       throw new Error(`server ${from} has handed over, but there is no leader after ${timeoutMs / 1000} s`);
@@ -51,4 +57,5 @@ export async function transferLeader(
   }
 }
 
-const said = ({ at, answer, reason }: Heard): string => `${at} (${reason ?? answer?.error ?? 'follows'})`;
+const describeResult = ({ at, answer, reason }: AdminResult): string =>
+  `${at} (${reason ?? answer?.error ?? 'follows'})`;

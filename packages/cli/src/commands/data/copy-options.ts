@@ -16,7 +16,12 @@ export interface CopyFlags {
   readonly acl: boolean;
 }
 
-export async function told(context: Context, { output }: GlobalOptions, value: object, text: string): Promise<void> {
+export async function printResult(
+  context: Context,
+  { output }: GlobalOptions,
+  value: object,
+  text: string,
+): Promise<void> {
   if (output === 'text') context.stderr.write(text);
   else await printJson(context, output, value);
 }

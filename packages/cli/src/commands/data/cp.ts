@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
-import { placed } from '../../nodes/subtree.ts';
+import { absolutePath } from '../../nodes/subtree.ts';
 import type { CopiedNode } from '../../nodes/subtree.ts';
-import { source, told } from './copy-options.ts';
+import { source, printResult } from './copy-options.ts';
 import type { CopyFlags } from './copy-options.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
 import { noAclHelp } from '../../nodes/masked-acl.ts';
@@ -32,11 +32,11 @@ export function registerCp(program: Command, context: Context): void {
       const globals = globalsOf(command);
       const count = await withClient(globals, 'one command', async (task) => {
         const found = await source(task, from, to, flags, context);
-        const writes = await inWindows(found.nodes, (node) => writeOf(task, node, placed(to, node.path), flags));
+        const writes = await inWindows(found.nodes, (node) => writeOf(task, node, absolutePath(to, node.path), flags));
         await apply(task, await plan(task, writes, context, { parents: flags.parents === true }), context);
         return found.nodes.length;
       });
-      await told(context, globals, { from, to, copied: count }, `${count} copied\n`);
+      await printResult(context, globals, { from, to, copied: count }, `${count} copied\n`);
     });
   examples(command, 'cp /config /config-backup -r', 'cp /a /b/c/d -p');
 }
@@ -44,6 +44,7 @@ export function registerCp(program: Command, context: Context): void {
 async function writeOf(task: Task, node: CopiedNode, path: string, { overwrite }: CpFlags): Promise<Write> {
   const there = overwrite === true ? await lookUp(task, path) : null;
   if (there === null) return { op: 'create', path, node };
-  if (there.ephemeral) throw new UsageError(`${path} is ephemeral: the copy would be deleted with the session of its owner`);
+  if (there.ephemeral)
+    throw new UsageError(`${path} is ephemeral: the copy would be deleted with the session of its owner`);
   return { op: 'setData', path, node, oldBytes: there.dataLength };
 }

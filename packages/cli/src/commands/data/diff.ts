@@ -4,19 +4,19 @@ import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
 import { showDifferences } from '../../transfer/differences.ts';
 import type { DiffFlags } from '../../transfer/differences.ts';
-import { parsePlace, placeHelp } from '../../transfer/tree-source.ts';
+import { parseTreeSource, treeSourceHelp } from '../../transfer/tree-source.ts';
 import { examples } from '../../lib/verb.ts';
 import { globalsOf } from '../../connection/with-client.ts';
 
 export function registerDiff(program: Command, context: Context): void {
   const command = program
     .command('diff')
-    .argument('<a>', placeHelp)
+    .argument('<a>', treeSourceHelp)
     .argument('<b>', 'same forms as <a>')
     .option('--acl', 'also compare ACLs')
     .description('compare two subtrees; exit with 1 if they differ')
     .action((a: string, b: string, flags: DiffFlags, command: Command) =>
-      showDifferences(parsePlace(a), parsePlace(b), flags, globalsOf(command), context),
+      showDifferences(parseTreeSource(a), parseTreeSource(b), flags, globalsOf(command), context),
     );
   examples(
     command,

@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
-import { below, placed } from '../../nodes/subtree.ts';
-import { atTree, parsePlace, placeHelp, readPlace } from '../../transfer/tree-source.ts';
-import type { Place } from '../../transfer/tree-source.ts';
+import { below, absolutePath } from '../../nodes/subtree.ts';
+import { atTree, parseTreeSource, treeSourceHelp, readTreeSource } from '../../transfer/tree-source.ts';
+import type { TreeSource } from '../../transfer/tree-source.ts';
 import { report } from '../../lib/output.ts';
 import { walk } from '../../nodes/walk.ts';
 import { tableText } from '../../lib/text-table.ts';
@@ -20,19 +20,19 @@ interface Share {
 export function registerDu(program: Command, context: Context): void {
   const command = program
     .command('du')
-    .argument('[path]', placeHelp, '/')
+    .argument('[path]', treeSourceHelp, '/')
     .option('--depth <n>', 'levels to show', '1')
     .option('--top <n>', 'show only the n largest')
     .description('show data size and node count per subtree, largest first')
     .action(async (path: string, flags: { depth: string; top?: string }, command: Command) => {
       const globals = globalsOf(command);
       const depth = parseCount(flags.depth);
-      const place = parsePlace(path);
+      const location = parseTreeSource(path);
       const shares =
-        place.kind === 'file'
-          ? await sharesOf(measured(place, globals, context), place.top, depth)
-          : await atTree(place, globals, 'one command', (task) =>
-              sharesOf(walked(task, place.path, context), place.path, depth),
+        location.kind === 'file'
+          ? await sharesOf(measured(location, globals, context), location.top, depth)
+          : await atTree(location, globals, 'one command', (task) =>
+              sharesOf(walked(task, location.path, context), location.path, depth),
             );
       const sorted = shares.toSorted((a, b) => b.bytes - a.bytes || b.nodes - a.nodes);
       const rows = sorted.slice(0, flags.top === undefined ? undefined : parseCount(flags.top));
@@ -52,8 +52,8 @@ interface Measured {
   readonly bytes: number;
 }
 
-async function* measured(place: Place, globals: GlobalOptions, context: Context): AsyncGenerator<Measured> {
-  const copied = await readPlace(place, globals, context);
+async function* measured(location: TreeSource, globals: GlobalOptions, context: Context): AsyncGenerator<Measured> {
+  const copied = await readTreeSource(location, globals, context);
   for (const { path, data } of copied.nodes) yield { path, bytes: data?.length ?? 0 };
 }
 
@@ -70,7 +70,7 @@ async function sharesOf(nodes: AsyncIterable<Measured>, top: string, depth: numb
     let ancestor = '';
     for (const name of path.split('/', Math.min(depth, path.length) + 1)) {
       if (name !== '') ancestor += `/${name}`;
-      const shown = placed(top, ancestor);
+      const shown = absolutePath(top, ancestor);
       const share = shares.get(shown) ?? { path: shown, bytes: 0, nodes: 0 };
       shares.set(shown, share);
       share.bytes += bytes;

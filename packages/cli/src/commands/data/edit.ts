@@ -26,21 +26,21 @@ export function registerEdit(program: Command, context: Context): void {
 
 async function edit({ client, call }: Task, path: string, context: Context): Promise<void> {
   const { data, stat } = await client.get(path, call);
-  const folder = await mkdtemp(join(tmpdir(), 'corral-edit-'));
-  const file = join(folder, `${fileNameOf(path)}.txt`);
+  const directory = await mkdtemp(join(tmpdir(), 'corral-edit-'));
+  const file = join(directory, `${fileNameOf(path)}.txt`);
   await writeFile(file, data, { mode: 0o600 });
   const editor = [context.env['VISUAL'], context.env['EDITOR'], 'vi'].find(
     (name) => name !== undefined && name !== '',
   )!;
   const code = await runChild(['sh', '-c', `${editor} "$1"`, 'sh', file], { env: context.env });
   if (code !== 0) {
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
     throw new UsageError(`${editor} exited with ${code}; nothing was written`);
   }
   const changed = await readFile(file);
   if (changed.equals(data)) context.stderr.write('nothing was changed\n');
   else await put(client, path, changed, stat.version, file, call, context);
-  await rm(folder, { recursive: true });
+  await rm(directory, { recursive: true });
 }
 
 /** Node names are untrusted: replace special characters and limit the length. */
@@ -65,7 +65,8 @@ async function put(
     context.stderr.write(`${path} has version ${written.version} now\n`);
   } catch (error) {
     // Leave the file in place, so that the edit is not lost.
-    if (hasCode(error, 'BadVersion')) context.stderr.write(`another client changed the node; your text is in ${file}\n`);
+    if (hasCode(error, 'BadVersion'))
+      context.stderr.write(`another client changed the node; your text is in ${file}\n`);
     else context.stderr.write(`your text is in ${file}\n`);
     throw error;
   }

@@ -6,10 +6,10 @@ import { CodedError } from '../../lib/exit-codes.ts';
 import { writable } from '../../nodes/masked-acl.ts';
 import { documentFormats, documentText } from '../../transfer/export-format.ts';
 import type { DocumentFormat } from '../../transfer/export-format.ts';
-import { atTree, parsePlace, placeHelp, readPlace, readTree } from '../../transfer/tree-source.ts';
-import type { Place } from '../../transfer/tree-source.ts';
+import { atTree, parseTreeSource, treeSourceHelp, readTreeSource, readTree } from '../../transfer/tree-source.ts';
+import type { TreeSource } from '../../transfer/tree-source.ts';
 import { examples, line } from '../../lib/verb.ts';
-import { writeWhole } from '../../lib/atomic-file.ts';
+import { writeAtomically } from '../../lib/atomic-file.ts';
 import { globalsOf } from '../../connection/with-client.ts';
 import type { GlobalOptions } from '../../connection/with-client.ts';
 
@@ -23,23 +23,27 @@ interface ExportFlags {
 export function registerExport(program: Command, context: Context): void {
   const command = program
     .command('export')
-    .argument('<path>', placeHelp)
+    .argument('<path>', treeSourceHelp)
     .option('-f, --file <file>', 'output file (default: standard output)')
-    .addOption(new Option('--as <format>', 'file format (default: from the file extension, or json)').choices([...documentFormats]))
+    .addOption(
+      new Option('--as <format>', 'file format (default: from the file extension, or json)').choices([
+        ...documentFormats,
+      ]),
+    )
     .option('--no-acl', 'omit ACLs; imported nodes will be open to all clients')
     .description('export a subtree as JSON, YAML or ndjson, with data, ACLs and times')
     .action(async (path: string, flags: ExportFlags, command: Command) => {
       const globals = globalsOf(command);
-      const place = parsePlace(path);
-      const { nodes, skipped } = await read(place, globals, context);
-      const top = place.kind === 'file' ? place.top : place.path;
+      const location = parseTreeSource(path);
+      const { nodes, skipped } = await read(location, globals, context);
+      const top = location.kind === 'file' ? location.top : location.path;
       const text = await documentText(
         top,
         writable(nodes, top, flags),
         flags.as ?? formatOf(flags.file ?? globals.output),
       );
       if (flags.file === undefined) context.stdout.write(Buffer.from(text));
-      else await writeWhole(flags.file, text);
+      else await writeAtomically(flags.file, text);
       for (const left of skipped) context.stderr.write(line(`skipped ${left}: it is ephemeral`));
       context.stderr.write(line(`${nodes.length} nodes exported`));
     });
@@ -53,15 +57,15 @@ export function registerExport(program: Command, context: Context): void {
 }
 
 /** A missing node is an error here, not an empty export. */
-async function read(place: Place, globals: GlobalOptions, context: Context): Promise<Copied> {
-  if (place.kind === 'file') {
-    const found = await readPlace(place, globals, context, { complete: true });
-    if (place.top === '/' || found.nodes.length + found.skipped.length > 0) return found;
-    throw new CodedError('NoNode', `${place.file} has no node ${place.top}`);
+async function read(location: TreeSource, globals: GlobalOptions, context: Context): Promise<Copied> {
+  if (location.kind === 'file') {
+    const found = await readTreeSource(location, globals, context, { complete: true });
+    if (location.top === '/' || found.nodes.length + found.skipped.length > 0) return found;
+    throw new CodedError('NoNode', `${location.file} has no node ${location.top}`);
   }
-  return atTree(place, globals, 'one command', async (task) => {
-    await task.client.get(place.path, task.call);
-    return readTree(task, place.path, context);
+  return atTree(location, globals, 'one command', async (task) => {
+    await task.client.get(location.path, task.call);
+    return readTree(task, location.path, context);
   });
 }
 

@@ -1,7 +1,7 @@
 import { Option } from 'commander';
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
-import { placed } from '../../nodes/subtree.ts';
+import { absolutePath } from '../../nodes/subtree.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
 import { noAclHelp, writable } from '../../nodes/masked-acl.ts';
 import { apply } from '../../transfer/apply.ts';
@@ -71,7 +71,7 @@ async function importFile(file: string, path: string, command: Command, context:
       context.stderr.write(`${chosen.length} changes, ${source.length} nodes in the file\n`);
       if (globals.output === 'text') return;
     }
-    const rows = chosen.map(({ path: below, kind }) => ({ action: actions[kind], path: placed(path, below) }));
+    const rows = chosen.map(({ path: below, kind }) => ({ action: actions[kind], path: absolutePath(path, below) }));
     const text = () => lines(rows.map((row) => `${row.action} ${row.path}`));
     await report(context, globals.output, { value: rows, rows, text });
   });
@@ -88,10 +88,10 @@ const actions: Readonly<Record<Difference['kind'], string>> = {
 /** Selects the differences to apply, according to --on-conflict and --prune. */
 function choose(differences: readonly Difference[], path: string, flags: ImportFlags): Difference[] {
   // The root always exists, and an import never changes its data.
-  const counted = differences.filter(({ path: below }) => placed(path, below) !== '/');
+  const counted = differences.filter(({ path: below }) => absolutePath(path, below) !== '/');
   const conflicts = counted.filter(({ kind }) => kind === 'data');
   if (flags.onConflict === 'fail' && conflicts.length > 0) {
-    const first = placed(path, conflicts[0].path);
+    const first = absolutePath(path, conflicts[0].path);
     const rest = conflicts.length === 1 ? '' : ` and ${conflicts.length - 1} more`;
     throw new UsageError(`${first}${rest} exist with other data: choose --on-conflict skip or overwrite`);
   }

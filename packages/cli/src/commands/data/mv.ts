@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
-import { createOptionsOf, createParents, placed } from '../../nodes/subtree.ts';
+import { createOptionsOf, createParents, absolutePath } from '../../nodes/subtree.ts';
 import type { CopiedNode } from '../../nodes/subtree.ts';
-import { source, told } from './copy-options.ts';
+import { source, printResult } from './copy-options.ts';
 import type { CopyFlags } from './copy-options.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
 import { noAclHelp } from '../../nodes/masked-acl.ts';
@@ -28,8 +28,8 @@ export function registerMv(program: Command, context: Context): void {
         await checkMultiSize(
           task,
           found.nodes.flatMap((node) => [
-            { op: 'delete', path: placed(from, node.path), node },
-            { op: 'create', path: placed(to, node.path), node },
+            { op: 'delete', path: absolutePath(from, node.path), node },
+            { op: 'create', path: absolutePath(to, node.path), node },
           ]),
         );
         const question = `Move ${found.nodes.length} nodes from ${from} to ${to}`;
@@ -38,7 +38,7 @@ export function registerMv(program: Command, context: Context): void {
         await move(task, found.nodes, from, to);
         return found.nodes.length;
       });
-      await told(context, globals, { from, to, moved: count }, `${count} moved\n`);
+      await printResult(context, globals, { from, to, moved: count }, `${count} moved\n`);
     });
   examples(command, 'mv /jobs/7 /done/7', 'mv /app /app-old -r -y');
 }
@@ -46,7 +46,7 @@ export function registerMv(program: Command, context: Context): void {
 /** One multi, which fails if a source node has changed since it was read. */
 async function move({ client, call }: Task, nodes: readonly CopiedNode[], from: string, to: string): Promise<void> {
   const multi = client.multi();
-  for (const node of nodes) multi.create(placed(to, node.path), node.data, createOptionsOf(node));
-  for (const node of nodes.toReversed()) multi.delete(placed(from, node.path), { version: node.version });
+  for (const node of nodes) multi.create(absolutePath(to, node.path), node.data, createOptionsOf(node));
+  for (const node of nodes.toReversed()) multi.delete(absolutePath(from, node.path), { version: node.version });
   await multi.commit(call);
 }

@@ -33,10 +33,7 @@ export function registerQuota(program: Command, context: Context): void {
     .argument('<path>')
     .option('--nodes <n>', 'node count, including the root of the subtree')
     .option('--bytes <size>', 'data: 100, 64k, 1M')
-    .option(
-      '--hard',
-      'reject writes over the limit (needs enforceQuota=true); a soft limit only logs a warning',
-    )
+    .option('--hard', 'reject writes over the limit (needs enforceQuota=true); a soft limit only logs a warning')
     .description('set limits; other limits are unchanged')
     .action(async (path: string, flags: QuotaFlags, command: Command) => {
       if (path === '/') throw new UsageError('the root cannot have a quota: name a subtree');

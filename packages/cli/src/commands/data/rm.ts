@@ -55,8 +55,11 @@ async function listBelow(client: Client, path: string, call: CallOptions): Promi
 }
 
 async function checkDeletes(task: Task, paths: readonly string[]): Promise<void> {
-  const [{ rehearse }, { emptyNode }] = await Promise.all([import('../../transfer/preflight.ts'), import('../../nodes/write.ts')]);
-  await rehearse(
+  const [{ preflight }, { emptyNode }] = await Promise.all([
+    import('../../transfer/preflight.ts'),
+    import('../../nodes/write.ts'),
+  ]);
+  await preflight(
     task,
     paths.map((path) => ({ op: 'delete', path, node: emptyNode })),
   );

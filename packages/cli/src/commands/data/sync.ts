@@ -1,13 +1,13 @@
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
-import { placed } from '../../nodes/subtree.ts';
+import { absolutePath } from '../../nodes/subtree.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
 import { noAclHelp, writable } from '../../nodes/masked-acl.ts';
 import { apply } from '../../transfer/apply.ts';
 import { compare, keepingParents, listed, refuseEphemerals, writesOf } from '../../transfer/compare.ts';
 import { refuseNested } from '../../transfer/nested.ts';
-import { atTree, parsePlace, placeHelp, readPlace, readTree } from '../../transfer/tree-source.ts';
-import type { Place } from '../../transfer/tree-source.ts';
+import { atTree, parseTreeSource, treeSourceHelp, readTreeSource, readTree } from '../../transfer/tree-source.ts';
+import type { TreeSource } from '../../transfer/tree-source.ts';
 import { dryRun, plan } from '../../transfer/plan.ts';
 import { printJson } from '../../lib/output.ts';
 import { pause } from '../../lib/time.ts';
@@ -22,12 +22,12 @@ interface SyncFlags {
   readonly dryRun?: boolean;
 }
 
-type Tree = Place & { readonly kind: 'tree' };
+type Tree = TreeSource & { readonly kind: 'tree' };
 
 export function registerSync(program: Command, context: Context): void {
   const command = program
     .command('sync')
-    .argument('<from>', placeHelp)
+    .argument('<from>', treeSourceHelp)
     .argument('<to>', 'a path, host:port/path, or zk://host/path')
     .option('--keep', 'keep nodes that are not in <from>')
     .option('--acl', 'also synchronize ACLs')
@@ -37,7 +37,7 @@ export function registerSync(program: Command, context: Context): void {
     .description('mirror one subtree to another')
     .action(async (from: string, to: string, flags: SyncFlags, command: Command) => {
       const globals = globalsOf(command);
-      const [source, target] = [parsePlace(from), parsePlace(to)];
+      const [source, target] = [parseTreeSource(from), parseTreeSource(to)];
       if (target.kind === 'file') throw new UsageError(`${to} is a file: use corral export`);
       if (flags.watch === true) {
         if (source.kind === 'file') throw new UsageError(`${from} is a file: it cannot be watched`);
@@ -53,9 +53,9 @@ export function registerSync(program: Command, context: Context): void {
   );
 }
 
-async function once(source: Place, target: Tree, flags: SyncFlags, globals: GlobalOptions, context: Context) {
+async function once(source: TreeSource, target: Tree, flags: SyncFlags, globals: GlobalOptions, context: Context) {
   if (source.kind === 'tree') await refuseNested(source, target, globals);
-  const { nodes: found } = await readPlace(source, globals, context, { complete: flags.keep !== true });
+  const { nodes: found } = await readTreeSource(source, globals, context, { complete: flags.keep !== true });
   const top = source.kind === 'file' ? source.top : source.path;
   const wanted = flags.acl === false ? writable(found, top, { acl: false }) : found;
   if (wanted.length === 0) throw new UsageError('there is nothing to sync: the source is empty or does not exist');
@@ -63,24 +63,24 @@ async function once(source: Place, target: Tree, flags: SyncFlags, globals: Glob
     const { nodes: there, skipped } = await readTree(task, target.path, context);
     const all = compare(wanted, there, { acls: flags.acl === true });
     const differences = keepingParents(all, wanted).filter(
-      ({ path, kind }) => !(kind === 'extra' && flags.keep === true) && placed(target.path, path) !== '/',
+      ({ path, kind }) => !(kind === 'extra' && flags.keep === true) && absolutePath(target.path, path) !== '/',
     );
     writable(listed(differences), top, { acl: true });
     refuseEphemerals(differences, target.path, skipped);
     const writes = writesOf(differences, target.path);
     if (flags.dryRun === true) {
       await dryRun(task, writes, context);
-      return tell(differences.length, globals, context);
+      return printCount(differences.length, globals, context);
     }
     const planned = await plan(task, writes, context);
     const extra = differences.filter(({ kind }) => kind === 'extra').length;
     if (extra > 1 && !(await confirmed(context, globals, `Delete ${extra} nodes of ${target.path}`))) return;
     await apply(task, planned, context);
-    await tell(differences.length, globals, context);
+    await printCount(differences.length, globals, context);
   });
 }
 
-async function tell(changes: number, { output }: GlobalOptions, context: Context): Promise<void> {
+async function printCount(changes: number, { output }: GlobalOptions, context: Context): Promise<void> {
   if (output !== 'text') await printJson(context, output, { changes });
   else context.stderr.write(line(counted(changes, 'change')));
 }
@@ -88,10 +88,10 @@ async function tell(changes: number, { output }: GlobalOptions, context: Context
 /** Delay after an event, so that one pass covers a burst of changes. */
 const settleMs = 200;
 /** Backoff between attempts during an outage. */
-const againMs = 2000;
+const retryMs = 2000;
 
 /** Logs and retries connection errors until interrupted, so that --watch survives an outage of either side. */
-async function insist(work: () => Promise<unknown>, signal: AbortSignal, context: Context): Promise<void> {
+async function withRetry(work: () => Promise<unknown>, signal: AbortSignal, context: Context): Promise<void> {
   const { ZkError } = await import('@corral/client');
   for (;;) {
     try {
@@ -102,7 +102,7 @@ async function insist(work: () => Promise<unknown>, signal: AbortSignal, context
       if (!ZkError.is(error) || !error.retryable) throw error;
       context.stderr.write(line(`${error.message}; trying again`));
     }
-    await pause(againMs, signal);
+    await pause(retryMs, signal);
     if (signal.aborted) return;
   }
 }
@@ -121,7 +121,7 @@ async function follow(source: Tree, target: Tree, flags: SyncFlags, globals: Glo
     for await (const event of events) {
       context.stderr.write(line(`${event.type} ${event.path}`));
       await pause(settleMs, signal);
-      await insist(() => once(source, target, flags, asked, context), signal, context);
+      await withRetry(() => once(source, target, flags, asked, context), signal, context);
     }
   });
 }

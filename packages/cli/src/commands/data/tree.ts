@@ -42,7 +42,7 @@ export function registerTree(program: Command, context: Context): void {
   examples(command, 'tree /', 'tree /kafka --depth 2 --stat', 'tree / -o json');
 }
 
-interface Look {
+interface DrawOptions {
   readonly stat?: boolean;
   readonly maxDepth: number;
   readonly denied: ReadonlySet<string>;
@@ -50,7 +50,7 @@ interface Look {
 }
 
 /** `nodes` must be in pre-order, as `walk` yields them. */
-function draw(nodes: readonly WalkedNode[], look: Look): string[] {
+function draw(nodes: readonly WalkedNode[], style: DrawOptions): string[] {
   const more = hasNextSibling(nodes);
   // For every depth, the vertical lines of the ancestors.
   const stems = ['', ''];
@@ -58,10 +58,10 @@ function draw(nodes: readonly WalkedNode[], look: Look): string[] {
     if (node.depth > 0) stems[node.depth + 1] = stems[node.depth] + (more[at] ? '│  ' : '   ');
     const branch = node.depth === 0 ? '' : more[at] ? '├─ ' : '└─ ';
     const name = node.depth === 0 ? node.path : node.path.slice(node.path.lastIndexOf('/') + 1);
-    return { lead: `${stems[node.depth]}${branch}`, name, facts: factsOf(node, look) };
+    return { lead: `${stems[node.depth]}${branch}`, name, facts: factsOf(node, style) };
   });
   const width = rows.reduce((max, { lead, name }) => Math.max(max, lead.length + name.length), 0);
-  const { dim, cyan } = look.colors;
+  const { dim, cyan } = style.colors;
   return rows.map(({ lead, name, facts }) => {
     const gap = facts === '' ? '' : ' '.repeat(width - lead.length - name.length + 2);
     return `${dim(lead)}${cyan(name)}${gap}${dim(facts)}`;
@@ -80,7 +80,7 @@ function hasNextSibling(nodes: readonly WalkedNode[]): boolean[] {
   return more;
 }
 
-function factsOf({ path, depth, stat }: WalkedNode, { stat: all, maxDepth, denied }: Look): string {
+function factsOf({ path, depth, stat }: WalkedNode, { stat: all, maxDepth, denied }: DrawOptions): string {
   const facts: string[] = [];
   const hidden = depth >= maxDepth && stat.numChildren > 0;
   if (hidden) facts.push(`${stat.numChildren} below ▸`);

@@ -5,7 +5,7 @@ import type { CallOptions, Client, StreamEvent } from '@corral/client';
 import { runChild } from '../../lib/child.ts';
 import type { Context } from '../../lib/context.ts';
 import { dataJson, hex, printJson } from '../../lib/output.ts';
-import { ifThere } from '../../nodes/walk.ts';
+import { ifExists } from '../../nodes/walk.ts';
 import { examples, line } from '../../lib/verb.ts';
 import { globalsOf, withClient } from '../../connection/with-client.ts';
 
@@ -31,7 +31,7 @@ export function registerWatch(program: Command, context: Context): void {
         const events = client.watch(path, { recursive: options.recursive === true, signal });
         await events.ready;
         context.stderr.write(line(`watching ${path}`));
-        const tell = async (event: StreamEvent): Promise<void> => {
+        const handle = async (event: StreamEvent): Promise<void> => {
           if (options.exec !== undefined) {
             await execute(options.exec, client, event, call, context);
             return;
@@ -41,7 +41,7 @@ export function registerWatch(program: Command, context: Context): void {
           else await printJson(context, 'ndjson', { t, ...(await describe(client, event, call)) });
         };
         for await (const event of events) {
-          await tell(event).catch((error: unknown) => {
+          await handle(event).catch((error: unknown) => {
             if (!signal.aborted) throw error;
           });
         }
@@ -58,7 +58,7 @@ async function execute(
   call: CallOptions,
   context: Context,
 ): Promise<void> {
-  const found = type === 'created' || type === 'changed' ? await ifThere(client.get(path, call)) : null;
+  const found = type === 'created' || type === 'changed' ? await ifExists(client.get(path, call)) : null;
   const env = { ...context.env, CORRAL_EVENT: type, CORRAL_PATH: path };
   const input = found?.data ?? '';
   const code = await runChild(['sh', '-c', script], { env, input });

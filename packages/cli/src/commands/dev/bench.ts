@@ -121,7 +121,7 @@ async function load(plan: Plan, paths: readonly string[], globals: GlobalOptions
   let [done, failed] = [0, 0];
   const stop = new AbortController();
   const data = new Uint8Array(plan.size);
-  const oneAfterTheOther = async (client: Client): Promise<void> => {
+  const requestLoop = async (client: Client): Promise<void> => {
     while (!stop.signal.aborted && !context.interrupted().aborted) {
       const path = paths[Math.floor(Math.random() * paths.length)];
       const kind: Kind = Math.random() < plan.reads ? 'read' : 'write';
@@ -140,7 +140,7 @@ async function load(plan: Plan, paths: readonly string[], globals: GlobalOptions
   const ticking = setInterval(() => shown.count(done), 200);
   const connection = (): Promise<unknown> =>
     withClient(globals, 'until interrupted', ({ client }) =>
-      Promise.all(Array.from({ length: plan.inFlight }, () => oneAfterTheOther(client))),
+      Promise.all(Array.from({ length: plan.inFlight }, () => requestLoop(client))),
     );
   const began = performance.now();
   const running = Promise.all(Array.from({ length: plan.clients }, connection));

@@ -53,10 +53,10 @@ export function registerDev(program: Command, context: Context): void {
       try {
         if (flags.seed !== undefined) await seed(playground, flags.seed, context);
         greet(playground, flags, context, colorsFor(context.stdout, context, globalsOf(command).color));
-        const { obeyKeys, supervise } = await import('./keys.ts');
+        const { readKeys, supervise } = await import('./keys.ts');
         if (persist !== undefined) await supervise(playground, context);
         else if (context.terminal === undefined || nodes === 1) await aborted(context.interrupted());
-        else await obeyKeys(playground, context.terminal, context);
+        else await readKeys(playground, context.terminal, context);
       } finally {
         await playground.stop();
       }

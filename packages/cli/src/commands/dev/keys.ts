@@ -8,14 +8,14 @@ import { aborted } from '../../lib/verb.ts';
 import type { Playground } from './playground.ts';
 
 /** Reads lines until q, Ctrl-C or the end of input. */
-export async function obeyKeys(playground: Playground, terminal: Terminal, context: Context): Promise<void> {
+export async function readKeys(playground: Playground, terminal: Terminal, context: Context): Promise<void> {
   const lines = createInterface({ ...terminal, prompt: '> ' });
   const signal = context.interrupted();
   signal.addEventListener('abort', () => lines.close(), { once: true });
   lines.on('SIGINT', () => lines.close());
   lines.prompt();
   for await (const line of lines) {
-    const answer = await obey(line.trim(), playground).catch((error: unknown) => (error as Error).message);
+    const answer = await runKey(line.trim(), playground).catch((error: unknown) => (error as Error).message);
     if (answer === null) return lines.close();
     if (answer !== '') context.stderr.write(`${answer}\n`);
     lines.prompt();
@@ -40,7 +40,7 @@ export async function supervise(playground: Playground, context: Context): Promi
   const lines = createInterface({ input: stdin instanceof Readable ? stdin : Readable.from(stdin), signal });
   try {
     for await (const line of lines) {
-      const answer = await obey(line.trim(), playground).catch((error: unknown) => (error as Error).message);
+      const answer = await runKey(line.trim(), playground).catch((error: unknown) => (error as Error).message);
       if (answer === null) return;
       if (answer !== '') stdout.write(`${answer}\n`);
       shown = '';
@@ -54,7 +54,7 @@ export async function supervise(playground: Playground, context: Context): Promi
 }
 
 /** Runs one command. Returns the message to print, or null to quit. */
-export async function obey(line: string, { members }: Playground): Promise<string | null> {
+export async function runKey(line: string, { members }: Playground): Promise<string | null> {
   if (line === '') return '';
   if (line === 'q') return null;
   if (line === 's') return members.map(({ role }, at) => `${at + 1} ${role}`).join('   ');

@@ -8,9 +8,9 @@ export const consoleUrlOf = ({ adminUrls, server }: RunningServer): string =>
   `${adminUrls[0]}/ui/#token=${server.oneTimeToken()!}`;
 
 /** The operations that keys.ts needs from a member. */
-export type Member = Pick<PlayMember, 'role' | 'restart' | 'kill' | 'cutOff'>;
+export type Member = Pick<InProcessMember, 'role' | 'restart' | 'kill' | 'cutOff'>;
 
-export class PlayMember {
+export class InProcessMember {
   readonly #settings: FlatSettings;
   #running: RunningServer | undefined;
   #isCutOff = false;

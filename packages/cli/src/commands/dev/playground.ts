@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { startServer } from '@corral/server';
 import type { FlatSettings } from '@corral/server';
 import { UsageError } from '../../lib/exit-codes.ts';
-import { PlayMember, consoleUrlOf } from './member.ts';
+import { InProcessMember, consoleUrlOf } from './member.ts';
 import type { Member } from './member.ts';
 
 export const portMax = 65_535;
@@ -40,7 +40,7 @@ export async function startPlayground(options: PlaygroundOptions): Promise<Playg
   const scratch = await mkdtemp(join(tmpdir(), 'corral-dev-'));
   const tidy = (): Promise<void> => rm(scratch, { recursive: true, force: true });
   try {
-    const servers = await (options.nodes === 1 ? alone : ensemble)(options, scratch);
+    const servers = await (options.nodes === 1 ? standalone : ensemble)(options, scratch);
     const secure = options.tls && { connectString: `zks://${servers.connectString}`, caFile: caFileIn(scratch) };
     return { ...servers, ...secure, stop: () => servers.stop().finally(tidy) };
   } catch (error) {
@@ -59,7 +59,7 @@ const playSettings = {
   extendedTypesEnabled: true,
 } as const;
 
-async function alone({ port, persist, tls }: PlaygroundOptions, scratch: string): Promise<Playground> {
+async function standalone({ port, persist, tls }: PlaygroundOptions, scratch: string): Promise<Playground> {
   const clientPort = await freePortFrom(port);
   const ports = tls ? { secureClientPort: clientPort, ...(await keyStoreIn(scratch)) } : { clientPort };
   const server = await startServer({ ...playSettings, ...ports, dataDir: persist ?? scratch });
@@ -82,7 +82,7 @@ async function keyStoreIn(scratch: string): Promise<FlatSettings> {
 }
 
 async function ensemble({ nodes, tls }: PlaygroundOptions, scratch: string): Promise<Playground> {
-  const places = await placesFor(nodes);
+  const places = await allocatePorts(nodes);
   const adminUrls = places.map(({ admin }) => `http://127.0.0.1:${admin}`);
   const lines = places.map(
     ({ id, quorum, election, client }) =>
@@ -95,14 +95,14 @@ async function ensemble({ nodes, tls }: PlaygroundOptions, scratch: string): Pro
     ...(tls && (await keyStoreIn(scratch))),
     'console.members': adminUrls.map((url, at) => `${at + 1}=${url}`).join(),
   };
-  const members: PlayMember[] = [];
+  const members: InProcessMember[] = [];
   const stop = async (): Promise<void> => void (await Promise.all(members.map((member) => member.kill())));
   try {
     const consoleUrls: string[] = [];
     for (const { id, client, admin } of places) {
       const dataDir = await newDataDir(scratch, id);
       const secure = tls && { secureClientPort: client };
-      members.push(new PlayMember({ ...shared, ...secure, dataDir, 'admin.serverPort': admin }));
+      members.push(new InProcessMember({ ...shared, ...secure, dataDir, 'admin.serverPort': admin }));
       consoleUrls.push(await members.at(-1)!.restart());
     }
     await untilServing(members);
@@ -126,7 +126,7 @@ const ensembleSettings = {
 } as const;
 
 /** Picks ports below the ephemeral range, so that no outgoing connection takes the port of a killed server. */
-async function placesFor(nodes: number) {
+async function allocatePorts(nodes: number) {
   let last = randomInt(11_000, 32_000);
   const next = async (): Promise<number> => (last = await freePortFrom(last + 1));
   const places = [];
@@ -143,7 +143,7 @@ async function newDataDir(scratch: string, id: number): Promise<string> {
   return dir;
 }
 
-async function untilServing(members: readonly PlayMember[]): Promise<void> {
+async function untilServing(members: readonly InProcessMember[]): Promise<void> {
   const deadline = performance.now() + electionMsMax;
   while (!members.every(({ isServing }) => isServing)) {
     if (performance.now() > deadline) throw new Error(`the servers found no leader within ${electionMsMax / 1000} s`);

@@ -10,7 +10,7 @@ import type { Context } from '../../lib/context.ts';
 import { ownCommand } from '../../lib/own-command.ts';
 import type { Member } from './member.ts';
 
-const askMs = 2000;
+const queryMs = 2000;
 const stopMs = 20_000;
 
 export interface MemberLayout {
@@ -36,7 +36,7 @@ export class ProcessMember implements Member {
   }
 
   async poll(): Promise<void> {
-    const facts = this.#child && (await askServer({ host: '127.0.0.1', port: this.#layout.ports.client }, askMs));
+    const facts = this.#child && (await askServer({ host: '127.0.0.1', port: this.#layout.ports.client }, queryMs));
     this.#serving =
       facts?.kind === 'serving'
         ? `${facts.mode.replace('leader', 'LEADER')} epoch ${facts.zxid >> 32n} 0x${facts.zxid.toString(16)}`

@@ -39,7 +39,10 @@ export function registerDoctor(program: Command, context: Context): void {
       '--restore-vote',
       'let a member vote with its remaining data when the intact members form no quorum; may lose writes',
     )
-    .option('--admin <host:port,...>', 'query these AdminServers instead of the client ports for why there is no quorum')
+    .option(
+      '--admin <host:port,...>',
+      'query these AdminServers instead of the client ports for why there is no quorum',
+    )
     .option('--json', 'print the findings as JSON')
     .action((options: DoctorOptions, command: Command) => {
       const { dataDir, config } = options;
@@ -47,7 +50,7 @@ export function registerDoctor(program: Command, context: Context): void {
         throw new UsageError('--config and --data-dir cannot be combined: run one after the other');
       if (options.restoreVote === true && dataDir === undefined)
         throw new UsageError('--restore-vote needs --data-dir, and the server stopped');
-      if (config !== undefined) return reviewAndTell(config, outputOf(options, command), context);
+      if (config !== undefined) return reviewAndPrint(config, outputOf(options, command), context);
       if (dataDir !== undefined) return doctor({ ...options, dataDir }, outputOf(options, command), context);
       const needy = options.repair === true ? '--repair' : options.fix === true ? '--fix' : undefined;
       if (needy !== undefined) throw new UsageError(`${needy} needs --data-dir, and the server stopped`);
@@ -85,16 +88,16 @@ async function live(globals: GlobalOptions, admin: string | undefined, context: 
       ]),
     );
   await report(context, globals.output, { value: found, rows: found, text });
-  if (facts.tree === null) throw new CodedError('ConnectFailed', obstacles.length > 0 ? noQuorum : nobodyServes);
+  if (facts.tree === null) throw new CodedError('ConnectFailed', obstacles.length > 0 ? noQuorum : noneServing);
   failOn(found);
 }
 
 const noQuorum = 'no server serves clients: those that run form no quorum; follow the advice above';
-const nobodyServes = 'no server serves clients: start those that are down; a majority has to be up';
+const noneServing = 'no server serves clients: start those that are down; a majority has to be up';
 
 const words = { ok: 'ok     ', note: 'note   ', problem: 'PROBLEM' } as const;
 
-async function reviewAndTell(file: string, output: OutputFormat, context: Context): Promise<void> {
+async function reviewAndPrint(file: string, output: OutputFormat, context: Context): Promise<void> {
   const found = await reviewFile(file, context);
   const text = (): string => lines(found.map((one) => `${words[one.level]}  ${one.text}`));
   await report(context, output, { value: found, rows: found, text });
@@ -115,15 +118,15 @@ const outputOf = ({ json }: DoctorOptions, command: Command): OutputFormat =>
 function doctor(options: OnDirectory, output: OutputFormat, context: Context): Promise<void> {
   const directories = existing({ dataDir: options.dataDir, dataLogDir: options.dataLogDir });
   const dryRun = options.dryRun === true;
-  if (options.restoreVote === true) return repairAndTell(restoreVote, directories, dryRun, output, context);
-  if (options.repair === true) return repairAndTell(repair, directories, dryRun, output, context);
-  if (options.fix === true) return fixAndTell(directories, dryRun, output, context);
+  if (options.restoreVote === true) return repairAndPrint(restoreVote, directories, dryRun, output, context);
+  if (options.repair === true) return repairAndPrint(repair, directories, dryRun, output, context);
+  if (options.fix === true) return fixAndPrint(directories, dryRun, output, context);
   if (dryRun) throw new UsageError('--dry-run needs --fix or --repair; without them nothing is changed');
   return examine(directories, output, context);
 }
 
 /** Deletes only useless files. Repairs that can lose data need --repair. */
-async function fixAndTell(
+async function fixAndPrint(
   directories: DataDirectories,
   dryRun: boolean,
   output: OutputFormat,
@@ -144,7 +147,7 @@ async function examine(directories: DataDirectories, output: OutputFormat, conte
   failOn(diagnosis.findings);
 }
 
-async function repairAndTell(
+async function repairAndPrint(
   how: typeof repair,
   directories: DataDirectories,
   dryRun: boolean,

@@ -4,7 +4,7 @@ import { formatHostPort, perms } from '@corral/protocol';
 import { fourLetterWord, treeLimits } from '@corral/server/cluster';
 import type { LiveFacts, TreeFacts } from '@corral/server/cluster';
 import { hasCode } from '../../lib/exit-codes.ts';
-import { askMsMax, serversOf } from '../../connection/servers.ts';
+import { queryTimeoutMs, serversOf } from '../../connection/servers.ts';
 import { survey } from '../../ensemble/status.ts';
 import type { Context } from '../../lib/context.ts';
 import { ifAllowed, walk } from '../../nodes/walk.ts';
@@ -17,7 +17,7 @@ export async function examineLive(globals: GlobalOptions, context: Context): Pro
   const status = await survey(globals, context);
   try {
     const rest = await withClient(globals, 'one command', async (task) => ({
-      tree: (await ifAllowed(lookAtTree(task))) ?? closedTree,
+      tree: (await ifAllowed(scanTree(task))) ?? closedTree,
       ...(await tryWrite(task)),
     }));
     return { status, metrics: await metricsOf(globals), ...rest };
@@ -31,14 +31,14 @@ export async function examineLive(globals: GlobalOptions, context: Context): Pro
 
 async function metricsOf({ target }: GlobalOptions): Promise<Map<string, Record<string, number>>> {
   const asked = serversOf(target).endpoints.map(async (endpoint) => {
-    const text = await fourLetterWord('mntr', endpoint, askMsMax).catch(() => '');
+    const text = await fourLetterWord('mntr', endpoint, queryTimeoutMs).catch(() => '');
     const values = [...text.matchAll(/^zk_(\S+)\s+(\S+)/gm)].map(([, name, value]) => [name, Number(value)] as const);
     return [formatHostPort(endpoint), Object.fromEntries(values)] as const;
   });
   return new Map(await Promise.all(asked));
 }
 
-async function lookAtTree({ client, call }: Task): Promise<TreeFacts> {
+async function scanTree({ client, call }: Task): Promise<TreeFacts> {
   const crowded: { path: string; children: number }[] = [];
   const heavy: { path: string; bytes: number }[] = [];
   const denied: string[] = [];

@@ -11,7 +11,7 @@ import { lines } from '../../lib/verb.ts';
 import { withClient } from '../../connection/with-client.ts';
 
 /** A short timeout keeps Tab responsive. */
-const askMs = 1000;
+const queryMs = 1000;
 
 export function registerComplete(program: Command, context: Context): void {
   program
@@ -69,7 +69,7 @@ async function paths(word: string, before: readonly string[], context: Context):
   const parent = word.slice(0, word.lastIndexOf('/')) || '/';
   try {
     const target = await resolveTarget(asked, context);
-    return await withClient({ target, timeout: askMs }, 'one command', async ({ client, call }) => {
+    return await withClient({ target, timeout: queryMs }, 'one command', async ({ client, call }) => {
       const { children } = await client.children(parent, call);
       return children.map((name) => joined(parent, name));
     });

@@ -50,7 +50,9 @@ export function registerInit(program: Command, context: Context): void {
     .filter((name) => !['dir', 'force'].includes(name));
   command
     .addOption(
-      new Option('--from <zoo.cfg>', 'generate the files to replace the ZooKeeper on this machine').conflicts(ofEnsembles),
+      new Option('--from <zoo.cfg>', 'generate the files to replace the ZooKeeper on this machine').conflicts(
+        ofEnsembles,
+      ),
     )
     .addOption(
       new Option('--jvm-flags <text>', "with --from: Java's -D arguments, if they cannot be found").conflicts(
@@ -102,11 +104,10 @@ async function init({ ensemble, ...flags }: InitFlags, command: Command, context
     return;
   }
   for (const path of paths) context.stdout.write(`${path}\n`);
-  if (plan.hostsAreInvented) context.stderr.write('The host names are placeholders: give yours with --hosts a,b,c\n');
+  if (plan.hasPlaceholderHosts)
+    context.stderr.write('The host names are placeholders: give yours with --hosts a,b,c\n');
   if (plan.voters % 2 === 0) {
-    context.stderr.write(
-      `${plan.voters} voters survive no more failures than ${plan.voters - 1}; use an odd number\n`,
-    );
+    context.stderr.write(`${plan.voters} voters survive no more failures than ${plan.voters - 1}; use an odd number\n`);
   }
   context.stderr.write(`Next steps: ${join(flags.dir, 'README.txt')}\n`);
 }

@@ -35,9 +35,7 @@ export function zooCfg(plan: Plan, { id, host, role }: PlannedMember): string {
     `# Server ${id} of ${plan.members.length}: ${host}. The server id is in ${dataDir}/myid.`,
     '',
     `dataDir=${dataDir}`,
-    ...(dataLogDir === dataDir
-      ? []
-      : ['# A dedicated log disk makes writes faster.', `dataLogDir=${dataLogDir}`]),
+    ...(dataLogDir === dataDir ? [] : ['# A dedicated log disk makes writes faster.', `dataLogDir=${dataLogDir}`]),
     '',
     ...timing,
     '',
@@ -52,18 +50,19 @@ export function zooCfg(plan: Plan, { id, host, role }: PlannedMember): string {
 
 /** The contents of the directory `server-N`. */
 export function machineFiles(plan: Plan, member: PlannedMember): Files {
-  const folder = `server-${member.id}`;
+  const directory = `server-${member.id}`;
   const files = new Map([
-    [`${folder}/zoo.cfg`, zooCfg(plan, member)],
-    [`${folder}/corral.service`, systemdUnit(plan)],
-    [`${folder}/data/myid`, `${member.id}\n`],
+    [`${directory}/zoo.cfg`, zooCfg(plan, member)],
+    [`${directory}/corral.service`, systemdUnit(plan)],
+    [`${directory}/data/myid`, `${member.id}\n`],
   ]);
-  if (member.role === 'participant') files.set(`${folder}/${logFolder(plan)}/initialize`, '');
+  if (member.role === 'participant') files.set(`${directory}/${logSubdirectory(plan)}/initialize`, '');
   return files;
 }
 
 /** The subdirectory of `server-N` for files that belong in dataLogDir. */
-export const logFolder = ({ dataDir, dataLogDir }: Plan): string => (dataLogDir === dataDir ? 'data' : 'data-log');
+export const logSubdirectory = ({ dataDir, dataLogDir }: Plan): string =>
+  dataLogDir === dataDir ? 'data' : 'data-log';
 
 /** The command on the machines. For a bare name, systemd looks in /usr/local/bin and /usr/bin. */
 export const commandIn = (installDir: string | undefined): string =>

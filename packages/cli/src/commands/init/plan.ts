@@ -49,7 +49,7 @@ export interface Plan {
   /** The connections that use TLS. */
   readonly tls: readonly Purpose[];
   /** True without --hosts: the files then contain placeholder names. */
-  readonly hostsAreInvented: boolean;
+  readonly hasPlaceholderHosts: boolean;
 }
 
 const membersMax = 99;
@@ -80,7 +80,7 @@ export function makePlan(options: InitOptions): Plan {
       ...(options.memberTls === false ? [] : ['members' as const]),
       ...(options.tls === true ? ['clients' as const] : []),
     ],
-    hostsAreInvented: options.hosts === undefined,
+    hasPlaceholderHosts: options.hosts === undefined,
   };
 }
 

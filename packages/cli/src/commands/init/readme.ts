@@ -2,7 +2,7 @@
 
 import { formatHostPort, zxidZero } from '@corral/protocol';
 import { count, quorumFacts, survivesWords } from '@corral/server/cluster';
-import { commandIn, logFolder } from './machine.ts';
+import { commandIn, logSubdirectory } from './machine.ts';
 import type { Plan } from './plan.ts';
 
 const adminPort = 8080;
@@ -13,7 +13,7 @@ export function readme(plan: Plan): string {
   const lines = [
     `An ensemble of ${count(plan.voters, 'voter')}${observersWords(plan)}: ${toleranceOf(plan.voters)}.`,
     '',
-    ...(plan.hostsAreInvented
+    ...(plan.hasPlaceholderHosts
       ? ['The host names are placeholders: run corral init again with --hosts a,b,c --force.', '']
       : []),
     'On every machine (server-N is the directory for server N):',
@@ -36,7 +36,7 @@ export function readme(plan: Plan): string {
       : [`     test -d ${confDir} || install -d -m 0755 ${confDir}`, `     install -m 0644 zoo.cfg ${confDir}/`]),
     ...(plan.tls.length > 0 ? [`     install -D -o ${user} -g ${user} -m 0600 -t ${confDir}/tls tls/*`] : []),
     `     install -o ${user} -g ${user} -m 0640 data/myid ${dataDir}/`,
-    `     install -o ${user} -g ${user} -m 0640 ${logFolder(plan)}/initialize ${dataLogDir}/`,
+    `     install -o ${user} -g ${user} -m 0640 ${logSubdirectory(plan)}/initialize ${dataLogDir}/`,
     '     install -m 0644 corral.service /etc/systemd/system/',
     '     systemctl daemon-reload && systemctl enable --now corral',
     '',

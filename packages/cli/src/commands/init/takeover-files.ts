@@ -23,8 +23,8 @@ export function hostFiles(host: Host): Files {
 function unit({ configFile, loaded, cwd, user, group, program }: Host): string {
   const { dataDir, dataLogDir, reconfigEnabled, auditFile } = loaded.config;
   const confDir = dirname(configFile);
-  const folders = [dataDir, dataLogDir, ...(reconfigEnabled ? [confDir] : [])];
-  if (auditFile !== undefined) folders.push(dirname(resolve(cwd, auditFile)));
+  const directories = [dataDir, dataLogDir, ...(reconfigEnabled ? [confDir] : [])];
+  if (auditFile !== undefined) directories.push(dirname(resolve(cwd, auditFile)));
   const used = [configFile, cwd, ...program, ...Object.values(loaded.config)].filter((one) => typeof one === 'string');
   const usesBelow = (top: RegExp): boolean => used.some((path) => top.test(path));
   const own: Readonly<Record<string, string | undefined>> = {
@@ -34,8 +34,8 @@ function unit({ configFile, loaded, cwd, user, group, program }: Host): string {
     User: checked(user),
     ExecStart: [...program, 'server', configFile].map(checked).join(' '),
     Group: `${checked(group)}\nWorkingDirectory=${checked(cwd)}\nEnvironmentFile=/etc/corral/${secretFile}`,
-    RequiresMountsFor: [...new Set(folders)].map(checked).join(' '),
-    ReadWritePaths: [...new Set(folders)].map(checked).join(' '),
+    RequiresMountsFor: [...new Set(directories)].map(checked).join(' '),
+    ReadWritePaths: [...new Set(directories)].map(checked).join(' '),
     ProtectHome: usesBelow(/^\/(home|root)(\/|$)/) ? 'read-only' : undefined,
     PrivateTmp: usesBelow(/^(\/var)?\/tmp(\/|$)/) ? 'no' : undefined,
   };
@@ -52,14 +52,16 @@ function unit({ configFile, loaded, cwd, user, group, program }: Host): string {
 /** Rejects characters that are special to systemd: spaces, quotes, `%`, `$` and newlines. */
 function checked(word: string): string {
   if (/^[\w./@+-]+$/.test(word)) return word;
-  throw new UsageError(`${JSON.stringify(word)} is not allowed in a systemd unit: use a name of letters, digits, and . _ - /`);
+  throw new UsageError(
+    `${JSON.stringify(word)} is not allowed in a systemd unit: use a name of letters, digits, and . _ - /`,
+  );
 }
 
 export function summary({ configFile, loaded, user, group, source, kept, changes }: Host): string {
   const { config, ensemble } = loaded;
-  const place = ensemble === undefined ? 'a single server' : `server ${ensemble.sid} of an ensemble`;
+  const location = ensemble === undefined ? 'a single server' : `server ${ensemble.sid} of an ensemble`;
   return lines([
-    `This is ${place}. Java's arguments come from ${source}.`,
+    `This is ${location}. Java's arguments come from ${source}.`,
     '',
     'These stay:',
     `  ${configFile}`,

@@ -7,7 +7,7 @@ import type { Server } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import type { Member } from '@corral/protocol';
 import { askServer, fourLetterWord } from '@corral/server/cluster';
-import { askMsMax } from '../../connection/servers.ts';
+import { queryTimeoutMs } from '../../connection/servers.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
 import { hostOf } from './mounted.ts';
 
@@ -41,7 +41,7 @@ export function statePortOf({ POD_STATE_PORT: text }: NodeJS.ProcessEnv): number
 export async function serveState(self: Member, port: number, host: string, state: () => PodState): Promise<Server> {
   const server = createServer((socket) => {
     socket.on('error', () => undefined).unref();
-    socket.setTimeout(askMsMax, () => socket.destroy());
+    socket.setTimeout(queryTimeoutMs, () => socket.destroy());
     socket.once('data', () => socket.end(`${state()} ${hostOf(self)}`, () => socket.destroy()));
   });
   await once(server.listen(port, host), 'listening');
@@ -52,13 +52,15 @@ export async function serveState(self: Member, port: number, host: string, state
 export async function askPeer(member: Member, statePort: number | undefined, host = hostOf(member)): Promise<Peer> {
   // Query the state first, so that a pod that exits between the two requests counts as down.
   const answer =
-    statePort === undefined ? '' : await fourLetterWord('stat', { host, port: statePort }, askMsMax).catch(() => '');
+    statePort === undefined
+      ? ''
+      : await fourLetterWord('stat', { host, port: statePort }, queryTimeoutMs).catch(() => '');
   const [word, name] = answer.split(' ');
   const state = states.find((known) => known === word);
   // A cached address may have passed to another pod, which must not count twice.
   if (state !== undefined && name !== hostOf(member))
     return { state: undefined, problem: 'another pod has its address' };
-  const facts = await askServer({ host, port: member.client?.port ?? 2181 }, askMsMax);
+  const facts = await askServer({ host, port: member.client?.port ?? 2181 }, queryTimeoutMs);
   if (facts.kind !== 'serving') return { state, problem: facts.reason };
   if (facts.mode === 'read-only') return { state, problem: 'it has no leader' };
   return { state, problem: state === 'stopping' ? 'it is stopping' : undefined };

@@ -33,12 +33,12 @@ export async function scale(
 ): Promise<void> {
   const wanted = membersIn(lines.join('\n'), 'the servers');
   const mounted = new Mounted(config);
-  const say = (text: string): void => void context.stderr.write(`${text}\n`);
+  const notify = (text: string): void => void context.stderr.write(`${text}\n`);
   // Tools that render the chart themselves run this hook before the first installation too.
   const present = downOnly && !mounted.has('members') ? [] : mounted.members();
   refuseRenaming(present, wanted);
   // Do not contact the ensemble: it may be down, and this upgrade may be the repair.
-  if (downOnly && present.length <= wanted.length) return say('no pod goes away, so no member has to leave');
+  if (downOnly && present.length <= wanted.length) return notify('no pod goes away, so no member has to leave');
   const globals = superLogin(wanted, mounted, flags)();
   const statePort = statePortOf(context.env);
   const ask: AskPeer = (member) => askPeer(member, statePort);
@@ -48,7 +48,7 @@ export async function scale(
     try {
       const change = await nextChange(await membersNow(globals), wanted, downOnly, ask);
       if (change === undefined)
-        return say(`done: ${downOnly ? 'the StatefulSet can scale down to' : 'the voters are'} ${names(wanted)}`);
+        return notify(`done: ${downOnly ? 'the StatefulSet can scale down to' : 'the voters are'} ${names(wanted)}`);
       await reconfigure(change, { yes: true }, globals, context);
     } catch (error) {
       // Retry authentication failures too: pods with the old password may still be running.
@@ -57,7 +57,7 @@ export async function scale(
         throw new CodedError('OperationTimeout', `gave up: ${message}\nRepair the pods, and upgrade again`, {
           cause: error,
         });
-      if (message !== lastReason) say(`waiting: ${message}`);
+      if (message !== lastReason) notify(`waiting: ${message}`);
       lastReason = message;
       await pause(retryMs, interrupted);
     }

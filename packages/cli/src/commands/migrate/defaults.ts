@@ -2,7 +2,10 @@
 
 const otherDefaults: readonly (readonly [key: string, text: string])[] = [
   ['autopurge.purgeInterval', 'Corral deletes old snapshots and logs at its start and every hour; 0 keeps them'],
-  ['4lw.commands.whitelist', 'Corral allows the read-only four-letter words that reveal no client; ZooKeeper only srvr'],
+  [
+    '4lw.commands.whitelist',
+    'Corral allows the read-only four-letter words that reveal no client; ZooKeeper only srvr',
+  ],
   ['admin.serverAddress', 'the AdminServer of Corral listens on 127.0.0.1; that of ZooKeeper on all addresses'],
   [
     'session.passwords',

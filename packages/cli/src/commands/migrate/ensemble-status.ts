@@ -7,7 +7,7 @@ import { askServer } from '@corral/server/cluster';
 import type { ClusterStatus, MemberStatus, Port } from '@corral/server/cluster';
 import { formatHostPort } from '@corral/protocol';
 import { adminAddresses } from '../../admin-client/http.ts';
-import { askMsMax, serversOf, withSession } from '../../connection/servers.ts';
+import { queryTimeoutMs, serversOf, withSession } from '../../connection/servers.ts';
 import { survey } from '../../ensemble/status.ts';
 import type { Context } from '../../lib/context.ts';
 import { obstacleFindings } from '../../ensemble/quorum-obstacles.ts';
@@ -16,11 +16,11 @@ import type { GlobalOptions } from '../../connection/with-client.ts';
 import { askDetails } from '../../admin-client/member-details.ts';
 import type { Details } from '../../admin-client/member-details.ts';
 
-export type Make = 'ZooKeeper' | 'Corral';
+export type Product = 'ZooKeeper' | 'Corral';
 
 export interface Member extends MemberStatus, Details {
   /** Null while the member is not serving. */
-  readonly runs: Make | null;
+  readonly runs: Product | null;
   /** True if the member has reached the zxid that the leader reported just before. */
   readonly isCaughtUp: boolean;
 }
@@ -36,31 +36,31 @@ export interface Facts extends Pick<ClusterStatus, 'quorum' | 'problems'> {
 
 const noDetails: Details = { settings: [], hasProperties: false, connections: null, metrics: null };
 
-export async function look(
-  to: Make,
+export async function inspectEnsemble(
+  to: Product,
   admin: string | undefined,
   globals: GlobalOptions,
   context: Context,
 ): Promise<Facts> {
   const servers = serversOf(globals.target);
   const named = admin === undefined ? null : adminAddresses(admin, servers);
-  const askMs = Math.min(globals.timeout, askMsMax);
+  const queryMs = Math.min(globals.timeout, queryTimeoutMs);
   // Use a short timeout for a guessed port, since a firewall may drop the packets.
-  const adminMs = named === null ? askMs : globals.timeout;
-  const complaints: string[] = [];
-  const status = await survey(globals, { ...context, stderr: { write: (text) => complaints.push(text.trim()) } });
+  const adminMs = named === null ? queryMs : globals.timeout;
+  const errors: string[] = [];
+  const status = await survey(globals, { ...context, stderr: { write: (text) => errors.push(text.trim()) } });
   const leader = status.members.find(({ role }) => role === 'leader');
   const { tls } = servers.endpoints[0];
-  const ports = await Promise.all(status.members.map((member) => portOf(member, tls, askMs)));
+  const ports = await Promise.all(status.members.map((member) => portOf(member, tls, queryMs)));
   const members = await Promise.all(
     status.members.map(async (member, at): Promise<Member> => {
       const { id, state, version } = member;
       if (state !== 'serving') return { ...member, ...noDetails, runs: null, isCaughtUp: false };
       const endpoint = ports[at];
       const admins = named ?? adminAddresses(undefined, { ...servers, endpoints: [endpoint] });
-      const details = id === null ? noDetails : await askDetails({ id, endpoint, admins, askMs, adminMs });
+      const details = id === null ? noDetails : await askDetails({ id, endpoint, admins, queryMs, adminMs });
       // A member always lags under load, so compare its current zxid with the leader's earlier one.
-      const now = await askServer(endpoint, askMs);
+      const now = await askServer(endpoint, queryMs);
       const isCaughtUp = now.kind === 'serving' && hasReached(now.zxid, BigInt(leader?.zxid ?? 0));
       return { ...member, ...details, runs: version?.includes('corral') === true ? 'Corral' : 'ZooKeeper', isCaughtUp };
     }),
@@ -68,12 +68,12 @@ export async function look(
   const connectString = `${tls ? 'zks://' : ''}${ports.flatMap((port) => (port.tls === tls ? formatHostPort(port) : [])).join()}`;
   if (status.members.some(({ state }) => state === 'not serving'))
     for (const { level, text, advice } of await obstacleFindings(status, admin, globals))
-      if (level === 'problem') complaints.push(`${text}. ${advice}`);
-  const facts = { members, connectString, quorum: status.quorum, problems: [...status.problems, ...complaints] };
+      if (level === 'problem') errors.push(`${text}. ${advice}`);
+  const facts = { members, connectString, quorum: status.quorum, problems: [...status.problems, ...errors] };
   const nothing = { hasAccessRules: false, hasKeyedSessions: false };
   if (to === 'Corral' || members.some(({ runs }) => runs !== 'Corral')) return { ...facts, ...nothing };
   try {
-    return { ...facts, ...(await onlyOfCorral(ports, globals)) };
+    return { ...facts, ...(await corralOnlyFeatures(ports, globals)) };
   } catch (error) {
     const problem = `cannot open a session on a member, so access rules and passwords are unknown: ${(error as Error).message}`;
     return { ...facts, ...nothing, problems: [...facts.problems, problem] };
@@ -81,17 +81,17 @@ export async function look(
 }
 
 /** The configuration may list a plain port, although the command line uses TLS. */
-async function portOf({ address, state }: MemberStatus, tls: Port['tls'], askMs: number): Promise<Port> {
+async function portOf({ address, state }: MemberStatus, tls: Port['tls'], queryMs: number): Promise<Port> {
   const plain = parseAddress(address).endpoints[0];
   if (tls === undefined || state !== 'serving') return { ...plain, tls };
-  return (await askServer({ ...plain, tls }, askMs)).kind === 'unreachable' ? plain : { ...plain, tls };
+  return (await askServer({ ...plain, tls }, queryMs)).kind === 'unreachable' ? plain : { ...plain, tls };
 }
 
 /** A new leader reports counter 0 of its epoch, which is not a transaction that followers could have. */
 const hasReached = (zxid: bigint, leaders: bigint): boolean => zxid >= leaders || (leaders & 0xffff_ffffn) === 0n;
 
 /** Detects features that ZooKeeper lacks. The id of a new session reveals its password scheme, and needs no permission. */
-async function onlyOfCorral(endpoints: readonly Port[], { target, timeout }: GlobalOptions) {
+async function corralOnlyFeatures(endpoints: readonly Port[], { target, timeout }: GlobalOptions) {
   // Never send the credentials of a TLS target over a plaintext port.
   const anonymous = (endpoint: Port) => ({ server: formatHostPort(endpoint), auth: [], tls: undefined });
   const isSecure = serversOf(target).endpoints[0].tls !== undefined;

@@ -95,10 +95,10 @@ const signs = [
 
 /** Usage counts by feature, from the members that report metrics. */
 export function features(members: readonly Member[]): Record<string, number> {
-  const told = members.flatMap(({ metrics }) => (metrics === null ? [] : [metrics]));
-  if (told.length === 0) return {};
+  const reported = members.flatMap(({ metrics }) => (metrics === null ? [] : [metrics]));
+  if (reported.length === 0) return {};
   const count = (name: string, join: (a: number, b: number) => number): number =>
-    told.reduce((all: number, { [name]: value }) => join(all, typeof value === 'number' ? value : 0), 0);
+    reported.reduce((all: number, { [name]: value }) => join(all, typeof value === 'number' ? value : 0), 0);
   return Object.fromEntries(signs.map(([name, feature, join]) => [feature, count(name, join)]));
 }
 
@@ -127,8 +127,8 @@ const gaps: readonly (readonly [lacks: (member: Member) => boolean, text: (names
 /** The information that members did not report, each with a way to get it. */
 export const unknowns = (members: readonly Member[]): string[] =>
   gaps.flatMap(([lacks, text]) => {
-    const silent = members.filter((member) => member.runs !== null && lacks(member));
-    return silent.length === 0 ? [] : [text(namesOf(silent))];
+    const lacking = members.filter((member) => member.runs !== null && lacks(member));
+    return lacking.length === 0 ? [] : [text(namesOf(lacking))];
   });
 
 /** Information that no server reports. */

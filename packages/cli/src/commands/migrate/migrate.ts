@@ -6,7 +6,9 @@ import type { Options } from './verbs.ts';
 import { examples } from '../../lib/verb.ts';
 
 export function registerMigrate(program: Command, context: Context): void {
-  const migrate = program.command('migrate').description('migrate a running ensemble from ZooKeeper to Corral, or back');
+  const migrate = program
+    .command('migrate')
+    .description('migrate a running ensemble from ZooKeeper to Corral, or back');
   const verb = (name: string, description: string): Command =>
     migrate
       .command(name)
@@ -18,8 +20,8 @@ export function registerMigrate(program: Command, context: Context): void {
   verb('plan', 'compare the settings, list the clients, and print the steps for each member').action(
     async (_: unknown, command: Command) => (await load()).plan(command.optsWithGlobals<Options>(), context),
   );
-  verb('status', 'show which software each member runs, and which member is next').action(async (_: unknown, command: Command) =>
-    (await load()).status(command.optsWithGlobals<Options>(), context),
+  verb('status', 'show which software each member runs, and which member is next').action(
+    async (_: unknown, command: Command) => (await load()).status(command.optsWithGlobals<Options>(), context),
   );
   verb('check', 'succeed only if the next member may be stopped now, or if all are migrated and healthy')
     .argument('[id]', 'fail unless this member is the next one')

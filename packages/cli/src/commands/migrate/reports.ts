@@ -3,7 +3,7 @@
 import { counted } from '@corral/protocol';
 import { tableText } from '../../lib/text-table.ts';
 import type { Report } from '../../lib/output.ts';
-import { shellWord } from '../../lib/shell-quote.ts';
+import { shellQuote } from '../../lib/shell-quote.ts';
 import { lines } from '../../lib/verb.ts';
 import { changes, clients, differences, features, nameOf, unknowable, unknowns } from './findings.ts';
 import type { ClientHost } from './findings.ts';
@@ -20,17 +20,17 @@ export function statusReport(facts: Facts, goal: Goal) {
     const { id, address, role, runs, version, lag } = member;
     return { id, address, role, runs, version, lag, step: left.includes(member) ? left.indexOf(member) + 1 : null };
   });
-  const against = obstacles(facts, goal);
+  const blockers = obstacles(facts, goal);
   const next = left.at(0);
-  const value = { to: goal.to, members, next: next?.id ?? null, obstacles: against, unknown: unknowns(facts.members) };
+  const value = { to: goal.to, members, next: next?.id ?? null, obstacles: blockers, unknown: unknowns(facts.members) };
   const cells = members.map(({ step, ...rest }) =>
     [...Object.values(rest), step ?? 'done'].map((cell) => String(cell ?? '-')),
   );
-  const verdict = against.length > 0 ? '' : next === undefined ? ' The move is complete.' : ` Next: ${nameOf(next)}.`;
+  const verdict = blockers.length > 0 ? '' : next === undefined ? ' The move is complete.' : ` Next: ${nameOf(next)}.`;
   const text = (): string =>
     tableText([['ID', 'ADDRESS', 'ROLE', 'RUNS', 'VERSION', 'LAG', 'STEP'], ...cells]) +
     lines(['', `${members.length - left.length} of ${members.length} members run ${goal.to}.${verdict}`]) +
-    section('Stop no member now:', against);
+    section('Stop no member now:', blockers);
   return { value, rows: members, text } satisfies Report;
 }
 
@@ -39,7 +39,7 @@ export function planReport(facts: Facts, goal: Goal, check: readonly string[]): 
   const status = statusReport(facts, goal);
   const { members } = facts;
   const command = (...words: string[]): string =>
-    ['corral migrate check', ...words, '--wait 5m', ...check.map(shellWord)].join(' ');
+    ['corral migrate check', ...words, '--wait 5m', ...check.map(shellQuote)].join(' ');
   // Print no steps while a member is unreachable: its address may be a wrong guess.
   const isComplete = members.every(({ state }) => state !== 'unreachable');
   const steps = (isComplete ? remaining(facts, goal) : []).map((member) => ({

@@ -1,11 +1,11 @@
 // The order of a migration, and what blocks its next step. Both derive from the live ensemble, so no state is stored
 // and a migration can be reversed at any time.
 
-import type { Facts, Make, Member } from './ensemble-status.ts';
+import type { Facts, Product, Member } from './ensemble-status.ts';
 import { differences, nameOf } from './findings.ts';
 
 export interface Goal {
-  readonly to: Make;
+  readonly to: Product;
   /** With --back, accept that sessions with Corral's passwords expire. */
   readonly mayExpireSessions: boolean;
 }
@@ -23,13 +23,13 @@ export function remaining({ members }: Facts, { to }: Goal): Member[] {
 
 /** The reasons why no member may be stopped now, or, after the last step, why the migration is not complete. */
 export function obstacles(facts: Facts, goal: Goal): string[] {
-  const unwell = [...facts.problems, ...facts.members.flatMap(ailments)];
-  if (unwell.length > 0) return unwell;
+  const unhealthy = [...facts.problems, ...facts.members.flatMap(healthProblems)];
+  if (unhealthy.length > 0) return unhealthy;
   const next = remaining(facts, goal).at(0);
   const lastVote = next?.type === 'participant' && (facts.quorum?.survives ?? 0) < 1;
   return [
     ...(lastVote ? ['the ensemble survives no failure, and stopping a voter is one: add voters first'] : []),
-    ...(goal.to === 'Corral' ? facts.members.flatMap(unfit) : wayBack(facts, goal)),
+    ...(goal.to === 'Corral' ? facts.members.flatMap(incompatibilities) : rollbackObstacles(facts, goal)),
     ...differences(facts.members)
       .filter(({ key }) => shared.includes(key))
       .map(({ text }) => `${text}; all members need the same value`),
@@ -39,7 +39,7 @@ export function obstacles(facts: Facts, goal: Goal): string[] {
 /** Settings that must match, or one member would accept writes that another rejects or cannot read. */
 const shared = ['jute.maxbuffer', 'extendedTypesEnabled'];
 
-function ailments(member: Member): string[] {
+function healthProblems(member: Member): string[] {
   const { id, state, role, isCaughtUp } = member;
   // Already reported in the `problems` of the ensemble.
   if (state !== 'serving') return [];
@@ -48,7 +48,7 @@ function ailments(member: Member): string[] {
   return isCaughtUp ? [] : [`${nameOf(member)} has not caught up with the leader`];
 }
 
-function unfit(member: Member): string[] {
+function incompatibilities(member: Member): string[] {
   if (member.runs !== 'ZooKeeper') return [];
   const version = /^3\.[89]\./.test(member.version ?? '')
     ? []
@@ -59,7 +59,7 @@ function unfit(member: Member): string[] {
   return [...version, ...refused];
 }
 
-function wayBack({ hasAccessRules, hasKeyedSessions }: Facts, { mayExpireSessions }: Goal): string[] {
+function rollbackObstacles({ hasAccessRules, hasKeyedSessions }: Facts, { mayExpireSessions }: Goal): string[] {
   const rules = 'there are access rules, which ZooKeeper cannot enforce: remove them with corral rm /zookeeper/access';
   const passwords =
     'ZooKeeper would expire the sessions that began at Corral: restart every member with session.passwords=either, ' +

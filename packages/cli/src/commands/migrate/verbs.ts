@@ -9,7 +9,7 @@ import { parseDuration } from '../../lib/values.ts';
 import { line, lines } from '../../lib/verb.ts';
 import type { GlobalOptions } from '../../connection/with-client.ts';
 import { nameOf } from './findings.ts';
-import { look } from './ensemble-status.ts';
+import { inspectEnsemble } from './ensemble-status.ts';
 import type { Facts } from './ensemble-status.ts';
 import { planReport, statusReport } from './reports.ts';
 import { obstacles, outOfTurn, remaining } from './steps.ts';
@@ -29,8 +29,8 @@ function goalOf({ back = false, expireSessions = false }: Options): Goal {
   return { to: back ? 'ZooKeeper' : 'Corral', mayExpireSessions: expireSessions };
 }
 
-async function lookAtEnsemble(goal: Goal, options: Options, context: Context): Promise<Facts> {
-  const facts = await look(goal.to, options.admin, options, context);
+async function requireEnsemble(goal: Goal, options: Options, context: Context): Promise<Facts> {
+  const facts = await inspectEnsemble(goal.to, options.admin, options, context);
   if (facts.members.every(({ role }) => role === 'standalone'))
     throw new ProblemsFound('this is a single server, which is replaced in place: see corral init --from');
   return facts;
@@ -44,7 +44,7 @@ function failIfUnreachable({ members }: Facts): void {
 
 export async function plan(options: Options, context: Context): Promise<void> {
   const goal = goalOf(options);
-  const facts = await lookAtEnsemble(goal, options, context);
+  const facts = await requireEnsemble(goal, options, context);
   failIfUnreachable(facts);
   if (facts.quorum === null)
     throw new ProblemsFound(`cannot plan without the member list: ${facts.problems.join('; ')}`);
@@ -61,7 +61,7 @@ export async function plan(options: Options, context: Context): Promise<void> {
 
 export async function status(options: Options, context: Context): Promise<void> {
   const goal = goalOf(options);
-  const facts = await lookAtEnsemble(goal, options, context);
+  const facts = await requireEnsemble(goal, options, context);
   failIfUnreachable(facts);
   await report(context, options.output, statusReport(facts, goal));
 }
@@ -74,18 +74,18 @@ export async function check(member: string | undefined, options: Options, contex
   const goal = goalOf(options);
   if (options.config !== undefined) await checkFile(options.config, context);
   const deadline = performance.now() + (options.wait === undefined ? 0 : parseDuration(options.wait));
-  for (let said = ''; ; await sleep(pollMs)) {
-    const facts = await lookAtEnsemble(goal, options, context);
+  for (let printed = ''; ; await sleep(pollMs)) {
+    const facts = await requireEnsemble(goal, options, context);
     if (id !== null && facts.quorum !== null && !facts.members.some((one) => one.id === id))
       throw new UsageError(`there is no server ${id}: corral migrate status lists the members`);
     const general = obstacles(facts, goal);
-    const against = general.length > 0 || id === null ? general : outOfTurn(id, facts, goal);
+    const blockers = general.length > 0 || id === null ? general : outOfTurn(id, facts, goal);
     const isMoved = facts.members.some((one) => one.id === id && one.runs === goal.to) && general.length === 0;
-    if (against.length === 0 || isMoved || performance.now() >= deadline)
-      return conclude(facts, goal, against, options, context);
-    const reasons = lines(against.map((reason) => `waiting: ${reason}`));
-    if (reasons !== said) context.stderr.write(reasons);
-    said = reasons;
+    if (blockers.length === 0 || isMoved || performance.now() >= deadline)
+      return conclude(facts, goal, blockers, options, context);
+    const reasons = lines(blockers.map((reason) => `waiting: ${reason}`));
+    if (reasons !== printed) context.stderr.write(reasons);
+    printed = reasons;
   }
 }
 
@@ -98,11 +98,11 @@ async function checkFile(file: string, context: Context): Promise<void> {
     throw new ProblemsFound([`Corral would not serve with ${file}:`, ...texts('problem')].join('\n  '));
 }
 
-async function conclude(facts: Facts, goal: Goal, against: string[], { output }: Options, context: Context) {
+async function conclude(facts: Facts, goal: Goal, blockers: string[], { output }: Options, context: Context) {
   failIfUnreachable(facts);
   const status = statusReport(facts, goal).value;
   const next = remaining(facts, goal).at(0);
-  const isSafe = against.length === 0;
+  const isSafe = blockers.length === 0;
   const verdict =
     next === undefined ? `every member runs ${goal.to} and has caught up` : `${nameOf(next)} may be stopped`;
   const unread = facts.members.filter(({ hasProperties }) => !hasProperties).map(nameOf);
@@ -110,7 +110,7 @@ async function conclude(facts: Facts, goal: Goal, against: string[], { output }:
     unread.length === 0
       ? ''
       : line(`not checked: the system properties of ${unread.join(', ')}; no AdminServer reported them`);
-  const text = (): string => (isSafe ? line(verdict) + caveat : lines(against.map((reason) => `! ${reason}`)));
-  await report(context, output, { value: { ...status, isSafe, obstacles: against }, text });
+  const text = (): string => (isSafe ? line(verdict) + caveat : lines(blockers.map((reason) => `! ${reason}`)));
+  await report(context, output, { value: { ...status, isSafe, obstacles: blockers }, text });
   if (!isSafe) throw new ProblemsFound('this step is not safe');
 }

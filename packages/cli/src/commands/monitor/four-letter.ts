@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
 import { report } from '../../lib/output.ts';
 import { examples } from '../../lib/verb.ts';
-import { askWord, failIfSilent, fieldsOf } from '../../admin-client/four-letter.ts';
+import { askWord, failIfUnanswered, fieldsOf } from '../../admin-client/four-letter.ts';
 import type { WordAnswer } from '../../admin-client/four-letter.ts';
 import { globalsOf } from '../../connection/with-client.ts';
 
@@ -17,15 +17,15 @@ export const wordCommand =
       .description(description)
       .action(async ({ admin }: { admin?: string }, command: Command) => {
         const globals = globalsOf(command);
-        const { answers, silent } = await askWord(word, globals, admin);
+        const { answers, failures } = await askWord(word, globals, admin);
         const rows = answers.map(({ server, text, json }) => ({ server, ...(json ?? fieldsOf(text!)) }));
-        const single = answers.length + silent.length === 1;
+        const single = answers.length + failures.length === 1;
         await report(context, globals.output, {
           value: rows,
           rows,
           text: () => answers.map((answer) => (single ? '' : `# ${answer.server}\n`) + asText(answer)).join(''),
         });
-        failIfSilent(silent, context);
+        failIfUnanswered(failures, context);
       });
     examples(asking, word, `${word} -s zk1,zk2,zk3`, `${word} --admin zk1:8080 -o json`);
   };

@@ -34,9 +34,9 @@ export function registerPing(program: Command, context: Context): void {
       const rows: Row[] = [];
       for (const endpoint of endpoints) rows.push(await ping(endpoint, count, globals));
       await report(context, globals.output, { value: rows, rows, text: () => tableText([head, ...rows.map(cells)]) });
-      const silent = rows.filter(({ problem }) => problem !== null).length;
-      const Failure = silent === rows.length ? AllUnreachable : ProblemsFound;
-      if (silent > 0) throw new Failure(`${silent} of ${rows.length} servers do not answer`);
+      const failed = rows.filter(({ problem }) => problem !== null).length;
+      const Failure = failed === rows.length ? AllUnreachable : ProblemsFound;
+      if (failed > 0) throw new Failure(`${failed} of ${rows.length} servers do not answer`);
     });
   examples(command, 'ping', 'ping -s zk1:2181,zk2:2181,zk3:2181 --count 100');
 }

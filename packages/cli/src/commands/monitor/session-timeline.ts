@@ -13,17 +13,17 @@ export interface Autopsy {
   readonly unheard: readonly { readonly at: string; readonly reason: string }[];
 }
 
-export function autopsyText({ id, verdict, end, views, unheard }: Autopsy): string {
+export function timelineText({ id, verdict, end, views, unheard }: Autopsy): string {
   const session = views.find((view) => view.session !== null)?.session;
   const visits = views
     .flatMap(({ server, visits: own }) => own.map((visit) => ({ server, ...visit })))
     .sort((a, b) => a.from - b.from);
-  const untold = views.reduce((sum, view) => sum + view.visitCount - view.visits.length, 0);
+  const omitted = views.reduce((sum, view) => sum + view.visitCount - view.visits.length, 0);
   const head = session && [
     `session ${id}, timeout ${durationText(session.timeoutMs)}, ${counted(session.ephemerals, 'ephemeral node')}`,
   ];
   const notes = [
-    ...(untold > 0 ? [`not shown: ${counted(untold, 'earlier connection')}`] : []),
+    ...(omitted > 0 ? [`not shown: ${counted(omitted, 'earlier connection')}`] : []),
     `asked: ${views.map(({ server, role }) => `${serverText(server)} (${role})`).join(', ')}`,
     ...unheard.map(({ at, reason }) => `no response: ${at}: ${reason}`),
   ];

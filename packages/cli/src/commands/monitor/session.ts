@@ -1,10 +1,10 @@
 import { endOf, onOwnClock, sessionView, verdictOf } from '@corral/api';
 import type { SessionView } from '@corral/api';
 import type { Command } from 'commander';
-import type { Heard } from '../../admin-client/http.ts';
-import { adminServers, askAsAdmin, failureOf, nobodyAnswered } from '../../admin-client/servers.ts';
+import type { AdminResult } from '../../admin-client/http.ts';
+import { adminServers, askAsAdmin, failureOf, allFailedError } from '../../admin-client/servers.ts';
 import { parseSession } from '../../lib/values.ts';
-import { autopsyText } from './session-timeline.ts';
+import { timelineText } from './session-timeline.ts';
 import type { Context } from '../../lib/context.ts';
 import { CodedError, UsageError } from '../../lib/exit-codes.ts';
 import { report } from '../../lib/output.ts';
@@ -47,23 +47,23 @@ export function registerSession(program: Command, context: Context): void {
 async function why(id: string, { admin }: Options, globals: GlobalOptions, context: Context): Promise<void> {
   const endpoints = await adminServers(admin, globals, 'all members');
   const byServer = new Map<string, SessionView>();
-  const failed: Heard[] = [];
+  const failed: AdminResult[] = [];
   await Promise.all(
     endpoints.map(async (endpoint) => {
       const askedAt = Date.now();
-      const heard = await askAsAdmin(endpoint, 'GET', `session?id=${id}`, globals);
-      const { data: view } = sessionView.safeParse(heard.answer?.view);
+      const result = await askAsAdmin(endpoint, 'GET', `session?id=${id}`, globals);
+      const { data: view } = sessionView.safeParse(result.answer?.view);
       // Two names may lead to the same server.
       if (view !== undefined)
         byServer.set(`${view.server} ${view.recordingSince}`, onOwnClock(view, askedAt, Date.now()));
-      else failed.push(heard);
+      else failed.push(result);
     }),
   );
-  if (byServer.size === 0) throw nobodyAnswered(failed);
+  if (byServer.size === 0) throw allFailedError(failed);
   const views = [...byServer.values()].sort((a, b) => a.server - b.server);
   const unheard = failed.map((one) => ({ at: one.at, reason: failureOf(one) }));
   const autopsy = { id, verdict: verdictOf(views), end: endOf(views) ?? null, views, unheard };
-  await report(context, globals.output, { value: autopsy, text: () => autopsyText(autopsy) });
+  await report(context, globals.output, { value: autopsy, text: () => timelineText(autopsy) });
   if (autopsy.verdict.reason === 'forgotten') throw new CodedError('NoNode', `no server remembers the session ${id}`);
 }
 
@@ -71,16 +71,16 @@ async function why(id: string, { admin }: Options, globals: GlobalOptions, conte
 async function end(id: string, { admin }: Options, globals: GlobalOptions, context: Context): Promise<void> {
   if (!(await confirmed(context, globals, `end the session ${id} and delete its ephemeral nodes`)))
     throw new UsageError('nothing was ended');
-  const failed: Heard[] = [];
+  const failed: AdminResult[] = [];
   for (const endpoint of await adminServers(admin, globals, 'all members')) {
-    const heard = await askAsAdmin(endpoint, 'POST', `end_session?id=${id}`, globals);
-    const ephemerals = heard.answer?.ephemerals;
+    const result = await askAsAdmin(endpoint, 'POST', `end_session?id=${id}`, globals);
+    const ephemerals = result.answer?.ephemerals;
     if (typeof ephemerals === 'number')
       return report(context, globals.output, {
         value: { id, ephemerals },
         text: () => line(`ended ${id}, and deleted ${counted(ephemerals, 'ephemeral node')}`),
       });
-    failed.push(heard);
+    failed.push(result);
   }
-  throw nobodyAnswered(failed);
+  throw allFailedError(failed);
 }

@@ -5,7 +5,7 @@ import { tableText } from '../../lib/text-table.ts';
 import type { Context } from '../../lib/context.ts';
 import { report } from '../../lib/output.ts';
 import { examples } from '../../lib/verb.ts';
-import { askWord, failIfSilent } from '../../admin-client/four-letter.ts';
+import { askWord, failIfUnanswered } from '../../admin-client/four-letter.ts';
 import { globalsOf } from '../../connection/with-client.ts';
 
 export function registerSessions(program: Command, context: Context): void {
@@ -15,10 +15,10 @@ export function registerSessions(program: Command, context: Context): void {
     .description('list client connections and their sessions')
     .action(async ({ admin }: { admin?: string }, command: Command) => {
       const globals = globalsOf(command);
-      const { answers, silent } = await askWord('cons', globals, admin);
+      const { answers, failures } = await askWord('cons', globals, admin);
       const rows = answers.flatMap(connectionsOf);
       await report(context, globals.output, { value: rows, rows, text: () => tableText([head, ...rows.map(cells)]) });
-      failIfSilent(silent, context);
+      failIfUnanswered(failures, context);
     });
   examples(command, 'sessions', 'sessions --admin zk1:8080 -o json');
 }

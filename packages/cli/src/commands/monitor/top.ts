@@ -53,12 +53,12 @@ export function registerTop(program: Command, context: Context): void {
       const count = flags.count === undefined ? (isScreen ? Infinity : 1) : parseCount(flags.count);
       const samples = new Map<string, Sample>();
       await untilQuit(isScreen ? context.terminal : undefined, context.interrupted(), async (signal) => {
-        for (let looks = 1; !signal.aborted; looks++) {
-          const rows = await Promise.all(endpoints.map((endpoint) => look(endpoint, globals.timeout, samples)));
+        for (let round = 1; !signal.aborted; round++) {
+          const rows = await Promise.all(endpoints.map((endpoint) => sampleServer(endpoint, globals.timeout, samples)));
           if (isScreen) context.stdout.write(`${clearScreen}${new Date().toISOString()}   q quits\n\n`);
           const text = () => tableText([head, ...rows.map(cells)]);
           await report(context, globals.output, { value: rows, rows, text });
-          if (looks >= count) return failIfDown(rows);
+          if (round >= count) return failIfDown(rows);
           await pause(everyMs, signal);
         }
       });
@@ -71,12 +71,12 @@ function failIfDown(rows: readonly Row[]): void {
 }
 
 const clearScreen = `${control('[H')}${control('[2J')}`;
-const askMsMax = 2000;
+const queryTimeoutMs = 2000;
 const down = { zxid: null, clients: null, received: null, sent: null, queued: null, latency: null, nodes: null };
 
-async function look(endpoint: Endpoint, timeout: number, samples: Map<string, Sample>): Promise<Row> {
+async function sampleServer(endpoint: Endpoint, timeout: number, samples: Map<string, Sample>): Promise<Row> {
   const server = formatHostPort(endpoint);
-  const text = await fourLetterWord('srvr', endpoint, Math.min(timeout, askMsMax)).catch(() => null);
+  const text = await fourLetterWord('srvr', endpoint, Math.min(timeout, queryTimeoutMs)).catch(() => null);
   if (text === null) return { server, role: 'unreachable', ...down };
   const fields = fieldsOf(text);
   if (fields['Mode'] === undefined) return { server, role: 'not serving', ...down };

@@ -4,7 +4,7 @@ import type { Answer } from '../../admin-client/http.ts';
 import type { Context } from '../../lib/context.ts';
 import { report } from '../../lib/output.ts';
 import { examples, lines } from '../../lib/verb.ts';
-import { askWord, failIfSilent } from '../../admin-client/four-letter.ts';
+import { askWord, failIfUnanswered } from '../../admin-client/four-letter.ts';
 import type { WordAnswer } from '../../admin-client/four-letter.ts';
 import { globalsOf } from '../../connection/with-client.ts';
 
@@ -21,13 +21,13 @@ export function registerWatchers(program: Command, context: Context): void {
     .description('list watched paths and their sessions, most watched first')
     .action(async ({ admin }: { admin?: string }, command: Command) => {
       const globals = globalsOf(command);
-      const { answers, silent } = await askWord(admin === undefined ? 'wchp' : 'watches_by_path', globals, admin);
+      const { answers, failures } = await askWord(admin === undefined ? 'wchp' : 'watches_by_path', globals, admin);
       const rows = answers
         .flatMap(rowsOf)
         .toSorted((a, b) => b.sessions.length - a.sessions.length || (a.path < b.path ? -1 : 1));
       const text = () => lines(rows.map(({ path, sessions }) => `${path}  ${sessions.join(' ')}`));
       await report(context, globals.output, { value: rows, rows, text });
-      failIfSilent(silent, context);
+      failIfUnanswered(failures, context);
     });
   examples(command, 'watchers', 'watchers --admin zk1:8080');
 }

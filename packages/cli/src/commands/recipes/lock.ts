@@ -4,7 +4,7 @@ import type { Context } from '../../lib/context.ts';
 import { endWith, runHeld, waitFor, whileConnected } from './run-while-held.ts';
 import { CodedError } from '../../lib/exit-codes.ts';
 import { report } from '../../lib/output.ts';
-import { shellWord } from '../../lib/shell-quote.ts';
+import { shellQuote } from '../../lib/shell-quote.ts';
 import { examples, lines } from '../../lib/verb.ts';
 import { globalsOf } from '../../connection/with-client.ts';
 
@@ -45,7 +45,7 @@ export function registerLock(program: Command, context: Context): void {
             ? await mutex.tryAcquire()
             : await waitFor(context, flags.wait, (signal) => mutex.acquire({ signal }));
         if (held === null)
-          throw new CodedError('NodeExists', `${path} is taken; corral lock ${shellWord(path)} --list shows by whom`);
+          throw new CodedError('NodeExists', `${path} is taken; corral lock ${shellQuote(path)} --list shows by whom`);
         try {
           return await runHeld(child, held, path, context);
         } finally {

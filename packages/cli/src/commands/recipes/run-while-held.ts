@@ -52,8 +52,7 @@ export async function waitFor<T>(
     return await work(AbortSignal.any([interrupted, ...limit]));
   } catch (error) {
     if (interrupted.aborted) throw new ChildEnded(interruptedCode(interrupted));
-    if (limit.some(({ aborted }) => aborted))
-      throw new CodedError('OperationTimeout', `timed out after ${wait!}`);
+    if (limit.some(({ aborted }) => aborted)) throw new CodedError('OperationTimeout', `timed out after ${wait!}`);
     throw error;
   }
 }

@@ -29,7 +29,8 @@ export function registerSemaphore(program: Command, context: Context): void {
       const globals = globalsOf(command);
       if (flags.list !== true) commandOf(child, ', or --list to see who has permits');
       const [permits, take] = [parseCount(flags.permits), parseCount(flags.take)];
-      if (take < 1 || take > permits) throw new UsageError(`--take ${take}: expected 1 to ${permits}, the number of permits`);
+      if (take < 1 || take > permits)
+        throw new UsageError(`--take ${take}: expected 1 to ${permits}, the number of permits`);
       const { semaphore } = await import('@corral/recipes');
       const code = await whileConnected(globals, context, async ({ client }) => {
         const shared = semaphore(client, path, { permits });

@@ -40,7 +40,7 @@ export function registerAccess(program: Command, context: Context): void {
       .description(description)
       .option('-n, --dry-run', 'print the rules as they would be, and change nothing')
       .option('--force', 'apply the change even if it locks you out of the rules')
-      .action((...args: unknown[]) => carryOut(context, args.at(-1) as Command, edit));
+      .action((...args: unknown[]) => applyEdit(context, args.at(-1) as Command, edit));
   access
     .command('list')
     .description('list the roles, with their members and rules')
@@ -135,7 +135,7 @@ function permsOf(words: string): number {
   );
 }
 
-async function carryOut(context: Context, command: Command, edit: Edit): Promise<void> {
+async function applyEdit(context: Context, command: Command, edit: Edit): Promise<void> {
   const { dryRun = false, force = false, passwordEnv } = command.opts<Flags>();
   const password = passwordEnv === undefined ? undefined : passwordIn(context, passwordEnv);
   const change: Change = (before) => ({
@@ -143,7 +143,7 @@ async function carryOut(context: Context, command: Command, edit: Edit): Promise
     ...(force && { allowLockOut: true }),
   });
   const next = await withClient(globalsOf(command), 'one command', (task) =>
-    (dryRun ? rehearse : changeRules)(task, change),
+    (dryRun ? previewRules : changeRules)(task, change),
   );
   if (dryRun) await list(context, command, next);
   else
@@ -163,7 +163,7 @@ function warningsOf(document: AccessDocument): string[] {
 }
 
 /** A dry run. Predicts a lockout from the identity names that whoAmI returns. */
-async function rehearse(task: Task, change: Change): Promise<AccessDocument> {
+async function previewRules(task: Task, change: Change): Promise<AccessDocument> {
   const next = change((await readRules(task)).document);
   encodeRules(next);
   if (!next.enabled || next.allowLockOut === true) return next;

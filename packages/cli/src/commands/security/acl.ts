@@ -3,7 +3,7 @@ import type { Acl, AclName } from '@corral/client';
 import { perms } from '@corral/protocol';
 import { aclEntryText, aclJson, aclNames, digestId, parseAclText, parseEntry } from '../../nodes/acl-text.ts';
 import type { Context } from '../../lib/context.ts';
-import { isOwn } from '../../nodes/subtree.ts';
+import { isSystemPath } from '../../nodes/subtree.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
 import { countingChanges } from '../../lib/progress.ts';
 import { report } from '../../lib/output.ts';
@@ -50,7 +50,10 @@ export function registerAcl(program: Command, context: Context): void {
     .argument('<user:password>')
     .option('--algorithm <name>', 'the DigestAuthenticationProvider.digestAlg of the servers, if it is not SHA1')
     .description('print the digest id of a user, for use in ACLs')
-    .option('--password-env <variable>', 'environment variable that holds the password; the argument is then only the user')
+    .option(
+      '--password-env <variable>',
+      'environment variable that holds the password; the argument is then only the user',
+    )
     .action(async (user: string, { passwordEnv, algorithm }: HashFlags, command: Command) => {
       if (passwordEnv !== undefined && user.includes(':'))
         throw new UsageError('with --password-env, give only the user');
@@ -83,8 +86,7 @@ function changing(acl: Command, name: string, description: string, change: (befo
       await withClient(globalsOf(command), 'one command', async ({ client, call }) => {
         const { acl: before, stat } = await client.getAcl(path, call);
         const after = change([...before], rule);
-        if (after.length === 0)
-          throw new UsageError('cannot remove the last entry: an ACL must not be empty');
+        if (after.length === 0) throw new UsageError('cannot remove the last entry: an ACL must not be empty');
         checkAdminHashes(after);
         await client.setAcl(path, after, { version: stat.aversion, ...call });
       });
@@ -136,7 +138,7 @@ async function checkedPaths(task: Task, top: string, acl: AclName | Acl[], conte
     if (code === undefined) return true;
     // /zookeeper/config is read-only, and must not block a change of the whole tree.
     const isProtected =
-      task.client.fullPath(top) === '/' && isOwn(path) && (code === 'NoAuth' || code === 'BadArguments');
+      task.client.fullPath(top) === '/' && isSystemPath(path) && (code === 'NoAuth' || code === 'BadArguments');
     if (code !== 'NoNode' && !isProtected) throw refusal({ op: 'setACL', path }, code);
     warn(context, `skipped ${path}: ${code}`);
     return false;

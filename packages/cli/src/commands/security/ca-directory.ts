@@ -10,7 +10,7 @@ import { createAuthority, isRevoked, issue, keyStoreOf, revocationList } from '@
 import type { CertificateRequest, Credentials } from '@corral/server/authority';
 import { UsageError } from '../../lib/exit-codes.ts';
 import { decodePem } from '../../lib/user-input.ts';
-import { writeWhole } from '../../lib/atomic-file.ts';
+import { writeAtomically } from '../../lib/atomic-file.ts';
 
 export const readPem = (file: string): string => decodePem(file, readFileSync(file));
 
@@ -21,7 +21,7 @@ const secret = { mode: 0o600 };
 const isName = (name: string): boolean =>
   /^\w[\w.@-]{0,63}$/.test(name) && !Object.values(own).includes(`${name.toLowerCase()}.pem`);
 
-export class CertificateFolder {
+export class CaDirectory {
   readonly #dir: string;
   readonly caFile: string;
   readonly crlFile: string;
@@ -40,9 +40,9 @@ export class CertificateFolder {
     if (this.exists) throw new UsageError(`${this.#dir} has an authority already; use another --dir for a new one`);
     const authority = await createAuthority(days);
     await mkdir(this.#dir, { recursive: true });
-    await writeWhole(join(this.#dir, own.key), authority.key, secret);
-    await writeWhole(this.caFile, authority.cert);
-    await writeWhole(this.crlFile, await revocationList(authority, []));
+    await writeAtomically(join(this.#dir, own.key), authority.key, secret);
+    await writeAtomically(this.caFile, authority.cert);
+    await writeAtomically(this.crlFile, await revocationList(authority, []));
   }
 
   /** The names that have a key store in this directory. */
@@ -71,7 +71,7 @@ export class CertificateFolder {
     const hosts = (request.hosts ?? []).map((host) => host.replace(/\.$|%.*/, ''));
     const credentials = await issue(this.#authority(), { ...request, hosts });
     await appendFile(join(this.#dir, own.issued), credentials.cert);
-    await writeWhole(file, keyStoreOf(credentials), secret);
+    await writeAtomically(file, keyStoreOf(credentials), secret);
     return file;
   }
 
@@ -79,7 +79,7 @@ export class CertificateFolder {
   async revoke(name: string): Promise<void> {
     const certs = this.#issuedTo(name).map(String);
     const list = await revocationList(this.#authority(), certs, readPem(this.crlFile));
-    await writeWhole(this.crlFile, list);
+    await writeAtomically(this.crlFile, list);
     await rm(this.fileOf(name), { force: true });
   }
 

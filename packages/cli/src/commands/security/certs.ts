@@ -4,11 +4,11 @@ import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { daysUntil, hostsOf, readCertificates, subjectOf, warningDays } from '@corral/server';
 import type { Command } from 'commander';
-import type { CertificateFolder } from './ca-directory.ts';
+import type { CaDirectory } from './ca-directory.ts';
 import type { Context } from '../../lib/context.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
 import { report } from '../../lib/output.ts';
-import { shellWord } from '../../lib/shell-quote.ts';
+import { shellQuote } from '../../lib/shell-quote.ts';
 import { confirmed, counted, examples, lines } from '../../lib/verb.ts';
 import { globalsOf } from '../../connection/with-client.ts';
 
@@ -21,7 +21,7 @@ interface Flags {
 
 /** Resolves to the files whose certificates are shown. */
 type Verb = (
-  folder: CertificateFolder,
+  directory: CaDirectory,
   names: readonly string[],
   flags: Flags,
   command: Command,
@@ -33,17 +33,17 @@ export function registerCerts(program: Command, context: Context): void {
     const command = certs.command(usage).description(description);
     return command.option('--dir <dir>', 'directory of the certificate authority', 'certs').action(async () => {
       const flags = command.opts<Flags>();
-      const { CertificateFolder } = await import('./ca-directory.ts');
-      const folder = new CertificateFolder(flags.dir);
-      await show(folder, await run(folder, command.args, flags, command), command, context);
+      const { CaDirectory } = await import('./ca-directory.ts');
+      const directory = new CaDirectory(flags.dir);
+      await show(directory, await run(directory, command.args, flags, command), command, context);
     });
   };
   verb(
     'init',
     'create an authority: ca.pem is the trust store, ca.key signs and stays secret',
-    async (folder, _, { days }) => {
-      await folder.create(parseDays(days));
-      return [folder.caFile];
+    async (directory, _, { days }) => {
+      await directory.create(parseDays(days));
+      return [directory.caFile];
     },
   ).option('--days <n>', 'validity in days', '3650');
   verb('issue <name>', 'write the key store <name>.pem, for the identity x509:CN=<name>', issue)
@@ -55,17 +55,19 @@ export function registerCerts(program: Command, context: Context): void {
   verb(
     'revoke <name>',
     'add all certificates of a holder to crl.pem, and delete its key store',
-    async (folder, [name], _, command) => {
+    async (directory, [name], _, command) => {
       if (!(await confirmed(context, globalsOf(command), `Revoke the certificates of ${name}`))) return [];
-      await folder.revoke(name);
+      await directory.revoke(name);
       context.stderr.write(
-        `revoked, and ${folder.fileOf(name)} deleted: servers that have ${folder.crlFile} as their crl.location refuse new connections of ${name}\n`,
+        `revoked, and ${directory.fileOf(name)} deleted: servers that have ${directory.crlFile} as their crl.location refuse new connections of ${name}\n`,
       );
       return [];
     },
   );
-  verb('inspect [files...]', 'show the certificates in --dir, or of PEM, PKCS12 and JKS files', (folder, files) =>
-    Promise.resolve(files.length > 0 ? files : [folder.caFile, ...folder.names().map((name) => folder.fileOf(name))]),
+  verb('inspect [files...]', 'show the certificates in --dir, or of PEM, PKCS12 and JKS files', (directory, files) =>
+    Promise.resolve(
+      files.length > 0 ? files : [directory.caFile, ...directory.names().map((name) => directory.fileOf(name))],
+    ),
   ).option('--password-env <variable>', 'environment variable that holds the password of the files');
   examples(
     certs,
@@ -79,17 +81,19 @@ export function registerCerts(program: Command, context: Context): void {
   );
 }
 
-const issue: Verb = async (folder, [name], { hosts, days }) => {
-  if (existsSync(folder.fileOf(name)))
-    throw new UsageError(`${folder.fileOf(name)} exists already; corral certs renew ${shellWord(name)} replaces it`);
-  return [await folder.issue({ name, hosts: parseHosts(hosts) ?? [], days: parseDays(days) })];
+const issue: Verb = async (directory, [name], { hosts, days }) => {
+  if (existsSync(directory.fileOf(name)))
+    throw new UsageError(
+      `${directory.fileOf(name)} exists already; corral certs renew ${shellQuote(name)} replaces it`,
+    );
+  return [await directory.issue({ name, hosts: parseHosts(hosts) ?? [], days: parseDays(days) })];
 };
 
-const renew: Verb = async (folder, names, { hosts, days }) => {
+const renew: Verb = async (directory, names, { hosts, days }) => {
   if (hosts !== undefined && names.length !== 1)
     throw new UsageError('--hosts is for one certificate: corral certs renew NAME --hosts a,b');
-  const requests = (names.length > 0 ? names : folder.names()).map((name) => {
-    const old = folder.certificateOf(name);
+  const requests = (names.length > 0 ? names : directory.names()).map((name) => {
+    const old = directory.certificateOf(name);
     // Certificates are backdated by one day.
     const daysBefore = Math.max(1, daysUntil(Date.parse(old.validTo), Date.parse(old.validFrom)) - 1);
     return {
@@ -99,7 +103,7 @@ const renew: Verb = async (folder, names, { hosts, days }) => {
     };
   });
   const files: string[] = [];
-  for (const request of requests) files.push(await folder.issue(request));
+  for (const request of requests) files.push(await directory.issue(request));
   return files;
 };
 
@@ -119,7 +123,7 @@ function parseHosts(text: string | undefined): string[] | undefined {
 }
 
 async function show(
-  folder: CertificateFolder,
+  directory: CaDirectory,
   files: readonly string[],
   command: Command,
   context: Context,
@@ -134,7 +138,7 @@ async function show(
       hosts: hostsOf(certificate),
       expires: new Date(certificate.validTo).toISOString(),
       daysLeft: daysUntil(Date.parse(certificate.validTo), Date.now()),
-      revoked: folder.hasRevoked(certificate),
+      revoked: directory.hasRevoked(certificate),
     })),
   );
   const textOf = ({ file, subject, hosts, expires, daysLeft, revoked }: (typeof rows)[number]): string => {

@@ -10,7 +10,7 @@ import { report } from '../../lib/output.ts';
 import { decodeFile } from '../../lib/user-input.ts';
 import { passwordIn } from '../../lib/values.ts';
 import { examples, lines } from '../../lib/verb.ts';
-import { writeWhole } from '../../lib/atomic-file.ts';
+import { writeAtomically } from '../../lib/atomic-file.ts';
 import { globalsOf } from '../../connection/with-client.ts';
 
 interface Flags {
@@ -52,5 +52,5 @@ export function registerUsers(program: Command, context: Context): void {
 async function replaceUser(file: string, name: string, line: string): Promise<void> {
   const before = existsSync(file) ? (decodeFile(file, readFileSync(file)).match(/.+/g) ?? []) : [];
   const others = before.filter((other) => !other.trim().startsWith(`${name}:`));
-  await writeWhole(file, [...others, line].join('\n'), { mode: 0o600 });
+  await writeAtomically(file, [...others, line].join('\n'), { mode: 0o600 });
 }

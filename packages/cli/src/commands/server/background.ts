@@ -9,7 +9,7 @@ export interface Launched {
   /** Null while the process is running. */
   readonly exitCode: () => number | null;
   /** The spawn error, if any, and the last lines of output. */
-  readonly lastWords: () => string;
+  readonly logTail: () => string;
 }
 
 interface LaunchOptions {
@@ -38,8 +38,7 @@ export function launch([command, ...args]: readonly string[], { cwd, env, log, p
   if (child.pid !== undefined) writeFileSync(pidFile, `${child.pid}\n`);
   return {
     exitCode: () => (failure === '' ? (child.exitCode ?? (child.signalCode === null ? null : 1)) : 1),
-    lastWords: () =>
-      `${failure}${readFileSync(log).subarray(before).toString().split('\n').slice(-wordsMax).join('\n')}`,
+    logTail: () => `${failure}${readFileSync(log).subarray(before).toString().split('\n').slice(-wordsMax).join('\n')}`,
   };
 }
 

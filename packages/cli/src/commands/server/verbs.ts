@@ -28,12 +28,12 @@ const pollMs = 100;
 /** A process that is still alive after this time counts as started; it may still be loading data. */
 const startMsMax = 10_000;
 const stopMsMax = 60_000;
-const askMs = 3000;
+const queryMs = 3000;
 
 export async function runVerb(verb: Exclude<Verb, 'start-foreground'>, service: Service): Promise<number> {
   const { argv, command, cwd, context } = service;
-  if (verb === 'version') return say(context, `Corral, version ${version}`);
-  if (verb === 'print-cmd') return say(context, [...command, 'server', ...argv].map(quoted).join(' '));
+  if (verb === 'version') return print(context, `Corral, version ${version}`);
+  if (verb === 'print-cmd') return print(context, [...command, 'server', ...argv].map(quoted).join(' '));
   let loaded: LoadedConfig;
   try {
     loaded = loadConfig({ argv, env: context.env, cwd });
@@ -51,7 +51,7 @@ export async function runVerb(verb: Exclude<Verb, 'start-foreground'>, service: 
   return start(loaded.config, service);
 }
 
-function say({ stdout }: Service['context'], text: string): number {
+function print({ stdout }: Service['context'], text: string): number {
   stdout.write(`${text}\n`);
   return exitCodes.ok;
 }
@@ -105,11 +105,11 @@ async function start(config: Config, service: Service): Promise<number> {
   }
   if (server.exitCode() === null) {
     context.stderr.write(`log: ${log}\n`);
-    return say(context, 'STARTED');
+    return print(context, 'STARTED');
   }
   removePid(pidFileOf(config, service));
   context.stdout.write('FAILED TO START\n');
-  context.stderr.write(`${server.lastWords()}see ${log} for the full log\n`);
+  context.stderr.write(`${server.logTail()}see ${log} for the full log\n`);
   return exitCodes.failed;
 }
 
@@ -120,10 +120,12 @@ async function stop(config: Config, service: Service): Promise<number> {
   const found = await running(config, service);
   if (found === null) {
     const old = readPid(file);
-    const stranger =
-      old !== undefined && isAlive(old) ? `; process ${old}, which that file names, is not the server of this data directory` : '';
+    const staleNote =
+      old !== undefined && isAlive(old)
+        ? `; process ${old}, which that file names, is not the server of this data directory`
+        : '';
     removePid(file);
-    return say(context, `no zookeeper to stop (could not find a process of ${file})${stranger}`);
+    return print(context, `no zookeeper to stop (could not find a process of ${file})${staleNote}`);
   }
   const advice = 'stop it where it was started: its container, its service manager, its program';
   if (found === 'unnamed') {
@@ -152,16 +154,16 @@ async function stop(config: Config, service: Service): Promise<number> {
     return exitCodes.failed;
   }
   removePid(file);
-  return say(context, 'STOPPED');
+  return print(context, 'STOPPED');
 }
 
-const answers = (config: Config): Promise<string | undefined> => askSrvr(config, askMs).catch(() => undefined);
+const answers = (config: Config): Promise<string | undefined> => askSrvr(config, queryMs).catch(() => undefined);
 
 async function status(config: Config, context: Service['context']): Promise<number> {
   const { host, port, isSecure } = portOf(config);
   context.stdout.write(`Client port found: ${port}. Client address: ${host}. Client SSL: ${isSecure}.\n`);
   const mode = /^Mode: .*$/m.exec((await answers(config)) ?? '')?.[0];
-  if (mode !== undefined) return say(context, mode);
-  say(context, 'Error contacting service. It is probably not running.');
+  if (mode !== undefined) return print(context, mode);
+  print(context, 'Error contacting service. It is probably not running.');
   return exitCodes.failed;
 }

@@ -15,14 +15,14 @@ export function parseZkServer(
   words: readonly string[],
   env: Readonly<Record<string, string | undefined>>,
 ): ZkServerLine | undefined {
-  const [folder, rest] = words[0] === '--config' ? [words[1], words.slice(2)] : [env['ZOOCFGDIR'], words];
+  const [directory, rest] = words[0] === '--config' ? [words[1], words.slice(2)] : [env['ZOOCFGDIR'], words];
   const verb = verbs.find((known) => known === rest[0]);
-  if (verb === undefined || (words[0] === '--config' && folder === undefined)) return undefined;
+  if (verb === undefined || (words[0] === '--config' && directory === undefined)) return undefined;
   const [, given, ...more] = rest;
   if (given?.startsWith('-')) return { verb, argv: rest.slice(1) };
   const name = given ?? env['ZOOCFG'] ?? 'zoo.cfg';
-  const inFolder = folder === undefined ? undefined : join(folder, name);
-  const file = inFolder !== undefined && (given === undefined || !existsSync(given)) ? inFolder : given;
+  const inDirectory = directory === undefined ? undefined : join(directory, name);
+  const file = inDirectory !== undefined && (given === undefined || !existsSync(given)) ? inDirectory : given;
   return { verb, argv: file === undefined ? more : [file, ...more] };
 }
 

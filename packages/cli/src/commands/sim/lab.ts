@@ -22,7 +22,7 @@ export async function playLab(boot: string, context: Context): Promise<void> {
   const lab = new Lab(boot);
   const checkpoints: number[] = [];
   const print = (lines: readonly string[]): void => lines.forEach((line) => stdout.write(`    ${line}\n`));
-  const carryOut = (line: string): void => {
+  const execute = (line: string): void => {
     const [, word, count = '1'] = /^(back|state|help)(?: (\d+))?$/.exec(line) ?? [];
     if (word === 'help') stdout.write(`${help}\n`);
     else if (word === 'state') stdout.write(`${describe(lab)}\n`);
@@ -45,7 +45,7 @@ export async function playLab(boot: string, context: Context): Promise<void> {
     if (input === undefined) stdout.write(`> ${line}\n`);
     if (line.trim() === 'quit') break;
     try {
-      carryOut(line.trim());
+      execute(line.trim());
     } catch (error) {
       if (!(error instanceof ScenarioError)) throw error;
       context.stderr.write(`${error.message}\n`);
@@ -58,8 +58,8 @@ export async function playLab(boot: string, context: Context): Promise<void> {
 /** Steps until an event produces output. */
 function next(lab: Lab): readonly string[] {
   for (let events = 0; events < quietEventsMax; events++) {
-    const told = lab.step();
-    if (told.length > 0) return told;
+    const output = lab.step();
+    if (output.length > 0) return output;
   }
   return ['nothing new: only heartbeats'];
 }

@@ -26,7 +26,7 @@ import { UsageError } from '../../lib/exit-codes.ts';
 import { playLab } from './lab.ts';
 import { decodeFile } from '../../lib/user-input.ts';
 import { examples } from '../../lib/verb.ts';
-import { writeWhole } from '../../lib/atomic-file.ts';
+import { writeAtomically } from '../../lib/atomic-file.ts';
 
 interface SimOptions {
   readonly seed?: number;
@@ -50,9 +50,7 @@ const simulatorWith = async (defects: readonly string[]): Promise<Simulator> =>
 export function registerSim(program: Command, context: Context): void {
   const command = program
     .command('sim')
-    .description(
-      'simulate an ensemble under faults, checking all invariants after every event',
-    )
+    .description('simulate an ensemble under faults, checking all invariants after every event')
     .option('--seed <number>', 'seed of the random run', parseSeed)
     .addOption(
       new Option(
@@ -109,9 +107,9 @@ async function playScenario(file: string, { html, defect }: SimOptions, context:
   // The hash goes to stderr, so that the transcript is stable under small timing changes.
   context.stderr.write(`trace hash ${trace}\n`);
   if (recording !== undefined)
-    await writeWhole(
+    await writeAtomically(
       html!,
-      diagramPage((say) => scenarioDiagram(basename(name), recording, say)),
+      diagramPage((localize) => scenarioDiagram(basename(name), recording, localize)),
     );
   if (isCaught) return;
   if (failure !== undefined) throw new Error(`${name}: ${failure}`);

@@ -8,7 +8,7 @@ import type { Context } from '../../lib/context.ts';
 import { ProblemsFound, UsageError } from '../../lib/exit-codes.ts';
 import { progress } from '../../lib/progress.ts';
 import { report } from '../../lib/output.ts';
-import { shellWord } from '../../lib/shell-quote.ts';
+import { shellQuote } from '../../lib/shell-quote.ts';
 import { counted, examples, lines } from '../../lib/verb.ts';
 import { globalsOf } from '../../connection/with-client.ts';
 import type { GlobalOptions } from '../../connection/with-client.ts';
@@ -54,7 +54,7 @@ async function importZk(
   if (plan.copies.length === 0)
     throw new UsageError(`${from.dataDir} holds no data of ZooKeeper: no version-2 with files`);
   if (!starts) {
-    const what = `corral doctor --data-dir ${shellWord(from.dataDir)} shows the details`;
+    const what = `corral doctor --data-dir ${shellQuote(from.dataDir)} shows the details`;
     throw new ProblemsFound(
       `no server could start on ${from.dataDir}: ${refused?.problem ?? 'it is damaged'}; ${what}`,
     );
@@ -84,6 +84,6 @@ async function importZk(
   // A standalone server refuses to start on the data of an ensemble member.
   const next = plan.copies.some(({ to: file }) => file.endsWith('currentEpoch'))
     ? `dataDir=${to.dataDir} in the zoo.cfg of this member; for a standalone server, delete currentEpoch and acceptedEpoch in the copy`
-    : `corral server --data-dir ${shellWord(to.dataDir)}, or dataDir=${to.dataDir} in zoo.cfg`;
+    : `corral server --data-dir ${shellQuote(to.dataDir)}, or dataDir=${to.dataDir} in zoo.cfg`;
   context.stderr.write(`next: ${next}\n`);
 }

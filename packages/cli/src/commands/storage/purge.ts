@@ -31,7 +31,8 @@ export function registerPurge(program: Command, context: Context): void {
     .action(async (dataDir: string, flags: PurgeFlags, command: Command) => {
       const globals = globalsOf(command);
       const keep = parseCount(flags.keep);
-      if (keep < keepMin) throw new UsageError(`--keep must be at least ${keepMin}: a snapshot may turn out to be damaged`);
+      if (keep < keepMin)
+        throw new UsageError(`--keep must be at least ${keepMin}: a snapshot may turn out to be damaged`);
       const { dataLogDir } = existing({ dataDir, dataLogDir: flags.dataLogDir });
       const dirs = { snapDir: path.join(dataDir, 'version-2'), logDir: path.join(dataLogDir ?? dataDir, 'version-2') };
       checkSameServer(dirs.snapDir, dirs.logDir);

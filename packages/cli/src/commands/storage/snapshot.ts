@@ -7,7 +7,7 @@ import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
 import { ProblemsFound, UsageError } from '../../lib/exit-codes.ts';
 import { showDifferences } from '../../transfer/differences.ts';
-import { filePlace } from '../../transfer/tree-source.ts';
+import { fileSource } from '../../transfer/tree-source.ts';
 import { progress } from '../../lib/progress.ts';
 import { aclOf, lifetimeOf, ownerOf, pathOf } from '../../transfer/snapshot-nodes.ts';
 import { report } from '../../lib/output.ts';
@@ -65,7 +65,7 @@ export function registerSnapshot(program: Command, context: Context): void {
     .description('compare two snapshots; exit with 1 if they differ')
     .option('--acl', 'also compare ACLs')
     .action((a: string, b: string, flags: { acl?: boolean }, command: Command) =>
-      showDifferences(filePlace(a), filePlace(b), flags, globalsOf(command), context),
+      showDifferences(fileSource(a), fileSource(b), flags, globalsOf(command), context),
     );
   examples(
     snapshot,
@@ -78,7 +78,7 @@ export function registerSnapshot(program: Command, context: Context): void {
   );
 }
 
-async function asking(admin: string | undefined, globals: GlobalOptions, context: Context) {
+async function adminRequest(admin: string | undefined, globals: GlobalOptions, context: Context) {
   const [{ serversOf }, { authorizationOf }, { adminServers }] = await Promise.all([
     import('../../connection/servers.ts'),
     import('../../admin-client/http.ts'),
@@ -99,7 +99,10 @@ async function save(
   const { saveSnapshot } = await import('../../admin-client/snapshots.ts');
   const shown = progress(context, 'bytes');
   try {
-    const saved = await saveSnapshot(await asking(admin, globals, context), file, { replace: force, progress: shown });
+    const saved = await saveSnapshot(await adminRequest(admin, globals, context), file, {
+      replace: force,
+      progress: shown,
+    });
     const text = () => `${saved.file}\n`;
     await report(context, globals.output, { value: saved, text });
     context.stderr.write(line(`${saved.nodes} nodes, ${byteText(saved.bytes)}, as of ${saved.zxid}; checksums match`));
@@ -117,7 +120,7 @@ async function restore(
 ): Promise<void> {
   const facts = inspectSnapshot(new NodeFiles(), file);
   if (!facts.valid) throw new UsageError(`${file} is damaged: ${facts.problem}`);
-  const asked = await asking(admin, globals, context);
+  const asked = await adminRequest(admin, globals, context);
   const question = `Replace all data of the server at ${formatHostPort(asked.endpoint)} with ${facts.summary.nodes} nodes`;
   if (!(await confirmed(context, globals, question))) return;
   const { restoreSnapshot } = await import('../../admin-client/snapshots.ts');
