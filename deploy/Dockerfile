@@ -1,10 +1,10 @@
 # Corral as an image. Build it in a clone of the repository:
 #   docker build -t corral -f deploy/Dockerfile .
-# The executable carries the Node of this image.
+# The executable embeds the Node.js of this image.
 ARG NODE_IMAGE=docker.io/library/node:24-bookworm-slim
 FROM $NODE_IMAGE AS build
 WORKDIR /build
-# What is installed changes more rarely than the sources: these layers are built anew only then.
+# Manifests first, so that the npm ci layer stays cached when only sources change.
 COPY package.json package-lock.json ./
 COPY bench/package.json bench/
 COPY packages/api/package.json packages/api/
@@ -26,9 +26,9 @@ RUN node tools/build-console.mjs && node tools/executable.mjs && sh deploy/image
 # The single executable and the libraries that it needs: no shell, no package manager.
 FROM scratch
 COPY --from=build /image/ /
-# Folders and variables of the official ZooKeeper image: a container of that image can be replaced as it is. Without
-# /conf/zoo.cfg the variables count (ZOO_MY_ID, ZOO_SERVERS and so on). Old snapshots and logs are removed, which that
-# image does not do unless told; ZOO_AUTOPURGE_PURGEINTERVAL=0 turns it off here too.
+# Directories and variables match the official ZooKeeper image, so this one is a drop-in replacement. Without
+# /conf/zoo.cfg, the ZOO_* variables configure the server. Unlike in that image, autopurge is on by default;
+# ZOO_AUTOPURGE_PURGEINTERVAL=0 disables it.
 ENV PATH=/usr/local/bin \
     NODE_ENV=production \
     ZOO_CONF_DIR=/conf \
@@ -45,7 +45,7 @@ WORKDIR /data
 VOLUME ["/data", "/datalog", "/logs"]
 EXPOSE 2181 2888 3888 8080
 STOPSIGNAL SIGTERM
-# The check asks for no majority: Swarm gives a container its name only once it is healthy, and ends one that is not.
+# The check needs no quorum: Swarm publishes a container's DNS name only once it is healthy, and kills unhealthy ones.
 HEALTHCHECK --start-period=10m CMD ["corral", "health", "--live"]
 ENTRYPOINT ["corral"]
 CMD ["server"]

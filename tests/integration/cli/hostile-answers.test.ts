@@ -107,7 +107,7 @@ it.each(['null', '5', '[]', '"x"', '<html>', ''])('%s is rejected as a response'
   for (const line of askingAdmin()) {
     const { code, out, err } = await corral(line);
     expect([1, 3], line.join(' ')).toContain(code);
-    expect(`${out}${err}`, line.join(' ')).toContain('no AdminServer');
+    expect(`${out}${err}`, line.join(' ')).toContain('not a ZooKeeper AdminServer');
   }
 });
 
@@ -122,7 +122,7 @@ it('an endless response is cut off, and a redirect is not followed', async () =>
   };
   expect(await corral(['mntr', '--admin', admin, '--timeout', '5m'])).toMatchObject({
     code: 3,
-    err: expect.stringContaining('without end') as string,
+    err: expect.stringContaining('exceeds 64 MiB') as string,
   });
   behave = (response) => response.writeHead(307, { location: `http://${elsewhere}/commands/x` }).end();
   const save = ['snapshot', 'save', '/nowhere.snapshot', '--admin', admin];

@@ -49,7 +49,7 @@ it('status of an unreachable server prints a row and exits with 1', async () => 
 });
 
 it('a server without an ensemble has no members to change', async () => {
-  expect(await cluster('remove 2 --dry-run')).toMatchObject({ code: 1, err: expect.stringContaining('stands alone') });
+  expect(await cluster('remove 2 --dry-run')).toMatchObject({ code: 1, err: expect.stringContaining('is standalone') });
 });
 
 it.each([

@@ -107,7 +107,7 @@ describe('an export file', () => {
     [{ path: '/x', ttl: 5 }, 'ttl'],
     [{ path: '/x', type: 'ttl', ttl: -5 }, 'ttl'],
     [{ path: '/x', acl: 'open' }, 'acl'],
-    [{ path: '/x', acl: [] }, 'access list'],
+    [{ path: '/x', acl: [] }, '"acl" is empty'],
     [{ path: '/x', acl: [{ scheme: 'world', id: 'anyone' }] }, 'perms'],
     [{ path: '/x', ctime: 'never' }, 'ctime'],
     [{ path: '/fine' }, 'twice'],

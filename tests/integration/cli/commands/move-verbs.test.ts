@@ -204,7 +204,7 @@ describe('a copy by a client that sees masked ACLs', () => {
     expect((await corral(['diff', '--acl', '/left', '/right', ...owner])).code).toBe(0);
     const found = await corral(['diff', '--acl', '/left', '/right']);
     expect(found).toMatchObject({ code: 1, err: 'corral: 2 differences\n' });
-    expect(found.out).toMatch(/^\? \/secret {2}cannot tell: .*\n\? \/secret\/deep {2}cannot tell: .*\n$/);
+    expect(found.out).toMatch(/^\? \/secret {2}cannot compare: .*\n\? \/secret\/deep {2}cannot compare: .*\n$/);
     await corral(['acl', 'set', '/right/secret', 'auth::cdrwa,world:anyone:cr', ...owner]);
     expect((await corral(['diff', '--acl', '/left', '/right'])).out).toContain('~ /secret\n');
   });

@@ -207,7 +207,7 @@ describe('corral watch --exec', () => {
     const controller = new AbortController();
     const onErr = (text: string): void => {
       if (text === 'watching /exec\n') void corral(['set', '/exec', 'y']);
-      if (text.includes('ended with 3')) controller.abort();
+      if (text.includes('exited with 3')) controller.abort();
     };
     const script = 'read line; [ "$line" = y ] && [ "$CORRAL_EVENT $CORRAL_PATH" = "changed /exec" ] && exit 3';
     const { err } = await corral(['watch', '/exec', '--exec', script], { interrupted: controller.signal, onErr });

@@ -32,7 +32,7 @@ test('proposal, ACKs and commit are listed in order, with server and time', () =
     'decide   a quorum has accepted it  1970-01-01T00:00:01.002Z  +2.1 ms',
     '',
   ]);
-  expect(decisionText({ ...full, decide: null })).toContain('not decided');
+  expect(decisionText({ ...full, decide: null })).toContain('not committed');
 });
 
 test('AdminServers are those named, or port 8080 of each host', () => {

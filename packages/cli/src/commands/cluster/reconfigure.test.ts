@@ -153,6 +153,6 @@ describe('a membership change', () => {
 
   it('is refused on a standalone server', async () => {
     ensemble.config = '';
-    expect(await change(leaving(2))).toMatchObject({ code: 1, err: expect.stringContaining('stands alone') });
+    expect(await change(leaving(2))).toMatchObject({ code: 1, err: expect.stringContaining('is standalone') });
   });
 });

@@ -114,7 +114,7 @@ describe('corral init', () => {
   });
 
   it.each([
-    ['--ensemble 1', 'survives nothing'],
+    ['--ensemble 1', 'survives no failure'],
     ['--ensemble three', 'expected a number'],
     ['--ensemble 3 --hosts a,b', 'names 2, but there are 3'],
     ['--ensemble 3 --hosts a,b,a', 'a is listed twice'],
