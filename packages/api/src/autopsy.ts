@@ -1,11 +1,11 @@
-// One server's view of one session. No server knows everything: the server of the client hears its heartbeats, and
-// the leader decides when it expires. verdict.ts draws the conclusion from the views of one or more servers.
+// One server's view of one session. Each view is partial: the client's server receives the heartbeats, and the leader
+// expires the session. verdict.ts combines them.
 
 import { z } from 'zod';
 import { count, sessionId, time, zxid } from './values.ts';
 
 const ms = z.number().min(0);
-const server = z.int().describe('The id of a server; 0 if it stands alone');
+const server = z.int().describe('A server id; 0 for a standalone server');
 
 const visit = z
   .object({
@@ -22,18 +22,16 @@ const visit = z
     lastHeardAt: time,
     clientSilenceMs: ms.describe('The longest time without a packet from the client, while the server was listening'),
     clientSilenceEndedAt: time,
-    serverSilenceMs: ms.describe('The longest time for which the server owed an answer, or stood still'),
-    queueWaitMs: ms.describe('The longest time that a request waited before the server took it'),
-    unansweredMs: ms.describe('The age of the oldest request without an answer: now, or when the connection ended'),
+    serverSilenceMs: ms.describe('The longest reply delay or stall of the server'),
+    queueWaitMs: ms.describe('The longest time that a request waited before the server processed it'),
+    unansweredMs: ms.describe('The age of the oldest request without a reply: now, or when the connection ended'),
   })
   .meta({ id: 'SessionVisit', description: 'One connection of the session to this server' });
 export type Visit = z.output<typeof visit>;
 
 const outage = z
   .object({
-    kind: z
-      .enum(['stall', 'election'])
-      .describe('`stall`: the event loop stood still. `election`: there was no leader'),
+    kind: z.enum(['stall', 'election']).describe('`stall`: the event loop stalled. `election`: there was no leader'),
     from: time,
     to: time.nullable().describe('Null while it lasts'),
   })
@@ -50,8 +48,10 @@ export const sessionEnd = z
     at: time.describe('With `unseen`: when this server noticed'),
     zxid: zxid.nullable(),
     decidedBy: server.nullable(),
-    silenceMs: ms.nullable().describe('Only at the server that expired it: how long it had not heard of the client'),
-    lastServer: server.nullable().describe('Only at that server: where it knew the client to be'),
+    silenceMs: ms.nullable().describe('Time since the last heartbeat; only on the server that expired the session'),
+    lastServer: server
+      .nullable()
+      .describe('The last server of the client; only on the server that expired the session'),
   })
   .meta({ id: 'SessionEnd' });
 export type SessionEnd = z.output<typeof sessionEnd>;
@@ -64,8 +64,11 @@ export const sessionSummary = z
     startedAt: time.nullable().describe('Null if it began before this server kept records'),
     end: sessionEnd.nullable(),
     connected: z.boolean().describe('Whether its client is connected to this server now'),
-    server: server.nullable().describe('Where the client is or was last, if this server knows'),
-    address: z.string().nullable().describe('Of its last connection to this server; null if there was none'),
+    server: server.nullable().describe('The current or last server of the client, if known'),
+    address: z
+      .string()
+      .nullable()
+      .describe('The address of its last connection to this server; null if there was none'),
     identities: z.array(z.string()),
     ephemerals: count.describe('Now, or when it ended'),
     watches: count.nullable().describe('This field and the following ones are null unless `connected`'),
@@ -75,7 +78,7 @@ export const sessionSummary = z
   .meta({ id: 'Session' });
 export type SessionSummary = z.output<typeof sessionSummary>;
 
-/** Which server speaks. */
+/** Identifies the reporting server. */
 export const viewpoint = {
   server,
   role: z.string().describe('`standalone`, `leader`, `follower`, `observer`, `read-only` or `looking`'),
@@ -87,7 +90,7 @@ export const sessionView = z
   .object({
     ...viewpoint,
     tickMs: ms,
-    session: sessionSummary.nullable().describe('Null if this server remembers nothing about it'),
+    session: sessionSummary.nullable().describe('Null if this server has no record of the session'),
     visits: z.array(visit).describe('The last eight, oldest first'),
     visitCount: count,
     moves: z
@@ -101,10 +104,7 @@ export const sessionView = z
   .meta({ id: 'SessionView' });
 export type SessionView = z.output<typeof sessionView>;
 
-/**
- * The server made its view between the question and the answer. If its clock says otherwise, its times are shifted by the
- * least amount that makes this true.
- */
+/** Corrects clock skew: shifts the view's times by the smallest amount that puts `now` between request and response. */
 export function onOwnClock(view: SessionView, askedAt: number, answeredAt: number): SessionView {
   const shift = Math.min(Math.max(view.now, askedAt), answeredAt) - view.now;
   const at = <T extends number | null>(time: T): T => (time === null ? time : ((time + shift) as T));

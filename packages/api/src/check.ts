@@ -56,7 +56,7 @@ function checkTexts(part: string, schema: z.ZodObject | undefined, texts: RawReq
   return schema && checked(part, schema, values);
 }
 
-/** A text that is not of the field's type stays a text, so that the schema says what it expected. */
+/** Leaves a string that cannot be converted unchanged, so that the schema reports the expected type. */
 function converted(field: z.ZodType, text: string): unknown {
   const { type, innerType } = field.def as { type: string; innerType?: z.ZodType };
   if (innerType !== undefined) return converted(innerType, text);
@@ -65,7 +65,10 @@ function converted(field: z.ZodType, text: string): unknown {
   return text;
 }
 
-/** A proxy that compresses answers marks their tags as weak, and a shell swallows the quotes: both forms count. */
+/**
+ * Unlike RFC 9110, If-Match accepts weak tags: the server issues only strong ones, but a compressing proxy adds W/, and
+ * earlier releases accept it. Unquoted tags are accepted because a shell strips the quotes.
+ */
 const tag = /(?:W\/)?"([!#-~]*)"|(-?\d{1,10}(?:-0x[0-9a-f]{1,16})?)/g;
 export const ifMatchPattern = new RegExp(`^(?:\\*|(?:${tag.source})(?:[ \\t]*,[ \\t,]*(?:${tag.source}))*,?)$`);
 

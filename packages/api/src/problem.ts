@@ -12,10 +12,10 @@ export const problemMediaType = 'application/problem+json';
 export const httpProblems = {
   BadRequest: { status: 400, meaning: 'the request does not fit the schema of its route' },
   LoginRequired: { status: 401, meaning: 'the caller has to log in' },
-  Forbidden: { status: 403, meaning: 'the caller lacks the capability, or the request came by an unsafe way' },
+  Forbidden: { status: 403, meaning: 'the caller lacks the capability, or the request used an insecure channel' },
   NotFound: { status: 404, meaning: 'there is no such route or object' },
-  MethodNotAllowed: { status: 405, meaning: 'the route has other methods' },
-  Conflict: { status: 409, meaning: 'the state of the server does not allow it' },
+  MethodNotAllowed: { status: 405, meaning: 'the route does not support this method' },
+  Conflict: { status: 409, meaning: 'the state of the server does not allow the request' },
   TooLarge: { status: 413, meaning: 'the request is too large' },
   UnsupportedMediaType: { status: 415, meaning: 'the body is not application/json' },
   TooManyRequests: { status: 429, meaning: 'too many logins, sessions, streams or scans' },
@@ -25,7 +25,7 @@ export const httpProblems = {
 
 export type ProblemCode = ErrorName | keyof typeof httpProblems;
 
-/** The HTTP status of ZooKeeper's errors. Those that are not listed are 409: the request met a state that refuses it. */
+/** The HTTP status of ZooKeeper errors. Unlisted ones map to 409 Conflict. */
 const statusOfError: Partial<Record<ErrorName, number>> = {
   BadArguments: 400,
   InvalidAcl: 400,
@@ -49,15 +49,15 @@ const problemCodes = [...Object.keys(errorTable), ...Object.keys(httpProblems)] 
 export const problem = z
   .object({
     type: z.string().describe('`urn:corral:problem:` and the code'),
-    title: z.string().describe('What the code means'),
+    title: z.string().describe('The meaning of the code'),
     status: z.int(),
-    detail: z.string().describe('What happened to this request, and what to do'),
+    detail: z.string().describe('The cause of this failure, and advice'),
     code: z.enum(problemCodes),
     zkCode: z.int().optional().describe("ZooKeeper's number of the error, such as -101"),
     path: z.string().optional(),
     index: count.optional().describe('The operation of a multi that failed'),
     current: node.optional().describe('With BadVersion: the node as it is now, if the caller may read it'),
-    currentAcl: nodeAcl.optional().describe('The same for a change of the ACL'),
+    currentAcl: nodeAcl.optional().describe('With BadVersion on an ACL: the current ACL, if the caller may read it'),
   })
   .meta({ id: 'Problem' });
 export type Problem = z.output<typeof problem>;
@@ -66,7 +66,7 @@ export type ProblemExtras = Pick<Problem, 'path' | 'index' | 'current' | 'curren
 
 const isZooKeepers = (code: ProblemCode): code is ErrorName => Object.hasOwn(errorTable, code);
 
-/** The document for a code. Without `detail`, the meaning of the code stands in. */
+/** `detail` defaults to the meaning of the code. */
 export function problemOf(code: ProblemCode, detail?: string, extras: ProblemExtras = {}): Problem {
   const { meaning, ...numbers } = isZooKeepers(code)
     ? { meaning: errorTable[code].meaning, status: statusOfError[code] ?? 409, zkCode: errorTable[code].code }

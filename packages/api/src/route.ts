@@ -6,7 +6,7 @@ import type { z } from 'zod';
 /** Every path of the table is below this one. */
 export const apiBase = '/api/v1';
 
-/** The capabilities of callers. `GET /me` tells which of these it has; the ACLs of the nodes apply in addition. */
+/** `GET /me` reports which of these a caller has. Znode ACLs also apply. */
 export const capabilities = {
   read: 'read nodes, and see the health and the metrics of the server',
   write: 'create, change and delete nodes',

@@ -1,4 +1,4 @@
-// THE table of routes, joined from one file per area, and the types that callers and handlers derive from it.
+// The table of routes, joined from one file per area, and the types that callers and handlers derive from it.
 
 import type { z } from 'zod';
 import type { Preconditions, RouteTable } from './route.ts';

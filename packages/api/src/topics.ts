@@ -1,4 +1,4 @@
-// THE table of the event stream's topics. An event has the name of its topic, and JSON as its data.
+// The table of the event stream's topics. An event has the name of its topic, and JSON as its data.
 
 import { z } from 'zod';
 import { problem } from './problem.ts';
@@ -36,13 +36,13 @@ export const topics = {
     event: changes,
   },
   txn: {
-    summary: 'Transactions are decided: all for `txn` or `txn:/`, else those that change this node or one below it',
+    summary: 'Transactions are committed: all for `txn` or `txn:/`, else those that change this node or one below it',
     needs: 'inspect',
     takesPath: 'optional',
     event: txnBatch,
   },
   metrics: {
-    summary: 'A second has passed, and has its sample',
+    summary: 'One metrics sample per second',
     needs: 'read',
     event: samples,
   },
@@ -55,11 +55,11 @@ export const streamEvents = {
     event: z.object({ zxid }),
   },
   reset: {
-    summary: 'Events were lost: read again what you show. The stream goes on',
+    summary: 'Events were lost: reload the state. The stream continues',
     event: z.object({ reason: z.enum(['slow', 'gap']), zxid }),
   },
   refused: {
-    summary: 'One topic cannot be served; the others go on',
+    summary: 'One topic cannot be served; the others continue',
     event: z.object({ topic: z.string(), problem }),
   },
 } as const;

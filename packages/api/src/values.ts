@@ -26,7 +26,7 @@ export const next = z.string().nullable().describe('The cursor of the next page;
 
 /** The query parameter for the size of a page. */
 export const limit = (usual: number, most: number) =>
-  z.int().min(1).max(most).default(usual).describe('The largest number of entries in the answer');
+  z.int().min(1).max(most).default(usual).describe('The maximum number of entries in the response');
 
 export const stat = z
   .object({
@@ -60,7 +60,7 @@ export const aclEntry = z
   .meta({ id: 'AclEntry', examples: [{ scheme: 'world', id: 'anyone', perms: 'cdrwa' }] });
 export type AclEntry = z.output<typeof aclEntry>;
 
-export const encoding = z.enum(['utf8', 'base64']).describe('How `data` stands for the bytes');
+export const encoding = z.enum(['utf8', 'base64']).describe('The encoding of `data`');
 export type Encoding = z.output<typeof encoding>;
 
 /** The data of a node in an answer: text if it is UTF-8 without a zero byte, and base64 otherwise. */

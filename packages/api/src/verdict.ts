@@ -1,5 +1,5 @@
-// Why a session ended, concluded from the views of the servers that were asked. The same rules serve the API and
-// `corral session why`, with one view or with those of all members. With too little evidence the verdict says so.
+// Infers why a session ended from the views of one or more servers, for the API and `corral session why`. Without
+// enough evidence, the cause is `unknown`.
 
 import { z } from 'zod';
 import type { Outage, SessionEnd, SessionView, Visit } from './autopsy.ts';
@@ -31,7 +31,7 @@ const findings = {
   stalled: {
     cause: 'server',
     text: (server, duration) =>
-      `The server stalled: ${server} stood still for ${duration} while the client was connected to it, and the client ` +
+      `The server stalled: ${server} was paused for ${duration} while the client was connected to it, and the client ` +
       'reached no other server in time.',
   },
   unanswered: {
@@ -42,7 +42,7 @@ const findings = {
   dropped: {
     cause: 'server',
     text: (server) =>
-      `The server cut the client off: ${server} closed the connection, for a limit or a bad request, and the client did ` +
+      `The server disconnected the client: ${server} closed the connection, for a limit or a bad request, and the client did ` +
       'not come back in time. The log of that server has the reason.',
   },
   restarted: {
@@ -52,12 +52,12 @@ const findings = {
   unreported: {
     cause: 'network',
     text: (server) =>
-      `The network between the servers failed: ${server} heard the client, but the leader did not hear of it.`,
+      `The network between the servers failed: ${server} received the client's heartbeats, but they did not reach the leader.`,
   },
   isolated: {
     cause: 'network',
     text: (server) =>
-      `The network between the servers failed: ${server} lost the leader while the others went on, and the client ` +
+      `The network between the servers failed: ${server} lost the leader while the others kept serving, and the client ` +
       'reached no other server in time.',
   },
   late: {
@@ -99,8 +99,8 @@ export const verdict = z
     reason: z
       .enum(Object.keys(findings) as Reason[])
       .describe('The conclusion in detail, for programs and translations'),
-    server: z.int().nullable().describe('The server that the text speaks of'),
-    ms: z.number().nullable().describe('The duration that the text speaks of'),
+    server: z.int().nullable().describe('The server that the text refers to'),
+    ms: z.number().nullable().describe('The duration that the text refers to'),
     text: z.string(),
   })
   .meta({ id: 'Verdict' });
@@ -118,7 +118,7 @@ function found(reason: Reason, server: number | null = null, ms: number | null =
   return { cause, reason, server, ms: ms === null ? null : Math.round(ms), text: words };
 }
 
-/** The best account of the end: that of the server that expired the session, or else of one that saw the transaction. */
+/** The most complete record of the end: from the server that expired the session, or else one that saw the transaction. */
 export function endOf(views: readonly SessionView[]): SessionEnd | undefined {
   const rank = ({ silenceMs, how, decidedBy }: SessionEnd): number =>
     silenceMs !== null ? 4 : how === 'closed' ? 3 : how === 'unseen' ? 0 : decidedBy === null ? 1 : 2;
@@ -145,12 +145,12 @@ export function verdictOf(views: readonly SessionView[]): Verdict {
 const slackMs = 1000;
 
 /** The last connection before an expiry, and the server that it went to. */
-interface Scene {
+interface LastConnection {
   readonly view: SessionView;
   readonly visit: Visit;
   readonly end: SessionEnd;
   readonly timeoutMs: number;
-  /** When the leader last heard of the client; estimated if the leader was not asked. */
+  /** The last heartbeat known to the leader; estimated if the leader's view is missing. */
   readonly heardAt: number;
   readonly returnedAt: number | undefined;
 }
@@ -165,31 +165,38 @@ function whyExpired(views: readonly SessionView[], end: SessionEnd, { session, t
     .sort((a, b) => b.visit.from - a.visit.from)
     .at(0);
   const returnedAt = views.flatMap((view) => view.returnedAt ?? []).sort((a, b) => a - b)[0];
-  const scene = last && { ...last, end, timeoutMs, heardAt, returnedAt };
-  // A new leader gives every session its full time again, and learns where each client is when that reconnects.
+  const connection = last && { ...last, end, timeoutMs, heardAt, returnedAt };
+  // A new leader resets all session timeouts, and learns a client's server only when the client reconnects.
   if (decider !== undefined && end.lastServer === null) {
     if (decider.role === 'standalone') return found('restarted', decider.server);
     return (
-      (scene && (stall(scene) ?? isolation(scene) ?? silence(scene))) ??
+      (connection && (stall(connection) ?? isolation(connection) ?? silence(connection))) ??
       found('election', decider.server, end.silenceMs)
     );
   }
-  if (scene === undefined) {
+  if (connection === undefined) {
     const holder = views.find(({ server }) => server === end.lastServer);
     if (holder !== undefined && holder.recordingSince > heardAt) return found('restarted', holder.server);
     return end.lastServer === null ? found('partial') : found('elsewhere', end.lastServer);
   }
   // The session has outlived this connection for so long that the client must have been elsewhere since.
-  const isStale = decider === undefined && (scene.visit.to ?? end.at) < heardAt - 2 * tickMs - slackMs;
+  const isStale = decider === undefined && (connection.visit.to ?? end.at) < heardAt - 2 * tickMs - slackMs;
   if (isStale) return found('partial');
-  return stall(scene) ?? unreported(scene) ?? unanswered(scene) ?? silence(scene) ?? isolation(scene) ?? closing(scene);
+  return (
+    stall(connection) ??
+    unreported(connection) ??
+    unanswered(connection) ??
+    silence(connection) ??
+    isolation(connection) ??
+    closing(connection)
+  );
 }
 
 const lengthOf = ({ from, to }: Outage, now: number): number => (to ?? now) - from;
 
 /** A long stall is to blame if the client was not overdue when it began, and the connection did not outlive it. */
-function stall({ view, visit, end, timeoutMs }: Scene): Verdict | undefined {
-  // A server that decides does not count its own stalls, and listens before it expires anybody.
+function stall({ view, visit, end, timeoutMs }: LastConnection): Verdict | undefined {
+  // A leader discounts its own stalls and reads pending heartbeats before it expires a session.
   if (visit.closedBy === 'end' && view.session?.end?.silenceMs !== null) return undefined;
   const closedAt = visit.to ?? view.now;
   const blamed = view.outages.find(
@@ -203,35 +210,35 @@ function stall({ view, visit, end, timeoutMs }: Scene): Verdict | undefined {
   return blamed && found('stalled', view.server, lengthOf(blamed, view.now));
 }
 
-/** Clients send a heartbeat after a third of the timeout, and give a server up after two thirds. */
-const isSilent = ({ visit, timeoutMs, heardAt }: Scene): boolean =>
+/** Clients ping after a third of the timeout, and disconnect after two thirds. */
+const isSilent = ({ visit, timeoutMs, heardAt }: LastConnection): boolean =>
   visit.clientSilenceMs > (timeoutMs * 3) / 4 && visit.clientSilenceEndedAt >= heardAt - timeoutMs;
 
-function silence(scene: Scene): Verdict | undefined {
-  return isSilent(scene) ? found('silent', scene.view.server, scene.visit.clientSilenceMs) : undefined;
+function silence(connection: LastConnection): Verdict | undefined {
+  return isSilent(connection) ? found('silent', connection.view.server, connection.visit.clientSilenceMs) : undefined;
 }
 
-function unreported(scene: Scene): Verdict | undefined {
-  const { view, visit, heardAt, timeoutMs } = scene;
-  const isHeard = visit.lastHeardAt > heardAt + timeoutMs / 2 && !isSilent(scene);
+function unreported(connection: LastConnection): Verdict | undefined {
+  const { view, visit, heardAt, timeoutMs } = connection;
+  const isHeard = visit.lastHeardAt > heardAt + timeoutMs / 2 && !isSilent(connection);
   return isHeard && view.session?.end?.silenceMs === null ? found('unreported', view.server) : undefined;
 }
 
-function unanswered({ view, visit, timeoutMs }: Scene): Verdict | undefined {
+function unanswered({ view, visit, timeoutMs }: LastConnection): Verdict | undefined {
   const isToBlame = visit.unansweredMs >= timeoutMs / 2 && visit.closedBy !== 'election';
   return isToBlame ? found('unanswered', view.server, visit.unansweredMs) : undefined;
 }
 
 /** The server of the client still had no leader when a leader expired the session. */
-function isolation({ view, visit, end }: Scene): Verdict | undefined {
+function isolation({ view, visit, end }: LastConnection): Verdict | undefined {
   const isCutOff = view.outages.some(
     ({ kind, from, to }) => kind === 'election' && from <= end.at && (to ?? Infinity) >= end.at,
   );
   return visit.closedBy === 'election' && isCutOff ? found('isolated', view.server) : undefined;
 }
 
-/** Nothing stands out, except for the way in which the connection ended. */
-function closing({ view: { server }, visit, end, timeoutMs, returnedAt }: Scene): Verdict {
+/** The fallback: infers the cause from how the connection ended. */
+function closing({ view: { server }, visit, end, timeoutMs, returnedAt }: LastConnection): Verdict {
   switch (visit.closedBy) {
     case 'client':
       return returnedAt === undefined

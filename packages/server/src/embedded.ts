@@ -1,5 +1,5 @@
-// Settings as a program hands them over, instead of a configuration file: for servers inside this process.
-// It is also the entry `@corral/server/embedded`, for tests that would otherwise load the whole server for this.
+// Loads the settings of an in-process server from an object instead of a file. This is also the entry point
+// `@corral/server/embedded`, so that tests need not load the whole server.
 
 import { resolve } from 'node:path';
 import type { EnsembleOptions, ReplicaOptions } from '@corral/core';
@@ -10,19 +10,19 @@ import { rows } from './config/sources.ts';
 import { ensembleOptions, replicaOptions } from './host/replica-options.ts';
 import { clientAcceptor, loadClientUsers } from './security/users.ts';
 
-/** Keys of zoo.cfg; jute.maxbuffer and its like, which are system properties, may stand here too. */
+/** Keys of zoo.cfg, and unprefixed system properties such as jute.maxbuffer. */
 export type FlatSettings = Readonly<Record<string, string | number | boolean>>;
 
 const plainProperties = new Set(rows.filter(([, row]) => row.from === 'plain').map(([, row]) => row.key));
 
-/** Throws ConfigError when they cannot be used. `readFile` is asked for the number of a member (myid). */
+/** `readFile` supplies the myid file. Throws ConfigError if the settings are invalid. */
 export function loadSettings(settings: FlatSettings, readFile = readTextFile): LoadedConfig {
   const entries = Object.entries(settings);
   const file = entries.filter(([key]) => !plainProperties.has(key)).map(([key, value]) => `${key}=${String(value)}`);
   const properties = entries
     .filter(([key]) => plainProperties.has(key))
     .map(([key, value]) => `-D${key}=${String(value)}`);
-  // The settings stand in for this file. A reconfiguration writes its lists of members beside it.
+  // A virtual configuration file. A reconfiguration writes its dynamic files next to this path.
   const configFile = resolve('/', String(settings['dataDir'] ?? ''), 'embedded.cfg');
   return loadConfig({
     argv: [configFile, ...properties],

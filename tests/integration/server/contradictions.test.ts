@@ -19,7 +19,7 @@ import { join } from 'node:path';
 import { QuorumVerifier, RecoveryRefused } from '@corral/core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { ConfigError, loadConfig } from '../../../packages/server/src/config/load.ts';
-import { agreedPlace, restoreAsMember } from '../../../packages/server/src/host/member-parts.ts';
+import { reconcileMembership, restoreAsMember } from '../../../packages/server/src/host/member-parts.ts';
 import { replicaOptions } from '../../../packages/server/src/host/replica-options.ts';
 import { restore } from '../../../packages/server/src/storage/restore.ts';
 import { startServer } from '../../../packages/server/src/lifecycle/start-server.ts';
@@ -148,7 +148,7 @@ function start(home: string): Outcome {
       return { kind: 'standalone', text: '', decidesAlone: true, votes: true };
     }
     const member = restoreAsMember(config, ensemble, options, logger);
-    const place = agreedPlace(ensemble, config, member.result.target, logger);
+    const place = reconcileMembership(ensemble, config, member.result.target, logger);
     const configs = [place.config, place.nextConfig ?? place.config];
     const votes = !member.isUnknown && !member.isEmpty;
     const isEnough = configs.every((one) => new QuorumVerifier(one).isQuorum((sid) => sid === place.sid));

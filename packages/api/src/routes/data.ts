@@ -14,7 +14,7 @@ const newNode = {
   mode: z
     .enum(['persistent', 'persistentSequential', 'container', 'ttl', 'sequentialTtl'])
     .default('persistent')
-    .describe('No mode is ephemeral, because an HTTP caller has no session of its own'),
+    .describe('No mode is ephemeral, because an HTTP caller does not own a session'),
   ttlMs: ttlMs.optional().describe('For the modes `ttl` and `sequentialTtl`'),
   acl: acl.optional().describe('Default: everyone may do everything'),
 };
@@ -97,7 +97,7 @@ export const dataRoutes = {
   'POST /multi': {
     id: 'multi',
     summary: 'Several writes, all or none',
-    description: 'If an operation fails, the answer is its problem, with its position in `index`.',
+    description: 'If an operation fails, the response is its problem, with its position in `index`.',
     needs: 'write',
     body: z.strictObject({ ops: z.array(operation).min(1).max(250) }),
     response: z.object({

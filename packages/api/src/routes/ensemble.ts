@@ -9,7 +9,7 @@ const serverId = z.int().min(0);
 const member = z
   .object({
     id: serverId.nullable().describe('Null for a standalone server'),
-    address: z.string().describe('Where it serves clients'),
+    address: z.string().describe('The client address'),
     line: z.string().nullable().describe('Its value of `server.N` in the configuration'),
     type: z.enum(['participant', 'observer']).nullable(),
     isSelf: z.boolean(),
@@ -18,7 +18,7 @@ const member = z
     role: z.string().nullable().describe('leader, follower, observer, standalone or read-only'),
     zxid: zxid.nullable(),
     epoch: count.nullable(),
-    lag: count.nullable().describe('Transactions that it is behind the leader'),
+    lag: count.nullable().describe('Transactions by which it lags the leader'),
     clients: count.nullable(),
     version: z.string().nullable(),
   })
@@ -33,12 +33,12 @@ const ensemble = z
       .object({
         voters: count,
         up: count,
-        size: count.describe('The fewest voters that can decide'),
-        survives: z.int().describe('Further failures that leave a quorum; -1 if those that are up are none'),
+        size: count.describe('The size of the smallest quorum'),
+        survives: z.int().describe('Further failures tolerated; -1 if there is no quorum'),
       })
       .nullable()
       .describe('Null for a standalone server'),
-    version: zxid.nullable().describe('Of the configuration'),
+    version: zxid.nullable().describe('The configuration version'),
     reconfigEnabled: z.boolean(),
   })
   .meta({ id: 'Ensemble' });
@@ -71,11 +71,11 @@ const alert = z.object({
       'open',
     ])
     .optional()
-    .describe('The sentence in `text`, for a program that words it in another language'),
+    .describe('The message key of `text`, for translations'),
   values: z
     .record(z.string(), z.union([z.string(), z.number(), z.null()]))
     .optional()
-    .describe('The variable parts of that sentence'),
+    .describe('The parameters of the message'),
 });
 export type Alert = z.output<typeof alert>;
 
@@ -96,14 +96,14 @@ const percentile = z.array(z.number().nullable());
 export const samples = z
   .object({
     stepMs: count,
-    fsyncBoundsMs: z.array(count).describe('Upper bounds of the classes of `fsyncs`; the last class has none'),
+    fsyncBoundsMs: z.array(count).describe('Upper bounds of the `fsyncs` buckets; the last bucket is unbounded'),
     time: z.array(time).describe('The end of each step, oldest first. The other lists have one entry for each'),
     opsPerSecond: z.array(z.number()).describe('Requests of clients to this server, without pings'),
     p50Ms: percentile.describe('Median latency in whole ms; null for a step without a request'),
     p99Ms: percentile,
     outstanding: z.array(count).describe('Writes in flight; the highest sample of the step'),
     connections: z.array(count),
-    fsyncs: z.array(z.array(count)).describe('The number of fsyncs in each class'),
+    fsyncs: z.array(z.array(count)).describe('The number of fsyncs in each bucket'),
   })
   .meta({ id: 'Samples' });
 export type Samples = z.output<typeof samples>;
@@ -121,7 +121,7 @@ const side = z.object({ voters: z.array(serverId), observers: z.array(serverId),
 
 const preview = z
   .object({
-    version: zxid.describe('Of the configuration that the preview starts from'),
+    version: zxid.describe('The version of the configuration that the preview is based on'),
     before: side,
     after: side,
     steps: z.array(z.string()).describe('Empty if nothing changes'),
@@ -140,14 +140,14 @@ export const ensembleRoutes = {
   },
   'GET /servers': {
     id: 'getServers',
-    summary: 'The members, with their roles and how far each has come',
+    summary: 'The members, with their roles and last zxids',
     description: 'This server asks the others with the word `srvr`, at most once a second.',
     needs: 'read',
     response: ensemble,
   },
   'GET /metrics': {
     id: 'getMetrics',
-    summary: 'The recent past of load and latency at this server',
+    summary: 'Recent load and latency of this server',
     needs: 'read',
     query: z.strictObject({
       range: z.enum(['15m', '24h']).default('15m').describe('15 minutes by the second, or 24 hours by the minute'),
@@ -156,7 +156,7 @@ export const ensembleRoutes = {
   },
   'POST /reconfig/preview': {
     id: 'previewReconfig',
-    summary: 'What a change of the members would do to the quorum',
+    summary: 'Preview the effect of a reconfiguration on the quorum',
     description:
       'It changes nothing. For a caller who may administer, it also asks whether those that join are running.',
     needs: 'read',
@@ -168,7 +168,9 @@ export const ensembleRoutes = {
     summary: 'Change the members',
     description: 'The caller also needs write permission on /zookeeper/config.',
     needs: 'administer',
-    body: change.extend({ version: zxid.describe('`version` of the preview; another configuration is not changed') }),
+    body: change.extend({
+      version: zxid.describe('`version` of the preview; the request fails if the configuration has changed'),
+    }),
     response: z.object({ version: zxid }),
   },
 } as const satisfies RouteTable;

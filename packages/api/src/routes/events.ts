@@ -9,7 +9,7 @@ export const eventRoutes = {
     id: 'streamEvents',
     summary: 'Changes as server-sent events',
     description:
-      'The id of an event is a zxid. A stream that is opened with the header `Last-Event-ID` goes on from there, or ' +
+      'The id of an event is a zxid. A stream that is opened with the header `Last-Event-ID` resumes from there, or ' +
       'begins with `reset` if it cannot. Events are sent at most four times a second.',
     needs: 'read',
     query: z.strictObject({

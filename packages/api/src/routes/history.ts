@@ -1,4 +1,4 @@
-// Routes about what has been written: transactions, how they were decided, and the files that hold them.
+// Routes for transactions, commit traces and data files.
 
 import { z } from 'zod';
 import type { RouteTable } from '../route.ts';
@@ -23,11 +23,11 @@ const change = z
     value: z
       .object({
         ...content,
-        bytes: count.describe('Of the whole value; `data` holds the first 1024'),
+        bytes: count.describe('The full length; `data` holds the first 1024 bytes'),
         version: z.int(),
       })
       .optional()
-      .describe('What was written; missing if the caller could not have read it'),
+      .describe('The written value; absent if the caller could not have read it'),
   })
   .meta({ id: 'Change' });
 export type Change = z.output<typeof change>;
@@ -36,7 +36,7 @@ const txn = z
   .object({
     zxid,
     time,
-    session: sessionId.describe("0x0 for the server's own"),
+    session: sessionId.describe('0x0 for a transaction initiated by the server'),
     kind: txnKind,
     error: z.string().optional().describe('The name of the error, if the write failed'),
     changes: z.array(change).describe('Up to 20; with a filter by path, only those that match'),
@@ -60,7 +60,7 @@ const afterMs = z.number().optional().describe('Since the proposal');
 const decision = z
   .object({
     zxid,
-    seenBy: z.int().describe('This server. Only the leader of that time knows of every acceptance'),
+    seenBy: z.int().describe('The id of this server. Only the leader of that epoch has all ACKs'),
     proposed: z.object({ by: z.int(), at: time }).optional(),
     accepted: z.array(z.object({ by: z.int(), at: time, afterMs })),
     decided: z.object({ at: time, afterMs }).optional(),
@@ -74,21 +74,21 @@ const file = z.object({
   zxid: zxid.describe('The last transaction of a snapshot, the first of a log'),
   bytes: count,
   modified: time,
-  purgeable: z.boolean().describe('A purge deletes it, provided that the snapshots that stay are sound'),
+  purgeable: z.boolean().describe('A purge deletes it, provided that the retained snapshots are valid'),
 });
 const amount = z.object({ files: count, bytes: count });
 
 export const historyRoutes = {
   'GET /txns': {
     id: 'listTxns',
-    summary: 'Decided transactions, from the logs on disk',
+    summary: 'Committed transactions, from the logs on disk',
     description:
       'One request searches at most 32 MiB, so a page may be short or empty and still have a `next`. The number of ' +
-      'matches is not known before all logs are read; `oldest` and `newest` tell how far the search has to go.',
+      'matches is not known before all logs are read; `oldest` and `newest` give the range of the search.',
     needs: 'inspect',
     query: z.strictObject({
       from: zxid.optional().describe('The first zxid to look at, such as `next`. Default: the end that `order` names'),
-      order: z.enum(['oldest', 'newest']).default('oldest').describe('Which come first'),
+      order: z.enum(['oldest', 'newest']).default('oldest').describe('The sort order'),
       path: path.optional().describe('Only changes of this node and of those below it'),
       exact: z.boolean().default(false).describe('With `path`: the history of that node alone'),
       session: sessionId.optional(),
@@ -98,14 +98,14 @@ export const historyRoutes = {
     response: z.object({
       txns: z.array(txn),
       next: zxid.nullable().describe('`from` of the next page; null on the last page'),
-      oldest: zxid.nullable().describe('Where the logs begin; null if there are none'),
+      oldest: zxid.nullable().describe('The first zxid in the logs; null if there are none'),
       newest: zxid,
     }),
   },
   'GET /decisions/{zxid}': {
     id: 'getDecision',
-    summary: 'Which server proposed a transaction, which ones accepted it, and when it was decided',
-    description: 'A member remembers its last 4096 steps. A standalone server has no decisions.',
+    summary: 'The proposal, ACK and commit times of a transaction',
+    description: 'A member retains its last 4096 protocol steps. A standalone server records none.',
     needs: 'read',
     params: z.strictObject({ zxid }),
     response: decision,
@@ -121,7 +121,7 @@ export const historyRoutes = {
       snapshots: amount,
       logs: amount,
       purge: amount.extend({ keep: count, intervalHours: z.number().describe('0: the server never purges') }),
-      slowFsyncs: count.describe('Those above `fsync.warningthresholdms`'),
+      slowFsyncs: count.describe('The number of fsyncs above `fsync.warningthresholdms`'),
       backupRefusal: z.string().nullable().describe('Why this caller gets no backup; null if it does'),
       files: z.array(file),
       total: count,

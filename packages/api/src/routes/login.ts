@@ -1,4 +1,4 @@
-// Routes that tell and change who the caller is.
+// Routes for login, logout and the caller's identity.
 
 import { z } from 'zod';
 import type { Capability, RouteTable } from '../route.ts';
@@ -19,7 +19,9 @@ const me = z
     csrfToken: z
       .string()
       .nullable()
-      .describe('The cookie counts only together with this: send it as `X-CSRF-Token`, or as `csrfToken` in the query'),
+      .describe(
+        'The cookie is valid only together with this: send it as `X-CSRF-Token`, or as `csrfToken` in the query',
+      ),
     server: z.object({
       id: z.int().nullable().describe('Null for a standalone server'),
       version: z.string().describe("Corral's version"),

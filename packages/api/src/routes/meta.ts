@@ -1,4 +1,4 @@
-// The route by which the API describes itself.
+// The route of the OpenAPI document.
 
 import { z } from 'zod';
 import type { RouteTable } from '../route.ts';

@@ -18,11 +18,11 @@ const autopsy = z.object({
   verdict,
   end: sessionEnd
     .nullable()
-    .describe('The best account of the end: that of the server that decided it, if it was heard'),
+    .describe('The most complete record of the end, preferably from the server that ended the session'),
   views: z
     .array(sessionView)
-    .describe('Of this server and of every member that answered, by id, on the clock of this server'),
-  unheard: z.array(unheard).describe('The members that did not answer. Unless it is empty, the story is incomplete'),
+    .describe('The views of all members that responded, sorted by id and adjusted to the clock of this server'),
+  unheard: z.array(unheard).describe('The members that did not respond. If there are any, the result is incomplete'),
 });
 export type Autopsy = z.output<typeof autopsy>;
 
@@ -57,7 +57,7 @@ export const sessionRoutes = {
   },
   'GET /sessions/{id}': {
     id: 'getSession',
-    summary: 'What the members know about a session, and why it ended',
+    summary: 'The history of a session from all members, and why it ended',
     description: 'This server asks the other members at the addresses of `console.members`, and waits for at most 3 s.',
     needs: 'inspect',
     params,
@@ -65,7 +65,7 @@ export const sessionRoutes = {
   },
   'GET /sessions/{id}/view': {
     id: 'getSessionView',
-    summary: 'What this server alone knows about a session',
+    summary: 'The history of a session on this server only',
     needs: 'inspect',
     params,
     response: sessionView,
@@ -73,7 +73,7 @@ export const sessionRoutes = {
   'DELETE /sessions/{id}': {
     id: 'endSession',
     summary: 'End a session, wherever its client is connected',
-    description: 'Its ephemeral nodes are deleted, and its client is told that the session has expired.',
+    description: 'Its ephemeral nodes are deleted, and its client is notified that the session has expired.',
     needs: 'administer',
     params,
     response: z.object({ session: sessionSummary }),

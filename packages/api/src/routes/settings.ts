@@ -4,14 +4,14 @@ import { z } from 'zod';
 import type { RouteTable } from '../route.ts';
 
 const value = z.string().nullable();
-const server = z.int().describe('The id of this server; 0 if it stands alone');
+const server = z.int().describe('The id of this server; 0 if it is standalone');
 
 const setting = z
   .object({
     key: z.string(),
-    value: value.describe('In force now, as it is written in a file. Null if unset; `[secret]` for a secret'),
-    started: value.describe('In force when the server started'),
-    source: z.string().describe('Where `started` came from: `zoo.cfg:7`, `--client-port`, `default`'),
+    value: value.describe('The current value, as it is written in a file. Null if unset; `[secret]` for a secret'),
+    started: value.describe('The value at startup'),
+    source: z.string().describe('The source of `started`: `zoo.cfg:7`, `--client-port`, `default`'),
     default: z.string(),
     hot: z.boolean().describe('Whether it can be changed without a restart'),
     chapter: z.string(),
@@ -25,7 +25,7 @@ const change = z.object({
   key: z.string(),
   before: value,
   value,
-  keep: z.string().describe('What to do so that the value outlasts a restart'),
+  keep: z.string().describe('Instructions for making the value survive a restart'),
 });
 
 export const settingRoutes = {
@@ -50,7 +50,7 @@ export const settingRoutes = {
       changes: z.array(change),
       notices: z
         .array(z.string())
-        .describe('Values that were corrected, as a start would correct them, or have no effect for now'),
+        .describe('Warnings about values that were adjusted, or that currently have no effect'),
     }),
   },
 } as const satisfies RouteTable;

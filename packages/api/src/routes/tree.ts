@@ -26,7 +26,7 @@ export type Match = z.output<typeof match>;
 
 const usage = {
   nodes: count,
-  bytes: count.describe('Of paths and data'),
+  bytes: count.describe('The size of paths and data'),
   watches: count.describe('0 unless the caller has the capability `inspect`'),
 };
 
@@ -37,7 +37,7 @@ export const treeRoutes = {
     id: 'listChildren',
     summary: 'A page of the children of a node, sorted by name',
     description:
-      'Follow `next` to see every child that exists all the while exactly once. Use `offset` to jump into a long list.',
+      'Follow `next` to see every child that exists throughout the listing exactly once. Use `offset` to jump into a long list.',
     needs: 'read',
     query: z.strictObject({
       path,
@@ -55,7 +55,7 @@ export const treeRoutes = {
       order: z
         .enum(['name', 'created'])
         .default('name')
-        .describe('`created` is the order of creation, which is the line at a lock or in a queue'),
+        .describe('`created` is the order of creation, as used by locks and queues'),
       include: z
         .enum(['name', 'stat', 'data'])
         .default('name')

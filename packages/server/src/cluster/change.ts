@@ -1,12 +1,12 @@
-// A change of the members, computed before it is asked for: the configuration that would follow, and what that means for
-// the quorum. The leader computes the same for itself; this is what a person sees first.
+// Previews a reconfiguration for the operator: the resulting configuration and its effect on the quorum. The leader
+// validates the actual request independently.
 
 import { EnsembleConfigError, formatHostPort, formatMember, parseEnsembleConfig, parseMember } from '@corral/protocol';
 import type { EnsembleConfig, Member } from '@corral/protocol';
 import type { Ask } from '../admin-client/index.ts';
 import { observersOf, quorumFacts, votersOf } from './quorum.ts';
 
-/** Servers that come (`server.N=...`), ids of those that go, or the whole new list. */
+/** Joining servers (`server.N=...`) and leaving ids, or the complete new member list. */
 export type Change =
   | { readonly kind: 'incremental'; readonly joining: readonly string[]; readonly leaving: readonly number[] }
   | { readonly kind: 'bulk'; readonly members: readonly string[] };
@@ -14,7 +14,7 @@ export type Change =
 export interface Preview {
   readonly before: EnsembleConfig;
   readonly after: EnsembleConfig;
-  /** In words, one line each: who joins, leaves, changes. */
+  /** One line per server that joins, leaves or changes. */
   readonly steps: readonly string[];
   /** Warnings for the operator, none of them fatal. */
   readonly warnings: readonly string[];
@@ -30,13 +30,13 @@ export function parseJoining(text: string): Member {
   }
   const member = parseMember(Number(match[1]), match[2]);
   if (member.client === undefined) {
-    throw new EnsembleConfigError(`"${text}": a server that joins needs its client port behind a semicolon: ...;2181`);
+    throw new EnsembleConfigError(`"${text}": a server that joins needs its client port after a semicolon: ...;2181`);
   }
   return member;
 }
 
 export function preview(before: EnsembleConfig, change: Change): Preview {
-  const after = afterwards(before, change);
+  const after = applyChange(before, change);
   refuseSharedAddresses(after);
   const ids = [...new Set([...before.members.keys(), ...after.members.keys()])].sort((a, b) => a - b);
   const steps = ids.flatMap((id) => stepOf(id, before.members.get(id), after.members.get(id)));
@@ -54,7 +54,7 @@ export function preview(before: EnsembleConfig, change: Change): Preview {
   };
 }
 
-function afterwards(before: EnsembleConfig, change: Change): EnsembleConfig {
+function applyChange(before: EnsembleConfig, change: Change): EnsembleConfig {
   if (change.kind === 'bulk') return { ...parseEnsembleConfig(change.members.join('\n')), version: before.version };
   if (before.groups !== undefined) {
     throw new EnsembleConfigError(
@@ -70,7 +70,8 @@ function afterwards(before: EnsembleConfig, change: Change): EnsembleConfig {
     members.set(member.sid, member);
   }
   const after = { version: before.version, members };
-  if (votersOf(after).length === 0) throw new EnsembleConfigError('nobody would vote: keep at least one participant');
+  if (votersOf(after).length === 0)
+    throw new EnsembleConfigError('no voter would remain: keep at least one participant');
   return after;
 }
 
@@ -79,7 +80,7 @@ export const listed = (ids: readonly number[]): string =>
 
 export const isAnyAddress = (host: string): boolean => host === '0.0.0.0' || host === '::' || host === '*';
 
-/** The leader refuses that, too, but does not say which. */
+/** The leader rejects duplicate addresses too, but does not name them. */
 function refuseSharedAddresses({ members }: EnsembleConfig): void {
   const owners = new Map<string, number>();
   for (const { sid, addresses, client } of members.values()) {
@@ -98,7 +99,7 @@ function refuseSharedAddresses({ members }: EnsembleConfig): void {
           owner === sid
             ? `server ${sid} would use ${address} twice`
             : `servers ${owner} and ${sid} would share ${address}`;
-        throw new EnsembleConfigError(`${who}: give each its own`);
+        throw new EnsembleConfigError(`${who}: each address must be unique`);
       }
       owners.set(address, sid);
     }
@@ -121,26 +122,26 @@ function warningsOf(before: EnsembleConfig, after: EnsembleConfig): string[] {
   const [now, then] = [quorumFacts(before), quorumFacts(after)];
   const warnings: string[] = [];
   if (then.survives < now.survives) {
-    warnings.push(`fewer failures are survived than now: ${then.survives} instead of ${now.survives}`);
+    warnings.push(`the ensemble would survive fewer failures: ${then.survives} instead of ${now.survives}`);
   }
   const voters = then.voters.length;
   if (after.groups === undefined && voters % 2 === 0) {
     warnings.push(
       voters === 2
         ? '2 voters survive no failure: both must agree, so two are worse than one'
-        : `${voters} voters survive no more failures than ${voters - 1} do; odd numbers are worth it`,
+        : `${voters} voters survive no more failures than ${voters - 1} do; use an odd number`,
     );
   }
   const kept = now.voters.filter((sid) => then.voters.includes(sid));
   if (2 * kept.length <= voters) {
     warnings.push(
-      'no majority of the new voters votes now: change one server at a time, so that each has the data first',
+      'the current voters are not a majority of the new ones: change one server at a time, so that each can sync first',
     );
   }
   return warnings;
 }
 
-/** A voter that does not run counts as a failure from the moment it belongs to the ensemble. */
+/** Warns of unreachable joining servers, because a voter that is down reduces fault tolerance as soon as it joins. */
 export async function withSilentJoiners(planned: Preview, ask: Ask): Promise<Preview> {
   const { before, after } = planned;
   const joining = [...after.members.values()].filter(({ sid, client }) => !before.members.has(sid) && client);
@@ -188,13 +189,13 @@ export const reconfigAdvice: Readonly<Partial<Record<string, string>>> = {
   NoAuth:
     'NoAuth: this needs write permission on /zookeeper/config, which only the super user has at first. Start the servers ' +
     'with -Dzookeeper.DigestAuthenticationProvider.superDigest=super:<digest> and connect with ' +
-    '--server zk://super:<password>@host:port; or let super grant it to somebody else in the ACL of /zookeeper/config',
+    '--server zk://super:<password>@host:port; or let super grant it to another user in the ACL of /zookeeper/config',
   NewConfigNoQuorum:
     'NewConfigNoQuorum: no quorum of the new members is connected to the leader and up to date. Start the servers that ' +
-    'join first, with the present members and themselves in their configuration, wait until "corral cluster status" ' +
+    'join first, with the current members and themselves in their configuration, wait until "corral cluster status" ' +
     'on them shows follower or observer, then try again',
-  BadVersion: 'BadVersion: somebody else has changed the members in the meantime; look at them again and repeat',
-  ReconfigInProgress: 'ReconfigInProgress: another change is on its way; wait until it is done and try again',
+  BadVersion: 'BadVersion: the configuration was changed concurrently; review it and retry',
+  ReconfigInProgress: 'ReconfigInProgress: another reconfiguration is in progress; wait until it is done and try again',
   Unimplemented: 'Unimplemented: this server is not part of an ensemble that can be changed',
   BadArguments:
     'BadArguments: the leader refuses this list; the usual reasons are fewer than two voters (one, with ' +

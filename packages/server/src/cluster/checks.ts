@@ -5,7 +5,7 @@ import { byteText, counted } from '@corral/protocol';
 import { problemsOf } from './members.ts';
 import type { ClusterStatus, Sentence } from './members.ts';
 
-/** Warnings begin so long before a certificate expires. */
+/** Days before a certificate's expiry at which warnings start. */
 export const warningDays = 30;
 
 export interface Finding extends Sentence {
@@ -28,23 +28,23 @@ export interface LiveFacts {
   readonly tree: TreeFacts | null;
   /** Milliseconds by which this machine's clock is ahead of the servers'. */
   readonly clockAheadMs: number | null;
-  /** Null when the trial write was refused. Missing for a caller that only looks. */
+  /** Null if the test write was refused; absent if none was attempted. */
   readonly writeMs?: number | null;
   /** Metrics without the prefix `zk_`, by the address of the server. */
   readonly metrics?: ReadonlyMap<string, Readonly<Partial<Record<string, number>>>>;
 }
 
 const limits = {
-  /** From this number of children on, a list of their names takes a megabyte. */
+  /** With this many children, a getChildren reply approaches a megabyte. */
   children: 10_000,
-  /** Half of what one request may carry. */
+  /** Half the default jute.maxbuffer. */
   bytes: 512 * 1024,
   averageMs: 20,
   clockMs: 1000,
   writeMs: 100,
   lag: 1000,
 };
-/** `nodes`: so many are looked at, which is enough to find what stands out, and soon over. */
+/** `nodes` caps the tree walk, to keep the check fast. */
 export const treeLimits = { children: limits.children, bytes: limits.bytes, nodes: 20_000 };
 
 /** All findings, in English only. */
@@ -85,7 +85,7 @@ function agreement({ status }: ServerFacts): Finding[] {
   return behind.map(({ address, lag }) => ({
     level: 'warning',
     text: `${address} is ${lag} transactions behind`,
-    advice: 'look at its disk and network; readers there see old data',
+    advice: 'check its disk and network; its clients read stale data',
     kind: 'behind',
     values: { address, lag },
   }));
@@ -106,8 +106,8 @@ function latency({ status }: ServerFacts): Finding[] {
       : [
           {
             level: 'warning',
-            text: `${address} answers after ${Math.round(latencyMs.avg)} ms on average`,
-            advice: 'a slow disk for dataLogDir, or more load than it can carry: corral top',
+            text: `${address} has an average latency of ${Math.round(latencyMs.avg)} ms`,
+            advice: 'check for a slow dataLogDir disk or for overload: corral top',
             kind: 'slow',
             values: { address, ms: Math.round(latencyMs.avg) },
           },
@@ -118,17 +118,17 @@ function latency({ status }: ServerFacts): Finding[] {
 function clock({ clockAheadMs }: ServerFacts): Finding[] {
   if (clockAheadMs === null || Math.abs(clockAheadMs) < limits.clockMs) return [];
   const text = `the clock here is ${Math.abs(clockAheadMs) / 1000} s ${clockAheadMs > 0 ? 'ahead of' : 'behind'} the leader’s`;
-  return [
-    { level: 'warning', text, advice: 'ages of nodes shown here are wrong by that much: synchronise the clocks' },
-  ];
+  return [{ level: 'warning', text, advice: 'node ages shown here are off by that much: synchronize the clocks' }];
 }
 
 function writes({ writeMs }: ServerFacts): Finding[] {
   if (writeMs === undefined) return [];
   if (writeMs === null)
-    return [{ level: 'warning', text: 'a write could not be tried', advice: 'no node may be made at /: give --auth' }];
+    return [
+      { level: 'warning', text: 'the test write was refused', advice: 'it needs create permission on /: pass --auth' },
+    ];
   if (writeMs <= limits.writeMs) return [{ level: 'ok', text: `a write takes ${writeMs} ms` }];
-  return [{ level: 'warning', text: `a write takes ${writeMs} ms`, advice: 'give dataLogDir a disk of its own' }];
+  return [{ level: 'warning', text: `a write takes ${writeMs} ms`, advice: 'put dataLogDir on a dedicated disk' }];
 }
 
 function security({ metrics }: ServerFacts): Finding[] {
@@ -147,7 +147,7 @@ function security({ metrics }: ServerFacts): Finding[] {
     if (values['session_passwords_keyed'] === 0)
       found.push({
         level: 'warning',
-        text: `${address} gives out session passwords that any client can compute`,
+        text: `${address} issues session passwords that any client can compute`,
         advice: 'every member has to run Corral and to have joined once: docs/guide/secure.md',
         kind: 'guessablePasswords',
         values: { address },
@@ -168,18 +168,18 @@ function crowds(tree: TreeFacts): Finding[] {
   const crowded = tree.crowded.map(({ path, children }): Finding => ({
     level: 'warning',
     text: `${path} has ${children} children`,
-    advice: 'spread them over several parents: listing them fills a megabyte and more',
+    advice: 'spread them over several parents: listing them can take a megabyte or more',
     kind: 'crowded',
     values: { path, children },
   }));
   const heavy = tree.heavy.map(({ path, bytes }): Finding => ({
     level: 'warning',
     text: `${path} holds ${byteText(bytes)}`,
-    advice: 'keep large things elsewhere and their address here',
+    advice: 'store large values elsewhere, and only a reference in the znode',
     kind: 'heavy',
     values: { path, size: byteText(bytes) },
   }));
-  const seen = `${tree.nodes} nodes looked at${tree.complete ? '' : ', not all'}`;
+  const seen = `${tree.nodes} nodes checked${tree.complete ? '' : ', not all'}`;
   return crowded.length + heavy.length === 0
     ? [
         {
@@ -199,7 +199,7 @@ function access(tree: TreeFacts, { metrics }: ServerFacts): Finding[] {
   return [
     {
       level: 'warning',
-      text: 'anybody may create and delete nodes at /',
+      text: 'any client may create and delete nodes at /',
       advice: 'corral acl set / ... when others can reach the port',
       kind: 'open',
     },

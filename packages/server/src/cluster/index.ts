@@ -1,5 +1,5 @@
-// `@corral/server/cluster`: how an ensemble is judged from outside. The command line and the HTTP API share it. It is an
-// entry of its own, so that a verb that only asks does not load a whole server.
+// `@corral/server/cluster`: ensemble health checks, shared by the CLI and the HTTP API. It is a separate entry point so
+// that the CLI need not load the whole server.
 
 export * from '../admin-client/index.ts';
 export { isAnyAddress, listed, preview, previewJson, reconfigAdvice, withSilentJoiners } from './change.ts';

@@ -1,5 +1,4 @@
-// The state of an ensemble as a list of its members and a sentence about its quorum. Pure: the command line and the
-// HTTP API bring the facts and show the result.
+// Computes member status, lag and quorum health. Pure: the CLI and the HTTP API collect the input and show the result.
 
 import type { Alert } from '@corral/api';
 import type { EnsembleConfig, HostPort, Member, MemberRole } from '@corral/protocol';
@@ -7,9 +6,9 @@ import type { Latency, ServerFacts } from '../admin-client/index.ts';
 import { isAnyAddress } from './change.ts';
 import { count, observersOf, quorumFacts, survivesWords } from './quorum.ts';
 
-/** One server: what the configuration says of it, and what it said itself. */
+/** One server: its configuration entry and its `srvr` response. */
 export interface Seen {
-  /** Null for a server that the configuration does not name, or when there is none to be had. */
+  /** Null if the server is not in the configuration, or the configuration is unknown. */
   readonly id: number | null;
   readonly address: string;
   readonly type: MemberRole | null;
@@ -21,12 +20,12 @@ export interface MemberStatus {
   readonly address: string;
   readonly type: MemberRole | null;
   readonly state: ServerFacts['kind'];
-  /** Why it does not serve. */
+  /** Null exactly when the server is serving. */
   readonly reason: string | null;
   readonly role: string | null;
   readonly zxid: string | null;
   readonly epoch: number | null;
-  /** Transactions it is behind the leader. */
+  /** Number of transactions by which it lags the leader. */
   readonly lag: number | null;
   readonly clients: number | null;
   readonly latencyMs: Latency | null;
@@ -43,25 +42,24 @@ export interface ClusterStatus {
     readonly survives: number;
     readonly summary: string;
   } | null;
-  /** Sentences; none when all is well. */
+  /** Empty if the ensemble is healthy. */
   readonly problems: readonly string[];
 }
 
-/** `config` is null when no server told it, `'standalone'` when the server is not part of an ensemble. */
+/** `config` is null if no server reported one. */
 export function clusterStatus(seen: readonly Seen[], config: EnsembleConfig | 'standalone' | null): ClusterStatus {
   const newest = newestZxid(seen);
   const members = seen.map((one) => memberStatus(one, newest));
   const leaders = members.filter(({ role }) => role === 'leader');
   const quorum = config === null || config === 'standalone' ? null : quorumStatus(members, config);
   const problems = problemsOf({ members, quorum }).map(({ text }) => text);
-  if (config === null) problems.push('who votes is unknown: no server told the configuration of the ensemble');
+  if (config === null) problems.push('the voters are unknown: no server reported the ensemble configuration');
   return { members, leader: leaders.length === 1 ? leaders[0].id : null, quorum, problems };
 }
 
-/** An English sentence, and what the console needs to say the same in another language. */
+/** An English message, with the key and values that the console needs to translate it. */
 export type Sentence = Pick<Alert, 'text' | 'kind' | 'values'>;
 
-/** The problems that the members themselves show. */
 export function problemsOf({ members, quorum }: Pick<ClusterStatus, 'members' | 'quorum'>): Sentence[] {
   const leaders = members.filter(({ role }) => role === 'leader');
   const problems = members
@@ -71,13 +69,13 @@ export function problemsOf({ members, quorum }: Pick<ClusterStatus, 'members' | 
       kind: 'absent',
       values: { id, address, state, reason },
     }));
-  // A leader may be among those that nobody could ask.
+  // The leader may be one of the members that could not be queried.
   if (quorum !== null && leaders.length === 0 && !isQuorumSeen(members))
-    problems.push({ text: 'no server says that it leads', kind: 'leaderless' });
+    problems.push({ text: 'no server reports being the leader', kind: 'leaderless' });
   if (leaders.length > 1) {
     const names = leaders.map(({ id, address, epoch }) => `${nameOf(id, address)} (epoch ${epoch ?? '?'})`);
     problems.push({
-      text: `several servers say that they lead: ${names.join(', ')}; the highest epoch is right`,
+      text: `several servers report being the leader: ${names.join(', ')}; the one with the highest epoch is current`,
       kind: 'rivals',
       values: { ids: leaders.map(({ id }) => id).join(', '), epochs: leaders.map(({ epoch }) => epoch).join(', ') },
     });
@@ -88,7 +86,7 @@ export function problemsOf({ members, quorum }: Pick<ClusterStatus, 'members' | 
 export const nameOf = (id: number | null, address: string): string =>
   id === null ? `the server at ${address}` : `server ${id} (${address})`;
 
-/** Of the leader; of whoever is furthest when none answers. Of two leaders the later one counts. */
+/** The highest zxid among the leaders, or among all serving members if no leader responded. */
 function newestZxid(seen: readonly Seen[]): bigint {
   const serving = seen.flatMap(({ facts }) => (facts.kind === 'serving' ? [facts] : []));
   const leading = serving.filter(({ mode }) => mode === 'leader');
@@ -99,7 +97,7 @@ function newestZxid(seen: readonly Seen[]): bigint {
 const epochOf = (zxid: bigint): number => Number(zxid >> 32n);
 const counterOf = (zxid: bigint): number => Number(zxid & 0xffff_ffffn);
 
-/** Servers are asked one after the other, so one may know more than the leader did a moment before. */
+/** Servers are not queried at the same instant, so a follower may appear ahead of the leader. */
 function lagOf(zxid: bigint, newest: bigint): number {
   if (zxid >= newest) return 0;
   return epochOf(zxid) === epochOf(newest) ? Number(newest - zxid) : counterOf(newest);
@@ -128,7 +126,7 @@ function memberStatus({ id, address, type, facts }: Seen, newest: bigint): Membe
 
 const takesPart = new Set(['leader', 'follower']);
 
-/** Nobody leads or follows without a quorum, whoever else of it was found. */
+/** A serving leader or follower implies a quorum, even if not all of its members could be queried. */
 const isQuorumSeen = (members: readonly MemberStatus[]): boolean =>
   members.some(({ role }) => role === 'leader') ||
   (members.some(({ role }) => role === 'follower') && members.some(({ state }) => state === 'not asked'));
@@ -144,8 +142,8 @@ function quorumStatus(members: readonly MemberStatus[], config: EnsembleConfig):
   const outcome =
     survives < 0
       ? isQuorumSeen(members)
-        ? 'a quorum leads, of which not all was found'
-        : `no quorum, which takes ${size}`
+        ? 'a quorum exists, but not all of its members were reached'
+        : `no quorum, which needs ${size}`
       : survives === 0 && up.length < voters.length
         ? 'survives no further failure'
         : survivesWords(survives);
@@ -153,7 +151,7 @@ function quorumStatus(members: readonly MemberStatus[], config: EnsembleConfig):
   return { voters: voters.length, up: up.length, size, survives, summary };
 }
 
-/** The client address of a member. Without one, the port is taken to be the one of the others. */
+/** If server.N has no client port, assumes the port that all known servers share, unless the host has several members. */
 export function clientEndpoint(member: Member, members: readonly Member[], ports: readonly number[]): HostPort | null {
   const memberHost = member.addresses[0].host;
   if (member.client !== undefined) {

@@ -1,18 +1,18 @@
-// Quorum arithmetic for operators: how many servers may fail before the ensemble stops. The servers do their own
-// arithmetic; this one judges a configuration in advance, with weights and groups.
+// Computes how many failures a configuration tolerates, including groups and weights. Used only for operator tools; the
+// core has its own quorum verifier.
 
 import type { EnsembleConfig } from '@corral/protocol';
 
 export interface QuorumFacts {
   /** Ids of the servers that vote, ascending. */
   readonly voters: readonly number[];
-  /** Fewest voters that can decide. */
+  /** Size of the smallest quorum. */
   readonly size: number;
-  /** Failures of voters that leave a quorum, whichever they are; -1 when the voters that are up are no quorum. */
+  /** Further voter failures tolerated in the worst case; -1 if there is no quorum now. */
   readonly survives: number;
 }
 
-/** Beyond this many voters the worst case is not searched for but taken to be the majority's. */
+/** The search is exponential, so larger ensembles are treated as simple majorities. */
 const searchedVotersMax = 15;
 
 export function votersOf(config: EnsembleConfig): number[] {
@@ -25,7 +25,7 @@ export function observersOf(config: EnsembleConfig): number[] {
   return observers.map(({ sid }) => sid).sort((a, b) => a - b);
 }
 
-/** Whether these servers can decide: more than half of the voters, or more than half of the groups by weight. */
+/** A majority of the voters or, with groups, a weighted majority in a majority of the groups. */
 export function isQuorum(config: EnsembleConfig, has: ReadonlySet<number>): boolean {
   if (config.groups === undefined) {
     const voters = votersOf(config);
@@ -51,7 +51,7 @@ export function quorumFacts(config: EnsembleConfig, up: readonly number[] = vote
   return { voters, size, survives: survivesWorstCase(config, up) };
 }
 
-/** One less than the fewest failures that take the quorum away. */
+/** One less than the smallest number of failures that breaks the quorum. */
 function survivesWorstCase(config: EnsembleConfig, up: readonly number[]): number {
   const fatal = subsets(up).filter((gone) => !isQuorum(config, new Set(up.filter((sid) => !gone.includes(sid)))));
   return Math.min(up.length, ...fatal.map((gone) => gone.length)) - 1;

@@ -1,5 +1,5 @@
-// docs/reference/settings.md and docs/reference/metrics.md, written from the tables. `npm run docs` stores them; a test
-// fails when the stored pages differ.
+// Generates the reference pages for settings, metrics and admin commands. `npm run docs` writes them, and a test fails
+// if they are out of date.
 
 import { commands } from '../http/admin/commands.ts';
 import * as metrics from '../metrics/table.ts';
@@ -20,10 +20,10 @@ const table = (head: readonly string[], body: readonly (readonly string[])[]): s
 ];
 
 const statusTexts: Readonly<Record<Status, string>> = {
-  honoured: 'yes',
+  honored: 'yes',
   ensemble: 'in ensembles',
   later: 'not yet',
-  refused: 'not yet; setting it stops the start',
+  refused: 'not yet; setting it fails startup',
 };
 
 function writtenAs(row: Setting<unknown>): string {
@@ -71,8 +71,8 @@ export function settingsReference(): string {
     '',
     'A configuration file is a `zoo.cfg` of ZooKeeper. Keys marked with `-D` are system properties of the Java server: in',
     'the file they are written without `zookeeper.`, on the command line as `-Dzookeeper.name=value`. The names in capitals',
-    'are variables of the official Docker image, read only when there is no configuration file. Later sources count more:',
-    '`SERVER_JVMFLAGS`, `JVMFLAGS`, image variables, file, `-D`, flags. A value of the wrong form stops the start; a',
+    'are variables of the official Docker image, read only when there is no configuration file. Later sources take precedence:',
+    '`SERVER_JVMFLAGS`, `JVMFLAGS`, image variables, file, `-D`, flags. An invalid value fails startup; a',
     'key without effect is reported in the log.',
     '',
     'A hot setting can be changed while the server runs, with [`corral config set`](../guide/hot-settings.md). All others',
@@ -82,18 +82,18 @@ export function settingsReference(): string {
     'more of them, or one with `standaloneEnabled=false`, make this server the member whose number is in the file `myid`.',
     '',
     '[The variables of Bitnami’s image](../guide/image.md) are read too (`ZOO_SERVER_ID`, `ZOO_PORT_NUMBER`, `ZOO_ENABLE_ADMIN_SERVER`,',
-    '`ZOO_CFG_<key>` and so on). An empty variable counts as not set; one that nobody knows is reported in the log.',
+    '`ZOO_CFG_<key>` and so on). An empty variable counts as not set; an unknown one is reported in the log.',
     '',
     ...sections,
     '## Four-letter words',
     '',
-    'Without `4lw.commands.whitelist` everyone is answered conf, dirs, envi, hash, isro, mntr, ruok, srvr, stat, vote and wchs;',
-    'stat shows other machines only their own connection. cons, crst, dump, gtmk, srst, stmk, wchc and wchp are answered',
-    'to callers on the same machine. With it, exactly the words it names are answered, and srvr.',
+    'Without `4lw.commands.whitelist`, any caller may use conf, dirs, envi, hash, isro, mntr, ruok, srvr, stat, vote and wchs;',
+    'stat shows other machines only their own connection. cons, crst, dump, gtmk, srst, stmk, wchc and wchp are limited',
+    'to local callers. With the setting, only the listed words and srvr are enabled.',
     '',
     '## Accepted without effect',
     '',
-    'Each of them that is set is named in the log at the start. An `audit.impl.class` of your own stops the start.',
+    'Setting one of these keys logs a warning at startup. A custom `audit.impl.class` fails startup.',
     '',
     ...table(
       ['key', 'reason'],
@@ -127,7 +127,7 @@ export function metricsReference(): string {
     ...section('Gauges per first path element', metrics.gaugeSets),
     ...section('Counters', { ...metrics.counters, 'op_count_<operation>': 'Operations of this kind answered.' }),
     ...section('Counters per first path element', metrics.counterSets),
-    'A summary is shown as `avg_`, `min_`, `max_`, `cnt_` and `sum_` before its name, in Prometheus as a summary.',
+    'A summary has the prefixes `avg_`, `min_`, `max_`, `cnt_` and `sum_`. Prometheus receives it as a summary.',
     '',
     ...section('Summaries', metrics.summaries),
     ...section('Summaries per key', metrics.summarySets),

@@ -13,7 +13,7 @@ import { valueText } from '../config/format-value.ts';
 import { rows } from '../config/sources.ts';
 
 export interface Reviewed {
-  /** `ok` is used as written, `note` is not used or used differently, with a `problem` a server cannot serve. */
+  /** `ok`: used as written. `note`: ignored or adjusted. `problem`: prevents the server from serving. */
   readonly level: 'ok' | 'note' | 'problem';
   readonly text: string;
 }
@@ -57,20 +57,20 @@ function reviewed({ config, sources, ignored, notices, ensemble }: LoadedConfig)
   ];
 }
 
-/** One setting of a ZooKeeper, judged by itself. */
+/** The review of one ZooKeeper setting, without cross-checks. */
 export interface ReviewedSetting {
   /** As in zoo.cfg. */
   readonly key: string;
-  /** In one spelling, so that two can be compared. A secret is masked. */
+  /** Normalized for comparison. Secrets are masked. */
   readonly value: string;
-  /** The default in the same spelling; null where there is none to go by. */
+  /** The normalized default; null if unknown. */
   readonly fallback: string | null;
   readonly level: Reviewed['level'];
   /** Why it is a note or a problem. */
   readonly reason: string | null;
 }
 
-/** Judges a key of zoo.cfg or a system property. It opens no file, so it also works for the settings of another machine. */
+/** Reviews a zoo.cfg key or a system property. Opens no file, so it also works for the settings of a remote server. */
 export function reviewSetting(naming: 'cfg' | 'property', written: string, text: string): ReviewedSetting {
   const meaning = meaningOf({ naming, key: written, value: text, where: '' });
   const key = bareKey(written);
@@ -94,7 +94,7 @@ export function reviewSetting(naming: 'cfg' | 'property', written: string, text:
   return { ...found, level: row.status === 'refused' ? 'problem' : 'note', reason: 'not supported by this version' };
 }
 
-/** The same for every line of a zoo.cfg. Null if the text is none. */
+/** Reviews every line of a zoo.cfg. Null on a syntax error. */
 export function reviewLines(text: string): ReviewedSetting[] | null {
   try {
     return parseProperties(text).map(({ key, value }) => reviewSetting('cfg', key, value));
@@ -104,7 +104,7 @@ export function reviewLines(text: string): ReviewedSetting[] | null {
   }
 }
 
-/** The system properties of a running ZooKeeper. It adds the lines of zoo.cfg that it does not read itself, with a prefix. */
+/** Reviews the system properties of a running ZooKeeper, which include the extra keys of its zoo.cfg with a prefix. */
 export function reviewProperties(properties: Readonly<Record<string, string>>): ReviewedSetting[] {
   const entries = Object.entries(properties).map(([key, value]) =>
     key.startsWith('zookeeper.zookeeper.')
@@ -116,11 +116,11 @@ export function reviewProperties(properties: Readonly<Record<string, string>>): 
     const { naming, key, value } = entry;
     const one = reviewSetting(naming, key, value);
     if (lost.includes(entry))
-      return [{ ...one, key, level: 'problem', reason: `it has no effect (${one.reason}), ${lessSafe}` }];
+      return [{ ...one, key, level: 'problem', reason: `the property has no effect (${one.reason}), ${lessSafe}` }];
     const reason = unused.get(entry);
     if (one.level === 'problem' && reason !== undefined) return [{ ...one, level: 'note', reason }];
     if (one.level !== 'note' || naming === 'cfg') return [one];
-    // The others describe Java itself, or the members.
+    // Skip JVM properties and member lines.
     if (!/^zookeeper\.(?!server\.|group\.|weight\.)/.test(key)) return [];
     return [{ ...reviewSetting('cfg', one.key, value), fallback: null }];
   });

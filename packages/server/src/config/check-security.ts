@@ -1,4 +1,4 @@
-// Security settings that contradict each other or lack a partner. Their files are checked in the folder security.
+// Checks security settings for conflicts and missing dependencies. The files they name are checked in security/.
 
 import { quote } from './draft.ts';
 import type { Draft } from './draft.ts';
@@ -15,7 +15,7 @@ export const hasMemberTls = (values: SettingValues): boolean => values.sslQuorum
 export const hasAdminTls = (values: SettingValues): boolean =>
   values.adminEnabled && (values.adminForceHttps || values.adminPortUnification);
 
-/** A client needs an identity of one of these, unless there are none. As in Apache, a demand for SASL comes first. */
+/** A client must authenticate with one of these schemes, if there are any. As in Apache, requiring SASL takes precedence. */
 export function requiredSchemes(values: SettingValues): readonly string[] {
   if (values.requiresSasl || values.requiredScheme === 'sasl') return ['sasl'];
   return values.enforceAuthEnabled ? values.enforceAuthSchemes : [];
@@ -68,21 +68,21 @@ export function checkSecurity(draft: Draft, imageLogins: ImageLogins | undefined
     for (const name of memberSwitches.filter(isOn))
       draft.ignored.push({ key: settings[name].key, reason: 'this server is standalone' });
   const checksClients = hasClientTls(values) && values['ssl.clientAuth'] !== 'none';
-  for (const [name, partner] of needs) {
+  for (const [name, dependency] of needs) {
     if (!isMember && memberSwitches.includes(name)) continue;
     if (name === 'ssl.crl' && !checksClients) continue;
     if (name === 'ssl.quorum.crl' && !hasMemberTls(values) && !hasAdminTls(values)) continue;
     if (name.startsWith('admin') && !values.adminEnabled) continue;
     if (name === 'quorumSasl' && imageLogins?.members !== undefined) continue;
-    const { key, kind, from } = settings[partner];
-    if (isOn(name) && !isOn(partner))
+    const { key, kind, from } = settings[dependency];
+    if (isOn(name) && !isOn(dependency))
       problem(name, `needs ${from === 'plain' ? '-D' : ''}${key}${kind.name === 'boolean' ? '=true' : ''}`);
   }
   if (checksClients) checkClientTrust(draft);
   if ((values.secureClientPort ?? 0) > 0 && values.secureClientPort === values.clientPort)
     problem(
       'secureClientPort',
-      'expected another port than clientPort; client.portUnification=true serves both on one',
+      'expected a port other than clientPort; client.portUnification=true serves both on one',
     );
   if (values.x509SuperUser?.includes('=') === false)
     draft.ignored.push({
@@ -99,11 +99,11 @@ export function checkSecurity(draft: Draft, imageLogins: ImageLogins | undefined
     draft.notices.push(
       'ssl.protocol=TLSv1.3 allows TLSv1.2 too; to refuse that as ZooKeeper 3.9.5 does, set ssl.enabledProtocols=TLSv1.3',
     );
-  noteUnused(draft);
+  warnOfUnused(draft);
 }
 
-/** Somebody who names a key store, an audit file or a limit believes that it is used. */
-function noteUnused({ values, sources, ignored }: Draft): void {
+/** Warns of security settings without effect, because the operator probably relies on them. */
+function warnOfUnused({ values, sources, ignored }: Draft): void {
   const unused = (name: SettingName, isUsed: boolean, reason: string): void => {
     if (sources[name] !== 'default' && !isUsed) ignored.push({ key: settings[name].key, reason });
   };
@@ -130,8 +130,12 @@ function noteUnused({ values, sources, ignored }: Draft): void {
       );
   }
   if (values['ssl.crl'] && hasClientTls(values))
-    unused('ssl.crl', values['ssl.clientAuth'] !== 'none', 'clients show no certificate');
-  unused('ssl.crlFile', values['ssl.clientAuth'] !== 'none', 'clients show no certificate; set ssl.clientAuth=need');
+    unused('ssl.crl', values['ssl.clientAuth'] !== 'none', 'clients are not asked for a certificate');
+  unused(
+    'ssl.crlFile',
+    values['ssl.clientAuth'] !== 'none',
+    'clients are not asked for a certificate; set ssl.clientAuth=need',
+  );
   unused('enforceAuthSchemes', values.enforceAuthEnabled, 'no scheme is enforced; set enforce.auth.enabled=true');
   unused('largeRequestMaxBytes', values.largeRequestThreshold >= 0, 'no request is large; set largeRequestThreshold');
   for (const [name] of rows.filter(([, { key }]) => /^connection_throttle_(?!tokens)/.test(key)))

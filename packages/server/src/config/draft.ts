@@ -1,4 +1,4 @@
-// A configuration while it is put together: the values so far, where each came from, and what an operator has to hear.
+// A configuration being loaded: the values so far, their sources, and the errors and warnings to report.
 
 import { escapeControls } from '../util/escape.ts';
 import type { SettingName, SettingValues } from './settings.ts';
@@ -14,14 +14,14 @@ export interface Draft {
   readonly values: Values;
   readonly sources: Record<SettingName, string>;
   readonly memberLines: { readonly text: string; readonly where: string; readonly isWrong: boolean }[];
-  /** Values of the families of settings, by the key that gave each. */
+  /** For multi-key settings such as `authProvider.<any>`: the value of each key. */
   readonly families: Map<SettingName, Map<string, unknown>>;
   readonly problems: string[];
   readonly ignored: IgnoredSetting[];
   readonly notices: string[];
 }
 
-/** A value inside a message. */
+/** Truncates and escapes a value for a message. */
 export function quote(value: string): string {
   const short = value.length > 80 ? `${value.slice(0, 80)}…` : value;
   return escapeControls(short);

@@ -1,4 +1,4 @@
-// How values of the table look in help, reference and /commands/system_properties.
+// Formats setting values for the help, the reference and /commands/system_properties.
 
 import { secretPlaceholder } from './value-types.ts';
 import type { Setting } from './setting.ts';
@@ -10,7 +10,7 @@ export function valueText(row: Setting<unknown>, value: unknown): string {
   return String(value);
 }
 
-/** The default in words. */
+/** The default value as text. */
 export function fallbackOf(row: Setting<unknown>): string {
   if (row.fallbackText !== undefined) return row.fallbackText;
   if (row.fallback === undefined) return 'none';

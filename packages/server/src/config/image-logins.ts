@@ -11,7 +11,7 @@ export interface ImageLogin {
 export interface ImageLogins {
   /** The users that clients may log in as. */
   readonly clients: readonly ImageLogin[];
-  /** The users that members may log in as, and the login of this one. Undefined unless ZOO_ENABLE_QUORUM_AUTH asks for them. */
+  /** Quorum SASL: the accepted users and this member's login. Undefined unless ZOO_ENABLE_QUORUM_AUTH is on. */
   readonly members: { readonly users: readonly ImageLogin[]; readonly own: ImageLogin } | undefined;
 }
 
@@ -23,7 +23,7 @@ const own: Pair = ['ZOO_QUORUM_LEARNER_USER', 'ZOO_QUORUM_LEARNER_PASSWORD'];
 
 export const loginVariables = [...clients, ...members, ...own];
 
-/** Adds to `problems` what is missing. No problem quotes a value. */
+/** Reports missing variables in `problems`, without quoting any value. */
 export function imageLogins(set: ReadonlyMap<string, string>, membersLogIn: boolean, problems: string[]): ImageLogins {
   const listed = (pair: Pair): ImageLogin[] => {
     const [names, passwords] = pair.map((variable) => set.get(variable)?.match(/[^,;\s]+/g) ?? []);

@@ -38,7 +38,9 @@ describe('variables of the official image', () => {
     expect([first.config.myId, first.isNewId]).toEqual([2, true]);
     const later = load({ ZOO_SERVERS: three, ZOO_MY_ID: '3' }, { '/srv/data/myid': '2\n' });
     expect([later.ensemble?.sid, later.isNewId]).toEqual([2, false]);
-    expect(later.notices).toEqual(['ZOO_MY_ID=3 does not count: /srv/data/myid says 2, and data keeps its number']);
+    expect(later.notices).toEqual([
+      'ZOO_MY_ID=3 is ignored: /srv/data/myid contains 2, and the id of existing data cannot change',
+    ]);
     expect(load({ ZOO_SERVERS: three, ZOO_MY_ID: '2' }, { '/srv/data/myid': '2\n' }).notices).toEqual([]);
   });
 
@@ -189,6 +191,6 @@ describe('variables that cannot be meant', () => {
     expect(load({ ZOO_CONF_DIR: '/conf', ZOO_RECONFIG_ENABLED: 'maybe' }, files).ignored).toHaveLength(1);
     expect(() => load({ ZOO_CONF_DIR: '/conf', ZOO_MY_ID_FILE: '/none' }, files)).toThrow('no such file');
     const two = { ...files, '/opt/bitnami/zookeeper/conf/zoo.cfg': '' };
-    expect(() => load({ ZOO_CONF_DIR: '/conf' }, two)).toThrow('are both there');
+    expect(() => load({ ZOO_CONF_DIR: '/conf' }, two)).toThrow('both exist');
   });
 });

@@ -1,5 +1,5 @@
-// The variables of container images, as their entry scripts turn them into a zoo.cfg: those of the official image, whose
-// names stand in the table of settings, and those of Bitnami's. Empty is not set.
+// Translates the environment variables of the official and the Bitnami image into zoo.cfg entries, as their entrypoint
+// scripts do. The official names are in the settings table. An empty variable counts as unset.
 
 import { quote } from './draft.ts';
 import { imageLogins, loginVariables } from './image-logins.ts';
@@ -8,7 +8,6 @@ import { settings } from './settings.ts';
 import type { SettingName } from './settings.ts';
 import type { RawEntry } from './raw-entry.ts';
 
-/** The surroundings of the process, as sources.ts has them. */
 interface Container {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly readFile: (path: string) => string | undefined;
@@ -19,10 +18,10 @@ type Variables = ReadonlyMap<string, string>;
 
 export interface ImageVariables {
   readonly entries: readonly RawEntry[];
-  /** Of these two kinds are the variables that are set: in `entries` or `logins`, and without any meaning here. */
+  /** Names of the variables that went into `entries` or `logins`. */
   readonly used: readonly string[];
   readonly unknown: readonly string[];
-  /** Wrong values and contradictions. They count only where the variables do. */
+  /** Invalid values and conflicts. The caller drops them if a configuration file overrides the variables. */
   readonly problems: readonly string[];
   readonly serverId: ImageServerId | undefined;
   readonly logins: ImageLogins;
@@ -31,7 +30,7 @@ export interface ImageVariables {
 /** Content that the entry script writes to a missing myid. */
 export interface ImageServerId {
   readonly text: string;
-  /** The variable that says so; undefined for the number 1 that the script takes when none does. */
+  /** The source variable; undefined if the id is the script's default of 1. */
   readonly variable: string | undefined;
 }
 
@@ -65,7 +64,7 @@ type Switch = (isOn: boolean, set: Variables) => readonly string[];
 const flag =
   (key: string): Switch =>
   (isOn) => [`${key}=${isOn}`];
-/** Only what was asked for is a line: `no` leaves things as they are. */
+/** Emits the lines for `yes`, and nothing for `no`. */
 const when =
   (...lines: readonly string[]): Switch =>
   (isOn) =>
@@ -79,7 +78,7 @@ const switches: Readonly<Record<string, Switch>> = {
   ZOO_ENABLE_PROMETHEUS_METRICS: when(
     'metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider',
   ),
-  // These stop the start unless other variables name the stores and users that they need.
+  // With these, startup fails unless other variables supply the key stores and users.
   ZOO_TLS_CLIENT_ENABLE: (isOn, set) =>
     when(
       `clientPort=${set.get('ZOO_PORT_NUMBER') ?? 2181}`,
@@ -102,7 +101,7 @@ const synonyms = [
   ['ZOO_AUTOPURGE_SNAPRETAINCOUNT', 'ZOO_AUTOPURGE_RETAIN_COUNT'],
 ] as const;
 
-/** Read elsewhere, or about what only the other images have. */
+/** Known variables that other code reads, or that apply only to the Java images. */
 const elsewhere = /^ZOO_(CONF_DIR|LOG_DIR|MY_ID|SERVER_ID|HEAP_SIZE|HC_TIMEOUT|USER|DATADIR_AUTOCREATE_DISABLE)$/;
 
 const rowOf: ReadonlyMap<string, SettingName> = new Map(
@@ -116,15 +115,15 @@ const meaningful = new Set([
 const isUsed = (variable: string): boolean => meaningful.has(variable) || variable.startsWith('ZOO_CFG_');
 
 /** Undefined for a text that is neither yes nor no. */
-function truthOf(text = ''): boolean | undefined {
+function parseYesNo(text = ''): boolean | undefined {
   if (/^(1|yes|true)$/i.test(text)) return true;
   return /^(0|no|false)$/i.test(text) ? false : undefined;
 }
 
-/** Reads the variables. It throws only what `readFile` throws. */
+/** Throws only if `readFile` does. */
 export function imageVariables(container: Container): ImageVariables {
   const problems: string[] = [];
-  const set = setIn(container, problems);
+  const set = readVariables(container, problems);
   const names = [...set.keys()];
   followBitnamiVolume(set, container, problems);
   problems.push(...contradictions(set, container.env));
@@ -137,13 +136,13 @@ export function imageVariables(container: Container): ImageVariables {
     used: names.filter(isUsed),
     unknown,
     serverId: serverIdOf(set),
-    logins: imageLogins(set, truthOf(set.get('ZOO_ENABLE_QUORUM_AUTH')) === true, problems),
+    logins: imageLogins(set, parseYesNo(set.get('ZOO_ENABLE_QUORUM_AUTH')) === true, problems),
     problems,
   };
 }
 
-/** The variables, with the text of a file for `ZOO_X_FILE` instead of `ZOO_X`. */
-function setIn({ env, readFile }: Container, problems: string[]): Map<string, string> {
+/** The non-empty ZOO_* variables. `ZOO_X_FILE` sets `ZOO_X` to the content of the file. */
+function readVariables({ env, readFile }: Container, problems: string[]): Map<string, string> {
   const set = new Map<string, string>();
   for (const [name, value = ''] of Object.entries(env))
     if (name.startsWith('ZOO_') && value.trim() !== '') set.set(name, value.trim());
@@ -158,14 +157,14 @@ function setIn({ env, readFile }: Container, problems: string[]): Map<string, st
   return set;
 }
 
-/** A container that was Bitnami's has its volume in another place. Without this it would start empty beside its data. */
+/** Uses Bitnami's volume path if it is mounted. Otherwise a migrated container would start with an empty tree. */
 function followBitnamiVolume(set: Map<string, string>, { readFile, listDir }: Container, problems: string[]): void {
   if (set.get('ZOO_DATA_DIR') !== '/data') return;
   const [, volume] =
     /^(?:\S+ ){4}(\/bitnami(?:\/zookeeper(?:\/data)?)?) /m.exec(readFile('/proc/self/mountinfo') ?? '') ?? [];
   if (volume === undefined) return;
   if (listDir('/data').includes('version-2'))
-    problems.push(`/data holds data, and a volume is mounted at ${volume} too; remove the one that does not count`);
+    problems.push(`/data holds data, and a volume is mounted at ${volume} too; remove the obsolete one`);
   set.set('ZOO_DATA_DIR', '/bitnami/zookeeper/data');
   if (set.get('ZOO_DATA_LOG_DIR') === '/datalog' && !listDir('/datalog').includes('version-2'))
     set.delete('ZOO_DATA_LOG_DIR');
@@ -173,17 +172,17 @@ function followBitnamiVolume(set: Map<string, string>, { readFile, listDir }: Co
 
 function contradictions(set: Variables, env: Container['env']): string[] {
   const shown = (name: string): string => `${name}=${quote(set.get(name) ?? env[name] ?? '')}`;
-  const meaning = (name: string): unknown => truthOf(set.get(name)) ?? set.get(name);
+  const meaning = (name: string): unknown => parseYesNo(set.get(name)) ?? set.get(name);
   const found = synonyms
     .filter(([one, other]) => set.has(one) && set.has(other) && meaning(one) !== meaning(other))
     .map(([one, other]) => `${shown(one)} contradicts ${shown(other)}, which is the same setting; remove one`);
-  const needsLogin = truthOf(set.get('ZOO_ENABLE_AUTH')) === true;
+  const needsLogin = parseYesNo(set.get('ZOO_ENABLE_AUTH')) === true;
   const anonymous = ['ALLOW_ANONYMOUS_LOGIN', 'ALLOW_EMPTY_PASSWORD'].filter(
-    (name) => truthOf(env[name]) !== undefined,
+    (name) => parseYesNo(env[name]) !== undefined,
   );
-  const isAllowed = anonymous.some((name) => truthOf(env[name]));
+  const isAllowed = anonymous.some((name) => parseYesNo(env[name]));
   if (anonymous.length === 0 || isAllowed !== needsLogin || set.size === 0) return found;
-  const name = anonymous.find((one) => truthOf(env[one]) === isAllowed)!;
+  const name = anonymous.find((one) => parseYesNo(env[one]) === isAllowed)!;
   const problem = needsLogin
     ? `contradicts ${shown('ZOO_ENABLE_AUTH')}, which makes every client log in; remove one`
     : 'needs ZOO_ENABLE_AUTH=yes, with ZOO_SERVER_USERS and ZOO_SERVER_PASSWORDS';
@@ -196,13 +195,13 @@ function namedEntries(set: Variables, problems: string[]): RawEntry[] {
     if (row !== undefined) return [{ naming: 'row', key: row, value, where: `${variable} (environment)` }];
     if (Object.hasOwn(keys, variable)) return [lineOf(`${keys[variable]}=${value}`, variable)];
     if (!Object.hasOwn(switches, variable)) return [];
-    const isOn = truthOf(value);
+    const isOn = parseYesNo(value);
     if (isOn === undefined) problems.push(`${variable}=${quote(value)}: expected yes or no`);
     return switches[variable](isOn ?? false, set).map((line) => lineOf(line, variable));
   });
 }
 
-/** Lines of any key. They come last, so they count more than the variables with a name of their own. */
+/** Arbitrary keys from ZOO_CFG_*. They come last, so they override the dedicated variables. */
 function freeEntries(set: Variables): RawEntry[] {
   const single = [...set]
     .filter(([variable]) => variable.startsWith('ZOO_CFG_') && variable !== 'ZOO_CFG_EXTRA')
@@ -230,12 +229,15 @@ function memberEntries(set: Variables, problems: string[]): RawEntry[] {
     return serverLines(value, set.get('ZOO_PORT_NUMBER') ?? '2181', problems).map((line) =>
       lineOf(line, 'ZOO_SERVERS'),
     );
-  // The entry script always writes one server; it says something only where that is not to stand alone.
-  const standsAlone = set.get('ZOO_STANDALONE_ENABLED')?.toLowerCase() !== 'false';
-  return standsAlone ? [] : [lineOf('server.1=localhost:2888:3888', 'ZOO_STANDALONE_ENABLED')];
+  // The entrypoint script always writes one server line. It matters only with standaloneEnabled=false.
+  const isStandalone = set.get('ZOO_STANDALONE_ENABLED')?.toLowerCase() !== 'false';
+  return isStandalone ? [] : [lineOf('server.1=localhost:2888:3888', 'ZOO_STANDALONE_ENABLED')];
 }
 
-/** `server.1=host:2888:3888;2181 ...`, or Bitnami's `host:2888:3888[:role][::id],...`; one of these is none. */
+/**
+ * Parses `server.1=host:2888:3888;2181 ...` or Bitnami's `host:2888:3888[:role][::id],...`, where a single entry means
+ * standalone.
+ */
 function serverLines(value: string, clientPort: string, problems: string[]): string[] {
   const isOfficial = value.includes('=');
   const servers = value.split(isOfficial ? /[,\s]+/ : /[;,\s]+/).filter((server) => server !== '');

@@ -8,7 +8,7 @@ import { settings } from './settings.ts';
 import type { SettingName } from './settings.ts';
 import type { LoadInput } from './sources.ts';
 
-/** Properties that ZooKeeper lacks, so that nobody relies on a mistake in them. */
+/** Corral-only properties. They are parsed strictly, since no ZooKeeper setup depends on an invalid value. */
 const ownKey = /^(threads|leader\.epochTxnsMax|admin\.trustLoopback|\w+BytesMax)$|^(auth\.|slow\.|audit\.file)/;
 
 /** Invalid values with which ZooKeeper starts, besides any text for a numeric or boolean system property. */
@@ -24,7 +24,7 @@ const tolerated: Partial<Record<SettingName, RegExp>> = {
 
 const meansOff = /^(no|off|0|(["'])false\2|false\s+#.*)$/i;
 
-/** Their kinds accept an empty text, which is no usable value. */
+/** Keys whose type accepts an empty string, although it is not a usable value. */
 const neverEmptyKey =
   /\.(superDigest|superPassword|superUser|serverconfig|authProvider|class|enabledProtocols|ciphersuites)$/;
 
@@ -34,7 +34,7 @@ const lenientKeys = ['sslQuorum', 'portUnification', 'multiAddress.enabled', 'me
 const isLenient = ({ from, key }: Setting<unknown>): boolean =>
   (from !== 'cfg' || lenientKeys.includes(key)) && !/^(console|otel|budget)\./.test(key);
 
-/** The valid text that means what ZooKeeper makes of this one, or else the text itself. */
+/** Rewrites a value to the valid spelling that matches ZooKeeper's interpretation, if there is one. */
 export function javaSpelling(name: SettingName, text: string): string {
   const row: Setting<unknown> = settings[name];
   const { key, kind, fallback } = row;
@@ -47,7 +47,7 @@ export function javaSpelling(name: SettingName, text: string): string {
   if (kind.name === 'integer') return text.replace(/^#(?=[\da-f]+$)/i, '0x');
   if (kind.name === 'decimal' && /^[\d.]+(e-?\d+)?[fd]?$/i.test(text)) return String(parseFloat(text));
   if (kind.name !== 'boolean' || fallback !== true) return text;
-  // To Java anything but true is false. That must not turn a check off against the intent of its author.
+  // Java reads anything but "true" as false. Follow that only where it cannot disable a check by accident.
   return meansOff.test(text) || (protections.has(name) && name !== 'adminEnabled') ? 'false' : text;
 }
 
@@ -66,7 +66,7 @@ export function reasonForDefault(name: SettingName, text: string): string | unde
   return ['boolean', 'integer', 'decimal'].includes(kind.name) ? `expected ${kind.expects}` : undefined;
 }
 
-/** A valid value that has an effect here, and none in ZooKeeper. */
+/** A warning for a valid value that takes effect here but is ignored by ZooKeeper. */
 export function overlookedByApache(name: SettingName, text: string): string | undefined {
   const { kind, fallback }: Setting<unknown> = settings[name];
   if (kind.parse(text)?.value === fallback) return undefined;
@@ -84,7 +84,10 @@ export function literalSyntax({ kind }: Setting<unknown>, text: string): string 
   return /^[A-Za-z]:[^\\/]/.test(text) ? 'a single backslash is an escape; write / or \\\\' : undefined;
 }
 
-/** ZooKeeper reads UTF-8 as Latin-1, and earlier releases read Latin-1 as UTF-8. Their data must not be overlooked. */
+/**
+ * Detects data under a misdecoded directory name: ZooKeeper reads UTF-8 as Latin-1, and earlier releases did the
+ * reverse.
+ */
 export function checkMisreadDirectories({ values, sources, problems }: Draft, listDir: LoadInput['listDir']): void {
   const hasData = (dir: string): boolean => listDir(join(dir, 'version-2')).length > 0;
   for (const name of ['dataDir', 'dataLogDir'] as const) {

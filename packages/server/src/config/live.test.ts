@@ -26,7 +26,7 @@ it('says what changed and how to keep it, and corrects values as a start would',
 it('unsets snapCount for an empty value, so that the size of the tree decides again', () => {
   const settings = live({ snapCount: 500 });
   expect(settings.change({ snapCount: '' }).changes).toEqual([
-    { key: 'snapCount', before: '500', value: null, keep: 'take snapCount out of the configuration' },
+    { key: 'snapCount', before: '500', value: null, keep: 'remove snapCount from the configuration' },
   ]);
   expect(tuningOf(settings.config)).toHaveProperty('snapCount', undefined);
 });

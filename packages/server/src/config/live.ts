@@ -1,6 +1,5 @@
-// The settings of a running server: the configuration that it started with, and the changes that an operator has made to
-// its hot rows since. This is the only owner of that state. A part of the server reads `config` when it needs a value, or
-// follows the settings that it keeps a copy of.
+// The single owner of a running server's settings: the startup configuration plus hot changes. Components either read
+// `config` on each use or subscribe to changes.
 
 import type { AdminSetting, AdminSettingChange } from '@corral/protocol';
 import { quote } from './draft.ts';
@@ -13,15 +12,15 @@ import type { SettingName } from './settings.ts';
 import { fallbackOf, valueText } from './format-value.ts';
 
 export interface ChangedSettings {
-  /** One for each setting that was named, also if it had that value already. */
+  /** One entry per requested setting, even if its value did not change. */
   readonly changes: readonly AdminSettingChange[];
-  /** Values that were corrected, as a start would correct them, and values that have no effect for now. */
+  /** Warnings about values that were adjusted, or that currently have no effect. */
   readonly notices: readonly string[];
 }
 
-type Follower = (config: Config, changes: readonly AdminSettingChange[]) => void;
+type Subscriber = (config: Config, changes: readonly AdminSettingChange[]) => void;
 
-/** Hot settings that do nothing while another one is off: their keys, that one, and its value for off. */
+/** Hot settings that have no effect while the setting `by` has the value `off`. */
 const switches: readonly (readonly [keys: RegExp, by: SettingName, off: unknown])[] = [
   [/^otel\./, 'otelEndpoint', undefined],
   [/^autopurge\./, 'purgeIntervalHours', 0],
@@ -37,10 +36,10 @@ const idleNotices = (name: SettingName, config: Config): string[] =>
     .map(([, by]) => `${settings[name].key} has no effect until ${settings[by].key} switches it on`);
 
 export class LiveSettings {
-  /** The values in force: frozen, and replaced as a whole by a change. */
+  /** The current values. Frozen; each change replaces the object. */
   config: Config;
   readonly #started: Pick<LoadedConfig, 'config' | 'sources'>;
-  readonly #followers: { readonly names: readonly SettingName[] | 'all'; readonly apply: Follower }[] = [];
+  readonly #subscribers: { readonly names: readonly SettingName[] | 'all'; readonly apply: Subscriber }[] = [];
 
   constructor(started: Pick<LoadedConfig, 'config' | 'sources'>) {
     this.config = started.config;
@@ -48,8 +47,8 @@ export class LiveSettings {
   }
 
   /** Calls `apply` after every change that names one of these settings. */
-  follow(names: readonly SettingName[] | 'all', apply: Follower): void {
-    this.#followers.push({ names, apply });
+  follow(names: readonly SettingName[] | 'all', apply: Subscriber): void {
+    this.#subscribers.push({ names, apply });
   }
 
   /**
@@ -59,18 +58,18 @@ export class LiveSettings {
    */
   change(values: Readonly<Record<string, string>>): ChangedSettings {
     const problems = Object.keys(values).flatMap((key) => refusalOf(key) ?? []);
-    if (Object.keys(values).length === 0) problems.push('no setting is named: expected key=value');
+    if (Object.keys(values).length === 0) problems.push('no setting was given: expected key=value');
     if (problems.length > 0) throw new ConfigError(problems);
     const texts = new Map(Object.entries(values).map(([key, text]) => [byKey.get(key)!, text.trim()]));
     const { config, notices } = changeConfig(this.config, texts, 'new value');
     const changes = [...texts.keys()].map((name) => {
       const row: Setting<unknown> = settings[name];
       const value = textOf(row, config[name]);
-      const keep = value === null ? `take ${row.key} out of the configuration` : keepText(row, value);
+      const keep = value === null ? `remove ${row.key} from the configuration` : persistAdvice(row, value);
       return { key: row.key, before: textOf(row, this.config[name]), value, keep };
     });
     this.config = config;
-    for (const { names, apply } of this.#followers)
+    for (const { names, apply } of this.#subscribers)
       if (names === 'all' || names.some((name) => texts.has(name))) apply(config, changes);
     return { changes, notices: [...notices, ...[...texts.keys()].flatMap((name) => idleNotices(name, config))] };
   }
@@ -111,11 +110,11 @@ function refusalOf(key: string): string | undefined {
   const row: Setting<unknown> = settings[name];
   if (row.isHot === true) return undefined;
   if (row.status === 'later' || row.status === 'refused') return `${key}: has no effect in this version`;
-  return `${key}: needs a restart; ${keepText(row, 'VALUE')}`;
+  return `${key}: needs a restart; ${persistAdvice(row, 'VALUE')}`;
 }
 
-/** How a value gets into the next start. */
-function keepText({ key, from, flag }: Setting<unknown>, value: string): string {
+/** Instructions for making a value survive a restart. */
+function persistAdvice({ key, from, flag }: Setting<unknown>, value: string): string {
   if (from === 'start') return `start the server with ${flag ?? key} ${value}`;
   return from === 'plain'
     ? `start the server with -D${key}=${value}`

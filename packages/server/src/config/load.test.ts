@@ -59,10 +59,10 @@ describe('a wrong value', () => {
   it('is a problem where something required is missing', () => {
     expect(problemsOf(() => load(['zoo.cfg'], { '/srv/zoo.cfg': 'tickTime=2000' }))).toEqual([
       '/srv/zoo.cfg: dataDir: required',
-      '/srv/zoo.cfg: clientPort: required, as nothing else says where clients connect',
+      '/srv/zoo.cfg: clientPort: required, unless secureClientPort or server.N sets one',
     ]);
     expect(problemsOf(() => load(['zoo.cfg'], { '/srv/zoo.cfg': 'dataDir=/d\nclientport=2181\nfoo=1' }))).toEqual([
-      '/srv/zoo.cfg: clientPort: required, as nothing else says where clients connect',
+      '/srv/zoo.cfg: clientPort: required, unless secureClientPort or server.N sets one',
       'clientport: unknown key; did you mean clientPort?',
     ]);
     // A value that cannot be used is not reported as missing as well.
@@ -70,7 +70,7 @@ describe('a wrong value', () => {
       '/srv/zoo.cfg:2: clientPort=99999: expected a port number from 0 to 65535',
     ]);
     expect(problemsOf(() => load(['none.cfg']))).toEqual([
-      '/srv/none.cfg: there is no such file; name one that there is, or none for the defaults',
+      '/srv/none.cfg: there is no such file; pass an existing file, or none to use the defaults',
     ]);
     expect(problemsOf(() => load(['a.cfg', 'b.cfg'], { '/srv/a.cfg': minimal }))).toEqual([
       'b.cfg: expected one configuration file, a.cfg came first',
@@ -146,9 +146,7 @@ describe('where settings come from', () => {
     expect(config.commitLogCount).toBe(700);
     expect(sources).toMatchObject({ snapCount: '-Dzookeeper.snapCount', adminPort: '--admin-port' });
     expect(notices).toContain('--admin-port: admin.serverPort was set before by /srv/zoo.cfg:5; this one counts');
-    expect(ignored).toEqual([
-      { key: 'SERVER_JVMFLAGS', reason: 'arguments of the Java machine other than -D have no meaning here' },
-    ]);
+    expect(ignored).toEqual([{ key: 'SERVER_JVMFLAGS', reason: 'JVM arguments other than -D have no effect' }]);
   });
 
   it('the last of equal keys counts, with a notice', () => {
@@ -161,7 +159,7 @@ describe('where settings come from', () => {
     const { config, ignored } = loadFile('jute.maxbuffer=4194304\nzookeeper.snapCount=5\n');
     expect([config.juteMaxBuffer, config.snapCount]).toEqual([0xfffff, undefined]);
     expect(ignored).toEqual([
-      { key: 'jute.maxbuffer', reason: 'it counts only as a system property; start with -Djute.maxbuffer=…' },
+      { key: 'jute.maxbuffer', reason: 'this key works only as a system property; start with -Djute.maxbuffer=…' },
       { key: 'zookeeper.snapCount', reason: 'in a configuration file the key is snapCount, without "zookeeper."' },
     ]);
     expect(load(['-Djute.maxbuffer=4194304']).config.juteMaxBuffer).toBe(4194304);
@@ -180,8 +178,8 @@ describe('where settings come from', () => {
     expect(config).toMatchObject({ snapCount: undefined, tickTimeMs: 3000, fsyncWarningThresholdMs: 7 });
     expect(ignored.map(({ key, reason }) => `${key}: ${reason}`)).toEqual([
       'snapCount: the system property is zookeeper.snapCount',
-      'zookeeper.tickTime: it is not a system property: it counts only in a configuration file',
-      'foo: it is not a system property of ZooKeeper',
+      'zookeeper.tickTime: not a system property: this key works only in a configuration file',
+      'foo: not a system property of ZooKeeper',
       'zookeeper.snapcount: unknown key; did you mean snapCount?',
       'zookeeper.jmx.a: Corral has no JMX; the AdminServer shows the same',
     ]);
@@ -209,7 +207,7 @@ describe('where settings come from', () => {
     );
     expect(ignored.map(({ key, reason }) => `${key}: ${reason}`)).toEqual([
       'ticktime: unknown key; did you mean tickTime?',
-      'nio.numWorkerThreads: it sizes a Java thread pool or its shutdown; Corral has the setting `threads` instead',
+      'nio.numWorkerThreads: configures a Java thread pool or its shutdown; Corral has the setting `threads` instead',
       'foo: unknown key',
       'connection_throttle_fill_time: the throttle is off; set connection_throttle_tokens',
     ]);

@@ -1,7 +1,6 @@
-// From files, arguments and environment to one frozen Config. Runs once at start, before anything is opened; a wrong
-// value stops the start with a message that names the place, the value and what was expected, and nothing that was
-// set is dropped in silence. Sources, weakest first: Docker image variables (only without a file), the file, always-on
-// variables, -D arguments, flags.
+// Builds one frozen Config at startup. An invalid value fails startup with its source and the expected form, and every
+// ignored setting is reported. Precedence, lowest first: JVM flag variables, image variables (only without a file), the
+// file, LOG_* variables, -D arguments, flags.
 
 import { readFileSync, readdirSync } from 'node:fs';
 import { isIP } from 'node:net';
@@ -24,8 +23,8 @@ import {
 } from './java-values.ts';
 import { secretPlaceholder } from './value-types.ts';
 import { bareKey, isSecretKey, meaningOf } from './names.ts';
-import type { EnsemblePlace } from './members.ts';
-import { assumedMember, membersOf, placeOf, readMyId, takeServer } from './membership.ts';
+import type { Membership } from './members.ts';
+import { assumedMember, membersOf, membershipOf, readMyId, takeServer } from './membership.ts';
 import { checkLostProtections, lessSafe, reasonToIgnore } from './protections.ts';
 import type { Setting } from './setting.ts';
 import { derived, settings } from './settings.ts';
@@ -38,9 +37,9 @@ import type { Collected, LoadInput } from './sources.ts';
 export type Config = SettingValues & {
   /** The number in the file myid (or ZOO_MY_ID), if there is one. */
   readonly myId: number | undefined;
-  /** The server's number in session ids and in `conf`: 0 when standalone, as in Apache. */
+  /** The server id shown by `conf`: 0 when standalone, as in Apache. */
   readonly serverId: number;
-  /** Users that the variables of an image name. */
+  /** SASL users from the image variables. */
   readonly imageLogins?: ImageLogins | undefined;
   /** The system properties that the JAAS file refers to. */
   readonly jaasProperties?: JaasProperties;
@@ -48,11 +47,11 @@ export type Config = SettingValues & {
 
 export interface LoadedConfig {
   readonly config: Config;
-  /** The server's place in its ensemble; undefined when it stands alone. */
-  readonly ensemble: EnsemblePlace | undefined;
-  /** `config.myId` comes from a variable, and there is no file myid yet: the number has to stay with the data. */
+  /** Undefined for a standalone server. */
+  readonly ensemble: Membership | undefined;
+  /** True if `config.myId` came from a variable and still has to be written to the myid file. */
   readonly isNewId: boolean;
-  /** Where each value came from: `zoo.cfg:7`, `-Dx`, `--client-port`, `default`. */
+  /** The source of each value: `zoo.cfg:7`, `-Dx`, `--client-port`, `default`. */
   readonly sources: Readonly<Record<SettingName, string>>;
   readonly ignored: readonly IgnoredSetting[];
   /** Differences between the written and the effective settings: corrected values, values set twice. */
@@ -93,18 +92,18 @@ export function loadConfig(
   checkMisreadDirectories(draft, listDir);
   const known = draft.problems.length;
   const { myId, isNewId } = readMyId(draft, collected, readFile, members !== undefined);
-  // A wrong number is one problem, and no missing one besides.
+  // Do not report an invalid id as missing too.
   const hasWrongId = draft.problems.length > known;
   const ensemble = hasWrongId
     ? undefined
-    : placeOf(draft, members, myId, { ...files, configFile: collected.configFile });
+    : membershipOf(draft, members, myId, { ...files, configFile: collected.configFile });
   takeClientPort(draft, collected, members?.config.members.get(myId ?? -1) ?? assumedMember(draft, members));
   const { imageLogins } = collected;
-  checkTogether(draft);
+  checkCombinations(draft);
   checkSecurity(draft, imageLogins, ensemble !== undefined);
   const jaasProperties = takeJaasProperties(draft, collected.entries, readFile);
   checkLostProtections(draft, collected.entries, collected.overridden);
-  if (draft.problems.length > 0) throw new ConfigError([...draft.problems, ...misspelt(draft)]);
+  if (draft.problems.length > 0) throw new ConfigError([...draft.problems, ...typoHints(draft)]);
   const config: Config = {
     ...draft.values,
     myId,
@@ -125,8 +124,8 @@ export function loadConfig(
 }
 
 /**
- * The configuration with other values for some rows, which pass the same parsers and checks as those of a file. An empty
- * text unsets a row that is unset by default. `where` names the change in messages. Throws ConfigError.
+ * Returns a copy with changed settings, validated like those of a file. An empty string unsets a setting that has no
+ * default. `where` is the source shown in messages. Throws ConfigError.
  */
 export function changeConfig(
   before: Config,
@@ -144,7 +143,7 @@ export function changeConfig(
   return { config: deepFreeze({ ...before, ...draft.values }), notices: draft.notices };
 }
 
-/** Checks each entry by itself, for a client that shares settings with the server. Throws ConfigError. */
+/** Validates entries without cross-checks, for a client that shares settings with the server. Throws ConfigError. */
 export function parseSettings(entries: readonly RawEntry[]): SettingValues {
   const draft = draftOf(defaults());
   for (const entry of entries) take(draft, entry);
@@ -164,8 +163,8 @@ const draftOf = (values: Values): Draft => ({
   notices: [],
 });
 
-/** A key that is missing is often there under a wrong name. */
-const misspelt = ({ ignored }: Draft): string[] =>
+/** Typo hints, added to errors because a missing key is often misspelled. */
+const typoHints = ({ ignored }: Draft): string[] =>
   ignored.filter(({ reason }) => reason.includes('did you mean')).map(({ key, reason }) => `${key}: ${reason}`);
 
 export function readTextFile(path: string): string | undefined {
@@ -178,7 +177,7 @@ export function readTextFile(path: string): string | undefined {
     if (error instanceof Error && 'code' in error && (error.code === 'ENOENT' || error.code === 'ENOTDIR')) {
       return undefined;
     }
-    // A read names no path, so it is told which.
+    // Errors from read(2) carry no path.
     const reason = explainFileError({ ...(error as NodeJS.ErrnoException), message: (error as Error).message, path });
     throw new ConfigError([reason ?? `${path}: cannot be read: ${String(error)}`]);
   }
@@ -188,11 +187,11 @@ function namesIn(dir: string): readonly string[] {
   try {
     return readdirSync(dir);
   } catch {
-    return []; // what cannot be listed cannot contradict anything; what is needed is read, and its absence told
+    return []; // listings serve only cross-checks; a required file fails when it is read
   }
 }
 
-/** Whether a mistake matters is known only after the last entry. */
+/** Reports errors only at the end, because a later entry may override an invalid one or make it irrelevant. */
 function takeAll(draft: Draft, entries: readonly RawEntry[]): void {
   const results = entries.map((entry) => {
     const problems: string[] = [];
@@ -247,7 +246,7 @@ function takeValue(draft: Draft, entry: RawEntry, name: SettingName, row: Settin
   }
   if (parsed === undefined) {
     draft.problems.push(`${shown}: expected ${row.kind.expects}`);
-    draft.sources[name] = entry.where; // so it is wrong, not missing as well
+    draft.sources[name] = entry.where; // avoids also reporting the setting as missing
     return;
   }
   const notice =
@@ -270,9 +269,9 @@ function takeValue(draft: Draft, entry: RawEntry, name: SettingName, row: Settin
     draft.families.set(name, family.set(bareKey(entry.key), value));
     value = [...family.values()].flat();
   } else if (before !== 'default' && String(draft.values[name]) !== String(parsed.value)) {
-    draft.notices.push(`${entry.where}: ${row.key} was set before by ${before}; this one counts`);
+    draft.notices.push(`${entry.where}: ${row.key} was set before by ${before}; the later value is used`);
   }
-  // The kind of a row yields the type of that row's value: the table ties them together when it is compiled.
+  // Safe: the settings table ties each parser to the type of its value at compile time.
   (draft.values as Record<SettingName, unknown>)[name] = value;
   draft.sources[name] = entry.where;
 }
@@ -297,11 +296,11 @@ function deriveTimeouts(values: Values): void {
 const mayNameMembers = ({ entries }: Collected): boolean =>
   entries.some(({ key }) => key.startsWith('server.') || key === 'dynamicConfigFile');
 
-/** The own server.N line may name the client port instead of clientPort, but not contradict it. */
+/** This server's server.N line may supply the client port, but must not conflict with clientPort. */
 function takeClientPort(draft: Draft, collected: Collected, own: Member | undefined): void {
   const { values, sources } = draft;
   if (own?.client !== undefined && own.client.port === values.secureClientPort) {
-    // A server that joins must have a port in its line, also one that has no plain port.
+    // A joining server must list a client port, even if it has only a TLS port.
     if (own.client.host !== anyAddress) values.secureClientPortAddress ??= own.client.host;
   } else if (own?.client !== undefined) {
     const { host, port } = own.client;
@@ -310,29 +309,29 @@ function takeClientPort(draft: Draft, collected: Collected, own: Member | undefi
         `${sources.clientPort}: clientPort=${values.clientPort}: expected ${port}, as in the line server.${own.sid}`,
       );
     }
-    const elsewhere = values.clientPortAddress;
-    if (elsewhere !== undefined && elsewhere !== host && isAddress(elsewhere) && isAddress(host)) {
+    const configured = values.clientPortAddress;
+    if (configured !== undefined && configured !== host && isAddress(configured) && isAddress(host)) {
       draft.problems.push(
-        `${sources.clientPortAddress}: clientPortAddress=${elsewhere}: expected ${host}, as in the line server.${own.sid}`,
+        `${sources.clientPortAddress}: clientPortAddress=${configured}: expected ${host}, as in the line server.${own.sid}`,
       );
     }
     values.clientPort = port;
-    if (host !== anyAddress && elsewhere === undefined) values.clientPortAddress = host;
+    if (host !== anyAddress && configured === undefined) values.clientPortAddress = host;
   }
   if (values.clientPort !== undefined) return;
   if (collected.configFile === undefined && values.secureClientPort === undefined)
     values.clientPort = defaultClientPort;
-  // A wrong line of a member may be the one that names the port.
+  // Skip this error if an invalid server.N line may contain the port.
   else if (
     values.secureClientPort === undefined &&
     draft.sources.clientPort === 'default' &&
     !(mayNameMembers(collected) && draft.problems.length > 0)
   ) {
-    draft.problems.push(`${collected.configFile}: clientPort: required, as nothing else says where clients connect`);
+    draft.problems.push(`${collected.configFile}: clientPort: required, unless secureClientPort or server.N sets one`);
   }
 }
 
-/** One address and no other: a name may stand for several, 0.0.0.0 for all. */
+/** True for one specific IP address, as opposed to a host name or a wildcard. */
 const isAddress = (host: string): boolean => isIP(host) !== 0 && host !== anyAddress && host !== '::';
 
 function checkTimeouts({ values, sources, problems }: Draft): void {
@@ -349,8 +348,7 @@ function checkTimeouts({ values, sources, problems }: Draft): void {
   }
 }
 
-/** Conditions on more than one value. */
-function checkTogether(draft: Draft): void {
+function checkCombinations(draft: Draft): void {
   const { values, sources, problems } = draft;
   checkTimeouts(draft);
   if (!/^(\/[A-Za-z0-9._~-]+)+$/.test(values.adminCommandUrl)) {

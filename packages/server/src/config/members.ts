@@ -4,27 +4,27 @@
 import { EnsembleConfigError, isSafeZxid, parseEnsembleConfig, zxidZero } from '@corral/protocol';
 import type { EnsembleConfig, Zxid } from '@corral/protocol';
 
-/** A member's place in its ensemble. */
-export interface EnsemblePlace {
+/** This server's id and the membership of its ensemble. */
+export interface Membership {
   readonly sid: number;
-  /** In force. */
+  /** The committed configuration. */
   readonly config: EnsembleConfig;
   /** Proposed before the server stopped, newer than `config`. */
   readonly nextConfig: EnsembleConfig | undefined;
-  /** Of a newer list in the data, over which the files prevail. */
+  /** The version of a newer configuration in the data that the files override. */
   readonly overruledVersion?: Zxid | undefined;
   /** The file that lists the members, when it is not the configuration file itself. */
   readonly dynamicFile?: string | undefined;
-  /** The data still has the others in its list, whom the file `initialize` has declared gone. */
+  /** The data still lists other members, but the `initialize` file declares them permanently gone. */
   readonly isLeftAlone?: boolean;
 }
 
-/** The servers that a text has lines of, whatever else is wrong with it. */
+/** The ids of all server.N lines, even if the text is otherwise invalid. */
 export const listedIn = (text: string): number[] =>
   [...text.matchAll(/^\s*server\.(\d+)/gm)].map(([, sid]) => Number(sid));
 
 export interface MemberLines {
-  /** `server.1=...` and its like, with the place each came from. */
+  /** The server, group and weight lines, each with its source. */
   readonly lines: readonly { readonly text: string; readonly where: string }[];
   readonly dynamicFile: string | undefined;
   readonly configFile: string | undefined;
@@ -37,13 +37,13 @@ export function readMembers({ lines, dynamicFile }: MemberLines): EnsembleConfig
   const stray = dynamicFile && lines.find(({ where }) => !where.startsWith(`${dynamicFile}:`));
   if (stray)
     throw new EnsembleConfigError(
-      `${stray.where}: ${stray.text}: with dynamicConfigFile the members stand in that file only`,
+      `${stray.where}: ${stray.text}: with dynamicConfigFile the members must be listed only in that file`,
     );
   const config = parseEnsembleConfig(lines.map(({ text }) => text).join('\n'));
   return { ...config, version: dynamicFile === undefined ? zxidZero : versionOf(dynamicFile) };
 }
 
-/** The last proposed configuration, if it is newer. A file that is ignored costs nothing: the data has the proposal too. */
+/** The last proposed configuration, if it is newer. Ignoring the file is safe, because the data has the proposal too. */
 export function readNextMembers(
   current: EnsembleConfig,
   { dynamicFile, configFile, readFile }: MemberLines,
@@ -55,7 +55,7 @@ export function readNextMembers(
   if (text === undefined) return undefined;
   const ignore = (reason: string): undefined =>
     void notices.push(`${file} is ignored (${reason}): a pending reconfiguration is taken from the data instead`);
-  // An operator may have listed the members by hand since.
+  // An operator may have edited the member list since the proposal.
   if (dynamicFile === undefined) return ignore(`${configFile} lists the members itself`);
   if (text.trim() === '') return ignore('it is empty');
   try {
@@ -74,5 +74,5 @@ function versionOf(file: string): Zxid {
   return isSafeZxid(version) ? version : zxidZero;
 }
 
-/** The file of a configuration that is proposed and not in force yet. */
+/** The file for a configuration that is proposed but not committed. */
 export const nextFileOf = (staticFile: string): string => `${staticFile}.dynamic.next`;

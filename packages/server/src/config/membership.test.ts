@@ -21,7 +21,7 @@ describe('lines of members', () => {
       '2 participant',
       '3 observer',
     ]);
-    expect(notices).toEqual(['server.N: two participants: when either of them fails, nothing is served']);
+    expect(notices).toEqual(['server.N: two participants: if either fails, the ensemble loses its quorum']);
   });
 
   it('one alone makes an ensemble that may grow when standaloneEnabled=false', () => {
@@ -41,7 +41,7 @@ describe('lines of members', () => {
       '/srv/zoo.cfg:3: clientPortAddress=10.0.0.1: expected 10.0.0.2, as in the line server.1',
     ],
     ['server.1=a:1:2\nserver.2=b:1:2', "/data/myid: missing: write the number of this server's server.N line into it"],
-    ['server.1=a:1:2\nserver.2=b:1:2:observer', 'server.N: observers need at least two participants to observe'],
+    ['server.1=a:1:2\nserver.2=b:1:2:observer', 'server.N: observers need at least two participants'],
     ['server.1=a:1:2:observer', 'no server.N line has the role participant: nobody could vote, add one'],
     ['server.1=a:1:1', '/srv/zoo.cfg:3: server.1: give the quorum and the election port different numbers'],
   ];
@@ -74,7 +74,7 @@ describe('lines of members', () => {
     const { ensemble } = loadFile('reconfigEnabled=true\ndynamicConfigFile=zoo.cfg.dynamic.100000002', files);
     expect([ensemble?.config.version, ensemble?.nextConfig?.version]).toEqual([0x100000002, 0x200000001]);
     expect(problemsOf(() => loadFile('server.3=c:1:2\ndynamicConfigFile=zoo.cfg.dynamic.100000002', files))).toEqual([
-      '/srv/zoo.cfg:3: server.3=c:1:2: with dynamicConfigFile the members stand in that file only',
+      '/srv/zoo.cfg:3: server.3=c:1:2: with dynamicConfigFile the members must be listed only in that file',
     ]);
   });
 
@@ -87,7 +87,7 @@ describe('lines of members', () => {
     }
     expect(member('254', 'extendedTypesEnabled=true').ensemble?.sid).toBe(254);
     expect(problemsOf(() => member('255', 'extendedTypesEnabled=true'))).toEqual([
-      '/data/myid: 255: expected a server id from 0 to 254, as extendedTypesEnabled=true keeps 255 for nodes with a time to live',
+      '/data/myid: 255: expected a server id from 0 to 254, as extendedTypesEnabled=true reserves 255 for TTL nodes',
     ]);
   });
 
@@ -103,7 +103,7 @@ describe('lines of members', () => {
   it('whose session ids may be the same are warned of', () => {
     const { notices } = loadFile('server.1=a:1:2\nserver.257=b:1:2\nserver.3=c:1:2', { '/data/myid': '1' });
     expect(notices).toEqual([
-      'server.N: 1 and 257 are the same modulo 256 and may give out the same session ids; choose other ids',
+      'server.N: 1 and 257 are the same modulo 256 and may issue the same session ids; choose other ids',
     ]);
   });
 
@@ -111,7 +111,10 @@ describe('lines of members', () => {
     for (const id of ['0', '300', '7'])
       expect(loadFile('', { '/data/myid': id }).config).toMatchObject({ myId: Number(id) });
     const { ensemble, notices } = loadFile('', { '/data/myid': 'abc' });
-    expect([ensemble, notices]).toEqual([undefined, ['/data/myid: abc: no server id; a standalone server needs none']]);
+    expect([ensemble, notices]).toEqual([
+      undefined,
+      ['/data/myid: abc: not a server id; a standalone server needs none'],
+    ]);
   });
 
   it('that are wrong are not followed by the complaint that clientPort is missing', () => {

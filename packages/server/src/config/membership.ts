@@ -7,8 +7,8 @@ import type { EnsembleConfig, Member } from '@corral/protocol';
 import { quote } from './draft.ts';
 import type { Draft } from './draft.ts';
 import { listedIn, readMembers, readNextMembers } from './members.ts';
-import type { EnsemblePlace, MemberLines } from './members.ts';
-import { decidePlace } from './startup-mode.ts';
+import type { Membership, MemberLines } from './members.ts';
+import { decideStartupMode } from './startup-mode.ts';
 import type { RawEntry } from './raw-entry.ts';
 import { settings } from './settings.ts';
 import type { Collected, LoadInput } from './sources.ts';
@@ -23,7 +23,7 @@ export function takeServer(draft: Draft, entry: RawEntry): void {
   );
   if (before >= 0) {
     const [{ where }] = draft.memberLines.splice(before, 1);
-    draft.notices.push(`${entry.where}: ${key} was set before by ${where}; this one counts`);
+    draft.notices.push(`${entry.where}: ${key} was set before by ${where}; the later value is used`);
   }
   draft.memberLines.push({ text: `${key}=${entry.value}`, where: entry.where, isWrong: problem !== undefined });
 }
@@ -45,9 +45,9 @@ function memberProblem({ key, value }: RawEntry): string | undefined {
   }
 }
 
-/** A long on the wire; what a number cannot hold exactly is refused. */
+/** Server ids are 64-bit on the wire, but must be exact as a JavaScript number. */
 const serverIdMax = Number.MAX_SAFE_INTEGER;
-/** Owners of ephemerals that begin with 255 stand for a time to live. */
+/** An ephemeralOwner whose top byte is 255 encodes a TTL. */
 const serverIdMaxWithTtl = 254;
 
 function serverIdOf(text: string): number | undefined {
@@ -67,7 +67,7 @@ export function membersOf(
   cwd: string,
 ): Members | undefined {
   const { dynamicConfigFile } = draft.values;
-  if (draft.memberLines.some(({ isWrong }) => isWrong)) return undefined; // the others alone would say something else
+  if (draft.memberLines.some(({ isWrong }) => isWrong)) return undefined; // a partial list would cause misleading errors
   const lines: MemberLines = {
     lines: draft.memberLines,
     dynamicFile: dynamicConfigFile === undefined ? undefined : resolve(cwd, dynamicConfigFile),
@@ -86,17 +86,17 @@ export function membersOf(
 
 type Files = Pick<LoadInput, 'readFile' | 'listDir' | 'cwd'> & Pick<Collected, 'configFile'>;
 
-/** The server's place in its ensemble, undefined when it stands alone or when a problem says why it has none. */
-export function placeOf(
+/** Undefined for a standalone server, or after adding an error to `draft.problems`. */
+export function membershipOf(
   draft: Draft,
   members: Members | undefined,
   myId: number | undefined,
   files: Files,
-): EnsemblePlace | undefined {
+): Membership | undefined {
   const { values } = draft;
   const { standaloneEnabled, reconfigEnabled } = values;
   const dynamicFile = values.dynamicConfigFile === undefined ? undefined : resolve(files.cwd, values.dynamicConfigFile);
-  if (members === undefined && draft.problems.length > 0) return undefined; // the lists are wrong in another way
+  if (members === undefined && draft.problems.length > 0) return undefined; // already reported
   const facts = {
     standaloneEnabled,
     reconfigEnabled,
@@ -109,43 +109,43 @@ export function placeOf(
     myIdFile: join(values.dataDir, 'myid'),
     epochFile: epochFile(values.dataDir, files),
   };
-  const place = decidePlace(facts);
-  if (place.kind === 'refused') draft.problems.push(place.problem);
-  if (place.kind !== 'member' || members === undefined || myId === undefined) return undefined;
+  const mode = decideStartupMode(facts);
+  if (mode.kind === 'refused') draft.problems.push(mode.problem);
+  if (mode.kind !== 'member' || members === undefined || myId === undefined) return undefined;
   checkAddresses(draft, members.config);
   checkLimits(draft);
   const voters = votersOf(members.config).length;
-  if (voters === 2) draft.notices.push('server.N: two participants: when either of them fails, nothing is served');
+  if (voters === 2) draft.notices.push('server.N: two participants: if either fails, the ensemble loses its quorum');
   else if (voters % 2 === 0)
     draft.notices.push(
       `server.N: ${voters} participants survive no more failures than ${voters - 1}; an odd number is better`,
     );
   warnOfUnusedWeights(draft, members.config);
-  warnOfTwins(draft, members.config);
+  warnOfSessionIdCollisions(draft, members.config);
   return { sid: myId, config: members.config, nextConfig: members.next, dynamicFile };
 }
 
-/** ZooKeeper adds them to the total of the group. Each of its quorums is then one here too, so a mixed ensemble is safe. */
+/** ZooKeeper counts non-participants' weights in the group total. Its quorums are still quorums here, so mixing is safe. */
 function warnOfUnusedWeights({ ignored }: Draft, { members, weights }: EnsembleConfig): void {
   for (const [sid, weight] of weights ?? [])
     if (weight > 0 && members.get(sid)?.role !== 'participant')
       ignored.push({ key: `weight.${sid}`, reason: `server ${sid} is not a participant` });
 }
 
-/** Session ids begin with the last byte of the server id, so two such servers may give out the same one. */
-function warnOfTwins(draft: Draft, { members }: EnsembleConfig): void {
+/** Session ids start with the low byte of the server id, so servers that share it may issue the same session id. */
+function warnOfSessionIdCollisions(draft: Draft, { members }: EnsembleConfig): void {
   const byLastByte = new Map<number, number>();
   for (const sid of members.keys()) {
     const twin = byLastByte.get(sid % 256);
     if (twin !== undefined)
       draft.notices.push(
-        `server.N: ${twin} and ${sid} are the same modulo 256 and may give out the same session ids; choose other ids`,
+        `server.N: ${twin} and ${sid} are the same modulo 256 and may issue the same session ids; choose other ids`,
       );
     byLastByte.set(sid % 256, sid);
   }
 }
 
-/** A list that an ensemble has left beside the configuration file, with members that are not in `config`. */
+/** Finds a dynamic configuration file next to zoo.cfg that lists members missing from `config`. */
 function strayList(
   { configFile, readFile, listDir, cwd }: Files,
   config: EnsembleConfig | undefined,
@@ -163,8 +163,8 @@ function strayList(
 export const memberConfigFile = (dataDir: string): string => join(dataDir, 'version-2', 'memberConfig');
 
 /**
- * An epoch file, which only members of an ensemble have. It counts while the members may have been lost from the
- * configuration file; one that never listed them has lost nothing. Below zero it says more, and that is told when data is read.
+ * Finds an epoch file, as evidence that the configuration file has lost its member list. Ignored if the member ran with
+ * a different configuration file, or if the epoch is negative, which recovery reports.
  */
 function epochFile(dataDir: string, { readFile, configFile, cwd }: Files): string | undefined {
   const memberConfig = readFile(memberConfigFile(dataDir))?.trimEnd();
@@ -175,7 +175,7 @@ function epochFile(dataDir: string, { readFile, configFile, cwd }: Files): strin
   return [current, accepted].find((file) => readFile(file) !== undefined);
 }
 
-/** Nobody can connect to a leader in no time. */
+/** With a limit of 0, every connection to the leader would time out. */
 function checkLimits({ values, sources, problems }: Draft): void {
   for (const name of ['initLimitTicks', 'syncLimitTicks'] as const)
     if (values[name] === 0)
@@ -188,7 +188,7 @@ function checkAddresses(draft: Draft, config: EnsembleConfig): void {
     if (addresses.length > 1) draft.problems.push(`server.${sid}: several addresses need multiAddress.enabled=true`);
 }
 
-/** The only line describes a standalone server whatever its myid, unless clientPort says otherwise. */
+/** A single server.N line applies to a standalone server regardless of myid, unless it conflicts with clientPort. */
 export function assumedMember({ values, ignored }: Draft, members: Members | undefined): Member | undefined {
   if (members?.config.members.size !== 1) return undefined;
   const [only] = members.config.members.values();
@@ -199,11 +199,11 @@ export function assumedMember({ values, ignored }: Draft, members: Members | und
     [clientPort, secureClientPort].includes(only.client.port)
   )
     return only;
-  ignored.push({ key: `server.${only.sid}`, reason: `myid does not name it, so clientPort=${clientPort} counts` });
+  ignored.push({ key: `server.${only.sid}`, reason: `myid does not match it, so clientPort=${clientPort} is used` });
   return undefined;
 }
 
-/** `isListed`: there are members; otherwise the number decides nothing. */
+/** `isListed` is true if there are server.N lines. Without them, an invalid id is only a warning. */
 export function readMyId(
   draft: Draft,
   collected: Collected,
@@ -219,7 +219,7 @@ export function readMyId(
   }
   if (variable !== undefined && text !== written)
     draft.notices.push(
-      `${variable}=${quote(text!)} does not count: ${file} says ${quote(written)}, and data keeps its number`,
+      `${variable}=${quote(text!)} is ignored: ${file} contains ${quote(written)}, and the id of existing data cannot change`,
     );
   return { myId: checkId(draft, written, file, isListed), isNewId: false };
 }
@@ -228,13 +228,13 @@ function checkId(draft: Draft, written: string, where: string, isListed: boolean
   const id = serverIdOf(written);
   if (!isListed) {
     if (id === undefined)
-      draft.notices.push(`${where}: ${quote(written)}: no server id; a standalone server needs none`);
+      draft.notices.push(`${where}: ${quote(written)}: not a server id; a standalone server needs none`);
     return id;
   }
   const { extendedTypesEnabled } = draft.values;
   const idMax = extendedTypesEnabled ? serverIdMaxWithTtl : serverIdMax;
   if (id !== undefined && id <= idMax) return id;
-  const reason = extendedTypesEnabled ? ', as extendedTypesEnabled=true keeps 255 for nodes with a time to live' : '';
+  const reason = extendedTypesEnabled ? ', as extendedTypesEnabled=true reserves 255 for TTL nodes' : '';
   draft.problems.push(`${where}: ${quote(written)}: expected a server id from 0 to ${idMax}${reason}`);
   return undefined;
 }

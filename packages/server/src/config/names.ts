@@ -1,4 +1,4 @@
-// Finds the row of the table for an entry, and explains keys that have none. Used by load.ts.
+// Maps a configuration entry to its row in the settings table, or explains why it has none.
 
 import { ignoredKeys } from './settings-ignored.ts';
 import { auditSettings, saslSettings, tlsSettings } from './settings-security.ts';
@@ -13,7 +13,7 @@ export type Meaning =
   | { readonly kind: 'server' }
   /** `meant` is the setting of a key that is misspelled or in the wrong place. */
   | { readonly kind: 'ignored'; readonly reason: string; readonly meant: SettingName | undefined }
-  /** It asks for security that there is none of here. */
+  /** The entry requests a security feature that Corral lacks. */
   | { readonly kind: 'refused'; readonly reason: string };
 
 const prefix = 'zookeeper.';
@@ -35,7 +35,7 @@ function nameOf(key: string): SettingName | undefined {
 
 const byAlias = new Map(rows.flatMap(([name, { alias }]) => (alias === undefined ? [] : [[alias, name]])));
 
-/** Follows Apache: a key of zoo.cfg that is not its own becomes the system property with the prefix before it. */
+/** As in Apache, an extra key in zoo.cfg is treated as the system property `zookeeper.<key>`. */
 export function meaningOf(entry: RawEntry): Meaning {
   switch (entry.naming) {
     case 'row':
@@ -56,7 +56,7 @@ function meaningInFile(entry: RawEntry): Meaning {
     return ignored(`in a configuration file the key is ${bare}, without "${prefix}"`, nameOf(bare));
   const name = nameOf(key);
   const origin = name === undefined ? undefined : settings[name].from;
-  if (origin === 'plain') return ignored(`it counts only as a system property; start with -D${key}=…`);
+  if (origin === 'plain') return ignored(`this key works only as a system property; start with -D${key}=…`);
   return name === undefined || origin === 'start' ? withoutRow(entry, key) : rowMeaning(name);
 }
 
@@ -69,7 +69,7 @@ function meaningOfProperty(entry: RawEntry): Meaning {
   const origin = name === undefined ? undefined : settings[name].from;
   if (name === undefined || origin === 'start') return withoutRow(entry, bare);
   if (entry.naming === 'argument' && origin !== 'plain') return rowMeaning(name);
-  if (origin === 'cfg') return ignored(`it is not a system property: it counts only in a configuration file`, name);
+  if (origin === 'cfg') return ignored(`not a system property: this key works only in a configuration file`, name);
   const right = origin === 'plain' ? bare : `${prefix}${bare}`;
   return key === right ? rowMeaning(name) : ignored(`the system property is ${right}`, name);
 }
@@ -78,7 +78,7 @@ function withoutRow(entry: RawEntry, bare: string): Meaning {
   const known = ignoredKeyOf(bare);
   if (known?.asksForSecurity?.(entry.value) === true) return { kind: 'refused', reason: known.reason };
   if (known === undefined && entry.naming === 'property' && bare === entry.key)
-    return ignored('it is not a system property of ZooKeeper');
+    return ignored('not a system property of ZooKeeper');
   if (known !== undefined) return ignored(known.reason);
   const nearest = nearestKey(bare);
   if (nearest === undefined && tlsKey.test(bareKey(bare)) && entry.value.toLowerCase() !== 'false')
@@ -98,7 +98,7 @@ function ignoredKeyOf(key: string): (typeof ignoredKeys)[number] | undefined {
   return ignoredKeys.find((row) => (row.key.endsWith('.*') ? key.startsWith(row.key.slice(0, -1)) : row.key === key));
 }
 
-/** Whether the value of a key must never be shown. Unknown keys are judged by their name: better one too many. */
+/** Whether the value must be masked. For unknown keys this guesses from the name, erring toward masking. */
 export function isSecretKey(key: string): boolean {
   const bare = bareKey(key);
   const name = byKey.get(bare);
@@ -106,7 +106,7 @@ export function isSecretKey(key: string): boolean {
   return /passw|secret|token|credential|digest|private/i.test(bare);
 }
 
-/** The key of the table that somebody probably meant. */
+/** The closest known key, for typo hints. */
 export function nearestKey(key: string): string | undefined {
   if (key.length > 80) return undefined;
   const limit = Math.max(1, Math.min(3, Math.floor(key.length / 4)));
@@ -118,7 +118,7 @@ export function nearestKey(key: string): string | undefined {
   return best?.key;
 }
 
-/** Levenshtein's distance: insertions, deletions and replacements from one text to the other. */
+/** Levenshtein distance. */
 function editDistance(from: string, to: string): number {
   let previous = Array.from({ length: to.length + 1 }, (_, column) => column);
   for (let row = 1; row <= from.length; row++) {

@@ -21,14 +21,14 @@ export class PropertySyntaxError extends Error {
 
 const isBlank = (char: string | undefined): boolean => char === ' ' || char === '\t' || char === '\f';
 
-/** Reads all entries; of equal keys the caller lets the last one win. Key and value are trimmed, as ZooKeeper does. */
+/** Returns all entries, including duplicate keys. Keys and values are trimmed, as in ZooKeeper. */
 export function parseProperties(source: string): PropertyEntry[] {
   const entries: PropertyEntry[] = [];
   const lines = splitLines(source.replace(/^\uFEFF/, ''));
   for (let at = 0; at < lines.length; at++) {
     const first = at;
     let logical = stripLeft(lines[at] ?? '');
-    // A backslash alone continues nothing: what follows it is a new line.
+    // A line with only a backslash is blank, not a continuation.
     if (logical === '' || logical === '\\' || /^[#!]/.test(logical)) continue;
     while (endsInContinuation(logical)) {
       logical = logical.slice(0, -1);

@@ -10,11 +10,11 @@ import { rows } from './sources.ts';
 
 export const lessSafe = 'and starting without it would be less safe than what was asked for';
 
-const tlsIsOff = 'it cannot be used, but TLS is off';
+const tlsIsOff = 'the value is unusable, but TLS is off';
 
 const tlsProtections = ['serverTrustStore', 'crl', 'crlFile', 'ocsp', 'enabledProtocols', 'cipherSuites'] as const;
 
-/** Any value but the default restricts the server, apart from those in `permissive`. */
+/** Security settings: any non-default value restricts the server, except the values in `permissive`. */
 export const protections: ReadonlySet<SettingName> = new Set<SettingName>([
   ...tlsProtections.flatMap((name) => [`ssl.${name}`, `ssl.quorum.${name}`] as const),
   ...(['secureClientPort', 'ssl.verifiesCallers', 'sslQuorum', 'auditEnabled'] as const),
@@ -40,12 +40,12 @@ export function checkLostProtections(
     const meaning = meaningOf(entry);
     if (meaning.kind === 'row' && isLost(draft, meaning.name, entry.value))
       draft.problems.push(
-        `${entry.where}: has no effect beside a configuration file, ${lessSafe}. Set ${meaning.row.key} in the file`,
+        `${entry.where}: has no effect with a configuration file, ${lessSafe}. Set ${meaning.row.key} in the file`,
       );
   }
 }
 
-/** Why an entry that would be refused cannot weaken this server, if so. */
+/** The reason why an invalid entry is safe to ignore, or undefined if it must fail startup. */
 export function reasonToIgnore(
   { values, sources }: Pick<Draft, 'values' | 'sources'>,
   entry: RawEntry,
@@ -53,7 +53,8 @@ export function reasonToIgnore(
   if (isUnusedTls(values, entry)) return tlsIsOff;
   const key = bareKey(entry.key);
   if (/^admin\.(forceHttps|needClientAuth)$/.test(key) && !values.adminEnabled) return 'the AdminServer is off';
-  if (/^ssl\.(ocsp|crl)$/.test(key) && values['ssl.clientAuth'] === 'none') return 'clients show no certificate';
+  if (/^ssl\.(ocsp|crl)$/.test(key) && values['ssl.clientAuth'] === 'none')
+    return 'clients are not asked for a certificate';
   const meaning = meaningOf(entry);
   if (meaning.kind !== 'refused' || !/^unknown key|no such TLS setting/.test(meaning.reason)) return undefined;
   const meant = byKey.get(nearestKey(key) ?? '');
@@ -65,7 +66,7 @@ export function reasonToIgnore(
   return asksNothing || isSetToo ? meaning.reason : undefined;
 }
 
-/** Whether the entry is a detail of TLS, and TLS is off. Then no mistake in it can weaken the server. */
+/** True for a TLS setting while TLS is off, where a mistake cannot weaken the server. */
 function isUnusedTls(values: Values, entry: RawEntry): boolean {
   const key = bareKey(entry.key);
   if (!/^ssl\./i.test(key)) return false;
@@ -88,7 +89,7 @@ export function classifyReported(entries: readonly RawEntry[]): {
     sources[meaning.name] = entry.where;
     Object.assign(values, { [meaning.name]: meaning.row.kind.parse(entry.value)?.value ?? meaning.row.fallback });
   }
-  // It does not report whether TLS is on, so a key store stands for that.
+  // ZooKeeper does not report whether TLS is on, so infer it from the key store.
   const hasStore = (scope: string): boolean =>
     entries.some(({ key, value }) => value !== '' && key === `zookeeper.${scope}.keyStore.location`);
   values.clientPortUnification ||= hasStore('ssl');

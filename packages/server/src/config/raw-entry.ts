@@ -1,8 +1,8 @@
-// One line of a configuration, wherever it stands: a name, a value, and the place to name in messages.
+// One unparsed setting from any source.
 
 /**
- * How an entry names its setting: by a key of a file, by a system property that was meant for Java, by an argument -D of our
- * own command, which takes every key, or by the row itself.
+ * The namespace of the key. `cfg`: zoo.cfg. `property`: a Java system property. `argument`: a -D argument of `corral
+ * server`, which accepts both. `row`: a name in the settings table.
  */
 export type Naming = 'cfg' | 'property' | 'argument' | 'row';
 

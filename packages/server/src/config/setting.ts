@@ -3,18 +3,17 @@
 import type { Kind } from './value-types.ts';
 
 /**
- * Where a setting may come from. `cfg`: a key of zoo.cfg. `property`: a system property `zookeeper.<key>`, which in
- * zoo.cfg is written without the prefix. `plain`: a system property without prefix, which zoo.cfg cannot set.
- * `start`: our own, only on the command line or in the environment.
+ * The source of a setting. `cfg`: a key of zoo.cfg. `property`: the system property `zookeeper.<key>`, written without
+ * the prefix in zoo.cfg. `plain`: an unprefixed system property, which zoo.cfg cannot set. `start`: a Corral flag or
+ * environment variable.
  */
 export type Origin = 'cfg' | 'property' | 'plain' | 'start';
 
 /**
- * `honoured`: does what it says. `ensemble`: accepted now, used when the server is a member of an ensemble.
- * `later`: read and checked, but without effect in this version; setting it is reported.
- * `refused`: like later, but starting without it would be less safe than what was asked for, so we do not start.
+ * `honored`: in effect. `ensemble`: in effect only on an ensemble member. `later`: validated but unsupported; setting
+ * it logs a warning. `refused`: unsupported and relevant to security; setting it fails startup.
  */
-export type Status = 'honoured' | 'ensemble' | 'later' | 'refused';
+export type Status = 'honored' | 'ensemble' | 'later' | 'refused';
 
 export interface Setting<T> {
   readonly key: string;
@@ -23,7 +22,7 @@ export interface Setting<T> {
   readonly from: Origin;
   readonly status: Status;
   readonly meaning: string;
-  /** The default in words, where the table's value is only a sign for "worked out from other settings". */
+  /** Describes a default that is derived from other settings. */
   readonly fallbackText?: string;
   /** Command-line flag, with its leading dashes. */
   readonly flag?: string;
@@ -33,11 +32,11 @@ export interface Setting<T> {
   readonly env?: string;
   /** Full name of a system property that sets it too. */
   readonly alias?: string;
-  /** Of a row without effect: why, or what gives the same protection here. */
+  /** For an unsupported setting: the reason, or the alternative. */
   readonly remark?: string;
   /** `key.<anything>` sets it too, and the values of all these keys make up a list. */
   readonly isFamily?: boolean;
-  /** It can be changed while the server runs, see live.ts. */
+  /** Can be changed without a restart; see live.ts. */
   readonly isHot?: boolean;
 }
 
@@ -65,7 +64,7 @@ const builder =
     kind: kind as Kind<Exclude<T | F, undefined>>,
     fallback,
     from,
-    status: 'honoured',
+    status: 'honored',
     meaning,
     ...extras,
   });
@@ -88,11 +87,11 @@ function withStatus<T>(setting: Setting<T>, status: Status, remark: string | und
   return { ...setting, status, ...(remark === undefined ? {} : { remark }) };
 }
 
-/** A key of Apache's that has no meaning here; it is accepted, and reported with the reason. */
+/** An Apache key that is accepted without effect, with a warning. */
 export interface IgnoredKey {
   readonly key: string;
   readonly from: Origin;
   readonly reason: string;
-  /** Whether a value asks for security: the server does not start then, instead of starting with less. */
+  /** If true for the value, startup fails instead of running with weaker security. */
   readonly asksForSecurity?: (value: string) => boolean;
 }

@@ -27,7 +27,7 @@ const secretIf = (name: string, expects: string, isValid: (text: string) => bool
   parse: (text) => (isValid(text) ? { value: new Secret(text) } : undefined),
 });
 
-/** A glob that no path can match would leave open what it was meant to hide. */
+/** Rejects globs that can never match, because they would expose the data they are meant to mask. */
 const globs: Kind<readonly string[]> = {
   ...list,
   expects: 'globs separated by commas; one with a slash starts with / or *, and has no empty name',
@@ -48,9 +48,9 @@ const memberUrls: Kind<readonly string[]> = {
   expects: 'entries such as "1=https://zk1:8080, 2=https://zk2:8080", each id once; http only for this machine',
   parse(text) {
     const entries = list.parse(text)?.value ?? [];
-    const isSound = entries.every((entry) => memberEntry.test(entry) && URL.canParse(entry.split('=')[1]));
+    const isValid = entries.every((entry) => memberEntry.test(entry) && URL.canParse(entry.split('=')[1]));
     const ids = new Set(entries.map((entry) => entry.split('=')[0]));
-    return isSound && ids.size === entries.length ? { value: entries } : undefined;
+    return isValid && ids.size === entries.length ? { value: entries } : undefined;
   },
 };
 
@@ -59,8 +59,8 @@ export const consoleSettings = {
     'console.mode',
     word(['off', 'read', 'write']),
     'read',
-    'What callers may do in the console at /ui and in the HTTP API at /api/v1; ACLs apply in addition. Callers on ' +
-      'other machines need TLS and a login. Not in Apache.',
+    'Default access level for the console (/ui) and the HTTP API (/api/v1); ACLs also apply. Remote callers ' +
+      'need TLS and a login. Not in Apache.',
     { flag: '--console' },
   ),
   trustsLoopback: property(
@@ -79,7 +79,7 @@ export const consoleSettings = {
       (text) => parseConsoleUsers(text) !== undefined,
     ),
     undefined,
-    'Identities with another level than console.mode: none, read, write or admin. For example: write sasl:alice; ' +
+    'Per-identity overrides of console.mode: none, read, write or admin. For example: write sasl:alice; ' +
       'admin x509:CN=ops.',
   ),
   consoleToken: property(
@@ -94,14 +94,14 @@ export const consoleSettings = {
     'console.members',
     memberUrls,
     [] as readonly string[],
-    'The admin servers of the members, such as 1=https://zk1:8080, 2=https://zk2:8080. The API asks them what they ' +
-      'know about a session; over HTTPS it logs in with console.token.',
+    'Admin server URLs of the members, such as 1=https://zk1:8080, 2=https://zk2:8080. The API queries them for ' +
+      'session history; over HTTPS it logs in with console.token.',
   ),
   consoleMask: property(
     'console.mask',
     globs,
     [] as readonly string[],
     'Globs of nodes whose data the API never shows or searches, such as /secrets/**, *password*. A glob without a ' +
-      'slash is for names.',
+      'slash matches node names.',
   ),
 };

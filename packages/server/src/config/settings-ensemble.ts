@@ -1,10 +1,9 @@
-// Settings of members of an ensemble: read and checked now, so that an existing zoo.cfg starts; used when the server
-// has company. A chapter of the table in settings.ts.
+// Ensemble settings: a part of the table in settings.ts. A standalone server validates them but does not use them.
 
 import { boolean, integer, path, peers, port, word, yesNo } from './value-types.ts';
 import { cfg, ensemble, later, property } from './setting.ts';
 
-/** A million proposals before the end: no batch is larger. */
+/** Leaves a million zxids before the counter overflows, more than any batch needs. */
 const counterMax = 0xffffffff - (1 << 20);
 
 const ms = { unit: 'milliseconds' } as const;
@@ -17,35 +16,39 @@ export const ensembleSettings = {
     }),
   ),
   syncLimitTicks: ensemble(
-    cfg('syncLimit', integer(ticks), 5, 'Time after which a silent follower is dropped.', { image: 'ZOO_SYNC_LIMIT' }),
+    cfg('syncLimit', integer(ticks), 5, 'Time after which an unresponsive follower is dropped.', {
+      image: 'ZOO_SYNC_LIMIT',
+    }),
   ),
   connectToLearnerMasterLimitTicks: ensemble(
     cfg(
       'connectToLearnerMasterLimit',
       integer({ ...ticks, raisedToMin: true }),
       0,
-      'Time to connect to the leader; 0 is initLimit.',
+      'Timeout for connecting to the leader; 0 uses initLimit.',
     ),
   ),
-  electionAlg: ensemble(cfg('electionAlg', word(['3']), '3', 'Election algorithm; there is one.')),
+  electionAlg: ensemble(
+    cfg('electionAlg', word(['3']), '3', 'Election algorithm; only 3 (fast leader election) exists.'),
+  ),
   quorumListenOnAllIps: ensemble(cfg('quorumListenOnAllIPs', boolean, false, 'Listen for members on all addresses.')),
   peerType: ensemble(cfg('peerType', word(['participant', 'observer']), 'participant', 'Whether this member votes.')),
   observerSyncEnabled: later(cfg('syncEnabled', boolean, true, 'Observers write logs and snapshots.')),
-  observerMasterPort: later(cfg('observerMasterPort', port, undefined, 'Port on which followers feed observers.')),
+  observerMasterPort: later(cfg('observerMasterPort', port, undefined, 'Port on which followers serve observers.')),
   standaloneEnabled: cfg('standaloneEnabled', boolean, true, 'A single server.N line makes a standalone server.', {
     image: 'ZOO_STANDALONE_ENABLED',
   }),
-  reconfigEnabled: ensemble(cfg('reconfigEnabled', boolean, false, 'Members may be changed while running.')),
+  reconfigEnabled: ensemble(cfg('reconfigEnabled', boolean, false, 'Allow dynamic reconfiguration.')),
   dynamicConfigFile: cfg('dynamicConfigFile', path, undefined, 'File with the server.N, group.N and weight.N lines.'),
   quorumAllowedAddresses: ensemble(
     cfg(
       'quorum.allowedAddresses',
       peers,
       undefined,
-      'From where somebody may speak at the quorum and election ports, with or without authentication: `members`, from the ' +
-        "addresses of the configuration's members only; a list of IP addresses and subnets: from these besides; `any`. " +
-        'A member that calls from another address than its name has must be in the list. Not in Apache.',
-      { fallbackText: 'members; any with reconfigEnabled=true, since servers join that no configuration names yet' },
+      'Source addresses allowed on the quorum and election ports, with or without authentication: `members` (only the ' +
+        'configured members), a list of additional IP addresses and subnets, or `any`. List any member whose source ' +
+        'address differs from the one its host name resolves to. Not in Apache.',
+      { fallbackText: 'members; any with reconfigEnabled=true, because joining servers are not configured yet' },
     ),
   ),
   multiAddressEnabled: ensemble(
@@ -58,8 +61,8 @@ export const ensembleSettings = {
       'commitLogCount',
       integer({ min: 500, raisedToMin: true, unit: 'transactions' }),
       20_000,
-      'Transactions kept in memory, up to 32 MB of them, for members that fell behind a little: who is further behind ' +
-        'gets a snapshot. Differs from Apache, where it is 500.',
+      'Committed transactions kept in memory (at most 32 MB) for DIFF sync. A learner that lags further ' +
+        'receives a snapshot. Differs from Apache, where it is 500.',
     ),
   ),
   forceSnapshotSync: ensemble(
@@ -67,7 +70,7 @@ export const ensembleSettings = {
       'forceSnapshotSync',
       boolean,
       false,
-      'A leader brings every member up to date with a whole snapshot: to try that out.',
+      'Always synchronize learners with a full snapshot (SNAP); for testing.',
     ),
   ),
   setAsideDamage: ensemble(
@@ -75,7 +78,7 @@ export const ensembleSettings = {
       'setAsideDamage',
       boolean,
       true,
-      'A member whose history is damaged sets it aside and gets it from the others; false: it refuses to start.',
+      'A member with corrupt data moves it aside and resyncs from the leader. If false, it refuses to start.',
     ),
   ),
   epochTxnsMax: ensemble(
@@ -83,7 +86,7 @@ export const ensembleSettings = {
       'leader.epochTxnsMax',
       integer({ min: 100, max: counterMax, unit: 'transactions' }),
       counterMax,
-      'After so many a leader lets another epoch begin: the counter in a zxid ends at 4294967295.',
+      'Transactions after which the leader forces a new epoch, before the 32-bit zxid counter overflows.',
     ),
   ),
   leaderServes: ensemble(
@@ -91,7 +94,7 @@ export const ensembleSettings = {
       'leaderServes',
       yesNo,
       true,
-      'The leader accepts clients; no: it closes their connections. Four-letter words and the AdminServer answer in any case.',
+      'Whether the leader accepts client connections. Four-letter words and the AdminServer always respond.',
     ),
   ),
   cnxTimeoutMs: ensemble(
@@ -99,17 +102,27 @@ export const ensembleSettings = {
       'cnxTimeout',
       integer({ min: 1, ...ms }),
       5000,
-      'Time to connect for an election; in milliseconds, as ZooKeeper takes it, although its manual speaks of seconds.',
+      'Connect timeout for the election port. In milliseconds, as in ZooKeeper, although its manual says seconds.',
     ),
   ),
   electionPortBindRetry: ensemble(
-    property('electionPortBindRetry', integer(), 3, 'Tries to bind the election port; 0 is without end.'),
+    property('electionPortBindRetry', integer(), 3, 'Attempts to bind the election port; 0 is unlimited.'),
   ),
   notificationIntervalMinMs: ensemble(
-    property('fastleader.minNotificationInterval', integer({ min: 1, ...ms }), 200, 'Shortest wait between votes.'),
+    property(
+      'fastleader.minNotificationInterval',
+      integer({ min: 1, ...ms }),
+      200,
+      'Initial backoff between election notifications.',
+    ),
   ),
   notificationIntervalMaxMs: ensemble(
-    property('fastleader.maxNotificationInterval', integer({ min: 1, ...ms }), 60000, 'Longest wait between votes.'),
+    property(
+      'fastleader.maxNotificationInterval',
+      integer({ min: 1, ...ms }),
+      60000,
+      'Maximum backoff between election notifications.',
+    ),
   ),
   observerSyncEnabledProperty: later(
     property('observer.syncEnabled', boolean, true, 'The same as syncEnabled, as a system property.'),

@@ -15,35 +15,65 @@ const storeRows = (row: typeof property) => ({
     undefined,
     'File with the private key and certificate chain of this server.',
   ),
-  keyStoreType: row('keyStore.type', storeType, 'auto', 'Its format; auto goes by the content. BCFKS is refused.'),
-  keyStorePassword: row('keyStore.password', secret, undefined, 'Its password.'),
-  keyStorePasswordPath: row('keyStore.passwordPath', path, undefined, 'File with its password; takes precedence.'),
+  keyStoreType: row(
+    'keyStore.type',
+    storeType,
+    'auto',
+    'Key store format; auto detects it from the content. BCFKS is refused.',
+  ),
+  keyStorePassword: row('keyStore.password', secret, undefined, 'Key store password.'),
+  keyStorePasswordPath: row(
+    'keyStore.passwordPath',
+    path,
+    undefined,
+    'File with the key store password; takes precedence.',
+  ),
   trustStore: row(
     'trustStore.location',
     path,
     undefined,
     'File with the certificates that are trusted. Unlike Apache, Corral never falls back to the public authorities.',
   ),
-  trustStoreType: row('trustStore.type', storeType, 'auto', 'Its format; auto goes by the content. BCFKS is refused.'),
-  trustStorePassword: row('trustStore.password', secret, undefined, 'Its password.'),
-  trustStorePasswordPath: row('trustStore.passwordPath', path, undefined, 'File with its password; takes precedence.'),
+  trustStoreType: row(
+    'trustStore.type',
+    storeType,
+    'auto',
+    'Trust store format; auto detects it from the content. BCFKS is refused.',
+  ),
+  trustStorePassword: row('trustStore.password', secret, undefined, 'Trust store password.'),
+  trustStorePasswordPath: row(
+    'trustStore.passwordPath',
+    path,
+    undefined,
+    'File with the trust store password; takes precedence.',
+  ),
 });
 
 /** ZooKeeper has these since ZOOKEEPER-5070, after 3.9.5. */
 const roleStoreRows = (row: typeof property) => ({
   clientKeyStore: row('client.keyStore.location', path, undefined, 'Replaces the key store for outgoing connections.'),
-  clientKeyStoreType: row('client.keyStore.type', storeType, 'auto', 'Its format.'),
-  clientKeyStorePassword: row('client.keyStore.password', secret, undefined, 'Its password.'),
-  clientKeyStorePasswordPath: row('client.keyStore.passwordPath', path, undefined, 'File with its password.'),
+  clientKeyStoreType: row('client.keyStore.type', storeType, 'auto', 'Client key store format.'),
+  clientKeyStorePassword: row('client.keyStore.password', secret, undefined, 'Client key store password.'),
+  clientKeyStorePasswordPath: row(
+    'client.keyStore.passwordPath',
+    path,
+    undefined,
+    'File with the client key store password.',
+  ),
   serverTrustStore: row(
     'server.trustStore.location',
     path,
     undefined,
     'Replaces the trust store for incoming connections.',
   ),
-  serverTrustStoreType: row('server.trustStore.type', storeType, 'auto', 'Its format.'),
-  serverTrustStorePassword: row('server.trustStore.password', secret, undefined, 'Its password.'),
-  serverTrustStorePasswordPath: row('server.trustStore.passwordPath', path, undefined, 'File with its password.'),
+  serverTrustStoreType: row('server.trustStore.type', storeType, 'auto', 'Server trust store format.'),
+  serverTrustStorePassword: row('server.trustStore.password', secret, undefined, 'Server trust store password.'),
+  serverTrustStorePasswordPath: row(
+    'server.trustStore.passwordPath',
+    path,
+    undefined,
+    'File with the server trust store password.',
+  ),
 });
 
 /** The same keys exist below `ssl.` for clients, and below `ssl.quorum.` for members and the AdminServer. */
@@ -56,10 +86,20 @@ function tlsRows(prefix: 'ssl' | 'ssl.quorum') {
       'clientAuth',
       word(['none', 'want', 'need'], 'need'),
       'need',
-      'Whether callers show a certificate.',
+      'Whether connecting peers must present a certificate.',
     ),
-    protocol: row('protocol', word(['TLSv1.2', 'TLSv1.3', 'TLS']), 'TLSv1.3', 'Newest version; the oldest is TLSv1.2.'),
-    enabledProtocols: row('enabledProtocols', list, undefined, 'Exactly these versions instead: TLSv1.2, TLSv1.3.'),
+    protocol: row(
+      'protocol',
+      word(['TLSv1.2', 'TLSv1.3', 'TLS']),
+      'TLSv1.3',
+      'Highest TLS version; the lowest is TLSv1.2.',
+    ),
+    enabledProtocols: row(
+      'enabledProtocols',
+      list,
+      undefined,
+      'Allowed TLS versions (TLSv1.2, TLSv1.3); overrides protocol.',
+    ),
     cipherSuites: row('ciphersuites', list, undefined, 'Cipher suites by their standard names, as Java writes them.', {
       fallbackText: 'AES-GCM and ChaCha20 with forward secrecy',
     }),
@@ -67,38 +107,38 @@ function tlsRows(prefix: 'ssl' | 'ssl.quorum') {
       'hostnameVerification',
       boolean,
       true,
-      'A certificate must name the host that was dialled; false also turns off the next check.',
+      'Verify the host name on outgoing connections; false also disables clientHostnameVerification.',
     ),
     verifiesCallers: row(
       'clientHostnameVerification',
       boolean,
       prefix === 'ssl.quorum',
-      'The certificate of a caller must hold its address, or a name that resolves to it.',
+      'The certificate of a connecting peer must contain its address, or a name that resolves to it.',
     ),
-    crl: row('crl', boolean, false, `Insist on revocation lists: ${prefix}.crl.location must be set.`),
+    crl: row('crl', boolean, false, `Require revocation lists: ${prefix}.crl.location must be set.`),
     crlFile: row(
       'crl.location',
       path,
       undefined,
-      'File with a revocation list of every authority in use, in PEM or DER. Not in Apache, which downloads them.',
+      'File with a CRL for every CA in use, in PEM or DER. Not in Apache, which downloads them.',
     ),
     firstByteMs: row(
       'handshakeDetectionTimeoutMillis',
       integer({ min: 1, unit: 'milliseconds' }),
       5000,
-      'A caller that sends nothing for this long is disconnected.',
+      'Timeout for the first byte of a new connection.',
     ),
     ocsp: refused(
-      row('ocsp', boolean, false, 'Ask an OCSP responder.'),
+      row('ocsp', boolean, false, 'Check revocation with OCSP.'),
       `${prefix}.crl.location checks for revocation`,
     ),
     contextSupplier: refused(
       row('context.supplier.class', text, undefined, 'Java class that supplies the keys.'),
-      `put them into ${prefix}.keyStore.location`,
+      `put the keys into ${prefix}.keyStore.location`,
     ),
     reverseDns: later(
-      row('allowReverseDnsLookup', boolean, false, 'Accept the name that an address resolves to.'),
-      'the owner of an address can forge its reverse name, so Corral never asks for it',
+      row('allowReverseDnsLookup', boolean, false, 'Use reverse DNS for host name verification.'),
+      'the owner of an address can forge its reverse DNS record, so Corral never uses it',
     ),
   };
 }
@@ -126,34 +166,34 @@ const reloads = 'when they change; open connections stay. Differs from Apache, w
 
 export const tlsSettings = {
   ...prefixed('ssl'),
-  certReload: property('client.certReload', boolean, true, `Read the files of ssl.* again ${reloads}`),
+  certReload: property('client.certReload', boolean, true, `Reload the ssl.* files ${reloads}`),
   handshakesMax: property(
     'netty.server.outstandingHandshake.limit',
     integer({ min: -1 }),
     1000,
-    'Unfinished handshakes of clients; one more ends the oldest of the address that has most. 0 or -1 is no limit, ' +
-      'which is the default of Apache.',
+    'Maximum pending client handshakes. At the limit, the oldest one of the address with the most is closed. ' +
+      '0 or -1 is no limit, which is the default in Apache.',
   ),
   x509SuperUser: property(
     'X509AuthenticationProvider.superUser',
     text,
     undefined,
-    'Subject of the certificate that may do everything, as `corral certs inspect` prints it.',
+    'Certificate subject of the super user, as `corral certs inspect` prints it.',
   ),
   sslAuthProvider: refused(
     property('ssl.authProvider', text, 'x509', 'Scheme of a Java class that checks certificates.'),
     'the subject of a certificate becomes an x509 identity',
   ),
   fipsMode: later(
-    property('fips-mode', boolean, false, 'Use only what FIPS 140 allows.'),
+    property('fips-mode', boolean, false, 'Use only FIPS 140 algorithms.'),
     'Corral makes no claim to FIPS compliance',
   ),
-  sslQuorum: ensemble(cfg('sslQuorum', boolean, false, 'Members talk over TLS, on the quorum and election ports.')),
+  sslQuorum: ensemble(cfg('sslQuorum', boolean, false, 'Use TLS on the quorum and election ports.')),
   quorumPortUnification: ensemble(
     cfg('portUnification', boolean, false, 'Accept members with and without TLS, during a rolling upgrade.'),
   ),
   ...prefixed('ssl.quorum'),
-  quorumCertReload: cfg('sslQuorumReloadCertFiles', boolean, true, `Read the files of ssl.quorum.* again ${reloads}`),
+  quorumCertReload: cfg('sslQuorumReloadCertFiles', boolean, true, `Reload the ssl.quorum.* files ${reloads}`),
 };
 
 const provider: Kind<readonly string[]> = {
@@ -187,14 +227,14 @@ export const saslSettings = {
     'session.passwords',
     word(['keyed', 'either', 'apache'], 'keyed'),
     'keyed',
-    'keyed: session passwords cannot be guessed once every member runs Corral. To keep sessions alive on the way back to ' +
+    'keyed: session passwords cannot be guessed once every member runs Corral. To keep sessions alive in a rollback to ' +
       'Apache, restart every server with either, and then with apache. Not in Apache.',
   ),
   usersFile: property(
     'sasl.usersFile',
     path,
     undefined,
-    'Users of SASL DIGEST-MD5, as `corral users` writes them; read again when it changes. Not in Apache.',
+    'Users of SASL DIGEST-MD5, as `corral users` writes them; reloaded when it changes. Not in Apache.',
   ),
   jaasFile: plain(
     'java.security.auth.login.config',
@@ -202,7 +242,7 @@ export const saslSettings = {
     undefined,
     'JAAS file with users and passwords for DIGEST-MD5.',
   ),
-  saslSection: property('sasl.serverconfig', text, undefined, 'Its section with the users of clients.', {
+  saslSection: property('sasl.serverconfig', text, undefined, 'JAAS section with the client users.', {
     fallbackText: 'Server',
   }),
   authProviders: family(
@@ -210,7 +250,7 @@ export const saslSettings = {
       'authProvider',
       provider,
       [],
-      'Also `authProvider.<any>`. Allows the scheme sasl or x509 in ACLs, which users or a key store do as well.',
+      'Also `authProvider.<any>`. Enables the sasl or x509 ACL scheme. Configuring users or a key store does so too.',
     ),
   ),
   requiresSasl: property('sessionRequireClientSASLAuth', boolean, false, 'Clients must authenticate by SASL.'),
@@ -218,7 +258,7 @@ export const saslSettings = {
     'requireClientAuthScheme',
     word(['sasl', 'none'], 'none'),
     'none',
-    'sasl means the same. Differs from Apache, which ignores this key.',
+    'sasl is equivalent to sessionRequireClientSASLAuth=true. Differs from Apache, which ignores this key.',
   ),
   allowSaslFailedClients: property(
     'allowSaslFailedClients',
@@ -227,7 +267,7 @@ export const saslSettings = {
     'A client whose SASL fails stays connected without the identity, unless SASL is required.',
   ),
   saslSuperUsers: family(
-    property('superUser', userName, [], 'Also `superUser.<any>`. A SASL user who may do everything.'),
+    property('superUser', userName, [], 'Also `superUser.<any>`. A SASL user who bypasses all ACLs.'),
   ),
   saslSuperPassword: property(
     'SASLAuthenticationProvider.superPassword',
@@ -236,11 +276,13 @@ export const saslSettings = {
     'Password of the user `super`, who matches every sasl entry of an ACL.',
   ),
   saslAnyUser: property('letAnySaslUserDoX', text, undefined, 'An ACL entry sasl:<this> matches every SASL user.'),
-  quorumSasl: ensemble(cfg('quorum.auth.enableSasl', boolean, false, 'Answer members that authenticate by SASL.')),
+  quorumSasl: ensemble(cfg('quorum.auth.enableSasl', boolean, false, 'Enable SASL between members.')),
   quorumSaslDials: ensemble(
-    cfg('quorum.auth.learnerRequireSasl', boolean, false, 'Authenticate when calling a member.'),
+    cfg('quorum.auth.learnerRequireSasl', boolean, false, 'Authenticate when connecting to another member.'),
   ),
-  quorumSaslRequired: ensemble(cfg('quorum.auth.serverRequireSasl', boolean, false, 'Refuse callers that do not.')),
+  quorumSaslRequired: ensemble(
+    cfg('quorum.auth.serverRequireSasl', boolean, false, 'Reject members that do not authenticate.'),
+  ),
   quorumLearnerSection: ensemble(
     cfg('quorum.auth.learner.saslLoginContext', text, 'QuorumLearner', 'JAAS section with the login of this member.'),
   ),
@@ -251,7 +293,7 @@ export const saslSettings = {
 
 export const auditSettings = {
   auditEnabled: property('audit.enable', boolean, false, 'Record writes, sessions, logins and admin commands.'),
-  auditFormat: property('audit.format', word(['apache', 'json']), 'apache', 'Form of its lines. Not in Apache.'),
+  auditFormat: property('audit.format', word(['apache', 'json']), 'apache', 'Audit log format. Not in Apache.'),
   auditFile: property('audit.file', path, undefined, 'File of the audit log. Not in Apache.', {
     fallbackText: 'standard output',
   }),
@@ -259,7 +301,7 @@ export const auditSettings = {
     'audit.fileBytesMax',
     integer({ min: 1024, unit: 'bytes' }),
     100 << 20,
-    'Size at which the file becomes `<file>.1` and a new one begins.',
+    'Size at which the audit log is rotated to `<file>.1`.',
   ),
-  auditFilesKept: property('audit.filesKept', integer({ min: 1, max: 1000 }), 10, 'Older files that are kept.'),
+  auditFilesKept: property('audit.filesKept', integer({ min: 1, max: 1000 }), 10, 'Rotated audit logs to keep.'),
 };

@@ -43,7 +43,7 @@ export const telemetrySettings = {
       'slow.thresholdMs',
       integer({ unit: 'milliseconds' }),
       1000,
-      'A request that takes this long is logged with the phase that took the time, and traced. 0 turns that off. ' +
+      'Requests that take this long are traced, and logged with their slowest phase; 0 disables this. ' +
         'Not in Apache.',
     ),
   ),
@@ -60,7 +60,7 @@ export const telemetrySettings = {
       'otel.sampleRate',
       decimal({ min: 0, max: 1 }),
       0.01,
-      'Share of requests that are traced. Give all members the same.',
+      'Fraction of requests to trace. Use the same value on all members.',
     ),
   ),
   otelTracesPerSecond: hot(
@@ -68,14 +68,14 @@ export const telemetrySettings = {
       'otel.tracesPerSecond',
       integer({ min: 1 }),
       100,
-      'The most traces per second of each kind: sampled reads, sampled writes, reads and writes that clients ask for, ' +
-        'slow requests. Give all members the same.',
+      'Maximum traces per second for each of: sampled reads, sampled writes, client-requested reads and writes, ' +
+        'slow requests. Use the same value on all members.',
     ),
   ),
   otelClientContext: property(
     'otel.clientContext',
     boolean,
     true,
-    'Whether a Corral client may send the context of its span, and so have its request traced.',
+    'Whether a Corral client may send its trace context to have a request traced.',
   ),
 };

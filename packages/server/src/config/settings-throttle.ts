@@ -18,14 +18,19 @@ export const throttleSettings = {
     ),
   ),
   budgetPerIdentity: hot(
-    property('budget.perIdentity', integer(), 0, 'The same for one digest, sasl or x509 identity.'),
+    property(
+      'budget.perIdentity',
+      integer(),
+      0,
+      'Requests per second from one digest, sasl or x509 identity; 0 is no limit.',
+    ),
   ),
   authFailuresPerMinute: hot(
     property(
       'auth.failuresPerMinute',
       integer(),
       600,
-      'Wrong SASL passwords, and wrong session passwords, from one address; further attempts are disconnected unchecked. ' +
+      'Wrong SASL or session passwords allowed per minute and address; further attempts are disconnected unchecked. ' +
         '0 is no limit. Not in Apache.',
     ),
   ),
@@ -34,7 +39,7 @@ export const throttleSettings = {
       'largeRequestThreshold',
       integer({ min: -1, unit: 'bytes' }),
       -1,
-      'A longer request is large; -1 means that none is.',
+      'Requests above this size count toward largeRequestMaxBytes; -1 disables the check.',
     ),
   ),
   largeRequestMaxBytes: hot(
@@ -42,7 +47,7 @@ export const throttleSettings = {
       'largeRequestMaxBytes',
       integer({ min: 1, unit: 'bytes' }),
       104857600,
-      'A large request closes its connection if the writes in flight would exceed this with it.',
+      'Limit on the bytes of writes in flight. A large request that would exceed it closes its connection.',
     ),
   ),
   requestThrottleMaxRequests: hot(
@@ -50,7 +55,7 @@ export const throttleSettings = {
       'request_throttle_max_requests',
       integer(),
       0,
-      'Writes in flight at which all requests wait; 0 is no limit.',
+      'Maximum writes in flight; at the limit, all requests wait. 0 is no limit.',
     ),
   ),
   throttledOpWaitTimeMs: hot(
@@ -62,11 +67,16 @@ export const throttleSettings = {
     ),
   ),
   requestThrottleStallTimeMs: later(
-    property('request_throttle_stall_time', integer({ min: 1, ...ms }), 100, 'Longest step of such a wait.'),
+    property(
+      'request_throttle_stall_time',
+      integer({ min: 1, ...ms }),
+      100,
+      'Maximum stall of a throttled request before a recheck.',
+    ),
     'a waiting request continues as soon as there is room',
   ),
   requestThrottleDropStale: later(
-    property('request_throttle_drop_stale', boolean, true, 'Drop waiting requests that nobody waits for any more.'),
+    property('request_throttle_drop_stale', boolean, true, 'Drop stale requests from the queue.'),
     alwaysDropped,
   ),
   requestStaleConnectionCheck: later(
@@ -85,29 +95,43 @@ export const throttleSettings = {
       'Size of a token bucket for new and resumed sessions; 0 turns it off.',
     ),
   ),
-  connectionFillMs: hot(property('connection_throttle_fill_time', integer({ min: 1, ...ms }), 1, 'Time of one fill.')),
-  connectionFillCount: hot(property('connection_throttle_fill_count', positive, 1, 'Tokens of one fill.')),
+  connectionFillMs: hot(
+    property('connection_throttle_fill_time', integer({ min: 1, ...ms }), 1, 'Refill interval of the token bucket.'),
+  ),
+  connectionFillCount: hot(property('connection_throttle_fill_count', positive, 1, 'Tokens added per refill.')),
   connectionFreezeMs: hot(
     property(
       'connection_throttle_freeze_time',
       integer({ min: -1, ...ms }),
       -1,
-      'Time between changes of the share of connections that is dropped although there are tokens; -1 drops none.',
+      'Interval between adjustments of the connection drop probability; -1 disables probabilistic dropping.',
     ),
   ),
   connectionDropIncrease: hot(
-    property('connection_throttle_drop_increase', share, 0.02, 'Step up of that share, when the bucket is empty.'),
+    property(
+      'connection_throttle_drop_increase',
+      share,
+      0.02,
+      'Increase of the drop probability when the bucket is empty.',
+    ),
   ),
-  connectionDropDecrease: hot(property('connection_throttle_drop_decrease', share, 0.002, 'Step down of that share.')),
+  connectionDropDecrease: hot(
+    property('connection_throttle_drop_decrease', share, 0.002, 'Decrease of the drop probability per adjustment.'),
+  ),
   connectionDecreaseRatio: hot(
-    property('connection_throttle_decrease_ratio', share, 0, 'Part of the tokens that may be missing for a step down.'),
+    property(
+      'connection_throttle_decrease_ratio',
+      share,
+      0,
+      'Fraction of missing tokens up to which the drop probability decreases.',
+    ),
   ),
   connectionWeighted: hot(
     property(
       'connection_throttle_weight_enabled',
       boolean,
       false,
-      'Use the next three weights; a token is then one global session.',
+      'Weight connections by session type; one token then equals one global session.',
     ),
   ),
   connectionGlobalWeight: hot(

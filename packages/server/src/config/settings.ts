@@ -3,7 +3,20 @@
 //
 // Where a default differs from Apache's, its row says so. An object below is a chapter of the reference.
 
-import { address, boolean, hash, integer, list, path, port, secret, text, threadCount, word, yesNo } from './value-types.ts';
+import {
+  address,
+  boolean,
+  hash,
+  integer,
+  list,
+  path,
+  port,
+  secret,
+  text,
+  threadCount,
+  word,
+  yesNo,
+} from './value-types.ts';
 import { cfg, ensemble, hot, plain, property, start } from './setting.ts';
 import type { Setting } from './setting.ts';
 import { consoleSettings } from './settings-console.ts';
@@ -14,7 +27,7 @@ import { throttleSettings } from './settings-throttle.ts';
 
 const ms = { unit: 'milliseconds' } as const;
 const kibOrOff = integer({ min: -1, max: Number.MAX_SAFE_INTEGER, raisedToMin: true, unit: 'KiB' });
-/** Sign for "not set, worked out from other settings", as in Apache. */
+/** Marks a value that is derived from other settings, as in Apache. */
 export const derived = -1;
 
 const network = {
@@ -40,7 +53,7 @@ const network = {
     'clientPortListenBacklog',
     integer({ min: -1, max: 65535 }),
     -1,
-    'Connections the system may keep waiting to be accepted; -1 leaves it to the system.',
+    'Listen backlog of the client port; -1 uses the default.',
   ),
   clientTcpKeepAlive: property('clientTcpKeepAlive', boolean, false, 'TCP keep-alive on client connections.'),
 };
@@ -51,7 +64,7 @@ const storage = {
     image: 'ZOO_DATA_DIR',
     fallbackText: './data without a configuration file, otherwise required',
   }),
-  dataLogDir: cfg('dataLogDir', path, '', 'Directory of transaction logs; a disk of its own helps writes most.', {
+  dataLogDir: cfg('dataLogDir', path, '', 'Directory of transaction logs; best on a dedicated disk.', {
     flag: '--data-log-dir',
     image: 'ZOO_DATA_LOG_DIR',
     fallbackText: 'dataDir',
@@ -62,8 +75,8 @@ const storage = {
       'autopurge.purgeInterval',
       integer({ min: 0, raisedToMin: true, unit: 'hours' }),
       1,
-      'Time between removals of old snapshots and logs; 0 turns it off. Differs from Apache, where it is off unless ' +
-        'set, so that disks fill up.',
+      'Interval between purges of old snapshots and logs; 0 disables purging. Differs from Apache, where it is ' +
+        'off by default, so disks fill up.',
       { image: 'ZOO_AUTOPURGE_PURGEINTERVAL' },
     ),
   ),
@@ -72,17 +85,17 @@ const storage = {
       'autopurge.snapRetainCount',
       integer({ min: 3, raisedToMin: true, unit: 'snapshots' }),
       3,
-      'Snapshots that a removal keeps, with the logs they need; never fewer than 3.',
+      'Snapshots that a purge retains, with the logs they need; at least 3.',
       { image: 'ZOO_AUTOPURGE_SNAPRETAINCOUNT' },
     ),
   ),
-  preAllocSizeKb: property('preAllocSize', integer({ unit: 'KiB' }), 65536, 'Step in which log files are enlarged.'),
+  preAllocSizeKb: property('preAllocSize', integer({ unit: 'KiB' }), 65536, 'Preallocation step of log files.'),
   snapCount: hot(
     property(
       'snapCount',
       integer({ min: 2, raisedToMin: true, unit: 'transactions' }),
       undefined,
-      'Transactions between two snapshots; a random part up to one half is taken off.',
+      'Transactions between snapshots, randomly reduced by up to half.',
       { fallbackText: '100000, or more for a tree above 50 MB' },
     ),
   ),
@@ -91,13 +104,13 @@ const storage = {
       'snapSizeLimitInKb',
       kibOrOff,
       4194304,
-      'Size of the log at which a snapshot is taken too; 0 or less turns this off.',
+      'Log size that also triggers a snapshot; 0 or less disables this.',
     ),
   ),
   txnLogSizeLimitKb: hot(
-    property('txnLogSizeLimitInKb', kibOrOff, -1, 'Size at which a new log file is begun; -1 turns this off.'),
+    property('txnLogSizeLimitInKb', kibOrOff, -1, 'Size at which the log rolls to a new file; -1 disables this.'),
   ),
-  forceSync: property('forceSync', yesNo, true, 'Whether a write waits until it is on the disk. no risks losing data.'),
+  forceSync: property('forceSync', yesNo, true, 'Sync writes to disk before acknowledging. no risks losing data.'),
   fsyncWarningThresholdMs: hot(
     property('fsync.warningthresholdms', integer(ms), 1000, 'A slower fsync is logged.', {
       alias: 'fsync.warningthresholdms',
@@ -107,7 +120,7 @@ const storage = {
     'snapshot.compression.method',
     word(['CHECKED', 'GZ', 'SNAPPY'], 'CHECKED'),
     'CHECKED',
-    'Format of new snapshots; all of them can be read at any time. SNAPPY is read only: new ones are CHECKED then.',
+    'Compression of new snapshots; all formats are always readable. With SNAPPY, new ones are written as CHECKED.',
   ),
   snapshotTrustEmpty: property('snapshot.trust.empty', boolean, false, 'Start from logs although no snapshot exists.'),
   digestEnabled: property('digest.enabled', boolean, true, 'Keep a digest of the tree with every transaction.'),
@@ -142,7 +155,7 @@ const sessions = {
     }),
   ),
   localSessionsEnabled: ensemble(
-    cfg('localSessionsEnabled', boolean, false, 'New sessions are known to one server only until they need more.'),
+    cfg('localSessionsEnabled', boolean, false, 'Create sessions as local to one server, without a transaction.'),
   ),
   localSessionsUpgradingEnabled: ensemble(
     cfg('localSessionsUpgradingEnabled', boolean, false, 'A local session becomes global with its first ephemeral.'),
@@ -152,7 +165,7 @@ const sessions = {
       'readonlymode.enabled',
       boolean,
       false,
-      'Serve reads to clients that allow it while there is no majority. Their sessions are local to the server and end with the mode, whatever localSessionsEnabled says: nobody else could know of them.',
+      'Serve read-only clients while there is no quorum. Their sessions are always local, regardless of localSessionsEnabled, and end when the server leaves read-only mode.',
     ),
   ),
 };
@@ -162,25 +175,25 @@ const none = { raisedToMin: true } as const;
 
 const limits = {
   maxClientCnxns: hot(
-    cfg('maxClientCnxns', integer(none), 60, 'Connections from one address; 0 is no limit.', {
+    cfg('maxClientCnxns', integer(none), 60, 'Maximum connections per address; 0 is no limit.', {
       image: 'ZOO_MAX_CLIENT_CNXNS',
     }),
   ),
-  maxCnxns: hot(property('maxCnxns', integer(none), 0, 'Connections in all; 0 is no limit.')),
+  maxCnxns: hot(property('maxCnxns', integer(none), 0, 'Maximum connections in total; 0 is no limit.')),
   threads: property(
     'threads',
     threadCount,
     0,
-    'Threads that serve the sockets of clients and answer frequent reads, beside the main thread. `auto` is one less than ' +
-      'there are cores, at most 8. With 0 the main thread does it all, which is fastest until it is busy. Not in Apache.',
+    'Worker threads that serve client sockets and cached reads. `auto` is the number of cores minus one, at most 8. ' +
+      '0 uses only the main thread, which is fastest until it is saturated. Not in Apache.',
   ),
   clientInputBytesMax: hot(
     property(
       'clientInputBytesMax',
       integer({ min: 0, unit: 'bytes' }),
       64 << 20,
-      'Bytes of requests that have not arrived completely, all clients together; beyond it the slowest sender of the ' +
-        'address that holds most is cut off. 0 is no limit. Not in Apache.',
+      'Memory for partially received requests of all clients. Above it, the slowest sender of the address that ' +
+        'uses the most is disconnected. 0 is no limit. Not in Apache.',
     ),
   ),
   clientOutputBytesMax: hot(
@@ -188,7 +201,7 @@ const limits = {
       'clientOutputBytesMax',
       integer({ min: 0, unit: 'bytes' }),
       256 << 20,
-      'Bytes of answers and events that clients have not read, all together; beyond it whoever holds most is cut off. ' +
+      'Memory for unread replies and events of all clients. Above it, the client with the most is disconnected. ' +
         '0 is no limit. Not in Apache.',
     ),
   ),
@@ -206,29 +219,29 @@ const limits = {
       'watchTotalBytesMax',
       integer({ min: 0, unit: 'bytes' }),
       512 << 20,
-      'The same for all connections together.',
+      'Memory for the watches of all connections, counted as for watchBytesMax.',
     ),
   ),
   sessionlessCnxnTimeoutMs: property(
     'nio.sessionlessCnxnTimeout',
     integer({ min: 1, ...ms }),
     10000,
-    'A connection that has not begun a session by then is closed.',
+    'Time a new connection has to establish a session.',
   ),
   globalOutstandingLimit: hot(
     property(
       'globalOutstandingLimit',
       integer({ min: 1, unit: 'requests' }),
       1000,
-      'With more requests in work, connections that have some are not read.',
+      'Above this many outstanding requests, the server stops reading from connections that have any.',
     ),
   ),
   juteMaxBuffer: plain(
     'jute.maxbuffer',
     integer({ min: 64, unit: 'bytes' }),
     0xfffff,
-    'Largest request, and with it the largest data of a node. Clients have the same limit for replies. More than 64 ' +
-      'MiB count as that.',
+    'Maximum size of a request, and therefore of znode data. Clients apply the same limit to replies. ' +
+      'Capped at 64 MiB.',
   ),
   juteMaxBufferExtra: property(
     'jute.maxbuffer.extrasize',
@@ -241,16 +254,21 @@ const limits = {
 };
 
 const nodes = {
-  extendedTypesEnabled: property('extendedTypesEnabled', boolean, false, 'Allow nodes with a time to live.'),
+  extendedTypesEnabled: property('extendedTypesEnabled', boolean, false, 'Enable TTL nodes.'),
   emulate353TtlNodes: property('emulate353TTLNodes', boolean, false, 'Read TTL nodes as release 3.5.3 wrote them.'),
   enforceQuota: property('enforceQuota', boolean, false, 'Refuse writes beyond a hard quota.'),
   containerCheckIntervalMs: plain(
     'znode.container.checkIntervalMs',
     integer({ min: 1, ...ms }),
     60000,
-    'Time between searches for empty container and expired TTL nodes; below 20 it is 20.',
+    'Interval between checks for empty containers and expired TTL nodes; at least 20 is used.',
   ),
-  containerMaxPerMinute: plain('znode.container.maxPerMinute', integer({ min: 1 }), 10000, 'Such deletions a minute.'),
+  containerMaxPerMinute: plain(
+    'znode.container.maxPerMinute',
+    integer({ min: 1 }),
+    10000,
+    'Maximum container and TTL node deletions per minute.',
+  ),
   containerMaxNeverUsedMs: plain(
     'znode.container.maxNeverUsedIntervalMs',
     integer({ max: Number.MAX_SAFE_INTEGER, ...ms }),
@@ -261,18 +279,18 @@ const nodes = {
 
 const security = {
   skipAcl: property('skipACL', yesNo, false, 'Do not check access control lists.'),
-  digestAuthEnabled: property('DigestAuthenticationProvider.enabled', boolean, true, 'The digest scheme is on.'),
+  digestAuthEnabled: property('DigestAuthenticationProvider.enabled', boolean, true, 'Enable the digest scheme.'),
   superDigest: property(
     'DigestAuthenticationProvider.superDigest',
     secret,
     undefined,
-    'user:<digest> of the identity that may do everything, with any user name; unset, there is none.',
+    'user:<digest> of the super user, who bypasses all ACLs. Any user name is allowed.',
   ),
   digestAlgorithm: property(
     'DigestAuthenticationProvider.digestAlg',
     hash,
     'sha1',
-    'Hash of the digest scheme, by Java’s name; must be the same wherever digests are made.',
+    'Hash algorithm of the digest scheme, by its Java name. Must match wherever digests are generated.',
   ),
   useForwardedFor: property(
     'IPAuthenticationProvider.usexforwardedfor',
@@ -299,8 +317,8 @@ const operations = {
     '4lw.commands.whitelist',
     list,
     undefined,
-    'Four-letter words that are answered, * for all. Differs from Apache: unset, words that only look and show no ' +
-      'client are answered to everyone, the others to callers on this machine.',
+    'Enabled four-letter words, * for all. Differs from Apache: by default, read-only words that reveal no ' +
+      'clients are open to all callers, and the rest to local callers.',
     { image: 'ZOO_4LW_COMMANDS_WHITELIST', fallbackText: 'see below' },
   ),
   adminEnabled: property('admin.enableServer', boolean, true, 'AdminServer, metrics and probes over HTTP.', {
@@ -319,18 +337,18 @@ const operations = {
     'admin.allowedHosts',
     list,
     [] as readonly string[],
-    'Names by which the AdminServer may be called, besides addresses, localhost, the name of this machine and those of ' +
-      'the members; * is any. Other names are refused: they may be a foreign page’s.',
+    'Host header values that the AdminServer accepts in addition to IP addresses, localhost, and the names of this ' +
+      'machine and the members; * is any. Protects against DNS rebinding.',
   ),
-  adminCommandUrl: property('admin.commandURL', path, '/commands', 'Path below which the commands are.'),
+  adminCommandUrl: property('admin.commandURL', path, '/commands', 'URL path of the admin commands.'),
   adminRateLimitMs: property(
     'admin.rateLimiterIntervalInMS',
     integer(ms),
     300000,
-    'Least time between two snapshots, and between two restores, over HTTP.',
+    'Minimum interval between two snapshot commands, and between two restore commands.',
   ),
-  adminSnapshotEnabled: property('admin.snapshot.enabled', boolean, true, 'The command snapshot is available.'),
-  adminRestoreEnabled: property('admin.restore.enabled', boolean, true, 'The command restore is available.'),
+  adminSnapshotEnabled: property('admin.snapshot.enabled', boolean, true, 'Enable the snapshot command.'),
+  adminRestoreEnabled: property('admin.restore.enabled', boolean, true, 'Enable the restore command.'),
   adminPortUnification: property('admin.portUnification', boolean, false, 'HTTP and HTTPS on one port.'),
   adminForceHttps: property(
     'admin.forceHttps',
@@ -338,7 +356,7 @@ const operations = {
     false,
     'HTTPS only. As in Apache, it uses the files of ssl.quorum.*.',
   ),
-  adminNeedClientAuth: property('admin.needClientAuth', boolean, false, 'Callers need a certificate.'),
+  adminNeedClientAuth: property('admin.needClientAuth', boolean, false, 'Require a client certificate.'),
   metricsProvider: cfg(
     'metricsProvider.className',
     text,
@@ -348,10 +366,10 @@ const operations = {
     { fallbackText: 'DefaultMetricsProvider' },
   ),
   metricsAddress: cfg('metricsProvider.httpHost', address, '0.0.0.0', 'Address of the metrics port.'),
-  metricsPort: cfg('metricsProvider.httpPort', port, 7000, 'Port of the metrics.'),
-  metricsExportProcess: cfg('metricsProvider.exportJvmInfo', boolean, true, 'Show metrics of the process itself too.'),
+  metricsPort: cfg('metricsProvider.httpPort', port, 7000, 'Port for Prometheus metrics.'),
+  metricsExportProcess: cfg('metricsProvider.exportJvmInfo', boolean, true, 'Also export process metrics.'),
   logLevel: hot(
-    start('logLevel', word(['trace', 'debug', 'info', 'warn', 'error', 'fatal']), 'info', 'Least log level.', {
+    start('logLevel', word(['trace', 'debug', 'info', 'warn', 'error', 'fatal']), 'info', 'Minimum log level.', {
       flag: '--log-level',
       env: 'LOG_LEVEL',
       image: 'ZOO_LOG_LEVEL',

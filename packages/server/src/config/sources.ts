@@ -1,5 +1,5 @@
-// Where settings come from: the configuration file, `-D` arguments, flags, and the environment of the official Docker
-// image. This file collects raw entries from weakest to strongest; load.ts gives them meaning.
+// Collects raw entries, lowest precedence first, from the environment, the configuration file, `-D` arguments and
+// flags. load.ts interprets them.
 
 import { join, resolve } from 'node:path';
 
@@ -17,7 +17,7 @@ export interface LoadInput {
   /** Arguments after the word `server`. */
   readonly argv: readonly string[];
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** Directory against which relative paths of arguments are meant. */
+  /** Base directory for relative paths. */
   readonly cwd: string;
   /** The text of a file, undefined when there is none. */
   readonly readFile: (path: string) => string | undefined;
@@ -32,18 +32,18 @@ export interface Collected {
   readonly problems: string[];
   readonly ignored: { key: string; reason: string }[];
   readonly configFile: string | undefined;
-  /** Whether it could be read; when it could not, nothing else is worth a word. */
+  /** False if the configuration file is unreadable. Further validation is then skipped. */
   readonly isFileRead: boolean;
   readonly fileEntries: readonly PropertyEntry[];
-  /** Undefined where a file is named, as no entry script would do. */
+  /** Undefined if the command line names a configuration file, which entrypoint scripts never do. */
   readonly imageServerId: ImageServerId | undefined;
-  /** Undefined where there is a file. */
+  /** Undefined if there is a configuration file. */
   readonly imageLogins: ImageLogins | undefined;
 }
 
 export const rows = Object.entries(settings) as [SettingName, Setting<unknown>][];
 
-/** A file that was written for Apache names no address, and probes and published ports would not reach 127.0.0.1. */
+/** Applies even with a zoo.cfg: one written for Apache sets no address, and probes cannot reach our default 127.0.0.1. */
 const adminAddressVariable = 'ZOO_ADMIN_SERVER_ADDRESS';
 
 /** Reads every source. Problems are collected, so that one start shows all of them. */
@@ -56,15 +56,14 @@ export function collect(input: LoadInput): Collected {
   const configFile = named ?? mountedFile(input, problems);
   const file = configFile === undefined ? undefined : readEntries(input, configFile, problems);
   const image = imageVariables(input);
-  // A file in the container replaces every variable but the number of the server and the default of one address.
+  // A mounted zoo.cfg overrides all image variables except the server id and the admin address.
   const counts = (problem: string): boolean => configFile === undefined || /^ZOO_(MY|SERVER)_ID/.test(problem);
   if (named === undefined) problems.push(...image.problems.filter(counts));
   if (configFile !== undefined) {
-    const reason = `the configuration file ${configFile} is used; image variables count only without one`;
+    const reason = `the configuration file ${configFile} is used; image variables apply only without one`;
     for (const name of image.used) if (name !== adminAddressVariable) ignored.push({ key: name, reason });
   }
-  for (const key of image.unknown)
-    ignored.push({ key, reason: 'no image has a variable of this name that means anything here' });
+  for (const key of image.unknown) ignored.push({ key, reason: 'unknown or unsupported image variable' });
   const fromImage = image.entries.filter(
     ({ where }) => configFile === undefined || where.startsWith(`${adminAddressVariable} `),
   );
@@ -91,7 +90,7 @@ export function collect(input: LoadInput): Collected {
   };
 }
 
-/** Without a word, the members of an ensemble of Confluent's image would each become a standalone server. */
+/** Silently ignoring Confluent's variables would turn each ensemble member into a standalone server. */
 function checkConfluent(
   env: LoadInput['env'],
   entries: readonly RawEntry[],
@@ -112,13 +111,13 @@ function checkConfluent(
 const confluentVariable =
   /^ZOOKEEPER_(SERVERS|SERVER_ID|(SECURE_)?CLIENT_PORT|TICK_TIME|(INIT|SYNC)_LIMIT|(SSL|AUTH|REQUIRE)_\w+)$/;
 
-/** The zoo.cfg of a container: in the place of the official image, or in that of Bitnami's. */
+/** Finds zoo.cfg at the location of the official or the Bitnami image. */
 function mountedFile({ env, readFile }: LoadInput, problems: string[]): string | undefined {
   const confDir = env['ZOO_CONF_DIR'] ?? '';
   if (confDir === '') return undefined;
   const places = new Set([join(confDir, 'zoo.cfg'), '/opt/bitnami/zookeeper/conf/zoo.cfg']);
   const found = [...places].filter((path) => readFile(path) !== undefined);
-  if (found.length > 1) problems.push(`${found.join(' and ')} are both there; remove one`);
+  if (found.length > 1) problems.push(`${found.join(' and ')} both exist; remove one`);
   return found[0];
 }
 
@@ -135,7 +134,7 @@ function readEntries(
   input: LoadInput,
   path: string,
   problems: string[],
-  advice = 'name one that there is, or none for the defaults',
+  advice = 'pass an existing file, or none to use the defaults',
 ): PropertyEntry[] | undefined {
   const source = input.readFile(path);
   if (source === undefined) {
@@ -161,7 +160,7 @@ function dynamicEntries(
   if (name === undefined) return [];
   const path = resolve(input.cwd, name);
   const members: RawEntry[] = [];
-  const advice = 'dynamicConfigFile names it as the list of the members: put it back, as another member has it';
+  const advice = 'dynamicConfigFile names it as the member list: restore it from another member';
   for (const entry of readEntries(input, path, problems, advice) ?? []) {
     if (/^(server|group\w*|weight\w*)\./.test(entry.key)) members.push(toRaw(path)(entry));
     else if (entry.key !== 'version') {
@@ -200,7 +199,7 @@ function parseArguments(argv: readonly string[], problems: string[]): Arguments 
     const row = rows.find(([, setting]) => setting.flag === flag);
     if (row === undefined && flag !== '--config') {
       problems.push(`${flag}: unknown argument; corral server --help lists them`);
-      // Its value is not the configuration file, and a complaint about that file would hide the real mistake.
+      // Skip the flag's value, which would otherwise be reported as a missing configuration file.
       if (equals < 0 && /^[^-]/.test(argv[at + 1] ?? '')) at++;
       continue;
     }
@@ -209,7 +208,7 @@ function parseArguments(argv: readonly string[], problems: string[]): Arguments 
     else if (row === undefined) takeFile(value);
     else entries.push({ naming: 'row', key: row[0], value, where: flag });
   }
-  // A flag counts more than a property wherever it stands.
+  // Flags override -D arguments regardless of their order.
   return { entries: [...entries.filter(isProperty), ...entries.filter((entry) => !isProperty(entry))], configFile };
 }
 
@@ -220,7 +219,7 @@ function propertyArgument(argument: string): RawEntry {
 }
 
 /**
- * zkServer.sh passes these variables to the Java machine in this order, and we accept their -D arguments too. The
+ * zkServer.sh passes these variables to the JVM in this order, and we accept their -D arguments too. The
  * configuration file takes precedence, as in Apache, where it is read later.
  */
 function jvmVariables(env: LoadInput['env'], ignored: Collected['ignored']): RawEntry[] {
@@ -232,7 +231,7 @@ function jvmVariables(env: LoadInput['env'], ignored: Collected['ignored']): Raw
     for (const argument of (env[name] ?? '').split(/\s+/).filter((part) => part !== '')) {
       if (argument.startsWith('-D'))
         entries.push({ ...propertyArgument(argument), naming: 'property', where: `${name} (environment)` });
-      else ignored.push({ key: name, reason: 'arguments of the Java machine other than -D have no meaning here' });
+      else ignored.push({ key: name, reason: 'JVM arguments other than -D have no effect' });
     }
   }
   return entries;

@@ -2,8 +2,8 @@ import { parseEnsembleConfig } from '@corral/protocol';
 import type { EnsembleConfig, Zxid } from '@corral/protocol';
 import { describe, expect, it } from 'vitest';
 import { ConfigError, loadConfig } from './load.ts';
-import { canDecideApart, checkMembers, decidePlace, placeTable } from './startup-mode.ts';
-import type { PlaceFacts } from './startup-mode.ts';
+import { canDecideApart, checkMembers, decideStartupMode, startupRules } from './startup-mode.ts';
+import type { StartupFacts } from './startup-mode.ts';
 
 const line = (sid: number): string => `server.${sid}=h${sid}:1:2;2181\n`;
 const lines = (...sids: number[]): string => sids.map(line).join('');
@@ -61,7 +61,7 @@ const starts: readonly (readonly [string, Record<string, string>, string, string
     'standalone',
   ],
   ['an epoch that says its history was set aside', { ...id, '/data/version-2/currentEpoch': '-1' }, '', 'standalone'],
-  ['no members, but not alone', id, notAlone, /zoo.cfg: standaloneEnabled=false, but no server.N line/],
+  ['no members, but not alone', id, notAlone, /zoo.cfg: standaloneEnabled=false, but there is no server.N line/],
   ['an empty list', { ...id, [file]: '' }, named, /dynamic.100000003: no server.N line/],
   ['an empty list, not alone', { ...id, [file]: '' }, notAlone + named, /dynamic.100000003: no server.N line/],
   ['a list of nothing but blanks', { ...id, [file]: '\n \n# x\n' }, named, /no server.N line/],
@@ -130,7 +130,7 @@ describe('a server starts', () => {
               for (const stray of each(undefined, '/stray'))
                 for (const myId of each(undefined, 1))
                   for (const epochFile of each(undefined, '/e')) {
-                    const facts: PlaceFacts = {
+                    const facts: StartupFacts = {
                       standaloneEnabled,
                       reconfigEnabled,
                       configFile: '/srv/zoo.cfg',
@@ -142,8 +142,8 @@ describe('a server starts', () => {
                       myIdFile: '/data/myid',
                       epochFile,
                     };
-                    seen.add(placeTable.find((row) => row.applies(facts))!.name);
-                    const place = decidePlace(facts);
+                    seen.add(startupRules.find((row) => row.applies(facts))!.name);
+                    const place = decideStartupMode(facts);
                     if (place.kind === 'refused') expect(place.problem).toMatch(/^\S+: .{20}/);
                     const speaksOfMore =
                       !standaloneEnabled ||
@@ -155,7 +155,7 @@ describe('a server starts', () => {
                     if (place.kind === 'member') expect(myId).toBe(1);
                   }
     expect([...seen].sort()).toEqual(
-      placeTable
+      startupRules
         .map(({ name }) => name)
         .filter((name) => name !== 'observers without voters')
         .sort(),
@@ -167,10 +167,13 @@ describe('the members in the files and those in the data', () => {
   const check = (
     config: EnsembleConfig,
     logged: EnsembleConfig | undefined,
-    more: { reconfigEnabled?: boolean; dynamicFile?: string; next?: EnsembleConfig; mayBegin?: boolean } = {},
+    more: { reconfigEnabled?: boolean; dynamicFile?: string; next?: EnsembleConfig; hasInitializeFile?: boolean } = {},
   ): string => {
-    const { reconfigEnabled = true, dynamicFile, next: proposed, mayBegin = false } = more;
-    const found = checkMembers({ sid: 1, config, next: proposed, reconfigEnabled, dynamicFile, mayBegin }, logged);
+    const { reconfigEnabled = true, dynamicFile, next: proposed, hasInitializeFile = false } = more;
+    const found = checkMembers(
+      { sid: 1, config, next: proposed, reconfigEnabled, dynamicFile, hasInitializeFile },
+      logged,
+    );
     if (found.kind === 'refused') return found.problem;
     const also = found.next === undefined ? '' : ` and ${[...found.next.members.keys()].join()}`;
     return `fine${also}${found.notice === undefined ? '' : `, but ${found.notice}`}`;
@@ -219,7 +222,7 @@ describe('the members in the files and those in the data', () => {
     for (const listed of [{}, inFile, { reconfigEnabled: false }])
       for (const version of [0, 5, 9]) {
         expect(check(at(version, 1), at(version, 1, 2, 3), listed)).toMatch(/^it lists server 1, but the data/);
-        expect(check(at(version, 1), at(version, 1, 2, 3), { ...listed, mayBegin: true })).toMatch(/^fine/);
+        expect(check(at(version, 1), at(version, 1, 2, 3), { ...listed, hasInitializeFile: true })).toMatch(/^fine/);
       }
   });
 
@@ -249,7 +252,7 @@ it('a newer list of the same voters in the data is overruled, unless it is the p
   const listOf = (host: string, version: number): EnsembleConfig =>
     parseEnsembleConfig(`server.1=${host}:2888:3888\nversion=${version}`);
   const [config, logged] = [listOf('here', 1), listOf('elsewhere', 2)];
-  const listed = { sid: 1, config, reconfigEnabled: true, dynamicFile: 'zoo.cfg.dynamic.1', mayBegin: false };
+  const listed = { sid: 1, config, reconfigEnabled: true, dynamicFile: 'zoo.cfg.dynamic.1', hasInitializeFile: false };
   expect(checkMembers({ ...listed, next: listOf('here', 3) }, logged)).toMatchObject({ overruledVersion: 2 });
   expect(checkMembers({ ...listed, next: logged }, logged)).toEqual({ kind: 'fine', next: logged });
 });
@@ -257,6 +260,6 @@ it('a newer list of the same voters in the data is overruled, unless it is the p
 it('new weights in the data are pending, even without the file of the proposal', () => {
   const listOf = (weight: number) =>
     parseEnsembleConfig(`server.1=a:1:2\nserver.2=b:1:2\ngroup.1=1:2\nweight.1=${weight}\nversion=${weight}`);
-  const listed = { sid: 1, config: listOf(1), reconfigEnabled: true, dynamicFile: '/d', mayBegin: false };
+  const listed = { sid: 1, config: listOf(1), reconfigEnabled: true, dynamicFile: '/d', hasInitializeFile: false };
   expect(checkMembers({ ...listed, next: undefined }, listOf(2))).toMatchObject({ next: listOf(2) });
 });

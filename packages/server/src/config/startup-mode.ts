@@ -1,25 +1,24 @@
-// Whether a server stands alone, is a member of an ensemble, or must not start at all. The files that say so are written
-// by different hands at different times: zoo.cfg by an operator, the list of members by the servers, myid by an installer,
-// epochs by the member itself. When one of them is lost or cut, the others still show that this server belongs to an
-// ensemble. A member that then served alone would acknowledge writes that the ensemble never sees, so contradictions stop
-// the start. All decisions are rows of one table; the first row that applies decides.
+// Decides whether a server starts standalone, starts as an ensemble member, or refuses to start. The evidence is in
+// zoo.cfg, the dynamic configuration, myid and the epoch files. If one is lost or truncated, the others still show
+// membership. Conflicts fail startup, because a member running standalone would acknowledge writes that the ensemble
+// never sees.
 
 import type { EnsembleConfig, Zxid } from '@corral/protocol';
 import { votersOf } from '@corral/core';
 
 /** Facts from the files, before any data is read. */
-export interface PlaceFacts {
+export interface StartupFacts {
   readonly standaloneEnabled: boolean;
   readonly reconfigEnabled: boolean;
   /** Absolute path of zoo.cfg; undefined for a server that is started without one. */
   readonly configFile: string | undefined;
   /** The file that `dynamicConfigFile` names. */
   readonly dynamicFile: string | undefined;
-  /** The members in force; undefined when no file lists any. */
+  /** The committed configuration; undefined if no file lists members. */
   readonly config: EnsembleConfig | undefined;
   /** A newer list that was proposed when the server stopped. */
   readonly next: EnsembleConfig | undefined;
-  /** A list of members beside zoo.cfg that zoo.cfg does not name. */
+  /** A dynamic configuration file next to zoo.cfg that zoo.cfg does not refer to. */
   readonly strayList: string | undefined;
   readonly myId: number | undefined;
   readonly myIdFile: string;
@@ -27,42 +26,42 @@ export interface PlaceFacts {
   readonly epochFile: string | undefined;
 }
 
-export type Place =
+export type StartupMode =
   | { readonly kind: 'standalone' }
   | { readonly kind: 'member' }
   | { readonly kind: 'refused'; readonly problem: string };
 
 interface Row {
-  /** For the reader, and for tests that say which row they mean. */
+  /** Identifies the rule in tests. */
   readonly name: string;
-  readonly applies: (facts: PlaceFacts) => boolean;
-  readonly then: 'standalone' | 'member' | ((facts: PlaceFacts) => string);
+  readonly applies: (facts: StartupFacts) => boolean;
+  readonly then: 'standalone' | 'member' | ((facts: StartupFacts) => string);
 }
 
-const cfg = ({ configFile }: PlaceFacts): string => configFile ?? 'the configuration';
+const cfg = ({ configFile }: StartupFacts): string => configFile ?? 'the configuration';
 const voters = (config: EnsembleConfig | undefined): number => (config === undefined ? 0 : votersOf(config).length);
-const isListed = ({ config, next, myId }: PlaceFacts): boolean =>
+const isListed = ({ config, next, myId }: StartupFacts): boolean =>
   myId !== undefined && (config?.members.has(myId) === true || next?.members.has(myId) === true);
-const isAlone = (facts: PlaceFacts): boolean => voters(facts.config) === 1 && facts.standaloneEnabled;
-const onlySid = ({ config }: PlaceFacts): number => [...(config?.members.keys() ?? [])][0];
+const isAlone = (facts: StartupFacts): boolean => voters(facts.config) === 1 && facts.standaloneEnabled;
+const onlySid = ({ config }: StartupFacts): number => [...(config?.members.keys() ?? [])][0];
 
-const putBack = 'put the lines of all members back, as another member has them';
+const restoreAdvice = 'restore the server.N lines from another member';
 
 /** The first row that applies decides. */
-export const placeTable: readonly Row[] = [
+export const startupRules: readonly Row[] = [
   {
     name: 'the list of members is empty',
     applies: ({ config, dynamicFile }) => config === undefined && dynamicFile !== undefined,
     then: (facts) =>
       `${facts.dynamicFile}: no server.N line, but ${cfg(facts)} names this file as the list of the ensemble's members. ` +
-      `Started alone, this server would acknowledge writes that the ensemble never sees: ${putBack}; ` +
+      `Started alone, this server would acknowledge writes that the ensemble never sees: ${restoreAdvice}; ` +
       'for a standalone server remove dynamicConfigFile',
   },
   {
     name: 'a member without members',
     applies: ({ config, standaloneEnabled }) => config === undefined && !standaloneEnabled,
     then: (facts) =>
-      `${cfg(facts)}: standaloneEnabled=false, but no server.N line says who the members are: ${putBack}; ` +
+      `${cfg(facts)}: standaloneEnabled=false, but there is no server.N line: ${restoreAdvice}; ` +
       'for a standalone server remove standaloneEnabled',
   },
   {
@@ -78,26 +77,26 @@ export const placeTable: readonly Row[] = [
   {
     name: 'observers without voters',
     applies: (facts) => isAlone(facts) && facts.config!.members.size > 1,
-    then: () => 'server.N: observers need at least two participants to observe',
+    then: () => 'server.N: observers need at least two participants',
   },
   {
     name: 'alone, but more were proposed',
     applies: (facts) => isAlone(facts) && facts.next !== undefined,
     then: (facts) =>
       `${facts.dynamicFile}: only server.${onlySid(facts)} is a member, but ${cfg(facts)}.dynamic.next lists others that ` +
-      'were proposed later. To go on as an ensemble set standaloneEnabled=false; for a standalone server delete that file',
+      'were proposed later. To continue as an ensemble set standaloneEnabled=false; for a standalone server delete that file',
   },
   {
     name: 'alone with the epochs of a member',
     applies: (facts) => (facts.config === undefined || isAlone(facts)) && facts.epochFile !== undefined,
     then: (facts) =>
       `${facts.epochFile}: was written by a member of an ensemble, but ${facts.dynamicFile ?? cfg(facts)} lists ` +
-      `${facts.config === undefined ? 'no members' : `only server.${onlySid(facts)}`}. If lines are missing, ${putBack}; ` +
-      (facts.config === undefined ? '' : 'to go on as an ensemble of one set standaloneEnabled=false; ') +
+      `${facts.config === undefined ? 'no members' : `only server.${onlySid(facts)}`}. If lines are missing, ${restoreAdvice}; ` +
+      (facts.config === undefined ? '' : 'to continue as an ensemble of one set standaloneEnabled=false; ') +
       'to make a standalone server of this data delete currentEpoch and acceptedEpoch there',
   },
   {
-    // With a line in zoo.cfg nothing but the number is odd; images write some number in any case.
+    // Only with a dynamic file. With the line in zoo.cfg a mismatch is harmless, since images always write a myid.
     name: 'alone under the number of another server',
     applies: (facts) =>
       isAlone(facts) && facts.myId !== undefined && !isListed(facts) && facts.dynamicFile !== undefined,
@@ -119,24 +118,23 @@ export const placeTable: readonly Row[] = [
   { name: 'member', applies: () => true, then: 'member' },
 ];
 
-export function decidePlace(facts: PlaceFacts): Place {
-  const { then } = placeTable.find((row) => row.applies(facts))!;
+export function decideStartupMode(facts: StartupFacts): StartupMode {
+  const { then } = startupRules.find((row) => row.applies(facts))!;
   return typeof then === 'string' ? { kind: then } : { kind: 'refused', problem: then(facts) };
 }
 
-// Facts from the data: every snapshot, and every reconfiguration in the log, has the list of members.
+// Checks against the data: every snapshot and every logged reconfig contains the member list.
 
-/** The members in force as a file has them. */
+/** The membership according to the configuration files. */
 export interface ListedMembers {
-  /** Of this server. */
   readonly sid: number;
   readonly config: EnsembleConfig;
   readonly next: EnsembleConfig | undefined;
   readonly reconfigEnabled: boolean;
-  /** The file that lists them, when that is not zoo.cfg, which only an operator changes. */
+  /** Undefined if the members are listed in zoo.cfg, which only an operator edits. */
   readonly dynamicFile: string | undefined;
-  /** The file `initialize` is there. */
-  readonly mayBegin: boolean;
+  /** The `initialize` file exists. */
+  readonly hasInitializeFile: boolean;
 }
 
 export type MembersCheck =
@@ -144,53 +142,53 @@ export type MembersCheck =
       readonly kind: 'fine';
       readonly next: EnsembleConfig | undefined;
       readonly notice?: string;
-      /** Of the list in the data, when the files count instead. */
+      /** The version of the logged configuration, if the files override it. */
       readonly overruledVersion?: Zxid;
-      /** The others were members, and the file `initialize` says that they are gone. */
+      /** The `initialize` file declares all other former members permanently gone. */
       readonly isLeftAlone?: boolean;
     }
   | { readonly kind: 'refused'; readonly problem: string; readonly advice: string };
 
 /** Compares the list of members in the files with the one in the data (`logged`). */
 export function checkMembers(listed: ListedMembers, logged: EnsembleConfig | undefined): MembersCheck {
-  const { sid: self, config, next, reconfigEnabled, dynamicFile, mayBegin } = listed;
+  const { sid: self, config, next, reconfigEnabled, dynamicFile, hasInitializeFile } = listed;
   if (logged === undefined || logged.members.size === 0) return { kind: 'fine', next };
-  // The same numbers may stand for other machines: the data may be a backup of another ensemble.
+  // Equal server ids do not imply equal hosts: the data may be a backup of another ensemble.
   const isPending = reconfigEnabled && logged.version > config.version;
   if (haveSameVoters(config, logged) && !(isPending && dynamicFile !== undefined && !haveSameWeights(config, logged))) {
     const isOverruled = logged.version > config.version && logged.version !== next?.version;
     return { kind: 'fine', next, ...(isOverruled && { overruledVersion: logged.version }) };
   }
-  // The configuration that this server logged last binds it even without the file, because decisions need a majority of
-  // both.
+  // A logged reconfig applies even without its .dynamic.next file, because commits need a quorum of both the old and
+  // the new configuration.
   if (isPending && next !== undefined && next.version >= logged.version)
     return { kind: 'fine', next: next.version > logged.version ? next : logged };
   if (isPending)
     return {
       kind: 'fine',
       next: logged,
-      notice: `the pending reconfiguration to ${namesOf(logged)} is in no .dynamic.next: it is taken from the data`,
+      notice: `the pending reconfiguration to ${namesOf(logged)} is missing from .dynamic.next: it is taken from the data`,
     };
-  const isCut = votersOf(logged).some((sid) => !config.members.has(sid));
-  // A learner may hear of a decided list before its data has it. The only voter of that list cannot: it has logged it.
+  const hasLostVoters = votersOf(logged).some((sid) => !config.members.has(sid));
+  // A learner may receive a committed configuration before logging it. The sole voter of one has always logged it.
   const isBehind = config.version > logged.version && !votersOf(config).includes(self);
-  const isLeftAlone = isCut && votersOf(config).length === 1 && !isBehind;
-  if (isLeftAlone && !mayBegin)
+  const isLeftAlone = hasLostVoters && votersOf(config).length === 1 && !isBehind;
+  if (isLeftAlone && !hasInitializeFile)
     return {
       kind: 'refused',
       problem: contradiction(config, logged),
       advice:
-        `${putBack}; if the others are gone for good, put an empty file \`initialize\` into the data directory: ` +
-        'this server then goes on without them',
+        `${restoreAdvice}; if the others are permanently gone, put an empty file \`initialize\` into the data directory: ` +
+        'this server then continues without them',
     };
   const isOtherText = logged.version === config.version && config.version > 0;
-  const mayDiverge = logged.version >= config.version && canDecideApart(config, logged);
-  // A list that has grown was not cut.
-  if (dynamicFile !== undefined && !isLeftAlone && (isOtherText || (mayDiverge && isCut)))
+  const mayDiverge = logged.version >= config.version && haveDisjointQuorums(config, logged);
+  // A list that only gained members cannot result from a truncated file.
+  if (dynamicFile !== undefined && !isLeftAlone && (isOtherText || (mayDiverge && hasLostVoters)))
     return {
       kind: 'refused',
       problem: contradiction(config, logged),
-      advice: `${putBack}; if the members were changed by hand, list them in zoo.cfg instead of this file`,
+      advice: `${restoreAdvice}; if the members were changed by hand, list them in zoo.cfg instead of this file`,
     };
   if (!mayDiverge) return { kind: 'fine', next, isLeftAlone };
   return {
@@ -198,8 +196,8 @@ export function checkMembers(listed: ListedMembers, logged: EnsembleConfig | und
     next,
     isLeftAlone,
     notice:
-      `the members are ${namesOf(config)} now, they were ${namesOf(logged)} when this data was written: the servers left ` +
-      'out must not run with the old list, or both parts serve on their own',
+      `the members are ${namesOf(config)} now, but were ${namesOf(logged)} when this data was written: the removed ` +
+      'servers must not run with the old list, or the ensemble splits in two',
   };
 }
 
@@ -222,8 +220,8 @@ function haveSameWeights(a: EnsembleConfig, b: EnsembleConfig): boolean {
   return votersOf(a).every((sid) => groupOf(a, sid) === groupOf(b, sid) && a.weights?.get(sid) === b.weights?.get(sid));
 }
 
-/** Whether a majority of `a` and one of `b` may have nobody in common. Groups and weights are taken for the worst. */
-export function canDecideApart(a: EnsembleConfig, b: EnsembleConfig): boolean {
+/** Whether a quorum of `a` and a quorum of `b` can be disjoint. Conservatively true with hierarchical quorums. */
+export function haveDisjointQuorums(a: EnsembleConfig, b: EnsembleConfig): boolean {
   if (a.groups !== undefined || b.groups !== undefined) return true;
   const [ours, theirs] = [votersOf(a), votersOf(b)];
   const shared = ours.filter((sid) => theirs.includes(sid)).length;

@@ -1,18 +1,16 @@
-// Kinds of setting values: how the text of a file, a flag or a variable becomes a checked value. Used by the rows of
-// settings.ts. Written by hand rather than with a schema library because this runs before the first request is
-// answered, where every millisecond of loading counts.
+// Parsers for setting values. They avoid a schema library, whose load time would slow down startup.
 
 import { availableParallelism } from 'node:os';
 import { isAddressOrSubnet } from '../util/addresses.ts';
 import type { AllowedPeers } from '../util/addresses.ts';
 
-/** A value that may be used but never shown: printing, logging or serialising it gives a placeholder. */
+/** A value that prints, logs and serializes as a placeholder. */
 export class Secret {
   readonly #text: string;
   constructor(text: string) {
     this.#text = text;
   }
-  /** The only way to the text; call it where the value is needed, never to keep it. */
+  /** Call at the point of use, and do not store the result. */
   reveal(): string {
     return this.#text;
   }
@@ -29,7 +27,7 @@ export class Secret {
 
 export const secretPlaceholder = '[secret]';
 
-/** A parsed value, with a notice when the server uses something else than what was written. */
+/** `notice` is set if the effective value differs from the written one. */
 export interface Parsed<T> {
   readonly value: T;
   readonly notice?: string;
@@ -41,9 +39,9 @@ export interface Kind<T> {
   /** Completes "expected …" in an error message. */
   readonly expects: string;
   readonly secret: boolean;
-  /** The text as an error message may quote it, where a wrong one could contain a secret. */
+  /** Masks any secret in an invalid value before an error message quotes it. */
   redact?(text: string): string;
-  /** The value, or undefined when the text is not one. */
+  /** Undefined if the text is invalid. */
   parse(text: string): Parsed<T> | undefined;
 }
 
@@ -60,7 +58,7 @@ export interface IntegerOptions {
   readonly min?: number;
   readonly max?: number;
   readonly unit?: string;
-  /** Apache accepts smaller values and uses the minimum; so do we, and say so. */
+  /** Smaller values are raised to `min` as in Apache, with a warning. */
   readonly raisedToMin?: boolean;
 }
 
@@ -76,7 +74,7 @@ export function integer(options: IntegerOptions = {}): Kind<number> {
   });
 }
 
-/** Decimal, or hexadecimal behind 0x, as Java takes system properties. */
+/** Decimal or 0x-prefixed hexadecimal, as in Java system properties. */
 function integerOf(text: string): number | undefined {
   const [, sign, digits] = /^([+-]?)(\d{1,16}|0[xX][\da-fA-F]{1,13})$/.exec(text) ?? [];
   return digits === undefined ? undefined : Number(digits) * (sign === '-' ? -1 : 1);
@@ -95,7 +93,7 @@ export function decimal(options: { readonly min: number; readonly max: number })
   });
 }
 
-/** Upper and lower case are the same, as in Apache. */
+/** Case-insensitive, as in Apache. */
 export const boolean: Kind<boolean> = kind('boolean', 'true or false', (text) => {
   const lower = text.toLowerCase();
   return lower === 'true' ? { value: true } : lower === 'false' ? { value: false } : undefined;
@@ -107,7 +105,7 @@ export const yesNo: Kind<boolean> = kind('yes/no', 'yes or no', (text) => {
   return lower === 'yes' ? { value: true } : lower === 'no' ? { value: false } : undefined;
 });
 
-/** One of a set of words; written in any case, stored as listed here. `none` is what an empty text stands for. */
+/** A case-insensitive enumeration. An empty string parses as `none`. */
 export function word<const W extends string>(words: readonly W[], none?: W): Kind<W> {
   return kind('word', `one of ${words.join(', ')}`, (text) => {
     const value = text === '' ? none : words.find((known) => known.toLowerCase() === text.toLowerCase());
@@ -154,7 +152,7 @@ export const list: Kind<readonly string[]> = kind('list', 'a comma-separated lis
     .filter((entry) => entry !== ''),
 }));
 
-/** Callers besides the members: `members` for none, `any` for all, or addresses and subnets. */
+/** Peer addresses allowed in addition to the members': `members` for none, `any` for all, or addresses and subnets. */
 export const peers: Kind<AllowedPeers> = kind<AllowedPeers>(
   'addresses',
   'members, any, or a comma-separated list of IP addresses and subnets such as 10.0.0.0/16',

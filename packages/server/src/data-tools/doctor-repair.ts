@@ -1,5 +1,5 @@
-// Makes a damaged data directory start again, at the price of the transactions that cannot be read. Nothing is deleted:
-// what is taken away lies in a quarantine folder beside the rest, and what is lost is said.
+// Makes a corrupt data directory usable again by dropping the unreadable transactions, and reports the loss. Files are
+// moved to a quarantine directory, never deleted.
 
 import * as path from 'node:path';
 import {
@@ -26,18 +26,18 @@ export interface Repair {
   readonly actions: readonly string[];
   /** Description of the lost data; empty when nothing is lost. */
   readonly losses: readonly string[];
-  /** The state afterwards. */
+  /** The diagnosis after the repair. */
   readonly diagnosis: Diagnosis;
 }
 
 export interface RepairOptions {
-  /** Says what would be done and lost, and changes nothing. */
+  /** Reports the actions and losses without changing anything. */
   readonly dryRun?: boolean;
 }
 
 /**
- * Rejects with DataDirInUse while a server runs on the directory. `stamp` names the quarantine folder. Nothing is changed unless
- * the server starts afterwards.
+ * Changes nothing unless a server could start afterward. `stamp` names the quarantine directory. Rejects with
+ * DataDirInUse if a server is running on the directory.
  */
 export async function repair(
   directories: DataDirectories,
@@ -52,7 +52,7 @@ export async function repair(
     const plan = planRepair(directories, files, stamp, dryRun);
     if (!plan.diagnosis.starts) return { actions: [], losses: [], diagnosis: diagnose(directories) };
     if (dryRun) return plan;
-    files.carryOut();
+    files.apply();
     return { ...plan, diagnosis: diagnose(directories) };
   } finally {
     unlock?.();
@@ -67,7 +67,7 @@ type Verb = 'move' | 'copy' | 'cut';
 const done = (verb: Verb): string => ({ move: 'moved', copy: 'copied', cut: 'cut' })[verb];
 const intended = (verb: Verb): string => `would ${verb}`;
 
-/** Deletes what interrupted writes left behind, which nobody reads; the names. Changes nothing when it is a dry run. */
+/** Deletes the temporary files of interrupted writes and returns their paths. A dry run only lists them. */
 export async function tidyUp(
   directories: DataDirectories,
   { dryRun }: { readonly dryRun: boolean },
@@ -90,14 +90,14 @@ class RepairPlan {
   readonly #logDir: string;
   readonly #quarantine: string;
   readonly #files: PlannedFiles;
-  /** The word for what is done, or would be. */
-  readonly #word: (verb: Verb) => string;
+  /** Conjugates a verb: "moved", or "would move" in a dry run. */
+  readonly #conjugate: (verb: Verb) => string;
   readonly #actions: string[] = [];
   readonly #losses: string[] = [];
 
-  constructor(directories: DataDirectories, files: PlannedFiles, stamp: string, word: (verb: Verb) => string) {
+  constructor(directories: DataDirectories, files: PlannedFiles, stamp: string, conjugate: (verb: Verb) => string) {
     this.#files = files;
-    this.#word = word;
+    this.#conjugate = conjugate;
     this.#directories = directories;
     const { snapDir, logDir } = directoriesOf(directories);
     this.#snapDir = snapDir;
@@ -105,9 +105,9 @@ class RepairPlan {
     this.#quarantine = `quarantine-${stamp}`;
   }
 
-  /** Each round removes the first reason not to start. Every round takes a file away, so there is an end. */
+  /** Each round fixes the first recovery error. This terminates because every round removes data. */
   make(): Repair {
-    for (let facts = this.#refusal(); facts !== undefined && this.#treat(facts); facts = this.#refusal());
+    for (let facts = this.#refusal(); facts !== undefined && this.#fix(facts); facts = this.#refusal());
     return { actions: this.#actions, losses: this.#losses, diagnosis: diagnose(this.#directories, this.#files) };
   }
 
@@ -123,14 +123,14 @@ class RepairPlan {
     }
   }
 
-  /** False when this is nothing that moving files can cure. */
-  #treat(facts: RefusalFacts): boolean {
+  /** Returns false if moving files cannot fix the error. */
+  #fix(facts: RefusalFacts): boolean {
     const name = path.basename(facts.file);
     if (facts.lostFrom === undefined) return false;
     if (name.startsWith('snapshot.')) return this.#dropSnapshots(facts);
     if (!this.#files.list(path.dirname(facts.file)).includes(name)) return this.#acceptMissing(facts);
-    // Elsewhere nothing is damaged: the server was started with another directory for its logs.
-    return path.dirname(facts.file) === this.#logDir && this.#cutLog(facts);
+    // A file outside logDir is not corrupt: the server was run with a different dataLogDir.
+    return path.dirname(facts.file) === this.#logDir && this.#truncateLog(facts);
   }
 
   /** An older snapshot stays usable: recovery refused only because it leads to an older state. */
@@ -141,14 +141,14 @@ class RepairPlan {
     const damaged = snapshots.filter((snapshot) => !snapshot.valid);
     if (damaged.length === snapshots.length || damaged.length === 0) return false;
     for (const { path: file } of damaged) this.#moveAside(file);
-    this.#lose(facts, 'what only the damaged snapshot held');
+    this.#recordLoss(facts, 'which only the damaged snapshot held');
     return true;
   }
 
-  /** The start insists on a log that is gone: it will not, without the note that names it. */
+  /** Accepts the loss of the newest log by removing the marker file that refers to it. */
   #acceptMissing(facts: RefusalFacts): boolean {
     this.#moveAside(path.join(this.#snapDir, newestLogFile));
-    this.#lose(facts, 'all that was logged since');
+    this.#recordLoss(facts, 'all that was logged since');
     return true;
   }
 
@@ -157,46 +157,46 @@ class RepairPlan {
     this.#losses.push(`the transactions that only ${file} held, if any`);
   }
 
-  /** The intact beginning stays under the old name; the rest of the history moves aside whole. */
-  #cutLog(facts: RefusalFacts): boolean {
+  /** Keeps the intact prefix of the corrupt log, and quarantines the rest and all later logs. */
+  #truncateLog(facts: RefusalFacts): boolean {
     const { file, offset = 0 } = facts;
-    const later = this.#after(file);
-    this.#lose(facts, this.#extent(file, later));
-    // Latest first: interrupted at any point, what is left is still a directory that refuses or starts, never a gap.
+    const later = this.#logsAfter(file);
+    this.#recordLoss(facts, this.#extent(file, later));
+    // Newest first, so that an interruption never leaves a gap in the history.
     for (const log of later.reverse()) this.#moveAside(log);
     if (offset <= logHeaderBytes) this.#moveAside(file);
-    else this.#keepBeginning(file, offset);
-    // In a copy of a directory the note names the original's log, which a start would otherwise ask for.
+    else this.#keepPrefix(file, offset);
+    // In a copied directory, the newest-log marker still names the original's log, which recovery would require.
     if (offset <= logHeaderBytes && isNewestLog(this.#files, this.#snapDir, file))
       this.#moveAside(path.join(this.#snapDir, newestLogFile));
     return true;
   }
 
   /** The file is replaced in one step, so that its intact transactions are never missing. */
-  #keepBeginning(file: string, bytes: number): void {
+  #keepPrefix(file: string, bytes: number): void {
     const copy = this.#quarantined(file);
     this.#files.copy(file, copy);
-    this.#actions.push(`${this.#word('copy')} ${file} to ${copy}`);
+    this.#actions.push(`${this.#conjugate('copy')} ${file} to ${copy}`);
     this.#files.truncate(file, bytes);
-    this.#actions.push(`${this.#word('cut')} ${file} to its ${bytes} intact bytes`);
+    this.#actions.push(`${this.#conjugate('cut')} ${file} to its ${bytes} intact bytes`);
   }
 
-  #after(file: string): string[] {
+  #logsAfter(file: string): string[] {
     const logs = logFilesIn(this.#files.list(this.#logDir)).map(({ name }) => path.join(this.#logDir, name));
     return logs.slice(logs.indexOf(file) + 1);
   }
 
-  /** The last transaction that can still be read somewhere, so that the loss has an end. */
+  /** Describes the upper bound of the loss: the last zxid that is still readable. */
   #extent(file: string, later: readonly string[]): string {
     let last = 0;
     for (const log of [file, ...later]) {
       const facts = inspectLog(this.#files, log);
-      last = Math.max(last, facts.last ?? 0, this.#lastBehindDamage(log));
+      last = Math.max(last, facts.last ?? 0, this.#lastZxidAfterDamage(log));
     }
-    return last === 0 ? 'to the end of the log' : `to ${formatZxid(last)}, the last one that could be seen`;
+    return last === 0 ? 'to the end of the log' : `to ${formatZxid(last)}, the last one that is readable`;
   }
 
-  #lastBehindDamage(file: string): number {
+  #lastZxidAfterDamage(file: string): number {
     const scanner = new LogScanner({
       size: this.#files.size(file),
       read: (at, length) => this.#files.read(file, at, length),
@@ -208,7 +208,7 @@ class RepairPlan {
     return last;
   }
 
-  #lose(facts: RefusalFacts, extent: string): void {
+  #recordLoss(facts: RefusalFacts, extent: string): void {
     const from = facts.lostFrom === undefined ? 'some transactions' : `transactions from ${formatZxid(facts.lostFrom)}`;
     this.#losses.push(`${from}, ${extent}`);
   }
@@ -216,10 +216,10 @@ class RepairPlan {
   #moveAside(file: string): void {
     const target = this.#quarantined(file);
     this.#files.rename(file, target);
-    this.#actions.push(`${this.#word('move')} ${file} to ${target}`);
+    this.#actions.push(`${this.#conjugate('move')} ${file} to ${target}`);
   }
 
-  /** A free name in the quarantine folder beside `file`. */
+  /** An unused path in the quarantine directory next to `file`. */
   #quarantined(file: string): string {
     const dir = path.join(path.dirname(file), this.#quarantine);
     this.#files.makeDir(dir);

@@ -1,4 +1,4 @@
-// Whether a member would have a vote on its data directory, and why not. restore-vote.ts is the repair.
+// Diagnoses whether a member could vote with its data directory. restore-vote.ts has the repair.
 
 import * as path from 'node:path';
 import { crc32 } from 'node:zlib';
@@ -22,7 +22,7 @@ import { PlannedFiles } from '../storage/planned-files.ts';
 
 export const epochFileNames = ['acceptedEpoch', 'currentEpoch'] as const;
 
-/** With their copies. */
+/** Includes the `.copy` files. */
 export const epochFilesIn = (files: Files, snapDir: string): string[] =>
   files.list(snapDir).filter((name) => /^(accepted|current)Epoch(\.copy)?$/.test(name));
 
@@ -58,7 +58,7 @@ export function tryStartup(directories: DataDirectories): Restored | undefined {
 
 const lostEpoch = 'its file acceptedEpoch or currentEpoch is or was missing or stale';
 
-/** The causes that show without reading the data. */
+/** The causes that can be detected without reading logs or snapshots. */
 function evidentCause(files: Files, directories: DataDirectories): string | undefined {
   const { snapDir } = directoriesOf(directories);
   if (isSetAside(files, snapDir)) return 'its data was set aside';
@@ -79,7 +79,7 @@ function evidentCause(files: Files, directories: DataDirectories): string | unde
 
 const noVoteText = (cause: string, { dataDir, dataLogDir }: DataDirectories): string =>
   `this member has no vote until a leader has synchronized it: ${cause}. If the intact members of an existing ensemble ` +
-  `are no quorum, stop it and run \`corral doctor --data-dir ${dataDir} --data-log-dir ${dataLogDir ?? '<dataLogDir>'} --restore-vote\``;
+  `do not form a quorum, stop it and run \`corral doctor --data-dir ${dataDir} --data-log-dir ${dataLogDir ?? '<dataLogDir>'} --restore-vote\``;
 
 /** For the directory of a stopped server. Loads the tree, to compare its digests. */
 export function voteFindings(directories: DataDirectories): Finding[] {

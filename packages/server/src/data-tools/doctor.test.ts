@@ -95,7 +95,7 @@ describe('repairing', () => {
     const { actions, losses, diagnosis } = await repair({ dataDir }, 'now');
     expect(diagnosis).toMatchObject({ starts: true, lastZxid: 0x14 });
     expect(actions.length).toBe(2);
-    expect(losses).toEqual(['transactions from 0x15, to 0x2b, the last one that could be seen']);
+    expect(losses).toEqual(['transactions from 0x15, to 0x2b, the last one that is readable']);
     expect(fs.readFileSync(at('quarantine-now/log.1')).equals(damaged)).toBe(true);
     const { lastZxid, tree } = start();
     expect(lastZxid).toBe(0x14);
@@ -193,7 +193,7 @@ describe('repairing', () => {
     expect(diagnose({ dataDir }).starts).toBe(false);
     const { diagnosis, losses } = await repair({ dataDir }, 'x');
     expect(diagnosis).toMatchObject({ starts: true, lastZxid: 0x43e });
-    expect(losses).toEqual(['transactions from 0x43f, what only the damaged snapshot held']);
+    expect(losses).toEqual(['transactions from 0x43f, which only the damaged snapshot held']);
   });
 
   test('nothing is done to a healthy directory, or where moving files is no cure', async () => {

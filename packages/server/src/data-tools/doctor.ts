@@ -1,5 +1,5 @@
-// Examines a data directory without starting a server on it: every snapshot and log is read to its last byte, and the
-// start is tried without changing anything. Putting things right is doctor-repair.ts.
+// Checks a data directory offline: reads every snapshot and log in full, and runs a read-only recovery.
+// doctor-repair.ts has the repairs.
 
 import * as path from 'node:path';
 import { RecoveryRefused, logFilesIn, recover, snapshotsIn } from '@corral/core';
@@ -22,9 +22,9 @@ export interface Diagnosis {
   readonly findings: readonly Finding[];
   /** A server would start on this directory. */
   readonly starts: boolean;
-  /** Last transaction of the state it would start with. */
+  /** The zxid after recovery. Defined exactly when `starts` is true. */
   readonly lastZxid: Zxid | undefined;
-  /** Why it would not. */
+  /** The recovery error. Defined exactly when `starts` is false. */
   readonly refused: RefusalFacts | undefined;
 }
 
@@ -33,7 +33,7 @@ export interface DataDirectories {
   readonly dataLogDir?: string | undefined;
 }
 
-/** Counts for nothing: only whether the start succeeds is of interest. */
+/** Discards the state, for checking only whether recovery succeeds. */
 export const emptyTarget = (): RecoveryTarget => ({
   session: () => undefined,
   acl: () => undefined,
@@ -48,7 +48,7 @@ export function directoriesOf({ dataDir, dataLogDir }: DataDirectories): { snapD
   return { snapDir: path.resolve(dataDir, versionDir), logDir: path.resolve(dataLogDir ?? dataDir, versionDir) };
 }
 
-/** `files`: the disk, when it is not read as it is. */
+/** Pass `inspected` to diagnose an overlay, such as a planned repair, instead of the real files. */
 export function diagnose(directories: DataDirectories, inspected: InspectedFiles = new NodeFiles()): Diagnosis {
   const files = inspected as Files;
   const { snapDir, logDir } = directoriesOf(directories);
@@ -108,7 +108,7 @@ function snapshotFindings(files: Files, snapDir: string): Finding[] {
     const facts = inspectSnapshot(files, file);
     if (!facts.valid) return { level: 'problem', file, text: `cannot be used: ${facts.problem}` };
     const { nodes, sessions, bytes } = facts.summary;
-    return { level: 'ok', file, text: `${nodes} nodes, ${sessions} sessions, ${bytes} bytes, checksums fit` };
+    return { level: 'ok', file, text: `${nodes} nodes, ${sessions} sessions, ${bytes} bytes, checksums valid` };
   });
 }
 
@@ -125,7 +125,7 @@ function logFindings(files: Files, logDir: string): Finding[] {
   });
 }
 
-/** Files that were never given their name: neither Corral nor Apache takes them for data. */
+/** Temporary files that were never renamed. Neither Corral nor Apache reads them. */
 export const leftoversIn = (files: Files, dir: string): string[] =>
   files
     .list(dir)
@@ -139,7 +139,7 @@ const leftoverFindings = (files: Files, dir: string): Finding[] =>
     text: 'left over from an interrupted write; can be deleted: --fix',
   }));
 
-/** Members of an ensemble keep the epochs they promised and took part in; a server alone has no such files. */
+/** Only ensemble members have epoch files. */
 function epochFindings(files: Files, snapDir: string, lastZxid: Zxid | undefined): Finding[] {
   const names = files.list(snapDir);
   const [accepted, current] = ['acceptedEpoch', 'currentEpoch'].map((name) =>
@@ -158,14 +158,18 @@ function epochFindings(files: Files, snapDir: string, lastZxid: Zxid | undefined
   if (findings.length > 0 || current === undefined) return findings;
   if (current < 0) {
     const text =
-      'the damaged history of this server was set aside (damaged-*): it has no vote until a leader gives it another, or --restore-vote moves it back';
+      'the damaged history of this server was set aside (damaged-*): it has no vote until a leader has synchronized it, or --restore-vote moves it back';
     return [{ level: 'note', file, text }];
   }
   if (accepted !== undefined && accepted < current) {
-    findings.push({ level: 'problem', file, text: `epoch ${current} is current, but only ${accepted} was accepted` });
+    findings.push({
+      level: 'problem',
+      file,
+      text: `currentEpoch ${current} is greater than acceptedEpoch ${accepted}`,
+    });
   }
   if (lastZxid !== undefined && epochOf(lastZxid) > current) {
-    const text = `transactions of epoch ${epochOf(lastZxid)} in epoch ${current}: the server stopped while it joined the ensemble`;
+    const text = `the log has transactions of epoch ${epochOf(lastZxid)}, but currentEpoch is ${current}: the server stopped while it joined the ensemble`;
     findings.push({ level: 'note', file, text });
   }
   return findings;
@@ -179,7 +183,7 @@ export function readEpoch(files: Files, file: string): number {
   return /^(\d+|-[12])$/.test(text) ? Number(text) : Number.NaN;
 }
 
-/** The diagnosis as lines for a terminal; paths relative to nothing, so that they can be pasted. */
+/** Formats the diagnosis for a terminal, with absolute paths that can be pasted. */
 export function describeDiagnosis({ findings, starts, refused }: Diagnosis): string {
   const marks = { ok: 'ok     ', note: 'note   ', problem: 'PROBLEM' } as const;
   const lines = findings.map(({ level, file, text }) => `${marks[level]}  ${file}: ${text}`);

@@ -1,5 +1,5 @@
-// A data directory of ZooKeeper, or of another Corral, into a new one. The original is only read; the copy counts when a
-// server would start on it with the same last transaction.
+// Copies a ZooKeeper or Corral data directory into a new one. The source is only read. The copy is valid if it recovers
+// to the same last zxid.
 
 import { copyFileSync, existsSync } from 'node:fs';
 import * as path from 'node:path';
@@ -10,19 +10,19 @@ import { lastRestoreFile } from '../storage/last-restore.ts';
 import { NodeFiles } from '../storage/node-files.ts';
 
 export interface ImportPlan {
-  /** Of the original. */
+  /** The diagnosis of the source. */
   readonly diagnosis: Diagnosis;
-  /** Files from where to where, in the order of copying. */
+  /** In copy order. */
   readonly copies: readonly { readonly from: string; readonly to: string }[];
 }
 
 const files = new NodeFiles();
 const smallFiles = ['acceptedEpoch', 'currentEpoch', rosterFile, lastRestoreFile];
 
-/** Reads the original to its last byte, and says what would be copied. */
+/** Verifies the whole source and lists the files to copy. */
 export function planImport(from: DataDirectories, to: DataDirectories): ImportPlan {
   const [source, target] = [directoriesOf(from), directoriesOf(to)];
-  // Snapshots before logs: of an original that somebody writes to, the logs then reach beyond every snapshot.
+  // Copy snapshots first: if a server is writing to the source, the logs then cover every snapshot.
   const names = files.list(source.snapDir);
   const kept = [...snapshotsIn(names).map(({ name }) => name), ...smallFiles.filter((name) => names.includes(name))];
   const logs = logFilesIn(files.list(source.logDir)).map(({ name }) => name);
@@ -41,13 +41,13 @@ export function planImport(from: DataDirectories, to: DataDirectories): ImportPl
   };
 }
 
-/** True when there is nothing yet that a copy could mix with. */
+/** True if the directories contain no files. */
 export function isUnused(directories: DataDirectories): boolean {
   const { snapDir, logDir } = directoriesOf(directories);
   return [directories.dataDir, snapDir, logDir].every((dir) => files.list(dir).length === 0);
 }
 
-/** Copies, durably; the diagnosis of the copy. */
+/** Copies durably and returns the diagnosis of the copy. */
 export function runImport({ copies }: ImportPlan, to: DataDirectories, onProgress: (count: number) => void): Diagnosis {
   const { snapDir, logDir } = directoriesOf(to);
   for (const dir of [snapDir, logDir]) files.makeDir(dir);

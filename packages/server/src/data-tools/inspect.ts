@@ -1,4 +1,4 @@
-// The content of one file of a data directory, as text and data. Reads only.
+// Read-only inspection of a single log or snapshot file.
 
 import { LogScanner, readSnapshotInto } from '@corral/core';
 import type { Files, LogEnd, RecoveryTarget, SnapshotSummary } from '@corral/core';
@@ -33,7 +33,6 @@ export function inspectLog(files: InspectedFiles, path: string): LogFacts {
   return { path, size: files.size(path), records, first, last, end: scanner.ending };
 }
 
-/** How a log ends, in words. */
 export function describeLogEnd(end: LogEnd): string {
   switch (end.kind) {
     case 'empty':
@@ -41,7 +40,7 @@ export function describeLogEnd(end: LogEnd): string {
     case 'clean':
       return 'ends clean';
     case 'padding':
-      return `ends clean at offset ${end.offset}, then reserved space`;
+      return `ends clean at offset ${end.offset}, then preallocated space`;
     case 'torn':
       return `ends in an unfinished write at offset ${end.offset} (${end.reason})`;
     case 'header':
@@ -53,14 +52,14 @@ export function describeLogEnd(end: LogEnd): string {
   }
 }
 
-/** Endings that a crash or an ordinary stop explains. */
+/** True if a crash or a normal shutdown explains how the log ends. */
 export const isSoundEnd = (end: LogEnd): boolean => end.kind !== 'damaged' && end.kind !== 'header';
 
 export type SnapshotFacts = { readonly path: string } & (
   { readonly valid: true; readonly summary: SnapshotSummary } | { readonly valid: false; readonly problem: string }
 );
 
-const nowhere: Pick<RecoveryTarget, 'session' | 'acl' | 'node'> = {
+const discard: Pick<RecoveryTarget, 'session' | 'acl' | 'node'> = {
   session: () => undefined,
   acl: () => undefined,
   node: () => undefined,
@@ -69,7 +68,7 @@ const nowhere: Pick<RecoveryTarget, 'session' | 'acl' | 'node'> = {
 export function inspectSnapshot(
   files: InspectedFiles,
   path: string,
-  into: Pick<RecoveryTarget, 'session' | 'acl' | 'node'> = nowhere,
+  into: Pick<RecoveryTarget, 'session' | 'acl' | 'node'> = discard,
 ): SnapshotFacts {
   try {
     return { path, valid: true, summary: readSnapshotInto(files as Files, path, into) };

@@ -1,5 +1,5 @@
-// Gives a stopped member its vote back on whatever data it has left, for an ensemble whose intact members are no quorum.
-// The current epoch is written last, so an interrupted run can be repeated.
+// Lets a stopped member vote again with the data it has left, when the intact members do not form a quorum.
+// currentEpoch is written last, so an interrupted run can be repeated.
 
 import { existsSync, readdirSync } from 'node:fs';
 import * as path from 'node:path';
@@ -46,7 +46,7 @@ export async function restoreVote(
     if (tryStartup(directories)?.isUnknown === false)
       return { actions: [], losses: [], diagnosis: diagnose(directories) };
     const plan = new VotePlan(directories, files, dryRun).make(stamp);
-    if (!dryRun && plan.diagnosis.starts) files.carryOut();
+    if (!dryRun && plan.diagnosis.starts) files.apply();
     return plan;
   } finally {
     unlock?.();
@@ -92,7 +92,7 @@ class VotePlan {
     const { snapDir, logDir } = this.#dirs;
     const files = this.#files;
     const names = readdirSync(snapDir);
-    // Once everything was set aside (-1), a snapshot here has come from a leader, or from an interrupted run of this repair.
+    // currentEpoch -1 means that all data was set aside, so this snapshot came from a leader or an interrupted repair.
     if (this.#epoch('currentEpoch') === -1 && snapshotsIn(names).length > 0) return;
     const all = names.filter((name) => name.startsWith('damaged-')).sort();
     // An interrupted startup continues in another directory, which has no copy of the epochs.
@@ -114,7 +114,7 @@ class VotePlan {
         }
   }
 
-  /** After a snapshot of the replayed tree, no startup replays the records whose digests differ. Returns whether any do. */
+  /** On a digest mismatch, writes a snapshot so that recovery skips the mismatching records. Returns whether it did. */
   #acceptDigests(): boolean {
     const { target: state, lastZxid } = recover(this.#files, { ...this.#dirs, readOnly: true }, newState);
     if (!state.hasDiverged) return false;
@@ -126,7 +126,7 @@ class VotePlan {
     return true;
   }
 
-  /** The accepted epoch never goes down. The current one claims no more than the data shows, so a longer history wins. */
+  /** acceptedEpoch never decreases. currentEpoch is at most that of the last zxid, so a longer history wins elections. */
   #writeEpochs(lastZxid: Zxid, hasDiverged: boolean): void {
     const present = epochFilesIn(this.#files, this.#dirs.snapDir);
     if (present.length === 0 && isEmpty(this.#files, this.#directories)) return;

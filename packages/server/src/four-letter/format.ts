@@ -1,19 +1,18 @@
-// How the four-letter words look. Every function yields lines, so that a long answer never stands in memory whole.
+// The output of the four-letter words. Functions yield lines, so that a long response is never held in memory.
 
 import { join } from 'node:path';
 
 import { formatEnsembleConfig, formatSessionId, formatZxid, zxidHex } from '@corral/protocol';
 
 import { environment } from '../status/environment.ts';
-import type { ConnectionFacts, ServerFacts } from '../status/server-status.ts';
+import type { ConnectionStatus, ServerStatus } from '../status/server-status.ts';
 import { javaAverage, monitorLines } from '../metrics/text-format.ts';
 
-/** Where Apache keeps its files below a configured directory. */
 export const versionDirectory = (directory: string): string => join(directory, 'version-2');
 
 export const mntr = monitorLines;
 
-export function conf(facts: ServerFacts): string[] {
+export function conf(facts: ServerStatus): string[] {
   const { config } = facts;
   const bytes = facts.directoryBytes();
   return [
@@ -34,7 +33,7 @@ export function conf(facts: ServerFacts): string[] {
 }
 
 /** Additional lines for a member of an ensemble. */
-function membership(facts: ServerFacts): string[] {
+function membership(facts: ServerStatus): string[] {
   const ensemble = facts.ensemble();
   if (ensemble === undefined) return [];
   const { config } = facts;
@@ -50,27 +49,27 @@ function membership(facts: ServerFacts): string[] {
   ];
 }
 
-export function dirs(facts: ServerFacts): string[] {
+export function dirs(facts: ServerStatus): string[] {
   const bytes = facts.directoryBytes();
   return [`datadir_size: ${bytes.dataDir}\n`, `logdir_size: ${bytes.dataLogDir}\n`];
 }
 
-export function* envi(facts: ServerFacts): Generator<string> {
+export function* envi(facts: ServerStatus): Generator<string> {
   yield 'Environment:\n';
   for (const [key, value] of environment(facts)) yield `${key}=${value}\n`;
 }
 
-export function* hash(facts: ServerFacts): Generator<string> {
+export function* hash(facts: ServerStatus): Generator<string> {
   for (const { zxid, digest } of facts.digests()) yield `${zxidHex(zxid)}: ${digest}\n`;
 }
 
-export function* srvr(facts: ServerFacts): Generator<string> {
+export function* srvr(facts: ServerStatus): Generator<string> {
   yield* versionLines(facts);
   yield* statisticsLines(facts);
 }
 
 /** `onlyAddress`: the single connection to show, for callers who may not see others. */
-export function* stat(facts: ServerFacts, onlyAddress: string | undefined): Generator<string> {
+export function* stat(facts: ServerStatus, onlyAddress: string | undefined): Generator<string> {
   yield* versionLines(facts);
   yield 'Clients:\n';
   for (const connection of facts.connections()) {
@@ -81,12 +80,12 @@ export function* stat(facts: ServerFacts, onlyAddress: string | undefined): Gene
   yield* statisticsLines(facts);
 }
 
-function* versionLines(facts: ServerFacts): Generator<string> {
+function* versionLines(facts: ServerStatus): Generator<string> {
   yield `Zookeeper version: ${facts.version}\n`;
   if (facts.mode() === 'read-only') yield 'READ-ONLY mode; serving only read-only clients\n';
 }
 
-function* statisticsLines(facts: ServerFacts): Generator<string> {
+function* statisticsLines(facts: ServerStatus): Generator<string> {
   const gauges = facts.gauges();
   const mode = facts.mode();
   yield `Latency min/avg/max: ${gauges.min_latency}/${javaAverage(gauges.avg_latency)}/${gauges.max_latency}\n`;
@@ -103,17 +102,17 @@ function* statisticsLines(facts: ServerFacts): Generator<string> {
   yield `Proposal sizes last/min/max: ${sizes.map((size) => size ?? -1).join('/')}\n`;
 }
 
-function briefly(connection: ConnectionFacts): string {
+function briefly(connection: ConnectionStatus): string {
   const { address, interestOps, outstanding, received, sent } = connection;
   return ` /${address}[${interestOps.toString(16)}](queued=${outstanding},recved=${received},sent=${sent}`;
 }
 
-export function* cons(facts: ServerFacts): Generator<string> {
+export function* cons(facts: ServerStatus): Generator<string> {
   for (const connection of facts.connections()) yield `${briefly(connection)}${sessionPart(connection)})\n`;
   yield '\n';
 }
 
-function sessionPart(connection: ConnectionFacts): string {
+function sessionPart(connection: ConnectionStatus): string {
   if (connection.sessionId === 0n) return '';
   const parts = [
     `sid=${formatSessionId(connection.sessionId)}`,
@@ -131,7 +130,7 @@ function sessionPart(connection: ConnectionFacts): string {
   return `,${parts.join(',')}`;
 }
 
-export function* dump(facts: ServerFacts): Generator<string> {
+export function* dump(facts: ServerStatus): Generator<string> {
   yield 'SessionTracker dump:\n';
   yield* sessionLines(facts);
   const owners = [...facts.ephemeralsBySession()];
@@ -151,8 +150,8 @@ export function* dump(facts: ServerFacts): Generator<string> {
   }
 }
 
-/** Only the server that orders writes ends sessions, so only it knows when. */
-function* sessionLines(facts: ServerFacts): Generator<string> {
+/** Only the leader expires sessions, so learners print no expiry times. */
+function* sessionLines(facts: ServerStatus): Generator<string> {
   const buckets = facts.sessionBuckets();
   const isLearner = facts.mode() === 'follower' || facts.mode() === 'observer';
   const sessionCount = buckets.reduce((sum, bucket) => sum + bucket.sessions.length, 0);
@@ -175,12 +174,12 @@ export function javaDate(time: number): string {
   return `${day} ${clock} UTC ${date.getUTCFullYear()}`;
 }
 
-export function wchs(facts: ServerFacts): string[] {
+export function wchs(facts: ServerStatus): string[] {
   const { connections, paths, watches } = facts.watchCounts();
   return [`${connections} connections watching ${paths} paths\nTotal watches:${watches}\n`];
 }
 
-export function* wchp(facts: ServerFacts): Generator<string> {
+export function* wchp(facts: ServerStatus): Generator<string> {
   for (const [path, sessions] of facts.watchesByPath()) {
     yield `${path}\n`;
     for (const session of sessions) yield `\t${formatSessionId(session)}\n`;
@@ -188,7 +187,7 @@ export function* wchp(facts: ServerFacts): Generator<string> {
   yield '\n';
 }
 
-export function* wchc(facts: ServerFacts): Generator<string> {
+export function* wchc(facts: ServerStatus): Generator<string> {
   for (const [session, paths] of facts.watchesBySession()) {
     yield `${formatSessionId(session)}\n`;
     for (const path of paths) yield `\t${path}\n`;

@@ -1,17 +1,17 @@
 import { describe, expect, it } from 'vitest';
 
-import { fakeFacts } from '../status/testing/fake-status.ts';
+import { fakeStatus } from '../status/testing/fake-status.ts';
 import { answerFourLetterWord, argumentBytesOf, matchFourLetterWord } from './words.ts';
 import type { FourLetterWord } from './words.ts';
 import { javaDate } from './format.ts';
-import type { ServerFacts } from '../status/server-status.ts';
+import type { ServerStatus } from '../status/server-status.ts';
 
 const here = '127.0.0.1:53852';
 const elsewhere = '192.0.2.9:40000';
 
 const ask = (
   word: FourLetterWord,
-  facts: ServerFacts = fakeFacts(),
+  facts: ServerStatus = fakeStatus(),
   callerAddress = here,
   argument?: Uint8Array,
 ): string =>
@@ -85,7 +85,7 @@ describe('the words of ZooKeeper', () => {
   });
 
   it('set the trace mask from the eight bytes that follow, and answer nothing without them', () => {
-    const facts = fakeFacts();
+    const facts = fakeStatus();
     const mask = new Uint8Array([9, 0, 0, 0, 0, 0, 0, 1, 0xf2]).subarray(1);
     expect(argumentBytesOf('stmk')).toBe(8);
     expect(ask('stmk', facts, here, mask)).toBe('498');
@@ -94,7 +94,7 @@ describe('the words of ZooKeeper', () => {
   });
 
   it('reset counters and summaries with srst', () => {
-    const facts = fakeFacts();
+    const facts = fakeStatus();
     facts.metrics.counter('commit_count').add(3);
     facts.metrics.summary('fsynctime').record(7);
     expect(ask('mntr', facts)).toContain('zk_max_fsynctime\t7\n');
@@ -105,14 +105,14 @@ describe('the words of ZooKeeper', () => {
   });
 
   it('say read-only where a server is', () => {
-    const facts = fakeFacts([], { mode: () => 'read-only' });
+    const facts = fakeStatus([], { mode: () => 'read-only' });
     expect(ask('isro', facts)).toBe('ro');
     expect(ask('srvr', facts)).toMatch(/^Zookeeper version: .*\nREAD-ONLY mode; serving only read-only clients\n/);
   });
 });
 
 describe('a server that does not serve', () => {
-  const facts = fakeFacts([], { serving: () => ({ serving: false, reason: 'loading' }) });
+  const facts = fakeStatus([], { serving: () => ({ serving: false, reason: 'loading' }) });
   it('says so, but answers ruok, envi, gtmk and isro', () => {
     expect(ask('mntr', facts)).toBe('This ZooKeeper instance is not currently serving requests\n');
     expect(ask('ruok', facts)).toBe('imok');
@@ -133,36 +133,36 @@ describe('the first bytes of a connection', () => {
   });
   it('may be what telnet sends at its end, which is answered by nothing', () => {
     expect(matchFourLetterWord(new Uint8Array([0xff, 0xf4, 0xff, 0xfd]), 0)).toBe('telnetClose');
-    expect(ask('telnetClose', fakeFacts(), elsewhere)).toBe('');
+    expect(ask('telnetClose', fakeStatus(), elsewhere)).toBe('');
   });
 });
 
 describe('without a whitelist (CVE-2017-5637)', () => {
   it('other machines get the words that show no client', () => {
     for (const word of ['conf', 'dirs', 'envi', 'hash', 'isro', 'mntr', 'ruok', 'srvr', 'wchs'] as const) {
-      expect(ask(word, fakeFacts(), elsewhere)).not.toContain('whitelist');
+      expect(ask(word, fakeStatus(), elsewhere)).not.toContain('whitelist');
     }
     for (const word of ['cons', 'crst', 'dump', 'gtmk', 'srst', 'stmk', 'wchc', 'wchp'] as const) {
-      const facts = fakeFacts();
+      const facts = fakeStatus();
       expect(ask(word, facts, elsewhere)).toBe(`${word} is not executed because it is not in the whitelist.\n`);
       expect(facts.calls).toEqual([]);
     }
   });
   it('other machines see no connection but their own in stat', () => {
-    expect(ask('stat', fakeFacts(), elsewhere)).toMatch(/\nClients:\n \/192\.0\.2\.9:40000\[1\]\([^\n]*\)\n\nLatency/);
+    expect(ask('stat', fakeStatus(), elsewhere)).toMatch(/\nClients:\n \/192\.0\.2\.9:40000\[1\]\([^\n]*\)\n\nLatency/);
   });
   it('IPv6 and mapped loopback addresses are this machine, lookalikes are not', () => {
     for (const address of ['[::1]:1', '[::ffff:127.0.0.1]:1', '127.8.9.1:1']) {
-      expect(ask('crst', fakeFacts(), address)).toContain('reset');
+      expect(ask('crst', fakeStatus(), address)).toContain('reset');
     }
     for (const address of ['127.0.0.1.example.org:1', '[::ffff:192.0.2.1]:1', '[2001:db8::1]:1']) {
-      expect(ask('crst', fakeFacts(), address)).toContain('whitelist');
+      expect(ask('crst', fakeStatus(), address)).toContain('whitelist');
     }
   });
 });
 
 describe('a whitelist', () => {
-  const only = (words: string): ServerFacts => fakeFacts([`-Dzookeeper.4lw.commands.whitelist=${words}`]);
+  const only = (words: string): ServerStatus => fakeStatus([`-Dzookeeper.4lw.commands.whitelist=${words}`]);
   it('is followed to the letter, for callers here and elsewhere', () => {
     expect(ask('cons', only('cons, mntr'), elsewhere)).toContain('sid=');
     expect(ask('stat', only('stat'), elsewhere)).toContain('/127.0.0.1:53852');
@@ -172,14 +172,14 @@ describe('a whitelist', () => {
   it('always has srvr, and isro in read-only mode', () => {
     expect(ask('srvr', only(''), elsewhere)).toContain('Mode: ');
     expect(ask('isro', only('ruok'), elsewhere)).toContain('whitelist');
-    const readOnly = fakeFacts(['-Dzookeeper.4lw.commands.whitelist=ruok', '-Dreadonlymode.enabled=true']);
+    const readOnly = fakeStatus(['-Dzookeeper.4lw.commands.whitelist=ruok', '-Dreadonlymode.enabled=true']);
     expect(ask('isro', readOnly, elsewhere)).toBe('rw');
   });
 });
 
 it('long answers come in pieces', () => {
   const paths = Array.from({ length: 5000 }, (_, at) => [`/watched/path-${at}`, [1n]] as const);
-  const facts = fakeFacts([], { watchesByPath: () => paths });
+  const facts = fakeStatus([], { watchesByPath: () => paths });
   const pieces = [...answerFourLetterWord('wchp', facts, { callerAddress: here })];
   expect(pieces.length).toBeGreaterThan(5);
   expect(Math.max(...pieces.map((piece) => piece.length))).toBeLessThan(17000);

@@ -1,28 +1,26 @@
-// Four-letter words: four ASCII bytes in place of the first frame, answered with text, then the connection is closed.
-// The server shell asks matchFourLetterWord about the first bytes of every connection, and writes what
-// answerFourLetterWord yields. How a word looks is in four-letter-text.ts.
+// Four-letter words: a client sends four ASCII bytes instead of a frame, receives text, and is disconnected. This file
+// matches and authorizes them; format.ts has the output.
 //
-// With `4lw.commands.whitelist`, the same callers are answered as by Apache. Without, everyone gets the words that
-// only look, cost little and show no client; words that show clients, cost more or change something are for callers
-// on this machine. `stat` is in between: other machines see no connections but their own.
+// `4lw.commands.whitelist` works as in Apache. Without it, cheap read-only words that reveal no clients are open to
+// all, and the rest only to local callers. `stat` shows a remote caller only its own connection.
 
-import type { ServerFacts } from '../status/server-status.ts';
+import type { ServerStatus } from '../status/server-status.ts';
 import * as text from './format.ts';
 import { isLocalCaller } from '../util/addresses.ts';
-import { vote } from '../http/admin/vote-commands.ts';
+import { vote } from '../status/vote-status.ts';
 
 export interface Call {
-  /** As in ConnectionFacts, with the port. */
+  /** Address and port. */
   readonly callerAddress: string;
-  /** The eight bytes after stmk, if they came. */
+  /** The eight-byte argument of stmk, if it was sent. */
   readonly argument?: Uint8Array;
 }
 
 interface Word {
   readonly audience: 'everyone' | 'local';
-  /** Whether it works while the server does not serve. */
+  /** Also available while the server is not serving. */
   readonly always: boolean;
-  readonly render: (facts: ServerFacts, call: Call, mayShowClients: boolean) => Iterable<string>;
+  readonly render: (facts: ServerStatus, call: Call, mayShowClients: boolean) => Iterable<string>;
 }
 
 const everyone = (render: Word['render']): Word => ({ audience: 'everyone', always: false, render });
@@ -63,7 +61,6 @@ const words = {
 
 export type FourLetterWord = keyof typeof words;
 
-/** Every word that can be typed. */
 export const wordNames: readonly string[] = Object.keys(words).filter((name) => name !== 'telnetClose');
 
 const telnetClose = 0xfff4fffd;
@@ -75,7 +72,7 @@ const wordsByCode: ReadonlyMap<number, FourLetterWord> = new Map(
   (Object.keys(words) as FourLetterWord[]).map((name) => [name === 'telnetClose' ? telnetClose : codeOf(name), name]),
 );
 
-/** The word that the four bytes from `start` on are. Anything else is the length of a frame. */
+/** Undefined if the four bytes at `start` are not a known word, and so are a frame length. */
 export function matchFourLetterWord(bytes: Uint8Array, start: number): FourLetterWord | undefined {
   if (bytes.length - start < 4) return undefined;
   const [a = 0, b = 0, c = 0, d = 0] = bytes.subarray(start, start + 4);
@@ -87,11 +84,8 @@ export const argumentBytesOf = (word: FourLetterWord): number => (word === 'stmk
 
 const notServing = 'This ZooKeeper instance is not currently serving requests\n';
 
-/**
- * The answer, in pieces of a size that suits a socket; the host may write them as the socket drains. An empty answer
- * means: close without a byte.
- */
-export function* answerFourLetterWord(word: FourLetterWord, facts: ServerFacts, call: Call): Generator<string> {
+/** Yields the response in chunks, so that the caller can apply backpressure. It may be empty. */
+export function* answerFourLetterWord(word: FourLetterWord, facts: ServerStatus, call: Call): Generator<string> {
   const row: Word = words[word];
   const whitelist = facts.config.fourLetterWhitelist;
   const isLocal = isLocalCaller(hostOf(call.callerAddress), facts.config);
@@ -106,7 +100,7 @@ export function* answerFourLetterWord(word: FourLetterWord, facts: ServerFacts, 
   yield* inPieces(row.render(facts, call, isLocal || whitelist !== undefined));
 }
 
-function isEnabled(word: FourLetterWord, facts: ServerFacts, isLocal: boolean): boolean {
+function isEnabled(word: FourLetterWord, facts: ServerStatus, isLocal: boolean): boolean {
   const { fourLetterWhitelist, readOnlyModeEnabled } = facts.config;
   if (word === 'telnetClose' || word === 'srvr') return true;
   if (fourLetterWhitelist === undefined) return words[word].audience === 'everyone' || isLocal;
@@ -114,7 +108,7 @@ function isEnabled(word: FourLetterWord, facts: ServerFacts, isLocal: boolean): 
   return fourLetterWhitelist.includes('*') || fourLetterWhitelist.includes(word);
 }
 
-function setTraceMask(facts: ServerFacts, call: Call): string[] {
+function setTraceMask(facts: ServerStatus, call: Call): string[] {
   if (call.argument === undefined || call.argument.length < 8) return [];
   const view = new DataView(call.argument.buffer, call.argument.byteOffset, 8);
   facts.setTraceMask(view.getBigInt64(0));

@@ -8,7 +8,7 @@ import { EnsembleConfigError, decodeText, formatZxid, parseEnsembleConfig, syste
 import type { EnsembleConfig } from '@corral/protocol';
 import { DynamicConfig } from '../storage/dynamic-config-files.ts';
 import type { Config, LoadedConfig } from '../config/load.ts';
-import type { EnsemblePlace } from '../config/members.ts';
+import type { Membership } from '../config/members.ts';
 import { checkMembers } from '../config/startup-mode.ts';
 import type { Logger } from '../logging/logger.ts';
 import type { MemberParts } from './member-ports.ts';
@@ -25,7 +25,7 @@ export const initializeFile = (dataLogDir: string): string => `${dataLogDir}/ini
 /** Throws RecoveryRefused if it is unsafe to start on the data on disk. */
 export function restoreAsMember(
   config: Config,
-  place: EnsemblePlace,
+  membership: Membership,
   options: ReplicaOptions,
   logger: Logger,
 ): Restored {
@@ -37,7 +37,7 @@ export function restoreAsMember(
       ...recoveryOptions(config, logger),
       initializeFile: initializeFile(config.dataLogDir),
       digestEnabled: options.digestEnabled,
-      maySetAside: config.setAsideDamage && othersFormQuorum(place),
+      maySetAside: config.setAsideDamage && othersFormQuorum(membership),
       asideName,
       settingAside: (facts) => reportSettingAside(logger, asideName, facts),
     },
@@ -61,17 +61,22 @@ export function loggedMembers({ tree }: RestoredState): EnsembleConfig | undefin
 }
 
 /** Reconciles the membership in the configuration files with that in the data. Throws RecoveryRefused if they conflict. */
-export function agreedPlace(place: EnsemblePlace, config: Config, state: RestoredState, logger: Logger): EnsemblePlace {
-  const { dynamicFile } = place;
+export function reconcileMembership(
+  membership: Membership,
+  config: Config,
+  state: RestoredState,
+  logger: Logger,
+): Membership {
+  const { dynamicFile } = membership;
   const { reconfigEnabled } = config;
   const check = checkMembers(
     {
-      sid: place.sid,
-      config: place.config,
-      next: place.nextConfig,
+      sid: membership.sid,
+      config: membership.config,
+      next: membership.nextConfig,
       reconfigEnabled,
       dynamicFile,
-      mayBegin: existsSync(initializeFile(config.dataLogDir)),
+      hasInitializeFile: existsSync(initializeFile(config.dataLogDir)),
     },
     loggedMembers(state),
   );
@@ -83,7 +88,7 @@ export function agreedPlace(place: EnsemblePlace, config: Config, state: Restore
     });
   if (check.notice !== undefined) logger.warn({}, check.notice);
   return {
-    ...place,
+    ...membership,
     nextConfig: check.next,
     overruledVersion: check.overruledVersion,
     isLeftAlone: check.isLeftAlone === true,
@@ -91,7 +96,7 @@ export function agreedPlace(place: EnsemblePlace, config: Config, state: Restore
 }
 
 /** Whether the other voters form a quorum without this server, so that it can resync lost data from them. */
-function othersFormQuorum({ sid, config, nextConfig }: EnsemblePlace): boolean {
+function othersFormQuorum({ sid, config, nextConfig }: Membership): boolean {
   const configs = nextConfig === undefined ? [config] : [config, nextConfig];
   return configs.every((one) => new QuorumVerifier(one).isQuorum((other) => other !== sid));
 }
@@ -116,15 +121,15 @@ function reportSettingAside(logger: Logger, directory: string, facts: RefusalFac
 
 export function memberParts(
   { config, configFile }: LoadedConfig,
-  place: EnsemblePlace,
+  membership: Membership,
   held: HeldPorts,
   { memberTls, memberLogins }: Pick<Security, 'memberTls' | 'memberLogins'>,
 ): Omit<MemberParts, 'moveClients'> {
   const canKeep = config.reconfigEnabled && configFile !== undefined;
   const { tickTimeMs, initLimitTicks, connectToLearnerMasterLimitTicks } = config;
   return {
-    ensemble: ensembleOptions(config, place),
-    dynamicConfig: canKeep ? new DynamicConfig(path.resolve(configFile), place.sid) : undefined,
+    ensemble: ensembleOptions(config, membership),
+    dynamicConfig: canKeep ? new DynamicConfig(path.resolve(configFile), membership.sid) : undefined,
     listenOnAll: config.quorumListenOnAllIps,
     network: {
       electionTimeoutMs: config.cnxTimeoutMs,

@@ -7,7 +7,7 @@ import type { SaslAcceptor } from '@corral/protocol';
 import type { EnsembleOptions, HandshakeLimits, ReplicaOptions, Tuning } from '@corral/core';
 import { hasClientTls, requiredSchemes } from '../config/check-security.ts';
 import type { Config } from '../config/load.ts';
-import type { EnsemblePlace } from '../config/members.ts';
+import type { Membership } from '../config/members.ts';
 
 /** Apache gives a standalone server the number 1 in its session ids. */
 const standaloneSessionServerId = 1;
@@ -20,7 +20,7 @@ const commitLogBytes = 32 << 20;
 /** Additional options for a member of an ensemble. */
 export function ensembleOptions(
   config: Config,
-  { sid, config: members, nextConfig, overruledVersion }: EnsemblePlace,
+  { sid, config: members, nextConfig, overruledVersion }: Membership,
 ): EnsembleOptions {
   return {
     sid,

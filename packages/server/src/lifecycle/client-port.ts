@@ -1,4 +1,4 @@
-// Joins the client ports to the rest of a server: its settings, the threads that serve the sockets, and the engine.
+// Wires the client listener to the settings, the client threads and the engine.
 
 import { isMainThread } from 'node:worker_threads';
 import { RepeatedNotes, originOf } from '@corral/core';
@@ -6,7 +6,7 @@ import { answerFourLetterWord, argumentBytesOf, matchFourLetterWord } from '../f
 import { ConfigError } from '../config/load.ts';
 import type { Config } from '../config/load.ts';
 import type { EngineHost } from '../host/host.ts';
-import type { HostFacts } from '../status/host-status.ts';
+import type { HostStatus } from '../status/host-status.ts';
 import type { Logger } from '../logging/logger.ts';
 import { endpointOf } from '../net/client.ts';
 import type { Client } from '../net/client.ts';
@@ -21,8 +21,8 @@ import { ClientThreads } from '../threads/client-threads.ts';
 interface Server {
   readonly config: Config;
   readonly host: EngineHost;
-  /** Not needed before the first client. */
-  readonly facts: HostFacts;
+  /** Read only after the first client connects, so it may be assigned late. */
+  readonly facts: HostStatus;
 }
 
 /** Undefined when the main thread serves the sockets. Throws ConfigError where sockets cannot move between threads. */
@@ -32,7 +32,7 @@ export function clientThreads(
   failed: (reason: string) => void,
 ): ClientThreads | undefined {
   if (config.threads === 0) return undefined;
-  // Windows shows no descriptors. A worker that ends closes its old handles, and with them files of the whole process.
+  // Windows exposes no descriptors. An exiting worker would close its stale handles, and so other files of the process.
   if (process.platform === 'win32' || !isMainThread)
     throw new ConfigError(['threads: not available on Windows or inside a worker thread; set threads=0']);
   return new ClientThreads({ count: config.threads, tickMs: config.tickTimeMs, tls, failed });
@@ -90,8 +90,8 @@ function refusalReporter(logger: Logger): (address: string, reason: string) => v
     notes.tell(performance.now(), `${address} ${reason}`, 'warn', 'connection refused', { address, reason });
 }
 
-/** Answers a four-letter word and closes; false when the bytes are none. */
-function answerWord(facts: HostFacts, client: Client, bytes: Uint8Array): boolean {
+/** Responds to a four-letter word and closes the connection. Returns false if the bytes are not one. */
+function answerWord(facts: HostStatus, client: Client, bytes: Uint8Array): boolean {
   const word = matchFourLetterWord(bytes, 0);
   if (word === undefined) return false;
   const argument = bytes.slice(4, 4 + argumentBytesOf(word));

@@ -1,5 +1,5 @@
-// Carries changes of hot settings to the parts of a server that keep a copy of them. Parts that read `settings.config` each
-// time need nothing here.
+// Propagates hot setting changes to the components that cache a value. Those that read `settings.config` on each use
+// need no entry here.
 
 import { changesText } from '../config/live.ts';
 import type { LiveSettings } from '../config/live.ts';

@@ -1,4 +1,4 @@
-// `corral server`: reads the configuration, starts a server, says where it is, and stops it when asked to.
+// `corral server`: loads the configuration, starts the server and handles signals.
 
 import { isMainThread } from 'node:worker_threads';
 import { formatHostPort } from '@corral/protocol';
@@ -21,7 +21,7 @@ export async function runServer(argv: readonly string[], env: NodeJS.ProcessEnv,
     process.stdout.write(serverHelp());
     return exitCodes.ok;
   }
-  // Data and configurations are for this user alone, whatever the shell that started it allows.
+  // Data and configuration files must be private, regardless of the inherited umask.
   if (isMainThread) process.umask(0o077);
   let loaded: LoadedConfig;
   try {
@@ -31,18 +31,17 @@ export async function runServer(argv: readonly string[], env: NodeJS.ProcessEnv,
     process.stderr.write(`corral server: the configuration cannot be used:\n${error.message}\n`);
     return exitCodes.usage;
   }
-  // A log collector that goes away must not take the server with it.
+  // A broken pipe to the log collector must not crash the server.
   process.stdout.on('error', () => undefined);
   const logger = makeLogger(loaded);
   await logger.open();
   const server = await start(loaded, logger, env);
   if (typeof server === 'number') return server;
-  // A member does not wait for a majority here: the first one to start would never be ready.
+  // Do not wait for a quorum, or the first member to start would never become ready.
   void notifyReady(env, logger);
   return serve(server, loaded, logger, stop);
 }
 
-/** Relative paths are meant from here. */
 function currentDirectory(): string {
   try {
     return process.cwd();
@@ -73,7 +72,7 @@ async function start(loaded: LoadedConfig, logger: Logger, env: NodeJS.ProcessEn
     });
   } catch (error) {
     const reason = explainStartError(error, loaded);
-    logger.fatal({ reason }, 'the server does not start');
+    logger.fatal({ reason }, 'the server failed to start');
     logger.flush();
     process.stderr.write(`corral server: ${reason}\n`);
     return error instanceof ConfigError ? exitCodes.usage : exitCodes.failed;
@@ -97,7 +96,7 @@ async function serve(server: CorralServer, loaded: LoadedConfig, logger: Logger,
   if (stop?.aborted === true) onAbort();
   const ended = server.ended.then((failure) => (failure === undefined ? exitCodes.ok : exitCodes.failed));
   const code = await Promise.race([ended, stoppedNow]);
-  logger.flush(); // what a short life has left
+  logger.flush();
   stop?.removeEventListener('abort', onAbort);
   process.off('SIGTERM', onSignal);
   process.off('SIGINT', onSignal);
@@ -120,10 +119,7 @@ function announce(server: CorralServer, { config, configFile }: LoadedConfig, lo
   logger.info({ ...where, dataDir: config.dataDir, config: configFile ?? 'defaults' }, message);
 }
 
-/**
- * Loading the HTTP library holds the event loop for longer than clients and the other members should wait for an answer,
- * so it is done before there are any.
- */
+/** Runs before any other port opens, because loading the HTTP library would stall clients and peers. */
 async function openAdmin(server: CorralServer, logger: Logger): Promise<void> {
   try {
     const urls = await server.openAdmin();

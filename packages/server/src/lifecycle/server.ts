@@ -1,5 +1,5 @@
-// A Corral server: storage, replica, admin port and client port. `startServer` starts it; `stop` ends it, and it ends
-// itself when it must not continue.
+// Assembles a server from storage, engine, client port and admin port, and orders their startup and shutdown. It stops
+// itself on an unrecoverable error.
 
 import { run, secureStart } from '@corral/core';
 import { formatHostPort, formatZxid } from '@corral/protocol';
@@ -14,8 +14,8 @@ import { lockDataDirs } from '../storage/data-lock.ts';
 import { applyHotSettings } from './hot-settings.ts';
 import { EngineHost, moment } from '../host/host.ts';
 import type { HostParts } from '../host/host.ts';
-import { memberProbe } from '../status/member-status.ts';
-import { agreedPlace, initializeFile, memberParts, restoreAsMember } from '../host/member-parts.ts';
+import { memberProbe } from '../metrics/member-metrics.ts';
+import { reconcileMembership, initializeFile, memberParts, restoreAsMember } from '../host/member-parts.ts';
 import type { Logger } from '../logging/logger.ts';
 import { endpointOf } from '../net/client.ts';
 import type { ClientListener, MoveOptions } from '../net/client-listener.ts';
@@ -27,9 +27,9 @@ import { Security } from '../security/security.ts';
 import { SessionHistory } from '../sessions/history.ts';
 import { requestProbe } from '../metrics/replica-metrics.ts';
 import { replicaOptions } from '../host/replica-options.ts';
-import { dataDirs, ensureDirs, keepId, keepMemberConfig, readState, restore } from '../storage/restore.ts';
-import { HostFacts } from '../status/host-status.ts';
-import { keepPurging } from '../storage/purge.ts';
+import { dataDirs, ensureDirs, writeMyId, writeMemberConfig, readState, restore } from '../storage/restore.ts';
+import { HostStatus } from '../status/host-status.ts';
+import { startAutopurge } from '../storage/purge.ts';
 import { guardFiles } from '../storage/deleted-files.ts';
 import { NodeStorage } from '../storage/node-storage.ts';
 import { promised } from '../storage/task.ts';
@@ -38,7 +38,6 @@ import type { ClientThreads } from '../threads/client-threads.ts';
 import { refusalProbe } from '../logging/refusal-log.ts';
 
 const drainMs = 10_000;
-/** In a configuration: every interface. */
 const anyAddress = '0.0.0.0';
 
 const noPorts: HeldPorts = new Map();
@@ -47,17 +46,17 @@ const noPorts: HeldPorts = new Map();
 type Setup = LoadedConfig & { readonly env?: NodeJS.ProcessEnv };
 
 export interface StartOptions {
-  /** Ports of its server.N lines that the caller has taken for it. */
+  /** Quorum and election ports that the caller has already bound. */
   readonly held?: HeldPorts;
-  /** Done when the state is restored and no port is open yet. */
+  /** Runs after the state is restored and before the client port opens. */
   readonly beforeServing?: (server: CorralServer) => Promise<void>;
 }
 
 export class CorralServer {
   readonly settings: LiveSettings;
-  readonly facts: HostFacts;
+  readonly facts: HostStatus;
   readonly host: EngineHost;
-  /** Resolves when the server has stopped, with the reason when that was not asked for. */
+  /** Resolves after shutdown, with the reason if a failure caused it. */
   readonly ended: Promise<string | undefined>;
   readonly #logger: Logger;
   readonly #listener: ClientListener;
@@ -85,12 +84,15 @@ export class CorralServer {
     await checkPortsAreFree(loaded); // before anything is written
     ensureDirs(config);
     const unlock = await lockDataDirs([config.dataDir, config.dataLogDir], (dir) =>
-      logger.warn({ dir }, 'this file system has no sockets: nothing keeps a second server from this directory'),
+      logger.warn(
+        { dir },
+        'cannot lock the data directory against a second server: the file system does not support sockets',
+      ),
     );
     let server: CorralServer | undefined;
     try {
       server = new CorralServer(loaded, logger, unlock, held, security);
-      if (loaded.isNewId) keepId(config);
+      if (loaded.isNewId) writeMyId(config);
       await server.#open(beforeServing);
       return server;
     } catch (error) {
@@ -122,21 +124,22 @@ export class CorralServer {
       ensemble === undefined ? restore(config, options, logger) : restoreAsMember(config, ensemble, options, logger);
     const restoredMs = performance.now() - began;
     this.#isNew = restored.isNew;
-    const place = ensemble && agreedPlace(ensemble, config, restored.state, logger);
-    if (place !== undefined) keepMemberConfig(loaded);
-    // The file `initialize` has been used: the data says by now what it said.
-    if (place !== undefined && place.isLeftAlone !== true) this.#used = initializeFile(config.dataLogDir);
+    const membership = ensemble && reconcileMembership(ensemble, config, restored.state, logger);
+    if (membership !== undefined) writeMemberConfig(loaded);
+    // The restored state now records the effect of the `initialize` file, so it can be deleted.
+    if (membership !== undefined && membership.isLeftAlone !== true)
+      this.#consumedInitializeFile = initializeFile(config.dataLogDir);
     const metrics = new Metrics();
     const telemetry = (this.#telemetry = new Telemetry(settings, metrics, logger, () => this.host.engine.zab, env));
     const history = (this.#history = historyOf(this, () => this.#listener));
     const threads = (this.#threads = clientThreads(config, security.clientTls, (reason) => this.#halt(reason)));
     const parts: HostParts = {
       options,
-      member: place && {
-        ...memberParts(loaded, place, held, security),
+      member: membership && {
+        ...memberParts(loaded, membership, held, security),
         moveClients: (client, move) => this.#moveClients(client, move),
       },
-      ...filesOf(settings, logger, (ms) => this.facts.log.fsynced(ms)),
+      ...storageParts(settings, logger, (ms) => this.facts.log.fsynced(ms)),
       logger,
       probe: {
         sessions: history,
@@ -144,7 +147,7 @@ export class CorralServer {
         ...telemetry.probe,
         ...(audit && { audited: audit.record }),
         ...refusalProbe(logger, options.frameBytesMax),
-        ...(place && memberProbe(metrics, options.serverId)),
+        ...(membership && memberProbe(metrics, options.serverId)),
       },
       stepped: (began) => {
         threads?.hub.stepped(this.host.engine.cacheSource, options.outputTotalBytesMax);
@@ -158,29 +161,31 @@ export class CorralServer {
     };
     this.host = new EngineHost(parts, restored);
     this.#listener = clientPort(this, threads, security.clientTls, logger);
-    this.facts = new HostFacts(
+    this.facts = new HostStatus(
       loaded,
       { settings, history, metrics, host: this.host, listener: this.#listener, security, audit },
       (snapshot) => this.#restore(snapshot),
     );
     this.facts.restored(restored.result, restoredMs);
-    this.#stopPurging = keepPurging(settings, this.host.disk, logger);
+    this.#stopPurging = startAutopurge(settings, this.host.disk, logger);
     applyHotSettings(settings, { host: this.host, listener: this.#listener, logger });
   }
 
-  /** The values in force now. */
+  /** The current values, including hot changes. */
   get config(): Config {
     return this.settings.config;
   }
 
   readonly #isNew: boolean;
-  /** A file that has said all it had to say. */
-  readonly #used: string | undefined;
+  /** Path of the `initialize` file if startup must delete it. */
+  readonly #consumedInitializeFile: string | undefined;
 
   async #open(beforeServing: StartOptions['beforeServing']): Promise<void> {
     const { host } = this;
     const { storage, dirs } = host.disk;
-    await promised((done) => run(secureStart(storage, dirs.snapDir, this.#isNew, host.engine, this.#used), done));
+    await promised((done) =>
+      run(secureStart(storage, dirs.snapDir, this.#isNew, host.engine, this.#consumedInitializeFile), done),
+    );
     this.#stopGuarding = guardFiles(host.disk, () => host.storeSnapshot(), this.#logger);
     await Promise.all([this.#threads?.start(), this.#telemetry.start()]);
     await host.ports?.listen();
@@ -197,7 +202,7 @@ export class CorralServer {
     return this.#listener.securePort;
   }
 
-  /** A reconfiguration may say where clients are served from now on; those that are connected stay. */
+  /** Rebinds the client port after a reconfiguration. Existing connections stay open. */
   async #moveClients(client: HostPort, move: MoveOptions): Promise<void> {
     if (this.#stopping !== undefined || client.port === this.config.secureClientPort) return;
     const host = client.host === anyAddress ? this.config.clientPortAddress : client.host;
@@ -209,11 +214,11 @@ export class CorralServer {
       );
     this.#logger.info(
       { clients: formatHostPort({ host: host ?? anyAddress, port: this.port }) },
-      'clients are served at another address',
+      'the client port moved to a new address',
     );
   }
 
-  /** Opens the admin and metrics ports, for which the HTTP library is loaded now. Rejects when one cannot be had. */
+  /** Loads the HTTP library and opens the admin and metrics ports. Rejects if either cannot be bound. */
   async openAdmin(): Promise<readonly string[]> {
     if (this.#stopping !== undefined) return [];
     if (!this.config.adminEnabled && !this.config.metricsProvider.endsWith('PrometheusMetricsProvider')) return [];
@@ -236,7 +241,7 @@ export class CorralServer {
     }
     const options = { onError, https, audit, ...this.#api?.adminOptions };
     const opening = [startAdminServer, startMetricsServer].map((open) => open(this.facts, options));
-    const opened = await Promise.allSettled(opening); // neither keeps the other from being opened
+    const opened = await Promise.allSettled(opening); // if one fails, the other still opens
     for (const one of opened) if (one.status === 'fulfilled' && one.value !== undefined) this.#admin.push(one.value);
     const failed = opened.find(({ status }) => status === 'rejected');
     if (failed?.status === 'rejected') throw failed.reason;
@@ -248,7 +253,7 @@ export class CorralServer {
     return this.#api?.oneTimeToken();
   }
 
-  /** Replaces the tree by that of a snapshot; every client has to connect again. */
+  /** Replaces the tree with a snapshot and disconnects all clients. */
   async #restore(snapshot: AsyncIterable<Uint8Array>): Promise<number> {
     const began = performance.now();
     const state = await readState(snapshot, this.host.options);
@@ -263,7 +268,10 @@ export class CorralServer {
     if (this.#failure !== undefined) return;
     this.#failure = reason;
     this.facts.metrics.counter('unrecoverable_error_count').add(1);
-    this.#logger.fatal({ reason: `${reason}${adviceFor(reason)}` }, 'the server stops: nothing more is acknowledged');
+    this.#logger.fatal(
+      { reason: `${reason}${adviceFor(reason)}` },
+      'the server is halting and acknowledges no more requests',
+    );
     void this.stop();
   }
 
@@ -281,8 +289,8 @@ export class CorralServer {
     this.#stopWatching?.();
     this.#api?.close();
     this.#history.stop();
-    // A member takes no more requests and leaves its role when those in flight are answered: the others look for a leader
-    // while this one is still closing its files.
+    // A member gives up its role as soon as its in-flight requests finish, so that the others can elect a leader while
+    // it closes its files.
     if (this.host.engine.zab !== undefined) this.host.step({ kind: 'handOver', restMs: Infinity });
     else for (const { link } of this.#listener.connections.values()) link.pause();
     if (this.#failure === undefined) await within(drainMs, this.host.settle());
@@ -321,7 +329,7 @@ function historyOf(server: CorralServer, listener: () => ClientListener): Sessio
   });
 }
 
-function filesOf(
+function storageParts(
   settings: LiveSettings,
   logger: Logger,
   onSync: (ms: number) => void,
@@ -339,7 +347,6 @@ function filesOf(
   return { storage, dirs: dataDirs(config), compression: config.snapshotCompression === 'GZ' ? 'gz' : 'none' };
 }
 
-/** Advice for the operator. */
 function adviceFor(reason: string): string {
   if (/ENOSPC|EDQUOT/.test(reason)) return '; free some space and start again, everything acknowledged is on the disk';
   if (/EIO|EROFS/.test(reason)) return '; check the disk, then `corral doctor --data-dir`, before starting again';

@@ -1,4 +1,4 @@
-// Why a server did not start, in one sentence that says what to do. Only what nobody has foreseen keeps its stack.
+// Turns a startup error into one sentence with advice. Only unexpected errors keep their stack trace.
 
 import { RecoveryRefused } from '@corral/core';
 import { ConfigError } from '../config/load.ts';
@@ -20,12 +20,12 @@ export function explainStartError(error: unknown, loaded: Pick<LoadedConfig, 'co
   const failure: Failure = error;
   const text =
     failure.syscall === 'listen' || failure.syscall === 'getaddrinfo'
-      ? network(failure, loaded)
+      ? explainNetworkError(failure, loaded)
       : explainFileError(failure);
   return text ?? failure.stack ?? failure.message;
 }
 
-function network(
+function explainNetworkError(
   failure: Failure,
   { config, ensemble }: Pick<LoadedConfig, 'config' | 'ensemble'>,
 ): string | undefined {
@@ -40,7 +40,7 @@ function network(
       : 'the configuration';
   const wrongId = isOwn
     ? `; if server.${own.sid} is another machine, change ${config.dataDir}/myid, otherwise correct the line or set quorumListenOnAllIPs=true`
-    : `; name an address of this machine, or none for all of them`;
+    : '; use an address of this machine, or omit it to listen on all interfaces';
   switch (code) {
     case 'EADDRINUSE':
       if (port !== undefined && port === config.secureClientPort)
@@ -59,7 +59,7 @@ function network(
   }
 }
 
-/** Why the AdminServer or the port of the metrics could not be opened. */
+/** Explains why the admin or metrics port could not be opened. */
 export function explainAdminError(failure: Failure, config: LoadedConfig['config']): string {
   const { code, address, hostname, port: taken } = failure;
   const isMetrics =

@@ -9,14 +9,14 @@ import { CorralServer } from './server.ts';
 export interface RunningServer {
   readonly port: number;
   readonly server: CorralServer;
-  /** Where the admin server answers, when it is switched on. */
+  /** Empty unless the admin server or the metrics port is enabled. */
   readonly adminUrls: readonly string[];
   stop(): Promise<void>;
 }
 
 /**
- * Starts a server; it logs only warnings and worse. The admin server is off unless asked for. `held`: ports of its
- * server.N lines that the caller has taken for it.
+ * Starts a server that logs only errors. The admin server is disabled by default. `held` contains quorum and election
+ * ports that the caller has already bound.
  */
 export async function startServer(settings: FlatSettings, held: HeldPorts = new Map()): Promise<RunningServer> {
   const loaded = loadSettings({

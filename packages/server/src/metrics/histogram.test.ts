@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { Histogram, classicBounds } from './histogram.ts';
 import { prefersProtobuf, prometheusProtobuf } from './protobuf-format.ts';
 import { prometheusText } from './text-format.ts';
-import { fakeFacts } from '../status/testing/fake-status.ts';
+import { fakeStatus } from '../status/testing/fake-status.ts';
 
 const name = 'corral_request_duration_seconds';
 
@@ -31,7 +31,7 @@ it('a histogram counts values beyond its range', () => {
 });
 
 describe('/metrics', () => {
-  const facts = fakeFacts();
+  const facts = fakeStatus();
   const reads = facts.metrics.histogramSet(name).of('getData');
   reads.record(0.5, 3);
   reads.record(0.53);

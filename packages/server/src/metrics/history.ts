@@ -1,5 +1,5 @@
-// The recent past of a few metrics, for charts: 15 minutes by the second and 24 hours by the minute, in arrays of a fixed
-// size. One sample a second is all that the console costs while nobody has it open.
+// Recent samples of a few metrics for the console's charts, in ring buffers: 15 minutes by the second and 24 hours by
+// the minute. This sampling is the only cost of an idle console.
 
 import type { Samples } from '@corral/api';
 import { opNames, opcodes } from '@corral/protocol';
@@ -7,7 +7,7 @@ import { Summary } from './registry.ts';
 import type { Metrics } from './registry.ts';
 import type { EngineHost } from '../host/host.ts';
 
-/** Upper bounds of the classes in which fsyncs are counted, in ms. One more class holds the slower ones. */
+/** Upper bounds of the fsync buckets, in ms. An extra bucket holds the slower ones. */
 const fsyncBoundsMs = [1, 3, 7, 15, 31, 127, 1023];
 
 const ranges = {
@@ -49,7 +49,7 @@ class Ring {
     this.#rows = new Float64Array(this.#size.samples * rowLength);
   }
 
-  /** Adds one second, which took `ms` on a busy server. `requests` are those of that second. */
+  /** Adds a one-second sample. `ms` is its actual duration, and `requests` the count within it. */
   add(wall: number, ms: number, { requests, outstanding, connections }: Reading): void {
     const step = this.#step;
     step.ms += ms;
@@ -70,7 +70,7 @@ class Ring {
     fsyncs.reset();
   }
 
-  /** The newest samples, at most so many. */
+  /** The newest `count` samples, oldest first. */
   last(count: number): Samples {
     const { samples, stepMs } = this.#size;
     const length = Math.min(count, samples, this.#written);
@@ -101,7 +101,7 @@ export class MetricsHistory {
   count = 0;
   #last: { readonly now: number; readonly requests: number };
 
-  /** `now`: ms on a clock that never jumps. */
+  /** `now` is monotonic time in ms. */
   constructor(metrics: Metrics, read: () => Reading, now: number) {
     const followed = (summary: Summary, part: 'latency' | 'fsyncs') => ({ now: summary, before: new Summary(), part });
     this.#summaries = [
@@ -119,20 +119,20 @@ export class MetricsHistory {
     const reading = this.#read();
     const rings = Object.values(this.#rings);
     for (const { now: summary, before, part } of this.#summaries) {
-      // The word srst starts summaries again.
+      // The summary was reset by `srst`.
       if (summary.count < before.count) before.reset();
       if (summary.count === before.count) continue;
       for (const ring of rings) ring[part].addDifference(summary, before);
       before.addDifference(summary, before);
     }
-    // So do counters when the tree is replaced.
+    // Counters restart when the tree is replaced.
     const requests = reading.requests - (reading.requests < this.#last.requests ? 0 : this.#last.requests);
     for (const ring of rings) ring.add(wall, now - this.#last.now, { ...reading, requests });
     this.#last = { now, requests: reading.requests };
     this.count++;
   }
 
-  /** Up to the last sample. */
+  /** As of the last sample. */
   get uptimeMs(): number {
     return Math.round(this.#last.now - this.#began);
   }
@@ -142,7 +142,7 @@ export class MetricsHistory {
   }
 }
 
-/** The feed of the topic `metrics`: the seconds that the reader has not had. */
+/** Feeds the `metrics` topic with the samples taken since the last poll. */
 export function metricsFeed(history: MetricsHistory): { poll(): Samples | undefined } {
   let sent = history.count;
   return {

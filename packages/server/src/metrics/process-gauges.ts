@@ -1,13 +1,13 @@
-// Gauges about the process rather than the service.
+// File descriptor usage, and the connection limit that follows from it.
 
 import { readFileSync, readdirSync } from 'node:fs';
 
-/** Kept free of clients: for the log and snapshots, other members, and the admin server. */
+/** Descriptors reserved for the log, snapshots, peers and the admin server. */
 const descriptorsKept = 512;
 
 /**
- * How many clients may be connected, where `configured` allows so many (0: any number): without a file descriptor for its
- * log a server cannot go on.
+ * Caps maxCnxns (0 is unlimited) so that clients cannot exhaust the descriptors; the server halts if it cannot open a
+ * log.
  */
 export function clientsMax(configured: number, descriptors = processGauges().max_file_descriptor_count): number {
   if (descriptors < 0) return configured;
@@ -15,7 +15,7 @@ export function clientsMax(configured: number, descriptors = processGauges().max
   return configured === 0 ? possible : Math.min(configured, possible);
 }
 
-/** File descriptors in use and allowed; -1 where the system does not tell. */
+/** Both are -1 if the platform does not report them. */
 export function processGauges(): { open_file_descriptor_count: number; max_file_descriptor_count: number } {
   if (process.platform !== 'linux') return { open_file_descriptor_count: -1, max_file_descriptor_count: -1 };
   const limit = /^Max open files\s+(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'));

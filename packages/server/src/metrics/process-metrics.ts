@@ -1,5 +1,5 @@
 // Metrics of the process, the machine and its disks. Only `/metrics` has them, with the names that Prometheus libraries
-// for Node use; `mntr` and `/commands/monitor` keep to ZooKeeper's list. Names and meanings: metrics-table.ts.
+// for Node use; `mntr` and `/commands/monitor` keep to ZooKeeper's list. Names and meanings: table.ts.
 
 import { statfsSync } from 'node:fs';
 import { performance } from 'node:perf_hooks';
@@ -43,7 +43,7 @@ export function processSamples(config: Config): ProcessSample[] {
 
 type DiskMetricName = 'corral_disk_free_bytes' | 'corral_disk_size_bytes';
 
-/** Both directories, also where they share a disk: an alert need not know which of them is set. */
+/** Reports both directories even if they share a disk, so alerts work with either layout. */
 function diskSamples({ dataDir, dataLogDir }: Config): ProcessSample[] {
   const disks = Object.entries({ dataDir, dataLogDir }).flatMap(([name, path]) => {
     const disk = statOf(path);

@@ -1,7 +1,7 @@
 // The metrics in Prometheus's protobuf format, the only one that carries native histograms: a sequence of length-delimited
 // `io.prometheus.client.MetricFamily` messages. The numbers here are the field numbers of its metrics.proto.
 
-import type { ServerFacts } from '../status/server-status.ts';
+import type { MetricsSource } from './source.ts';
 import { classicBounds, nativeSchema, zeroThreshold } from './histogram.ts';
 import type { Histogram } from './histogram.ts';
 import { histogramSets } from './table.ts';
@@ -51,16 +51,16 @@ const metric = (labels: Sample['labels'], value: Bytes): Bytes =>
   message(4, ...labels.map(([name, label]) => message(1, text(1, name), text(2, label))), value);
 
 /** The body of /metrics. */
-export function prometheusProtobuf(facts: ServerFacts): Buffer {
+export function prometheusProtobuf(source: MetricsSource): Buffer {
   const families = new Map<string, Sample[]>();
-  for (const sample of scalarSamples(facts)) {
+  for (const sample of scalarSamples(source)) {
     const known = families.get(sample.family);
     if (known === undefined) families.set(sample.family, [sample]);
     else known.push(sample);
   }
   const encoded = [...families].map(([name, all]) => family(name, all[0].help, all[0].type, scalarMetrics(all)));
   for (const [name, { label, meaning }] of Object.entries(histogramSets)) {
-    const members = [...facts.metrics.histogramSets.get(name)!.entries()];
+    const members = [...source.metrics.histogramSets.get(name)!.entries()];
     const metrics = members.map(([key, one]) => metric([[label, key]], histogram(one)));
     if (metrics.length > 0) encoded.push(family(name, meaning, 'histogram', metrics));
   }

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
-import { fakeFacts } from '../status/testing/fake-status.ts';
+import { fakeStatus } from '../status/testing/fake-status.ts';
 import { MetricSet, Metrics, Summary, Counter } from './registry.ts';
 import { monitorEntries, monitorLines, prometheusText } from './text-format.ts';
 
@@ -58,7 +58,7 @@ describe('the registry', () => {
 });
 
 describe('the three renderings', () => {
-  const facts = fakeFacts();
+  const facts = fakeStatus();
   facts.metrics.advanced('readlatency').record(3);
   facts.metrics.summarySet('read_per_namespace').of('shop').record(100);
   facts.metrics.counterSet('quota_exceeded_error_per_namespace').of('a"b\\\nc').add(1);
@@ -91,7 +91,7 @@ describe('the three renderings', () => {
   });
 
   it('print mntr in the form of samples when the Prometheus provider is named', () => {
-    const prometheus = fakeFacts();
+    const prometheus = fakeStatus();
     const config = { ...prometheus.config, metricsProvider: 'org.example.PrometheusMetricsProvider' };
     const lines = [...monitorLines({ ...prometheus, config })];
     expect(lines).toContain('zk_znode_count\t5.0\n');

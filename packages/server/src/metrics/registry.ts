@@ -1,6 +1,5 @@
-// Counters and summaries of a running server. The request path holds on to the few it moves (`metrics.counter('…')`
-// once, at construction) so that recording is a handful of additions without a look-up or an allocation. Reading:
-// metrics-text.ts.
+// The counters and summaries of a running server. Hot paths look up their metrics once, at construction, so recording
+// needs no lookup or allocation.
 
 import { opNames } from '@corral/protocol';
 
@@ -26,8 +25,8 @@ export class Counter {
   }
 }
 
-// Values below 32 have a bucket of their own; above, each power of two is cut into 16, so a percentile is at most
-// 1/16 too large. Values are cut at 2^31.
+// Values below 32 are exact. Above that, each power of two has 16 buckets, so a percentile is at most 1/16 too large.
+// Values are capped at 2^31.
 const exactValues = 32;
 const stepsPerOctave = 16;
 const bucketCount = exactValues + (31 - 5) * stepsPerOctave;
@@ -53,8 +52,8 @@ function bucketTop(bucket: number): number {
 export const quantileWindow = { steps: 5, stepMs: 120_000 } as const;
 
 /**
- * Count, sum, least, largest and percentiles of whole numbers. The buckets are allocated with the first value, as most
- * summaries never get one.
+ * Count, sum, minimum, maximum and percentiles of integers. Buckets are allocated lazily, since most summaries stay
+ * empty.
  */
 export class Summary {
   count = 0;
@@ -88,7 +87,7 @@ export class Summary {
     if (this.#buckets === undefined || this.count === 0) return 0;
     return this.#valueAt(Math.ceil(fraction * this.count), this.#buckets);
   }
-  /** The same for the values within `quantileWindow`; NaN if there are none. */
+  /** The percentile of the values within `quantileWindow`; NaN if there are none. */
   recentPercentile(fraction: number): number {
     if (this.#buckets === undefined) return NaN;
     const expired = this.#earlier.at(-quantileWindow.steps);
@@ -112,7 +111,7 @@ export class Summary {
   countUpTo(bound: number): number {
     return this.#buckets?.subarray(0, bucketOf(bound) + 1).reduce((sum, count) => sum + count, 0) ?? 0;
   }
-  /** Adds the values that `now` has and its earlier copy `before` has not. The extremes are those of all of `now`. */
+  /** Adds the values recorded in `now` since its copy `before`. Minimum and maximum cover all of `now`. */
   addDifference(now: Summary, before: Summary): void {
     if (now.#buckets === undefined) return;
     this.#buckets ??= new Uint32Array(bucketCount);

@@ -1,5 +1,4 @@
-// Metrics of a replica's requests, under the names of the table: counters that the core keeps as fields, and durations
-// and sizes.
+// Maps the core's request statistics to metrics.
 
 import type { Probe, ReplicaStats } from '@corral/core';
 import { eventTypes, opNames, opcodes } from '@corral/protocol';
@@ -13,7 +12,7 @@ const firedNames = new Map<number, SummaryName>([
   [eventTypes.nodeChildrenChanged, 'node_children_watch_count'],
 ]);
 
-/** Durations and sizes go to the metrics as they come. */
+/** Records durations and sizes as the core reports them. */
 export function requestProbe(metrics: Metrics): Probe {
   const [update, updateWait] = [metrics.advanced('updatelatency'), metrics.advanced('write_commitproc_time_ms')];
   const local = metrics.advanced('local_write_committed_time_ms');
@@ -35,7 +34,7 @@ export function requestProbe(metrics: Metrics): Probe {
   };
 }
 
-/** Reads are recorded many at once, after the step that answered them. */
+/** Reads are recorded in bulk, after the step that served them. */
 export function readRecorder(metrics: Metrics): (ms: number, count: number) => void {
   const [latency, wait] = [metrics.advanced('readlatency'), metrics.advanced('read_commitproc_time_ms')];
   return (ms, count) => {
@@ -44,7 +43,7 @@ export function readRecorder(metrics: Metrics): (ms: number, count: number) => v
   };
 }
 
-/** Counters that the core keeps as fields. */
+/** The core counts in plain fields, which are copied here on each scrape. */
 export function copyRequestCounters(stats: ReplicaStats, metrics: Metrics): void {
   metrics.counter('connection_request_count').value = stats.connectionRequests;
   metrics.counter('connection_revalidate_count').value = stats.revalidations;

@@ -1,12 +1,11 @@
-// One list of metrics, three renderings: the lines of mntr, the keys of /commands/monitor and the text Prometheus
-// scrapes. The last is written here rather than by a library: loading prom-client would keep about 8 MB for what is
-// one page.
+// Renders the metrics for mntr, /commands/monitor and the Prometheus text format. It does not use prom-client, which
+// would add about 8 MB of memory.
 
 import { escapeControls } from '../util/escape.ts';
 import { gauges, roleGauges } from './table.ts';
 import type { GaugeSetName } from './table.ts';
 import * as table from './table.ts';
-import type { QuotaFact, ServerFacts } from '../status/server-status.ts';
+import type { QuotaUsage, MetricsSource } from './source.ts';
 import { classicBounds } from './histogram.ts';
 import type { Summary } from './registry.ts';
 import { processSamples } from './process-metrics.ts';
@@ -19,7 +18,7 @@ export interface MonitorEntry {
   readonly average: boolean;
 }
 
-const quotaValues: Readonly<Record<GaugeSetName, (quota: QuotaFact) => number>> = {
+const quotaValues: Readonly<Record<GaugeSetName, (quota: QuotaUsage) => number>> = {
   quota_count_limit_per_namespace: (quota) => quota.countLimit,
   quota_bytes_limit_per_namespace: (quota) => quota.bytesLimit,
   quota_count_usage_per_namespace: (quota) => quota.count,
@@ -32,10 +31,10 @@ const whole = (name: string, value: number): MonitorEntry => ({ name, value, ave
 const decimalGauges: ReadonlySet<string> = new Set(['avg_latency', 'connection_drop_probability']);
 
 /** All values, gauges first, in the order of the table. */
-export function* monitorEntries(facts: ServerFacts): Generator<MonitorEntry> {
-  const { metrics } = facts;
-  for (const [name, value] of gaugeValues(facts)) yield { name, value, average: decimalGauges.has(name) };
-  const quotas = facts.quotas();
+export function* monitorEntries(source: MetricsSource): Generator<MonitorEntry> {
+  const { metrics } = source;
+  for (const [name, value] of gaugeValues(source)) yield { name, value, average: decimalGauges.has(name) };
+  const quotas = source.quotas();
   for (const [name, valueOf] of Object.entries(quotaValues)) {
     for (const quota of quotas) yield whole(`${quota.namespace}_${name}`, valueOf(quota));
   }
@@ -53,12 +52,12 @@ export function* monitorEntries(facts: ServerFacts): Generator<MonitorEntry> {
   }
 }
 
-function* gaugeValues(facts: ServerFacts): Generator<[string, number]> {
-  const values = facts.gauges();
+function* gaugeValues(source: MetricsSource): Generator<[string, number]> {
+  const values = source.gauges();
   for (const name of Object.keys(gauges) as (keyof typeof gauges)[]) yield [name, values[name]];
-  const daysLeft = facts.security.daysLeft();
+  const daysLeft = source.security.daysLeft();
   if (daysLeft !== undefined) yield ['certificate_days_left', daysLeft];
-  const roleValues = facts.roleGauges();
+  const roleValues = source.roleGauges();
   for (const name of Object.keys(roleGauges) as (keyof typeof roleGauges)[]) {
     const value = roleValues[name];
     if (value !== undefined) yield [name, value];
@@ -88,16 +87,16 @@ export function javaAverage(value: number): string {
 }
 
 /** The lines of mntr. */
-export function* monitorLines(facts: ServerFacts): Generator<string> {
-  yield `zk_version\t${facts.version}\n`;
-  yield `zk_server_state\t${facts.mode()}\n`;
-  const ensemble = facts.ensemble();
+export function* monitorLines(source: MetricsSource): Generator<string> {
+  yield `zk_version\t${source.version}\n`;
+  yield `zk_server_state\t${source.mode()}\n`;
+  const ensemble = source.ensemble();
   if (ensemble !== undefined) yield `zk_peer_state\t${ensemble.state} - ${ensemble.phase}\n`;
-  if (isPrometheusProvider(facts.config.metricsProvider)) {
-    for (const sample of samples(facts)) yield `zk_${sample.name}${labelText(sample)}\t${javaDouble(sample.value)}\n`;
+  if (isPrometheusProvider(source.config.metricsProvider)) {
+    for (const sample of samples(source)) yield `zk_${sample.name}${labelText(sample)}\t${javaDouble(sample.value)}\n`;
     return;
   }
-  for (const { name, value, average } of monitorEntries(facts)) {
+  for (const { name, value, average } of monitorEntries(source)) {
     yield `zk_${escapeControls(name)}\t${average ? javaAverage(value) : value}\n`;
   }
 }
@@ -135,10 +134,10 @@ function sampleOf(name: string, type: 'gauge' | 'counter', value: number, key?: 
   return { family: name, name, type, help: helpOf(name), labels: key === undefined ? [] : [['key', key]], value };
 }
 
-function* samples(facts: ServerFacts): Generator<Sample> {
-  const { metrics } = facts;
-  for (const [name, value] of gaugeValues(facts)) yield sampleOf(name, 'gauge', value);
-  const quotas = facts.quotas();
+function* samples(source: MetricsSource): Generator<Sample> {
+  const { metrics } = source;
+  for (const [name, value] of gaugeValues(source)) yield sampleOf(name, 'gauge', value);
+  const quotas = source.quotas();
   for (const [name, valueOf] of Object.entries(quotaValues)) {
     for (const quota of quotas) yield sampleOf(name, 'gauge', valueOf(quota), quota.namespace);
   }
@@ -176,10 +175,10 @@ function labelText(sample: Sample): string {
 export const prometheusContentType = 'text/plain; version=0.0.4; charset=utf-8';
 
 /** The text of /metrics. */
-export function prometheusText(facts: ServerFacts): string {
+export function prometheusText(source: MetricsSource): string {
   const lines: string[] = [];
   let family = '';
-  for (const sample of [...scalarSamples(facts), ...histogramSamples(facts)]) {
+  for (const sample of [...scalarSamples(source), ...histogramSamples(source)]) {
     if (sample.family !== family) {
       family = sample.family;
       lines.push(`# HELP ${family} ${sample.help}`, `# TYPE ${family} ${sample.type}`);
@@ -190,12 +189,12 @@ export function prometheusText(facts: ServerFacts): string {
 }
 
 /** Everything on /metrics but the histograms. */
-export const scalarSamples = (facts: ServerFacts): Sample[] => [
-  ...samples(facts),
-  ...(facts.config.metricsExportProcess ? aboutProcess(facts) : []),
+export const scalarSamples = (source: MetricsSource): Sample[] => [
+  ...samples(source),
+  ...(source.config.metricsExportProcess ? aboutProcess(source) : []),
 ];
 
-function* histogramSamples({ metrics }: ServerFacts): Generator<Sample> {
+function* histogramSamples({ metrics }: MetricsSource): Generator<Sample> {
   for (const [family, { label, meaning }] of Object.entries(table.histogramSets)) {
     const common = { family, type: 'histogram' as const, help: meaning };
     for (const [key, histogram] of metrics.histogramSets.get(family)!.entries()) {
@@ -210,7 +209,7 @@ function* histogramSamples({ metrics }: ServerFacts): Generator<Sample> {
   }
 }
 
-const aboutProcess = ({ config }: ServerFacts): Sample[] =>
+const aboutProcess = ({ config }: MetricsSource): Sample[] =>
   processSamples(config).map((sample) => ({
     ...sample,
     family: sample.name,

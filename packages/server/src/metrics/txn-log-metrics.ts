@@ -1,17 +1,17 @@
-// How the log does: what is written, how long that takes, and what is applied behind it.
+// Metrics of the transaction log: batch sizes, fsync times, and transactions applied per batch.
 
 import { counterOf, epochOf } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
 import type { Metrics } from './registry.ts';
 import type { EngineHost } from '../host/host.ts';
 
-export class LogFacts {
+export class TxnLogMetrics {
   readonly #metrics: Metrics;
   readonly #host: EngineHost;
   readonly #warningMs: () => number;
-  /** Those that took longer than the warning threshold. */
+  /** Count of fsyncs above fsync.warningthresholdms. */
   slowFsyncs = 0;
-  /** The tree when a group of transactions was durable last. */
+  /** The last applied zxid when the previous batch became durable. */
   #applied: Zxid;
 
   constructor(metrics: Metrics, host: EngineHost, warningMs: () => number) {
@@ -30,7 +30,7 @@ export class LogFacts {
     if (ms > this.#warningMs()) this.slowFsyncs++;
   }
 
-  /** So many transactions go to the log together. */
+  /** Called before a batch of `count` transactions is appended. */
   appending(count: number): void {
     const metrics = this.#metrics;
     metrics.counter('sync_processor_request_queued').add(count);
@@ -39,7 +39,7 @@ export class LogFacts {
     metrics.summary('write_commit_proc_req_queued').record(this.#host.engine.outstandingCount);
   }
 
-  /** They are durable: whatever else is decided by now is applied. */
+  /** Called when the batch is durable. */
   appended(ms: number): void {
     const metrics = this.#metrics;
     metrics.advanced('sync_processor_queue_flush_time_ms').record(Math.round(ms));

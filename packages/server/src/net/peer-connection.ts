@@ -72,7 +72,7 @@ export class PeerConnection implements PeerLink {
    * Sends the first message that `open` writes and defers the rest until `release`, because on the election port SASL
    * follows the initial message. Returns false if `open` closes the connection without sending one.
    */
-  holdAfterInitialMessage(open: () => void): boolean {
+  holdAfterGreeting(open: () => void): boolean {
     const held: (() => void)[] = (this.#held = []);
     open();
     this.#held = undefined;

@@ -133,7 +133,7 @@ export class PeerNetwork {
   #nextId = 0;
   #isClosed = false;
   /** Total connections rejected by the allowlist. */
-  rejectedByAllowlist = 0;
+  strangersRefused = 0;
 
   constructor(options: PeerNetworkOptions, events: PeerEvents) {
     this.#options = options;
@@ -208,7 +208,7 @@ export class PeerNetwork {
 
   #refuse(port: PeerPort, accepted: Socket, address: string): void {
     accepted.destroy();
-    this.rejectedByAllowlist++;
+    this.strangersRefused++;
     this.#warnRateLimited(
       port,
       `${address} is not the address of a member. If a member or a joining server connects from it, add it to quorum.allowedAddresses`,
@@ -312,7 +312,7 @@ export class PeerNetwork {
   #authenticateElection(connection: PeerConnection, reads: Reads, dial: number, login: DigestLogin): void {
     const { socket } = connection;
     // The core closes a duplicate connection immediately. Do not report that as a failed handshake.
-    if (!connection.holdAfterInitialMessage(() => this.#events.opened(connection, 'election', dial))) return;
+    if (!connection.holdAfterGreeting(() => this.#events.opened(connection, 'election', dial))) return;
     this.handshakes.run(socket, dialSasl(socket, login), (rest) => {
       connection.release();
       if (!socket.destroyed) reads.continueWith({ socket, rest });

@@ -1,5 +1,5 @@
-// The audit log: one line for each event, in Apache's form or as JSON. Lines are written at the end of the turn, and
-// synchronously, so that a slow disk slows the clients down and cannot fill the memory.
+// The audit log: one line per event, in Apache's format or as JSON. Lines are written synchronously at the end of the
+// tick, so a slow disk slows clients down instead of filling memory.
 
 import { appendFileSync, closeSync, constants, existsSync, openSync, renameSync, statSync } from 'node:fs';
 import { userInfo } from 'node:os';
@@ -12,7 +12,7 @@ import type { Config } from '../config/load.ts';
 import type { Logger } from '../logging/logger.ts';
 import { unusable } from './watched-files.ts';
 
-/** A client chooses its paths, ACLs and digest names, and must not make one request fill the log. */
+/** Limits on client-controlled text (paths, ACLs, digest names), so that one request cannot fill the log. */
 const textMax = 1024;
 const nameMax = 64;
 const itemsMax = 16;
@@ -33,30 +33,33 @@ const nodeTypes = [
   'persistent_sequential_with_ttl',
 ];
 
-const cut = (text: string, max: number): string => (text.length > max ? `${text.slice(0, max)}...` : text);
+const truncate = (text: string, max: number): string => (text.length > max ? `${text.slice(0, max)}...` : text);
 
 function listOf<T>(items: readonly T[], max: number, text: (item: T) => string): string[] {
   const shown = items.slice(0, max).map(text);
   return items.length > max ? [...shown, `and ${items.length - max} more`] : shown;
 }
 
-/** Anybody can invent a digest name. It must not look like a list of users or the subject of a certificate. */
+/** Digest user names are unverified. Sanitize them so they cannot imitate a user list or a certificate subject. */
 const nameOf = ({ scheme, id }: Acl['id']): string =>
-  scheme === 'digest' ? cut(id ?? '', nameMax).replace(/[^\p{L}\d_.@/-]/gu, '?') : cut(id ?? '', textMax);
+  scheme === 'digest' ? truncate(id ?? '', nameMax).replace(/[^\p{L}\d_.@/-]/gu, '?') : truncate(id ?? '', textMax);
 
-const identityText = (identity: Acl['id']): string => `${cut(identity.scheme ?? '', nameMax)}:${nameOf(identity)}`;
+const identityText = (identity: Acl['id']): string => `${truncate(identity.scheme ?? '', nameMax)}:${nameOf(identity)}`;
 
 const aclText = ({ id, perms: bits }: Acl): string => `${identityText(id)}:${permText(bits)}`;
 
-/** Writes each list of identities once. Invented ones cannot push the others out, and have had a line of their own. */
+/**
+ * Formats identities, cached per list. Unverified digest identities have a separate limit so that they cannot displace
+ * verified ones; each was already logged when it was added.
+ */
 function usersAs(text: (identity: Identity) => string): (event: AuditEvent) => string[] {
   const known = new WeakMap<readonly Identity[], string[]>();
   return ({ identities }) => {
     if (identities === undefined) return ['corral'];
     if (!known.has(identities)) {
-      const proven = identities.filter(({ scheme }) => scheme !== 'digest');
-      const invented = identities.filter(({ scheme }) => scheme === 'digest');
-      known.set(identities, [...listOf(proven, itemsMax, text), ...listOf(invented, digestsMax, text)]);
+      const verified = identities.filter(({ scheme }) => scheme !== 'digest');
+      const unverified = identities.filter(({ scheme }) => scheme === 'digest');
+      known.set(identities, [...listOf(verified, itemsMax, text), ...listOf(unverified, digestsMax, text)]);
     }
     return known.get(identities)!;
   };
@@ -75,7 +78,7 @@ const fieldsOf = (
   user,
   ip: address,
   operation,
-  znode: path && cut(path, textMax),
+  znode: path && truncate(path, textMax),
   znode_type: createMode === undefined ? undefined : nodeTypes[createMode],
   acl: acl && listOf(acl, itemsMax, aclText),
   result: code === undefined ? 'invoked' : code === 0 ? 'success' : 'failure',
@@ -107,7 +110,7 @@ const formats = {
     });
   },
 
-  /** For the parsers that exist: users without their schemes, an ACL only for setAcl, and no path for a failed multi. */
+  /** Matches Apache for existing parsers: users without schemes, an ACL only for setAcl, and no path for a failed multi. */
   apache(event: AuditEvent, time: string): string {
     const { identities, operation, acl } = event;
     const user = identities === undefined ? [(processUser ??= lookUpUser())] : withoutSchemes(event);
@@ -122,7 +125,7 @@ const formats = {
 
 function writeToStdout(text: string): void {
   const { stdout } = process;
-  if (stdout.writableLength > unreadBytesMax) throw new Error('nobody reads standard output');
+  if (stdout.writableLength > unreadBytesMax) throw new Error('standard output is not being read');
   stdout.write(text);
   if (stdout.errored !== null) throw stdout.errored;
 }
@@ -131,7 +134,7 @@ function writeToStdout(text: string): void {
 export interface RecentEvent extends Pick<AuditEvent, 'operation' | 'session' | 'code'> {
   readonly address: string | undefined;
   readonly zxid: number | undefined;
-  /** Counts the events since the start. */
+  /** Sequence number since startup. */
   readonly number: number;
   readonly time: number;
   readonly users: string[];
@@ -147,7 +150,7 @@ export class AuditLog {
   #buffer = '';
   #buffered = 0;
   #count = 0;
-  /** The last events, in no order. */
+  /** A ring buffer, indexed by `number % recentMax`. */
   readonly recent: RecentEvent[] = [];
   /** Events that could not be written. */
   lost = 0;
@@ -192,7 +195,7 @@ export class AuditLog {
     this.#buffered = 0;
   }
 
-  /** Opens the file by name each time, so that other tools may move it away. */
+  /** Reopens the file for each write, so that external log rotation works. */
   #write(text: string): void {
     const { auditFile: file, auditFileBytesMax, auditFilesKept } = this.#config;
     if (file === undefined) return writeToStdout(text);

@@ -16,7 +16,7 @@ export interface CertificateRequest {
   readonly name: string;
   /** Names and addresses of a server. A certificate without any is for a client. */
   readonly hosts?: readonly string[];
-  /** Ends with the authority at the latest. */
+  /** Validity period, capped at the expiry of the CA. */
   readonly days: number;
 }
 
@@ -24,7 +24,7 @@ export interface CertificateRequest {
 const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
 const dayMs = 86_400_000;
 
-/** Begins a day early, for machines whose clock is behind. */
+/** Backdated by a day to tolerate clock skew. */
 const validity = (days: number, now: number): { notBefore: Date; notAfter: Date } => ({
   notBefore: new Date(now - dayMs),
   notAfter: new Date(now + days * dayMs),
@@ -42,7 +42,7 @@ const credentialsOf = (certificate: x509.X509Certificate, { privateKey }: webcry
 /** The form that `ssl.keyStore.location` takes, in Corral and in Apache. */
 export const keyStoreOf = ({ key, cert }: Credentials): string => key + cert;
 
-/** Its name is unique, so that an old and a new authority can share a trust store. */
+/** Each CA gets a unique name, so that an old and a new one can share a trust store. */
 export async function createAuthority(days: number, now = Date.now()): Promise<Credentials> {
   const keys = await newKeys();
   const certificate = await x509.X509CertificateGenerator.createSelfSigned({
@@ -94,7 +94,7 @@ export async function issue(
       keyIdentifier,
       new x509.BasicConstraintsExtension(false, undefined, true),
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
-      // Members call each other, so a server is a client too.
+      // Members connect to each other, so a server certificate needs clientAuth too.
       new x509.ExtendedKeyUsageExtension(names.length > 0 ? [serverAuth, clientAuth] : [clientAuth]),
       ...(names.length > 0 ? [new x509.SubjectAlternativeNameExtension(names)] : []),
     ],
@@ -102,7 +102,7 @@ export async function issue(
   return credentialsOf(certificate, keys);
 }
 
-/** A revocation list with these certificates and those of the list `before`. It lasts as long as the authority. */
+/** Creates a CRL with `certs` and the entries of the CRL `before`. It expires with the CA. */
 export async function revocationList(
   authority: Credentials,
   certs: readonly string[],
@@ -128,11 +128,11 @@ export async function revocationList(
   return `${x509.PemConverter.encode(list.rawData, 'X509 CRL')}\n`;
 }
 
-/** Whether a list in PEM names a certificate. Serial numbers are random, so those of other authorities do not match. */
+/** Matches by serial number. Serials are random, so certificates of other CAs do not collide. */
 export const isRevoked = (list: string, cert: string): boolean =>
   new x509.X509Crl(list).findRevoked(new x509.X509Certificate(cert)) !== null;
 
-/** For a server on this machine. The key of its authority `ca` is thrown away. */
+/** A localhost certificate from a new CA, whose key is discarded. */
 export async function localCredentials(): Promise<Credentials & { readonly ca: string }> {
   const authority = await createAuthority(365);
   const request = { name: 'localhost', hosts: ['localhost', '127.0.0.1', '::1'], days: 365 };

@@ -11,7 +11,7 @@ export interface LoginModule {
 
 export type Jaas = ReadonlyMap<string, readonly LoginModule[]>;
 
-/** In Java's tokenizer a single slash begins a comment too. The end of the file closes a comment, and that of a line a string. */
+/** As in Java's tokenizer, a single slash starts a comment too, EOF closes a comment, and a newline closes a string. */
 const blank = /\s+|\/(?!\*).*|\/\*[^]*?(?:\*\/|$)/y;
 const wordOrText = /[\w\u00a1-\uffff$.*-]+|"(?:[^"\\\r\n]|\\.)*["\r\n]/y;
 const escapes: Readonly<Record<string, string>> = { a: '\x07', b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' };

@@ -11,7 +11,10 @@ import { clientOptionsOf } from './tls-context.ts';
 
 const secureKey = 'zookeeper.client.secure';
 
-/** TLS options from the text of a properties file; undefined if it asks for no TLS. Throws ConfigError if in doubt. */
+/**
+ * TLS options from a properties file; undefined if it does not enable TLS. Throws ConfigError if it is invalid or
+ * ambiguous.
+ */
 export function javaClientTls(text: string): ConnectionOptions | undefined {
   const properties = propertiesOf(text);
   if (!isSecure(properties)) return undefined;

@@ -13,7 +13,7 @@ interface Needs {
 const isValidAt = (now: number, { validFrom, validTo }: X509Certificate): boolean =>
   Date.parse(validFrom) <= now && Date.parse(validTo) > now;
 
-/** The position of the first link that one of these has issued, or -1. */
+/** Index of the first certificate in the chain that a trust anchor has issued, or -1. */
 const anchorIn = (chain: KeyPair['chain'], anchors: readonly X509Certificate[]): number =>
   chain.findIndex((link) => anchors.some((issuer) => link.checkIssued(issuer) && link.verify(issuer.publicKey)));
 
@@ -26,9 +26,9 @@ function fits(suite: string, { publicKey: { asymmetricKeyType = 'rsa' } }: X509C
 const fitsAny = (suites: readonly string[], certificate: X509Certificate): boolean =>
   suites.some((suite) => fits(suite, certificate));
 
-/** Each wish, the most important first, narrows the choice unless no key meets it. */
+/** Applies the preferences in order, skipping any that no remaining key satisfies. */
 export function chooseKey(pairs: readonly KeyPair[], { purpose, trusted, suites, now }: Needs): KeyPair {
-  const wishes: ((pair: KeyPair) => boolean)[] = [
+  const preferences: ((pair: KeyPair) => boolean)[] = [
     ({ chain }) => purpose(chain[0]),
     ({ chain }) => suites === undefined || fitsAny(suites, chain[0]),
     ({ chain }) => isValidAt(now, chain[0]),
@@ -36,11 +36,11 @@ export function chooseKey(pairs: readonly KeyPair[], { purpose, trusted, suites,
     ({ chain }) => !chain[0].ca,
     ({ chain }) => chain[0].subject !== chain[0].issuer,
   ];
-  const [best] = wishes.reduce((left, wish) => (left.some(wish) ? left.filter(wish) : left), pairs);
+  const [best] = preferences.reduce((left, prefers) => (left.some(prefers) ? left.filter(prefers) : left), pairs);
   return trimChain(best, trusted, now);
 }
 
-/** `chain` ends where a trusted issuer takes over. Later links are still sent while valid, for peers with other roots. */
+/** Trims `chain` at the first trusted issuer. `pem` keeps later certificates while valid, for peers with other roots. */
 function trimChain({ pem, chain }: KeyPair, trusted: readonly X509Certificate[], now: number): KeyPair {
   const last = anchorIn(
     chain,

@@ -1,4 +1,4 @@
-// Why the other members would refuse the certificates of this one. The checks themselves are in net/tls.ts.
+// Predicts why other members would reject this server's certificates. The actual checks are in net/tls.ts.
 
 import type { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
@@ -13,7 +13,7 @@ const unnamedHosts = (own: Member | undefined, certificate: X509Certificate): st
     .map(({ host }) => host)
     .filter((host) => !['0.0.0.0', '::'].includes(host) && !namesHost(certificate, host));
 
-/** The names whose addresses decide whether a certificate is for its member. */
+/** The names to resolve when server.N has an address and the certificate a name, or the reverse. */
 export const namesToLookUp = (own: Member | undefined, certificate: X509Certificate): string[] =>
   unnamedHosts(own, certificate).flatMap((host) => {
     if (isIP(host) !== 0) return namesOf(certificate);
@@ -28,7 +28,7 @@ function matchesByAddress(certificate: X509Certificate, host: string): boolean {
     .some((address) => address === host || [address, host].every(isLoopback));
 }
 
-/** Goes by the last lookups. `dials` is false while a member only accepts TLS. */
+/** Uses cached DNS results. `dials` is false if the member accepts TLS but still connects in plaintext. */
 export function certificateProblems(
   own: Member | undefined,
   tls: Tls,

@@ -1,4 +1,4 @@
-// The keys, certificates and users of one server: read before it starts, and kept up to date while it runs.
+// Holds the keys, certificates and users of a server. They are loaded at startup and reloaded when their files change.
 
 import { systemNames } from '@corral/protocol';
 import type { Member, SaslAcceptor } from '@corral/protocol';
@@ -14,7 +14,7 @@ import { describeExpiry, loadTlsContext, skippedProtocols, storeNames } from './
 import type { Expiry, Tls, TlsContext } from './tls-context.ts';
 import { clientAcceptor, loadClientUsers, loadMemberLogins } from './users.ts';
 import type { MemberLogins } from './users.ts';
-import { Watched } from './watched-files.ts';
+import { WatchedFiles } from './watched-files.ts';
 import { subjectOf } from './x509.ts';
 
 const pollMs = 500;
@@ -22,7 +22,7 @@ const dayMs = 86_400_000;
 
 export const daysUntil = (at: number, now: number): number => Math.floor((at - now) / dayMs);
 
-type Place = Pick<LoadedConfig, 'config' | 'ensemble'>;
+type SecurityConfig = Pick<LoadedConfig, 'config' | 'ensemble'>;
 
 export class Security {
   readonly clientTls: Tls | undefined;
@@ -33,15 +33,15 @@ export class Security {
   /** The names of the users that clients can log in as by SASL. */
   readonly userNames: () => Iterable<string>;
   readonly memberLogins: (() => MemberLogins) | undefined;
-  readonly #place: Place;
-  readonly #watched: Pick<Watched<unknown>, 'poll' | 'problem'>[] = [];
-  readonly #contexts = new Map<TlsSettings['prefix'], Watched<TlsContext>>();
+  readonly #loaded: SecurityConfig;
+  readonly #watched: Pick<WatchedFiles<unknown>, 'poll' | 'problem'>[] = [];
+  readonly #contexts = new Map<TlsSettings['prefix'], WatchedFiles<TlsContext>>();
 
   /** Throws ConfigError when a file cannot be used. */
-  constructor(place: Place) {
-    const { config, ensemble } = place;
+  constructor(loaded: SecurityConfig) {
+    const { config, ensemble } = loaded;
     const hasPeerTls = ensemble !== undefined && hasMemberTls(config);
-    this.#place = place;
+    this.#loaded = loaded;
     if (hasClientTls(config)) this.clientTls = this.#tls(tlsSettingsOf(config, 'ssl'), config.certReload);
     if (hasPeerTls || hasAdminTls(config)) {
       const tls = this.#tls(tlsSettingsOf(config, 'ssl.quorum'), config.quorumCertReload);
@@ -58,8 +58,8 @@ export class Security {
     }
   }
 
-  #watch<T>(what: string, files: readonly (string | undefined)[], load: (previous?: T) => T): Watched<T> {
-    const watched = new Watched(what, files, load);
+  #watch<T>(what: string, files: readonly (string | undefined)[], load: (previous?: T) => T): WatchedFiles<T> {
+    const watched = new WatchedFiles(what, files, load);
     if (files.some((file) => file !== undefined)) this.#watched.push(watched);
     return watched;
   }
@@ -85,7 +85,7 @@ export class Security {
     };
   }
 
-  /** Follows the files, and logs the warnings now and once a day. Returns the function that ends it. */
+  /** Polls the files, and logs the warnings now and once a day. Returns a function that stops both. */
   start(logger: Logger): () => void {
     const warn = (): void => this.warnings().forEach((warning) => logger.warn({}, warning));
     const poll = (): void => this.#watched.forEach((watched) => watched.poll(logger, performance.now()));
@@ -99,23 +99,23 @@ export class Security {
     return [...this.#contexts.values()].flatMap(({ value }) => value.expiries);
   }
 
-  /** Until the first certificate or revocation list expires; undefined without TLS. */
+  /** Days until the first certificate or CRL expires; undefined without TLS. */
   daysLeft(now = Date.now()): number | undefined {
     return this.#contexts.size === 0 ? undefined : daysUntil(Math.min(...this.#expiries.map(({ at }) => at)), now);
   }
 
   /** Members do not authenticate, and not all of them are on this machine. */
   get isOpenEnsemble(): boolean {
-    const { config, ensemble } = this.#place;
+    const { config, ensemble } = this.#loaded;
     if (ensemble === undefined || authenticatesMembers(config)) return false;
     const addresses = [...ensemble.config.members.values()].flatMap((member) => member.addresses);
     return config.quorumListenOnAllIps || addresses.some(({ host }) => host !== 'localhost' && !isLoopback(host));
   }
 
-  /** Among the warnings too. With any of these, this member cannot join the others. */
+  /** The subset of `warnings` that prevents this member from joining the ensemble. */
   joinProblems(now = Date.now()): string[] {
     if (this.memberTls === undefined) return [];
-    const { sslQuorum } = this.#place.config;
+    const { sslQuorum } = this.#loaded.config;
     const context = this.#contexts.get('ssl.quorum')!.value;
     const expired = context.expiries.filter(({ at }) => sslQuorum && at <= now);
     return [
@@ -125,7 +125,7 @@ export class Security {
   }
 
   get #member(): Member | undefined {
-    const { ensemble } = this.#place;
+    const { ensemble } = this.#loaded;
     return ensemble?.config.members.get(ensemble.sid);
   }
 
@@ -153,7 +153,7 @@ export class Security {
         const expired = trusted.map(subjectOf).filter((subject) => !valid.has(subject));
         const cases = [
           'a certificate signed with SHA-1',
-          ...(this.#place.config[`${prefix}.cipherSuites`] === undefined ? ['only CBC cipher suites'] : []),
+          ...(this.#loaded.config[`${prefix}.cipherSuites`] === undefined ? ['only CBC cipher suites'] : []),
           ...(expired.length === 0
             ? []
             : [`a certificate that is trusted only through the expired ${expired.join('; ')}`]),
@@ -163,15 +163,15 @@ export class Security {
     );
   }
 
-  /** Matters that an operator should attend to, although the server runs. */
+  /** Security problems that do not prevent startup but need an operator's attention. */
   warnings(now = Date.now()): string[] {
     const expiring = this.#expiries
       .filter(({ at }) => daysUntil(at, now) < warningDays)
       .map((expiry) => describeExpiry(expiry, now));
     const problems = this.#watched.flatMap(({ problem }) => problem ?? []);
     for (const prefix of this.#contexts.keys())
-      problems.push(...skippedProtocols(tlsSettingsOf(this.#place.config, prefix)));
-    const { sessionPasswords, superDigest } = this.#place.config;
+      problems.push(...skippedProtocols(tlsSettingsOf(this.#loaded.config, prefix)));
+    const { sessionPasswords, superDigest } = this.#loaded.config;
     if (superDigest !== undefined && !/^[^:]*:[A-Za-z\d+/]{20,}={0,2}$/.test(superDigest.reveal()))
       problems.push('superDigest matches no password: set it to the output of corral acl hash, without "digest:"');
     if (sessionPasswords !== 'keyed')
@@ -184,7 +184,7 @@ export class Security {
 }
 
 const openEnsemble =
-  'members do not have to authenticate: anybody who gets through to the quorum and election ports can read and change ' +
+  'members do not have to authenticate: any host that can reach the quorum and election ports can read and change ' +
   'all data. Use sslQuorum=true without portUnification; see docs/guide/secure.md';
 
 const authenticatesMembers = (config: Config): boolean =>

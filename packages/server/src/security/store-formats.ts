@@ -15,7 +15,7 @@ export interface Store {
   readonly certificates: readonly X509Certificate[];
   /** Those that keytool lists as trustedCertEntry. */
   readonly trusted: readonly X509Certificate[];
-  /** Each is decrypted on demand: a trust store needs none, and a key may have a password of its own. */
+  /** Decrypted on demand, because a trust store needs no keys and each key may have a different password. */
   readonly keys: readonly (() => KeyObject)[];
 }
 
@@ -30,12 +30,12 @@ function withPassword<T>(decrypt: () => T): T {
   }
 }
 
-/** The blocks whose label ends with these words, also one that is cut off: it must fail and not be skipped. */
+/** The PEM blocks whose label ends with `label`. Truncated blocks are included, so that they cause an error. */
 export function pemBlocks(text: string, label: string): string[] {
   const begin = new RegExp(`^-----BEGIN [A-Z\\d ]*${label}-----`);
   const unindented = splitLines(text)
     .map((line) => line.trim())
-    // OpenSSL takes a blank line for the end of headers.
+    // OpenSSL treats a blank line as the end of the headers.
     .filter((line, at, all) => line !== '' || all[at - 1]?.startsWith('DEK-Info:'))
     .join('\n');
   return unindented.split(/(?=-----BEGIN )/).filter((block) => begin.test(block));
@@ -53,7 +53,7 @@ export const readPem = (text: string, passphrase: string): Store => ({
 function decryptedPem(key: string, passphrase: string): KeyObject {
   if (key.startsWith('-----BEGIN ENCRYPTED')) {
     const info = parse(Buffer.from(key.split('-----')[2], 'base64').toString('latin1'));
-    // OpenSSL 3 has dropped these, of which the first was once its default.
+    // OpenSSL 3 no longer supports these ciphers, although MD5 with DES was once its default.
     if (oidOf(child(info, 0)) === md5AndDes || isType(child(info, 0), 'pbewithSHAAnd40BitRC2-CBC'))
       return shroudedKey(info, passphrase);
   }
@@ -66,7 +66,7 @@ const trustedKeyUsage = '2.16.840.1.113894.746875.1.1';
 // node-forge represents bytes as Latin-1 strings.
 type Node = Forge.asn1.Asn1;
 const parse = (bytes: string): Node => forge().asn1.fromDer(bytes);
-/** Java ignores what follows, such as a newline that a template has added. The declarations lack the option. */
+/** Ignores trailing bytes as Java does, such as a newline added by a template. The type declarations lack the option. */
 const parseStart = (bytes: string): Node => forge().asn1.fromDer(bytes, { parseAllBytes: false } as unknown as boolean);
 const octets = ({ value }: Node): string => (typeof value === 'string' ? value : value.map(octets).join(''));
 const bufferOf = (bytes: string): Buffer => Buffer.from(bytes, 'latin1');
@@ -119,7 +119,7 @@ function jksKey(info: Buffer, password: string): KeyObject {
 /** RFC 7292. Secret keys and other bags are skipped. */
 export function readPkcs12(bytes: Buffer, password: string): Store {
   const pfx = parseStart(bytes.toString('latin1'));
-  if (child(pfx, 0).value !== '\x03') throw new Error('it is DER, but not PKCS12; convert it to PEM');
+  if (child(pfx, 0).value !== '\x03') throw new Error('the file is DER, but not PKCS12; convert it to PEM');
   const content = octets(child(pfx, 1, 1));
   if (pfx.value.length > 2) verifyMac(child(pfx, 2), content, password);
   const bags = (parse(content).value as Node[]).flatMap((safe) => {
@@ -156,7 +156,7 @@ function iterationsOf(node: Node): number {
   return iterations;
 }
 
-/** A hash of Node's in the form of node-forge, which lacks some. */
+/** Adapts a Node hash to the interface of node-forge, which lacks some algorithms. */
 function digestOf(name: string): Forge.md.MessageDigest {
   let hash = createHash(name);
   const digest = {

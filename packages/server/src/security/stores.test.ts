@@ -86,5 +86,5 @@ it.each([
 it('another format is not blamed on the password', async () => {
   const file = join(dir, 'der');
   writeFileSync(file, new X509Certificate(await issued('zk', 1)).raw);
-  expect(() => readKeyPair({ file })).toThrow('unsupported format (it is DER, but not PKCS12');
+  expect(() => readKeyPair({ file })).toThrow('unsupported format (the file is DER, but not PKCS12');
 });

@@ -12,7 +12,6 @@ export interface StoreFile {
 }
 
 export interface KeyPair {
-  /** Key and chain as the options of TLS take them. */
   readonly pem: { readonly key: string | Buffer; readonly cert: string };
   /** The certificate of the key, then its issuers. */
   readonly chain: readonly X509Certificate[];
@@ -26,18 +25,18 @@ const conversion =
 /** All certificates of a file. Throws ConfigError when it has none or cannot be read. */
 export const readCertificates = (store: StoreFile): readonly X509Certificate[] => open(store).certificates;
 
-/** As in Java, the chain of a key is not trusted. A file without trusted entries is a plain list. Throws ConfigError. */
+/** As in Java, a key's own chain is not trusted. Without trusted entries, all certificates are. Throws ConfigError. */
 export function readTrusted(store: StoreFile): readonly X509Certificate[] {
   const { trusted, certificates } = open(store);
   return trusted.length > 0 ? trusted : certificates;
 }
 
-/** The key whose certificate lasts longest. Throws ConfigError. */
+/** The key whose certificate expires last. Throws ConfigError. */
 export function readKeyPair(store: StoreFile): KeyPair {
   return readKeyPairs(store)[0];
 }
 
-/** At least one, in that order. */
+/** Never empty. Sorted by latest expiry, with certificates that are not yet valid last. */
 export function readKeyPairs(store: StoreFile): KeyPair[] {
   const { certificates, keys: readKeys } = open(store);
   const keys = decoded(store, () => readableKeys(readKeys));

@@ -1,4 +1,4 @@
-// From the settings below one prefix, and their files, to a context for handshakes.
+// Builds a TLS context from the `ssl.*` or `ssl.quorum.*` settings and their files.
 
 import { constants } from 'node:crypto';
 import type { X509Certificate } from 'node:crypto';
@@ -12,7 +12,7 @@ import { pemBlocks } from './store-formats.ts';
 import { readKeyPairs, readTrusted } from './stores.ts';
 import type { KeyPair, StoreFile } from './stores.ts';
 import { readSecurityFile, readSecurityText, unusable } from './watched-files.ts';
-import { canDial, canServe, isListOf, nextUpdateOf, subjectOf } from './x509.ts';
+import { canDial, canServe, isCrlOf, nextUpdateOf, subjectOf } from './x509.ts';
 
 export interface Expiry {
   readonly what: string;
@@ -26,9 +26,9 @@ export interface TlsContext {
   readonly certificate: X509Certificate;
   /** For connections to other members. A key store may hold a separate key for them. */
   readonly dialing: Pick<TlsContext, 'secureContext' | 'certificate'>;
-  /** Those that callers are checked against. */
+  /** The trust anchors for incoming connections. */
   readonly trusted: readonly X509Certificate[];
-  /** Everything without which handshakes fail. */
+  /** The certificates and CRLs whose expiry would break handshakes. */
   readonly expiries: readonly Expiry[];
 }
 
@@ -42,19 +42,19 @@ export const describeExpiry = ({ what, at }: Expiry, now: number): string =>
   `${what} ${at > now ? 'expires' : 'expired'} at ${new Date(at).toISOString()}; renew it`;
 
 /**
- * Throws ConfigError when a file cannot be used. An expired certificate does not stop a start, because Java clients that
- * have it in their trust store accept it. It never replaces one of the `previous` context.
+ * Throws ConfigError if a file is unusable. An expired certificate is allowed at startup, because Java clients accept
+ * it if it is in their trust store, but a reload never replaces a certificate with an expired one.
  */
 export function loadTlsContext(settings: TlsSettings, now: number, previous?: TlsContext): TlsContext {
   const { serving, dialing } = rolesOf(settings, now);
   const { chain, trusted } = serving;
   const roles = settings.prefix === 'ssl.quorum' ? [serving, dialing()] : [serving];
-  const lists = settings.crlFile === undefined ? [] : readLists(settings.crlFile, trusted);
-  const expiries = [...roles.flatMap((role) => role.expiries), ...lists];
+  const crls = settings.crlFile === undefined ? [] : readCrls(settings.crlFile, trusted);
+  const expiries = [...roles.flatMap((role) => role.expiries), ...crls];
   const added = expiries.filter(({ what, at }) =>
     previous?.expiries.every((old) => old.what !== what || old.at !== at),
   );
-  const expired = [...lists, ...added].find(({ at }) => at <= now);
+  const expired = [...crls, ...added].find(({ at }) => at <= now);
   if (expired !== undefined) throw unusable(expired.what, `expired at ${new Date(expired.at).toISOString()}; renew it`);
   if (Date.parse(chain[0].validFrom) > now)
     throw unusable(expiries[0].what, `not valid before ${chain[0].validFrom}; check the clock`);
@@ -67,7 +67,7 @@ export function loadTlsContext(settings: TlsSettings, now: number, previous?: Tl
     ...protocolsOf(settings),
     ...serving.pem,
     ca: trusted.map(String),
-    crl: lists.map(({ pem }) => pem),
+    crl: crls.map(({ pem }) => pem),
     // Java trusts any certificate of the store, not only roots.
     allowPartialTrustChain: true,
     honorCipherOrder: true,
@@ -89,7 +89,7 @@ export function loadTlsContext(settings: TlsSettings, now: number, previous?: Tl
 
 type Role = KeyPair & Pick<TlsContext, 'trusted' | 'expiries'>;
 
-/** The key and the trust for incoming and for outgoing connections. Opening a store is slow, so the two share them. */
+/** Keys and trust anchors for incoming and outgoing connections. Opening a store is slow, so both share the result. */
 function rolesOf(settings: TlsSettings, now: number): { serving: Role; dialing: () => Role } {
   const keysIn = (store: StoreFile | undefined) => store && { store, pairs: readKeyPairs(store) };
   const trustIn = (store: StoreFile | undefined) => store && { store, trusted: readTrusted(store) };
@@ -116,15 +116,15 @@ function dialingKey(settings: TlsSettings, trusted: readonly X509Certificate[] =
 }
 
 /**
- * Key and certificates of the server's own TLS port, with which a tool beside it can call that port. With those that it
- * is `serving` with, it answers `srvr` even if it would refuse them from a client. Throws ConfigError.
+ * The server's own key and certificates, for a local tool that connects to its TLS port. The `serving` credentials can
+ * always send `srvr`, even if they are not valid for a client. Throws ConfigError.
  */
 export const ownCredentials = (config: Config, role?: 'serving'): KeyPair['pem'] => {
   const settings = tlsSettingsOf(config, 'ssl');
   return role === 'serving' ? rolesOf(settings, Date.now()).serving.pem : dialingKey(settings)!;
 };
 
-/** The same settings for a client, which skips the versions and suites that it lacks. Throws ConfigError. */
+/** TLS options for a client. Unavailable versions and suites are skipped. Throws ConfigError. */
 export function clientOptionsOf(settings: TlsSettings): ConnectionOptions {
   const trustStore = storeOf(settings, 'trustStore');
   const trusted = trustStore && readTrusted(trustStore);
@@ -134,7 +134,7 @@ export function clientOptionsOf(settings: TlsSettings): ConnectionOptions {
     ...(settings.cipherSuites && { ciphers }),
     ...dialingKey(settings, trusted),
     ...(trusted && { ca: trusted.map(String), allowPartialTrustChain: true }),
-    ...(settings.crlFile !== undefined && { crl: readLists(settings.crlFile, trusted ?? []).map(({ pem }) => pem) }),
+    ...(settings.crlFile !== undefined && { crl: readCrls(settings.crlFile, trusted ?? []).map(({ pem }) => pem) }),
     ...(!settings.verifiesHosts && { checkServerIdentity: () => undefined }),
   };
 }
@@ -157,23 +157,23 @@ const expiryOf = (certificate: X509Certificate, { file }: StoreFile): Expiry => 
   at: Date.parse(certificate.validTo),
 });
 
-/** Trust stores collect old authorities. Only the server's own one matters, or else the one that lasts longest. */
+/** The CA whose expiry to monitor: the server's issuer, or else the last to expire. Trust stores often keep expired CAs. */
 function neededOf(trusted: readonly X509Certificate[], chain: readonly X509Certificate[]): X509Certificate[] {
   const own = trusted.filter((issuer) => chain.some((link) => link.checkIssued(issuer)));
   return (own.length > 0 ? own : trusted).toSorted((a, b) => Date.parse(b.validTo) - Date.parse(a.validTo)).slice(0, 1);
 }
 
-type List = Expiry & { readonly der: Buffer; readonly pem: string };
+type Crl = Expiry & { readonly der: Buffer; readonly pem: string };
 
-/** Without a list of its authority every certificate is refused, so the wrong file would lock everybody out. */
-function readLists(file: string, trusted: readonly X509Certificate[]): List[] {
-  const lists = parseLists(file);
-  if (trusted.length > 0 && !lists.some(({ der }) => trusted.some((authority) => isListOf(der, authority))))
+/** OpenSSL rejects every certificate whose CA has no CRL, so an unrelated file would lock out all clients. */
+function readCrls(file: string, trusted: readonly X509Certificate[]): Crl[] {
+  const crls = parseCrls(file);
+  if (trusted.length > 0 && !crls.some(({ der }) => trusted.some((authority) => isCrlOf(der, authority))))
     throw unusable(file, 'has no revocation list of an authority in the trust store');
-  return lists;
+  return crls;
 }
 
-function parseLists(file: string): List[] {
+function parseCrls(file: string): Crl[] {
   const bytes = readSecurityFile(file);
   const blocks = pemBlocks(readSecurityText(file, 'mark', bytes), 'X509 CRL').map((block) =>
     Buffer.from(block.split('-----')[2], 'base64'),

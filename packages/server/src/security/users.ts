@@ -1,4 +1,4 @@
-// The users of SASL DIGEST-MD5: those of clients, from a JAAS file or a users file, and those of members.
+// Loads the SASL DIGEST-MD5 users of clients and of members.
 
 import { randomBytes } from 'node:crypto';
 import { digestAcceptor, digestSecret, saslServices } from '@corral/protocol';
@@ -16,7 +16,7 @@ export type Users = ReadonlyMap<string, Uint8Array>;
 
 export interface MemberLogins {
   readonly users: Users;
-  /** With which this member calls the others, if it authenticates. */
+  /** This member's login for outgoing connections; undefined if it does not authenticate. */
   readonly own: DigestLogin | undefined;
   readonly isRequired: boolean;
 }
@@ -30,7 +30,7 @@ export const newNonce = (): string => randomBytes(24).toString('base64');
 export const acceptorFor = (service: SaslService, users: () => Users | undefined): SaslAcceptor =>
   digestAcceptor(service, (name) => users()?.get(name), newNonce());
 
-/** Begins the SASL exchange of a client; undefined without users. Throws ConfigError when there have to be some. */
+/** A factory for client SASL exchanges; undefined without users. Throws ConfigError if SASL is required but has no users. */
 export function clientAcceptor(config: Config, users: () => Users | undefined): (() => SaslAcceptor) | undefined {
   if (users() !== undefined) return () => acceptorFor(saslServices.clients, users);
   if (requiredSchemes(config).join() !== 'sasl') return undefined;
@@ -100,7 +100,7 @@ function sectionOf({ jaasFile: file = '', jaasProperties }: Config, section: str
   if (garbled !== undefined) throw unusable(file, `${garbled[0]} in the section ${section} ${notUtf8}`);
   const expanded = entries?.map(([option, value]) => {
     const text = expand(value, jaasProperties);
-    // Taken literally, it would be a password that anybody can guess.
+    // The literal placeholder would be an easily guessed password.
     if (text === undefined)
       throw unusable(file, `${option} in the section ${section}: \${...} names a property that no -D sets`);
     return [option, text] as const;
@@ -133,7 +133,7 @@ export function readUsersFile(file: string): Users {
     if (isGarbled(line)) throw unusable(where, notUtf8);
     if (lineRealm !== realm)
       throw unusable(where, `expected user:${realm}:<32 hex digits>, as \`corral users add\` writes it`);
-    if (users.has(name)) throw unusable(where, 'this user has a line already');
+    if (users.has(name)) throw unusable(where, 'duplicate user');
     users.set(name, Buffer.from(secret, 'hex'));
   }
   return users;

@@ -6,7 +6,7 @@ import type { Logger } from '../logging/logger.ts';
 import { EncodingError, decodeText } from '../text.ts';
 import type { InvalidText } from '../text.ts';
 
-/** A file that was refused may become valid with time alone, and the operator needs a reminder. */
+/** Retries a rejected file: a certificate may become valid with time, and the repeated error reminds the operator. */
 const retryMs = 60_000;
 const fileBytesMax = 64 << 20;
 
@@ -17,7 +17,7 @@ export const unusable = (where: string, problem: string): ConfigError => new Con
 export function readSecurityFile(file: string): Buffer {
   try {
     const stat = statSync(file);
-    // Reading a pipe would stop the server for good.
+    // Reading a pipe could block the server forever.
     if (stat.isFile() && stat.size <= fileBytesMax) return readFileSync(file);
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
@@ -36,10 +36,10 @@ export function readSecurityText(file: string, invalid: InvalidText, bytes = rea
   }
 }
 
-/** The last good value of some files. They are polled, because events miss the swapped links of a Kubernetes secret. */
-export class Watched<T> {
+/** The last valid content of a set of files. Polls, because file events miss the symlink swap of a Kubernetes secret. */
+export class WatchedFiles<T> {
   value: T;
-  /** Why the present files are not in use. */
+  /** Defined while the current files are rejected and `value` comes from older ones. */
   problem: string | undefined;
   readonly #what: string;
   readonly #files: readonly string[];
@@ -57,7 +57,7 @@ export class Watched<T> {
     this.value = load();
   }
 
-  /** Loads files that have changed and then stayed the same since the last call, so that none is half written. */
+  /** Reloads only after a change has been stable for one poll, to avoid half-written files. */
   poll(logger: Logger, now: number): void {
     const before = this.#seen;
     this.#seen = this.#versions();
@@ -85,6 +85,6 @@ function versionOf(file: string): string {
     const { ino, size, ctimeMs } = statSync(file);
     return `${ino} ${size} ${ctimeMs}`;
   } catch {
-    return 'missing'; // loading it tells why
+    return 'missing'; // `load` reports the cause
   }
 }

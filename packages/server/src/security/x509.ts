@@ -1,4 +1,4 @@
-// Facts in certificates and revocation lists that Node does not give in the form needed here.
+// Reads certificate and CRL fields that Node does not expose in the required form.
 
 import type { X509Certificate } from 'node:crypto';
 import { createRequire } from 'node:module';
@@ -63,7 +63,7 @@ function textOf(node: Node): string | undefined {
   return [tags.printable, tags.teletex, tags.ia5, tags.bmp].includes(tagOf(node)) ? node.value : undefined;
 }
 
-/** When a revocation list runs out, in milliseconds since 1970. */
+/** The expiry of a CRL, in epoch milliseconds. */
 export function nextUpdateOf(crl: Buffer): number {
   const asn1 = library();
   const next = fieldsOf(crl)
@@ -75,7 +75,7 @@ export function nextUpdateOf(crl: Buffer): number {
 }
 
 /** Whether a revocation list names the subject of this certificate as its issuer. */
-export function isListOf(crl: Buffer, { raw }: X509Certificate): boolean {
+export function isCrlOf(crl: Buffer, { raw }: X509Certificate): boolean {
   const nameIn = (der: Buffer, at: number): string =>
     library()
       .toDer(fieldsOf(der).filter((field) => tagOf(field) === tags.sequence)[at])
@@ -90,11 +90,11 @@ const serverAuth = '1.3.6.1.5.5.7.3.1';
 const clientAuth = '1.3.6.1.5.5.7.3.2';
 const anyPurpose = '2.5.29.37.0';
 
-/** Whether clients accept it from a server. */
+/** Whether the extended key usage allows server authentication. */
 export const canServe = ({ keyUsage = [serverAuth] }: Fields): boolean =>
   keyUsage.includes(serverAuth) || keyUsage.includes(anyPurpose);
 
-/** Whether servers accept it from a client. */
+/** Whether the extended key usage allows client authentication. */
 export const canDial = ({ keyUsage = [clientAuth] }: Fields): boolean =>
   keyUsage.includes(clientAuth) || keyUsage.includes(anyPurpose);
 
@@ -102,7 +102,7 @@ export const canDial = ({ keyUsage = [clientAuth] }: Fields): boolean =>
 export const lacksPurpose = ({ keyUsage }: Fields, purpose: 'serverAuth' | 'clientAuth'): boolean =>
   keyUsage?.includes({ serverAuth, clientAuth }[purpose]) === false;
 
-/** Old certificates of servers name their host so. In one that is for clients only, the common name is a person or a program. */
+/** Legacy server certificates have their host in the CN. In a client-only certificate, the CN is a user instead. */
 const isNamedBySubject = ({ subjectAltName = '', keyUsage = [serverAuth] }: Fields): boolean =>
   !/(^|, )(DNS|IP Address):/.test(subjectAltName) && keyUsage.includes(serverAuth);
 
@@ -142,7 +142,7 @@ function matchesName(pattern: string, host: string): boolean {
   return host.startsWith(prefix) && rest.endsWith(suffix) && !rest.slice(0, rest.length - suffix.length).includes('.');
 }
 
-/** The identities of a client that has shown a certificate with this subject. An empty subject names nobody. */
+/** The identities of a client with this certificate subject; none if it is empty. */
 export function identitiesOf(subject: string | undefined, superUser: string | undefined): Identity[] {
   if (subject === undefined || subject === '') return [];
   return [{ scheme: 'x509', id: subject }, ...(subject === superUser ? [superIdentity] : [])];

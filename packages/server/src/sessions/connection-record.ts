@@ -1,5 +1,4 @@
-// One connection of a session to this server, and what was heard on it. A request costs a few stores of numbers here.
-// All times are on the monotonic clock.
+// Activity statistics of one connection of a session. A request only updates a few numbers. All times are monotonic.
 
 import type { Visit } from '@corral/api';
 import { shownIdentity } from '@corral/core';
@@ -7,11 +6,11 @@ import type { Connection, Identity, Moment, ReplicaOptions } from '@corral/core'
 import { opcodes } from '@corral/protocol';
 import type { Outages } from './outages.ts';
 
-/** A client chooses its identities, and must not choose how much memory their record takes. */
+/** Clients control their identities, so limit the memory they take. */
 const identitiesMax = 4;
 const nameMax = 128;
 
-export class OwnVisit {
+export class ConnectionRecord {
   /** Undefined once the connection has ended: its buffers must not outlive it. */
   connection: Connection | undefined;
   readonly address: string;
@@ -20,7 +19,7 @@ export class OwnVisit {
   #closedBy: Visit['closedBy'] = null;
   #requests = 0;
   #heartbeats = 0;
-  /** A number from the start: V8 allocates for every fraction that is stored in a field that once was undefined. */
+  /** Initialized to a number, because V8 boxes every fraction stored in a field that was once undefined. */
   #lastHeardAt = 0;
   #clientSilenceMs = 0;
   #clientSilenceEndedAt = 0;
@@ -28,7 +27,7 @@ export class OwnVisit {
   #queueWaitMs = 0;
   #unansweredMs = 0;
   #names: string[] = [];
-  /** The list that `#names` was made of. A connection replaces its list and never changes it. */
+  /** Cache key of `#names`. A connection replaces its identity list instead of mutating it. */
   #named: readonly Identity[] | undefined;
   readonly #outages: Outages;
   readonly #digest: ReplicaOptions['digest'];
@@ -47,14 +46,14 @@ export class OwnVisit {
     this.#digest = digest;
   }
 
-  /** Pipelined requests are heard at the same moment, and the first of them has measured all there is to measure. */
+  /** Pipelined requests share a timestamp, so only the first of them updates the idle times. */
   heard(opcode: number, clock: Pick<Moment, 'now'>, times: number): void {
     if (opcode === opcodes.ping) this.#heartbeats++;
     else this.#requests += times;
-    if (clock.now !== this.#lastHeardAt) this.#heardAgain(clock);
+    if (clock.now !== this.#lastHeardAt) this.#recordActivity(clock);
   }
 
-  #heardAgain({ now }: Pick<Moment, 'now'>): void {
+  #recordActivity({ now }: Pick<Moment, 'now'>): void {
     const { stalledAt } = this.connection!;
     const queuedMs = stalledAt === undefined ? 0 : now - stalledAt;
     if (now - this.#lastHeardAt > this.#clientSilenceMs) this.#measureSilence(now - queuedMs);
@@ -111,7 +110,7 @@ export class OwnVisit {
     };
   }
 
-  /** Takes into account the silences that still last. */
+  /** Includes the idle periods that are still ongoing. */
   #measure(now: number): void {
     if (this.connection === undefined) return;
     const { stalledAt = now, waiting } = this.connection;
@@ -124,7 +123,7 @@ export class OwnVisit {
     this.answered(this.#unansweredMs);
   }
 
-  /** Time in which this server stood still is its own silence, not the client's. */
+  /** Attributes event loop stalls to the server, not to the client. */
   #measureSilence(until: number): void {
     const stalledMs = this.#outages.stalledMs(this.#lastHeardAt, until);
     this.answered(stalledMs);

@@ -1,37 +1,37 @@
-// The record of every live session and of the last ones that ended, as far as this server has seen them. The core feeds it
-// through its probe. It is not replicated, it is lost with the process, and nothing that the server decides depends on it.
+// Records all live and recently ended sessions as this server sees them, from the core's probe. It is diagnostic only:
+// not replicated, not persisted, and never used for a decision.
 
 import type { SessionEnd } from '@corral/api';
 import type { Closer, Engine, Moment, SessionProbe } from '@corral/core';
 import { epochOf, formatZxid } from '@corral/protocol';
 import type { SessionId, Zxid } from '@corral/protocol';
 import { Outages } from './outages.ts';
-import type { OwnOutage } from './outages.ts';
+import type { OutageRecord } from './outages.ts';
 import { SerialList } from './serial-list.ts';
-import { OwnVisit } from './connection-record.ts';
+import { ConnectionRecord } from './connection-record.ts';
 
 export const endedMax = 10_000;
-/** Visits, and moves, that are kept of one session. */
+/** Connections and moves retained per session. */
 const recentMax = 8;
 const none = [] as const;
 
 /** `startedAt` and `end.at` are milliseconds since 1970; the other times are on the monotonic clock. */
 export interface SessionRecord {
   readonly id: SessionId;
-  /** Its place in `live`, or in `ended` once it has an end. */
+  /** The serial number in `live`, or in `ended` once `end` is set. */
   serial: number;
   timeoutMs: number;
   isLocal: boolean;
   startedAt: number | null;
-  visits: readonly OwnVisit[];
+  visits: readonly ConnectionRecord[];
   visitCount: number;
   moves: readonly { readonly at: number; readonly to: number }[];
-  /** This server has proposed that it expires. */
+  /** Set between this server's proposal to expire the session and its end. */
   expiry: Pick<SessionEnd, 'at' | 'silenceMs' | 'lastServer'> | undefined;
   end: SessionEnd | undefined;
-  /** These two are filled in at the end. */
+  /** `ephemerals` and `outages` are set only when the session ends. */
   ephemerals: number;
-  outages: readonly OwnOutage[];
+  outages: readonly OutageRecord[];
   returnedAt: number | undefined;
 }
 
@@ -52,9 +52,9 @@ export class SessionHistory implements SessionProbe {
   /** Milliseconds since 1970. */
   readonly since: number;
   readonly #byId = new Map<SessionId, SessionRecord>();
-  /** Every request looks here. The host uses the numbers of closed connections again, so the array stays dense. */
-  readonly #byConnection: (OwnVisit | undefined)[] = [];
-  /** Once a state is known, its transactions tell of every change. */
+  /** Indexed on every request. Connection ids are reused, so the array stays dense. */
+  readonly #byConnection: (ConnectionRecord | undefined)[] = [];
+  /** States that are already reconciled. Their later changes arrive as transactions. */
   readonly #reconciled = new WeakSet<object>();
   readonly #locals = new Set<SessionRecord>();
   #stopWatching: (() => void) | undefined;
@@ -80,7 +80,7 @@ export class SessionHistory implements SessionProbe {
     return this.#byId.get(id);
   }
 
-  /** Catches up with sessions that came or went without a transaction here: by a snapshot, or before the start. */
+  /** Picks up sessions that were created or closed without a local transaction: in a snapshot, or before startup. */
   reconcile(): void {
     const { state, sessions } = this.parts.engine().inspect();
     if (this.#reconciled.has(state)) return;
@@ -118,7 +118,7 @@ export class SessionHistory implements SessionProbe {
       this.#locals.add(record);
     }
     const address = this.parts.endpointOf(id) ?? connection.address;
-    const visit = new OwnVisit(connection, address, now, this.outages, options.digest);
+    const visit = new ConnectionRecord(connection, address, now, this.outages, options.digest);
     record.visits = [...record.visits.slice(1 - recentMax), visit];
     record.visitCount++;
     this.#byConnection[id] = visit;
@@ -143,7 +143,7 @@ export class SessionHistory implements SessionProbe {
     if (hasLeader) this.reconcile();
   }
 
-  // Beginnings and ends.
+  // Session creation and close.
 
   created(id: SessionId, timeoutMs: number, wall: number): void {
     const record = this.#open(id, timeoutMs);
@@ -156,7 +156,7 @@ export class SessionHistory implements SessionProbe {
     const record = this.#byId.get(id);
     if (record === undefined) return;
     const lastServer = server === undefined ? null : this.parts.server === 0 ? 0 : server;
-    // A standalone server has not listened before its start.
+    // Do not count the time before a standalone server started as client silence.
     const silenceMs = Math.round(Math.min(now - heardAt, this.#wallOf(now) - this.since));
     record.expiry = { at: this.#wallOf(now), silenceMs, lastServer };
   }
@@ -213,7 +213,7 @@ export class SessionHistory implements SessionProbe {
     record.end = { how, at: wall, zxid: null, decidedBy: null, silenceMs: null, lastServer: null, ...facts };
     record.expiry = undefined;
     record.ephemerals = this.parts.engine().inspect().tree.ephemeralsOf(record.id).size;
-    // Kept with the record: a server that stalls often would soon have forgotten them.
+    // Copy the outages, because frequent stalls would soon evict them from the shared list.
     const endedAt = how === 'unseen' ? (record.visits.at(-1)?.lastHeardAt ?? now) : now - (wall - record.end.at);
     const startedAt = now - (wall - (record.startedAt ?? 0));
     const outages = this.outages.since(Math.max(startedAt, endedAt - 3 * record.timeoutMs), now);

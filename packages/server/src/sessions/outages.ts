@@ -1,28 +1,28 @@
-// The recent times in which this server could not serve: its event loop stood still, or it had no leader. The autopsy of a
-// session looks here for what the server did at the time. All times are on the monotonic clock.
+// Recent periods in which this server could not serve: event loop stalls and elections. A session autopsy uses them to
+// explain an expiry. All times are monotonic.
 
-export interface OwnOutage {
+export interface OutageRecord {
   readonly kind: 'stall' | 'election';
   readonly from: number;
   /** Infinity while it lasts. */
   to: number;
 }
 
-/** A timer runs at this interval. When it is late by as much again, that is a stall. */
+/** Timer interval. A timer that is late by a whole interval counts as a stall. */
 const beatMs = 100;
 const keptMax = 256;
 const shownMax = 16;
 
 export class Outages {
-  readonly #kept: OwnOutage[] = [];
-  #election: OwnOutage | undefined;
+  readonly #kept: OutageRecord[] = [];
+  #election: OutageRecord | undefined;
   #beatDue = Infinity;
 
   /** Begins to watch the event loop. Returns a function that stops it. */
   watch(clock: () => number): () => void {
     const beat = (): void => {
       const now = clock();
-      this.#look(now);
+      this.#detectStall(now);
       this.#beatDue = now + beatMs;
     };
     beat();
@@ -34,7 +34,7 @@ export class Outages {
   }
 
   leaderChanged(hasLeader: boolean, now: number): void {
-    this.#look(now);
+    this.#detectStall(now);
     if (!hasLeader) this.#election ??= this.#add({ kind: 'election', from: now, to: Infinity });
     else if (this.#election !== undefined) {
       this.#election.to = now;
@@ -42,9 +42,9 @@ export class Outages {
     }
   }
 
-  /** How much of the time between `from` and `to` the event loop stood still. */
+  /** Total stall time between `from` and `to`. */
   stalledMs(from: number, to: number): number {
-    this.#look(to);
+    this.#detectStall(to);
     let sum = 0;
     for (const outage of this.#kept)
       if (outage.kind === 'stall' && outage.to > from)
@@ -52,24 +52,24 @@ export class Outages {
     return sum;
   }
 
-  /** The longest of those that lasted until `from` or later, oldest first. */
-  since(from: number, now: number): readonly OwnOutage[] {
-    this.#look(now);
-    const length = (outage: OwnOutage): number => Math.min(outage.to, now) - outage.from;
+  /** The longest outages that ended at or after `from`, oldest first. */
+  since(from: number, now: number): readonly OutageRecord[] {
+    this.#detectStall(now);
+    const length = (outage: OutageRecord): number => Math.min(outage.to, now) - outage.from;
     const found = this.#kept.filter(({ to }) => to >= from);
     if (found.length > shownMax) found.sort((a, b) => length(b) - length(a)).length = shownMax;
     return found.sort((a, b) => a.from - b.from);
   }
 
-  /** After a stall the sockets may be read before the timer runs, so every question looks for one first. */
-  #look(now: number): void {
+  /** Every query calls this first, because after a stall the sockets may be read before the timer fires. */
+  #detectStall(now: number): void {
     if (now - this.#beatDue < beatMs) return;
     this.#add({ kind: 'stall', from: this.#beatDue, to: now });
     this.#beatDue = now;
   }
 
-  #add(outage: OwnOutage): OwnOutage {
-    // An election that still lasts must stay.
+  #add(outage: OutageRecord): OutageRecord {
+    // Never evict the ongoing election.
     if (this.#kept.push(outage) > keptMax) this.#kept.splice(this.#kept[0] === this.#election ? 1 : 0, 1);
     return outage;
   }

@@ -9,7 +9,7 @@ import type { Pace, Steps } from '../util/scans.ts';
 import { modeOf } from '../util/server-mode.ts';
 import type { SessionHistory, SessionRecord } from './history.ts';
 
-/** Records that a filter looks at before it may pause, and the work for each in the units of `Pace`. */
+/** Records scanned between pauses, and the cost of each in `Pace` units. */
 export const scannedAtOnce = 200;
 const unitsPerRecord = 25;
 const endMsMax = 10_000;
@@ -19,10 +19,10 @@ const endPollMs = 10;
 export const endRefusals = {
   unknown: 'there is no such live session',
   noLeader: 'this server has no leader, so it cannot end a session; ask another member',
-  undecided: `the session has not ended within ${endMsMax / 1000} s; look at it again, and repeat the request if it is alive`,
+  undecided: `the session has not ended within ${endMsMax / 1000} s; retry if it is still alive`,
 } as const;
 
-/** Hexadecimal behind 0x, as every tool prints it. Undefined for any other text. */
+/** Parses a 0x-prefixed hexadecimal id; undefined for any other text. */
 export const sessionIdOf = (text: string): SessionId | undefined =>
   /^0x[0-9a-f]{1,16}$/i.test(text) ? (BigInt.asIntN(64, BigInt(text)) as SessionId) : undefined;
 
@@ -43,7 +43,7 @@ export class SessionReports {
     const records = state === 'ended' ? this.#history.ended : this.#history.live;
     const before = Number(cursor ?? Infinity);
     let total = records.size;
-    // A record gets another serial number when its session ends, so both are taken in the turn that finds it.
+    // Capture serial and summary together, because the serial changes if the session ends during a pause.
     const found: { readonly serial: number; readonly summary: SessionSummary }[] = [];
     const take = (record: SessionRecord): void =>
       void found.push({ serial: record.serial, summary: this.#summary(record) });
@@ -124,7 +124,7 @@ export class SessionReports {
     const { tree, watches, sessions } = engine.inspect();
     const visit = visits.at(-1);
     const connection = visit?.connection;
-    // Only a leader hears of every move.
+    // Only the leader knows which server owns each session.
     const owner = engine.zab?.state === 'leading' ? engine.pipeline.owners.get(id) : undefined;
     return {
       id: formatSessionId(id),

@@ -5,7 +5,7 @@ export class SerialList<T> {
   #serials: number[] = [];
   /** A removed item leaves a hole until half of the list is holes. */
   #items: (T | undefined)[] = [];
-  /** There are only holes before this index. */
+  /** All items before this index are removed. */
   #first = 0;
   #lastSerial = 0;
   size = 0;

@@ -9,9 +9,9 @@ import { identitiesOf } from '../security/x509.ts';
 import type { Authorization, Credential } from './server-status.ts';
 import { isLoopbackAddress } from '../util/addresses.ts';
 
-/** With more lists than this, nobody looks whether all of them are open. */
+/** With more distinct ACLs than this, the check is skipped and assumes that some are restrictive. */
 export const listsMax = 1000;
-/** Lets in only those whom no ACL can refuse. */
+/** Passes only identities that bypass ACLs. */
 export const closedAcl: readonly Acl[] = [{ perms: 0, id: { scheme: 'world', id: 'anyone' } }];
 
 export function authorizationOf(
@@ -43,21 +43,22 @@ export function snapshotRefusal(view: EngineView, own: readonly Identity[], conf
     (acl.every(({ id }) => id.scheme !== 'digest') || permissions.allows(acl, perms.admin, own));
   const passesAcls =
     seesWhole(closedAcl) || (tree.acls.added <= listsMax && tree.acls.entries().every(([, acl]) => seesWhole(acl)));
-  // A manager of the access rules could open everything to itself.
+  // A caller that manages the access rules could grant itself everything anyway.
   if (passesAcls && isAdmitted(view, own) && access.mayRead(own, accessPath)) return undefined;
   return 'a backup would show nodes or password hashes that this caller may not read; log in as the super user';
 }
 
-/** Whether these identities may change the server or read everything. `isHere`: the caller is on this machine. */
-export function isAdministrator(view: EngineView, own: readonly Identity[], isHere: boolean): boolean {
+/** Whether these identities may change the server or read everything. `isLocal`: the caller is on this machine. */
+export function isAdministrator(view: EngineView, own: readonly Identity[], isLocal: boolean): boolean {
   const { permissions, tree, access, state } = view;
   const acl = tree.acl(0);
-  // These commands show or replace the whole tree, the rules included.
+  // Admin commands can read or replace the whole tree, including the access rules.
   const { isEnabled } = state.access;
   if (isEnabled && !access.mayRead(own, accessPath)) return false;
   const isNamedByRules = isEnabled && !access.mayRead([], accessPath);
-  // Anybody can invent a user of the digest scheme: what the list gives to everyone is for callers on this machine alone.
+  // Any digest login succeeds, so a permission granted to world counts only for local callers or those named by the
+  // rules.
   return Object.values(perms).every(
-    (perm) => permissions.names(acl, perm, own) || ((isHere || isNamedByRules) && permissions.allows(acl, perm, own)),
+    (perm) => permissions.names(acl, perm, own) || ((isLocal || isNamedByRules) && permissions.allows(acl, perm, own)),
   );
 }

@@ -2,7 +2,7 @@
 
 import { zxidOf as z } from '@corral/protocol';
 import { expect, it } from 'vitest';
-import { judge } from './committed-log.ts';
+import { checkContinuity } from './committed-log.ts';
 
 const usual = { after: z(1, 5), upTo: z(2, 9), snapshots: [0], oldestLog: z(1, 1) };
 
@@ -19,5 +19,5 @@ it.each([
   ['a tree that is ahead of an empty log came from a leader', { zxids: [], oldestLog: undefined }, 'lost', 0],
   ['nothing needs to follow the last transaction', { zxids: [], upTo: z(1, 5) }, 'follows', 0],
 ])('%s', (_, found, reach, count) => {
-  expect(judge({ ...usual, ...found })).toEqual({ reach, count });
+  expect(checkContinuity({ ...usual, ...found })).toEqual({ reach, count });
 });

@@ -1,45 +1,56 @@
-// The admin command `txn_log`: decided transactions as they lie in the logs, for `corral backup`. The tail of a log may be cut
-// after a change of leader, so only what this server has applied while it is in step with a quorum is handed out.
+// The admin command `txn_log`: raw committed transactions for `corral backup`. A new leader may truncate the tail of a
+// log, so only transactions that this server has applied while in sync with a quorum are returned.
 
 import { readdir } from 'node:fs/promises';
 import { logFileHeader, snapshotsIn } from '@corral/core';
 import type { LogRecord } from '@corral/core';
 import { counterOf } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
-import type { DecidedLog, ServerFacts } from './server-status.ts';
+import type { CommittedLog, ServerStatus } from './server-status.ts';
 import { DamagedLog, readerOf, recordsOf } from '../storage/log-reader.ts';
 import type { LogReader, Span } from '../storage/log-reader.ts';
 import type { EngineHost } from '../host/host.ts';
 import { dataDirs } from '../storage/restore.ts';
 
-/** An answer ends with the record that passes this. */
+/** A page ends with the record that reaches this size. */
 const pageBytes = 4 << 20;
 
-type Facts = Pick<ServerFacts, 'config' | 'mode' | 'lastZxid'>;
+type Facts = Pick<ServerStatus, 'config' | 'mode' | 'lastZxid'>;
 
-/** Undefined when the server cannot vouch for an answer now. Without `after`, it only tells where its history stands. */
-export async function readDecidedLog(host: EngineHost, facts: Facts, after?: number): Promise<DecidedLog | undefined> {
-  // A read-only member has replayed its whole log, including proposals that may never be decided.
-  const isInStep = (): boolean => facts.mode() !== 'read-only' && facts.mode() !== 'looking';
-  if (!isInStep()) return undefined;
+/** Undefined if the server is out of sync or its files changed. Without `after`, returns only the current position. */
+export async function readCommittedLog(
+  host: EngineHost,
+  facts: Facts,
+  after?: number,
+): Promise<CommittedLog | undefined> {
+  // A read-only member has replayed its whole log, including proposals that may never commit.
+  const isInSync = (): boolean => facts.mode() !== 'read-only' && facts.mode() !== 'looking';
+  if (!isInSync()) return undefined;
   const { tree } = host.engine.inspect();
-  const standing = { history: host.historyName(), lastZxid: tree.lastZxid, time: Date.now(), bytes: logFileHeader() };
-  if (after === undefined) return { ...standing, reach: 'follows' };
-  // The beginning of an epoch is no transaction: one member names its tree after it, another after the last transaction.
+  const position = { history: host.historyName(), lastZxid: tree.lastZxid, time: Date.now(), bytes: logFileHeader() };
+  if (after === undefined) return { ...position, reach: 'follows' };
+  // A zxid with counter 0 is not a transaction: for the same state, some members report it and others the last
+  // transaction.
   const isReached = after <= (counterOf(after as Zxid) === 0 ? facts.lastZxid() : tree.lastZxid);
-  if (!isReached) return { ...standing, reach: 'behind' };
+  if (!isReached) return { ...position, reach: 'behind' };
   const { snapDir, logDir } = dataDirs(facts.config);
   const reader = readerOf(tree, logDir);
   const logs = await reader.files();
   const snapshots = snapshotsIn(await readdir(snapDir)).map(({ zxid }) => zxid);
-  const found = await pageOf(reader, { after, upTo: standing.lastZxid });
-  // A file that was purged meanwhile has left a hole in the page.
+  const found = await pageOf(reader, { after, upTo: position.lastZxid });
+  // A concurrent purge may have left a gap in the page.
   const left = new Set((await reader.files()).map(({ name }) => name));
-  if (!isInStep() || host.engine.inspect().tree !== tree || logs.some(({ name }) => !left.has(name))) return undefined;
+  if (!isInSync() || host.engine.inspect().tree !== tree || logs.some(({ name }) => !left.has(name))) return undefined;
   const zxids = found.map(({ zxid }) => zxid);
-  const { reach, count } = judge({ after, upTo: standing.lastZxid, zxids, snapshots, oldestLog: logs.at(0)?.zxid });
+  const { reach, count } = checkContinuity({
+    after,
+    upTo: position.lastZxid,
+    zxids,
+    snapshots,
+    oldestLog: logs.at(0)?.zxid,
+  });
   const records = found.slice(0, count).map(({ bytes, payloadEnd }) => bytes.subarray(0, payloadEnd + 1));
-  return { ...standing, reach, bytes: Buffer.concat([logFileHeader(), ...records]) };
+  return { ...position, reach, bytes: Buffer.concat([logFileHeader(), ...records]) };
 }
 
 /** The records from the zxid `after` on, that one included, as far as they can be read. */
@@ -63,16 +74,16 @@ async function pageOf(reader: LogReader, { after, upTo }: Span): Promise<LogReco
 }
 
 interface Found extends Span {
-  /** Of the records from `after` on. */
+  /** The zxids of the records read, starting at `after`. */
   readonly zxids: readonly number[];
   readonly snapshots: readonly number[];
   readonly oldestLog: number | undefined;
 }
 
-/** Whether the records continue `after`, and how many of them do so without a hole. */
-export function judge({ after, upTo, zxids, snapshots, oldestLog = Infinity }: Found) {
+/** Whether the records continue from `after`, and how many are contiguous. */
+export function checkContinuity({ after, upTo, zxids, snapshots, oldestLog = Infinity }: Found) {
   const isLogged = zxids[0] === after;
-  // The numbers cannot show that the end of an epoch is missing. A snapshot in between may stand for it.
+  // Zxids cannot reveal a missing tail of an epoch. A snapshot between two records suggests one.
   const follows = (zxid: number, before: number): boolean =>
     zxid === before + 1 ||
     (counterOf(zxid as Zxid) === 1 &&

@@ -9,10 +9,10 @@ import { settings } from '../config/settings.ts';
 import type { SettingName } from '../config/settings.ts';
 import { valueText } from '../config/format-value.ts';
 import type { Setting } from '../config/setting.ts';
-import type { ServerFacts } from './server-status.ts';
+import type { ServerStatus } from './server-status.ts';
 
 /** Keys and values in Apache's order. */
-export function environment(facts: Pick<ServerFacts, 'version'>): [string, string][] {
+export function environment(facts: Pick<ServerStatus, 'version'>): [string, string][] {
   const heap = getHeapStatistics();
   const megabytes = (bytes: number): string => `${Math.floor(bytes / 1048576)}MB`;
   return [
@@ -47,8 +47,8 @@ function ofUser(fact: () => string, otherwise: string): string {
   }
 }
 
-/** The settings that differ from their default under the names of system properties, and the keys above; sorted. */
-export function systemProperties(facts: Pick<ServerFacts, 'version' | 'config'>): [string, string][] {
+/** The environment keys and all non-default settings, as sorted system properties. */
+export function systemProperties(facts: Pick<ServerStatus, 'version' | 'config'>): [string, string][] {
   const properties = environment(facts).filter(([key]) => !key.startsWith('zookeeper.') && key !== 'host.name');
   for (const [name, row] of Object.entries(settings) as [SettingName, Setting<unknown>][]) {
     if (row.from !== 'property' && row.from !== 'plain') continue;

@@ -1,4 +1,4 @@
-// Facts about a running server: the host's part of ServerFacts.
+// Implements ServerStatus for a running server.
 
 import { readdirSync, statSync } from 'node:fs';
 import * as path from 'node:path';
@@ -9,28 +9,29 @@ import { authorizationOf } from './authorization.ts';
 import type {
   Authorization,
   ConnectionBucket,
-  ConnectionFacts,
+  ConnectionStatus,
   Credential,
-  DigestFact,
-  EnsembleFacts,
-  QuotaFact,
-  ServerFacts,
+  TreeDigest,
+  EnsembleStatus,
+  ServerStatus,
   SessionBucket,
   TakenSnapshot,
   WatchCounts,
 } from './server-status.ts';
-import { Guesses } from '../security/login-throttle.ts';
+import { LoginThrottle } from '../security/login-throttle.ts';
 import type { GaugeName, RoleGaugeName } from '../metrics/table.ts';
 import { MetricSet } from '../metrics/registry.ts';
 import type { Metrics } from '../metrics/registry.ts';
 import type { LiveSettings } from '../config/live.ts';
 import type { Config, LoadedConfig } from '../config/load.ts';
-import { readDecidedLog } from './committed-log.ts';
+import { readCommittedLog } from './committed-log.ts';
 import type { EngineHost } from '../host/host.ts';
 import { endpointOf } from '../net/client.ts';
 import type { ClientListener } from '../net/client-listener.ts';
-import { LogFacts } from '../metrics/txn-log-metrics.ts';
-import { copyMemberCounters, memberFacts, memberGauges } from './member-status.ts';
+import { TxnLogMetrics } from '../metrics/txn-log-metrics.ts';
+import { copyMemberCounters } from '../metrics/member-metrics.ts';
+import type { QuotaUsage } from '../metrics/source.ts';
+import { memberStatus, memberGauges } from './member-status.ts';
 import { modeOf } from '../util/server-mode.ts';
 import type { ServerMode } from '../util/server-mode.ts';
 import { copyRequestCounters } from '../metrics/replica-metrics.ts';
@@ -43,10 +44,10 @@ import { SessionReports } from '../sessions/reports.ts';
 import { takeSnapshotFile } from './snapshot-on-demand.ts';
 import { compatibleVersion } from '../util/version.ts';
 
-/** How long a server that hands over keeps out of elections: time for the others to agree on one of them. */
+/** Time a leader stays out of elections after a handover, so that another member wins. */
 const restMs = 1000;
 
-interface FactSources {
+interface StatusSources {
   readonly history: SessionHistory;
   readonly settings: LiveSettings;
   readonly metrics: Metrics;
@@ -56,16 +57,16 @@ interface FactSources {
   readonly audit: AuditLog | undefined;
 }
 
-export class HostFacts implements ServerFacts {
+export class HostStatus implements ServerStatus {
   readonly settings: LiveSettings;
   readonly sessions: SessionReports;
   readonly initialConfiguration: string;
   readonly version = compatibleVersion;
   readonly metrics: Metrics;
-  readonly log: LogFacts;
+  readonly log: TxnLogMetrics;
   readonly security: Security;
-  readonly guesses = new Guesses();
-  readonly decidedLog: ServerFacts['decidedLog'] = (after) => readDecidedLog(this.#host, this, after);
+  readonly guesses = new LoginThrottle();
+  readonly decidedLog: ServerStatus['decidedLog'] = (after) => readCommittedLog(this.#host, this, after);
   readonly #audit: AuditLog | undefined;
   readonly #host: EngineHost;
   readonly #listener: ClientListener;
@@ -75,10 +76,10 @@ export class HostFacts implements ServerFacts {
   #words = 0;
   readonly #restore: (snapshot: AsyncIterable<Uint8Array>) => Promise<number>;
 
-  /** `restore` replaces the tree by a snapshot and resolves to the zxid it then stands for. */
+  /** `restore` replaces the tree with a snapshot and resolves to its new zxid. */
   constructor(
     loaded: LoadedConfig,
-    { settings, history, metrics, host, listener, security, audit }: FactSources,
+    { settings, history, metrics, host, listener, security, audit }: StatusSources,
     restore: (snapshot: AsyncIterable<Uint8Array>) => Promise<number>,
   ) {
     this.#restore = restore;
@@ -90,7 +91,7 @@ export class HostFacts implements ServerFacts {
     this.security = security;
     this.#audit = audit;
     this.metrics = metrics;
-    this.log = new LogFacts(metrics, host, () => settings.config.fsyncWarningThresholdMs);
+    this.log = new TxnLogMetrics(metrics, host, () => settings.config.fsyncWarningThresholdMs);
   }
 
   get config(): Config {
@@ -119,7 +120,7 @@ export class HostFacts implements ServerFacts {
     this.#words++;
   }
 
-  /** The restored state at the start, and the duration of the recovery. */
+  /** Records the metrics of the recovery at startup. */
   restored({ replayed, target }: RecoveryResult<RestoredState>, ms: number): void {
     const { metrics } = this;
     metrics.summary('dbinittime').record(Math.round(ms));
@@ -127,7 +128,6 @@ export class HostFacts implements ServerFacts {
     this.#view.stats.digestMismatches += target.digestMismatches;
   }
 
-  /** The event loop was busy for so long when a tick was due. */
   tickLate(ms: number): void {
     this.metrics.advanced('jvm_pause_time_ms').record(Math.max(0, Math.round(ms)));
   }
@@ -144,21 +144,21 @@ export class HostFacts implements ServerFacts {
     if (this.#host.engine.isHalted) return { serving: false, reason: 'the server has halted' };
     if (this.#state !== 'serving') return { serving: false, reason: `the server is ${this.#state}` };
     const isServing = this.#host.engine.isServing || this.#zab?.isReadOnly === true;
-    return { serving: isServing, reason: isServing ? '' : 'the server looks for a leader' };
+    return { serving: isServing, reason: isServing ? '' : 'the server is looking for a leader' };
   }
 
-  /** Of a member in step: at least where the epoch began, to which the history before it is complete. */
+  /** A synced member reports at least the first zxid of its epoch, since it has all earlier history. */
   lastZxid(): number {
     const { lastZxid } = this.#view.tree;
     return this.#zab?.isServing === true ? Math.max(lastZxid, zxidOf(this.#zab.known.epochs.current, 0)) : lastZxid;
   }
 
-  ensemble(): EnsembleFacts | undefined {
-    return this.#zab && memberFacts(this.#zab, (input) => this.#host.step(input));
+  ensemble(): EnsembleStatus | undefined {
+    return this.#zab && memberStatus(this.#zab, (input) => this.#host.step(input));
   }
 
   async handOver(): Promise<void> {
-    if (this.mode() !== 'leader') throw new Error('this server does not lead');
+    if (this.mode() !== 'leader') throw new Error('this server is not the leader');
     this.#host.step({ kind: 'handOver', restMs });
     while (this.#host.engine.isHandingOver) await new Promise((resolve) => setTimeout(resolve, 5));
   }
@@ -199,7 +199,7 @@ export class HostFacts implements ServerFacts {
     };
   }
 
-  /** Counters that the core keeps as fields appear under their names when somebody looks. */
+  /** Copies the core's plain counters into the registry on each scrape. */
   #copyCounters(): void {
     const { metrics } = this;
     copyRequestCounters(this.#view.stats, metrics);
@@ -214,7 +214,7 @@ export class HostFacts implements ServerFacts {
     metrics.counter('tls_handshake_exceeded').value = handshakes.displaced;
     metrics.counter('audit_events_lost').value = this.#audit?.lost ?? 0;
     if (this.#zab !== undefined) copyMemberCounters(this.#zab, metrics);
-    if (ports !== undefined) metrics.counter('strangers_refused').value = ports.network.rejectedByAllowlist;
+    if (ports !== undefined) metrics.counter('strangers_refused').value = ports.network.strangersRefused;
   }
 
   roleGauges(): Readonly<Partial<Record<RoleGaugeName, number>>> {
@@ -223,7 +223,7 @@ export class HostFacts implements ServerFacts {
       : { ...memberGauges(this.#zab), members_unauthenticated: Number(this.security.isOpenEnsemble) };
   }
 
-  quotas(): readonly QuotaFact[] {
+  quotas(): readonly QuotaUsage[] {
     const sums = new MetricSet(() => ({ countLimit: 0, bytesLimit: 0, count: 0, bytes: 0 }));
     for (const quota of this.#view.state.quotas.all()) {
       if (quota.limits === undefined || quota.limits === 'malformed') continue;
@@ -237,11 +237,11 @@ export class HostFacts implements ServerFacts {
     return [...sums.entries()].map(([namespace, sum]) => ({ namespace, ...sum }));
   }
 
-  *connections(): Iterable<ConnectionFacts> {
+  *connections(): Iterable<ConnectionStatus> {
     const known = this.#view.connections;
     for (const [id, client] of this.#listener.connections) {
       const connection = known.get(id);
-      if (connection !== undefined) yield connectionFacts(connection, endpointOf(client));
+      if (connection !== undefined) yield connectionStatus(connection, endpointOf(client));
     }
   }
 
@@ -298,7 +298,7 @@ export class HostFacts implements ServerFacts {
     return this.#view.connections.get(connection)?.session?.id ?? 0n;
   }
 
-  digests(): readonly DigestFact[] {
+  digests(): readonly TreeDigest[] {
     return this.#host.digests.map(({ zxid, digest }) => ({ zxid, digest, version: digestVersion }));
   }
 
@@ -366,7 +366,7 @@ function namespaceOf(of: string): string {
   return end < 0 ? of.slice(1) : of.slice(1, end);
 }
 
-function connectionFacts(connection: Connection, address: string): ConnectionFacts {
+function connectionStatus(connection: Connection, address: string): ConnectionStatus {
   const { session } = connection;
   const name = opName(connection.lastOpcode);
   const sent = Math.max(1, connection.packetsSent);

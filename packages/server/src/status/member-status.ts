@@ -1,11 +1,10 @@
-// Facts about the role of a member: the part of HostFacts that a standalone server does not have.
+// The ensemble status of a member: role, learners and guards.
 
-import type { InputBody, Probe, ZabNode } from '@corral/core';
-import type { EnsembleFacts, GuardFacts, LearnerFacts } from './server-status.ts';
+import type { InputBody, ZabNode } from '@corral/core';
+import type { EnsembleStatus, GuardStatus, LearnerStatus } from './server-status.ts';
 import type { RoleGaugeName } from '../metrics/table.ts';
-import type { Metrics } from '../metrics/registry.ts';
 
-export function memberFacts(zab: ZabNode, step: (input: InputBody) => void): EnsembleFacts {
+export function memberStatus(zab: ZabNode, step: (input: InputBody) => void): EnsembleStatus {
   const { known, leaderSid } = zab;
   const { options, quorums, epochs } = known;
   return {
@@ -18,12 +17,12 @@ export function memberFacts(zab: ZabNode, step: (input: InputBody) => void): Ens
     acceptedEpoch: epochs.accepted,
     currentEpoch: epochs.current,
     learners: learnersOf(zab),
-    guards: guardFacts(zab, step),
+    guards: guardStatus(zab, step),
     decision: (zxid) => zab.known.trace.find(zxid as Parameters<typeof zab.known.trace.find>[0]),
   };
 }
 
-function guardFacts({ known, guards }: ZabNode, step: (input: InputBody) => void): GuardFacts {
+function guardStatus({ known, guards }: ZabNode, step: (input: InputBody) => void): GuardStatus {
   return {
     status: () => ({
       hasVote: !known.isUnknown && known.quorums.isVoter(known.options.sid),
@@ -45,7 +44,7 @@ function guardFacts({ known, guards }: ZabNode, step: (input: InputBody) => void
   };
 }
 
-function phaseOf({ role }: ZabNode): EnsembleFacts['phase'] {
+function phaseOf({ role }: ZabNode): EnsembleStatus['phase'] {
   switch (role?.phase) {
     case undefined:
       return 'election';
@@ -60,7 +59,7 @@ function phaseOf({ role }: ZabNode): EnsembleFacts['phase'] {
   }
 }
 
-function learnersOf(zab: ZabNode): LearnerFacts[] {
+function learnersOf(zab: ZabNode): LearnerStatus[] {
   const { role, known } = zab;
   const { now, wall } = known;
   if (role?.kind !== 'leading') return [];
@@ -73,7 +72,7 @@ function learnersOf(zab: ZabNode): LearnerFacts[] {
       isSynced: learner.hasHistory && learner.isForwarded,
       sync: learner.sync,
       connectedAt: Math.round(wall - (now - learner.since)),
-      // An observer acknowledges nothing: what is decided has been sent to it.
+      // Observers send no ACKs, so report the last commit sent to them.
       lastZxid: learner.isObserver && learner.isForwarded ? zab.known.history.committed : learner.acked,
       queuedBytes: learner.link.backlog,
     }));
@@ -99,42 +98,5 @@ export function memberGauges(zab: ZabNode): Partial<Record<RoleGaugeName, number
     last_proposal_size: stats.lastProposalBytes,
     max_proposal_size: stats.maxProposalBytes,
     min_proposal_size: stats.minProposalBytes,
-  };
-}
-
-/** Counters that the core keeps as fields. */
-export function copyMemberCounters({ known: { stats } }: ZabNode, metrics: Metrics): void {
-  metrics.counter('looking_count').value = stats.elections;
-  metrics.counter('proposal_count').value = stats.proposals;
-  metrics.counter('prep_processor_request_queued').value = stats.proposals;
-  metrics.counter('outstanding_changes_queued').value = stats.proposals;
-  metrics.counter('quit_leading_due_to_disloyal_voter').value = stats.disloyalVoters;
-  metrics.counter('revalidate_count').value = stats.revalidations;
-  metrics.counter('diff_count').value = stats.syncs.DIFF + stats.syncs.TRUNC;
-  metrics.counter('snap_count').value = stats.syncs.SNAP;
-  metrics.counter('learner_proposal_received_count').value = stats.proposalsReceived;
-  metrics.counter('learner_commit_received_count').value = stats.commitsReceived;
-}
-
-/** Durations go to the metrics as they come. `self`: number of this server. */
-export function memberProbe(metrics: Metrics, self: number): Probe {
-  const decided = metrics.advanced('quorum_ack_latency');
-  const own = metrics.advanced('proposal_ack_creation_latency');
-  const followers = metrics.advancedSet('ack_latency');
-  const waited = metrics.advanced('sync_processor_queue_and_flush_time_ms');
-  return {
-    measured(name, value, key) {
-      const whole = Math.round(value);
-      if (name === 'learner_handler_qp_size') metrics.summarySet(name).of(String(key)).record(value);
-      else if (name === 'learner_handler_qp_time_ms') metrics.advancedSet(name).of(String(key)).record(whole);
-      else metrics.summary(name).record(whole);
-    },
-    accepted(sid, ms) {
-      const whole = Math.round(ms);
-      if (sid !== self) return followers.of(String(sid)).record(whole);
-      own.record(whole);
-      waited.record(whole);
-    },
-    decided: (_sid, ms) => decided.record(Math.round(ms)),
   };
 }

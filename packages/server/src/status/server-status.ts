@@ -1,38 +1,34 @@
-// Everything that four-letter words, the AdminServer and the metrics may know about a running server, in one place.
-// The host implements it; the renderers (four-letter.ts, http.ts, metrics-text.ts) only read. Plain data and a few
-// functions: what costs something is a function, called when somebody asks.
+// The view of a running server for four-letter words, the AdminServer and the API. Expensive values are functions,
+// computed on demand.
 
 import type { Decision, Obstacle } from '@corral/core';
 import type { EnsembleConfig } from '@corral/protocol';
 import type { Security } from '../security/security.ts';
 import type { LiveSettings } from '../config/live.ts';
-import type { Config } from '../config/load.ts';
-import type { ServerMode } from '../util/server-mode.ts';
 import type { SessionReports } from '../sessions/reports.ts';
-import type { Guesses } from '../security/login-throttle.ts';
-import type { GaugeName, RoleGaugeName } from '../metrics/table.ts';
-import type { Metrics } from '../metrics/registry.ts';
+import type { LoginThrottle } from '../security/login-throttle.ts';
+import type { MetricsSource } from '../metrics/source.ts';
 
 /** One client connection. Times are milliseconds, clock times milliseconds since 1970. */
-export interface ConnectionFacts {
+export interface ConnectionStatus {
   /** `127.0.0.1:53852` or `[::1]:53852`. */
   readonly address: string;
   readonly secure: boolean;
-  /** 1 when the server reads from it, 5 when it also waits to write, 0 when it is on hold. */
+  /** Java NIO interest set: 1 when reading, 5 when also waiting to write, 0 when throttled. */
   readonly interestOps: number;
   readonly outstanding: number;
   readonly received: number;
   readonly sent: number;
   /** 0n before there is a session. */
   readonly sessionId: bigint;
-  /** Four letters, as EXIS; NA at first. */
+  /** Four-letter abbreviation such as EXIS; NA before the first request. */
   readonly lastOperation: string;
   readonly establishedAt: number;
   readonly sessionTimeoutMs: number;
-  /** -1 when there was none. */
+  /** -1 before the first request. */
   readonly lastCxid: number;
   readonly lastZxid: number;
-  /** On the server's own clock, whose zero is anywhere. */
+  /** On the monotonic clock. */
   readonly lastResponseAt: number;
   readonly lastLatency: number;
   readonly minLatency: number;
@@ -51,22 +47,22 @@ export interface ConnectionBucket {
 }
 
 /** A learner as its leader sees it. */
-export interface LearnerFacts {
+export interface LearnerStatus {
   readonly sid: number;
   readonly address: string;
   readonly isObserver: boolean;
   /** Whether it has the whole history and gets every proposal. */
   readonly isSynced: boolean;
-  /** How it was brought up to date; `none` before it was. */
+  /** DIFF, TRUNC or SNAP; `none` before synchronization. */
   readonly sync: string;
   readonly connectedAt: number;
-  /** Last transaction it has acknowledged; of an observer, that was sent to it. */
+  /** The last zxid acknowledged or, for an observer, the last one sent. */
   readonly lastZxid: number;
   readonly queuedBytes: number;
 }
 
 /** The guards that keep a member out of a quorum. The two actions return why they are refused, or undefined. */
-export interface GuardFacts {
+export interface GuardStatus {
   status(): {
     readonly hasVote: boolean;
     readonly hasData: boolean;
@@ -77,22 +73,21 @@ export interface GuardFacts {
   acceptConfig(version: number): string | undefined;
 }
 
-/** A member of an ensemble: its place, its role, what it knows of the others. */
-export interface EnsembleFacts {
+export interface EnsembleStatus {
   readonly sid: number;
   readonly config: EnsembleConfig;
   readonly isVoter: boolean;
   readonly state: 'looking' | 'leading' | 'following' | 'observing';
-  /** In the words of ZooKeeper's zabstate. */
+  /** As in ZooKeeper's zabstate command. */
   readonly phase: 'election' | 'discovery' | 'synchronization' | 'broadcast';
-  /** Undefined while there is none. */
+  /** Undefined unless this server is serving. */
   readonly leader: number | undefined;
   readonly acceptedEpoch: number;
   readonly currentEpoch: number;
   /** Empty unless this server leads. */
-  readonly learners: readonly LearnerFacts[];
-  readonly guards: GuardFacts;
-  /** The record of one transaction at this server. */
+  readonly learners: readonly LearnerStatus[];
+  readonly guards: GuardStatus;
+  /** The proposal, ACK and commit times of a transaction on this server. */
   decision(zxid: number): Decision | undefined;
 }
 
@@ -103,19 +98,10 @@ export interface WatchCounts {
   readonly watches: number;
 }
 
-export interface DigestFact {
+export interface TreeDigest {
   readonly zxid: number;
   readonly digest: bigint;
   readonly version: number;
-}
-
-/** The quotas below one top-level path element, added up as Apache does: -1 is that of a quota without a limit. */
-export interface QuotaFact {
-  readonly namespace: string;
-  readonly countLimit: number;
-  readonly bytesLimit: number;
-  readonly count: number;
-  readonly bytes: number;
 }
 
 /** A finished snapshot, ready to be sent. The reader must be consumed or returned, so that the file is closed. */
@@ -125,19 +111,19 @@ export interface TakenSnapshot {
   read(): AsyncIterable<Uint8Array>;
 }
 
-/** A piece of the decided history. */
-export interface DecidedLog {
-  /** The same on all members, and another one after a restore or a new beginning. */
+/** A page of the committed history. */
+export interface CommittedLog {
+  /** Equal on all members. Changes after a restore or a reinitialization. */
   readonly history: string;
   readonly lastZxid: number;
-  /** Clock time at which `lastZxid` was the last one. */
+  /** Wall-clock time at which `lastZxid` was read. */
   readonly time: number;
   /**
-   * How the logs relate to the zxid that was asked for. `behind`: the server has not come so far. `lost`: what follows it was
-   * purged or is damaged. `foreign`: this history went past it without having it.
+   * Relation to the requested zxid. `behind`: the server has not reached it. `lost`: the following records are purged
+   * or corrupt. `foreign`: it is not part of this history.
    */
   readonly reach: 'follows' | 'behind' | 'lost' | 'foreign';
-  /** A log file: the record of that zxid if the server has it, and later ones without a hole. */
+  /** In log file format: the requested record if present, then contiguous later ones. */
   readonly bytes: Uint8Array;
 }
 
@@ -147,62 +133,52 @@ export interface Credential {
   readonly credential: string;
   /** Address of the caller, without port. */
   readonly address: string;
-  /** Of the caller's certificate. */
+  /** Subject of the caller's certificate. */
   readonly subject?: string | undefined;
 }
 
 /**
- * `unknown`: the credential is wrong or its scheme is not there. `denied`: valid, but without ALL on the root. `reader`: the
- * same, from this machine, and a snapshot would show it nothing that it cannot read.
+ * `unknown`: wrong credential or unknown scheme. `denied`: valid, but lacks ALL on the root. `reader`: lacks ALL, but
+ * is local and may already read everything in a snapshot.
  */
 export type Authorization = 'granted' | 'reader' | 'unknown' | 'denied';
 
-export interface ServerFacts {
-  /** The values in force now. */
-  readonly config: Config;
+export interface ServerStatus extends MetricsSource {
   readonly settings: LiveSettings;
   readonly sessions: Pick<SessionReports, 'list' | 'view' | 'end'>;
   /** The configuration file with secrets masked (`LoadedConfig.initialText`). */
   readonly initialConfiguration: string;
-  /** Text after `Zookeeper version: `. Tools parse its first number, so it is a compatible release of ZooKeeper. */
-  readonly version: string;
-  readonly metrics: Metrics;
 
-  /** Clock time, for what is printed. */
+  /** Wall-clock time. */
   now(): number;
-  mode(): ServerMode;
-  /** Whether requests are answered; with a reason in words when not, such as `loading the snapshot`. */
+  /** `reason` is empty while serving. */
   serving(): { readonly serving: boolean; readonly reason: string };
   lastZxid(): number;
   /** Undefined for a standalone server. */
-  ensemble(): EnsembleFacts | undefined;
-  /** Lets another server lead, once what is in flight is answered. Rejects when this server does not lead. */
+  ensemble(): EnsembleStatus | undefined;
+  /** Transfers leadership after in-flight requests finish. Rejects if this server is not the leader. */
   handOver(): Promise<void>;
-  gauges(): Readonly<Record<GaugeName, number>>;
-  roleGauges(): Readonly<Partial<Record<RoleGaugeName, number>>>;
-  quotas(): readonly QuotaFact[];
 
-  connections(): Iterable<ConnectionFacts>;
+  connections(): Iterable<ConnectionStatus>;
   sessionBuckets(): readonly SessionBucket[];
   connectionBuckets(): readonly ConnectionBucket[];
   ephemeralsBySession(): Iterable<readonly [bigint, Iterable<string>]>;
   watchCounts(): WatchCounts;
   watchesByPath(): Iterable<readonly [string, Iterable<bigint>]>;
   watchesBySession(): Iterable<readonly [bigint, Iterable<string>]>;
-  digests(): readonly DigestFact[];
+  digests(): readonly TreeDigest[];
   /** Bytes of all files in the two directories. */
   directoryBytes(): { readonly dataDir: number; readonly dataLogDir: number };
   /** fsyncs that took longer than the warning threshold. */
   slowFsyncs(): number;
-  /** Undefined before the first one. */
+  /** Undefined before the first snapshot. */
   lastSnapshot(): { readonly zxid: number; readonly takenAt: number } | undefined;
 
   readonly security: Pick<Security, 'warnings' | 'daysLeft' | 'adminTls'>;
   traceMask(): bigint;
   setTraceMask(mask: bigint): void;
-  /** Statistics of every connection start again. */
   resetConnectionStats(): void;
-  /** Latencies and packet counts start again; the caller resets `metrics` itself. */
+  /** Resets latencies and packet counts. The caller resets `metrics`. */
   resetServerStats(): void;
 
   /**
@@ -210,11 +186,11 @@ export interface ServerFacts {
    * ACL of the root node; and, with the scheme ip, callers on this machine if it gives ALL to everyone.
    */
   authorize(credential: Credential): Authorization;
-  readonly guesses: Guesses;
+  readonly guesses: LoginThrottle;
   hasAccessRules(): boolean;
   takeSnapshot(): Promise<TakenSnapshot>;
-  /** Undefined when the server is not in step with a quorum, or its files have changed under the reader. */
-  decidedLog(after: number | undefined): Promise<DecidedLog | undefined>;
-  /** Replaces the tree by a snapshot; resolves with the zxid it stands for. */
+  /** Undefined if the server is not in sync with a quorum, or its files changed during the read. */
+  decidedLog(after: number | undefined): Promise<CommittedLog | undefined>;
+  /** Replaces the tree with a snapshot. */
   restore(snapshot: AsyncIterable<Uint8Array>): Promise<{ readonly lastZxid: number }>;
 }

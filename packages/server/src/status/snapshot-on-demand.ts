@@ -1,5 +1,4 @@
-// The admin command `snapshot`: the state as of now, in a file of its own that goes into the data directory like any
-// other snapshot, and is sent to whoever asked.
+// The admin command `snapshot`: writes a regular snapshot to the data directory and streams it to the caller.
 
 import { createReadStream } from 'node:fs';
 import type { TakenSnapshot } from './server-status.ts';
@@ -7,7 +6,7 @@ import type { EngineHost } from '../host/host.ts';
 
 export async function takeSnapshotFile(host: EngineHost): Promise<TakenSnapshot> {
   const { zxid, path, bytes } = await host.storeSnapshot();
-  // The file is opened by the first read: a caller who has gone by then would leave it open for ever.
+  // Open the file lazily, so that a caller that disconnects early leaks no descriptor.
   async function* read(): AsyncGenerator<Uint8Array> {
     yield* createReadStream(path);
   }

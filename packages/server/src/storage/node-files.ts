@@ -101,7 +101,7 @@ export class NodeFiles implements Files {
     const temporary = temporaryName(file);
     try {
       withFile(temporary, 'wx', (fd) => {
-        keepAccess(file, fd);
+        copyPermissions(file, fd);
         fill(fd);
         fs.fsyncSync(fd);
       });
@@ -144,7 +144,7 @@ function isDirectory(name: string): boolean {
 }
 
 /** Copies the owner and mode of the file being replaced, because configuration files contain secrets. */
-export function keepAccess(file: string, fd: number): void {
+export function copyPermissions(file: string, fd: number): void {
   const before = fs.statSync(file, { throwIfNoEntry: false });
   if (before === undefined) return;
   const made = fs.fstatSync(fd);

@@ -7,7 +7,7 @@ import type { LogFile, NewFile, Storage, Task } from '@corral/core';
 import { GzipWriter } from './gzip-writer.ts';
 import { NodeLogFile } from './log-file.ts';
 import { LoopStalls } from './loop-stalls.ts';
-import { NodeFiles, errorCode, keepAccess, temporaryName } from './node-files.ts';
+import { NodeFiles, errorCode, copyPermissions, temporaryName } from './node-files.ts';
 import { verifySnapshot } from './snapshot-files.ts';
 import { task } from './task.ts';
 
@@ -142,7 +142,7 @@ class AtomicFile implements NewFile {
   static async begin(path: string): Promise<AtomicFile> {
     const temporary = temporaryName(path);
     const handle = await open(temporary, 'wx');
-    keepAccess(path, handle.fd);
+    copyPermissions(path, handle.fd);
     return new AtomicFile(path, temporary, handle);
   }
 

@@ -21,6 +21,6 @@ test('a log of 5 GiB is cut in the plan, and on the disk only when the plan is c
   const small = new PlannedFiles(new NodeFiles());
   small.truncate(log, 3);
   expect(fs.statSync(log).size).toBe(size);
-  small.carryOut();
+  small.apply();
   expect(fs.readFileSync(log, 'utf8')).toBe('abc');
 });

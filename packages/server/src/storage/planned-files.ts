@@ -19,7 +19,7 @@ export class PlannedFiles implements Files {
   }
 
   /** Applies the recorded changes to the real files, in order. */
-  carryOut(): void {
+  apply(): void {
     for (const step of this.#steps.splice(0)) step();
   }
 

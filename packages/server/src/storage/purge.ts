@@ -51,7 +51,7 @@ export function startPurging(intervalHours: number, purgeNow: () => void): () =>
 }
 
 /** Runs autopurge. Changing the interval purges immediately and restarts the timer. Returns a function that stops it. */
-export function keepPurging(settings: LiveSettings, disk: Disk, logger: Logger): () => void {
+export function startAutopurge(settings: LiveSettings, disk: Disk, logger: Logger): () => void {
   const purgeNow = (): void =>
     disk.purge(Math.max(snapshotsKeptMin, settings.config.snapRetainCount), (error, removed = []) => {
       if (error !== undefined) logger.error({ error: String(error) }, 'old snapshots and logs could not be deleted');

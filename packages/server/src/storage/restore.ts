@@ -33,12 +33,12 @@ export function ensureDirs(config: Config): void {
 }
 
 /** Writes `myid`. The id must not change with the environment, because epochs and votes were acknowledged under it. */
-export function keepId({ dataDir, myId }: Config): void {
+export function writeMyId({ dataDir, myId }: Config): void {
   new NodeFiles().writeDurably(path.join(dataDir, 'myid'), encodeText(`${myId}\n`));
 }
 
 /** Records the path of the configuration file, so that a later startup can detect a lost member list. */
-export function keepMemberConfig({ config, configFile }: LoadedConfig): void {
+export function writeMemberConfig({ config, configFile }: LoadedConfig): void {
   if (configFile === undefined) return;
   new NodeFiles().writeDurably(memberConfigFile(config.dataDir), encodeText(`${path.resolve(configFile)}\n`));
 }

@@ -1,5 +1,5 @@
-// Sends spans to a collector by OTLP over HTTP. The server never waits for it: spans go into a bounded queue, one request is
-// under way at a time, and every request can be cut off.
+// Exports spans over OTLP/HTTP without ever blocking the server: the queue is bounded, one request is in flight at a
+// time, and each has a timeout.
 
 import type { ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
 import { systemNames } from '@corral/protocol';
@@ -9,7 +9,7 @@ import type { Span } from './span.ts';
 
 export interface Codec {
   encode(spans: readonly Span[]): Uint8Array;
-  /** How many spans the body of a successful response says were not taken. */
+  /** The number of rejected spans in a partial success response. */
   rejected(response: Uint8Array): number;
 }
 
@@ -28,7 +28,7 @@ export interface CollectorParts {
 /** Times are milliseconds. */
 export const collectorLimits = {
   queuedSpans: 16_384,
-  /** Encoding a batch holds the event loop. */
+  /** Small, because encoding a batch blocks the event loop. */
   batchSpans: 256,
   interval: 1000,
   intervalMax: 30_000,
@@ -40,7 +40,7 @@ export const collectorLimits = {
 };
 
 /** The statuses after which OTLP allows another attempt. */
-const passing = new Set([429, 502, 503, 504]);
+const retryableStatuses = new Set([429, 502, 503, 504]);
 
 interface Response {
   readonly status: number;
@@ -69,20 +69,20 @@ export class Collector {
     this.#sendAfter(limits.interval);
   }
 
-  /** Takes all of these spans or none. */
+  /** Queues all of the spans, or drops all if the queue is full. */
   add(spans: readonly Span[]): void {
     if (this.#queue.length + spans.length <= this.#limits.queuedSpans) return void this.#queue.push(...spans);
     this.#parts.dropped.add(spans.length);
-    this.#warn('it takes them more slowly than they come');
+    this.#warn('the export queue is full');
   }
 
-  /** Sends what is left, but gives up after the limit. Never rejects. */
+  /** Flushes the queue until the stop timeout. Never rejects. */
   async stop(): Promise<void> {
     this.#state = 'stopping';
     clearTimeout(this.#timer);
     const deadline = setTimeout(() => {
       this.#state = 'stopped';
-      this.#request?.destroy(new Error('the server stops'));
+      this.#request?.destroy(new Error('the server is stopping'));
     }, this.#limits.stop);
     await this.#sending;
     if (performance.now() >= this.#throttledUntil) await this.#sendAll();
@@ -94,9 +94,9 @@ export class Collector {
     const { interval, intervalMax } = this.#limits;
     this.#timer = setTimeout(() => {
       this.#sending = this.#sendAll();
-      void this.#sending.then((isWell) => {
+      void this.#sending.then((succeeded) => {
         const backoff = Math.max(Math.min(2 * ms, intervalMax), this.#throttledUntil - performance.now());
-        if (this.#state === 'running') this.#sendAfter(isWell ? interval : backoff);
+        if (this.#state === 'running') this.#sendAfter(succeeded ? interval : backoff);
       });
     }, ms).unref();
   }
@@ -109,10 +109,13 @@ export class Collector {
       const batch = this.#queue.slice(0, batchSpans);
       try {
         const { status, retryAfter, body } = await this.#post(codec.encode(batch));
-        const isTaken = status >= 200 && status < 300;
-        const lost = isTaken ? Math.max(0, Math.min(codec.rejected(body), batch.length)) : batch.length;
-        if (lost > 0) this.#warn(isTaken ? `it rejected ${lost} spans` : `it answered with HTTP status ${status}`);
-        if (passing.has(status)) {
+        const isAccepted = status >= 200 && status < 300;
+        const lost = isAccepted ? Math.max(0, Math.min(codec.rejected(body), batch.length)) : batch.length;
+        if (lost > 0)
+          this.#warn(
+            isAccepted ? `the collector rejected ${lost} spans` : `the collector responded with HTTP status ${status}`,
+          );
+        if (retryableStatuses.has(status)) {
           this.#throttledUntil = performance.now() + Math.min(delayMsOf(retryAfter), retryAfterMax);
           return false;
         }
@@ -133,10 +136,10 @@ export class Collector {
     const headers = { ...this.#parts.headers, 'content-type': 'application/x-protobuf' };
     return new Promise((resolve, reject) => {
       const request = (this.#request = begin(url, { method: 'POST', headers, lookup: systemNames(process).lookup }));
-      const deadline = setTimeout(() => request.destroy(new Error('it did not answer in time')), this.#limits.request);
+      const deadline = setTimeout(() => request.destroy(new Error('the request timed out')), this.#limits.request);
       request.on('close', () => {
         clearTimeout(deadline);
-        reject(new Error('it closed the connection')); // too late if there was an answer
+        reject(new Error('the collector closed the connection')); // no effect after a response
       });
       request.on('error', reject);
       request.on('response', (response: IncomingMessage) => {

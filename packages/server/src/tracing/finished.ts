@@ -1,5 +1,5 @@
-// A request that has finished on this server, and the moments of its way: what the slow-request log and the spans are made of.
-// All times are milliseconds on the monotonic clock of this process.
+// The timestamps of a finished request, from which the slow-request log and the spans are built. All times are
+// monotonic milliseconds.
 
 import type { AppliedWrite, ZabNode } from '@corral/core';
 import type { SessionId, SpanIds, Zxid } from '@corral/protocol';
@@ -18,26 +18,26 @@ export interface Finished {
   readonly code: number;
   /** Undefined for a read. */
   readonly header: AppliedWrite['header'] | undefined;
-  /** The span that the client has named. */
+  /** The parent span sent by the client. */
   readonly context: SpanIds | undefined;
   readonly receivedAt: number;
   /** When it was prepared or forwarded; 0 if that was not measured. */
   readonly admittedAt: number;
   /** 0 unless this server prepared it. */
   readonly preparedAt: number;
-  /** When it was read from the tree or applied to it, and when that was done. */
+  /** Start and end of the read from the tree, or of applying the write. */
   readonly beganAt: number;
   readonly endedAt: number;
   /** When the reply was handed to the socket. */
   readonly repliedAt: number;
 }
 
-/** The steps of a transaction as this server saw them. A step that it has not seen, or has forgotten, is undefined. */
+/** Replication timestamps on this server. Each is undefined if it was not observed or is no longer retained. */
 export interface Replication {
   /** When the leader sent the proposal, or when a learner received it. */
   readonly proposedAt: number | undefined;
   readonly append: Append | undefined;
-  /** The leader knows of every member's acceptance, a follower only of its own. */
+  /** ACK times: of every voter on the leader, and only its own on a follower. */
   readonly accepted: readonly { readonly sid: number; readonly now: number }[];
   readonly decidedAt: number | undefined;
 }
@@ -52,7 +52,7 @@ interface Append {
 
 const appendsKept = 2048;
 
-/** Tells afterwards how a transaction fared, from what is remembered per batch. So no request pays for being watched. */
+/** Reconstructs a transaction's timeline from per-batch records, so that untraced requests cost nothing. */
 export class ReplicationHistory {
   readonly #appends: Append[] = [];
   readonly #zab: () => ZabNode | undefined;
@@ -65,7 +65,7 @@ export class ReplicationHistory {
     if (this.#appends.push(append) >= 2 * appendsKept) this.#appends.splice(0, appendsKept);
   }
 
-  /** Whether the log here has got as far as this transaction. A leader may decide before it has. */
+  /** Whether the local log has the transaction. A leader may commit before its own fsync finishes. */
   isDurable(zxid: Zxid): boolean {
     const last = this.#appends.at(-1);
     return last !== undefined && zxid < last.first + last.count;

@@ -26,13 +26,13 @@ export function otlpCodec(service: Attributes): Codec {
       try {
         return ProtobufTraceSerializer.deserializeResponse(response).partialSuccess?.rejectedSpans ?? 0;
       } catch {
-        return 0; // the status has said that the spans were taken
+        return 0; // the HTTP status already reported success
       }
     },
   };
 }
 
-/** The wall time at which the monotonic clock was 0. The process knows it to the microsecond, until the clock is set. */
+/** Wall-clock time of monotonic zero. `timeOrigin` is more precise, but wrong after the system clock is adjusted. */
 function wallOrigin(): number {
   const measured = Date.now() - performance.now();
   return Math.abs(measured - performance.timeOrigin) < 2 ? performance.timeOrigin : measured;

@@ -1,5 +1,5 @@
-// Measures every request, from the step of the core that took it to the end of the step that answered it. During a step it
-// only takes notes; afterwards one reading of the clock serves for all of them.
+// Measures the latency of every request. During a step of the core it only records notes; a single clock read after the
+// step then times all of them.
 
 import { performance } from 'node:perf_hooks';
 import type { AnsweredRead, AppliedWrite, Caller, Probe } from '@corral/core';
@@ -13,7 +13,7 @@ import type { SlowLog } from './slow-log.ts';
 
 export interface MeterParts {
   readonly durations: MetricSet<Histogram>;
-  /** So many reads were answered, each after it had waited so many whole milliseconds. */
+  /** Reports `count` reads that each waited `ms`. */
   readonly readsAnswered: (ms: number, count: number) => void;
   readonly slowLog: SlowLog;
   readonly history: ReplicationHistory;
@@ -27,8 +27,8 @@ interface Tracing {
 }
 
 /**
- * A request of the current step, or `count` reads that were alike. A class, because V8 gave up the shape of a literal at
- * the first `waited` with a fraction, and then converted the note of every write: an eighth of the cost of that write.
+ * One request of the current step, or `count` identical reads. This is a class because V8 deprecates a literal's hidden
+ * class at the first fractional `waited`, and migrating each note costs an eighth of a write.
  */
 class Note {
   readonly opcode: number;
@@ -51,7 +51,7 @@ class Note {
   }
 }
 
-/** A request that was chosen before it ran. */
+/** A request that was selected for tracing before it ran. */
 interface Sample {
   readonly reason: Reason;
   readonly beganAt: number;
@@ -65,7 +65,7 @@ const pathLengthMax = 256;
 export class RequestMeter {
   readonly #parts: MeterParts;
   #notes: Note[] = [];
-  /** The note that the next read is counted in if it is alike: pipelined reads are cheap, and must stay so. */
+  /** Consecutive identical reads share this note, to keep pipelined reads cheap. */
   #lastRead: Note | undefined;
   /** The request that is running, if it is traced. */
   #sample: Sample | undefined;
@@ -76,7 +76,7 @@ export class RequestMeter {
     this.#parts = parts;
   }
 
-  /** The probe that the core reports to. Without tracing it asks for less, and costs less. */
+  /** Without tracing, the probe omits the hooks that only tracing needs. */
   probe(): Probe {
     const sampler = this.#parts.tracing?.sampler;
     return {
@@ -87,29 +87,29 @@ export class RequestMeter {
         if (isAlike && cost < costlyUnits) last.count++;
         else this.#read(read, waited, bodyAt, cost);
       },
-      // Their thread does not time them, and none of them waits.
+      // Client threads do not time cached reads, which never wait.
       cachedReads: (opcode, count) => {
         this.#parts.readsAnswered(0, count);
         this.#parts.durations.of(opName(opcode)!).record(0, count);
       },
-      wrote: (write) => this.#wrote(write, this.#ran()),
+      wrote: (write) => this.#wrote(write, this.#endSample()),
       ...(sampler && {
         reading: (xid) => {
-          if (sampler.passesOver(xid)) return;
-          this.#lastRead = undefined; // it gets a note of its own
-          this.#runs(sampler.read(xid));
+          if (sampler.skipsRead(xid)) return;
+          this.#lastRead = undefined; // a sampled read needs a separate note
+          this.#startSample(sampler.read(xid));
         },
-        applying: (header) => this.#runs(sampler.write(header)),
+        applying: (header) => this.#startSample(sampler.write(header)),
         learned: (header, txn) => this.#learned(header, txn, sampler),
       }),
     };
   }
 
-  #runs(reason: Reason | undefined): void {
+  #startSample(reason: Reason | undefined): void {
     this.#sample = reason && { reason, beganAt: performance.now(), endedAt: 0 };
   }
 
-  #ran(): Sample | undefined {
+  #endSample(): Sample | undefined {
     const sample = this.#sample;
     if (sample === undefined) return undefined;
     this.#sample = undefined;
@@ -119,29 +119,29 @@ export class RequestMeter {
 
   #read(read: AnsweredRead, waited: number, bodyAt: number, cost: number): void {
     const { connection: caller, xid, opcode, code } = read;
-    const sample = this.#ran();
+    const sample = this.#endSample();
     const context = this.#parts.tracing?.sampler.takeContext(caller, xid);
-    const standsOut = sample !== undefined || cost >= costlyUnits || this.#parts.slowLog.isSlow(waited);
+    const needsPath = sample !== undefined || cost >= costlyUnits || this.#parts.slowLog.isSlow(waited);
     const note = (this.#lastRead = new Note(opcode, caller, xid, sample, context));
     note.code = code;
     note.waited = waited;
-    if (standsOut) note.path = pathOfRead(read, bodyAt);
+    if (needsPath) note.path = pathOfRead(read, bodyAt);
     this.#notes.push(note);
   }
 
   #wrote(write: AppliedWrite, sample: Sample | undefined): void {
     const { connection: caller, opcode, header } = write;
     const { tracing } = this.#parts;
-    if (caller === undefined && (tracing === undefined || isUnasked(write))) return;
+    if (caller === undefined && (tracing === undefined || isServerInitiated(write))) return;
     const xid = header.cxid;
     const note = new Note(opcode, caller, xid, sample, tracing?.sampler.takeContext(caller, xid));
     note.write = write;
     this.#notes.push(note);
   }
 
-  /** Here a write of another server's client begins when its proposal arrives. */
+  /** For a write from another server's client, latency starts when the proposal arrives. */
   #learned(header: AppliedWrite['header'], txn: AppliedWrite['txn'], sampler: Sampler): void {
-    let sample = this.#ran();
+    let sample = this.#endSample();
     if (sample === undefined && !this.#mayBeSlow) return;
     const now = performance.now();
     const receivedAt = this.#parts.history.of(header.zxid).proposedAt ?? now;
@@ -151,10 +151,10 @@ export class RequestMeter {
     else this.#wrote({ connection: undefined, opcode: 0, header, txn, receivedAt, admittedAt: 0 }, sample);
   }
 
-  /** The step that began at `stepAt` is over, and its replies are with the sockets. */
+  /** Called after the step that began at `stepAt` has written its replies. */
   stepped(stepAt: number): void {
     this.#mayBeSlow = true;
-    this.#sample = undefined; // of a read that could not be decoded
+    this.#sample = undefined; // left over if a sampled read could not be decoded
     if (this.#notes.length === 0) return;
     const notes = this.#notes;
     this.#notes = [];
@@ -170,7 +170,7 @@ export class RequestMeter {
     }
   }
 
-  /** Apart from `stepped`, where the closure would make every note allocate. */
+  /** Separate from `stepped`, where the closure would cause an allocation for every note. */
   #report(note: Note, isSlow: boolean, stepAt: number, now: number): void {
     const { slowLog, tracing } = this.#parts;
     if (isSlow && note.caller !== undefined) slowLog.report(note.count, now, () => finished(note, stepAt, now));
@@ -179,8 +179,8 @@ export class RequestMeter {
   }
 }
 
-/** An expiry, an operator's end of a session or the deletion of a container is no request: no server would supply the root of its trace. */
-const isUnasked = ({ header, txn }: AppliedWrite): boolean =>
+/** Session expiry, operator closes and container deletion have no client request, so their trace would have no root span. */
+const isServerInitiated = ({ header, txn }: AppliedWrite): boolean =>
   header.clientId === 0n || (header.cxid <= 0 && txn.kind === 'closeSession');
 
 function finished(note: Note, stepAt: number, repliedAt: number): Finished {

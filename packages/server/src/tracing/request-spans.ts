@@ -57,7 +57,7 @@ function leaderSide(request: Finished, { proposedAt, decidedAt, accepted }: Repl
   return [...spans, { ...childOf(root, 'decide', proposedAt, decidedAt), events }];
 }
 
-/** Observers and standalone servers append, but nobody waits for them to accept. */
+/** Observers and standalone servers send no ACK, so they get only an append span. */
 function acceptance({ proposedAt, append, accepted }: Replication, root: SpanIds, self: number): Span[] {
   if (append === undefined) return [];
   const { beganAt, endedAt, count } = append;
@@ -75,7 +75,7 @@ function serverSpan(request: Finished, reason: Reason, ids: SpanIds, parentId?: 
   return { traceId, spanId, parentId, name, start, end, attributes, isServer: true, link };
 }
 
-/** An error code such as NoNode is an ordinary answer: it is an attribute, and does not mark the span as failed. */
+/** An error code such as NoNode is a normal result: it becomes an attribute and does not mark the span as failed. */
 function attributesOf({ client, path, code, header }: Finished, op: string, reason: Reason): Attributes {
   const attributes: Record<string, string> = {
     'db.system.name': 'zookeeper',

@@ -1,5 +1,5 @@
-// The spans of a member's way into a role: election, discovery, synchronisation. They come from looking at the member after
-// each step. All members that join an epoch report into one trace, whose root is the leader's span.
+// Spans for election, discovery and synchronization, derived from the member's phase after each step. All members that
+// join an epoch share one trace, rooted at the leader's span.
 
 import type { ZabNode } from '@corral/core';
 import { formatZxid } from '@corral/protocol';
@@ -19,7 +19,7 @@ function phaseOf(zab: ZabNode): Phase {
 
 export class RoleSpans {
   #phase: Phase = 'resting';
-  /** The phases of the attempt under way, and when each began. */
+  /** The phases of the current attempt, with their start times. */
   #begun: { readonly phase: Phase; readonly at: number }[] = [];
 
   /** Returns the spans of an attempt if the step that began at `now` has ended one. */
@@ -47,7 +47,7 @@ export class RoleSpans {
 
 function established({ known, state, role, leaderSid = -1 }: ZabNode): Omit<Span, 'start' | 'end'> {
   const { current: epoch, historyId = 0 } = known.epochs;
-  // The number of the history keeps apart ensembles that share a collector.
+  // The history id separates ensembles that share a collector.
   const root = sharedIds('epoch', Math.abs(historyId), epoch, leaderSid);
   const attributes = {
     'zookeeper.epoch': epoch,

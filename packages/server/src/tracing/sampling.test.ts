@@ -20,17 +20,17 @@ const caller = () => ({ id: 1, address: '127.0.0.1', session: undefined });
 describe('sampling', () => {
   it('takes the share that is set, of reads and of writes, and never a ping', () => {
     const one = sampler();
-    for (const choose of [(i: number) => one.write(header(i)), (i: number) => !one.passesOver(i) && one.read(i)]) {
+    for (const choose of [(i: number) => one.write(header(i)), (i: number) => !one.skipsRead(i) && one.read(i)]) {
       const share = upTo(200_000).filter(choose).length / 200_000;
       expect(Math.abs(share - 0.01)).toBeLessThan(0.002);
     }
-    expect([-2, 1].map((xid) => sampler({ rate: 1 }).passesOver(xid))).toEqual([true, false]);
+    expect([-2, 1].map((xid) => sampler({ rate: 1 }).skipsRead(xid))).toEqual([true, false]);
     expect(upTo(1000).filter((i) => sampler({ rate: 0 }).write(header(i)))).toEqual([]);
   });
 
   it('lets two members choose the same writes over the limit, although only one of them serves reads', () => {
     const [busy, idle] = [sampler({ rate: 0.5, perSecond: 10 }), sampler({ rate: 0.5, perSecond: 10 })];
-    const atBusy = upTo(3000).filter((i) => (busy.passesOver(i) || busy.read(i), busy.write(header(i, 1, i))));
+    const atBusy = upTo(3000).filter((i) => (busy.skipsRead(i) || busy.read(i), busy.write(header(i, 1, i))));
     expect(atBusy).toHaveLength(30);
     expect(upTo(3000).filter((i) => idle.write(header(i, 1, i)))).toEqual(atBusy);
   });

@@ -1,46 +1,46 @@
-// Which requests are traced. Members decide alike about a write without talking to each other, because they look only at
-// its transaction: the zxid, the xid and the leader's timestamp.
+// Selects the requests to trace. All members sample the same writes without coordination, because the choice depends
+// only on the zxid, the xid and the leader's timestamp.
 
 import type { AppliedWrite, Caller } from '@corral/core';
 import { parseTraceparent, traceContext } from '@corral/protocol';
 import type { SpanIds } from '@corral/protocol';
 import type { Reason } from './finished.ts';
 
-/** Allows a number of events in each second of a clock. */
+/** A fixed-window rate limiter. */
 export class PerSecond {
-  most: number;
+  max: number;
   #second = NaN;
   #taken = 0;
 
-  constructor(most: number) {
-    this.most = most;
+  constructor(max: number) {
+    this.max = max;
   }
 
   take(ms: number): boolean {
     const second = Math.floor(ms / 1000);
     if (second !== this.#second) [this.#second, this.#taken] = [second, 0];
-    return ++this.#taken <= this.most;
+    return ++this.#taken <= this.max;
   }
 }
 
 export interface SamplingOptions {
   /** Share of all requests, from 0 to 1. */
   readonly rate: number;
-  /** The most traces per second for each reason; reads and writes count separately, except slow ones. */
+  /** Maximum traces per second for each reason. Reads and writes count separately, except slow ones. */
   readonly perSecond: number;
   /** Whether clients may ask for traces. */
   readonly trustsClients: boolean;
-  /** A request was chosen, and is over the limit. */
+  /** Called when the rate limit drops a sampled request. */
   readonly skipped: () => void;
 }
 
-/** Contexts of one connection whose requests have not finished. */
+/** Limit on trace contexts of unfinished requests, per connection. */
 const contextsMax = 128;
 const markedXids = 2 ** 31 - traceContext.firstXid;
 
 export class Sampler {
   #rate = 0;
-  /** Reads to go before the next one of the sample. */
+  /** Reads to skip before the next sampled one. */
   #gap = 0;
   readonly #options: SamplingOptions;
   /** Separate limits, so that a client that asks for every trace cannot crowd out the sample or the slow requests. */
@@ -60,22 +60,21 @@ export class Sampler {
 
   /** Changes `perSecond` of the options. */
   limit(perSecond: number): void {
-    for (const one of [...Object.values(this.#reads), ...Object.values(this.#writes), this.#slow]) one.most = perSecond;
+    for (const one of [...Object.values(this.#reads), ...Object.values(this.#writes), this.#slow]) one.max = perSecond;
   }
 
-  /** May be called at any time. */
   setRate(rate: number): void {
     this.#rate = rate;
     this.#drawGap();
   }
 
-  /** One draw stands for a draw per read: the gaps between chosen ones follow a geometric distribution. */
+  /** Draws the gap from a geometric distribution, which avoids one random number per read. */
   #drawGap(): void {
     this.#gap = this.#rate === 0 ? Infinity : Math.floor(Math.log1p(-Math.random()) / Math.log1p(-this.#rate));
   }
 
-  /** Called for every read; `read` decides about the few that are not passed over. Pings have a negative xid. */
-  passesOver(xid: number): boolean {
+  /** The fast path for every read: true if it is not traced. Otherwise call `read`. Pings have a negative xid. */
+  skipsRead(xid: number): boolean {
     return xid < traceContext.firstXid && (xid < 0 || this.#gap-- > 0);
   }
 
@@ -87,7 +86,7 @@ export class Sampler {
   }
 
   write({ cxid, zxid, time }: AppliedWrite['header']): Reason | undefined {
-    const reason = this.#reason(cxid, lotOf(zxid) < this.#rate);
+    const reason = this.#reason(cxid, hashOf(zxid) < this.#rate);
     return reason && this.#within(this.#writes[reason], time, reason);
   }
 
@@ -126,8 +125,8 @@ export class Sampler {
   }
 }
 
-/** A number in [0, 1) that depends only on the zxid and follows no pattern that a workload could fall into. */
-function lotOf(zxid: number): number {
+/** Hashes the zxid to [0, 1), so that sampling does not correlate with periodic workloads. */
+function hashOf(zxid: number): number {
   let bits = Math.imul(zxid >>> 0, 0x9e3779b1) ^ (zxid / 2 ** 32);
   bits = Math.imul(bits ^ (bits >>> 16), 0x85ebca6b);
   bits = Math.imul(bits ^ (bits >>> 13), 0xc2b2ae35);

@@ -1,4 +1,4 @@
-// The slow-request log: one line for a request that took too long, with the phase that took the time.
+// Logs requests above slow.thresholdMs, with their slowest phase.
 
 import { errorName, formatSessionId, formatZxid, opName, opcodes } from '@corral/protocol';
 import type { Counter } from '../metrics/registry.ts';
@@ -60,7 +60,7 @@ export class SlowLog {
   }
 }
 
-/** Cuts the time of a request into phases that follow each other: pairs of name and milliseconds. */
+/** Splits the latency into consecutive phases: pairs of name and milliseconds. */
 function phasesOf(request: Finished, replication: Replication | undefined): [string, number][] {
   const phases: [string, number][] = [];
   let from = request.receivedAt;
@@ -85,7 +85,7 @@ function endsOf(request: Finished, replication: Replication | undefined): Record
   };
 }
 
-/** On a leader: how long after the proposal each member accepted it, by server id. A member that is missing has not. */
+/** On a leader: the ACK latency of each member that has acknowledged, by server id. */
 function acceptedAfter({ preparedAt }: Finished, replication: Replication | undefined): object | undefined {
   const proposedAt = replication?.proposedAt;
   if (preparedAt === 0 || proposedAt === undefined) return undefined;

@@ -1,4 +1,4 @@
-// A span as this server records it, and its ids. Spans are made afterwards, from moments that have passed.
+// Spans and their ids. Spans are built after the fact, from recorded timestamps.
 
 import { createHash, randomBytes } from 'node:crypto';
 import type { SpanIds } from '@corral/protocol';
@@ -11,7 +11,7 @@ export interface Span extends SpanIds {
   readonly parentId: string | undefined;
   readonly start: number;
   readonly end: number;
-  /** Whether it stands for a whole request of a client. */
+  /** True for the span of a whole client request (SpanKind.SERVER). */
   readonly isServer?: boolean;
   readonly attributes?: Attributes | undefined;
   readonly events?: readonly { readonly name: string; readonly at: number; readonly attributes: Attributes }[];
@@ -20,7 +20,7 @@ export interface Span extends SpanIds {
   readonly error?: string | undefined;
 }
 
-/** Ids that every member arrives at, given the same facts. */
+/** Deterministic ids, so that all members derive the same trace from the same input. */
 export function sharedIds(...facts: readonly (string | number | bigint)[]): SpanIds {
   const digest = createHash('sha256').update(facts.join('/')).digest('hex');
   return { traceId: digest.slice(0, 32), spanId: digest.slice(32, 48) };

@@ -6,7 +6,7 @@ import type { SessionId, Zxid } from '@corral/protocol';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { Metrics } from '../metrics/registry.ts';
 import { prometheusText } from '../metrics/text-format.ts';
-import { fakeFacts } from '../status/testing/fake-status.ts';
+import { fakeStatus } from '../status/testing/fake-status.ts';
 import { LiveSettings } from '../config/live.ts';
 import { loadSettings } from '../embedded.ts';
 import { Logger } from '../logging/logger.ts';
@@ -52,7 +52,7 @@ it('a write that is applied before the disk here is done is reported when it is,
 it('quantiles forget values after ten minutes, and the count does not', async () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
-  const facts = fakeFacts();
+  const facts = fakeStatus();
   const logger = new Logger({ level: 'fatal', format: 'json', destination: process.stderr, now: Date.now });
   const telemetry = new Telemetry(
     new LiveSettings(loadSettings({ dataDir: '/d', clientPort: 1 })),

@@ -1,5 +1,5 @@
-// Joins the parts that watch requests: the latency histogram, the slow-request log, and traces if a collector is set.
-// The core tells `probe` what happens within a step, and the host calls `stepped` after it.
+// Wires up the latency histogram, the slow-request log and, if a collector is set, tracing. The core reports to `probe`
+// during a step, and the host calls `stepped` after it.
 
 import { hostname } from 'node:os';
 import type { Probe, ZabNode } from '@corral/core';
@@ -21,7 +21,7 @@ import { RoleSpans } from './role-spans.ts';
 import { Sampler } from './sampling.ts';
 import { SlowLog } from './slow-log.ts';
 
-/** Traced writes that a leader has decided before its own disk was done. */
+/** Limit on traced writes that are committed but still wait for the leader's own fsync. */
 const undurableMax = 1024;
 
 export class Telemetry {
@@ -73,7 +73,7 @@ export class Telemetry {
     };
   }
 
-  /** Loads OpenTelemetry if it is needed. That holds the event loop, so call this before any port opens. */
+  /** Loads OpenTelemetry if it is needed. That blocks the event loop, so call this before any port opens. */
   async start(): Promise<void> {
     this.#windowTimer = setInterval(() => this.#metrics.advanceWindow(), quantileWindow.stepMs).unref();
     if (this.#export === undefined) return;

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
-import { fakeFacts } from '../../../../packages/server/src/status/testing/fake-status.ts';
+import { fakeStatus } from '../../../../packages/server/src/status/testing/fake-status.ts';
 import { startAdminServer, startMetricsServer } from '../../../../packages/server/src/http/admin/admin-server.ts';
 
 const opened: { close(): unknown }[] = [];
@@ -11,7 +11,7 @@ afterEach(async () => {
 
 describe('a real listener', () => {
   it('is bound to loopback, refuses TRACE, and ends', async () => {
-    const server = await startAdminServer(fakeFacts(['--admin-port', '0']));
+    const server = await startAdminServer(fakeStatus(['--admin-port', '0']));
     if (server === undefined) throw new Error('the admin server is on by default');
     opened.push(server);
     expect(server.url).toMatch(/^http:\/\/127\.0\.0\.1:\d+$/);
@@ -27,7 +27,7 @@ describe('a real listener', () => {
   });
 
   it('answers a probe although strangers hold every connection with half a request', async () => {
-    const server = await startAdminServer(fakeFacts(['--admin-port', '0']));
+    const server = await startAdminServer(fakeStatus(['--admin-port', '0']));
     if (server === undefined) throw new Error('the admin server is on by default');
     opened.push(server);
     const slow = Array.from({ length: 128 }, () => {
@@ -43,8 +43,8 @@ describe('a real listener', () => {
   });
 
   it('exists only where it is asked for', async () => {
-    expect(await startAdminServer(fakeFacts(['--admin', 'false']))).toBeUndefined();
-    expect(await startMetricsServer(fakeFacts())).toBeUndefined();
+    expect(await startAdminServer(fakeStatus(['--admin', 'false']))).toBeUndefined();
+    expect(await startMetricsServer(fakeStatus())).toBeUndefined();
   });
 });
 

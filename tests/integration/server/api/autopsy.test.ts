@@ -92,7 +92,7 @@ it('gives a plain port no token, and believes nothing but a view of the member t
   const asking = await (await apiMembers())(1, { 'console.token': token, 'console.members': `2=${url}` });
   const view = await asking.http.call('GET /sessions/{id}/view', { params: { id: '0x1' } });
   const answers: [RequestListener, RegExp][] = [
-    [(_, response) => response.end('<secret'), /^its answer is not the view of a session$/],
+    [(_, response) => response.end('<secret'), /^the response is not a session view$/],
     [(_, response) => response.end(JSON.stringify(view)), /server 1 answers there/],
     [(_, response) => response.writeHead(302, { location: url }).end(), /status 302/],
     [(_, response) => response.write(' '.repeat(64 * 1024 + 1)), /too long/],

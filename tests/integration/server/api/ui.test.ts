@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, expect, it } from 'vitest';
 import { buildAdminApp } from '../../../../packages/server/src/http/admin/admin-server.ts';
-import { fakeFacts } from '../../../../packages/server/src/status/testing/fake-status.ts';
+import { fakeStatus } from '../../../../packages/server/src/status/testing/fake-status.ts';
 import { serveUi } from '../../../../packages/server/src/http/api/web/ui.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'corral-ui-'));
@@ -16,7 +16,7 @@ for (const name of ['secret.txt', 'ui/index.html', 'ui/assets/a-1.js', 'ui/asset
   writeFileSync(join(dir, name), name);
 
 async function get(url: string, headers: Record<string, string> = {}, folder = 'ui/') {
-  const facts = fakeFacts();
+  const facts = fakeStatus();
   const extend = (scope: Parameters<typeof serveUi>[0]): void =>
     serveUi(scope, facts.config, pathToFileURL(join(dir, folder)));
   await using app = await buildAdminApp(facts, { extend });

@@ -69,7 +69,7 @@ it('hangs up on strangers before a byte of theirs is read, counts them, and says
   const callers = await Promise.all(Array.from({ length: 300 }, call));
   await Promise.all(callers.map(isGone));
   expect(told).toEqual([]);
-  expect(network.rejectedByAllowlist).toBe(300);
+  expect(network.strangersRefused).toBe(300);
   expect(refusals).toEqual([
     expect.stringMatching(/^127\.0\.0\.1 is not the address of a member.*quorum\.allowedAddresses$/),
   ]);
@@ -84,7 +84,7 @@ it('keeps the places of members free while names are looked up, however many str
   known.setMembers(['zk1']);
   const { network, call, told } = await door(known);
   const callers = await Promise.all(Array.from({ length: 400 }, call));
-  await until(() => network.rejectedByAllowlist >= 400 - 64);
+  await until(() => network.strangersRefused >= 400 - 64);
   known.setMembers(['zk1', '127.0.0.1']);
   await call();
   await isTold(told, 'opened quorum');

@@ -16,7 +16,7 @@ it.each([
   [{ ...jaas({ Client: 'keyTab="${user.home}/k"' }), sessionRequireClientSASLAuth: true }, 'there are no users'],
   [{ ...jaas({}), ...member, 'quorum.auth.enableSasl': true }, 'has no section QuorumServer'],
   [{ 'sasl.usersFile': fileWith('# users\nbob:secret') }, 'file:2: expected user:zk-sasl-md5:'],
-  [{ 'sasl.usersFile': fileWith(usersFileLine(bob).repeat(2)) }, 'file:2: this user has a line already'],
+  [{ 'sasl.usersFile': fileWith(usersFileLine(bob).repeat(2)) }, 'file:2: duplicate user'],
 ])('users that cannot be used stop the start (%#)', async (settings, problem) => {
   await expect(started(settings)).rejects.toThrow(problem);
 });

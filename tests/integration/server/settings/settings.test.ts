@@ -30,7 +30,7 @@ const proofs: Proofs = {
 };
 
 const intMax = 2 ** 31 - 1;
-const isActive = (status: string): boolean => status === 'honoured' || status === 'ensemble';
+const isActive = (status: string): boolean => status === 'honored' || status === 'ensemble';
 
 it('every row that is said to count has a proof, and no other', () => {
   const active = rows.filter(([, row]) => isActive(row.status)).map(([name]) => name);

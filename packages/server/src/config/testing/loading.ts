@@ -1,4 +1,4 @@
-// Configurations from texts in memory.
+// Loads configurations from in-memory files.
 
 import { ConfigError, loadConfig } from '../load.ts';
 import type { LoadedConfig } from '../load.ts';

@@ -1,8 +1,8 @@
 import { hostname } from 'node:os';
 import type { FastifyInstance, InjectOptions } from 'fastify';
 import { afterEach, describe, expect, it } from 'vitest';
-import { fakeFacts, fakeSession } from '../../status/testing/fake-status.ts';
-import type { ServerFacts } from '../../status/server-status.ts';
+import { fakeStatus, fakeSession } from '../../status/testing/fake-status.ts';
+import type { ServerStatus } from '../../status/server-status.ts';
 import { buildAdminApp, buildMetricsApp } from './admin-server.ts';
 
 const opened: { close(): unknown }[] = [];
@@ -11,7 +11,7 @@ afterEach(async () => {
 });
 
 async function adminApp(
-  facts: ServerFacts = fakeFacts(),
+  facts: ServerStatus = fakeStatus(),
   onError?: (error: unknown) => void,
 ): Promise<FastifyInstance> {
   const app = await buildAdminApp(facts, onError === undefined ? {} : { onError });
@@ -46,7 +46,7 @@ describe('commands', () => {
   });
 
   it('tell the port for TLS, by which the command line recognises the server', async () => {
-    const facts = fakeFacts([], { config: { ...fakeFacts().config, secureClientPort: 2281 } });
+    const facts = fakeStatus([], { config: { ...fakeStatus().config, secureClientPort: 2281 } });
     expect(await json(await adminApp(facts), 'conf')).toMatchObject({ secure_client_port: 2281 });
   });
 
@@ -89,7 +89,7 @@ describe('commands', () => {
 
   it('answer unknown names, and a server that does not serve, with status 200', async () => {
     expect((await ask(await adminApp(), '/commands/nope%0a')).text).toContain('"error" : "Unknown command: nope\\n"');
-    const loading = fakeFacts([], { serving: () => ({ serving: false, reason: 'loading' }) });
+    const loading = fakeStatus([], { serving: () => ({ serving: false, reason: 'loading' }) });
     const answer = await ask(await adminApp(loading), '/commands/mntr');
     expect(answer.status).toBe(200);
     expect(answer.text).toContain('"error" : "This ZooKeeper instance is not currently serving requests"');
@@ -131,7 +131,7 @@ describe('commands', () => {
   });
 
   it('never show a secret', async () => {
-    const facts = fakeFacts(['-Dzookeeper.DigestAuthenticationProvider.superDigest=super:SENTINEL']);
+    const facts = fakeStatus(['-Dzookeeper.DigestAuthenticationProvider.superDigest=super:SENTINEL']);
     const app = await adminApp(facts);
     expect((await json(app, 'sysp'))['zookeeper.DigestAuthenticationProvider.superDigest']).toBe('[secret]');
     for (const name of ['conf', 'icfg', 'sysp', 'envi', 'mntr', 'srvr', 'stat']) {
@@ -156,7 +156,7 @@ describe('snapshot and restore', () => {
       [{ authorization: 'digest reader:secret' }, 403, 'Not authorized'],
     ];
     for (const [headers, status, error] of cases) {
-      const facts = fakeFacts();
+      const facts = fakeStatus();
       const app = await adminApp(facts);
       const snapshot = await ask(app, '/commands/snapshot', { headers });
       const restore = await ask(app, '/commands/restore', post(headers));
@@ -169,7 +169,7 @@ describe('snapshot and restore', () => {
   });
 
   it('send and take the bytes', async () => {
-    const facts = fakeFacts();
+    const facts = fakeStatus();
     const app = await adminApp(facts);
     const answer = await ask(app, '/commands/snapshot', { headers: superUser });
     expect(answer).toMatchObject({
@@ -184,7 +184,7 @@ describe('snapshot and restore', () => {
   });
 
   it('take the default type of curl, but no form fields', async () => {
-    const facts = fakeFacts();
+    const facts = fakeStatus();
     const app = await adminApp(facts);
     const curl = post({ ...superUser, 'content-type': 'application/x-www-form-urlencoded' });
     const upload = post({ ...superUser, 'content-type': 'multipart/form-data; boundary=x' });
@@ -196,7 +196,7 @@ describe('snapshot and restore', () => {
   });
 
   it('are limited in their rate, each on its own', async () => {
-    const facts = fakeFacts();
+    const facts = fakeStatus();
     const app = await adminApp(facts);
     const options = { headers: superUser };
     expect((await ask(app, '/commands/snapshot?streaming=false', options)).type).toMatch(/^application\/json/);
@@ -207,7 +207,7 @@ describe('snapshot and restore', () => {
 
   it('can be switched off, and insist on their method', async () => {
     const off = await adminApp(
-      fakeFacts(['-Dzookeeper.admin.snapshot.enabled=false', '-Dzookeeper.admin.restore.enabled=false']),
+      fakeStatus(['-Dzookeeper.admin.snapshot.enabled=false', '-Dzookeeper.admin.restore.enabled=false']),
     );
     expect((await ask(off, '/commands/snapshot', { headers: superUser })).status).toBe(503);
     expect((await ask(off, '/commands/restore', post(superUser))).status).toBe(503);
@@ -219,7 +219,7 @@ describe('snapshot and restore', () => {
 
   it('tell the reason of a failure to the log and not to the caller', async () => {
     const errors: unknown[] = [];
-    const facts = fakeFacts([], { takeSnapshot: () => Promise.reject(new Error('disk SENTINEL')) });
+    const facts = fakeStatus([], { takeSnapshot: () => Promise.reject(new Error('disk SENTINEL')) });
     const answer = await ask(await adminApp(facts, (error) => errors.push(error)), '/commands/snap', {
       headers: superUser,
     });
@@ -241,7 +241,7 @@ describe('snapshot and restore', () => {
       headers: Record<string, string>,
       remoteAddress: string,
     ): Promise<string> => {
-      const facts = fakeFacts(argv);
+      const facts = fakeStatus(argv);
       await ask(await adminApp(facts), '/commands/snapshot', { headers, remoteAddress });
       return facts.calls[0] ?? '';
     };
@@ -258,7 +258,7 @@ describe('snapshot and restore', () => {
 describe('who is answered', () => {
   it('a POST that changes the server needs an identity, also from this machine', async () => {
     for (const name of ['stat_reset', 'connection_stat_reset', 'observer_connection_stat_reset', 'set_trace_mask']) {
-      const facts = fakeFacts();
+      const facts = fakeStatus();
       const app = await adminApp(facts);
       expect((await ask(app, `/commands/${name}?traceMask=1`, { method: 'POST' })).status, name).toBe(401);
       expect(facts.calls).toEqual([]);
@@ -269,7 +269,7 @@ describe('who is answered', () => {
   });
 
   it.each(['srst', 'crst', 'orst', 'stmk'])('GET %s works for programs, and never for a browser', async (name) => {
-    const facts = fakeFacts();
+    const facts = fakeStatus();
     const app = await adminApp(facts);
     const statusOf = async (options: InjectOptions): Promise<number> =>
       (await ask(app, `/commands/${name}?traceMask=1`, options)).status;
@@ -298,7 +298,7 @@ describe('who is answered', () => {
   it('a hand-over is not repeated within seconds', async () => {
     let done = 0;
     const handOver = (): Promise<void> => Promise.resolve(void done++);
-    const app = await adminApp(fakeFacts([], { mode: () => 'leader', handOver }));
+    const app = await adminApp(fakeStatus([], { mode: () => 'leader', handOver }));
     const by = { method: 'POST', headers: superUser } as const;
     const statuses = [];
     for (let i = 0; i < 3; i++) statuses.push((await ask(app, '/commands/hand_over', by)).status);
@@ -306,7 +306,7 @@ describe('who is answered', () => {
   });
 
   it('a member refuses a restore before the body is read', async () => {
-    const facts = fakeFacts([], { ensemble: () => ({ config: { members: new Map() } }) as never });
+    const facts = fakeStatus([], { ensemble: () => ({ config: { members: new Map() } }) as never });
     const answer = await ask(await adminApp(facts), '/commands/restore', {
       method: 'POST',
       headers: { ...superUser, 'content-type': 'application/octet-stream' },
@@ -319,7 +319,7 @@ describe('who is answered', () => {
 
   it('on every address only by a name of its own', async () => {
     const open = ['--admin-address', '0.0.0.0', '-Dzookeeper.admin.allowedHosts=zk.example'];
-    const app = await adminApp(fakeFacts(open));
+    const app = await adminApp(fakeStatus(open));
     for (const host of ['evil.example', 'zk.example.evil.example:8080', '127.0.0.1.evil.example'])
       expect((await ask(app, '/livez', { headers: { host } })).status, host).toBe(403);
     for (const host of ['10.1.2.3:8080', '[2001:db8::1]:8080', 'localhost', hostname(), 'ZK.example:8080'])
@@ -362,7 +362,7 @@ describe('what a browser may be made to send', () => {
 describe('probes and metrics', () => {
   it('tell life from readiness', async () => {
     const loading = await adminApp(
-      fakeFacts([], { serving: () => ({ serving: false, reason: 'loading the snapshot' }) }),
+      fakeStatus([], { serving: () => ({ serving: false, reason: 'loading the snapshot' }) }),
     );
     expect(await ask(loading, '/livez')).toMatchObject({ status: 200, text: 'ok\n' });
     expect(await ask(loading, '/readyz')).toMatchObject({ status: 503, text: 'loading the snapshot\n' });
@@ -370,7 +370,7 @@ describe('probes and metrics', () => {
   });
 
   it('give metrics on both ports, and commands on one', async () => {
-    const metricsApp = await buildMetricsApp(fakeFacts());
+    const metricsApp = await buildMetricsApp(fakeStatus());
     opened.push(metricsApp);
     for (const app of [await adminApp(), metricsApp]) {
       const answer = await ask(app, '/metrics');

@@ -1,8 +1,8 @@
-// The AdminServer: commands, metrics and probes over HTTP. The HTTP library is loaded only when this is opened, which
-// holds the event loop: before the first client can come. Nothing here is on the path of a client's request.
+// The AdminServer: commands, metrics and probes over HTTP. The HTTP library is loaded on demand, which blocks the event
+// loop, so open it before the client port.
 //
-// It answers on loopback unless told otherwise, and takes care of what reaches a loopback port all the same: web pages
-// the operator has open (Host and Origin are checked, no CORS headers), large bodies, slow callers.
+// It binds to loopback by default. Web pages in the operator's browser can still reach it, so it checks Host and Origin
+// and sends no CORS headers. It also limits body sizes and slow callers.
 
 import type { AddressInfo } from 'node:net';
 import { Readable } from 'node:stream';
@@ -19,8 +19,8 @@ import { serveHttps, subjectAt } from '../common/https.ts';
 import type { HttpsOptions } from '../common/https.ts';
 import { KnownHosts } from '../common/known-hosts.ts';
 import { consolePath, linkPage, linkTo } from '../common/links.ts';
-import { makeRoom } from '../common/connection-limit.ts';
-import type { ServerFacts } from '../../status/server-status.ts';
+import { limitConnections } from '../common/connection-limit.ts';
+import type { ServerStatus } from '../../status/server-status.ts';
 import { addressesToBind } from '../../net/listeners.ts';
 import { isLoopbackAddress } from '../../util/addresses.ts';
 import { inSteps } from '../../net/write-in-steps.ts';
@@ -33,19 +33,19 @@ import { RateLimiter, checkIdentity, privileged, runPrivileged } from './snapsho
 import type { Caller, Outcome } from './snapshot-commands.ts';
 
 export interface AdminOptions {
-  /** Told about failures that the caller only hears of in general words. */
+  /** Receives the details of internal errors, which callers do not see. */
   readonly onError?: (error: unknown) => void;
   readonly https?: Pick<HttpsOptions, 'tls' | 'failed'> | undefined;
-  /** Told about every command that needs an identity. */
+  /** Called for every command that needs an identity. */
   readonly audit?: ((event: AuditEvent) => void) | undefined;
   /** Adds routes, such as the console, under the same checks. */
   readonly extend?: (app: FastifyInstance) => void | Promise<void>;
-  /** Answers a request whose address cannot be decoded. */
+  /** Responds to a request whose URL cannot be decoded. */
   readonly badAddress?: (reply: FastifyReply) => void;
 }
 
 export interface AdminServer {
-  /** Where it listens, with the real port. */
+  /** Includes the actual bound port. */
   readonly url: string;
   close(): Promise<void>;
 }
@@ -58,19 +58,19 @@ const limits = {
   bodyBytesMax: 16384,
   headerBytesMax: 16384,
   connectionsMax: 128,
-  /** Until the head of a request is there. */
+  /** Timeout for receiving the request headers. */
   headMsMax: 5000,
   checkMs: 1000,
-  /** For a whole request: a restore is the longest. */
+  /** Timeout for a whole request; long enough for a restore. */
   requestMsMax: 600_000,
   keepAliveMs: 5000,
-  /** An event loop that turns more slowly than this is not alive. */
+  /** /livez fails above this event loop lag. */
   loopLagMsMax: 2000,
 } as const;
 
 /** Opens the AdminServer; rejects when the address cannot be bound. Undefined when it is switched off. */
 export async function startAdminServer(
-  facts: ServerFacts,
+  facts: ServerStatus,
   options: AdminOptions = {},
 ): Promise<AdminServer | undefined> {
   const { adminEnabled, adminAddress, adminPort } = facts.config;
@@ -94,7 +94,7 @@ export async function startAdminServer(
 
 /** Opens the port of the Prometheus provider, if the configuration names that provider. */
 export async function startMetricsServer(
-  facts: ServerFacts,
+  facts: ServerStatus,
   options: AdminOptions = {},
 ): Promise<AdminServer | undefined> {
   const { metricsProvider, metricsAddress, metricsPort } = facts.config;
@@ -109,8 +109,8 @@ async function listen(app: FastifyInstance, host: string, port: number, scheme =
   return { url: `${scheme}://${shownHost}:${bound.port}`, close: () => app.close() };
 }
 
-/** The AdminServer without a port, as tests want it. */
-export async function buildAdminApp(facts: ServerFacts, options: AdminOptions = {}): Promise<FastifyInstance> {
+/** Builds the AdminServer without binding a port. */
+export async function buildAdminApp(facts: ServerStatus, options: AdminOptions = {}): Promise<FastifyInstance> {
   const app = await buildApp(facts, 'admin', options);
   const limiter = new RateLimiter(facts.config.adminRateLimitMs);
   const base = facts.config.adminCommandUrl;
@@ -146,13 +146,13 @@ export async function buildAdminApp(facts: ServerFacts, options: AdminOptions = 
   return app;
 }
 
-export async function buildMetricsApp(facts: ServerFacts, options: AdminOptions = {}): Promise<FastifyInstance> {
+export async function buildMetricsApp(facts: ServerStatus, options: AdminOptions = {}): Promise<FastifyInstance> {
   const app = await buildApp(facts, 'metrics', options);
   serveMetrics(app, facts);
   return app;
 }
 
-function serveMetrics(app: FastifyInstance, facts: ServerFacts): void {
+function serveMetrics(app: FastifyInstance, facts: ServerStatus): void {
   app.get('/metrics', ({ headers }, reply) => {
     void reply.header('vary', 'accept');
     if (prefersProtobuf(headers.accept)) return reply.type(protobufContentType).send(prometheusProtobuf(facts));
@@ -160,7 +160,7 @@ function serveMetrics(app: FastifyInstance, facts: ServerFacts): void {
   });
 }
 
-async function buildApp(facts: ServerFacts, purpose: Purpose, options: AdminOptions): Promise<FastifyInstance> {
+async function buildApp(facts: ServerStatus, purpose: Purpose, options: AdminOptions): Promise<FastifyInstance> {
   const { fastify } = await import('fastify');
   const { badAddress } = options;
   const app = fastify({
@@ -179,7 +179,7 @@ async function buildApp(facts: ServerFacts, purpose: Purpose, options: AdminOpti
       connectionsCheckingInterval: limits.checkMs,
     },
   });
-  makeRoom(app.server, limits.connectionsMax);
+  limitConnections(app.server, limits.connectionsMax);
   // Prometheus may scrape the metrics port under any service name.
   const hosts = purpose === 'admin' ? new KnownHosts(facts, facts.config.adminAddress) : undefined;
   app.addHook('onRequest', async (request, reply) => {
@@ -237,7 +237,7 @@ async function serveLiveness(_: FastifyRequest, reply: FastifyReply): Promise<Fa
 }
 
 async function serveCommand(
-  facts: ServerFacts,
+  facts: ServerStatus,
   options: AdminOptions,
   limiter: RateLimiter,
   request: FastifyRequest,
@@ -289,9 +289,9 @@ async function serveCommand(
   );
 }
 
-/** A command that needs an identity or changes the server is audited with its outcome, and with what it says that it has changed. */
+/** Audits a command that needs an identity or changes the server, with its outcome and its description of the change. */
 async function runCommand(
-  facts: ServerFacts,
+  facts: ServerStatus,
   { audit }: AdminOptions,
   command: Command,
   caller: CommandCaller,
@@ -316,10 +316,10 @@ function auditEventOf(name: string, { authorization, callerAddress, subject }: C
 }
 
 /** As with the four-letter words, a local caller may list clients and reset statistics, unless there are access rules. */
-const needsIdentity = ({ guard }: Command, { callerAddress, method }: CommandCaller, facts: ServerFacts): boolean =>
+const needsIdentity = ({ guard }: Command, { callerAddress, method }: CommandCaller, facts: ServerStatus): boolean =>
   guard !== undefined && (method === 'POST' || !isLoopbackAddress(callerAddress) || facts.hasAccessRules());
 
-/** Of a name given twice the last counts; no name is special. */
+/** The last duplicate wins. The result has no prototype, so keys such as __proto__ are safe. */
 function queryOf(request: FastifyRequest): Record<string, string> {
   const search = request.url.indexOf('?');
   const parameters = new URLSearchParams(search < 0 ? '' : request.url.slice(search + 1));
@@ -329,7 +329,7 @@ function queryOf(request: FastifyRequest): Record<string, string> {
 function sendOutcome(reply: FastifyReply, name: string, outcome: Outcome): FastifyReply {
   switch (outcome.kind) {
     case 'refused':
-      // A body that is still on its way is not waited for.
+      // Close the connection instead of waiting for the rest of the body.
       return sendFields(reply.code(outcome.status).header('connection', 'close'), name, {}, outcome.error);
     case 'fields':
       return sendFields(reply.headers(outcome.headers ?? {}), name, outcome.fields);

@@ -1,12 +1,11 @@
-// The commands of the AdminServer: name, aliases and what each answers. One row per command; http.ts serves them.
-// Rows that only look are plain functions of the facts; snapshot and restore are in snapshot-commands.ts.
+// The table of AdminServer commands, served by admin-server.ts.
 
 import { zxidHex } from '@corral/protocol';
 import type { AdminAnswers, AdminCommandName, AdminConnection } from '@corral/protocol';
 
 import * as ensemble from './ensemble-commands.ts';
 import { environment, systemProperties } from '../../status/environment.ts';
-import type { ConnectionFacts, ServerFacts } from '../../status/server-status.ts';
+import type { ConnectionStatus, ServerStatus } from '../../status/server-status.ts';
 import { versionDirectory } from '../../four-letter/format.ts';
 import { LongMap, repeating } from './json.ts';
 import type { Answer, Call } from './json.ts';
@@ -16,23 +15,23 @@ import * as settings from './settings-commands.ts';
 import type { PrivilegedName } from './snapshot-commands.ts';
 import { voteCommands } from './vote-commands.ts';
 
-/** Those that need an identity always are in snapshot-commands.ts. */
+/** Excludes the privileged commands of snapshot-commands.ts. */
 type CommandName = Exclude<AdminCommandName, PrivilegedName>;
 
 export interface Command<Name extends CommandName = CommandName> {
   readonly name: Name;
-  /** For the reference. */
+  /** The description in the reference. */
   readonly meaning: string;
   readonly aliases: readonly string[];
-  /** Whether it works while the server does not serve. */
+  /** Also available while the server is not serving. */
   readonly always?: boolean;
-  /** `changes`: something of the server, so it needs POST. Both need an identity, except that this machine may look. */
+  /** `changes` requires POST and an identity. `showsClients` requires an identity from remote callers. */
   readonly guard?: 'changes' | 'showsClients';
   /** A change that also works with GET, as in Apache. A local caller then needs no identity. */
   readonly allowsGet?: true;
-  /** Fields before `command` and `error`; a field `error` takes the place of the latter and comes first. */
+  /** Returns the fields that precede `command` and `error` in the response. A returned `error` is printed first. */
   readonly run: (
-    facts: ServerFacts,
+    facts: ServerStatus,
     query: Call['query'],
     describe: Call['describe'],
   ) => Answer<Name> | Promise<Answer<Name>>;
@@ -43,13 +42,13 @@ const nothing = (): Answer<'ruok'> => ({});
 export const commands: readonly { [Name in CommandName]: Command<Name> }[CommandName][] = [
   {
     name: 'configuration',
-    meaning: 'Settings that are in force: ports, directories, limits, timeouts.',
+    meaning: 'The current ports, directories, limits and timeouts.',
     aliases: ['conf', 'config'],
     run: configuration,
   },
   {
     name: 'connection_stat_reset',
-    meaning: 'Starts the statistics of every connection again.',
+    meaning: 'Resets the statistics of all connections.',
     aliases: ['crst'],
     allowsGet: true,
     guard: 'changes',
@@ -64,13 +63,12 @@ export const commands: readonly { [Name in CommandName]: Command<Name> }[Command
   },
   {
     name: 'decision',
-    meaning:
-      'How a write was decided: which server proposed it, and when each one accepted it. Takes `zxid=0x...`. Not in Apache.',
+    meaning: 'The proposal, ACK and commit times of a write. Takes `zxid=0x...`. Not in Apache.',
     aliases: [],
     always: true,
     run: ensemble.decision,
   },
-  { name: 'dirs', meaning: 'Bytes in the data directory and in that of the logs.', aliases: [], run: directories },
+  { name: 'dirs', meaning: 'Sizes of dataDir and dataLogDir in bytes.', aliases: [], run: directories },
   {
     name: 'dump',
     meaning: 'Sessions by the time at which they expire, and their ephemeral nodes.',
@@ -109,16 +107,15 @@ export const commands: readonly { [Name in CommandName]: Command<Name> }[Command
   },
   {
     name: 'is_read_only',
-    meaning: 'Whether the server only answers reads, as it has no majority.',
+    meaning: 'Whether the server is in read-only mode.',
     aliases: ['isro'],
     run: (facts) => ({ read_only: facts.mode() === 'read-only' }),
   },
   { name: 'last_snapshot', meaning: 'Zxid and time of the last snapshot.', aliases: ['lsnp'], run: lastSnapshot },
-  { name: 'leader', meaning: 'Which server leads.', aliases: ['lead'], run: ensemble.leader },
+  { name: 'leader', meaning: 'The id and address of the leader.', aliases: ['lead'], run: ensemble.leader },
   {
     name: 'learners',
-    meaning:
-      'On a leader: followers and observers, how each was brought up to date, and how far it has come. Not in Apache.',
+    meaning: 'On a leader: the sync type and last zxid of each follower and observer. Not in Apache.',
     aliases: [],
     run: ensemble.learners,
   },
@@ -132,7 +129,7 @@ export const commands: readonly { [Name in CommandName]: Command<Name> }[Command
     run: nothing,
   },
   { name: 'observers', meaning: 'On a leader: the observers.', aliases: ['obsr'], run: ensemble.observers },
-  { name: 'ruok', meaning: 'Nothing but an answer, without an error if the server serves.', aliases: [], run: nothing },
+  { name: 'ruok', meaning: 'Returns no error if the server is serving.', aliases: [], run: nothing },
   {
     name: 'server_stats',
     meaning: 'Role, load, latencies and last transaction of the server.',
@@ -141,7 +138,7 @@ export const commands: readonly { [Name in CommandName]: Command<Name> }[Command
   },
   {
     name: 'session',
-    meaning: 'What this server knows about the session `id=0x...`, alive or ended. Not in Apache.',
+    meaning: "This server's record of the live or ended session `id=0x...`. Not in Apache.",
     aliases: [],
     always: true,
     guard: 'showsClients',
@@ -167,7 +164,7 @@ export const commands: readonly { [Name in CommandName]: Command<Name> }[Command
   },
   {
     name: 'set_trace_mask',
-    meaning: 'Keeps `traceMask=N`, which has no further effect.',
+    meaning: 'Stores `traceMask=N`, which has no effect.',
     aliases: ['stmk'],
     allowsGet: true,
     always: true,
@@ -184,7 +181,7 @@ export const commands: readonly { [Name in CommandName]: Command<Name> }[Command
   },
   {
     name: 'stat_reset',
-    meaning: 'Starts all counters, summaries and latencies again.',
+    meaning: 'Resets all counters, summaries and latencies.',
     aliases: ['srst'],
     allowsGet: true,
     guard: 'changes',
@@ -222,18 +219,18 @@ export const commands: readonly { [Name in CommandName]: Command<Name> }[Command
   },
   {
     name: 'zabstate',
-    meaning: 'Phase of the protocol between servers, epochs and addresses of this member.',
+    meaning: 'The Zab phase, epochs and addresses of this member.',
     aliases: [],
     always: true,
     run: ensemble.zabState,
   },
 ];
 
-function configuration(facts: ServerFacts): Answer<'configuration'> & { secure_client_port?: number } {
+function configuration(facts: ServerStatus): Answer<'configuration'> & { secure_client_port?: number } {
   const { config } = facts;
   return {
     client_port: config.clientPort ?? -1,
-    // Not in Apache. The command line compares it, to tell this server from another one on the same host.
+    // Not in Apache. The CLI uses it to distinguish servers on the same host.
     ...(config.secureClientPort !== undefined && { secure_client_port: config.secureClientPort }),
     data_dir: versionDirectory(config.dataDir),
     data_log_dir: versionDirectory(config.dataLogDir),
@@ -246,18 +243,18 @@ function configuration(facts: ServerFacts): Answer<'configuration'> & { secure_c
   };
 }
 
-function resetConnections(facts: ServerFacts): Answer<'connection_stat_reset'> {
+function resetConnections(facts: ServerStatus): Answer<'connection_stat_reset'> {
   facts.resetConnectionStats();
   return {};
 }
 
-function resetStatistics(facts: ServerFacts): Answer<'stat_reset'> {
+function resetStatistics(facts: ServerStatus): Answer<'stat_reset'> {
   facts.resetServerStats();
   facts.metrics.reset();
   return {};
 }
 
-function briefFields(connection: ConnectionFacts): AdminConnection {
+function briefFields(connection: ConnectionStatus): AdminConnection {
   return {
     remote_socket_address: connection.address,
     interest_ops: connection.interestOps,
@@ -267,7 +264,7 @@ function briefFields(connection: ConnectionFacts): AdminConnection {
   };
 }
 
-function connectionFields(connection: ConnectionFacts): AdminConnection {
+function connectionFields(connection: ConnectionStatus): AdminConnection {
   if (connection.sessionId === 0n) return briefFields(connection);
   return {
     ...briefFields(connection),
@@ -286,8 +283,8 @@ function connectionFields(connection: ConnectionFacts): AdminConnection {
 }
 
 function connectionLists(
-  facts: ServerFacts,
-  fieldsOf: (connection: ConnectionFacts) => AdminConnection,
+  facts: ServerStatus,
+  fieldsOf: (connection: ConnectionStatus) => AdminConnection,
 ): AdminAnswers['connections'] {
   const plain: AdminConnection[] = [];
   const secure: AdminConnection[] = [];
@@ -295,7 +292,7 @@ function connectionLists(
   return { connections: plain, secure_connections: secure };
 }
 
-function directories(facts: ServerFacts): Answer<'dirs'> {
+function directories(facts: ServerStatus): Answer<'dirs'> {
   const bytes = facts.directoryBytes();
   return { datadir_size: bytes.dataDir, logdir_size: bytes.dataLogDir };
 }
@@ -308,7 +305,7 @@ const quotedNumber = (value: number): string => `"${value}"`;
 const sessionNumber = (session: bigint): string => signed(session).toString();
 const sessionKey = (session: bigint): string => `"${signed(session)}"`;
 
-function dump(facts: ServerFacts): Answer<'dump'> {
+function dump(facts: ServerStatus): Answer<'dump'> {
   const expiries = facts.sessionBuckets().map((bucket) => [bucket.expiresAt, bucket.sessions] as const);
   return {
     expiry_time_to_session_ids: LongMap.of(expiries, quotedNumber, sessionNumber),
@@ -316,13 +313,13 @@ function dump(facts: ServerFacts): Answer<'dump'> {
   };
 }
 
-function hash(facts: ServerFacts): Answer<'hash'> {
+function hash(facts: ServerStatus): Answer<'hash'> {
   return {
     digests: facts.digests().map(({ zxid, digest, version }) => ({ zxid, digest, digest_version: version })),
   };
 }
 
-function lastSnapshot(facts: ServerFacts): Answer<'last_snapshot'> {
+function lastSnapshot(facts: ServerStatus): Answer<'last_snapshot'> {
   const snapshot = facts.lastSnapshot();
   return {
     zxid: zxidHex(snapshot?.zxid ?? -1),
@@ -330,7 +327,7 @@ function lastSnapshot(facts: ServerFacts): Answer<'last_snapshot'> {
   };
 }
 
-function monitor(facts: ServerFacts): Answer<'monitor'> {
+function monitor(facts: ServerStatus): Answer<'monitor'> {
   const fields: Record<string, string | number> = { version: facts.version, server_state: facts.mode() };
   const member = facts.ensemble();
   if (member !== undefined) fields['peer_state'] = `${member.state} - ${member.phase}`;
@@ -338,7 +335,7 @@ function monitor(facts: ServerFacts): Answer<'monitor'> {
   return fields;
 }
 
-function serverStats(facts: ServerFacts): AdminAnswers['server_stats'] {
+function serverStats(facts: ServerStatus): AdminAnswers['server_stats'] {
   const gauges = facts.gauges();
   const bytes = facts.directoryBytes();
   const responses = {
@@ -374,22 +371,22 @@ function serverStats(facts: ServerFacts): AdminAnswers['server_stats'] {
   };
 }
 
-function setTraceMask(facts: ServerFacts, query: Readonly<Record<string, string>>): Answer<'set_trace_mask'> {
+function setTraceMask(facts: ServerStatus, query: Readonly<Record<string, string>>): Answer<'set_trace_mask'> {
   const mask = query['traceMask'];
   if (mask === undefined || !/^-?\d{1,19}$/.test(mask)) return { error: 'traceMask: expected a number' };
   facts.setTraceMask(BigInt.asIntN(64, BigInt(mask)));
   return { tracemask: facts.traceMask() };
 }
 
-function watchSummary(facts: ServerFacts): Answer<'watch_summary'> {
+function watchSummary(facts: ServerStatus): Answer<'watch_summary'> {
   const { connections, paths, watches: total } = facts.watchCounts();
   return { num_connections: connections, num_paths: paths, num_total_watches: total };
 }
 
-function watches(facts: ServerFacts): Answer<'watches'> {
+function watches(facts: ServerStatus): Answer<'watches'> {
   return { session_id_to_watched_paths: LongMap.of(facts.watchesBySession(), sessionKey, quoted) };
 }
 
-function watchesByPath(facts: ServerFacts): Answer<'watches_by_path'> {
+function watchesByPath(facts: ServerStatus): Answer<'watches_by_path'> {
   return { path_to_session_ids: LongMap.of(facts.watchesByPath(), quoted, repeating(sessionNumber)) };
 }

@@ -3,10 +3,10 @@
 import { describe, expect, it } from 'vitest';
 import { parseEnsembleConfig } from '@corral/protocol';
 import * as commands from './ensemble-commands.ts';
-import type { EnsembleFacts, ServerFacts } from '../../status/server-status.ts';
+import type { EnsembleStatus, ServerStatus } from '../../status/server-status.ts';
 import * as text from '../../four-letter/format.ts';
 import { monitorLines } from '../../metrics/text-format.ts';
-import { fakeFacts } from '../../status/testing/fake-status.ts';
+import { fakeStatus } from '../../status/testing/fake-status.ts';
 
 const config = parseEnsembleConfig(
   [
@@ -27,8 +27,8 @@ const observer = {
   queuedBytes: 12,
 };
 
-function member(changes: Partial<EnsembleFacts>, mode: 'leader' | 'follower' | 'looking'): ServerFacts {
-  const ensemble: EnsembleFacts = {
+function member(changes: Partial<EnsembleStatus>, mode: 'leader' | 'follower' | 'looking'): ServerStatus {
+  const ensemble: EnsembleStatus = {
     sid: 2,
     config,
     isVoter: true,
@@ -54,7 +54,7 @@ function member(changes: Partial<EnsembleFacts>, mode: 'leader' | 'follower' | '
         : undefined,
     ...changes,
   };
-  return fakeFacts([], { ensemble: () => ensemble, mode: () => mode, lastZxid: () => 0x100000004 });
+  return fakeStatus([], { ensemble: () => ensemble, mode: () => mode, lastZxid: () => 0x100000004 });
 }
 
 const leading = member({}, 'leader');
@@ -110,10 +110,10 @@ describe('of a member', () => {
       decide: null,
     });
     expect(commands.decision(leading, { zxid: '0x1' })).toEqual({
-      error: expect.stringContaining('nothing is remembered of 0x1'),
+      error: expect.stringContaining('has no record of 0x1'),
     });
     expect(commands.decision(leading, { zxid: '17' })).toEqual({ error: expect.stringContaining('hexadecimal') });
-    expect(commands.decision(fakeFacts(), { zxid: '0x1' })).toEqual({ error: expect.stringContaining('standalone') });
+    expect(commands.decision(fakeStatus(), { zxid: '0x1' })).toEqual({ error: expect.stringContaining('standalone') });
   });
 });
 

@@ -1,15 +1,15 @@
-// Admin commands about the ensemble: leader, voters, observers, the phase of this server, and the decision on a write.
-// A standalone server answers as Apache's does.
+// Admin commands about the ensemble: leader, voters, observers, Zab state and commit traces. A standalone server
+// responds as Apache does.
 
 import { counterOf, epochOf, formatZxid } from '@corral/protocol';
 import type { AdminAnswers, Member, Zxid } from '@corral/protocol';
 
-import type { EnsembleFacts, ServerFacts } from '../../status/server-status.ts';
+import type { EnsembleStatus, ServerStatus } from '../../status/server-status.ts';
 import type { Answer } from './json.ts';
 
 const bracketed = (host: string): string => (host.includes(':') ? `[${host}]` : host);
 
-export function leader(facts: ServerFacts): Answer<'leader'> {
+export function leader(facts: ServerStatus): Answer<'leader'> {
   const ensemble = facts.ensemble();
   if (ensemble?.leader === undefined) return { error: 'server is not initialized' };
   return {
@@ -19,7 +19,7 @@ export function leader(facts: ServerFacts): Answer<'leader'> {
   };
 }
 
-export function observers(facts: ServerFacts): Answer<'observers'> {
+export function observers(facts: ServerStatus): Answer<'observers'> {
   const learners = facts.ensemble()?.learners.filter(({ isObserver }) => isObserver) ?? [];
   return {
     synced_observers: learners.filter(({ isSynced }) => isSynced).length,
@@ -33,8 +33,7 @@ export function observers(facts: ServerFacts): Answer<'observers'> {
   };
 }
 
-/** Followers and observers of this leader, and how far each has come. Not among Apache's commands. */
-export function learners(facts: ServerFacts): Answer<'learners'> {
+export function learners(facts: ServerStatus): Answer<'learners'> {
   const rows = facts.ensemble()?.learners ?? [];
   return {
     learners: rows.map((row) => ({
@@ -59,15 +58,14 @@ function memberFields({ addresses, client, role }: Member): AdminAnswers['voting
   };
 }
 
-/** Only those that vote, as the name says. */
-export function votingView(facts: ServerFacts): Answer<'voting_view'> {
+export function votingView(facts: ServerStatus): Answer<'voting_view'> {
   const voters = [...(facts.ensemble()?.config.members.values() ?? [])].filter(({ role }) => role === 'participant');
   return { current_config: new Map(voters.map((member) => [String(member.sid), memberFields(member)])) };
 }
 
 type AddressSet = AdminAnswers['zabstate']['quorum_address'];
 
-/** The addresses of one use, in Apache's many ways of saying it. Nobody is asked whether they can be reached. */
+/** Mirrors the JSON of Apache's MultipleAddresses, without testing reachability. */
 function addressFields(addresses: readonly { readonly host: string; readonly port: number }[]): AddressSet {
   const all = addresses.map(({ host, port }) => `${bracketed(host)}:${port}`);
   const ports = [...new Set(addresses.map(({ port }) => port))];
@@ -83,7 +81,7 @@ function addressFields(addresses: readonly { readonly host: string; readonly por
   };
 }
 
-export function zabState(facts: ServerFacts): Answer<'zabstate'> {
+export function zabState(facts: ServerStatus): Answer<'zabstate'> {
   const zxid = facts.lastZxid() as Zxid;
   const ensemble = facts.ensemble();
   const own = ensemble?.config.members.get(ensemble.sid);
@@ -105,21 +103,21 @@ export function zabState(facts: ServerFacts): Answer<'zabstate'> {
   };
 }
 
-/** Not in Apache's answer: what the epoch files hold, and who leads. */
-const epochFields = ({ acceptedEpoch, currentEpoch, leader: leads }: EnsembleFacts) => ({
+/** Fields that Apache does not have. */
+const epochFields = ({ acceptedEpoch, currentEpoch, leader: leads }: EnsembleStatus) => ({
   accepted_epoch: acceptedEpoch,
   current_epoch: currentEpoch,
   leader_id: leads ?? -1,
 });
 
-/** `?zxid=0x100000002`: who proposed it, who accepted it when, when it was decided, as far as this server remembers. */
-export function decision(facts: ServerFacts, query: Readonly<Record<string, string>>): Answer<'decision'> {
+/** The proposal, ACK and commit times of `?zxid=0x100000002`, if this server still has them. */
+export function decision(facts: ServerStatus, query: Readonly<Record<string, string>>): Answer<'decision'> {
   const text = query['zxid'] ?? '';
   if (!/^0x[0-9a-f]{1,16}$/i.test(text)) return { error: 'zxid: expected a hexadecimal number such as 0x100000002' };
   const ensemble = facts.ensemble();
-  if (ensemble === undefined) return { error: 'a standalone server decides alone' };
+  if (ensemble === undefined) return { error: 'a standalone server commits without a quorum' };
   const found = ensemble.decision(Number(text));
-  if (found === undefined) return { error: `nothing is remembered of ${text} here; the server that led then may know` };
+  if (found === undefined) return { error: `this server has no record of ${text}; try the leader of that epoch` };
   const { proposed, accepted, decided } = found;
   return {
     zxid: formatZxid(found.zxid),

@@ -15,7 +15,7 @@ export type Json =
   | ReadonlyMap<string, Json>
   | LongMap;
 
-/** Lists by key, of which there may be a million: walked while they are written. */
+/** A map of lists that is iterated while it is written, because it may have a million keys. */
 export class LongMap {
   readonly pieces: (indent: string) => Iterable<string>;
 
@@ -23,13 +23,13 @@ export class LongMap {
     this.pieces = pieces;
   }
 
-  /** `key` and `item` write theirs as JSON. */
+  /** `key` and `item` must return JSON text. */
   static of<K, T>(rows: Rows<K, T>, key: (key: K) => string, item: (item: T) => string): LongMap {
     return new LongMap((indent) => longMapPieces(rows, key, item, indent));
   }
 }
 
-/** The same text, made once for values that are alike and follow each other: thousands of paths belong to one session. */
+/** Caches the last result, since thousands of consecutive paths may belong to one session. */
 export function repeating<T>(text: (of: T) => string): (of: T) => string {
   let last: T | undefined;
   let lastText = '';
@@ -41,18 +41,17 @@ export function repeating<T>(text: (of: T) => string): (of: T) => string {
 
 type Rows<K, T> = Iterable<readonly [K, Iterable<T>]>;
 
-/** An answer, in the order of its keys. */
+/** A response, printed in key order. */
 export type Fields = Readonly<Record<string, Json>>;
 
-/** The answer to a command, or why there is none. Where keys are data, a map stands for the object. */
+/** The response to a command, or an error. Objects with dynamic keys may be given as maps. */
 export type Answer<Name extends AdminCommandName> =
   | { readonly [Field in keyof AdminAnswers[Name]]: AdminAnswers[Name][Field] | Mapped<AdminAnswers[Name][Field]> }
   | { readonly error: string };
 
-/** The input of a command, besides the facts. */
 export interface Call {
   readonly query: Readonly<Record<string, string>>;
-  /** Says for the audit log what the command has changed. */
+  /** Describes the change for the audit log. */
   readonly describe: (detail: string) => void;
 }
 
@@ -60,7 +59,7 @@ type Mapped<Value> = string extends keyof Value ? LongMap | ReadonlyMap<string, 
 
 export const renderJson = (value: Json): string => [...jsonPieces(value)].join('');
 
-/** The text in small pieces. */
+/** Serializes incrementally. */
 export function* jsonPieces(value: Json, indent = ''): Generator<string> {
   if (isArray(value)) yield* listPieces(value, indent);
   else if (value instanceof LongMap) yield* value.pieces(indent);
@@ -94,7 +93,7 @@ function* objectPieces(entries: Iterable<readonly [string, Json]>, indent: strin
   yield before === ',\n' ? `\n${indent}}` : '{ }';
 }
 
-/** A piece is as long as that, however short the lists are: handing on each item would cost more than writing it. */
+/** Items are batched to this length, because yielding each one would cost more than formatting it. */
 const pieceLength = 4096;
 
 function* longMapPieces<K, T>(

@@ -3,10 +3,10 @@ import { expect, it } from 'vitest';
 import { channelOf } from '../api/web/channel.ts';
 import { answerFourLetterWord } from '../../four-letter/words.ts';
 import { buildAdminApp } from './admin-server.ts';
-import { fakeFacts } from '../../status/testing/fake-status.ts';
+import { fakeStatus } from '../../status/testing/fake-status.ts';
 
 async function statusOf(argv: string[], remoteAddress: string, headers = {}): Promise<number> {
-  await using app = await buildAdminApp(fakeFacts(argv), {});
+  await using app = await buildAdminApp(fakeStatus(argv), {});
   return (await app.inject({ url: '/commands/connections', remoteAddress, headers })).statusCode;
 }
 
@@ -19,7 +19,7 @@ it.each([
   ['::1', ['-Dadmin.trustLoopback=false'], false],
 ])('commands, words and the API agree whether %s is local with %j', async (remoteAddress, argv, isLocal) => {
   expect(await statusOf(argv, remoteAddress)).toBe(isLocal ? 200 : 401);
-  const facts = fakeFacts(argv);
+  const facts = fakeStatus(argv);
   const callerAddress = remoteAddress.includes(':') ? `[${remoteAddress}]:1` : `${remoteAddress}:1`;
   expect([...answerFourLetterWord('crst', facts, { callerAddress })].join()).toContain(isLocal ? 'reset' : 'whitelist');
   const channel = () =>

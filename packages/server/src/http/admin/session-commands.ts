@@ -1,18 +1,18 @@
 // Admin commands about one session, for `corral session`. sessions/reports.ts does the work.
 
 import { endRefusals, sessionIdOf } from '../../sessions/reports.ts';
-import type { ServerFacts } from '../../status/server-status.ts';
+import type { ServerStatus } from '../../status/server-status.ts';
 import type { Answer, Call } from './json.ts';
 
 const badId = { error: 'id: expected a session such as 0x100000a2b3c0001' };
 
-export function view({ sessions }: ServerFacts, query: Call['query']): Answer<'session'> {
+export function view({ sessions }: ServerStatus, query: Call['query']): Answer<'session'> {
   const id = sessionIdOf(query['id'] ?? '');
   return id === undefined ? badId : { view: sessions.view(id) };
 }
 
 export async function end(
-  { sessions }: ServerFacts,
+  { sessions }: ServerStatus,
   query: Call['query'],
   describe: Call['describe'],
 ): Promise<Answer<'end_session'>> {

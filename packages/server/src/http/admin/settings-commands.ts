@@ -2,16 +2,16 @@
 
 import { changesText } from '../../config/live.ts';
 import { ConfigError } from '../../config/load.ts';
-import type { ServerFacts } from '../../status/server-status.ts';
+import type { ServerStatus } from '../../status/server-status.ts';
 import type { Answer, Call } from './json.ts';
 
-export const list = ({ config, settings }: ServerFacts): Answer<'settings'> => ({
+export const list = ({ config, settings }: ServerStatus): Answer<'settings'> => ({
   server_id: config.serverId,
   settings: settings.list(),
 });
 
 /** The error has one line for each problem. */
-export function change(facts: ServerFacts, query: Call['query'], describe: Call['describe']): Answer<'set_settings'> {
+export function change(facts: ServerStatus, query: Call['query'], describe: Call['describe']): Answer<'set_settings'> {
   try {
     const changed = facts.settings.change(query);
     describe(changesText(changed.changes));
@@ -24,7 +24,7 @@ export function change(facts: ServerFacts, query: Call['query'], describe: Call[
 
 /** The older way to change `budget.*`. */
 export function setBudgets(
-  facts: ServerFacts,
+  facts: ServerStatus,
   query: Call['query'],
   describe: Call['describe'],
 ): Answer<'set_budgets'> {

@@ -1,15 +1,14 @@
-// The commands of the AdminServer that need an identity: snapshot sends the whole tree, txn_log what has changed it,
-// restore replaces it, hand_over lets another server lead. Each is checked in the same order as in Apache: identity, method,
-// switched on, rate. Anything unexpected is a refusal.
+// The AdminServer commands that always need an identity: snapshot, txn_log, restore and hand_over. The checks run in
+// Apache's order: identity, method, enabled, rate limit. Anything unexpected is refused.
 
 import { ProtocolError, formatZxid, isSafeZxid } from '@corral/protocol';
 
-import type { Authorization, Credential, ServerFacts, TakenSnapshot } from '../../status/server-status.ts';
+import type { Authorization, Credential, ServerStatus, TakenSnapshot } from '../../status/server-status.ts';
 import { tooManyGuesses } from '../../security/login-throttle.ts';
 import type { Fields } from './json.ts';
 
 export const privileged = [
-  { name: 'hand_over', meaning: 'Lets another server lead. Not in Apache.', aliases: [], method: 'POST' },
+  { name: 'hand_over', meaning: 'Transfers leadership to another member. Not in Apache.', aliases: [], method: 'POST' },
   {
     name: 'restore',
     meaning: 'Replaces the tree of a standalone server by the snapshot in the body.',
@@ -24,7 +23,8 @@ export const privileged = [
   },
   {
     name: 'txn_log',
-    meaning: 'Sends decided transactions from the zxid `after` on, as a log file, for `corral backup`. Not in Apache.',
+    meaning:
+      'Sends committed transactions from the zxid `after` on, as a log file, for `corral backup`. Not in Apache.',
     aliases: [],
     method: 'GET',
   },
@@ -35,7 +35,7 @@ export type PrivilegedName = (typeof privileged)[number]['name'];
 export interface Caller {
   readonly authorization: string | undefined;
   readonly callerAddress: string;
-  /** Of its certificate. */
+  /** Subject of the caller's certificate. */
   readonly subject: string | undefined;
 }
 
@@ -53,7 +53,7 @@ export type Outcome =
   | { readonly kind: 'bytes'; readonly bytes: Uint8Array; readonly headers: Readonly<Record<string, string>> }
   | { readonly kind: 'stream'; readonly snapshot: TakenSnapshot; readonly headers: Readonly<Record<string, string>> };
 
-/** Two changes of leader on purpose are no closer than this. */
+/** Minimum interval between leader handovers. */
 const handOverPauseMs = 10_000;
 const notOnMembers =
   'a member of an ensemble takes its state from the leader; restore a backup into the data directories of all members ' +
@@ -77,7 +77,7 @@ export class RateLimiter {
 }
 
 export async function runPrivileged(
-  facts: ServerFacts,
+  facts: ServerStatus,
   call: PrivilegedCall,
   limiter: RateLimiter,
   onError: (error: unknown) => void,
@@ -98,7 +98,7 @@ export async function runPrivileged(
   if (call.name === 'restore' && call.body === undefined) {
     return refused(400, 'expected a snapshot as application/octet-stream');
   }
-  // Others must not use up the snapshots of the operator.
+  // A separate limit keeps unprivileged readers from using up the operator's snapshots.
   if (!limiter.allow(isReader ? 'snapshot of a reader' : call.name, performance.now())) {
     metrics.counter(`${call.name}_rate_limited_count`).add(1);
     return refused(429, 'Rate limit exceeded');
@@ -108,13 +108,13 @@ export async function runPrivileged(
   } catch (error) {
     metrics.counter(`${call.name}_error_count`).add(1);
     onError(error);
-    // Invalid data is reported to the sender, a problem of this machine to its log.
+    // Report invalid input to the caller, and internal errors only to the log.
     const reason = error instanceof ProtocolError ? `: ${error.message}` : '; the server log has the reason';
     return refused(500, `${call.name} failed${reason}`);
   }
 }
 
-export function checkIdentity(facts: ServerFacts, call: Caller): Outcome | undefined {
+export function checkIdentity(facts: ServerStatus, call: Caller): Outcome | undefined {
   const verdict = identify(facts, call);
   return verdict === 'granted' ? undefined : refusals[verdict];
 }
@@ -132,7 +132,7 @@ function credentialOf({ authorization = '', callerAddress: address, subject }: C
   return { scheme, credential: credential.trim(), address, subject };
 }
 
-function identify(facts: ServerFacts, call: Caller): Authorization | 'missing' | 'throttled' {
+function identify(facts: ServerStatus, call: Caller): Authorization | 'missing' | 'throttled' {
   const credential = credentialOf(call);
   const { scheme, address } = credential;
   if (scheme === '') return 'missing';
@@ -142,9 +142,9 @@ function identify(facts: ServerFacts, call: Caller): Authorization | 'missing' |
   return verdict;
 }
 
-/** Answers when this server has stopped to lead; who leads next is not known then. */
-async function handOver(facts: ServerFacts, limiter: RateLimiter): Promise<Outcome> {
-  if (facts.mode() !== 'leader') return refused(409, 'this server does not lead');
+/** Responds once this server has stepped down, before the next leader is known. */
+async function handOver(facts: ServerStatus, limiter: RateLimiter): Promise<Outcome> {
+  if (facts.mode() !== 'leader') return refused(409, 'this server is not the leader');
   if (!limiter.allow('hand_over', performance.now(), handOverPauseMs)) {
     return refused(429, 'this server has handed over a moment ago');
   }
@@ -152,14 +152,18 @@ async function handOver(facts: ServerFacts, limiter: RateLimiter): Promise<Outco
   return { kind: 'fields', fields: { handed_over_by: facts.config.serverId } };
 }
 
-/** The logs show what the ACLs of today no longer protect, so being able to read the tree is not enough for them. */
-async function txnLog(facts: ServerFacts, after: string | undefined): Promise<Outcome> {
+/** Requires an administrator, because the logs contain past data that the current ACLs do not cover. */
+async function txnLog(facts: ServerStatus, after: string | undefined): Promise<Outcome> {
   const { adminSnapshotEnabled, extendedTypesEnabled, emulate353TtlNodes } = facts.config;
   if (!adminSnapshotEnabled) return refused(503, 'admin.snapshot.enabled is false');
   if (after !== undefined && !(/^0x[0-9a-f]{1,16}$/.test(after) && isSafeZxid(Number(after))))
     return refused(400, 'after must be a zxid, such as 0x1f');
   const log = await facts.decidedLog(after === undefined ? undefined : Number(after));
-  if (log === undefined) return refused(503, 'this server cannot tell now what is decided');
+  if (log === undefined)
+    return refused(
+      503,
+      'the committed log is unavailable: this server is not in sync with a quorum, or its files just changed',
+    );
   const headers = {
     history: log.history,
     reach: log.reach,
@@ -171,17 +175,17 @@ async function txnLog(facts: ServerFacts, after: string | undefined): Promise<Ou
   return { kind: 'bytes', bytes: log.bytes, headers };
 }
 
-async function snapshot(facts: ServerFacts, call: PrivilegedCall, isReader: boolean): Promise<Outcome> {
+async function snapshot(facts: ServerStatus, call: PrivilegedCall, isReader: boolean): Promise<Outcome> {
   const taken = await facts.takeSnapshot();
-  // Writing takes a while, and a node may have been closed meanwhile.
+  // An ACL may have been tightened while the snapshot was written.
   if (isReader && facts.authorize(credentialOf(call)) === 'denied') return refusals.denied;
   const headers = { last_zxid: formatZxid(taken.zxid), snapshot_size: String(taken.bytes) };
   const streaming = (call.query['streaming'] ?? 'true').toLowerCase() === 'true';
   return streaming ? { kind: 'stream', snapshot: taken, headers } : { kind: 'fields', fields: {}, headers };
 }
 
-async function restore(facts: ServerFacts, body: PrivilegedCall['body']): Promise<Outcome> {
-  if (body === undefined) throw new Error('a restore without a body was let through');
+async function restore(facts: ServerStatus, body: PrivilegedCall['body']): Promise<Outcome> {
+  if (body === undefined) throw new Error('restore was called without a body');
   const { lastZxid } = await facts.restore(body);
   return { kind: 'fields', fields: { last_zxid: lastZxid } };
 }

@@ -1,35 +1,11 @@
-// Admin commands for a member without a quorum: why it waits, and the two guards that an operator may lift while it runs.
+// Admin commands for a member without a quorum: the diagnosis, and overrides for two election guards.
 
 import { formatZxid } from '@corral/protocol';
-import type { ServerFacts } from '../../status/server-status.ts';
+import type { ServerStatus } from '../../status/server-status.ts';
+import { standalone, vote } from '../../status/vote-status.ts';
 import type { Answer, Call } from './json.ts';
 
-const standalone = { error: 'a standalone server is not part of an ensemble' };
-
-const shellWord = (text: string): string => (/^[\w./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
-
-export function vote(facts: ServerFacts): Answer<'vote'> {
-  const ensemble = facts.ensemble();
-  if (ensemble === undefined) return standalone;
-  const { config } = facts;
-  const { hasVote, hasData, historyId, obstacles } = ensemble.guards.status();
-  const withPaths = (text: string): string =>
-    text.replaceAll(/<(dataDir|dataLogDir)>/g, (_, key: 'dataDir' | 'dataLogDir') => shellWord(config[key]));
-  return {
-    server_id: ensemble.sid,
-    client_ports: [config.clientPort, config.secureClientPort].filter((port) => port !== undefined),
-    admin_port: config.adminEnabled ? config.adminPort : -1,
-    admin_https: config.adminForceHttps,
-    is_voter: ensemble.isVoter,
-    has_vote: hasVote,
-    has_data: hasData,
-    history_id: historyId > 0 ? historyId.toString(16) : null,
-    leader_id: ensemble.leader ?? -1,
-    obstacles: obstacles.map(({ kind, reason, repair }) => ({ kind, reason, repair: withPaths(repair) })),
-  };
-}
-
-function initialize(facts: ServerFacts, query: Call['query']): Answer<'initialize'> {
+function initialize(facts: ServerStatus, query: Call['query']): Answer<'initialize'> {
   const { dry_run: dryRun = 'false', empty_observers: listed = '', ...unknown } = query;
   if (Object.keys(unknown).length > 0 || !/^(true|false)$/.test(dryRun) || !/^(\d+(,\d+)*)?$/.test(listed))
     return { error: 'expected only dry_run=true|false and empty_observers=ID,...' };
@@ -39,7 +15,7 @@ function initialize(facts: ServerFacts, query: Call['query']): Answer<'initializ
   return error === undefined ? { server_id: ensemble.sid } : { error };
 }
 
-function acceptConfig(facts: ServerFacts, query: Call['query'], describe: Call['describe']): Answer<'accept_config'> {
+function acceptConfig(facts: ServerStatus, query: Call['query'], describe: Call['describe']): Answer<'accept_config'> {
   const { version = '', ...unknown } = query;
   if (Object.keys(unknown).length > 0 || !/^0x[0-9a-f]+$/i.test(version) || !Number.isSafeInteger(Number(version)))
     return { error: 'expected only version=0x..., such as 0x200000000' };

@@ -1,5 +1,5 @@
-// The HTTP API of one server: serves the route table on the admin server. Every request passes the same steps here: who
-// calls, whether the caller may, whether the request fits its schema, and then the handler.
+// Serves the route table of the HTTP API on the admin server. Every request is authenticated, authorized and validated
+// here before its handler runs.
 
 import { once } from 'node:events';
 import { ProblemError, apiBase, checkRequest, problemOf, routes, splitKey } from '@corral/api';
@@ -21,7 +21,7 @@ import type { Caller } from './web/callers.ts';
 import { csrfParameter } from './web/logins.ts';
 import { serveUi } from './web/ui.ts';
 
-/** For a body that holds no data of a node, and for what a body holds besides. */
+/** Body size limit, not counting znode data. */
 const smallBodyBytes = 16384;
 
 export class Api {
@@ -44,7 +44,7 @@ export class Api {
     this.#sampling = setInterval(() => this.#history.sample(performance.now(), Date.now()), 1000).unref();
   }
 
-  /** Given to the admin server, these add the API and the console to it. */
+  /** The options that mount the API and the console on the admin server. */
   get adminOptions(): Pick<AdminOptions, 'extend' | 'badAddress'> {
     return {
       extend: (app) => this.#mount(app),
@@ -55,7 +55,7 @@ export class Api {
   async #mount(app: FastifyInstance): Promise<void> {
     serveUi(app, this.#parts.facts.config);
     await app.register(async (scope) => {
-      // A body is read only when its caller is known.
+      // Read a body only after authentication.
       scope.removeAllContentTypeParsers();
       scope.addContentTypeParser('*', (_request, _payload, done) => done(null));
       scope.setErrorHandler((error, _, reply) => sendProblem(reply, this.#problemOf(error)));
@@ -64,7 +64,7 @@ export class Api {
         const url = apiBase + path.replace(/\{(\w+)\}/g, ':$1');
         scope.route({ method, url, handler: (request, reply) => this.#serve(name, request, reply) });
       }
-      // As a hook, it comes before the HTTP library's own complaints about the body.
+      // As a hook, this runs before the HTTP library validates the body.
       scope.all('/api/*', { onRequest: refuseUnknown }, refuseUnknown);
     });
   }
@@ -81,7 +81,7 @@ export class Api {
   }
 
   async #serve(name: RouteName, request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
-    // Pipelined requests take turns, or one packet could ask for a thousand large answers and read none of them.
+    // Serialize pipelined requests, or one packet could request a thousand large responses and read none.
     if (reply.raw.socket === null) await once(reply.raw, 'socket');
     const route: Route = routes[name];
     let detail: string | undefined;
@@ -114,7 +114,7 @@ export class Api {
       else if (typeof route.response === 'string') reply.type(route.response).send(answer);
       else sendJson(reply, answer);
     } finally {
-      // The pipeline reports the writes of nodes.
+      // Znode writes are audited by the pipeline.
       if (route.needs === 'administer') this.#audit(route, call.caller, code, detail);
     }
     return reply;
@@ -147,7 +147,7 @@ export class Api {
   #problemOf(error: unknown): Problem {
     if (error instanceof ProblemError) return error.problem;
     if (error instanceof Refusal) return problemOf('Forbidden', error.message);
-    // The HTTP library refuses a malformed Content-Type by itself.
+    // The HTTP library raises its own error for a malformed Content-Type.
     const { statusCode = 500 } = error as { statusCode?: number };
     if (statusCode < 500) return problemOf(statusCode === 415 ? 'UnsupportedMediaType' : 'BadRequest');
     this.#parts.onError(error);
@@ -155,7 +155,7 @@ export class Api {
   }
 }
 
-const callerGone = new ProblemError('Unavailable', 'the caller has gone');
+const callerGone = new ProblemError('Unavailable', 'the caller disconnected');
 
 function refuseUnknown(request: FastifyRequest, reply: FastifyReply): never {
   const asked = request.url.split('?')[0].split('/');

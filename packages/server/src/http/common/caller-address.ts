@@ -1,4 +1,4 @@
-// Where a caller of the admin server is, as far as the socket and the headers of a proxy tell.
+// Determines the address of an admin server caller from the socket and proxy headers.
 
 import { isIP } from 'node:net';
 import type { FastifyRequest } from 'fastify';
@@ -18,8 +18,8 @@ export function lastEntryOf(header: string | string[] | undefined): string {
 }
 
 /**
- * The peer of the socket; empty for a caller that a proxy on this machine speaks for. A header counts only when the
- * configuration says that a proxy stands before this server. The result is a loopback address only for a local caller.
+ * The peer address, or X-Forwarded-For if that is enabled. Empty if a local proxy hides the caller, so the result is a
+ * loopback address only for a truly local caller.
  */
 export function callerAddressOf(request: FastifyRequest, config: Config): string {
   const peer = peerOf(request);

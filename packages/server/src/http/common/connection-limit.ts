@@ -1,13 +1,13 @@
-// A port for everybody is not closed by whoever holds all its connections: the oldest makes room for the newest.
+// Limits HTTP connections by evicting the oldest, so that one caller cannot lock others out by holding them all.
 
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 
-/** Node reads on while requests wait for their turn, so behind an answer that never ends they would fill the memory. */
+/** Node keeps reading pipelined requests, which would fill memory while an endless response blocks them. */
 export const pipelinedMax = 100;
 
-/** Keeps at most `max` connections of a server; of those that wait for something the oldest goes first. */
-export function makeRoom(server: Server, max: number): void {
+/** Above `max` connections, closes the oldest idle one, or else the oldest. */
+export function limitConnections(server: Server, max: number): void {
   const open = new Set<Socket>();
   /** The number of requests without a complete answer. */
   const unanswered = new WeakMap<Socket, number>();

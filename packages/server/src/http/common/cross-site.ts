@@ -20,7 +20,7 @@ export function crossSiteRefusal(request: FastifyRequest, hosts: KnownHosts | un
   const { host, 'sec-fetch-site': site } = request.headers;
   // After DNS rebinding, a page still sends the name of its own site.
   if (host !== undefined && hosts?.includes(host) === false)
-    return new Refusal(403, 'Unknown host: a name by which this server may be called belongs into admin.allowedHosts');
+    return new Refusal(403, 'Unknown host: add this host name to admin.allowedHosts');
   if (hasForeignOrigin(request.headers, hosts) || (site === 'cross-site' && !isLinkToConsole(request)))
     return new Refusal(403, 'Requests from other sites are not allowed');
   return undefined;

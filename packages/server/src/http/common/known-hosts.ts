@@ -1,10 +1,10 @@
-// By which names a caller may call the admin server. A page of a foreign site whose name was made to point here still sends
-// its own name: that is how it is found out, on every address. A literal address cannot be made to point elsewhere.
+// The Host headers that the admin server accepts, as a defense against DNS rebinding: a rebound page still sends its
+// own host name. IP addresses cannot be rebound.
 
 import { isIP } from 'node:net';
 import { hostname } from 'node:os';
 
-import type { ServerFacts } from '../../status/server-status.ts';
+import type { ServerStatus } from '../../status/server-status.ts';
 import { isLoopbackAddress } from '../../util/addresses.ts';
 
 /** The Host of a request without its port. */
@@ -15,11 +15,11 @@ export const hostNameOf = (header: string): string =>
     .toLowerCase();
 
 export class KnownHosts {
-  readonly #facts: ServerFacts;
+  readonly #facts: ServerStatus;
   readonly #names: ReadonlySet<string>;
   readonly #loopbackOnly: boolean;
 
-  constructor(facts: ServerFacts, bindAddress: string) {
+  constructor(facts: ServerStatus, bindAddress: string) {
     this.#facts = facts;
     this.#loopbackOnly = bindAddress === 'localhost' || isLoopbackAddress(bindAddress);
     this.#names = new Set(

@@ -2,7 +2,6 @@
 
 import type { FastifyRequest } from 'fastify';
 
-/** Where the console is, unless `console.mode` is off. */
 export const consolePath = '/ui/';
 
 export const pathOf = ({ url }: FastifyRequest): string => url.split('?')[0];

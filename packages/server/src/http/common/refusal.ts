@@ -1,4 +1,4 @@
-// A request that the admin server turns away before it looks at the route. Each part of the server words it in its own format.
+// A rejection before routing. The admin commands and the API each render it in their own format.
 
 export class Refusal extends Error {
   override readonly name = 'Refusal';

@@ -1,4 +1,4 @@
-// Cores in memory whose sessions are recorded as a server records them. Time is the test's.
+// In-memory cores with a session history, on a clock that the test controls.
 
 import type { SessionView } from '@corral/api';
 import type { Engine, InputBody, Moment, ReplicaOptions } from '@corral/core';
@@ -51,7 +51,7 @@ export function recordedCluster(options: Partial<ReplicaOptions> = {}) {
   cluster.start();
   const leader = cluster.elect();
   const [one, other] = [...cluster.nodes.values()].filter((node) => node !== leader);
-  /** Of the given members, or of all. */
+  /** The views of the given members; by default of all. */
   const views = (id: SessionId, ...sids: number[]): SessionView[] =>
     (sids.length > 0 ? sids : [...reports.keys()]).map((sid) => reports.get(sid)!.view(id));
   return { cluster, leader, one, other, reports, views };

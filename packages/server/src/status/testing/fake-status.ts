@@ -1,21 +1,21 @@
-// A server with two clients, as far as anybody can tell who asks for its facts. For tests of the renderers.
+// The status of a fake server with two clients, for testing the output formats.
 
 import { LiveSettings } from '../../config/live.ts';
 import { loadConfig } from '../../config/load.ts';
-import type { ConnectionFacts, ServerFacts } from '../server-status.ts';
-import { Guesses } from '../../security/login-throttle.ts';
+import type { ConnectionStatus, ServerStatus } from '../server-status.ts';
+import { LoginThrottle } from '../../security/login-throttle.ts';
 import { gauges } from '../../metrics/table.ts';
 import type { GaugeName } from '../../metrics/table.ts';
 import { Metrics } from '../../metrics/registry.ts';
 
-export interface FakeFacts extends ServerFacts {
+export interface FakeStatus extends ServerStatus {
   /** Recorded arguments of functions with side effects. */
   readonly calls: string[];
 }
 
 export const fakeSession = 0x100001b484f0003n;
 
-const connection: ConnectionFacts = {
+const connection: ConnectionStatus = {
   address: '127.0.0.1:53852',
   secure: false,
   interestOps: 1,
@@ -35,12 +35,12 @@ const connection: ConnectionFacts = {
   maxLatency: 1,
 };
 
-const unasked = (): never => {
-  throw new Error('ask a real server for this');
+const unimplemented = (): never => {
+  throw new Error('not implemented by the fake status');
 };
 
 /** `argv` as for `corral server`; `changes` replaces single facts. */
-export function fakeFacts(argv: readonly string[] = [], changes: Partial<ServerFacts> = {}): FakeFacts {
+export function fakeStatus(argv: readonly string[] = [], changes: Partial<ServerStatus> = {}): FakeStatus {
   const { config, sources, initialText } = loadConfig({ argv, env: {}, cwd: '/srv', readFile: () => undefined });
   const calls: string[] = [];
   const zeros = Object.fromEntries(Object.keys(gauges).map((name) => [name, 0])) as Record<GaugeName, number>;
@@ -49,7 +49,7 @@ export function fakeFacts(argv: readonly string[] = [], changes: Partial<ServerF
     calls,
     config,
     settings: new LiveSettings({ config, sources }),
-    sessions: { list: unasked, view: unasked, end: unasked },
+    sessions: { list: unimplemented, view: unimplemented, end: unimplemented },
     initialConfiguration: initialText,
     version: '3.9.5-corral-0.1.0, built on 2026-11-22 12:00 UTC',
     metrics: new Metrics(),
@@ -58,7 +58,7 @@ export function fakeFacts(argv: readonly string[] = [], changes: Partial<ServerF
     serving: () => ({ serving: true, reason: '' }),
     lastZxid: () => 0x47,
     ensemble: () => undefined,
-    handOver: () => Promise.reject(new Error('this server does not lead')),
+    handOver: () => Promise.reject(new Error('this server is not the leader')),
     gauges: () => ({ ...zeros, znode_count: 5, num_alive_connections: 2, packets_received: 3, avg_latency: 0.26666 }),
     roleGauges: () => ({}),
     quotas: () => [{ namespace: 'shop', countLimit: 10, bytesLimit: -1, count: 3, bytes: 12 }],
@@ -91,7 +91,7 @@ export function fakeFacts(argv: readonly string[] = [], changes: Partial<ServerF
       if (scheme === 'digest' && credential === 'super:secret') return 'granted';
       return scheme === 'digest' && credential === 'reader:secret' ? 'denied' : 'unknown';
     },
-    guesses: new Guesses(),
+    guesses: new LoginThrottle(),
     takeSnapshot: () => Promise.resolve({ zxid: 0x2b, bytes: 6, read: twoChunks }),
     decidedLog: () => Promise.resolve(undefined),
     restore: async (snapshot) => {

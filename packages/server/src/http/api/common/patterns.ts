@@ -9,11 +9,11 @@ export const patternLimits = {
   /** Longer paths are not matched. */
   pathLengthMax: 1024,
   instructionsMax: 300,
-  /** A match cannot pause, and takes a step for each instruction and character at worst: about 3 ms for so many. */
+  /** Limit on instructions times characters, about 3 ms. A match cannot be paused. */
   stepsMax: 80_000,
-  /** A step of the DFA costs next to nothing once it is cached, but five times as much before. */
+  /** Lower limit for the DFA, whose steps are nearly free once cached but cost five times as much before. */
   dfaStepsMax: 12_000,
-  /** Each takes up to some milliseconds to compile, although it becomes one instruction. */
+  /** A wide character class compiles to one instruction, but can take milliseconds to compile. */
   wideClassesMax: 4,
 } as const;
 
@@ -46,7 +46,7 @@ export function globOf(glob: string): Pattern {
 const suitsDfa = (instructions: number, text: string): boolean =>
   instructions * text.length <= patternLimits.dfaStepsMax;
 
-/** The longest path that a search matches against patterns of so many instructions in all. */
+/** The longest path that can be matched within `stepsMax`, given the total size of the patterns. */
 export const pathLengthMaxFor = (instructions: number): number =>
   Math.min(patternLimits.pathLengthMax, Math.floor(patternLimits.stepsMax / instructions));
 
@@ -60,7 +60,7 @@ function wideClassesIn(source: string): number {
 export function regexOf(source: string): Pattern {
   const refusal = (why: string): ProblemError => new ProblemError('BadRequest', `query.regex: ${why}`);
   const tooLarge = 'the expression is too large; use * or + in place of counted repetitions';
-  // Compiling copies what is repeated, so the size is estimated first. An empty \Q\E may stand behind a group.
+  // Counted repetitions are expanded by the compiler, so estimate the size first. An empty \Q\E may follow a group.
   let size = source.length;
   for (const [, group, least, most] of source.matchAll(/(\)|\\E|)\{(\d+)(?:,(\d*))?\}/g)) {
     const count = Math.max(1, Number(least), Number(most ?? 0));

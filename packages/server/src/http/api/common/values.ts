@@ -14,7 +14,7 @@ export const statJson = (stat: Stat): StatJson => ({
   ephemeralOwner: stat.ephemeralOwner === 0n ? null : formatSessionId(stat.ephemeralOwner),
 });
 
-/** By the bits. A long ACL would otherwise make the same few texts thousands of times. */
+/** Precomputed by permission mask, since an ACL may have thousands of entries. */
 const permTexts = Array.from({ length: 32 }, (_, bits) => permText(bits));
 
 export const aclEntryJson = ({ perms, id }: Acl): AclEntry => ({
@@ -48,7 +48,8 @@ export function bytesOf({ data, encoding }: { data: string | null; encoding: Enc
   if (data === null) return null;
   const bytes = Buffer.from(data, encoding);
   if (encoding === 'base64' ? bytes.toString(encoding) === data : !/\p{Surrogate}/u.test(data)) return bytes;
-  const expected = encoding === 'base64' ? 'base64 with padding and without blanks' : 'text without lone surrogates';
+  const expected =
+    encoding === 'base64' ? 'base64 with padding and without whitespace' : 'text without lone surrogates';
   throw new ProblemError('BadRequest', `data: expected ${expected}`);
 }
 
@@ -66,5 +67,5 @@ export function partsOfCursor<T extends readonly (string | number)[]>(cursor: st
   } catch {
     // Refused below, like any other cursor that this server did not make.
   }
-  throw new ProblemError('BadRequest', 'query.cursor: expected `next` of an earlier answer to the same query');
+  throw new ProblemError('BadRequest', 'query.cursor: expected `next` of an earlier response to the same query');
 }

@@ -4,7 +4,7 @@ import type { Readable } from 'node:stream';
 import type { RouteName, RouteOutput, RouteRequest, Routes } from '@corral/api';
 import type { AuditEvent } from '@corral/core';
 import type { FastifyReply } from 'fastify';
-import type { ServerFacts } from '../../../status/server-status.ts';
+import type { ServerStatus } from '../../../status/server-status.ts';
 import type { EngineHost } from '../../../host/host.ts';
 import type { ClientListener } from '../../../net/client-listener.ts';
 import type { RecentEvent } from '../../../security/audit-log.ts';
@@ -15,14 +15,14 @@ import type { Caller } from '../web/callers.ts';
 
 /** The parts of a server that its API works with. */
 export interface ApiParts {
-  readonly facts: ServerFacts;
+  readonly facts: ServerStatus;
   readonly host: EngineHost;
   readonly listener: Pick<ClientListener, 'adopt'>;
   readonly audit: ((event: AuditEvent) => void) | undefined;
   /** The last events of the audit log, in no order. */
   readonly recentAudit: readonly RecentEvent[];
   readonly saslUsers: () => Iterable<string>;
-  /** Told about failures that the caller only hears of in general words. */
+  /** Receives the details of internal errors, which callers do not see. */
   readonly onError: (error: unknown) => void;
 }
 
@@ -36,11 +36,11 @@ export interface Call extends ApiParts {
   readonly history: MetricsHistory;
   /** Whether `console.mask` hides the data of this node. */
   readonly isMasked: (path: string) => boolean;
-  /** Aborted when the answer is complete or the caller has gone. */
+  /** Aborted when the response is complete or the caller disconnects. */
   readonly signal: AbortSignal;
-  /** Says for the audit log what a route that needs `administer` changes. */
+  /** Describes the change for the audit log, on routes that need `administer`. */
   readonly describe: (detail: string) => void;
-  /** For headers. */
+  /** For setting response headers. */
   readonly reply: FastifyReply;
 }
 

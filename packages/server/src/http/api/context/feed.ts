@@ -1,10 +1,10 @@
-// A feed is the server's side of a topic of the event stream. A stream pulls from its feeds when its reader has room, so nothing
-// piles up for a slow reader, and whatever happens between two pulls becomes one event.
+// A feed produces the events of one topic. A stream polls its feeds only when its reader has capacity, so nothing
+// queues up for a slow reader, and all changes between two polls become one event.
 
 import type { EventData, TopicName } from '@corral/api';
 import type { Call } from './call.ts';
 
-/** Undefined: nothing has happened. `lost`: the feed no longer knows, and the reader gets a `reset`. */
+/** Undefined if nothing happened. `lost` if the changes are no longer available; the reader then gets a `reset`. */
 export type Polled<N extends TopicName> = EventData<N> | undefined | 'lost';
 
 export interface Feed<N extends TopicName> {
@@ -13,7 +13,7 @@ export interface Feed<N extends TopicName> {
    * first `after` is the id from which the reader resumes, if it does.
    */
   poll(after: number, upTo: number): Polled<N> | Promise<Polled<N>>;
-  /** The last poll had to leave events out. The stream then polls less often: more samples of a flood help no reader. */
+  /** True if the last poll had to skip events. The stream then polls less often. */
   isFlooded?: boolean;
   close?(): void;
 }

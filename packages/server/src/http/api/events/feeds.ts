@@ -1,4 +1,4 @@
-// THE table of feeds. A topic without a feed does not compile.
+// The feed of each topic. A topic without one does not compile.
 
 import { metricsFeed } from '../../../metrics/history.ts';
 import { txnFeed } from '../operations/txns.ts';

@@ -14,11 +14,11 @@ export const streamLimits = {
   pollMs: 250,
   floodedPollMs: 1000,
   heartbeatMs: 15_000,
-  /** A reader that takes nothing for so long is cut off. */
+  /** A reader that is stalled for this long is disconnected. */
   stalledMsMax: 60_000,
   /** More than this from one poll is replaced by a reset. */
   batchCharactersMax: 1 << 20,
-  /** Browsers connect again after so long. */
+  /** Reconnect delay for browsers. */
   retryMs: 1000,
 } as const;
 
@@ -39,7 +39,7 @@ export class EventStream {
   /** The reader has been sent everything up to this zxid. */
   #position = 0;
   #wroteAt = performance.now();
-  /** Whether a poll was left out because the reader had no room. */
+  /** True if a poll was skipped because of backpressure. */
   #wasStalled = false;
 
   constructor(call: Call) {
@@ -62,7 +62,7 @@ export class EventStream {
       for (const subscription of subscriptions) if (!signal.aborted) await this.#subscribe(subscription);
       this.#position = resumeAfter ?? this.#lastZxid;
       if (resumeAfter !== undefined) await this.#poll();
-      this.#tell('ready', { zxid: formatZxid(this.#position) });
+      this.#send('ready', { zxid: formatZxid(this.#position) });
       do await sleep(this.#pauseMs, undefined, { signal });
       while (await this.#step());
     } catch (error) {
@@ -96,7 +96,7 @@ export class EventStream {
       this.#wasStalled = true;
       return quietMs < streamLimits.stalledMsMax;
     }
-    // An id without data moves the place from which a browser resumes, and is no event.
+    // An id without data advances the browser's resume position without dispatching an event.
     if (quietMs >= streamLimits.heartbeatMs) this.#write(`: heartbeat\nid: ${formatZxid(this.#position)}\n\n`);
     await this.#poll();
     this.#wasStalled = false;
@@ -121,17 +121,17 @@ export class EventStream {
       if (characters > streamLimits.batchCharactersMax) return this.#reset();
       if (after < upTo) await turn();
     }
-    // Only the last event moves the id: a reader that is cut off in between gets all of them again.
+    // Only the last event advances the id, so a reader that disconnects mid-batch receives the whole batch again.
     const idOf = (i: number): number => (i === events.length - 1 && !isLost ? upTo : after);
     events.forEach(([name, json], i) => this.#write(eventText(name, json, idOf(i))));
     if (isLost) this.#reset();
   }
 
   #reset(): void {
-    this.#tell('reset', { reason: this.#wasStalled ? 'slow' : 'gap', zxid: formatZxid(this.#position) });
+    this.#send('reset', { reason: this.#wasStalled ? 'slow' : 'gap', zxid: formatZxid(this.#position) });
   }
 
-  #tell<N extends 'ready' | 'reset'>(name: N, data: EventData<N>): void {
+  #send<N extends 'ready' | 'reset'>(name: N, data: EventData<N>): void {
     this.#write(eventText(name, JSON.stringify(data), this.#position));
   }
 

@@ -1,4 +1,4 @@
-// The topics `tree` and `subtree`: persistent watches of the caller's session, so the core decides who hears of what.
+// The topics `tree` and `subtree`. They use persistent watches of the caller's session, so the core enforces ACLs.
 
 import { ProblemError } from '@corral/api';
 import type { EventData } from '@corral/api';
@@ -12,7 +12,7 @@ import type { Feed } from '../context/feed.ts';
 type Mode = keyof typeof addWatchModes;
 
 export const watchLimits = {
-  /** A watch outlives its last reader by so long, so that a reader whose connection broke can resume. */
+  /** Time a watch outlives its last reader, so that a disconnected reader can resume. */
   lingerMs: 10_000,
   perSessionMax: 1000,
 } as const;
@@ -44,7 +44,7 @@ class Watch {
     return Math.max(this.#registration.zxid, changes.droppedUpTo);
   }
 
-  /** Sets the watch, unless it is set: it goes with its connection. */
+  /** Idempotent. Must be called again after a reconnect, because watches belong to the connection. */
   async register(): Promise<void> {
     if (this.completeAfter < Infinity) return;
     this.#registering ??= this.#session
@@ -130,7 +130,7 @@ const changeJson = ({ type, path, zxid }: Change): EventData<'tree'>['changes'][
   zxid: formatZxid(zxid),
 });
 
-/** The Stat of a node tells what a watch has missed, on any server. Undefined when there is no Stat to read. */
+/** Reconstructs missed changes from the Stat, which works on any server. Undefined if the node is missing or unreadable. */
 function changesByStat(path: string, after: number, call: Call): Change[] | undefined {
   const reader = new TreeReader(call);
   const { tree } = reader;

@@ -1,4 +1,4 @@
-// Handlers for facts about other clients: their watches and identities, the rules for them, and what they have done.
+// Handlers for watches, identities, access rules, audit events and logins.
 
 import { ProblemError } from '@corral/api';
 import type { RouteOutput } from '@corral/api';
@@ -7,7 +7,7 @@ import { errorName, formatSessionId } from '@corral/protocol';
 import type { Call, Handlers } from '../context/call.ts';
 import { Ranking } from '../operations/ranking.ts';
 import type { Paging } from '../operations/ranking.ts';
-import { Sight, shownPath } from '../operations/visibility.ts';
+import { Visibility, shownPath } from '../operations/visibility.ts';
 import { openNodes } from '../operations/tree-checks.ts';
 import { watchesPage } from '../operations/watches.ts';
 import type { Pace, Steps } from '../../../util/scans.ts';
@@ -21,7 +21,7 @@ export const clientHandlers = (callers: Callers) =>
     'GET /watches': ({ query }, { host, caller, scans, signal }) =>
       scans.run((pace) => {
         const view = host.engine.inspect();
-        return watchesPage(view, new Sight(host, caller.identities), query, pace);
+        return watchesPage(view, new Visibility(host, caller.identities), query, pace);
       }, signal),
     'GET /access/identities': ({ query }, call) => call.scans.run((pace) => identities(query, call, pace), call.signal),
     'GET /access/rules': ({ query }, call) => rules(query, call),
@@ -48,7 +48,7 @@ export const clientHandlers = (callers: Callers) =>
     },
   }) satisfies Partial<Handlers>;
 
-/** Clients can invent identities, so only so many are told apart. */
+/** Clients can create arbitrary identities, so those beyond this limit are counted together. */
 const identitiesMax = 100_000;
 
 function* identities(paging: Paging, call: Call, pace: Pace): Steps<RouteOutput<'GET /access/identities'>> {
@@ -96,10 +96,10 @@ function rules(paging: Paging, { host, caller, isMasked }: Call): RouteOutput<'G
 
 function* auditEvents(paging: Paging, call: Call, pace: Pace): Steps<RouteOutput<'GET /access/audit'>> {
   const ranking = new Ranking<Item<'GET /access/audit'>>(paging);
-  const sight = new Sight(call.host, call.caller.identities);
+  const visibility = new Visibility(call.host, call.caller.identities);
   for (const { number, path, zxid, session, code, ...event } of [...call.recentAudit]) {
     // A refused request has no zxid, and may name a node that does not exist.
-    const seen = path === undefined ? undefined : path !== null && sight.seesName(path, zxid) ? path : null;
+    const seen = path === undefined ? undefined : path !== null && visibility.seesName(path, zxid) ? path : null;
     const result = code === undefined ? 'invoked' : code === 0 ? 'success' : (errorName(code) ?? String(code));
     const id = session === undefined ? undefined : formatSessionId(session);
     ranking.offer(number, '', { ...event, session: id, path: seen, result });

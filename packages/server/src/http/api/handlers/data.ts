@@ -66,7 +66,7 @@ function written(
 
 async function readNode({ session, host, isMasked }: Call, path: string, encoding?: Encoding): Promise<Node> {
   const { data, stat } = (await session.call('getData', { path, watch: false })).response;
-  // The client protocol does not tell containers and TTL nodes from others.
+  // The client protocol does not report whether a node is a container or has a TTL.
   const { tree } = host.engine.inspect();
   const node = tree.find(path);
   const kind = node >= 0 ? tree.kind(node) : stat.ephemeralOwner === 0n ? 'persistent' : 'ephemeral';
@@ -77,16 +77,17 @@ async function readNode({ session, host, isMasked }: Call, path: string, encodin
   return { path, ...content, stat: statJson(stat), kind, ...ttl };
 }
 
-/** Over the client port, a node can be given tens of thousands of entries, which getACL would encode in one step. */
+/** Reads the tree in slices, because getACL would encode tens of thousands of entries in one step. */
 async function readAcl(call: Call, path: string): Promise<NodeAcl> {
-  // This keeps the order of the session and passes the throttles. The permission admin is enough for an ACL, but not for exists.
+  // Call exists for session ordering and throttling. Ignore NoAuth: ADMIN suffices for reading an ACL, but not for
+  // exists.
   await call.session.call('exists', { path, watch: false }).catch((error: unknown) => {
     if (!(error instanceof ProblemError && ['NoAuth', 'NoNode'].includes(error.problem.code))) throw error;
   });
   return call.scans.run((pace) => new TreeReader(call).acl(path, pace), call.signal);
 }
 
-/** Adds the present value to a BadVersion, if the caller may read it. */
+/** Adds the current value to a BadVersion, if the caller may read it. */
 function withCurrent(call: Call, field: 'current' | 'currentAcl' = 'current') {
   return async (error: unknown): Promise<never> => {
     if (error instanceof ProblemError && error.problem.code === 'BadVersion') {

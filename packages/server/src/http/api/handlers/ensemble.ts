@@ -1,5 +1,4 @@
-// Handlers for the health of the ensemble and for changes of its members. The judgements are those of the command line,
-// in ../../cluster.
+// Handlers for ensemble health and reconfiguration. They share the logic in cluster/ with the CLI.
 
 import { ProblemError } from '@corral/api';
 import type { RouteOutput, RouteRequest } from '@corral/api';
@@ -94,4 +93,4 @@ async function reconfigure(change: RouteRequest<'POST /reconfig'>['body'], call:
   }
 }
 
-const unknownOutcome = 'the leader has changed, perhaps because the change was made; GET /servers tells';
+const unknownOutcome = 'the leader changed, so the reconfiguration may or may not be committed; check GET /servers';

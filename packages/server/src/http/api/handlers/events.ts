@@ -11,7 +11,7 @@ import type { Subscription } from '../events/stream.ts';
 const streamsMax = 64;
 /** The rest is kept for administrators. */
 const ordinaryStreamsMax = 48;
-/** The tabs of one browser share three. */
+/** All tabs of one browser together use three streams. */
 const streamsPerCallerMax = 16;
 const topicsMax = 100;
 

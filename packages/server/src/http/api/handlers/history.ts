@@ -1,4 +1,4 @@
-// Handlers for what has been written: transactions, their decisions, and the files that hold them.
+// Handlers for transactions, commit traces and data files.
 
 import { Readable } from 'node:stream';
 import { ProblemError } from '@corral/api';
@@ -23,10 +23,10 @@ export function historyHandlers() {
     },
     'GET /decisions/{zxid}': ({ params }, { facts }) => {
       const ensemble = facts.ensemble();
-      if (ensemble === undefined) throw new ProblemError('NotFound', 'a standalone server decides alone');
+      if (ensemble === undefined) throw new ProblemError('NotFound', 'a standalone server commits without a quorum');
       const found = ensemble.decision(Number(params.zxid));
       if (found === undefined)
-        throw new ProblemError('NotFound', 'this server remembers nothing of it; the leader of that time may');
+        throw new ProblemError('NotFound', 'this server has no record of the zxid; try the leader of that epoch');
       return { ...found, accepted: [...found.accepted], zxid: formatZxid(found.zxid), seenBy: ensemble.sid };
     },
     'GET /storage': async ({ query }, call) => ({
@@ -34,7 +34,7 @@ export function historyHandlers() {
       backupRefusal: backupRefusal(call, backupAt)?.message ?? null,
     }),
     'GET /storage/verify': ({ query }, call) => {
-      // The disk belongs to the log first.
+      // Verify one file at a time, to leave disk bandwidth for the transaction log.
       if (verifying !== undefined) throw new ProblemError('TooManyRequests', 'another file is being verified');
       const result = verifyFile(query.name, call).finally(() => (verifying = undefined));
       verifying = result;
@@ -52,7 +52,7 @@ export function historyHandlers() {
       demand(backupRefusal(call, backupAt));
       backupAt = performance.now();
       const taken = await facts.takeSnapshot();
-      // Writing takes a while, and a node may have been closed or the login ended meanwhile.
+      // An ACL may have been tightened, or the login ended, while the snapshot was written.
       demand(backupRefusal(call, -Infinity));
       audit(0);
       reply.header('content-disposition', `attachment; filename="${snapshotFileName(taken.zxid as Zxid)}"`);

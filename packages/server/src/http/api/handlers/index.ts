@@ -1,4 +1,4 @@
-// THE table of handlers, joined from one file per area. A route without a handler does not compile.
+// The handler of each route. A route without one does not compile.
 
 import type { Handlers } from '../context/call.ts';
 import { clientHandlers } from './clients.ts';
@@ -13,7 +13,7 @@ import { settingHandlers } from './settings.ts';
 import { treeHandlers } from './tree.ts';
 import type { Callers } from '../web/callers.ts';
 
-/** An area with state of its own is a function, which is called once for each server. */
+/** Stateful handler groups are factories, called once per server. */
 export const handlersOf = (callers: Callers): Handlers => ({
   ...loginHandlers(callers),
   ...dataHandlers,

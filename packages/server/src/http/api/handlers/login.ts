@@ -1,13 +1,13 @@
-// Handlers that tell and change who the caller is.
+// Handlers for login, logout and the caller's identity.
 
 import type { Me } from '@corral/api';
-import type { ServerFacts } from '../../../status/server-status.ts';
+import type { ServerStatus } from '../../../status/server-status.ts';
 import { corralVersion } from '../../../util/version.ts';
 import type { Handlers } from '../context/call.ts';
 import { isLoggedIn } from '../web/callers.ts';
 import type { Caller, Callers } from '../web/callers.ts';
 
-const meOf = (caller: Caller, facts: ServerFacts): Me => ({
+const meOf = (caller: Caller, facts: ServerStatus): Me => ({
   identities: [...caller.names],
   loggedIn: isLoggedIn(caller),
   can: caller.can(),

@@ -1,4 +1,4 @@
-// The handler by which the API describes itself.
+// Serves the OpenAPI document.
 
 import { openApiSteps } from '@corral/api';
 import type { RouteOutput } from '@corral/api';

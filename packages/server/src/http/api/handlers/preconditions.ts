@@ -91,7 +91,7 @@ async function expectedOf(
   }
   // A follower may lag behind the server that issued the tag.
   await call.session.call('sync', { path: '/' });
-  // Not by exists, which needs the read permission.
+  // Read the tree directly, because exists needs READ permission.
   const reader = new TreeReader(call);
   const node = reader.tree.find(path);
   if (node < 0) return { version: -farVersion };

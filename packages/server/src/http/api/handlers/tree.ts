@@ -1,5 +1,5 @@
-// Handlers that look at many nodes. The client protocol has no paging, so they read the tree itself, after a request
-// through the caller's session has shown that the caller may read the node and has passed the throttles.
+// Handlers that scan many nodes. The client protocol has no paging, so they read the tree directly, after an exists
+// request has passed the ACL check and the throttles.
 
 import type { Call, Handlers } from '../context/call.ts';
 import type { Steps } from '../../../util/scans.ts';
@@ -14,7 +14,7 @@ async function readerAt(path: string, call: Call): Promise<TreeReader> {
   return new TreeReader(call);
 }
 
-/** Compiling cannot pause. As a scan it takes its turn, so that a hundred callers do not hold the event loop together. */
+/** Compiling cannot pause, so run it as a scan: concurrent callers then get one event loop turn each. */
 function* compiled(query: Parameters<typeof searchOf>[0]): Steps<ReturnType<typeof searchOf>> {
   const search = searchOf(query);
   yield;

@@ -1,5 +1,5 @@
-// The story of one session from all members. This server asks the others for their views as `corral session why` does, but
-// only at the addresses of `console.members`, and never with the credentials of its caller.
+// Collects all members' views of one session, like `corral session why`. It queries only the addresses in
+// `console.members`, and never forwards the caller's credentials.
 
 import { once } from 'node:events';
 import { get } from 'node:http';
@@ -17,39 +17,39 @@ import type { Call } from '../context/call.ts';
 type Facts = Call['facts'];
 type Unheard = Autopsy['unheard'][number];
 
-/** The console of a healthy member must stay usable while another member stands still. */
-const answerMsMax = 3000;
+/** Short, so that a stalled member does not make this console unusable. */
+const timeoutMs = 3000;
 /** Far more than the largest view, and little enough to be parsed in one turn. */
-const answerBytesMax = 64 * 1024;
+const responseBytesMax = 64 * 1024;
 
 /** Never rejects: a member that does not answer is a part of the result. */
 export async function autopsyOf(id: string, call: Call): Promise<Autopsy> {
   const { facts } = call;
   const own = facts.sessions.view(sessionIdOf(id)!);
   const others = [...(facts.ensemble()?.config.members.keys() ?? [])].filter((server) => server !== own.server);
-  const answers = await Promise.all(others.map((server) => ask(server, id, call)));
+  const answers = await Promise.all(others.map((server) => fetchView(server, id, call)));
   const all = [own, ...answers].sort((a, b) => a.server - b.server);
   const views = all.filter((one) => 'session' in one);
   return { verdict: verdictOf(views), end: endOf(views) ?? null, views, unheard: all.filter((one) => 'reason' in one) };
 }
 
-async function ask(server: number, id: string, { facts, caller }: Call): Promise<SessionView | Unheard> {
+async function fetchView(server: number, id: string, { facts, caller }: Call): Promise<SessionView | Unheard> {
   const url = memberUrlOf(facts.config.consoleMembers, server);
   if (url === undefined) return { server, url: null, reason: 'console.members does not name its address' };
-  // A caller may inspect this server just because it is on this machine. The token must not take it to the others.
+  // A caller may be trusted only for being local. That must not extend to other members through console.token.
   if (url.startsWith('https:') && facts.config.consoleToken !== undefined && !caller.isAdministrator())
-    return { server, url, reason: 'this server asks it only for an administrator; log in as one' };
-  const signal = AbortSignal.timeout(answerMsMax);
+    return { server, url, reason: 'this server queries other members only for an administrator; log in as one' };
+  const signal = AbortSignal.timeout(timeoutMs);
   try {
     const askedAt = Date.now();
     const { data: view } = sessionView.safeParse(
       await getJson(new URL(`${url}${apiBase}/sessions/${id}/view`), facts, signal),
     );
-    if (view === undefined) throw new Error('its answer is not the view of a session');
+    if (view === undefined) throw new Error('the response is not a session view');
     if (view.server !== server) throw new Error(`server ${view.server} answers there; check console.members`);
     return onOwnClock(view, askedAt, Date.now());
   } catch (error) {
-    return { server, url, reason: reasonOf(signal.aborted ? signal.reason : error, answerMsMax) };
+    return { server, url, reason: reasonOf(signal.aborted ? signal.reason : error, timeoutMs) };
   }
 }
 
@@ -67,7 +67,7 @@ async function getJson(url: URL, { config, security }: Facts, signal: AbortSigna
     const socket = tls === undefined ? raw : await dialTls(raw, tls, host);
     const headers = { host: url.host, ...(token !== undefined && { authorization: `Bearer ${token}` }) };
     const request = get({ createConnection: () => socket, path: url.pathname, headers });
-    // A failure after the head of the answer also ends its body, which reports it.
+    // An error after the response headers is reported by the body stream.
     request.on('error', () => undefined);
     const [response] = (await once(request, 'response')) as [IncomingMessage];
     return await bodyOf(response);
@@ -79,12 +79,12 @@ async function getJson(url: URL, { config, security }: Facts, signal: AbortSigna
 async function bodyOf(response: IncomingMessage): Promise<unknown> {
   const { statusCode = 0 } = response;
   if (statusCode === 401 || statusCode === 403)
-    throw new Error('it refuses this server; the members need HTTPS and the same console.token');
-  if (statusCode !== 200) throw new Error(`it answers with the status ${statusCode}; is its console on?`);
+    throw new Error('the member refuses this server; all members need HTTPS and the same console.token');
+  if (statusCode !== 200) throw new Error(`the member responded with status ${statusCode}; is its console on?`);
   let body = Buffer.alloc(0);
   for await (const chunk of response as AsyncIterable<Buffer>) {
     body = Buffer.concat([body, chunk]);
-    if (body.length > answerBytesMax) throw new Error('its answer is too long');
+    if (body.length > responseBytesMax) throw new Error('the response is too long');
   }
   try {
     return JSON.parse(body.toString());

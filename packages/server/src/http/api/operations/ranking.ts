@@ -1,12 +1,12 @@
-// One page of a list that is too long to be sorted or even held: its entries are offered one by one, in any order, and only
-// those of the page are kept. The cursor names the last entry, so it stays valid while the list changes.
+// Top-k pagination for lists that are too long to sort or hold in memory. Entries are offered in any order. The cursor
+// is the sort key of the last entry, so it stays valid while the list changes.
 
 import { cursorOf, partsOfCursor } from '../common/values.ts';
 
 /** A higher rank comes first; keys order the entries of one rank. */
-type Place = readonly [rank: number, key: string];
+type SortKey = readonly [rank: number, key: string];
 
-const compare = ([rankA, keyA]: Place, [rankB, keyB]: Place): number =>
+const compare = ([rankA, keyA]: SortKey, [rankB, keyB]: SortKey): number =>
   rankB - rankA || (keyA < keyB ? -1 : Number(keyA > keyB));
 
 export interface Paging {
@@ -16,37 +16,37 @@ export interface Paging {
 
 export class Ranking<T> {
   readonly #limit: number;
-  readonly #after: Place | undefined;
-  /** Nothing behind this one can be on the page any more. */
-  #worst: Place | undefined;
-  #kept: { readonly place: Place; readonly item: T }[] = [];
+  readonly #after: SortKey | undefined;
+  /** Entries that sort after this key cannot be on the page. */
+  #worst: SortKey | undefined;
+  #kept: { readonly sortKey: SortKey; readonly item: T }[] = [];
   #total = 0;
 
   /** Throws ProblemError for a cursor that this server did not make. */
   constructor({ cursor, limit }: Paging) {
     this.#limit = limit;
-    this.#after = cursor === undefined ? undefined : partsOfCursor<Place>(cursor, [0, '']);
+    this.#after = cursor === undefined ? undefined : partsOfCursor<SortKey>(cursor, [0, '']);
   }
 
   /** `rank` is a whole number, not negative. */
   offer(rank: number, key: string, item: T): void {
-    const place = [rank, key] as const;
+    const sortKey = [rank, key] as const;
     this.#total++;
-    if (this.#after !== undefined && compare(place, this.#after) <= 0) return;
-    if (this.#worst !== undefined && compare(place, this.#worst) > 0) return;
-    if (this.#kept.push({ place, item }) > 2 * this.#limit + 1) this.#worst = this.#trim();
+    if (this.#after !== undefined && compare(sortKey, this.#after) <= 0) return;
+    if (this.#worst !== undefined && compare(sortKey, this.#worst) > 0) return;
+    if (this.#kept.push({ sortKey, item }) > 2 * this.#limit + 1) this.#worst = this.#trim();
   }
 
-  /** Keeps one more than the page, which tells that the list goes on. */
-  #trim(): Place | undefined {
-    this.#kept = this.#kept.sort((a, b) => compare(a.place, b.place)).slice(0, this.#limit + 1);
-    return this.#kept.at(-1)?.place;
+  /** Keeps one extra entry, to detect whether there is a next page. */
+  #trim(): SortKey | undefined {
+    this.#kept = this.#kept.sort((a, b) => compare(a.sortKey, b.sortKey)).slice(0, this.#limit + 1);
+    return this.#kept.at(-1)?.sortKey;
   }
 
   page(): { items: T[]; total: number; next: string | null } {
     this.#trim();
     const page = this.#kept.slice(0, this.#limit);
-    const next = this.#kept.length > page.length ? cursorOf(page.at(-1)!.place) : null;
+    const next = this.#kept.length > page.length ? cursorOf(page.at(-1)!.sortKey) : null;
     return { items: page.map(({ item }) => item), total: this.#total, next };
   }
 }

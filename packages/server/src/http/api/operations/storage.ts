@@ -1,4 +1,4 @@
-// The files of the data directories as a running server shows them: a list with the purge plan, and a check of one file.
+// Lists the data files of a running server with the purge plan, and verifies single files.
 
 import { open, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -27,7 +27,7 @@ export async function listFiles(paging: Paging, call: Call): Promise<Omit<Listin
   const ranking = new Ranking<Listing['files'][number]>(paging);
   const { snapDir, logDir, snapshots, logs } = await filesOf(call);
   const keep = Math.max(snapshotsKeptMin, config.snapRetainCount);
-  // A purge first reads the snapshots that it keeps, which is too much for a list.
+  // Assume that all snapshots are valid. A real purge verifies them, which is too slow for a listing.
   const plan = decidePurge({ snapshots: snapshots.map((file) => ({ ...file, valid: true })), logs, keep });
   const obsolete = new Set([...plan.snapshots, ...plan.logs]);
   const sums = { snapshot: { files: 0, bytes: 0 }, log: { files: 0, bytes: 0 }, purge: { files: 0, bytes: 0 } };
@@ -67,31 +67,31 @@ export async function verifyFile(name: string, call: Call): Promise<RouteOutput<
       : isLog && checkLog(logDir, name, name === logs.at(-1)?.name, call);
     const content = checking && (await checking.catch(unlessGone));
     if (!content) throw new ProblemError('NotFound', 'there is no such file; GET /storage lists them');
-    return { name, sound: true, detail: `${content}, checksums fit` };
+    return { name, sound: true, detail: `${content}, checksums valid` };
   } catch (error) {
     if (error instanceof DamagedLog) return { name, sound: false, detail: error.message };
     if (!(error instanceof ProtocolError)) throw error;
     // The message may quote the path of a node.
-    return { name, sound: false, detail: `${name} is damaged: corral snapshot inspect tells where` };
+    return { name, sound: false, detail: `${name} is damaged: run corral snapshot inspect for details` };
   }
 }
 
 async function checkLog(dir: string, name: string, isNewest: boolean, call: Call): Promise<string> {
   const upTo = call.host.engine.inspect().tree.lastZxid;
   let [count, end, last] = [0, logHeaderBytes, 0];
-  // A reader of its own, because the shared one remembers where the records were when it first saw them.
+  // Use a new reader, because the shared one caches record offsets.
   for await (const slice of new LogReader(dir).slicesOf(name, { after: -1, upTo }, 'oldest')) {
     call.signal.throwIfAborted();
     count += recordsOf(slice).length;
     ({ end, last } = slice);
   }
-  // Behind the last applied transaction, the file is being written.
+  // Data after the last applied transaction may still be being written.
   const isGrowing = last === upTo || (isNewest && Number(`0x${name.slice(4)}`) > upTo);
   if (!isGrowing && !(await isBlank(join(dir, name), end + markBytes))) throw new DamagedLog(name, end);
   return counted(count, 'transaction');
 }
 
-/** Whether only reserved space follows an offset. */
+/** Whether only preallocated zeros follow the offset. */
 async function isBlank(file: string, from: number): Promise<boolean> {
   const [zeros, bytes] = [Buffer.alloc(1 << 20), Buffer.allocUnsafe(1 << 20)];
   const handle = await open(file);

@@ -4,16 +4,16 @@
 import type { Ensemble } from '@corral/api';
 import { formatMember, formatZxid } from '@corral/protocol';
 import type { HostPort, Member } from '@corral/protocol';
-import type { EnsembleFacts } from '../../../status/server-status.ts';
+import type { EnsembleStatus } from '../../../status/server-status.ts';
 import { askServer, clientEndpoint, clusterStatus, shortVersion } from '../../../cluster/index.ts';
 import type { ClusterStatus, Seen, ServerFacts } from '../../../cluster/index.ts';
 import type { ApiParts } from '../context/call.ts';
 
 type Parts = Pick<ApiParts, 'facts' | 'host'>;
 
-/** A server that has not answered by then counts as down. */
+/** A server that does not respond within this time counts as down. */
 export const askMsMax = 1000;
-/** However many tabs are open, the others are asked no more often. */
+/** Cache lifetime, so that many open tabs do not multiply the queries. */
 const freshMs = 1000;
 
 const addressText = ({ host, port }: HostPort): string => `${host.includes(':') ? `[${host}]` : host}:${port}`;
@@ -47,12 +47,12 @@ async function survey(parts: Parts): Promise<ClusterStatus> {
       const endpoint = clientEndpoint(member, members, config.clientPort === undefined ? [] : [config.clientPort]);
       const address = endpoint === null ? member.addresses[0].host : addressText(endpoint);
       const isAsked = endpoint !== null && config.clientPort !== undefined && member.sid !== ensemble.sid;
-      const said = isAsked ? await askServer(endpoint, askMsMax) : notAsked;
-      const facts = said.kind === 'serving' ? said : (fromZab(member, parts) ?? said);
+      const reported = isAsked ? await askServer(endpoint, askMsMax) : notAsked;
+      const facts = reported.kind === 'serving' ? reported : (fromZab(member, parts) ?? reported);
       return { id: member.sid, address, type: member.role, facts };
     }),
   );
-  // A leader looks at itself first and a follower last, so that the time between the looks does not count as lag.
+  // Sample the leader first and a follower last, so that the time between samples does not appear as lag.
   const own = ensemble.state === 'leading' ? before : ownFacts(parts);
   const withSelf = seen.map((one) => (one.id === ensemble.sid ? { ...one, facts: own } : one));
   return clusterStatus(withSelf, ensemble.config);
@@ -60,7 +60,7 @@ async function survey(parts: Parts): Promise<ClusterStatus> {
 
 const notAsked: ServerFacts = {
   kind: 'not asked',
-  reason: 'this server knows no client port of it without TLS; the console of the leader shows all members',
+  reason: 'no plaintext client port is known for this member; the console of the leader shows all members',
 };
 
 function ownFacts({ facts, host }: Parts): ServerFacts {
@@ -78,9 +78,9 @@ function ownFacts({ facts, host }: Parts): ServerFacts {
   };
 }
 
-/** A firewall or TLS may keep `srvr` from a member with which this server has a working connection. */
+/** Falls back to the quorum connection, because a firewall or TLS may block `srvr` to a healthy member. */
 function fromZab({ sid }: Member, { facts }: Parts): ServerFacts | undefined {
-  const { leader, learners }: EnsembleFacts = facts.ensemble()!;
+  const { leader, learners }: EnsembleStatus = facts.ensemble()!;
   const unknown = { kind: 'serving', clients: null, latencyMs: null, version: null } as const;
   if (sid === leader) return { ...unknown, mode: 'leader', zxid: BigInt(facts.lastZxid()) };
   const learner = learners.find((one) => one.sid === sid && one.isSynced);

@@ -1,4 +1,4 @@
-// Two looks at the tree for trouble: nodes that are too large, for the alerts, and nodes that everyone may change.
+// Scans the tree for oversized nodes and for world-writable nodes.
 
 import type { RouteOutput } from '@corral/api';
 import { permText, perms } from '@corral/protocol';
@@ -37,7 +37,7 @@ export function* treeFacts(reader: TreeReader, pace: Pace): Steps<TreeFacts> {
   return { nodes, complete: stoppedAt === undefined && denied === 0, crowded, heavy, worldWritable };
 }
 
-/** The tops of the subtrees in which everyone has the same permissions beyond reading, the largest first. */
+/** The roots of subtrees that grant world the same permissions beyond READ, largest first. */
 export function* openNodes(reader: TreeReader, paging: Paging, pace: Pace): Steps<OpenNodes> {
   const { tree } = reader;
   const ranking = new Ranking<OpenNodes['items'][number]>(paging);
@@ -49,7 +49,7 @@ export function* openNodes(reader: TreeReader, paging: Paging, pace: Pace): Step
     if (!known.has(acl)) known.set(acl, worldPermsOf(acl));
     return known.get(acl)!;
   };
-  /** For each top, the nodes of its subtree. */
+  /** Node count by subtree root. */
   const sizes = new Column();
   let open = 0;
   yield* reader.walk(root, 0, pace, (node, _, mayRead) => {

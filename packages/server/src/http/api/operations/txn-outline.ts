@@ -7,10 +7,10 @@ import { JuteReader, ProtocolError, errorCodes, errorTxnType, opcodes, records }
 import type { Acl } from '@corral/protocol';
 import type { Pace, Steps } from '../../../util/scans.ts';
 
-/** Of a longer ACL, only the beginning is read. That may hide a value, and never shows one: entries only give permissions. */
+/** Longer ACLs are truncated. This is safe, because entries only grant permissions. */
 export const aclEntriesMax = 1000;
 
-/** Between the session and the time of a header. */
+/** The header fields between the session id and the time. */
 const cxidAndZxidBytes = 12;
 const digestBytes = 12;
 
@@ -22,7 +22,7 @@ interface RawPart {
   readonly body: JuteReader;
 }
 
-/** A part that writes a value. The data lies in the bytes of the record. */
+/** A part that writes a value. `data` is a view into the record. */
 export type Written =
   Pick<CreateTxn, 'kind' | 'path' | 'data' | 'acl'> | Pick<SetDataTxn, 'kind' | 'path' | 'data' | 'version'>;
 export type Part = Written | { readonly kind: 'delete' | 'setAcl' | 'check'; readonly path: string };
@@ -32,7 +32,7 @@ export interface Outline {
   readonly clientId: bigint;
   readonly time: number;
   readonly kind: Txn['kind'];
-  /** From the first part on, with each call. The end of a session has a delete for each ephemeral node. */
+  /** Each call restarts at the first part. A closeSession has one delete per ephemeral node. */
   parts(): Iterable<RawPart>;
 }
 
@@ -59,7 +59,8 @@ function* partsIn(type: number, from: JuteReader): Generator<RawPart> {
       yield { type: partType, body: readerAt(from, from.at - length, from.at) };
     }
   } else if (type === opcodes.closeSession) {
-    // Apache may leave the list out. Only a list of one path is as long as the digest that follows then.
+    // Apache may omit the path list, leaving only the digest. Only a one-path list can have the same length as a
+    // digest.
     const { remaining } = from;
     const count = remaining === 0 ? 0 : from.int();
     for (let left = remaining === digestBytes && count !== 1 ? 0 : count; left > 0; left--) {
@@ -71,7 +72,7 @@ function* partsIn(type: number, from: JuteReader): Generator<RawPart> {
   else if (type !== opcodes.createSession) yield { type, body: from };
 }
 
-/** How many changes a transaction made, or its error code. If it failed, its other parts may not be readable. */
+/** The number of changes, or the error code. The parts of a failed transaction may be unreadable. */
 export function* outcomeOf(txn: Outline, pace: Pace): Steps<{ count: number; error?: number }> {
   let count = 0;
   let hasFailed = false;

@@ -12,7 +12,7 @@ import type { Pace, Steps } from '../../../util/scans.ts';
 import { contentJson } from '../common/values.ts';
 import { DamagedLog, readerOf, recordsOf } from '../../../storage/log-reader.ts';
 import type { LogReader, Slice, Span } from '../../../storage/log-reader.ts';
-import { Sight, isWithin, shownPath } from './visibility.ts';
+import { Visibility, isWithin, shownPath } from './visibility.ts';
 import { outcomeOf, outlineOf, partOf, pathOf } from './txn-outline.ts';
 import type { Outline, Part } from './txn-outline.ts';
 
@@ -20,13 +20,13 @@ type Query = RouteRequest<'GET /txns'>['query'];
 type Filter = Partial<Pick<Query, 'path' | 'exact' | 'session' | 'kind'>>;
 
 interface Search extends Span, Filter, Pick<Query, 'order' | 'limit'> {
-  /** Of the logs. */
+  /** Limit on the log bytes scanned. */
   readonly bytesMax: number;
 }
 
 export const txnLimits = {
   pageBytesMax: 32 << 20,
-  /** A stream shows the newest transactions, and names what it leaves out. Its cost does not grow with the load. */
+  /** An event has only the newest transactions and reports the skipped range, so its cost is independent of the load. */
   event: { limit: 100, bytesMax: 1 << 20 },
   changesMax: 20,
   dataBytesMax: 1024,
@@ -38,7 +38,7 @@ const logsOf = ({ host, facts }: Pick<Call, 'host' | 'facts'>): LogReader =>
   readerOf(host.engine.inspect().tree, dataDirs(facts.config).logDir);
 
 export async function txnsPage({ from, ...query }: Query, call: Call): Promise<RouteOutput<'GET /txns'>> {
-  // A member that has just started has replayed its whole log, including proposals that may never be decided.
+  // A member that has just started has replayed its whole log, including proposals that may never commit.
   const { serving, reason } = call.facts.serving();
   if (!serving) throw new ProblemError('Unavailable', reason);
   const { lastZxid } = call.host.engine.inspect().tree;
@@ -59,7 +59,7 @@ export const txnFeed = (path: string, call: Call): Feed<'txn'> => ({
     if (!call.facts.serving().serving) return 'lost';
     const filter = path === '/' ? {} : { path };
     const { txns, next } = await find({ after, upTo, order: 'newest', ...filter, ...txnLimits.event }, call);
-    // The reader may come back after a purge, or after this server has got a snapshot in place of a part of the log.
+    // The reader may resume from a zxid that a purge or a SNAP sync has removed from the log.
     if (next === undefined && ((await logsOf(call).files()).at(0)?.zxid ?? Infinity) > firstAfter(after, upTo))
       return 'lost';
     this.isFlooded = next !== undefined;
@@ -68,13 +68,13 @@ export const txnFeed = (path: string, call: Call): Feed<'txn'> => ({
   },
 });
 
-/** An empty history is continued by the first transaction of whichever epoch. */
+/** After a zxid with counter 0, the next transaction may be in any later epoch. */
 const firstAfter = (after: number, upTo: number): number => (counterOf(after as Zxid) === 0 ? upTo : after + 1);
 
 /** `next`: the zxid at which to go on, if the search has stopped before the end of its span. */
 async function find(search: Search, call: Call): Promise<{ txns: TxnJson[]; next: number | undefined }> {
   const { after, upTo, order, limit } = search;
-  const sight = new Sight(call.host, call.caller.identities);
+  const visibility = new Visibility(call.host, call.caller.identities);
   const txns: TxnJson[] = [];
   let [bytes, characters] = [0, 0];
   const isFull = (): boolean => txns.length >= limit || characters >= txnLimits.charactersMax;
@@ -83,14 +83,14 @@ async function find(search: Search, call: Call): Promise<{ txns: TxnJson[]; next
       if (bytes >= search.bytesMax) return { txns, next: order === 'oldest' ? slice.first : slice.last };
       bytes += slice.bytes.length;
       call.signal.throwIfAborted();
-      if (search.path !== undefined && maySkip(slice, search.path, sight, call)) continue;
+      if (search.path !== undefined && maySkip(slice, search.path, visibility, call)) continue;
       const next = await call.scans.run(function* (pace) {
         const records = recordsOf(slice).filter(({ zxid }) => zxid > after && zxid <= upTo);
         for (const record of order === 'oldest' ? records : records.reverse()) {
           if (isFull()) return record.zxid;
-          // Its checksum has just been computed.
+          // Account for the checksum that was just computed.
           if (pace.isDue(100 + record.payloadEnd)) yield;
-          const txn = yield* txnJson(outlineOf(record), search, sight, call, pace);
+          const txn = yield* txnJson(outlineOf(record), search, visibility, call, pace);
           if (txn !== undefined) txns.push(txn);
           for (const { path, value } of txn?.changes ?? [])
             characters += (path?.length ?? 0) + (value?.data?.length ?? 0);
@@ -105,12 +105,18 @@ async function find(search: Search, call: Call): Promise<{ txns: TxnJson[]; next
   return { txns, next: undefined };
 }
 
-/** The time of an answer and its `next` tell whether a slice was skipped, so that must not depend on hidden bytes. */
-const maySkip = ({ bytes, first }: Slice, path: string, sight: Sight, { facts }: Call): boolean =>
-  facts.config.consoleMask.length === 0 && sight.seesAllOf(bytes, first) && !bytes.includes(path);
+/** Response time and `next` reveal whether a slice was skipped, so skipping must not depend on hidden data. */
+const maySkip = ({ bytes, first }: Slice, path: string, visibility: Visibility, { facts }: Call): boolean =>
+  facts.config.consoleMask.length === 0 && visibility.seesAllOf(bytes, first) && !bytes.includes(path);
 
 /** Undefined when it does not pass the filter. A hidden path matches none, or a filter could be used to guess it. */
-function* txnJson(txn: Outline, filter: Filter, sight: Sight, call: Call, pace: Pace): Steps<TxnJson | undefined> {
+function* txnJson(
+  txn: Outline,
+  filter: Filter,
+  visibility: Visibility,
+  call: Call,
+  pace: Pace,
+): Steps<TxnJson | undefined> {
   const { zxid, clientId, time, kind } = txn;
   if (filter.kind !== undefined && kind !== filter.kind) return undefined;
   if (filter.session !== undefined && BigInt(filter.session) !== BigInt.asUintN(64, clientId)) return undefined;
@@ -120,7 +126,7 @@ function* txnJson(txn: Outline, filter: Filter, sight: Sight, call: Call, pace: 
     if (pace.isDue(50 + raw.body.remaining)) yield;
     const path = pathOf(raw);
     if (!isWithin(path, filter)) continue;
-    const change = changeJson(partOf(raw, path), zxid, sight, call);
+    const change = changeJson(partOf(raw, path), zxid, visibility, call);
     if (change.path !== null || filter.path === undefined) changes.push(change);
     if (changes.length === txnLimits.changesMax) break;
   }
@@ -130,10 +136,10 @@ function* txnJson(txn: Outline, filter: Filter, sight: Sight, call: Call, pace: 
   return { zxid: formatZxid(zxid), time, session, kind, ...failure, changes, changesTotal: count };
 }
 
-function changeJson(part: Part, zxid: number, sight: Sight, { isMasked }: Call): Change {
-  if (!sight.seesName(part.path, zxid)) return { op: part.kind, path: null };
+function changeJson(part: Part, zxid: number, visibility: Visibility, { isMasked }: Call): Change {
+  if (!visibility.seesName(part.path, zxid)) return { op: part.kind, path: null };
   const change = { op: part.kind, path: shownPath(part.path) };
-  if ((part.kind !== 'create' && part.kind !== 'setData') || !sight.seesData(part, zxid)) return change;
+  if ((part.kind !== 'create' && part.kind !== 'setData') || !visibility.seesData(part, zxid)) return change;
   const { data } = part;
   const version = part.kind === 'create' ? 0 : part.version;
   return {
@@ -142,7 +148,7 @@ function changeJson(part: Part, zxid: number, sight: Sight, { isMasked }: Call):
   };
 }
 
-/** Cuts between two characters, so that text stays text. */
+/** Truncates at a UTF-8 character boundary. */
 function headOf(data: Uint8Array): Uint8Array {
   let end: number = txnLimits.dataBytesMax;
   while (end > txnLimits.dataBytesMax - 3 && (data[end] & 0xc0) === 0x80) end--;

@@ -1,6 +1,6 @@
-// Limits one caller's view of facts that do not pass the pipeline: transactions in the log, watches of other clients,
-// audit events. The log does not say which ACLs and access rules were in force, so the past is shown only where the tree of today
-// proves that the caller could have read it (docs/decisions/0026).
+// Access control for data that bypasses the pipeline: logged transactions, other clients' watches and audit events.
+// Past ACLs and access rules are unknown, so past data is shown only if the current tree proves that the caller could
+// have read it (docs/decisions/0026).
 
 import { RestoredState, accessPath } from '@corral/core';
 import type { EngineView, Identity } from '@corral/core';
@@ -11,7 +11,7 @@ import type { EngineHost } from '../../../host/host.ts';
 import type { Written } from './txn-outline.ts';
 
 const parentsKept = 1000;
-/** Longer paths are shown up to here, and only that part is held against the access rules. */
+/** Longer paths are truncated, and only the part shown is checked against the access rules. */
 const pathLengthMax = 1024;
 
 /** A client may choose a path of a megabyte, and a page has a hundred of them. */
@@ -25,8 +25,8 @@ export const isWithin = (path: string, filter: { path?: string | undefined; exac
   (filter.exact !== true &&
     (filter.path === '/' || (path.startsWith(filter.path) && path[filter.path.length] === '/')));
 
-/** For one request: it remembers what it has looked up. */
-export class Sight {
+/** Caches its lookups, so use one instance per request. */
+export class Visibility {
   readonly #view: EngineView;
   readonly #identities: readonly Identity[];
   /** No ACL has hidden anything from this caller after this zxid. */
@@ -40,12 +40,12 @@ export class Sight {
     this.#view = engine.inspect();
     this.#identities = identities;
     this.#restoredAt = restoredAt;
-    this.#listsKnownAfter = this.#lastSecret();
+    this.#listsKnownAfter = this.#aclsOpenSince();
     this.#openAfter = this.#allows(closedAcl) ? -1 : this.#listsKnownAfter;
   }
 
-  /** Whether other access rules may have been in force at a zxid, or another tree. No rule binds the super user. */
-  #isOfFormerTimes(at: number): boolean {
+  /** Whether the zxid precedes the current access rules or the last restore. Always false for the super user. */
+  #precedesRulesOrRestore(at: number): boolean {
     const { tree } = this.#view;
     if (at >= tree.lastZxid || this.#identities.some(({ scheme }) => scheme === 'super')) return false;
     if (at < this.#restoredAt) return true;
@@ -55,8 +55,8 @@ export class Sight {
     return at < Math.min(tree.pzxid(tree.find(parentPath(accessPath))), this.#listsKnownAfter);
   }
 
-  /** The table of ACLs knows every list since the snapshot that was loaded, unless it has dropped one. */
-  #lastSecret(): number {
+  /** The zxid since which all ACLs are known to allow the caller: that of the loaded snapshot, or else Infinity. */
+  #aclsOpenSince(): number {
     const { state, tree } = this.#view;
     if (!(state instanceof RestoredState) || tree.acls.added > listsMax) return Infinity;
     const lists = tree.acls.entries();
@@ -67,13 +67,13 @@ export class Sight {
   /** Whether the caller could have found this path by listing children from the root, at a zxid or now. */
   seesName(path: string, at = Number.MAX_SAFE_INTEGER): boolean {
     if (path === '/') return true;
-    if (!this.#rulesAllowWayTo(path)) return false;
-    const isFormer = this.#isOfFormerTimes(at);
+    if (!this.#rulesAllowAncestors(path)) return false;
+    const isFormer = this.#precedesRulesOrRestore(at);
     if (at > this.#openAfter && !isFormer) return true;
     const { tree } = this.#view;
     const parent = tree.find(parentPath(path));
     if (parent < 0 || !this.#isListable(parent)) return false;
-    // The parent is the one of that time, and has had this ACL ever since.
+    // The parent already existed at that zxid, and its ACL has never changed.
     if (!isFormer && tree.czxid(parent) < at && tree.aversion(parent) <= 0) return true;
     const node = tree.find(path);
     return node >= 0 && tree.czxid(node) <= at;
@@ -84,7 +84,7 @@ export class Sight {
     const { tree, access } = this.#view;
     // Former rules hold hashes of passwords, and nothing guards their path once they are deleted.
     if (txn.path === accessPath || !access.mayRead(this.#identities, txn.path)) return false;
-    const isFormer = this.#isOfFormerTimes(at);
+    const isFormer = this.#precedesRulesOrRestore(at);
     if (at > this.#openAfter && !isFormer) return true;
     const node = tree.find(txn.path);
     if (node < 0 || !this.#allows(tree.acl(node))) return false;
@@ -98,7 +98,7 @@ export class Sight {
 
   /** Whether ACLs and access rules hide nothing in this part of a log, which begins at `first`. */
   seesAllOf(bytes: Buffer, first: number): boolean {
-    const isOpen = first > this.#openAfter && !this.#isOfFormerTimes(first);
+    const isOpen = first > this.#openAfter && !this.#precedesRulesOrRestore(first);
     return isOpen && !this.#view.access.guardsReads && !bytes.includes(accessPath);
   }
 
@@ -106,7 +106,7 @@ export class Sight {
     return this.#view.permissions.allows(acl, perms.read, this.#identities);
   }
 
-  #rulesAllowWayTo(path: string): boolean {
+  #rulesAllowAncestors(path: string): boolean {
     const { access } = this.#view;
     if (!access.guardsReads) return true;
     for (let slash = 0; slash >= 0 && slash < pathLengthMax; slash = path.indexOf('/', slash + 1))
@@ -117,7 +117,7 @@ export class Sight {
   /** Whether the ACLs of a node and of all above it let the caller list their children. */
   #isListable(node: number): boolean {
     const { tree } = this.#view;
-    // An index is used again after a delete, so the time of creation belongs to the key.
+    // Node indexes are reused after a delete, so the key includes the czxid.
     const key = `${node} ${tree.czxid(node)}`;
     let isListable = this.#listable.get(key);
     if (isListable !== undefined) return isListable;

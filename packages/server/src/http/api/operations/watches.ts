@@ -7,7 +7,7 @@ import { formatSessionId } from '@corral/protocol';
 import type { Pace, Steps } from '../../../util/scans.ts';
 import { Ranking } from './ranking.ts';
 import { isWithin, shownPath } from './visibility.ts';
-import type { Sight } from './visibility.ts';
+import type { Visibility } from './visibility.ts';
 
 type Query = RouteRequest<'GET /watches'>['query'];
 type Answer = RouteOutput<'GET /watches'>;
@@ -23,7 +23,7 @@ function addTo(row: Row, kinds: number): void {
   row.count += countOf(kinds);
 }
 
-export function* watchesPage(view: EngineView, sight: Sight, query: Query, pace: Pace): Steps<Answer> {
+export function* watchesPage(view: EngineView, visibility: Visibility, query: Query, pace: Pace): Steps<Answer> {
   const ranking = new Ranking<Row>(query);
   const offer = (row: Row | undefined): void => row && ranking.offer(row.count, row.key, row);
   const sessionOf = (connection: number): bigint => view.connections.get(connection)?.session?.id ?? 0n;
@@ -31,16 +31,16 @@ export function* watchesPage(view: EngineView, sight: Sight, query: Query, pace:
   const wantedKinds = query.kind === undefined ? -1 : watchKinds[query.kind];
   const byConnection = new Map<number, Row>();
   const counts = { watches: 0, hidden: 0 };
-  // A watch that fires and is set again moves to the end of the table, so busy clients could keep a pass going for ever.
+  // Bound the pass: a re-registered watch moves to the end of the table, so busy clients could extend it forever.
   let pathsLeft = 2 * view.watches.size;
   let current: { readonly path: string; readonly isSeen: boolean; row?: Row } | undefined;
   for (const { path, connection, kinds } of view.watches.all()) {
     if (pace.isDue(20 + (path.length >> 2))) yield;
-    // The registrations of a path follow each other.
+    // Registrations of the same path are adjacent.
     if (path !== current?.path) {
       if (pathsLeft-- === 0) break;
       offer(current?.row);
-      current = { path, isSeen: sight.seesName(path) };
+      current = { path, isSeen: visibility.seesName(path) };
     }
     if (!current.isSeen) counts.hidden += countOf(kinds);
     if (!current.isSeen || (kinds & wantedKinds) === 0 || !isWithin(path, query)) continue;

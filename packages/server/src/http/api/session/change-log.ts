@@ -1,5 +1,5 @@
-// The latest changes that the watches of one session have reported. Event streams read from here at their own pace, so a
-// slow reader holds no memory: it finds that what it missed is gone.
+// A bounded log of one session's watch events. Streams read it at their own pace, so a slow reader loses old events
+// instead of consuming memory.
 
 export const changeLimits = { countMax: 2000, charactersMax: 256 << 10 } as const;
 

@@ -1,7 +1,6 @@
-// A client connection without a socket: frames go straight into the core, which cannot tell it from any other.
+// An in-process client connection. The core treats it like any socket.
 //
-// The core calls the methods of `Link` in the middle of a step. They only keep what they are given; whatever leads to
-// another input waits until the step is over.
+// The core calls `Link` methods during a step, so they must defer anything that would feed it another input.
 
 import { ProblemError } from '@corral/api';
 import type { ClientOrigin, Link } from '@corral/core';
@@ -53,7 +52,7 @@ export class LocalConnection implements Link {
     return this.#waiting.length;
   }
 
-  /** How long the oldest of them has waited. */
+  /** Age of the oldest request in flight. */
   get waitedMs(): number {
     return this.#waiting.length === 0 ? 0 : performance.now() - this.#waiting[0].sentAt;
   }
@@ -67,7 +66,7 @@ export class LocalConnection implements Link {
     const start = writer.beginFrame();
     write(writer);
     writer.endFrame(start);
-    // The core would hang up, and with that on everybody who shares the session.
+    // The core would close the connection, which other callers share.
     const { frameBytesMax } = this.#host.options;
     if (writer.length - 4 > frameBytesMax)
       throw new ProblemError(

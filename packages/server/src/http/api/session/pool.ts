@@ -1,4 +1,4 @@
-// The sessions of the HTTP API: one for each set of identities that has called of late.
+// The sessions of the HTTP API: one per recently used set of identities.
 
 import { ProblemError } from '@corral/api';
 import type { ClientOrigin } from '@corral/core';
@@ -10,7 +10,7 @@ export const sessionsMax = 128;
 
 export class SessionPool {
   readonly #parts: SessionParts;
-  /** The one that was used last is at the end. */
+  /** Least recently used first. */
   readonly #sessions = new Map<string, Session>();
   #isClosed = false;
 

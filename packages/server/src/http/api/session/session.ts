@@ -1,12 +1,12 @@
-// A session of the client protocol on behalf of HTTP callers with the same identities. It connects when it is needed,
-// takes its session up again after a change of leader, and ends when nobody has used it for a while.
+// A ZooKeeper session shared by HTTP callers with the same identities. It connects lazily, resumes after a leader
+// change, and closes when idle.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ProblemError } from '@corral/api';
 import type { ClientOrigin } from '@corral/core';
 import { errorName, limits, opcodes, ops, records, writeExpectedCzxid, xids } from '@corral/protocol';
 import type { JuteReader, JuteWriter, OpName, OpRequest, OpResponse, OpRow } from '@corral/protocol';
-import type { ServerFacts } from '../../../status/server-status.ts';
+import type { ServerStatus } from '../../../status/server-status.ts';
 import { pauseIfLarge } from '../common/large-buffers.ts';
 import { ChangeLog } from './change-log.ts';
 import { LocalConnection } from './local-connection.ts';
@@ -14,29 +14,26 @@ import type { ConnectionParts } from './local-connection.ts';
 
 export const sessionLimits = {
   timeoutMs: 30_000,
-  /** Without a request, the session is closed after so long. */
   idleMs: 30_000,
-  /** A request waits so long for a leader. */
   leaderWaitMs: 3000,
-  /** A request waits so long for its reply. */
   replyWaitMs: 30_000,
   inFlightMax: 256,
 } as const;
 
 const retryMs = 50;
-const tendMs = 5000;
+const heartbeatMs = 5000;
 /** Enough for the fields of a usual request besides its path and data. */
 const otherFieldsBytes = 200;
 const noSession = { sessionId: 0n, passwd: new Uint8Array(limits.passwordBytes) as Uint8Array | null };
 
 export interface SessionParts extends ConnectionParts {
-  readonly facts: Pick<ServerFacts, 'serving'>;
+  readonly facts: Pick<ServerStatus, 'serving'>;
 }
 
-interface About {
-  /** For the problem. */
+interface SendOptions {
+  /** Reported in the error response. */
   readonly path?: string | undefined;
-  /** The work for its parts, in bytes that would take as long. */
+  /** Additional processing cost, in equivalent bytes. */
   readonly weight?: number;
 }
 
@@ -59,7 +56,7 @@ export class Session {
   readonly #origin: ClientOrigin;
   readonly #ended: () => void;
   #known = noSession;
-  /** The latest one; while `#connecting` is set, its handshake is not over. */
+  /** The latest connection. Its handshake is incomplete while `#connecting` is set. */
   #connection: LocalConnection | undefined;
   #connecting: Promise<LocalConnection> | undefined;
   #timer: NodeJS.Timeout;
@@ -71,25 +68,25 @@ export class Session {
     this.#parts = parts;
     this.#origin = origin;
     this.#ended = ended;
-    this.#timer = this.#tendEvery(tendMs);
+    this.#timer = this.#startHeartbeat(heartbeatMs);
   }
 
-  /** Stands for the open connection, with which watches come and go; undefined when there is none. */
+  /** An identity token for the open connection, to which watches belong; undefined while disconnected. */
   get connection(): object | undefined {
     return this.#connecting === undefined && this.#connection?.isOpen === true ? this.#connection : undefined;
   }
 
-  /** Whether nothing would notice if it were closed. */
+  /** True if there is no request in flight and no event stream. */
   get isIdle(): boolean {
     return this.#connecting === undefined && (this.#connection?.inFlight ?? 0) === 0 && !this.changes.isHeld;
   }
 
-  /** One operation. Rejects with a ProblemError, which has the code of the reply if there was one. `czxid`: that which the node must have. */
+  /** Sends one operation. `czxid` makes it conditional on the node's czxid. Rejects with ProblemError. */
   async call<N extends OpName>(name: N, request: OpRequest<N>, czxid?: number): Promise<Reply<OpResponse<N>>> {
     const row = ops[name] as OpRow<unknown, OpResponse<N>>;
     const { path, data } = request as { path?: string; data?: Uint8Array | null };
     const write = (to: JuteWriter): void => {
-      // Otherwise the field behind the data would double the buffer, and copy it.
+      // Reserve first, or the field after the data would double and copy the buffer.
       to.reserve((data?.length ?? 0) + (path?.length ?? 0) + otherFieldsBytes);
       row.request.write(to, request);
       if (czxid !== undefined) writeExpectedCzxid(to, czxid);
@@ -97,18 +94,18 @@ export class Session {
     await pauseIfLarge(data?.length ?? 0);
     const send = (): Promise<Reply<JuteReader>> => this.send(row.code, write, { path });
     const { response, zxid } = await send().catch((error: unknown) => {
-      // Only a write must not be repeated.
+      // Reads are safe to retry.
       if (row.access === 'write' || (error as ProblemError).problem?.code !== 'ConnectionLoss') throw error;
       return send();
     });
     return { response: row.response.read(response), zxid };
   }
 
-  /** The same for an operation whose records the caller writes and reads, sent once. */
+  /** Like `call`, but the caller encodes and decodes the records, and there is no retry. */
   async send(
     opcode: number,
     write: (to: JuteWriter) => void,
-    { path, weight = 0 }: About = {},
+    { path, weight = 0 }: SendOptions = {},
   ): Promise<Reply<JuteReader>> {
     this.#usedAt = performance.now();
     if (this.#isClosed) throw new ProblemError('Unavailable', 'the session was closed; try again');
@@ -141,40 +138,41 @@ export class Session {
     const deadline = performance.now() + sessionLimits.leaderWaitMs;
     for (;;) {
       const { serving, reason } = this.#parts.facts.serving();
-      // The old session may have expired, and a server without a leader cannot tell. It owns nothing, so a new one will do.
-      const earlier = serving && this.#known !== noSession ? await this.#greet(this.#known) : undefined;
-      const connection = earlier ?? (serving ? await this.#greet(noSession) : undefined);
+      // The old session may have expired, or cannot be validated without a leader. It owns no ephemerals, so replace
+      // it.
+      const earlier = serving && this.#known !== noSession ? await this.#handshake(this.#known) : undefined;
+      const connection = earlier ?? (serving ? await this.#handshake(noSession) : undefined);
       if (connection !== undefined) return connection;
       if (this.#isClosed || performance.now() > deadline)
-        throw new ProblemError('Unavailable', reason || 'the server takes no new session now; try again');
+        throw new ProblemError('Unavailable', reason || 'the server is not accepting new sessions; try again');
       await sleep(retryMs);
     }
   }
 
   /** Undefined when the server refuses. */
-  async #greet(session: typeof noSession): Promise<LocalConnection | undefined> {
+  async #handshake(session: typeof noSession): Promise<LocalConnection | undefined> {
     if (this.#isClosed) return undefined;
     const connection = new LocalConnection(this.#parts, this.#origin, this.changes.record);
     this.#connection = connection;
     const request = { protocolVersion: 0, lastZxidSeen: 0n, timeOut: sessionLimits.timeoutMs, ...session };
-    const greeting = connection.exchange((to) => {
+    const connecting = connection.exchange((to) => {
       records.connectRequest.write(to, request);
-      to.bool(true); // a server in read-only mode will do
+      to.bool(true); // readOnly: accept a server in read-only mode
     });
-    const frame = await greeting.catch(() => undefined);
+    const frame = await connecting.catch(() => undefined);
     if (frame === undefined || !connection.isOpen) return void connection.cut();
     const { timeOut, sessionId, passwd } = records.connectResponse.read(frame);
     this.#known = { sessionId, passwd };
     clearInterval(this.#timer);
-    this.#timer = this.#tendEvery(Math.min(tendMs, timeOut / 3));
+    this.#timer = this.#startHeartbeat(Math.min(heartbeatMs, timeOut / 3));
     return connection;
   }
 
-  #tendEvery(ms: number): NodeJS.Timeout {
-    return setInterval(() => this.#tend(), ms).unref();
+  #startHeartbeat(ms: number): NodeJS.Timeout {
+    return setInterval(() => this.#heartbeat(), ms).unref();
   }
 
-  #tend(): void {
+  #heartbeat(): void {
     const connection = this.#connection;
     if (this.isIdle && performance.now() - this.#usedAt > sessionLimits.idleMs) this.close();
     else if (connection !== undefined && connection.waitedMs > sessionLimits.replyWaitMs) connection.cut();

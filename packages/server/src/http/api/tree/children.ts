@@ -13,7 +13,7 @@ type Query = RouteRequest<'GET /tree'>['query'];
 /** A page ends early when its names and data are longer than this. */
 export const pageCharactersMax = 256 << 10;
 const previewBytes = 1024;
-/** A cursor has to fit into an address. */
+/** A cursor has to fit in a URL. */
 const cursorNameMax = 1000;
 
 export function* childrenPage(
@@ -24,7 +24,7 @@ export function* childrenPage(
 ): Steps<RouteOutput<'GET /tree'>> {
   const { path, limit, order, include } = query;
   const { tree, nodes } = listing;
-  // Time has passed since the listing was asked for.
+  // The node may have been replaced while the listing was built.
   if (reader.open(path) !== listing.parent)
     throw new ProblemError('NoNode', 'the node was deleted meanwhile', { path });
   const stat = reader.stat(listing.parent);
@@ -55,7 +55,7 @@ function childOf(reader: TreeReader, node: number, include: Query['include']): C
   if (include === 'stat') return child;
   const data = tree.data(node);
   let end = Math.min(previewBytes, data?.length ?? 0);
-  // Text stays text: the cut does not go through a character.
+  // Truncate at a UTF-8 character boundary.
   while (end > previewBytes - 3 && (data![end] & 0xc0) === 0x80) end--;
   const content = contentJson(data?.subarray(0, end) ?? null, reader.isMasked(path));
   return { ...child, content: { ...content, truncated: !content.masked && end < (data?.length ?? 0) } };
@@ -75,7 +75,7 @@ function startOf({ cursor, offset, from, order }: Query, listing: Listing): numb
 function positionAfter(cursor: string, listing: Listing, order: Query['order']): number {
   const { tree } = listing;
   const [itsOrder, last, czxid, start] = partsOfCursor<[string, number, number, string]>(cursor, ['', 0, 0, '']);
-  if (itsOrder !== order) throw new ProblemError('BadRequest', 'query.cursor: it belongs to another order');
+  if (itsOrder !== order) throw new ProblemError('BadRequest', 'query.cursor: the cursor belongs to another order');
   const nameOf = (node: number): string => baseName(tree.path(node));
   const isCut = start.length === cursorNameMax && listing.has(last) && nameOf(last).startsWith(start);
   const name = isCut && tree.czxid(last) === czxid ? nameOf(last) : start;

@@ -1,5 +1,5 @@
-// A number for each node of the tree, for the length of one scan. One array for a million nodes would be cleared in one go,
-// and a few of them make V8 collect the whole heap, so the memory comes in pages, as it is written to.
+// One number per znode, for the duration of a scan. Pages are allocated on first write, because zeroing an array for a
+// million nodes would stall, and a few of them trigger a full garbage collection.
 
 const pageBits = 12;
 const inPage = (1 << pageBits) - 1;
@@ -9,7 +9,7 @@ export class Column {
   readonly #pages: (Int32Array | Float64Array | undefined)[] = [];
   readonly #Page: Int32ArrayConstructor | Float64ArrayConstructor;
 
-  /** `Page` has to hold every number that is stored. */
+  /** `Page` must be able to represent every stored value. */
   constructor(Page: Int32ArrayConstructor | Float64ArrayConstructor = Int32Array) {
     this.#Page = Page;
   }

@@ -6,9 +6,9 @@ import type { Pace, Scans, Steps } from '../../../util/scans.ts';
 import type { Tree } from './reader.ts';
 
 const listingLimits = {
-  /** Fewer children are sorted anew for each page. */
+  /** Smaller listings are not cached. */
   keptFrom: 1000,
-  /** So many siblings are followed without a pause. */
+  /** The longest sibling list that is traversed without a pause. */
   siblingsMax: 10_000,
   keptMax: 8,
   keptMs: 60_000,
@@ -19,7 +19,7 @@ export interface ListingOptions {
   readonly filter?: string | undefined;
 }
 
-/** Stands where the sort has dropped a node. */
+/** Marks the slot of a node that was deleted during the sort. */
 const hole = -1;
 
 /** The children of one node as of one zxid. */
@@ -38,12 +38,12 @@ export class Listing {
     this.#options = options;
   }
 
-  /** Whether the index still stands for the child that it stood for. */
+  /** Whether the index still refers to a child that existed at `zxid`. */
   has(node: number): boolean {
     return node !== hole && this.tree.parent(node) === this.parent && this.tree.czxid(node) <= this.zxid;
   }
 
-  /** Fills the listing. Of an earlier one it takes over the children that are still there. */
+  /** Fills the listing, reusing the sorted order of an earlier one. */
   *build(earlier: Listing | undefined, pace: Pace): Steps<this> {
     const kept = earlier?.nodes ?? this.nodes;
     const all = new Int32Array(kept.length + this.tree.childCount(this.parent));
@@ -66,7 +66,7 @@ export class Listing {
     return this;
   }
 
-  /** A short list of siblings is followed at once. In a long one, a pause could lose its place: all indexes are tried then. */
+  /** Undefined for a long sibling list, whose links could change during a pause. The caller then scans all node indexes. */
   #candidates(): number[] | undefined {
     const { tree, parent } = this;
     if (tree.childCount(parent) > listingLimits.siblingsMax) return undefined;
@@ -100,7 +100,7 @@ export class Listing {
     nodes.fill(hole, filled, end);
   }
 
-  /** Merges two sorted ranges into `to`, without the nodes that have gone. Returns where the result ends. */
+  /** Merges two sorted ranges into `to`, dropping deleted nodes. Returns the end of the result. */
   *#merge(from: Int32Array, to: Int32Array, start: number, middle: number, end: number, pace: Pace): Steps<number> {
     let [left, right, filled] = [start, middle, start];
     while (left < middle || right < end) {

@@ -1,5 +1,5 @@
-// The tree as one caller may see it. Everything in the API that reads the tree past the pipeline asks here, and gets the
-// same answers as the pipeline's reads would give: ACLs and access rules both apply.
+// Direct tree access on behalf of one caller. All API reads that bypass the pipeline use it, so that ACLs and access
+// rules apply in the same way.
 
 import { ProblemError } from '@corral/api';
 import type { NodeAcl, Stat } from '@corral/api';
@@ -15,7 +15,7 @@ export type Tree = EngineView['tree'];
 /** Returns the units of work that it took, or `stop` to end the walk before this node. */
 export type Visitor = (node: number, branch: number, mayRead: boolean) => number | 'stop';
 
-/** Marks of a walk. Any other mark is the index of a branch, which is never that of the root of the tree. */
+/** Special branch values during a walk. They cannot collide with a real branch, which is never the tree root. */
 const unknown = 0;
 const unreachable = -1;
 
@@ -40,7 +40,7 @@ export class TreeReader {
     return tree.isOpen(node) || permissions.allows(tree.acl(node), mask, this.#identities);
   }
 
-  /** The units of work for a look at a node and its path. */
+  /** The cost of examining a node and its path, in `Pace` units. */
   costOf(node: number): number {
     return 20 + (this.tree.pathLength(node) >> 4) + (this.tree.isOpen(node) ? 0 : this.tree.acl(node).length);
   }
@@ -75,7 +75,7 @@ export class TreeReader {
     return { path, acl, stat };
   }
 
-  /** The data of a node, until the next call of `data` or `stat`. A copy for each node would keep the garbage collector busy. */
+  /** Valid until the next call of `data` or `stat`, to avoid a copy per node. */
   data(node: number): Buffer {
     this.#scratch.clear();
     this.tree.writeData(node, this.#scratch);
@@ -88,7 +88,7 @@ export class TreeReader {
    * `from`. `branch` is the child of the root that leads to the node, or the root itself. Returns the index at which
    * the visitor stopped, or undefined.
    *
-   * The order of indexes needs no place in the tree that a deletion could take away. Nodes that are created during the
+   * Index order is used because a deletion cannot invalidate the position. Nodes that are created during the
    * walk are left out, because their indexes may be those of nodes that it has marked.
    */
   *walk(root: number, from: number, pace: Pace, visit: Visitor): Steps<number | undefined> {

@@ -13,11 +13,11 @@ import type { Tree, TreeReader } from './reader.ts';
 type Query = RouteRequest<'GET /search'>['query'];
 type Page = RouteOutput<'GET /search'>;
 
-/** A page ends after so many nodes, so that the caller sees progress. */
+/** Limits the nodes scanned per page, so that the caller sees progress. */
 const nodesPerPage = 50_000;
 const excerptBytes = 40;
 
-/** Indexes mean nothing in the tree of another server, or after this one has loaded a snapshot. */
+/** Ties a cursor to one tree instance, because node indexes differ between servers and after loading a snapshot. */
 const treeNames = new WeakMap<Tree, string>();
 
 function nameOf(tree: Tree): string {

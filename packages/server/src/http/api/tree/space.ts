@@ -1,4 +1,4 @@
-// Adds up what the subtrees below a node take, and picks the largest.
+// Sums the usage of each subtree below a node, and returns the largest.
 
 import type { RouteOutput, RouteRequest } from '@corral/api';
 import { baseName, formatZxid } from '@corral/protocol';

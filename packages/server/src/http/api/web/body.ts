@@ -9,7 +9,7 @@ import { isFromBrowser } from '../../common/cross-site.ts';
 import { bytesPerValue, pauseIfLarge } from '../common/large-buffers.ts';
 
 const valuesMax = 5000;
-/** Between two pauses. */
+/** Bytes scanned between pauses. */
 const countedBytes = 65_536;
 const utf8Bom = Buffer.from('\ufeff');
 const [quote, backslash, comma, bracket, brace] = Buffer.from('"\\,[{');
@@ -49,7 +49,7 @@ export async function readJson(request: IncomingMessage, bytesMax: number): Prom
   await pauseIfLarge(bytes.length);
   if (!isUtf8(bytes)) throw new ProblemError('BadRequest', 'the body is not UTF-8');
   const text = bytes.toString('utf8', bytes.subarray(0, utf8Bom.length).equals(utf8Bom) ? utf8Bom.length : 0);
-  // The schemas drop this key without a word. Inside a string, its quotes would be escaped.
+  // The schemas would silently drop this key. Inside a string, its quotes would be escaped.
   if (text.includes('__proto__') && /(?<!\\)"__proto__"\s*:/.test(text))
     throw new ProblemError('BadRequest', 'the body has the key __proto__');
   await pauseIfLarge(bytes.length);
@@ -62,7 +62,7 @@ function parse(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch (error) {
-    // The message may quote the body, and so a password: only the position is told.
+    // Report only the position, because the parser's message may quote a password.
     throw new ProblemError('BadRequest', `the body is not JSON${/ at position \d+/.exec(String(error))?.[0] ?? ''}`);
   }
 }
@@ -79,7 +79,7 @@ async function readBytes(
   values: ValueCounter,
 ): Promise<Buffer> {
   const tooLarge = (limit: string): ProblemError => {
-    request.resume(); // a client that is still sending would not get to read the answer
+    request.resume(); // drain the body, or a client that is still sending never reads the response
     return new ProblemError('TooLarge', `the body has more than ${limit}`);
   };
   if (announced > bytesMax) throw tooLarge(`${bytesMax} bytes`);

@@ -1,4 +1,4 @@
-// Finds out who calls: from the socket, the certificate, the header Authorization or the cookie of a login.
+// Authenticates a caller by socket, certificate, Authorization header or login cookie.
 
 import { createHash } from 'node:crypto';
 import { ProblemError, capabilities } from '@corral/api';
@@ -7,7 +7,7 @@ import type { AuditEvent, Identity } from '@corral/core';
 import { errorCodes } from '@corral/protocol';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { isFromBrowser } from '../../common/cross-site.ts';
-import type { ServerFacts } from '../../../status/server-status.ts';
+import type { ServerStatus } from '../../../status/server-status.ts';
 import { tooManyGuesses } from '../../../security/login-throttle.ts';
 import type { EngineHost } from '../../../host/host.ts';
 import { identitiesOf } from '../../../security/x509.ts';
@@ -28,7 +28,7 @@ export interface Caller extends Channel {
   /** The identities as they may be shown: without the hashes of passwords. */
   readonly names: readonly Identity[];
   readonly login: Login | undefined;
-  /** As of now: a stream that is open asks again. */
+  /** Evaluated on each call, so that an open stream notices revoked access. */
   can(): Capabilities;
   /** Whether it is an administrator, even if `console.mode` keeps it from changing anything. */
   isAdministrator(): boolean;
@@ -37,7 +37,7 @@ export interface Caller extends Channel {
 }
 
 interface CallerParts {
-  readonly facts: ServerFacts;
+  readonly facts: ServerStatus;
   readonly host: EngineHost;
   readonly audit: ((event: AuditEvent) => void) | undefined;
 }
@@ -70,7 +70,7 @@ export class Callers {
     this.credentials = new CredentialCheck(parts.facts.config, parts.host);
   }
 
-  /** Throws when the request came by an unsafe way, has wrong credentials, or may be forged. */
+  /** Throws if the request used an insecure channel, has wrong credentials, or may be forged. */
   identify(request: FastifyRequest, isLoggingIn: boolean): Caller {
     const channel = channelOf(request, this.#parts.facts.config);
     const { authorization, 'sec-fetch-site': site } = request.headers;
@@ -92,14 +92,14 @@ export class Callers {
 
   #byHeader(channel: Channel, authorization: string, mayBeForProxy: boolean): Caller {
     const credentials = this.credentials.inHeader(authorization);
-    const proven =
-      credentials === undefined ? [] : this.#prove(this.#callerOf(channel, []), credentials, mayBeForProxy);
-    return this.#callerOf(channel, proven, undefined, true);
+    const authenticated =
+      credentials === undefined ? [] : this.#authenticate(this.#callerOf(channel, []), credentials, mayBeForProxy);
+    return this.#callerOf(channel, authenticated, undefined, true);
   }
 
-  /** Adds what the credentials prove to the caller's login, and sets the cookie. */
+  /** Adds the authenticated identities to the caller's login, and sets the cookie. */
   logIn(caller: Caller, credentials: Credentials, reply: FastifyReply): Caller {
-    const all = [...(caller.login?.identities ?? []), ...this.#prove(caller, credentials)];
+    const all = [...(caller.login?.identities ?? []), ...this.#authenticate(caller, credentials)];
     const identities = [...new Map(all.map((one) => [nameOf(one), one])).values()];
     if (identities.length > identitiesMax)
       throw new ProblemError('TooManyRequests', `a login has at most ${identitiesMax} identities; log out first`);
@@ -117,19 +117,19 @@ export class Callers {
     return this.#callerOf(caller, []);
   }
 
-  #prove(caller: Caller, credentials: Credentials, mayBeForProxy = false): readonly Identity[] {
+  #authenticate(caller: Caller, credentials: Credentials, mayBeForProxy = false): readonly Identity[] {
     const { guesses } = this.#parts.facts;
     // A proxy may issue a new token for every request, which must not use up the attempts of the login form.
     const scheme = mayBeForProxy && credentials.scheme === 'token' ? 'proxy-token' : credentials.scheme;
     if (!guesses.admits(scheme, caller.address)) throw new ProblemError('TooManyRequests', tooManyGuesses);
-    const proven = this.credentials.prove(credentials);
+    const authenticated = this.credentials.authenticate(credentials);
     const view = this.#parts.host.engine.inspect();
     const isKnown = (identity: Identity): boolean => this.#policy.knows(view, identity);
-    if (proven?.some(isKnown) === true) return proven;
-    // Only the ACLs of nodes can tell whether this digest password is right, so it may be a guess.
-    if (proven !== undefined && (caller.isLocal || caller.identities.some(isKnown))) {
-      guesses.countOnce(scheme, proven[0].id, caller.address);
-      return proven;
+    if (authenticated?.some(isKnown) === true) return authenticated;
+    // Only a znode's ACL can validate this digest password, so count it as a possible guess.
+    if (authenticated !== undefined && (caller.isLocal || caller.identities.some(isKnown))) {
+      guesses.countOnce(scheme, authenticated[0].id, caller.address);
+      return authenticated;
     }
     if (!mayBeForProxy) guesses.count(scheme, caller.address);
     const isRepeat = mayBeForProxy && !guesses.countOnce(scheme, hashOf(credentials), caller.address);
@@ -142,13 +142,13 @@ export class Callers {
     this.#parts.audit?.({ operation: 'api.login', address, identities: names, code });
   }
 
-  #callerOf(channel: Channel, proven: readonly Identity[], login?: Login, isScript = false): Caller {
+  #callerOf(channel: Channel, authenticated: readonly Identity[], login?: Login, isScript = false): Caller {
     const { facts, host } = this.#parts;
     const { address, isLocal, isSecure, subject } = channel;
     const identities = [
       ...(address === '' ? [] : [{ scheme: 'ip', id: address }]),
       ...identitiesOf(subject, facts.config.x509SuperUser),
-      ...proven,
+      ...authenticated,
     ];
     const { schemes } = host.engine.inspect();
     const names = identities.map(({ scheme, id }) => ({ scheme, id: schemes.get(scheme)?.userName(id) ?? id }));

@@ -1,4 +1,4 @@
-// The way by which a request came: from this machine, through TLS, or by a way that the API does not accept.
+// Classifies how a request arrived: locally, over TLS, or over an insecure channel, which the API refuses.
 
 import { TLSSocket } from 'node:tls';
 import type { FastifyRequest } from 'fastify';
@@ -12,24 +12,24 @@ import type { Config } from '../../../config/load.ts';
 export interface Channel {
   /** Empty when a proxy hides it. */
   readonly address: string;
-  /** The caller is on this machine, and no proxy stands in between. */
+  /** The caller is on this machine and not behind a proxy. */
   readonly isLocal: boolean;
   /** The caller uses HTTPS. */
   readonly isSecure: boolean;
-  /** Of the caller's certificate. */
+  /** Subject of the caller's certificate. */
   readonly subject: string | undefined;
 }
 
 const needsTls =
   'The console and the API answer other machines only over HTTPS and with a login: set admin.forceHttps=true, or use an ' +
-  'SSH tunnel. A proxy that ends TLS has to send X-Forwarded-Proto. See docs/guide/http-api.md. The admin commands are at /commands';
+  'SSH tunnel. A proxy that terminates TLS has to send X-Forwarded-Proto. See docs/guide/http-api.md. The admin commands are at /commands';
 
 /** Throws Refusal when the request came from another machine without TLS. */
 export function channelOf(request: FastifyRequest, config: Config): Channel {
   const isPeerLocal = isLoopbackAddress(peerOf(request));
   const hasTls = request.socket instanceof TLSSocket;
   const host = hostNameOf(request.headers.host ?? 'localhost');
-  // A proxy that adds no header still passes on the name by which it was called.
+  // A proxy that adds no header is still detected by the Host that it forwards.
   const isDirect = !isProxied(request);
   const isLocal =
     isLocalCaller(peerOf(request), config) && isDirect && (host === 'localhost' || isLoopbackAddress(host));

@@ -14,8 +14,8 @@ import { newNonce } from '../../../security/users.ts';
 export const tokenScheme = 'token';
 
 /**
- * An identity as the pipeline gets it. In a scheme that it does not know, the core shows only a name that stands before a colon,
- * because anything else may be a password.
+ * Appends a colon to token identities. For an unknown scheme the core shows only the text before a colon, because the
+ * rest may be a password.
  */
 export const forPipeline = (identity: Identity): Identity =>
   identity.scheme === tokenScheme ? { ...identity, id: `${identity.id}:` } : identity;
@@ -38,13 +38,13 @@ export class CredentialCheck {
     return tokens.filter(([, token]) => token !== undefined).map(([kind]) => kind);
   }
 
-  /** Replaces the one before. */
+  /** Invalidates the previous one-time token. */
   oneTimeToken(): string {
     return (this.#oneTimeToken = newSecret());
   }
 
-  /** The identities that the credentials prove; undefined when they are wrong. Every digest password proves one. */
-  prove(credentials: Credentials): readonly Identity[] | undefined {
+  /** Undefined if the credentials are wrong. Any digest password yields an identity. */
+  authenticate(credentials: Credentials): readonly Identity[] | undefined {
     if (credentials.scheme === 'token') return this.#token(credentials.token);
     const { scheme, user, password } = credentials;
     if (scheme === 'sasl') return this.#sasl(user, password);
@@ -61,7 +61,7 @@ export class CredentialCheck {
     return [{ scheme: tokenScheme, id: 'one-time' }];
   }
 
-  /** Plays the client's part of the exchange. */
+  /** Runs the SASL exchange in-process, acting as the client. */
   #sasl(username: string, password: string): readonly Identity[] | undefined {
     const { sasl } = this.#host.options;
     const accept = sasl?.accept?.();
@@ -74,8 +74,8 @@ export class CredentialCheck {
   }
 
   /**
-   * Reads the header Authorization. Undefined for `ip` and `x509`, by which the admin commands are told to look at the
-   * connection. Throws ProblemError.
+   * Parses the Authorization header. Undefined for `ip` and `x509`, whose identity comes from the connection. Throws
+   * ProblemError.
    */
   inHeader(header: string): Credentials | undefined {
     const [, word = '', rest = ''] = /^(\S+) *(.{0,2048})$/.exec(header) ?? [];

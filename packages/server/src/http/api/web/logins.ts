@@ -48,7 +48,7 @@ export class Logins {
   /** The cookie is always a new one. The CSRF token of the login `before` stays, because other tabs hold it. */
   begin(identities: readonly Identity[], before: Login | undefined, reply: FastifyReply, isSecure: boolean): Login {
     if (before !== undefined) this.#byId.delete(before.id);
-    if (this.#byId.size >= loginsMax) this.#makeRoom();
+    if (this.#byId.size >= loginsMax) this.#evict();
     const csrfToken = before?.csrfToken ?? newSecret();
     const holder = identities.map(nameOf).join();
     const login = { id: newSecret(), identities, holder, csrfToken, endsAt: Date.now() + lifeMs };
@@ -58,7 +58,7 @@ export class Logins {
   }
 
   /** The holder of the most logins loses its oldest, so that one caller cannot log the others out. */
-  #makeRoom(): void {
+  #evict(): void {
     const all = [...this.#byId.values()];
     const counts = new Map<string, number>();
     for (const { holder } of all) counts.set(holder, (counts.get(holder) ?? 0) + 1);

@@ -1,4 +1,4 @@
-// Which capabilities a caller has. They decide which routes it may call; the ACLs of the nodes apply in addition.
+// Computes a caller's capabilities, which determine the routes it may call. Znode ACLs also apply.
 
 import type { Capability } from '@corral/api';
 import type { EngineView, Identity } from '@corral/core';
@@ -32,7 +32,7 @@ export class Policy {
   }
 
   /**
-   * Whether the identity counts as a login. Anybody can invent a digest user, so such a user counts only if
+   * Whether the identity counts as a login. Any digest login succeeds, so such a user counts only if
    * `console.users`, the ACL of the root or the access rules name it.
    */
   knows({ permissions, tree, state }: EngineView, identity: Identity): boolean {

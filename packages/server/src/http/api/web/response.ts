@@ -1,4 +1,4 @@
-// Sends JSON. A long answer is written in steps, as the caller takes it: a megabyte of JSON at once holds the event loop.
+// Sends JSON. Long responses are serialized in chunks with backpressure, so that they do not block the event loop.
 
 import { Readable } from 'node:stream';
 import { problemMediaType } from '@corral/api';

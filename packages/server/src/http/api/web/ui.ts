@@ -8,7 +8,7 @@ import { consolePath, linkTo } from '../../common/links.ts';
 import type { Config } from '../../../config/load.ts';
 import { channelOf } from './channel.ts';
 
-/** The workspace beside this one. A published package has a copy, and its bundler changes this address. */
+/** The console's build output. The bundler rewrites this URL to the copy in a published package. */
 const builtFiles = new URL('../../../../../console/dist/ui/', import.meta.url);
 
 const mediaTypes = new Map([
@@ -22,7 +22,7 @@ const mediaTypes = new Map([
   ['.txt', 'text/plain; charset=utf-8'],
 ]);
 
-/** Compressed copies lie beside a file, the better one first. */
+/** Precompressed variants, in order of preference. */
 const encodings = [
   ['br', '.br'],
   ['gzip', '.gz'],
@@ -41,7 +41,7 @@ const notBuilt =
   '<p>Run <code>npm run build</code>, then load this page again. The <a href="../api/v1/openapi.json">HTTP API</a> and the ' +
   '<a href="../commands">admin commands</a> work without it.</p></html>\n';
 
-export function serveUi(app: FastifyInstance, config: Config, folder: URL = builtFiles): void {
+export function serveUi(app: FastifyInstance, config: Config, directory: URL = builtFiles): void {
   app.get(consolePath.slice(0, -1), (request, reply) => reply.redirect(linkTo(consolePath, request)));
   app.get(`${consolePath}*`, async (request, reply) => {
     channelOf(request, config);
@@ -51,8 +51,8 @@ export function serveUi(app: FastifyInstance, config: Config, folder: URL = buil
     // A name below assets/ holds the hash of its content. Every other address is a view of the console.
     const isAsset = name.startsWith('assets/');
     const file =
-      (isFileName ? await load(folder, name, request) : undefined) ??
-      (isAsset ? undefined : await load(folder, 'index.html', request));
+      (isFileName ? await load(directory, name, request) : undefined) ??
+      (isAsset ? undefined : await load(directory, 'index.html', request));
     if (file !== undefined) return send(reply, file, isAsset);
     if (isAsset) return reply.code(404).type('text/plain').send('Not found\n');
     return reply.code(503).type('text/html; charset=utf-8').send(notBuilt);
@@ -65,15 +65,15 @@ interface LoadedFile {
   readonly encoding: string | undefined;
 }
 
-/** The single executable carries the files inside. */
-const read = async (folder: URL, name: string): Promise<Buffer> =>
-  isSea() ? Buffer.from(getAsset(`ui/${name}`)) : readFile(new URL(name, folder));
+/** The single executable embeds the files as assets. */
+const read = async (directory: URL, name: string): Promise<Buffer> =>
+  isSea() ? Buffer.from(getAsset(`ui/${name}`)) : readFile(new URL(name, directory));
 
-async function load(folder: URL, name: string, { headers }: FastifyRequest): Promise<LoadedFile | undefined> {
+async function load(directory: URL, name: string, { headers }: FastifyRequest): Promise<LoadedFile | undefined> {
   const accepted = (headers['accept-encoding'] ?? '').split(',').filter((entry) => !/;\s*q=0(\.0*)?\s*$/.test(entry));
   const usable = encodings.filter(([encoding]) => accepted.some((entry) => entry.split(';')[0].trim() === encoding));
   for (const [encoding, suffix] of [...usable, [undefined, ''] as const]) {
-    const bytes = await read(folder, name + suffix).catch(() => undefined);
+    const bytes = await read(directory, name + suffix).catch(() => undefined);
     if (bytes !== undefined) return { name, bytes, encoding };
   }
   return undefined;

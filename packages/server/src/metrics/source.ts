@@ -1,0 +1,29 @@
+// The part of a server's status that the metric formats read.
+
+import type { Config } from '../config/load.ts';
+import type { ServerMode } from '../util/server-mode.ts';
+import type { Metrics } from './registry.ts';
+import type { GaugeName, RoleGaugeName } from './table.ts';
+
+/** Quotas summed per top-level path element. As in Apache, an absent limit adds -1. */
+export interface QuotaUsage {
+  readonly namespace: string;
+  readonly countLimit: number;
+  readonly bytesLimit: number;
+  readonly count: number;
+  readonly bytes: number;
+}
+
+export interface MetricsSource {
+  readonly metrics: Metrics;
+  readonly security: { daysLeft(): number | undefined };
+  /** The current values, including hot changes. */
+  readonly config: Config;
+  /** Text after `Zookeeper version: `. Tools parse its first number, so it is a compatible release of ZooKeeper. */
+  readonly version: string;
+  mode(): ServerMode;
+  ensemble(): { readonly state: string; readonly phase: string } | undefined;
+  gauges(): Readonly<Record<GaugeName, number>>;
+  roleGauges(): Readonly<Partial<Record<RoleGaugeName, number>>>;
+  quotas(): readonly QuotaUsage[];
+}
