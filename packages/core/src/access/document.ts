@@ -8,8 +8,8 @@ import { sealScheme } from '../acl/schemes.ts';
 export const accessPath = '/zookeeper/access';
 
 /**
- * The ACL of that node. No server accepts it from a client, so it proves that a Corral leader has checked the document and its
- * author. A node without it, which anybody could have made under an Apache leader, is ordinary data.
+ * The ACL of the rules node. No server accepts it from a client, so it proves that a Corral leader has checked the
+ * document and its author. A node without it, which any client could create under an Apache leader, is ordinary data.
  */
 export const accessSeal: readonly Acl[] = [{ perms: perms.all, id: { scheme: sealScheme, id: 'rules' } }];
 
@@ -32,7 +32,7 @@ export interface AccessDocument {
 
 export class AccessError extends Error {}
 
-/** Whether a member stands for more than one name. */
+/** Whether a role member is an IP range or a wildcard. */
 export const isPattern = (member: string): boolean => member.startsWith('ip:') || member.endsWith('*');
 
 /**
@@ -60,7 +60,7 @@ export function parseAccess(data: Uint8Array, origin: 'new' | 'stored' = 'new'):
 function roleOf(name: string, role: unknown): AccessRole {
   demand(
     /^[A-Za-z\d][\w.-]{0,63}$/.test(name),
-    `"${name}" is no role name: use up to 64 letters, digits, "_", "." or "-"`,
+    `"${name}" is not a valid role name: use up to 64 letters, digits, "_", "." or "-"`,
   );
   const { members, rules, ...unknown } = objectOf(role, `role ${name}`);
   refuseKeys(Object.keys(unknown));
@@ -74,18 +74,18 @@ function roleOf(name: string, role: unknown): AccessRole {
 
 function memberOf(member: unknown): string {
   demand(typeof member === 'string', 'a member must be a string');
-  // A name alone proves nothing: anybody can log in to this scheme under any name.
+  // A digest user needs its hash, because any client can authenticate under any user name.
   if (member.startsWith('digest:'))
     demand(
       /^digest:[^:]+:[A-Za-z\d+/]{20,}={0,2}$/.test(member),
       'expected digest:user:hash, as corral acl hash prints it',
     );
   else if (member.startsWith('ip:'))
-    demand(parseRange(member.slice(3)) !== undefined, `"${member}" is no address or range`);
+    demand(parseRange(member.slice(3)) !== undefined, `"${member}" is not an IP address or range`);
   else
     demand(
       /^(world|sasl:.+|x509:(\*|[^=]+=.+))$/.test(member),
-      `"${member}" is no identity: expected world, digest:user, ip:range, sasl:name or x509:CN=name`,
+      `"${member}" is not an identity: expected world, digest:user, ip:range, sasl:name or x509:CN=name`,
     );
   return member;
 }
@@ -103,7 +103,7 @@ function objectOf(value: unknown, what: string): Record<string, unknown> {
   return value as Record<string, unknown>;
 }
 
-/** A misspelt key must not pass for a rule. */
+/** Rejects unknown keys, so that a misspelled rule is not silently ignored. */
 function refuseKeys(keys: readonly string[]): void {
   demand(keys.length === 0, `unknown key "${keys[0]}"`);
 }

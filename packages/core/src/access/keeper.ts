@@ -1,4 +1,4 @@
-// Keeps the access rules of the applied tree ready for use.
+// Caches the parsed access rules of the applied tree.
 
 import { sealScheme } from '../acl/schemes.ts';
 import type { TreeObserver } from '../tree/data-tree.ts';
@@ -40,7 +40,7 @@ export class AccessKeeper implements TreeObserver {
   #read(node: number): void {
     const isSealed = node >= 0 && this.#tree.acl(node).at(0)?.id.scheme === sealScheme;
     this.#node = node;
-    // A document that this version cannot read must not open the tree.
+    // Fail closed: a document that this version cannot parse denies all access.
     const closed = (): AccessRules => new AccessRules({ enabled: true, roles: {} });
     this.rules = isSealed ? (AccessRules.from(this.#tree.data(node), 'stored') ?? closed()) : undefined;
   }

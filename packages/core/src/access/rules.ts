@@ -1,5 +1,5 @@
-// Evaluates access rules. Among the rules of a caller's roles, those with the longest path at or above a node decide
-// together. Without any, access is denied.
+// Evaluates access rules. Among the rules of a caller's roles, those with the longest path at or above the node apply,
+// and their permissions are combined. Without any, access is denied.
 
 import { permOfLetter } from '@corral/protocol';
 import { inRange } from '../acl/ip-address.ts';
@@ -7,7 +7,7 @@ import type { Identity } from '../acl/schemes.ts';
 import { AccessError, isPattern, parseAccess } from './document.ts';
 import type { AccessDocument } from './document.ts';
 
-/** The rules that decide for a caller and a node. */
+/** The rules that apply to a caller and a node. */
 export interface Verdict {
   readonly path: string;
   readonly roles: readonly string[];
@@ -34,7 +34,7 @@ export class AccessRules {
   readonly #root = newBranch();
   readonly #rolesByName = new Map<string, string[]>();
   readonly #patterns: { readonly pattern: string; readonly role: string }[] = [];
-  /** Lists of identities are never changed. */
+  /** Cached per identity list, which is safe because those are immutable. */
   readonly #callers = new WeakMap<readonly Identity[], Caller>();
 
   /** Returns undefined when the data is no valid document. */
@@ -92,7 +92,7 @@ export class AccessRules {
     for (const { scheme, id } of identities) {
       const name = `${scheme}:${id}`;
       for (const role of this.#rolesByName.get(name) ?? []) roles.add(role);
-      if (scheme === 'digest') continue; // has no patterns, and a client may invent a thousand of these
+      if (scheme === 'digest') continue; // has no patterns, and a client may add a thousand digest identities
       for (const { pattern, role } of this.#patterns) if (matches(pattern, name)) roles.add(role);
     }
     caller = { roles, isSuper: identities.some(({ scheme }) => scheme === 'super'), verdicts: new Map() };

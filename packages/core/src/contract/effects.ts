@@ -1,6 +1,5 @@
-// Everything the core may do to the outside world, and everything it may hear from it. The server implements these
-// effects with sockets and files, a simulator with whatever it likes; the core calls them while it handles an input and
-// never waits for one: what a disk operation led to arrives as a later input.
+// All inputs and effects of the core. The server implements the effects with sockets and files, and the simulator with
+// models. The core never waits for an effect: the result of a disk operation arrives as a later input.
 
 import type { EnsembleConfig, JuteWriter, SessionId, Zxid } from '@corral/protocol';
 import type { Identity } from '../acl/schemes.ts';
@@ -17,31 +16,31 @@ export interface Entry {
   readonly payload: Uint8Array;
 }
 
-/** Number of a disk operation; an effect that promises durability names the one it waited for. */
+/** Sequence number of a disk operation. A send that depends on durability names the last completed one. */
 export type DiskOp = number;
 
 /** The host's side of one client connection. */
 export interface Link {
   /** Frames are written here; `flush` sends them. */
   readonly out: JuteWriter;
-  /** Bytes handed over and not yet taken by the network. */
+  /** Bytes queued for sending that the socket has not accepted yet. */
   readonly backlog: number;
-  /** Another thread has the socket, and cuts off clients that leave too much unread. */
+  /** True if a client thread owns the socket. That thread disconnects slow readers itself. */
   readonly isRelayed?: boolean;
-  /** Sends what `out` holds. It rests on all disk operations up to `durable`, which have been reported done. */
+  /** Sends the content of `out`, which depends only on the completed disk operations up to `durable`. */
   flush(durable: DiskOp): void;
-  /** Sends what is left, then closes. */
+  /** Closes after sending the backlog. */
   close(): void;
-  /** Closes at once, and frees what the network has not taken. */
+  /** Closes at once, and discards the backlog. */
   cut(): void;
-  /** Stops and restarts the arrival of bytes. */
+  /** Pauses reading from the socket. */
   pause(): void;
   resume(): void;
 }
 
 /** Reads of one connection that a client thread has answered from its cache. */
 export interface CachedAnswers {
-  /** For each of `cachedOpcodes`. */
+  /** Number of reads for each of `cachedOpcodes`. */
   readonly counts: readonly number[];
   readonly lastOpcode: number;
   readonly lastXid: number;
@@ -50,11 +49,11 @@ export interface CachedAnswers {
   readonly bytesSent: number;
 }
 
-/** A snapshot on its way to a file: pull until it returns null. */
+/** A snapshot in chunks. Call `next` until it returns null. */
 export interface SnapshotSource {
   readonly zxid: Zxid;
   next(): Uint8Array | null;
-  /** Gives up: nothing more will be pulled. */
+  /** Releases a snapshot that will not be read to its end. */
   abandon(): void;
 }
 
@@ -64,20 +63,22 @@ export interface PeerAddress {
   readonly port: number;
 }
 
-/** election: votes. quorum: between a leader and those who learn from it. */
+/** election: carries votes. quorum: connects learners to their leader. */
 export type PeerPort = 'election' | 'quorum';
 
 /** The host's side of one connection to another member. */
 export interface PeerLink {
-  /** The other end, for reports. */
+  /** The remote address, for logs. */
   readonly address: string;
-  /** Bytes handed over and not yet taken by the network. */
+  /** Bytes queued for sending that the socket has not accepted yet. */
   readonly backlog: number;
-  /** Sends bytes, which must not change any more. They rest on all disk operations up to `durable`, reported done. */
+  /**
+   * Sends bytes, which must not be mutated afterwards. They depend only on completed disk operations up to `durable`.
+   */
   send(bytes: Uint8Array, durable: DiskOp): void;
-  /** Sends what is left, then closes. */
+  /** Closes after sending the backlog. */
   close(): void;
-  /** Stops and restarts the arrival of bytes. */
+  /** Pauses reading from the socket. */
   pause(): void;
   resume(): void;
 }
@@ -90,41 +91,40 @@ export interface Host {
   rollLog(): void;
   /** Writes a snapshot and answers with the input `snapshotDone`. */
   writeSnapshot(source: SnapshotSource): void;
-  /** Asks for the input `turn`, after the inputs that wait already. */
+  /** Requests the input `turn`, after the inputs that are already pending. */
   requestTurn(): void;
-  /** Something that must not be survived: the process stops, nothing more is acknowledged. */
+  /** Stops the server after a fatal error. Nothing more may be acknowledged. */
   halt(reason: string): void;
-  /** Worth a line in the log, never on the path of an ordinary request. */
+  /** Logs an event. Never called for an ordinary request. */
   note(event: Note): void;
 }
 
 /** Additional duties of the host of an ensemble member. Every disk operation ends with `diskDone` or `diskFailed`. */
 export interface EnsembleHost extends Host {
-  /** Connects to the first of the addresses that answers: `peerOpened` with this number, or `dialFailed`. */
+  /** Connects to the first reachable address. Answers with `peerOpened` or `dialFailed`, carrying the id `dial`. */
   dial(dial: number, port: PeerPort, addresses: readonly PeerAddress[]): void;
-  /** Wants a `tick` at `now` or soon after. A later call replaces an earlier one. */
+  /** Requests a `tick` at `now` or soon after. A later call replaces an earlier one. */
   wakeAt(now: number): void;
-  /** Replaces an epoch file, durably, its name included. */
+  /** Durably replaces an epoch file, including its directory entry. */
   writeEpoch(op: DiskOp, file: EpochFile, value: number): void;
-  /** The same for the roster. */
+  /** Durably replaces the roster file. */
   writeRoster(op: DiskOp, text: string): void;
-  /** Cuts the history on disk behind `zxid`, as `truncateHistory` does. */
+  /** Removes the transactions after `zxid` from the disk, with `truncateHistory`. */
   truncate(op: DiskOp, zxid: Zxid): void;
   /**
-   * Writes a snapshot that replaces the history before it: once it is durable, the log files before it are retired, as
-   * `retireHistory` does. `aside`: name of a directory beside them into which they are moved instead.
+   * Writes a snapshot that replaces the history, then removes the old files with `retireHistory`. If `aside` is set,
+   * they are moved into that subdirectory instead.
    */
   installSnapshot(op: DiskOp, source: SnapshotSource, aside: string | undefined): void;
-  /** Restores the state from the disk into the last target that is asked for. */
+  /** Recovers the state from disk. The result is in the last target that `makeTarget` returned. */
   reload(op: DiskOp, makeTarget: () => RecoveryTarget): void;
-  /** Keeps a configuration of the ensemble: `next` is proposed, `active` is in force. */
+  /** Stores the proposed (`next`) or the `active` configuration. */
   writeConfig(op: DiskOp, which: 'next' | 'active', config: EnsembleConfig): void;
 }
 
-/** Two epochs, and the number of the history they belong to. */
 export type EpochFile = 'acceptedEpoch' | 'currentEpoch' | 'historyId';
 
-/** The limits for which a client is turned away. */
+/** The limits by which a client can be throttled. */
 export type Limit = 'handshakes' | 'failures' | 'budget' | 'wait' | 'largeRequests';
 
 export type Note =
@@ -135,7 +135,7 @@ export type Note =
   | { readonly kind: 'softQuotaExceeded'; readonly path: string }
   | EnsembleNote;
 
-/** Events between members, in words for the log. */
+/** A log line about the ensemble. */
 export interface EnsembleNote {
   readonly kind: 'ensemble';
   readonly level: 'debug' | 'info' | 'warn' | 'error';
@@ -153,17 +153,17 @@ type WithoutMoment<T> = T extends Moment ? Omit<T, keyof Moment> : never;
 /** An input without the time, which is added when it is handled. */
 export type InputBody = WithoutMoment<Input>;
 
-/** Message for a host that gives the core an input before it has handled the previous one. */
+/** Error message for a reentrant call of `step`. */
 export const reentered = (what: string): string =>
   `the host gave '${what}' to the core from inside an effect: inputs must come one after the other`;
 
 /** Origin of a client's connection, and the facts that its transport knows about the client. */
 export interface ClientOrigin {
-  /** Literal address. */
+  /** IP address, never a host name. */
   readonly address: string;
   /** Identities that need no credentials: the client's address, and those that its certificate proves. */
   readonly identities: readonly Identity[];
-  /** Nobody else can read or change what is sent. */
+  /** Whether the transport is safe from eavesdropping and tampering. */
   readonly isSecure: boolean;
 }
 
@@ -175,15 +175,15 @@ export const originOf = (address: string, isSecure = false): ClientOrigin => ({
 });
 
 export type Input =
-  /** The host is ready: a member looks for the others. */
+  /** The host is ready, so a member starts its first election. */
   | (Moment & { readonly kind: 'start' })
-  /** Another server is to lead: this one keeps out of elections for `restMs`, or for good when it stops. */
+  /** Hands leadership to another server, and stays out of elections for `restMs` (Infinity for a shutdown). */
   | (Moment & { readonly kind: 'handOver'; readonly restMs: number })
   /** An operator has changed settings. The core writes them into the options that it was given. */
   | (Moment & { readonly kind: 'tune'; readonly tuning: Tuning })
   /** An operator ends a session, wherever its client is. Nothing happens without a leader. */
   | (Moment & { readonly kind: 'endSession'; readonly session: SessionId })
-  /** `connection` is a small number, free again after `closed`. */
+  /** `connection` is a small integer, which may be reused after `closed`. */
   | (Moment & { readonly kind: 'opened'; readonly connection: number; readonly link: Link } & ClientOrigin)
   /** bytes[start, end) arrived; the memory is only borrowed. */
   | (Moment & {
@@ -193,10 +193,10 @@ export type Input =
       readonly start: number;
       readonly end: number;
     })
-  /** The backlog of a link has gone. That shows that the client lives, unless `hadToWait` is false. */
+  /** The send backlog of a link is empty. That proves that the client is alive, unless `hadToWait` is false. */
   | (Moment & { readonly kind: 'drained'; readonly connection: number; readonly hadToWait?: boolean })
   | (Moment & { readonly kind: 'answered'; readonly connection: number; readonly answers: CachedAnswers })
-  /** `wasCutOff`: by its thread, for the memory that it held. */
+  /** `wasCutOff`: a client thread closed the connection for holding too much memory. */
   | (Moment & { readonly kind: 'closed'; readonly connection: number; readonly wasCutOff?: boolean })
   | (Moment & { readonly kind: 'turn' })
   /** At least once per tickTime. */
@@ -212,7 +212,7 @@ export type EnsembleInput =
   | (Moment & { readonly kind: 'initialize'; readonly emptyObservers: readonly number[] })
   /** An operator confirms a configuration that another server has announced. */
   | (Moment & { readonly kind: 'acceptConfig'; readonly version: number })
-  /** `dial` is there when this side asked for the connection. Numbers as with client connections, but of their own. */
+  /** `dial` is set for an outgoing connection. Peer connections are numbered separately from client connections. */
   | (Moment & {
       readonly kind: 'peerOpened';
       readonly connection: number;
@@ -243,7 +243,7 @@ export const isEnsembleInput = (input: Input): input is EnsembleInput =>
   input.kind === 'initialize' ||
   input.kind === 'acceptConfig';
 
-/** Adds the time to an input, in place: copying objects of so many shapes costs more than most steps do. */
+/** Adds the time to an input in place, because copying polymorphic objects costs more than most steps. */
 export function stamped(body: InputBody, { now, wall }: Moment): Input {
   const input = body as InputBody & { now: number; wall: number };
   input.now = now;

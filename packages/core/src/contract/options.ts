@@ -32,18 +32,18 @@ export interface ReplicaOptions {
   readonly skipAcl: boolean;
   readonly reconfigEnabled: boolean;
   readonly digestSchemeEnabled: boolean;
-  /** Hash behind the digest scheme. */
+  /** Hash function of the digest scheme. */
   readonly digest: Digester;
   readonly superDigest: string | undefined;
-  /** These two switch the schemes of their names on. */
+  /** `x509` and `sasl` enable the ACL schemes of the same names. */
   readonly x509?: boolean;
   readonly sasl?: SaslOptions | undefined;
-  /** Without these, session passwords are Apache's. */
+  /** When absent, session passwords are computed as in Apache. */
   readonly passwords?: PasswordOptions | undefined;
   readonly throttle?: ThrottleOptions;
-  /** Writes in flight at which every client waits, also one that has none of them; 0 means no limit. */
+  /** Writes in flight at which all clients stall, even idle ones; 0 means no limit. */
   readonly inFlightMax?: number;
-  /** A request that has waited longer for others to finish is refused; 0 means no limit. */
+  /** A request that was stalled for longer fails with ThrottledOp; 0 means no limit. */
   readonly waitMaxMs?: number;
   /** A request of more than `thresholdBytes` ends its connection if the writes in flight would exceed `bytesMax` with it. */
   readonly largeRequests?: { readonly thresholdBytes: number; readonly bytesMax: number } | undefined;
@@ -60,13 +60,13 @@ export interface ReplicaOptions {
   readonly watchBytesMax?: number;
   readonly watchTotalBytesMax?: number;
   readonly sessionlessTimeoutMs: number;
-  /** New sessions are known to the server that made them, and to no other. */
+  /** New sessions are local to the server that creates them. */
   readonly localSessionsEnabled?: boolean;
-  /** They become known everywhere with their first ephemeral, which is refused otherwise. */
+  /** A local session becomes global with its first ephemeral node. When false, that create fails. */
   readonly localSessionsUpgradingEnabled?: boolean;
   readonly containerCheckMs: number;
   readonly containersPerMinuteMax: number;
-  /** 0: containers that never had a child stay. */
+  /** Age at which a container that never had a child is deleted; 0 means never. */
   readonly containerNeverUsedMs: number;
   /** Transactions between snapshots; undefined lets the size of the tree decide. */
   readonly snapCount: number | undefined;
@@ -74,15 +74,15 @@ export interface ReplicaOptions {
   readonly snapBytes: number;
   /** Roll the log at this size; 0 is never. */
   readonly logBytesMax: number;
-  /** Write the sections of 3.9 into snapshots. */
+  /** Whether snapshots end with the last zxid, as in ZooKeeper 3.9. */
   readonly serializeLastZxid: boolean;
   readonly digestEnabled: boolean;
   /** A faster CRC-32 for the digest of long values, if the host has one. */
   readonly crc32?: NativeCrc32 | undefined;
   readonly closeSessionPaths: boolean;
-  /** Any integer; keeps outsiders from building colliding paths and desynchronises snapshots. */
+  /** Any integer. Seeds the path hash against collision attacks, and the jitter of snapshots. */
   readonly seed: number;
-  /** Wall clock at start, ms: session ids begin there. */
+  /** Wall-clock time at startup, in ms. The first session id is derived from it. */
   readonly startedAt: number;
 }
 

@@ -1,5 +1,5 @@
-// Measuring points on the way of requests and transactions. Session and xid name a request, a zxid names a transaction,
-// and `proposed` links the two.
+// Instrumentation hooks. Session and xid identify a request, a zxid identifies a transaction, and `proposed` links the
+// two.
 
 import type { Acl, JuteReader, SessionId, Zxid } from '@corral/protocol';
 import type { Identity } from '../acl/schemes.ts';
@@ -12,7 +12,7 @@ export interface AuditEvent {
   readonly createMode?: number;
   readonly acl?: readonly Acl[];
   readonly session?: SessionId | undefined;
-  /** Missing when the server acts by itself. */
+  /** The client's address. Absent for the server's own actions. */
   readonly address?: string;
   /** As whoAmI shows them. */
   readonly identities?: readonly Identity[];
@@ -23,7 +23,7 @@ export interface AuditEvent {
   readonly detail?: string;
 }
 
-/** Durations in ms and sizes of a member's part in the ensemble, under ZooKeeper's names. */
+/** Zab metrics, with ZooKeeper's names. Durations are in ms. */
 export type ZabMeasure =
   | 'election_time'
   | 'unavailable_time'
@@ -89,72 +89,72 @@ export type RefusalFacts = Readonly<Record<string, string | number>>;
 
 /** The life of sessions as one server sees it. `connection` is the host's number; `now` is on the host's monotonic clock. */
 export interface SessionProbe {
-  /** The transaction that creates a session is about to be applied. `wall`: the leader's time of it. */
+  /** A createSession is about to be applied. `wall` is the time in its header. */
   created(session: SessionId, timeoutMs: number, wall: number): void;
   /** A client with the right password asks to resume a session, which may have ended. */
   resuming(session: SessionId, now: number): void;
   /** The handshake of a connection has succeeded. */
   attached(connection: number, now: number): void;
-  /** A request or heartbeat is taken. The time comes inside an object, because a fraction as an argument is allocated. */
+  /** A request or ping was admitted. The time is passed in an object, because V8 would box a fractional argument. */
   heard(connection: number, opcode: number, clock: { readonly now: number }, times?: number): void;
-  /** A request is answered `ms` after it was taken. Not called for those that are answered at once. */
+  /** A request was answered `ms` after its admission. Not called for immediate replies. */
   answered(connection: number, ms: number): void;
   /** The connection is about to be forgotten. May be called more than once. */
   detached(connection: number, by: Closer, now: number): void;
   /** Leader only: the client of a session has moved to a learner. */
   moved(session: SessionId, server: number, now: number): void;
-  /** This server decides that the time of a session is up. `server`: where its client was last, if that is known. */
+  /** This server expires a session. `server`: the session's last owner, if known. */
   expired(session: SessionId, heardAt: number, server: number | undefined, now: number): void;
   /** The transaction that ends a session is about to be applied. */
   closed(session: SessionId, how: 'closed' | 'expired' | 'operator', zxid: Zxid, wall: number): void;
   /** A local session ends, without a transaction. */
   closedLocal(session: SessionId, how: 'closed' | 'expired' | 'operator'): void;
-  /** A member has begun a role, in which it has a leader or not. */
+  /** A member has entered a new role. */
   roleChanged(hasLeader: boolean, now: number): void;
 }
 
-/** Given to a core with its host. A method that is missing costs nothing. All durations are milliseconds. */
+/** Hooks that a host may provide. An absent method costs nothing. All durations are in ms. */
 export interface Probe {
   readonly sessions?: SessionProbe;
-  /** A client of this server has sent a request, and may do so. */
+  /** A request from a client of this server has passed authentication and throttling. */
   admitted?(session: SessionId | undefined, xid: number, opcode: number): void;
   /** An event for the audit log. */
   readonly audited?: (event: AuditEvent) => void;
-  /** This server has made a transaction of a request. */
+  /** This server has proposed a request as the transaction `zxid`. */
   proposed?(session: SessionId, xid: number, zxid: Zxid): void;
   /** `count` transactions are durable here. The duration includes the disk operations before them. */
   appended?(ms: number, first: Zxid, count: number): void;
-  /** A write of a client of this server was answered, so long after it came. */
+  /** A write from a client of this server was answered, `ms` after it arrived. */
   replied?(ms: number, session: SessionId | undefined, xid: number): void;
-  /** So many reads were answered together once the write before them was. */
+  /** Queued reads were answered after the write that blocked them. */
   released?(reads: number): void;
-  /** A client at this address announced a request of so many bytes, which is too long: its connection was closed. */
+  /** A client was disconnected for announcing a frame of `bytes`, which exceeds the limit. */
   tooLong?(address: string, bytes: number): void;
   /** A client at this address is disconnected, and may not learn why. */
   refused?(address: string, reason: ClientRefusal, facts?: RefusalFacts): void;
-  /** A transaction was applied: by a leader for a client elsewhere, or by a learner; so long after it was prepared. */
+  /** A transaction was applied `ms` after it was prepared: by a learner, or by a leader for another server's client. */
   applied?(by: 'leader' | 'learner', ms: number, zxid: Zxid): void;
-  /** A change of a node fired so many watches. `type`: of the event. */
+  /** A change has fired watches. `type` is the event type. */
   fired?(type: number, watches: number): void;
-  /** A server has accepted a batch of proposals, so long after they were made. */
+  /** A server has acknowledged a batch, `ms` after its proposal. */
   accepted?(sid: number, ms: number, last: Zxid): void;
-  /** A batch of proposals was decided, so long after they were made. */
+  /** A batch was committed, `ms` after its proposal. */
   decided?(sid: number, ms: number, last: Zxid): void;
-  /** The time in the middle of a step, or 0 if it is not wanted. The core only hands it back, in `wrote`. */
+  /** Returns the time in the middle of a step, or 0 if it is not needed. The core only passes it on to `wrote`. */
   stamp?(point: 'admitted' | 'prepared'): number;
   /** A read is about to run; `read` follows. */
   reading?(xid: number): void;
-  /** It has run, after it `waited` behind earlier requests. Its record begins at `bodyAt`; `cost` is in units of work.ts. */
+  /** A read has run after `waited` ms in the queue. Its body starts at `bodyAt`; `cost` is in work budget units. */
   read?(read: AnsweredRead, waited: number, bodyAt: number, cost: number): void;
-  /** A client thread has answered so many reads, each at once. */
+  /** A client thread has served `count` reads from its cache. */
   cachedReads?(opcode: number, count: number): void;
   /** A transaction is about to be applied; `wrote` or `learned` follows. */
   applying?(header: TxnHeader): void;
   wrote?(write: AppliedWrite): void;
   /** A learner has applied a transaction that none of its clients asked for. */
   learned?(header: TxnHeader, txn: Txn): void;
-  /** A client names the span of its request `xid`. Without this method, the core does not let clients do so. */
+  /** A client has sent the trace context of request `xid`. Without this hook, the extension is not negotiated. */
   readonly traceContext?: (caller: Caller, xid: number, traceparent: string) => void;
-  /** `key`: the learner that it is about. */
+  /** `key`: the learner's id, for per-learner metrics. */
   measured?(name: ZabMeasure, value: number, key?: string): void;
 }

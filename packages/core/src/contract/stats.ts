@@ -1,4 +1,4 @@
-// Figures that the replica keeps about itself: plain fields, written on the request path, read by whoever reports them.
+// Request counters for the metrics. They are plain fields, because the request path updates them.
 
 /** Count, sum and extremes of a quantity. */
 export class Spread {
@@ -22,7 +22,7 @@ export class Spread {
   }
 }
 
-/** Above the codes of what clients may ask for, below them is nothing but -10 and -11. */
+/** Offset that makes the negative opcodes (-10 and -11) valid array indexes. */
 const opcodeShift = 16;
 
 export class ReplicaStats {
@@ -31,36 +31,36 @@ export class ReplicaStats {
   /** Reads that client threads have answered. */
   cachedReads = 0;
   authFailures = 0;
-  /** Writes refused because their transaction would be longer than other servers read. */
+  /** Writes rejected because their transaction would exceed the size limit. */
   txnsTooLong = 0;
   staleSessionsExpired = 0;
   sessionlessExpired = 0;
   connectionRequests = 0;
   revalidations = 0;
   commits = 0;
-  /** Transactions behind which the tree had another digest than the one recorded with them. */
+  /** Transactions whose digest did not match the tree after they were applied. */
   digestMismatches = 0;
-  /** Those among them that this server told as the leader. */
-  digestsToldWrongly = 0;
+  /** The digest mismatches in this server's own proposals. */
+  wrongDigestsSent = 0;
   bytesReceived = 0;
   bytesSent = 0;
   /** Latency of all requests, ms. */
   readonly latency = new Spread();
-  /** Requests, by opcode and `opcodeShift`. */
+  /** Request counts, indexed by opcode plus `opcodeShift`. */
   readonly #operations = new Float64Array(128 + opcodeShift);
   /** Events sent, by type: created, deleted, data changed, children changed. */
   readonly events = [0, 0, 0, 0];
   eventBytes = 0;
   ttlNodesCreated = 0;
   ttlNodesDeleted = 0;
-  /** Connections closed by this server; those that came while it served nobody; requests too long to be taken. */
+  /** Connections closed by this server: in total, for lack of a leader, and for an oversized frame. */
   hungUp = 0;
   closedWithoutLeader = 0;
   tooLarge = 0;
   /** Connections closed because they held too much memory; watches refused for the same reason. */
   cutOff = 0;
   watchesRefused = 0;
-  /** Handshakes and requests that were turned away, by limit. */
+  /** Throttled handshakes and requests, by limit. */
   readonly throttled = { handshakes: 0, failures: 0, budget: 0, wait: 0, largeRequests: 0 };
   /** Times that a client had to wait for `inFlightMax`. */
   throttleWaits = 0;

@@ -50,12 +50,12 @@ describe('a member whose tree differs from its leader', () => {
       client.submit('exists', { path: '/a', watch: false });
       cluster.pass(1);
       expect([mismatches(odd), client.link.arrived.length - heard]).toEqual([3, 0]);
-      expect(errors(odd)).toEqual([expect.stringMatching(/^THE DATA OF THIS SERVER DIFFERS from its leader's/)]);
+      expect(errors(odd)).toEqual([expect.stringMatching(/^data differs from leader \d \(digest mismatch\)/)]);
       expect(client.link.isClosed).toBe(true);
       cluster.pass(20 * tickMs);
       expect(cluster.leader).toBe(leader);
       expect(states(cluster).size).toBe(1);
-      expect(errors(leader)).toEqual(['the data of a learner differs from the data of this leader']);
+      expect(errors(leader)).toEqual([`learner ${odd.sid} reports a digest mismatch with this leader`]);
       expect(textOf(odd.connect().getData('/a').result.data ?? null)).toBe('1');
       leader.connect().create('/c');
       cluster.pass(tickMs);
@@ -132,7 +132,7 @@ describe('a member whose tree differs from its leader', () => {
     for (const other of others) corrupt(other);
     client.submit('create', { path: '/b', data: null, acl: open, flags: 0 });
     cluster.pass(40 * tickMs);
-    expect(errors(leader)).toContainEqual(expect.stringMatching(/^A MAJORITY OF THE VOTERS HAS OTHER DATA/));
+    expect(errors(leader)).toContainEqual(expect.stringMatching(/^data differs from a quorum of voters/));
     const { tree } = cluster.leader!.member.pipeline.ctx;
     expect(others).toContain(cluster.leader);
     expect(tree.version(tree.find('/a'))).toBe(1);
@@ -145,7 +145,7 @@ describe('a member whose tree differs from its leader', () => {
     corrupt(leader);
     leader.connect().submit('setData', { path: '/a', data: null, version: -1 });
     cluster.pass(40 * tickMs);
-    expect(errors(leader)[0]).toMatch(/^the digest that was computed for a transaction is not that of the tree/);
+    expect(errors(leader)[0]).toMatch(/^the digest in a proposal does not match the tree/);
     const next = cluster.elect();
     next.connect().create('/c');
     cluster.pass(40 * tickMs);
@@ -164,8 +164,6 @@ describe('a member whose tree differs from its leader', () => {
     cluster.pass(tickMs);
     expect(odd.zab.isServing).toBe(true);
     expect(mismatches(odd)).toBeGreaterThan(1);
-    expect(errors(odd).filter((message) => message.startsWith('THE DATA OF THIS SERVER DIFFERS AGAIN'))).toHaveLength(
-      1,
-    );
+    expect(errors(odd).filter((message) => /^data differs from leader \d again/.test(message))).toHaveLength(1);
   });
 });

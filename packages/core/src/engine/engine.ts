@@ -1,5 +1,4 @@
-// The core as a host drives it, for a standalone server and for a member of an ensemble: one method for inputs, one for
-// facts.
+// Base class of the standalone server and the ensemble member. A host feeds it with `step` and reads it with `inspect`.
 
 import { reentered } from '../contract/effects.ts';
 import type { Host, Input, Moment, SnapshotSource } from '../contract/effects.ts';
@@ -32,15 +31,15 @@ export type EngineView = Pick<
 >;
 
 export abstract class Engine {
-  /** Requests of clients, in the present role. */
+  /** The request pipeline of the current role. */
   abstract readonly pipeline: Pipeline;
-  /** This server's part in its ensemble; undefined when it is alone. */
+  /** Undefined on a standalone server. */
   abstract readonly zab: ZabNode | undefined;
   protected readonly options: ReplicaOptions;
   protected readonly random: () => number;
   protected readonly snapshots: Snapshots;
   protected state: RestoredState;
-  /** There while this server decides which nodes are due. */
+  /** Defined on a leader or standalone server. */
   protected reaper: Reaper | undefined;
   protected now = 0;
   protected wall = 0;
@@ -60,7 +59,7 @@ export abstract class Engine {
   /**
    * Handles one input to completion.
    *
-   * @throws Error when an effect of this step calls it: the state is half way between two inputs then.
+   * @throws Error when called from an effect of another step, where the state is inconsistent.
    */
   step(input: Input): void {
     if (this.#isHalted) return;
@@ -113,13 +112,13 @@ export abstract class Engine {
     }
   }
 
-  /** Most parts read the options each time they need them. The others are told. */
+  /** Applies changed settings. Most parts read the options on each use; the others are updated here. */
   #tune(tuning: Tuning): void {
     const { snapCount, snapBytes } = this.options;
     Object.assign(this.options, tuning);
-    if (tuning.snapCount !== snapCount || tuning.snapBytes !== snapBytes) this.snapshots.drawMoment();
+    if (tuning.snapCount !== snapCount || tuning.snapBytes !== snapBytes) this.snapshots.drawThresholds();
     this.pipeline.ctx.throttle.configure(tuning.throttle);
-    this.pipeline.connections.resumeWaiting(); // there may be room for them now
+    this.pipeline.connections.resumeWaiting(); // a limit may have been raised
   }
 
   protected tick(): void {
@@ -127,7 +126,7 @@ export abstract class Engine {
     for (const path of this.reaper?.due(this.now, this.wall) ?? []) this.pipeline.proposals?.reap(path);
   }
 
-  /** Sends everything that the step has written so far. Clients may then continue, and cause more to be written. */
+  /** Flushes the output of the step. Repeats while that resumes stalled clients, which produce more output. */
   protected settle(): void {
     this.pipeline.connections.resumeIfDue();
     do this.flush();
@@ -146,16 +145,16 @@ export abstract class Engine {
     this.pipeline.ctx.audit?.abandon();
   }
 
-  // Facts.
+  // Queries.
 
   get isHalted(): boolean {
     return this.#isHalted;
   }
 
-  /** True when no write is in flight, and no hand-over under way. */
+  /** True when no write is in flight and no handover is in progress. */
   abstract readonly isIdle: boolean;
 
-  /** From a hand-over on until the role of this server has ended. */
+  /** True from the start of a handover until the role ends. */
   abstract readonly isHandingOver: boolean;
 
   /** Whether clients can write here. */
@@ -188,7 +187,7 @@ export abstract class Engine {
     return this.snapshots.last;
   }
 
-  /** The state as of now, to be pulled at leisure. One at a time. */
+  /** A point-in-time snapshot that the caller reads in chunks. Use one at a time. */
   snapshotSource(): SnapshotSource {
     return snapshotOf(this.state, this.options);
   }

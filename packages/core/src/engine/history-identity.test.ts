@@ -82,7 +82,7 @@ describe('an old member that returns to an ensemble begun anew by a majority', (
     expect([old.zab.isServing, old.member.pipeline.ctx.tree.find('/old1') >= 0]).toEqual([false, true]);
     expect(old.zab.known.isUnknown).toBe(true);
     expect([...files.keys()].filter((name) => !old.files.content.has(name))).toEqual([]);
-    expect([...errors(old), ...anew.flatMap(errors)].join()).toMatch(/ANOTHER HISTORY|NOT THE ONE OF ITS ENSEMBLE/);
+    expect([...errors(old), ...anew.flatMap(errors)].join()).toMatch(/history id differs.* \(ours \w+, theirs \w+\)/);
     for (const node of anew) expect(childrenAt(node)).toEqual(['new', 'zookeeper']);
   });
 
@@ -94,7 +94,7 @@ describe('an old member that returns to an ensemble begun anew by a majority', (
     expect(anew).toContain(cluster.leader);
     expect(old.zab.isServing).toBe(false);
     for (const node of anew) expect(childrenAt(node)).toEqual(['new', 'zookeeper']);
-    expect(errors(old).join()).toMatch(/HAS ANOTHER HISTORY|NOT THE ONE OF ITS ENSEMBLE/);
+    expect(errors(old).join()).toMatch(/history id differs/);
   });
 
   test('with one of the others alone serves nobody: nobody can know which history is wanted', () => {
@@ -157,7 +157,7 @@ describe('an old backup on one member, while another one was behind', () => {
         if (away.zab.isServing) expect(digestOf(away)).toBe(digestOf(cluster.leader!));
       }
       expect(away.zab.isServing).toBe(true);
-      expect(errors(away)).toEqual([expect.stringMatching(/^THE HISTORY OF THIS SERVER IS NOT ITS LEADER'S/)]);
+      expect(errors(away)).toEqual([expect.stringMatching(/^history differs from leader \d \(same zxid/)]);
       expect([...away.files.content.keys()].some((name) => name.includes('/differing-'))).toBe(true);
     });
 });

@@ -21,12 +21,12 @@ import type { ReplicaOptions } from '../contract/options.ts';
 import { reportSessionTxn } from '../pipeline/writes/apply.ts';
 import { Pipeline } from '../pipeline/pipeline.ts';
 import type { Ordering as PipelineOrdering } from '../pipeline/context/ordering.ts';
-import { Parting } from './step-down.ts';
+import { StepDown } from './step-down.ts';
 import { checkTxn, configOf } from './received-txn.ts';
 import { Reaper } from '../state/reaper.ts';
 import { RecordedDigests } from '../state/recorded-digests.ts';
 import { RestoredState } from '../state/restored-state.ts';
-import { Succession } from './pending-handover.ts';
+import { PendingHandover } from './pending-handover.ts';
 import { snapshotOf } from '../state/snapshots.ts';
 import { ZabNode, ownRoles } from '../zab/zab-node.ts';
 import type {
@@ -46,7 +46,7 @@ export interface Recovered {
   readonly replayed: number;
   readonly epochs: Epochs;
   readonly roster?: RosterRecord;
-  /** The server may have lost what it promised: it has no vote until it is synchronised. */
+  /** The server may have lost acknowledged state, and must not vote until it is synchronized. */
   readonly isUnknown: boolean;
   /** The restored state may be wrong: it is not served, and a leader's snapshot replaces it. Implies `isUnknown`. */
   readonly isSuspect?: boolean;
@@ -54,8 +54,8 @@ export interface Recovered {
   readonly isEmpty: boolean;
 }
 
-/** A leader that told a wrong digest lets another lead for a moment. */
-const restAfterDoubtMs = 2000;
+/** Time that a leader stays out of elections after proposing a wrong digest. */
+const wrongDigestBackoffMs = 2000;
 
 export class Member extends Engine implements Application {
   pipeline: Pipeline;
@@ -65,8 +65,8 @@ export class Member extends Engine implements Application {
   readonly #host: EnsembleHost;
   readonly #ensemble: EnsembleOptions;
   readonly #digests: RecordedDigests;
-  #parting: Parting | undefined;
-  readonly #succession: Succession;
+  #stepDown: StepDown | undefined;
+  readonly #pendingHandover: PendingHandover;
   #wakeAt = Infinity;
 
   constructor(
@@ -81,7 +81,7 @@ export class Member extends Engine implements Application {
     this.#ensemble = ensemble;
     this.#host = host;
     this.#digests = new RecordedDigests(options.digestEnabled, state.comparableFrom);
-    this.#succession = new Succession(ensemble.syncLimitMs);
+    this.#pendingHandover = new PendingHandover(ensemble.syncLimitMs);
     this.pipeline = new Pipeline(options, host, state, { kind: 'closed' });
     this.zab = new ZabNode({
       options: ensemble,
@@ -92,23 +92,23 @@ export class Member extends Engine implements Application {
       random: this.random,
       frame: appendRawRecord,
     });
-    // In the very first snapshot already: an Apache server that starts on it shows its clients what it finds there.
+    // Even the first snapshot needs /zookeeper/config, because an Apache server that loads it serves the node as is.
     this.configured();
   }
 
   get isIdle(): boolean {
-    return this.#parting === undefined && this.zab.isSettled && this.pipeline.outstandingCount === 0;
+    return this.#stepDown === undefined && this.zab.isSettled && this.pipeline.outstandingCount === 0;
   }
 
   get isHandingOver(): boolean {
-    return this.#parting !== undefined;
+    return this.#stepDown !== undefined;
   }
 
   beginHandOver(reason: string, next: 'self' | 'another' = 'self', restMs = 0): void {
-    if (this.#parting !== undefined) return;
+    if (this.#stepDown !== undefined) return;
     this.pipeline.connections.hold();
     const plan = { reason, next, restMs, handOver: this.zab.handOver() };
-    this.#parting = new Parting(plan, this.now, this.#ensemble.syncLimitMs);
+    this.#stepDown = new StepDown(plan, this.now, this.#ensemble.syncLimitMs);
   }
 
   hold(): void {
@@ -116,21 +116,21 @@ export class Member extends Engine implements Application {
   }
 
   /** The role ends when everything in flight was answered or has timed out. */
-  #part(): void {
-    if (this.#parting === undefined) return;
-    if (this.zab.isServing && this.#parting.mustWait(this.now, this.pipeline.outstandingCount)) return;
-    const { reason, next, restMs, handOver } = this.#parting.plan;
-    this.#parting = undefined;
+  #finishStepDown(): void {
+    if (this.#stepDown === undefined) return;
+    if (this.zab.isServing && this.#stepDown.mustWait(this.now, this.pipeline.outstandingCount)) return;
+    const { reason, next, restMs, handOver } = this.#stepDown.plan;
+    this.#stepDown = undefined;
     const { owners } = this.pipeline;
     const successor = handOver?.successor(next, restMs < Infinity ? 'stays' : 'stops');
     if (successor === undefined || handOver?.finish(successor, owners) !== true) return this.zab.resign(reason, restMs);
-    // A server that stops keeps nothing.
+    // A server that is shutting down keeps no client connections.
     if (restMs < Infinity) this.handedOver({ successor, owners }, this.zab.known.epochs.current as Epoch);
     this.zab.resign(reason, restMs, successor);
   }
 
   handedOver(over: HandOver, epoch: Epoch): void {
-    this.#succession.announce(over, epoch, this.now);
+    this.#pendingHandover.announce(over, epoch, this.now);
   }
 
   // Inputs.
@@ -164,9 +164,9 @@ export class Member extends Engine implements Application {
   }
 
   protected override settle(): void {
-    this.#part();
-    // The clients find another server.
-    if (this.#succession.hasFailed(this.now) && this.pipeline.ordering.kind === 'closed')
+    this.#finishStepDown();
+    // The successor did not take over in time, so let the clients find another server.
+    if (this.#pendingHandover.hasFailed(this.now) && this.pipeline.ordering.kind === 'closed')
       this.pipeline.connections.closeAll();
     super.settle();
     this.#askToBeWoken();
@@ -178,8 +178,8 @@ export class Member extends Engine implements Application {
   }
 
   #askToBeWoken(): void {
-    const parting = this.#parting?.deadline(this.now) ?? Infinity;
-    const deadline = Math.min(this.zab.deadline, parting, this.#succession.deadline);
+    const stepDown = this.#stepDown?.deadline(this.now) ?? Infinity;
+    const deadline = Math.min(this.zab.deadline, stepDown, this.#pendingHandover.deadline);
     if (deadline === this.#wakeAt) return;
     this.#wakeAt = deadline;
     if (deadline < Infinity) this.#host.wakeAt(deadline);
@@ -200,14 +200,14 @@ export class Member extends Engine implements Application {
     this.pipeline.deliver(header, txn);
     if (this.pipeline.ordering.kind === 'learning') {
       this.#host.probe?.applied?.('learner', Math.max(0, this.wall - header.time), header.zxid);
-      this.snapshots.decided(1, this.zab.disk.batches.bytesAppended, this.state);
+      this.snapshots.committed(1, this.zab.disk.batches.bytesAppended, this.state);
     }
     return this.#digests.agree(header.zxid, digest, this.pipeline.ctx);
   }
 
   doubt(): void {
     this.pipeline.connections.isWithheld = true;
-    this.pipeline.learner.provoke();
+    this.pipeline.learner.requestDigests();
   }
 
   trust(): void {
@@ -220,26 +220,26 @@ export class Member extends Engine implements Application {
     reportSessionTxn(this.pipeline.ctx, header, txn, false);
     this.state.apply(header, txn);
     if (this.#digests.agree(header.zxid, digest, this.pipeline.ctx) !== false) return;
-    const message = 'the data of this server differs from that of the leader whose history it goes on with';
+    const message = 'digest mismatch while this new leader applies the proposals of its predecessor';
     this.zab.known.note('error', message, { zxid: formatZxid(header.zxid) });
   }
 
   decided(zxid: Zxid): void {
     const before = this.applied;
-    this.pipeline.decided(zxid);
-    if (this.#digests.isInDoubt(this.pipeline.ctx, this.now))
-      this.beginHandOver('the tree here is not the one whose digest this leader told', 'another', restAfterDoubtMs);
+    this.pipeline.committed(zxid);
+    if (this.#digests.mustStepDown(this.pipeline.ctx, this.now))
+      this.beginHandOver('the tree does not match a digest that this leader proposed', 'another', wrongDigestBackoffMs);
     const txns = counterOf(zxid) - (epochOf(before) === epochOf(zxid) ? counterOf(before) : 0);
-    this.snapshots.decided(txns, this.zab.disk.batches.bytesAppended, this.state);
+    this.snapshots.committed(txns, this.zab.disk.batches.bytesAppended, this.state);
   }
 
   lead(ordering: Ordering): void {
-    const owners = this.#succession.take(this.#ensemble.sid, epochOf(ordering.epochStart), this.now);
+    const owners = this.#pendingHandover.take(this.#ensemble.sid, epochOf(ordering.epochStart), this.now);
     this.reaper = new Reaper(this.state.tree, this.options);
     const leading: PipelineOrdering = {
       kind: 'leading',
       lastZxid: ordering.epochStart,
-      turnsClientsAway: !this.#ensemble.leaderServes,
+      rejectsClients: !this.#ensemble.leaderServes,
       propose: (header, txn, digest) => {
         const out = ordering.begin(header.zxid);
         const start = appendRecord(out, header, txn, digest);
@@ -250,13 +250,13 @@ export class Member extends Engine implements Application {
       plan: (request, zxid) => ordering.plan(request, request.version, zxid),
       reconfigure: (zxid, config) => ordering.reconfigure(zxid, config),
     };
-    // When the new leader serves no clients, those of the follower that it was find another server.
+    // With leaderServes=no, the clients that this server had as a follower are disconnected.
     this.#serve(leading, owners !== undefined && this.#ensemble.leaderServes, owners);
   }
 
   follow(leader: LeaderAccess, sid: number, epoch: Epoch): void {
     this.#digests.caughtUp(this.zab.known.history.last);
-    this.#serve({ kind: 'learning', leader }, this.#succession.take(sid, epoch, this.now) !== undefined);
+    this.#serve({ kind: 'learning', leader }, this.#pendingHandover.take(sid, epoch, this.now) !== undefined);
   }
 
   serveReadOnly(): void {
@@ -265,14 +265,14 @@ export class Member extends Engine implements Application {
 
   stop(): void {
     this.reaper = undefined;
-    this.#serve({ kind: 'closed' }, this.#succession.isPending);
+    this.#serve({ kind: 'closed' }, this.#pendingHandover.isPending);
   }
 
-  /** Begins a role. It takes over the idle connections of the previous role if its state continues. */
+  /** Starts the pipeline of a new role. With `continues`, it adopts the idle connections of the previous one. */
   #serve(ordering: PipelineOrdering, continues = false, owners?: ReadonlyMap<SessionId, number>): void {
     const before = this.pipeline;
     const among = { ...ordering, roster: this.zab.roster, epoch: this.zab.known.epochs.current };
-    this.#parting = undefined;
+    this.#stepDown = undefined;
     const kept = continues ? before.connections.releaseIdle() : [];
     if (!continues) before.connections.closeAll();
     before.connections.flush(this.zab.disk.durable);
@@ -294,7 +294,7 @@ export class Member extends Engine implements Application {
   }
 
   request(learner: number, request: ForwardedRequest, identities: Identities): void {
-    if (this.#parting?.isAwaitingLearners(this.now) === false) return; // its client asks again
+    if (this.#stepDown?.isAwaitingLearners(this.now) === false) return; // too late for the handover; the client retries
     this.pipeline.proposals?.request(learner, request, identities?.filter(isIdentity) ?? null);
   }
 
@@ -302,7 +302,7 @@ export class Member extends Engine implements Application {
     return this.pipeline.ctx.sessions.size;
   }
 
-  // The state as a whole.
+  // Snapshots and reloads.
 
   snapshot(form: 'stream' | 'file'): SnapshotSource {
     return snapshotOf(this.state, this.options, form);

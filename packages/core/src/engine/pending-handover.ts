@@ -1,17 +1,17 @@
-// Between a term that has ended as planned and the next one: clients' connections wait, and go on only under the leader
-// that was announced, in the very next epoch. The successor takes over which server each session is at.
+// The interval between a handover and the next role. Client connections stay open, and resume only under the announced
+// leader in the very next epoch. The successor inherits the session owners.
 
 import type { Epoch, HandOver } from '@corral/protocol';
 
 type Owners = HandOver['owners'];
 
-/** How long clients' connections are kept without a leader. */
+/** Longest time that client connections stay open without a leader. */
 const keptMsMax = 1000;
 
-export class Succession {
+export class PendingHandover {
   readonly #keptMs: number;
   #announced: { readonly over: HandOver; readonly epoch: Epoch } | undefined;
-  /** When it is given up; Infinity while there is none. */
+  /** The time at which the handover fails; Infinity if none is pending. */
   deadline = Infinity;
 
   constructor(syncLimitMs: number) {
@@ -22,13 +22,13 @@ export class Succession {
     return this.#announced !== undefined;
   }
 
-  /** The term of `epoch` is over. */
+  /** Records the announced successor of the leader of `epoch`. */
   announce(over: HandOver, epoch: Epoch, now: number): void {
     this.#announced = { over, epoch };
     this.deadline = now + this.#keptMs;
   }
 
-  /** A role begins: where the sessions are, if it is the one that was announced. */
+  /** Ends the wait. Returns the session owners if the new role is the announced one and began in time. */
   take(leader: number, epoch: number, now: number): Owners | undefined {
     const { over, epoch: ended } = this.#announced ?? {};
     const isInTime = now < this.deadline;
@@ -37,7 +37,7 @@ export class Succession {
     return leader === over.successor && epoch === ended + 1 ? over.owners : undefined;
   }
 
-  /** True once, when nobody leads as was announced. */
+  /** Returns true once, when the handover has timed out. */
   hasFailed(now: number): boolean {
     if (now < this.deadline) return false;
     this.#forget();

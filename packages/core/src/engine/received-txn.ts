@@ -15,7 +15,7 @@ import { UnreadableTxn } from '../zab/learning/learner-safety.ts';
 export function checkTxn(zxid: Zxid, payload: Uint8Array): EnsembleConfig | undefined {
   try {
     const { header, txn } = readTxnPayload(payload, 0, payload.length, 'inPlace');
-    if (header.zxid !== zxid) throw new ProtocolError(`its content says ${formatZxid(header.zxid)}`);
+    if (header.zxid !== zxid) throw new ProtocolError(`the payload has zxid ${formatZxid(header.zxid)}`);
     return configIn(txn);
   } catch (error) {
     if (!(error instanceof ProtocolError) && !(error instanceof EnsembleConfigError)) throw error;

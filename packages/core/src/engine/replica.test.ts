@@ -190,19 +190,19 @@ function submit(client: TestClient, act: Act, path: string, xid: number): OpName
   }
 }
 
-interface Known {
+interface MemberState {
   readonly data: string | null;
   readonly version: number;
 }
 
 /** Data and version of every node after each transaction. */
-function statesByZxid(world: MemoryReplica): Map<number, Map<string, Known>> {
+function statesByZxid(world: MemoryReplica): Map<number, Map<string, MemberState>> {
   const replay = RestoredState.fresh(plainOptions);
-  const states = new Map<number, Map<string, Known>>();
+  const states = new Map<number, Map<string, MemberState>>();
   for (const { header, txn } of logged(world)) {
     replay.apply(header, txn);
     const { tree } = replay;
-    const known = new Map<string, Known>();
+    const known = new Map<string, MemberState>();
     for (const path of ['/a', '/b', '/a/c']) {
       const node = tree.find(path);
       if (node >= 0) known.set(path, { data: textOf(tree.data(node)), version: tree.version(node) });

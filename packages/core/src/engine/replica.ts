@@ -1,4 +1,4 @@
-// A standalone server: every write that is durable here is decided.
+// A standalone server: a write is committed as soon as it is durable locally.
 
 import type { Zxid } from '@corral/protocol';
 import { Engine } from './engine.ts';
@@ -16,16 +16,16 @@ export class Replica extends Engine {
   readonly isHandingOver = false;
   readonly #broadcast: LogBatches;
   #ops = 0;
-  /** Proposed since the last decision was reported. */
+  /** Proposals since the last commit, for the snapshot schedule. */
   #proposed = 0;
 
-  /** `key`: the secret behind session passwords. */
+  /** `key`: the secret from which session passwords are derived. */
   constructor(options: ReplicaOptions, host: Host, state: RestoredState, replayed = 0, key = '') {
     super(options, host, state, replayed);
     this.#broadcast = new LogBatches(
       host,
       () => ++this.#ops,
-      (zxid) => this.#decided(zxid),
+      (zxid) => this.#committed(zxid),
     );
     this.pipeline = new Pipeline(options, host, state, {
       kind: 'leading',
@@ -48,7 +48,7 @@ export class Replica extends Engine {
   protected override handle(input: Input): void {
     switch (input.kind) {
       case 'start':
-        return; // it serves as soon as clients come
+        return; // a standalone server needs no election
       case 'turn':
         this.#broadcast.turn();
         return this.pipeline.turn();
@@ -65,13 +65,13 @@ export class Replica extends Engine {
     this.pipeline.connections.flush(this.#broadcast.durable);
   }
 
-  #decided(zxid: Zxid): void {
-    this.pipeline.decided(zxid);
-    this.snapshots.decided(this.#proposed, this.#broadcast.bytesAppended, this.state);
+  #committed(zxid: Zxid): void {
+    this.pipeline.committed(zxid);
+    this.snapshots.committed(this.#proposed, this.#broadcast.bytesAppended, this.state);
     this.#proposed = 0;
   }
 
-  /** Begins a snapshot of what is applied now; false when one is being written already. */
+  /** Starts a snapshot of the applied state. False if one is already being written. */
   startSnapshot(): boolean {
     return this.snapshots.start(this.#broadcast.bytesAppended, this.state);
   }

@@ -11,13 +11,13 @@ const answerMsMax = 250;
 interface Plan {
   readonly reason: string;
   readonly next: 'self' | 'another';
-  /** How long this server takes no part in elections; Infinity when it stops. */
+  /** Time to stay out of elections; Infinity for a shutdown. */
   readonly restMs: number;
   /** Present when this server leads. */
   readonly handOver: HandOver | undefined;
 }
 
-export class Parting {
+export class StepDown {
   readonly plan: Plan;
   readonly #until: number;
   readonly #answersUntil: number;

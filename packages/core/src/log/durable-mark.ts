@@ -1,7 +1,7 @@
-// A note behind the last record of a log that is being written: everything before offset D was confirmed durable when
-// this batch was sent to the disk. A power failure may keep later parts of one batch and lose earlier ones; without the
-// note that could not be told from damage to confirmed data. It lies where the reserved zeros begin and has a zero where a
-// record has its length, so that every reader of the format takes it for the end of the log. The next batch covers it.
+// A durability mark follows the last record of the active log. It states the offset up to which the log was durable
+// when the last batch was submitted. A power failure may keep later sectors of a batch and lose earlier ones; without
+// the mark, that would look like corruption of acknowledged data. The mark has a zero where a record has its length, so
+// any reader of the format treats it as the end of the log. The next batch overwrites it.
 
 import { JuteReader, JuteWriter } from '@corral/protocol';
 import { adler32 } from '@corral/protocol';
@@ -22,25 +22,24 @@ export function durableMark(position: number, durableTo: number): Uint8Array {
   w.int(0);
   w.int(0);
   w.longNumber(durableTo);
-  // Bound to its place: the same bytes elsewhere, in a copy of a log say, mean nothing.
+  // Including the position makes the same bytes invalid elsewhere, as in a log that is stored as node data.
   w.longNumber(position);
   w.setInt(4, adler32(w.bytes, checkedFrom, markBytes));
   return w.bytes;
 }
 
-/** Whether these bytes, fewer than a mark has, are the beginning of the one at `position`, as far as they tell. */
+/** Whether `bytes`, which are fewer than a mark has, could be a prefix of the mark at `position`. */
 export function isMarkStart(bytes: Uint8Array, position: number): boolean {
-  const tellsAll = bytes.length >= positionFrom;
-  const durableTo = tellsAll ? new JuteReader(bytes, checkedFrom, positionFrom).longNumber() : 0;
+  const hasDurableOffset = bytes.length >= positionFrom;
+  const durableTo = hasDurableOffset ? new JuteReader(bytes, checkedFrom, positionFrom).longNumber() : 0;
   const mark = durableMark(position, durableTo);
-  // Without the place up to which it was durable the checksum cannot be known.
-  return bytes.every((byte, i) => byte === mark[i] || (!tellsAll && i >= checksumFrom && (i < 8 || i >= checkedFrom)));
+  // The checksum cannot be verified without the durable offset.
+  return bytes.every(
+    (byte, i) => byte === mark[i] || (!hasDurableOffset && i >= checksumFrom && (i < 8 || i >= checkedFrom)),
+  );
 }
 
-/**
- * The end of the durable part according to the mark in bytes[at, ...), found at file offset `position`; undefined when
- * there is none.
- */
+/** Returns the durable offset in the mark at bytes[at], whose file offset is `position`; undefined if it is no mark. */
 export function readMark(bytes: Uint8Array, at: number, position: number): number | undefined {
   if (bytes[at] !== markFirstByte || at + markBytes > bytes.length) return undefined;
   const r = new JuteReader(bytes, at, at + markBytes);
@@ -52,19 +51,19 @@ export function readMark(bytes: Uint8Array, at: number, position: number): numbe
 }
 
 /**
- * Reads a mark that is cut off by the end of the file, as on a full disk. Its missing position is known. If the
- * statement about the durable part is cut off as well, the rest can only be compared with `expected`.
+ * Reads a mark truncated by the end of the file, as on a full disk. If its durable offset is cut off too, the remaining
+ * bytes are compared with a mark for `expected`.
  */
 export function readCutMark(bytes: Uint8Array, at: number, position: number, expected: number): number | undefined {
   const left = bytes.subarray(at);
   if (left.length === 0 || left.length >= markBytes) return undefined;
-  const tellsAll = left.length >= positionFrom;
-  const durableTo = tellsAll ? new JuteReader(left, checkedFrom, positionFrom).longNumber() : expected;
+  const hasDurableOffset = left.length >= positionFrom;
+  const durableTo = hasDurableOffset ? new JuteReader(left, checkedFrom, positionFrom).longNumber() : expected;
   const mark = durableMark(position, durableTo);
   return durableTo <= position && left.every((byte, i) => byte === mark[i]) ? durableTo : undefined;
 }
 
-/** Blanks what is left of the mark at bytes[0] behind its first `covered` bytes: the next batch has reached only those. */
+/** Zeroes the remainder of a mark at bytes[0], of which the next batch overwrote only `covered` bytes. */
 export function blankRestOfMark(bytes: Uint8Array, position: number, covered: number): void {
   const from = Math.max(covered, positionFrom);
   const placed = durableMark(position, 0).subarray(from);

@@ -1,8 +1,8 @@
-// The two numbers a member of an ensemble promises by, as files of their own beside the snapshots: the highest epoch it has
-// agreed to (acceptedEpoch) and the epoch of the leader whose history it has (currentEpoch). Decimal text, no newline.
+// The epoch files in the snapshot directory. acceptedEpoch is the highest epoch that this server has accepted, and
+// currentEpoch that of the last leader that it synchronized with. Both are decimal text without a newline.
 //
-// Each has a copy, written after it and before the server acts on it. A file that is behind its copy was therefore lost or
-// rolled back. A copy that is behind means a crash between the two writes, or that Apache has used the directory.
+// Each has a copy, written after it and before the server acts on it. A file older than its copy was therefore lost or
+// rolled back. An older copy means a crash between the two writes, or that Apache has used the directory.
 
 import { decodeText, encodeText, epochMax, epochOf } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
@@ -11,7 +11,7 @@ import { RecoveryRefused } from './recovery-refused.ts';
 
 export type EpochFileName = 'acceptedEpoch' | 'currentEpoch';
 
-/** The file beside them with the number of the history (zab/history-identity.ts). */
+/** Holds the history id (zab/history-identity.ts). */
 export const historyIdFile = 'historyId';
 
 export const copyOf = (name: EpochFileName): string => `${name}.copy`;
@@ -21,28 +21,28 @@ export const epochFiles: readonly string[] = [
   historyIdFile,
 ];
 
-/** In the copy of currentEpoch, in place of a number. The next write of currentEpoch clears them. */
+/** Markers stored in currentEpoch.copy instead of a number. The next write of currentEpoch clears them. */
 const copyMarks = { creating: 'creating', noVote: 'no vote' } as const;
 
 /**
- * Value of currentEpoch while the history is damaged and was not replaced by a leader's yet (set-aside.ts). No epoch is
- * negative, so code that knows only epochs does not take such a server for one with a history.
+ * Values of currentEpoch until a leader has replaced a damaged history (set-aside.ts). They are negative, so that an
+ * epoch comparison never prefers such a server.
  */
 export const epochMarks = { isSetAside: -1, isBeingSetAside: -2 } as const;
 
 export interface EpochNumbers {
   readonly accepted: number;
-  /** Below zero: the history that went with it was damaged and is gone. */
+  /** Negative if the history was damaged and set aside. */
   readonly current: number;
-  /** This server may have lost what it promised, or never had all of a leader's history: it has no vote for now. */
+  /** This server may have lost acknowledged state, or never finished its first synchronization, so it must not vote. */
   readonly isUnknown: boolean;
-  /** Number of the history; 0 when none was told, and for no history. */
+  /** 0 if there is no history, or no leader has sent its id. */
   readonly historyId: number;
   /** For the log: one line for each file that was missing or stale. */
   readonly notes: readonly string[];
 }
 
-/** The number in a file; undefined when there is no such file. Throws RecoveryRefused when it holds none. */
+/** Undefined if the file is missing. Throws RecoveryRefused if it holds no valid epoch. */
 export function readEpochFile(files: Files, dir: string, name: EpochFileName): number | undefined {
   const text = readText(files, dir, name);
   if (text === undefined) return undefined;
@@ -56,13 +56,13 @@ export function readEpochFile(files: Files, dir: string, name: EpochFileName): n
   });
 }
 
-/** The number of the history; 0 when there is none, or none that can be read: a leader tells it again. */
+/** 0 if the file is missing or unreadable. A leader will send the id again. */
 export function readHistoryIdFile(files: Files, dir: string): number {
   const text = readText(files, dir, historyIdFile) ?? '';
   return /^-?\d{1,15}$/.test(text) ? Number(text) : 0;
 }
 
-/** Makes a new value durable, its name included. */
+/** Writes a file durably, including its directory entry, and then the copy of an epoch file. */
 export function writeEpochFile(
   files: Files,
   dir: string,
@@ -91,15 +91,15 @@ export function removeEpochCopies(files: Files, dir: string): void {
 }
 
 /**
- * Reads both epochs and makes them durable, because a promise that is lost with the power would be given twice.
- * `isEmpty`: there is no history, and nobody has declared the ensemble as new.
+ * Reads both epochs and makes them durable: after a power failure, an epoch must not be accepted twice. `isEmpty`:
+ * there is no history, and the ensemble was not declared new.
  *
- * For data that never belonged to a member (no epoch file, no copy), both are the epoch of the last transaction. An
- * accepted epoch without a current one is left by a server that began empty and stopped during its first
- * synchronisation: it has only a part of a history. A current epoch below that of the last transaction comes from a
- * later synchronisation that was interrupted: the server continues with the old one, and loses every election against
- * servers that finished.
- * Throws RecoveryRefused when the numbers contradict each other.
+ * - No epoch file and no copy: the data never belonged to a member. Both are the epoch of the last transaction.
+ * - Only acceptedEpoch: the first synchronization was interrupted, so the history is incomplete.
+ * - currentEpoch below the epoch of the last transaction: a later synchronization was interrupted. The server keeps the
+ *   old epoch, and loses elections against servers that finished.
+ *
+ * Throws RecoveryRefused if the epochs are inconsistent.
  */
 export function restoreEpochs(files: Files, dir: string, lastZxid: Zxid, isEmpty: boolean): EpochNumbers {
   const inLog = epochOf(lastZxid);
@@ -119,7 +119,7 @@ export function restoreEpochs(files: Files, dir: string, lastZxid: Zxid, isEmpty
   for (const name of files.list(dir)) if (epochFiles.includes(name)) files.sync(`${dir}/${name}`);
   files.syncDir(dir);
   if (!isNew) {
-    // Once acceptedEpoch is written again, only the mark shows that a promise may be lost.
+    // Once acceptedEpoch is rewritten, only this marker shows that an accepted epoch may be lost.
     const isRecorded = found.mark === copyMarks.noVote || (acceptedFile !== undefined && currentFile === undefined);
     if (loss !== undefined && !isRecorded) writeCopy(files, dir, 'currentEpoch', copyMarks.noVote);
     if (acceptedFile !== accepted || acceptedCopy !== accepted) writeEpochFile(files, dir, 'acceptedEpoch', accepted);
@@ -149,7 +149,7 @@ function findEpochs(files: Files, dir: string): Found {
   };
 }
 
-/** The file whose loss costs the vote, and its state. `least`: an epoch that this server has certainly accepted. */
+/** Describes a lost or stale file that prevents voting. `least`: an epoch that this server has certainly accepted. */
 function lossIn(
   { acceptedFile, currentFile, acceptedCopy, currentCopy, mark }: Found,
   least: number,
@@ -169,7 +169,8 @@ const contradiction = (dir: string, accepted: number, current: number, inLog: nu
     problem:
       `the accepted epoch ${accepted} is below ` +
       (accepted < current ? `the current epoch ${current}` : `epoch ${inLog} of the last transaction`),
-    advice: 'a promise of this server is lost: empty this directory and let it fetch its data from the ensemble',
+    advice:
+      'acceptedEpoch was rolled back, so empty this directory and let the server fetch its data from the ensemble',
   });
 
 function readText(files: Files, dir: string, name: string): string | undefined {

@@ -1,5 +1,4 @@
-// The names that files of the data directories have: log.<zxid of the first record> and snapshot.<zxid>[.gz|.snappy],
-// in hex. Everything else there is not ours to read.
+// Names of data files: log.<zxid of the first record> and snapshot.<zxid>[.gz|.snappy], in hex. Others are ignored.
 
 import { isSafeZxid, zxidHex } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
@@ -46,9 +45,7 @@ export function newestFirst(
   return all.sort((a, b) => a.zxid - b.zxid).reverse();
 }
 
-/**
- * The logs that can hold transactions after `zxid`: the newest one whose first record is not behind it, and all later.
- */
+/** The logs that may hold transactions after `zxid`: the last one that starts at or before it, and all later ones. */
 export function logsAfter(logs: readonly NamedFile[], zxid: Zxid): NamedFile[] {
   const older = logs.filter((log) => log.zxid <= zxid);
   return [...older.slice(-1), ...logs.filter((log) => log.zxid > zxid)];

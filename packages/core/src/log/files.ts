@@ -15,8 +15,9 @@ export interface Files {
    */
   readSnapshot(path: string): Iterable<Uint8Array>;
   /**
-   * Replaces a file by a durable copy of its first `size` bytes. A cut in place blanks the rest of the last block, and a power
-   * failure may keep that and lose the new size, which looks like damage. A full disk may leave no other choice.
+   * Replaces a file by a durable copy of its first `size` bytes. Truncating in place zeroes the rest of the last block,
+   * and a power failure may keep the zeros but lose the new size, which looks like corruption. It is only the fallback
+   * for a full disk.
    */
   truncate(path: string, size: number): void;
   /** Renames and makes both directory entries durable. */
@@ -27,7 +28,7 @@ export interface Files {
   remove(path: string): void;
   /** Writes a whole file: temporary name, fsync, rename, fsync of the directory. */
   writeDurably(path: string, bytes: Uint8Array): void;
-  /** Writes a range of a file again as it reads now, so that the next `sync` sends it to the disk. */
+  /** Rewrites a range with its current content, so that the next `sync` writes it to the disk. */
   rewrite(path: string, offset: number, length: number): void;
   /** fsync of a file. */
   sync(path: string): void;
@@ -35,7 +36,7 @@ export interface Files {
   syncDir(dir: string): void;
 }
 
-/** Where the history lies. */
+/** The directories of snapshots and transaction logs. They may be the same. */
 export interface HistoryDirs {
   readonly snapDir: string;
   readonly logDir: string;

@@ -1,5 +1,5 @@
-// The transaction log on disk: a header of 16 bytes, then records (checksum, length, payload, end byte), then whatever
-// was reserved ahead, which reads as zeros. Writing happens here in place; reading back is log-scanner.ts.
+// Encodes the transaction log: a 16-byte header, records (checksum, length, payload, end byte), then preallocated
+// zeros. log-scanner.ts reads it.
 
 import { JuteReader } from '@corral/protocol';
 import type { JuteWriter } from '@corral/protocol';
@@ -29,12 +29,12 @@ export function logFileHeader(): Uint8Array {
  */
 export function logHeaderProblem(bytes: Uint8Array): string | undefined {
   if (bytes.length < logHeaderBytes)
-    return `the file has ${bytes.length} bytes, its header alone takes ${logHeaderBytes}`;
+    return `the file has ${bytes.length} bytes, but a log header needs ${logHeaderBytes}`;
   if (new JuteReader(bytes).int() !== magic) return 'the file does not start like a transaction log';
   return undefined;
 }
 
-/** Appends one record to the batch in `w`; returns the position of its payload there, which ends one byte before the end. */
+/** Appends a record to `w`, and returns the offset of its payload. The payload ends at `w.length - 1`. */
 export function appendRecord(w: JuteWriter, header: TxnHeader, txn: Txn, digest?: DigestHalves): number {
   const start = beginRecord(w);
   writeTxnPayload(w, header, txn);
@@ -47,7 +47,7 @@ export function appendRecord(w: JuteWriter, header: TxnHeader, txn: Txn, digest?
   return start;
 }
 
-/** Appends a record whose payload arrived as bytes, as it does from a leader; returns where the payload lies. */
+/** Appends a record with an encoded payload, as received from a leader. Returns the offset of the payload. */
 export function appendRawRecord(w: JuteWriter, payload: Uint8Array): number {
   const start = beginRecord(w);
   w.raw(payload);

@@ -1,12 +1,12 @@
-// Faults of a log that keep a server from starting, in the words of an operator.
+// Error texts for faults in the transaction log that prevent a start.
 
 import { formatZxid } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
 import type { LogEnd, LogRecord } from './log-scanner.ts';
 import type { RefusalFacts } from './recovery-refused.ts';
 
-/** The end of an advice where the history before the fault can be saved. */
-export const orRepair = 'or go on without what is lost: `corral doctor --repair --dry-run` says what that is';
+/** Suffix for the advice when the history before the fault can be saved. */
+export const orRepair = 'or accept the loss: `corral doctor --repair --dry-run` shows what would be lost';
 
 /** `last`: the transaction before this record. */
 export const gap = (file: string, { offset, zxid }: LogRecord, last: Zxid): RefusalFacts => ({
@@ -14,21 +14,21 @@ export const gap = (file: string, { offset, zxid }: LogRecord, last: Zxid): Refu
   offset,
   lostFrom: (last + 1) as Zxid,
   lostBefore: zxid,
-  problem: `transaction ${formatZxid(zxid)} comes right after ${formatZxid(last)}: some are missing between`,
+  problem: `transaction ${formatZxid(zxid)} comes right after ${formatZxid(last)}: the transactions between them are missing`,
   advice: `restore the missing log file, ${orRepair}`,
 });
 
-/** No file is missing between two records of one file: whoever wrote it left the zxid out, or lost what it stood for. */
+/** A gap within one file: its writer skipped the zxid or lost the transaction. */
 export const leftOut = (file: string, { offset, zxid }: LogRecord, last: Zxid): RefusalFacts => ({
   file,
   offset,
   problem:
     `transaction ${formatZxid(zxid)} comes right after ${formatZxid(last)} in the same file. Both are ` +
-    'intact: Apache before 3.9.4 leaves zxids out after requests that it cannot decode, but also when it loses ' +
-    'transactions, which cannot be told apart',
+    'intact: Apache before 3.9.4 skips zxids after requests that it cannot decode, but also when it loses ' +
+    'transactions, and the two cases look the same',
   advice:
-    'in an ensemble: empty this directory and let the server fetch its data; alone: start the release that wrote ' +
-    'it once more, so that it begins a new snapshot behind this place, and use that',
+    'in an ensemble: empty this directory and let the server fetch its data; standalone: start the release that wrote ' +
+    'it once more, so that it writes a new snapshot after this gap, and use that',
 });
 
 export const outOfOrder = (file: string, { offset, zxid }: LogRecord, previous: number): RefusalFacts => ({
@@ -39,12 +39,12 @@ export const outOfOrder = (file: string, { offset, zxid }: LogRecord, previous: 
   advice: `empty this directory and let the server fetch its data from the ensemble, ${orRepair}`,
 });
 
-/** Nothing is lost and nothing is at risk: there is nothing to cut or to set aside. */
+/** An unknown transaction type is not damage, so nothing must be truncated or set aside. */
 export const unknownKind = (file: string, { offset, zxid }: LogRecord, reason: string): RefusalFacts => ({
   file,
   offset,
   isDamage: false,
-  problem: `transaction ${formatZxid(zxid)} is intact, but of no kind that this version knows (${reason})`,
+  problem: `transaction ${formatZxid(zxid)} is intact, but its type is unknown to this version (${reason})`,
   advice:
     'start the version of the software that wrote it; in an ensemble, this directory can also be emptied ' +
     'so that the server fetches its data from the others',
@@ -63,7 +63,7 @@ export const damaged = (
     ? `${reason}, and good transactions follow from offset ${next.offset} (${formatZxid(next.zxid)})`
     : `${reason}, and no interrupted write explains it`,
   advice:
-    'in an ensemble: empty this directory and let the server fetch its data; alone: restore a backup, ' + orRepair,
+    'in an ensemble: empty this directory and let the server fetch its data; standalone: restore a backup, ' + orRepair,
 });
 
 /** `first`: the transaction that the file is named after. */

@@ -1,6 +1,6 @@
-// Reads a transaction log record by record and, where it stops making sense, says what that means. A crash leaves a torn
-// tail: bytes that were on their way and that nobody was promised. Anything else that is wrong is damage to data that may
-// have been promised, and is never cut away silently. Apache takes both for the end of the file in several cases.
+// Reads a transaction log record by record, and classifies its end. A crash leaves a torn tail, which was never
+// acknowledged. Any other fault may affect acknowledged data, and is never truncated silently. In several cases Apache
+// treats both as the end of the file.
 
 import type { Zxid } from '@corral/protocol';
 import { adler32 } from '@corral/protocol';
@@ -25,9 +25,13 @@ export interface LogRecord {
 }
 
 /**
- * How a file ends. empty: no byte at all. clean: right behind a record. padding: zeros to the end, perhaps with a mark. torn: the rest of a
- * write that a crash interrupted. damaged: something else, with the next readable record when there is one. header: the
- * file is not a log, or was cut inside its header.
+ * The end of a log file:
+ * - empty: the file has no bytes.
+ * - clean: it ends right after a record.
+ * - padding: only zeros follow, perhaps after a durability mark.
+ * - torn: a crash interrupted the last write.
+ * - damaged: any other fault. `next` is the next readable record.
+ * - header: the file is not a log, or is truncated inside its header.
  */
 export type LogEnd =
   | { readonly kind: 'empty'; readonly offset: 0 }
@@ -42,21 +46,21 @@ export type LogEnd =
   | { readonly kind: 'header'; readonly offset: 0; readonly reason: string };
 
 const windowBytes = 1 << 20;
-/** Four times the largest request. A log may have gigabytes, and damage must not make anybody read them at once. */
+/** Four times the largest request. A corrupt length must not cause a read of gigabytes. */
 const recordBytesMax = 1 << 28;
 /** A disk persists whole sectors; a hole left by power loss starts and ends at their borders. */
 export const sectorBytes = 512;
-/** So many bytes of a mark prove what they are; for fewer, a later mark has to say that nothing here was confirmed. */
+/** Minimum bytes that identify a durability mark. With fewer, a later mark must show that the range was not durable. */
 const keptBytesMin = 4;
 /** Shorter runs of zeros occur inside intact payloads and prove nothing. */
 const holeBytesMin = 16;
 
-/** Why there is no record at some place. */
+/** The reason why no record could be parsed at an offset. */
 interface NoRecord {
   readonly problem: string;
   /** The file ends inside the record. */
   readonly cutOff?: boolean;
-  /** End of the record as far as its length can be believed. */
+  /** End of the record, if its length is plausible. */
   readonly end?: number;
 }
 
@@ -98,13 +102,13 @@ export class LogScanner {
     return record;
   }
 
-  /** How the file ends; known once `next` has returned undefined. */
+  /** Available once `next` has returned undefined. */
   get ending(): LogEnd {
     if (this.#end === undefined) throw new Error('the ending of a log is known only after its last record');
     return this.#end;
   }
 
-  /** Goes on behind damage at the next readable record, for tools that save what can be saved. */
+  /** Skips damage and continues at the next readable record. False if there is none. */
   resume(): boolean {
     const end = this.#end;
     if (end?.kind !== 'damaged' || end.next === undefined) return false;
@@ -160,20 +164,20 @@ export class LogScanner {
     return next === undefined ? { kind: 'damaged', offset, reason } : { kind: 'damaged', offset, reason, next };
   }
 
-  /** Whether the sector ends inside a mark, of which the next batch has covered what lies in the next sector. */
+  /** Whether a mark straddles a sector boundary here, and the next batch overwrote only its second part. */
   #startsAsMark(offset: number): boolean {
     const kept = sectorBytes - (offset % sectorBytes);
     if (kept >= markBytes || !isMarkStart(this.#view(offset, kept), offset)) return false;
     return kept >= keptBytesMin || this.#wasUnconfirmed(offset);
   }
 
-  /** Whether a mark says that the disk had confirmed nothing at or behind `offset`. */
+  /** Whether a mark proves that nothing at or after `offset` was reported durable. */
   #wasUnconfirmed(offset: number): boolean {
     const durableTo = this.#confirmedTo(offset);
     return durableTo >= 0 && durableTo <= offset;
   }
 
-  /** The highest place that a mark at or behind `offset` calls durable; -1 when there is none. */
+  /** The highest durable offset in any mark at or after `offset`; -1 if there is no mark. */
   #confirmedTo(offset: number): number {
     let durableTo = -1;
     for (let block = offset; block < this.#source.size; block += windowBytes) {
@@ -190,7 +194,7 @@ export class LogScanner {
     return durableTo;
   }
 
-  /** Where the zeros at the end of the file begin, not looking before `offset`. */
+  /** Start of the file's trailing zeros, but at least `offset`. */
   #dataEnd(offset: number): number {
     let end = this.#source.size;
     while (end > offset) {
@@ -204,7 +208,7 @@ export class LogScanner {
     return offset;
   }
 
-  /** The first intact record at or behind `from`: four zero bytes, a length that fits, the end mark, the checksum. */
+  /** Searches for the first intact record at or after `from`. */
   #findRecord(from: number, dataEnd: number): { offset: number; zxid: Zxid } | undefined {
     const smallest = recordPrefixBytes + txnHeaderBytes + 1;
     for (let block = from; block + smallest <= dataEnd; block += windowBytes) {
@@ -222,16 +226,16 @@ export class LogScanner {
   }
 
   /**
-   * Whether an interrupted write explains the bad record: the file ends inside it, or it runs out into zeros, or a whole
-   * sector of it is missing. A wrong bit looks like none of these. `dataEnd` is where the zeros at the end begin.
+   * Whether an interrupted write explains the bad record: the file ends inside it, it ends in zeros, or a whole sector
+   * is missing. A flipped bit causes none of these. `dataEnd` is the start of the trailing zeros.
    */
   #looksTorn(offset: number, dataEnd: number, found: NoRecord): boolean {
-    // No record is as short as a mark: so little is the beginning of a write, over what is left of the last mark.
+    // Every record is longer than a mark, so this is the start of a write over the remains of the last mark.
     if (dataEnd <= offset + markBytes) return true;
     const { end } = found;
     const bytes = this.#source.read(offset, Math.max(Math.min(dataEnd, offset + recordBytesMax), end ?? 0) - offset);
     if (end !== undefined && checksumFits(bytes, end - offset - 1)) {
-      // Only the end mark can be missing: alone in its sector, or as the last byte of a write that came to a short end.
+      // Only the end byte is wrong. That is a torn write if it starts a sector or a short write stopped just before it.
       return bytes[end - offset - 1] === 0 && ((end - 1) % sectorBytes === 0 || dataEnd < end);
     }
     if (fitsAnotherLength(bytes)) return false;
@@ -242,11 +246,11 @@ export class LogScanner {
   }
 }
 
-/** Whether bytes[12, payloadEnd) have the checksum in front of them. */
+/** Whether the payload in bytes[12, payloadEnd) matches the record's checksum. */
 const checksumFits = (bytes: Uint8Array, payloadEnd: number): boolean =>
   int(bytes, 0) === 0 && adler32(bytes, recordPrefixBytes, payloadEnd) === int(bytes, 4) >>> 0;
 
-/** The payload and its checksum are intact and only the length between them is wrong: damage, whatever follows. */
+/** Whether payload and checksum are intact and only the length field is wrong. That is always corruption. */
 function fitsAnotherLength(bytes: Uint8Array): boolean {
   if (bytes.length < recordPrefixBytes || int(bytes, 0) !== 0) return false;
   const checksum = int(bytes, 4) >>> 0;
@@ -261,7 +265,7 @@ function fitsAnotherLength(bytes: Uint8Array): boolean {
   return false;
 }
 
-/** Whether some sector's share of the bytes is all zero although it should not be. */
+/** Whether the bytes that fall into some sector are all zero, as when that sector was never written. */
 function hasHole(bytes: Uint8Array, offset: number): boolean {
   let start = 0;
   while (start < bytes.length) {

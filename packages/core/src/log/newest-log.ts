@@ -1,6 +1,6 @@
-// The files that the history consists of, one path per line with the newest log last. Without this list, a start could
-// not notice that a file was deleted or is in another place, and the server would continue from an older state. Apache
-// ignores the list and continues with its own files, so an entry counts only while no newer snapshot covers it.
+// The file `newestLog` lists the files of the history, one path per line, with the newest log last. Without it, a
+// server would not notice a deleted or moved file, and would start from an older state. Apache does not update the
+// list, so an entry counts only while no newer snapshot covers it.
 
 import { decodeText, encodeText } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
@@ -15,7 +15,7 @@ export const newestLogFile = 'newestLog';
 const nameOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 export const newestLogContent = (...paths: readonly string[]): Uint8Array => encodeText(`${paths.join('\n')}\n`);
 
-/** The list with one more log, and without the logs that are older than every snapshot needs. */
+/** The content of the list with `created` added, and without the logs that no snapshot needs any more. */
 export function withNewLog(files: Files, { snapDir }: HistoryDirs, created: string): Uint8Array {
   const paths = [...readPaths(files, snapDir).filter((path) => path !== created), created];
   const logs = logFilesIn(paths.map(nameOf));
@@ -51,7 +51,7 @@ export function missingLog(
   return logsAfter(all, (loaded + 1) as Zxid).find(({ name }) => !names.has(name));
 }
 
-/** Call this before log files are removed on purpose. If that is interrupted, the next start must not miss them. */
+/** Call before deleting logs on purpose, so that a start after a crash does not report them as lost. */
 export function forgetNewestLog(files: Files, { snapDir }: HistoryDirs): void {
   if (files.list(snapDir).includes(newestLogFile)) files.remove(`${snapDir}/${newestLogFile}`);
 }
@@ -75,7 +75,9 @@ function readPaths(files: Files, snapDir: string): string[] {
     .filter((line) => line !== '');
 }
 
-/** Throws RecoveryRefused when transactions were logged behind `last`, and neither their log nor a later state is there. */
+/**
+ * Throws RecoveryRefused if the newest listed log starts after `last` and is missing, with no later log in its place.
+ */
 export function checkNewestLog(files: Files, { snapDir, logDir }: HistoryDirs, last: Zxid): void {
   const file = `${snapDir}/${newestLogFile}`;
   const path = readNewestLog(files, snapDir);
@@ -101,6 +103,6 @@ export function checkNewestLog(files: Files, { snapDir, logDir }: HistoryDirs, l
     lostFrom: expected.zxid,
     advice:
       'put the file back, or restore a backup; in an ensemble: empty this directory and let the server fetch its data; ' +
-      `to go on without these transactions, delete ${file}`,
+      `to start without these transactions, delete ${file}`,
   });
 }

@@ -4,7 +4,7 @@ import { logsAfter } from './file-names.ts';
 import type { NamedFile } from './file-names.ts';
 
 export interface PurgeInput {
-  /** Every snapshot, oldest first, with whether it was read back and its checksums fit. */
+  /** All snapshots, oldest first. `valid`: its checksums were verified. */
   readonly snapshots: readonly (NamedFile & { readonly valid: boolean })[];
   /** Every log, oldest first. */
   readonly logs: readonly NamedFile[];

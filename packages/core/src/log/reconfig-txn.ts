@@ -1,4 +1,4 @@
-// The transaction of a reconfiguration: it writes the new configuration, as text, into the node that clients read it from.
+// A reconfig transaction writes the new configuration as text to /zookeeper/config.
 
 import { decodeText, parseEnsembleConfig } from '@corral/protocol';
 import type { EnsembleConfig } from '@corral/protocol';

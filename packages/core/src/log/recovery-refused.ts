@@ -1,4 +1,4 @@
-// Why a server does not start on its data, with everything an operator needs to decide.
+// The error for data that a server refuses to start on, with the facts that an operator needs.
 
 import { formatZxid } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
@@ -6,15 +6,15 @@ import type { Zxid } from '@corral/protocol';
 export interface RefusalFacts {
   readonly file: string;
   /**
-   * The data on disk differs from the data that was written, so no setting can help. Absent: an operator has to decide.
+   * True if data is corrupt or lost, so that no setting can help. Only then may a member set it aside automatically.
    */
   readonly isDamage?: boolean;
-  /** Where in the file, when it is one place. */
+  /** Byte offset of the fault, if it has one. */
   readonly offset?: number;
   readonly problem: string;
-  /** The first transaction that going on without the damaged part would lose. */
+  /** The first transaction that would be lost by dropping the damaged part. */
   readonly lostFrom?: Zxid;
-  /** The first one that could still be read behind the damage. */
+  /** The first readable transaction after the damage. */
   readonly lostBefore?: Zxid;
   readonly advice: string;
 }
@@ -38,5 +38,5 @@ function lost({ lostFrom, lostBefore }: RefusalFacts): string {
   if (lostFrom === undefined) return '';
   if (lostBefore === undefined) return ` At risk: transactions from ${formatZxid(lostFrom)} on.`;
   const missing = `transactions from ${formatZxid(lostFrom)} to before ${formatZxid(lostBefore)}`;
-  return ` At risk: ${missing}, and all behind them, which make no sense without.`;
+  return ` At risk: ${missing}, and all later ones, which depend on them.`;
 }

@@ -1,7 +1,6 @@
-// Start-up: from the files of a data directory to the state they hold. The newest snapshot that verifies is loaded into a
-// fresh target, then every later transaction is replayed from the log. Nothing is guessed: what a crash explains is cut
-// and reported, anything else refuses the start and says what is wrong, what would be lost and what to do. A refused start
-// has changed nothing on disk; a successful one has made durable everything it relied on.
+// Recovery at startup: loads the newest valid snapshot, then replays the later transactions from the log. A torn tail
+// is truncated and reported. Any other fault refuses the start, with the cause, the possible loss and advice. A refused
+// start changes nothing on disk; a successful one makes every file that it used durable.
 
 import { ProtocolError, counterOf, epochOf, formatZxid, zxidZero } from '@corral/protocol';
 import type { Acl, SessionId, Zxid } from '@corral/protocol';
@@ -23,17 +22,17 @@ import { errorTxnType, peekType, readTxnPayload } from './txn-codec.ts';
 import type { TxnRecord } from './txn-codec.ts';
 import type { Txn, TxnDigest, TxnHeader } from './txn.ts';
 
-/** Where the state goes. A target that has seen a failed snapshot is never used again. */
+/** Receives the recovered state. A target is discarded if its snapshot fails to load. */
 export interface RecoveryTarget {
   session(id: SessionId, timeoutMs: number): void;
   acl(id: number, acl: readonly Acl[]): void;
-  /** Valid during the call only. A node that cannot be placed is a ProtocolError. */
+  /** `node` is valid only during the call. Throws ProtocolError if it cannot be inserted. */
   node(node: SnapshotNode): void;
-  /** After each run of nodes; it may throw for one of them. */
+  /** Called after each batch of nodes. May throw for any node of the batch. */
   nodesRead?(): void;
-  /** The snapshot is complete and its checksums fit. `zxid` is the one of its name: replay starts behind it. */
+  /** Called once the snapshot is verified. `zxid` is from its file name, and replay starts after it. */
   snapshotDone(snapshot: { readonly zxid: Zxid; readonly digest?: SnapshotSummary['digest'] }): void;
-  /** `payload` is the record's, only borrowed. */
+  /** `payload` is valid only during the call. */
   txn(header: TxnHeader, txn: Txn, digest?: TxnDigest, payload?: Uint8Array): void;
 }
 
@@ -42,7 +41,7 @@ export interface RecoveryOptions {
   readonly logDir: string;
   /** Replay a log from nothing when there is no snapshot at all (snapshot.trust.empty). */
   readonly trustEmptySnapshot?: boolean;
-  /** Look, but change and sync nothing: for tools. */
+  /** For tools: neither repair nor sync any file. */
   readonly readOnly?: boolean;
   /** Called after every file, and now and then inside a long one. */
   readonly progress?: (step: { readonly file: string; readonly replayed: number }) => void;
@@ -58,7 +57,7 @@ export interface RecoveryResult<T> {
   readonly replayed: number;
   /** A file of the history that is missing or empty although the zxids show no gap. Transactions may be lost. */
   readonly missingFile: string | undefined;
-  /** Messages for the operator: skipped snapshots, cut tails, removed empty files. */
+  /** Messages for the operator: skipped snapshots, truncated tails, removed empty files. */
   readonly notes: readonly string[];
 }
 
@@ -68,7 +67,7 @@ const progressEvery = 50_000;
 interface Loaded<T> {
   readonly target: T;
   readonly snapshot: NamedFile | undefined;
-  /** Newer snapshots that could not be used: the log has to lead past them. */
+  /** Newer snapshots that were unreadable. The log must reach their zxids. */
   readonly skipped: readonly NamedFile[];
 }
 
@@ -135,8 +134,8 @@ class Recovery<T extends RecoveryTarget> {
   }
 
   /**
-   * A log that ends before the snapshot, which came from a leader, is covered by it. The next records begin after the
-   * snapshot, so the old files would then look like a gap.
+   * Removes logs that end before a snapshot received from a leader. New records start after the snapshot, so the old
+   * files would later look like a gap.
    */
   #retireCoveredLogs(logs: readonly NamedFile[], { snapshot, skipped }: Loaded<T>): void {
     if (snapshot === undefined || this.#replayed > 0 || skipped.length > 0 || this.#lastInLog >= snapshot.zxid) return;
@@ -145,7 +144,7 @@ class Recovery<T extends RecoveryTarget> {
     for (const { name } of [...logs].reverse()) this.#repairs.remove(`${this.#options.logDir}/${name}`, why);
   }
 
-  /** With two directories, a file in the wrong one means the configuration has changed under the data. */
+  /** A file in the wrong directory means that dataDir or dataLogDir has changed since it was written. */
   #checkDirs(): void {
     const { snapDir, logDir } = this.#options;
     if (snapDir === logDir) return;
@@ -155,7 +154,7 @@ class Recovery<T extends RecoveryTarget> {
     const file = strayLog ? `${snapDir}/${strayLog.name}` : `${logDir}/${straySnapshot?.name}`;
     throw new RecoveryRefused({
       file,
-      problem: strayLog ? 'a transaction log lies in the snapshot directory' : 'a snapshot lies in the log directory',
+      problem: strayLog ? 'a transaction log is in the snapshot directory' : 'a snapshot is in the log directory',
       advice:
         'set dataDir and dataLogDir as they were when the data was written, or move the file to the other directory',
     });
@@ -204,7 +203,7 @@ class Recovery<T extends RecoveryTarget> {
     if (holding === undefined) return;
     throw new RecoveryRefused({
       file: `${this.#options.logDir}/${holding.name}`,
-      problem: 'there are transactions but no snapshot they could be added to',
+      problem: 'there are transactions but no snapshot to replay them on',
       advice: 'restore the snapshots, or set snapshot.trust.empty=true when the log is known to hold everything',
     });
   }
@@ -244,14 +243,14 @@ class Recovery<T extends RecoveryTarget> {
     this.#settleEnding(path, log, following, scanner.ending);
   }
 
-  /** No crash takes the records from a log that was recorded as the newest. A later snapshot excuses it like a missing one. */
+  /** A log is listed as the newest only once it has durable records. If it is empty, a snapshot must cover them. */
   #checkWasEmpty(path: string, log: NamedFile): void {
     this.#empty.add(log);
     if (log.zxid > this.#last && isNewestLog(this.#files, this.#options.snapDir, path))
       throw this.#damage(faults.emptied(path, log.zxid));
   }
 
-  /** Damage that lies wholly before the snapshot costs nothing. */
+  /** Skips damage that affects only transactions which the snapshot contains. */
   #skipsOldDamage(path: string, scanner: LogScanner): boolean {
     const end = scanner.ending;
     if (end.kind !== 'damaged' || end.next === undefined || this.#replayed > 0) return false;
@@ -299,8 +298,8 @@ class Recovery<T extends RecoveryTarget> {
   }
 
   /**
-   * A crash or a full disk leaves less than a header in a new file, or zeros in its place. A snapshot may be newer than such
-   * a file: others can decide its transactions while the disk here is still writing.
+   * A crash or a full disk can leave a new log with a partial or zeroed header. A snapshot may be newer than such a
+   * file, because a quorum can commit its transactions while the local disk is still writing.
    */
   #cutInHeader(path: string, log: NamedFile, following: NamedFile | undefined): boolean {
     const size = this.#files.size(path);
@@ -314,26 +313,26 @@ class Recovery<T extends RecoveryTarget> {
 
   #emptyFile(path: string, following: NamedFile | undefined): void {
     if (following !== undefined) {
-      this.#repairs.notes.push(`${path} is empty; the log goes on in the next file`);
+      this.#repairs.notes.push(`${path} is empty; the log continues in the next file`);
       return;
     }
-    this.#repairs.remove(path, 'is empty: the server stopped while it made the file');
+    this.#repairs.remove(path, 'is empty: the server stopped while creating the file');
   }
 
-  /** Later files are checked by the sequence: had a promised transaction been in the tail, the next one would not fit. */
+  /** A torn tail before a later log is safe: losing an acknowledged transaction would show as a gap in the zxids. */
   #tornTail(path: string, following: NamedFile | undefined, end: LogEnd & { kind: 'torn' }): void {
     const where = `${path} ends at offset ${end.offset} in an unfinished write (${end.reason})`;
     if (following !== undefined) {
-      this.#repairs.notes.push(`${where}; the log goes on in ${following.name}`);
+      this.#repairs.notes.push(`${where}; the log continues in ${following.name}`);
       return;
     }
     if (end.offset <= logHeaderBytes)
       return this.#repairs.remove(path, `holds only an unfinished write (${end.reason})`);
-    this.#repairs.notes.push(`${where}; cut there, the last transaction is ${formatZxid(this.#last)}`);
+    this.#repairs.notes.push(`${where}; truncated there, the last transaction is ${formatZxid(this.#last)}`);
     this.#repairs.cut(path, end.offset);
   }
 
-  /** A snapshot that was skipped held a state; only a log that runs through it proves that nothing of it is lost. */
+  /** Skipping an unreadable snapshot loses nothing only if the replayed log contains its zxid. */
   #checkSkipped(loaded: Loaded<T>, unproven: ReadonlySet<Zxid>): void {
     const missing = loaded.skipped.find((snapshot) => unproven.has(snapshot.zxid));
     if (missing === undefined) return;
@@ -362,15 +361,15 @@ function decode(path: string, record: LogRecord): TxnRecord {
   }
 }
 
-/** Whether zxids of one epoch are missing between two. */
+/** Whether `zxid` leaves a gap after `last` within one epoch. */
 const leavesOut = (zxid: Zxid, last: number): boolean => epochOf(zxid) === epochOf(last as Zxid) && zxid > last + 1;
 
-/** Zxids are dense inside an epoch, and an epoch starts at 1. */
+/** Zxids are consecutive within an epoch, and each epoch's counter starts at 1. */
 function follows(zxid: Zxid, last: Zxid): boolean {
   return epochOf(zxid) === epochOf(last) ? zxid === last + 1 : counterOf(zxid) === 1;
 }
 
-/** Loads one snapshot; throws when any of its checksums does not fit. */
+/** Loads one snapshot. Throws if a checksum does not match. */
 export function readSnapshotInto(
   files: Files,
   path: string,
@@ -381,7 +380,7 @@ export function readSnapshotInto(
   return reader.finish();
 }
 
-/** Bad content or an unreadable sector; a missing permission or too many open files is nothing an older file would cure. */
+/** True for corrupt content or EIO. Falling back to an older file would not help with errors like EACCES or EMFILE. */
 function isDamage(error: unknown): error is Error {
   return error instanceof ProtocolError || (error instanceof Error && 'code' in error && error.code === 'EIO');
 }

@@ -1,4 +1,4 @@
-// The changes that a start makes on the disk. They begin after everything was read well: a refused start leaves all as it was.
+// Collects the disk changes of a recovery and applies them at its end, so that a refused start changes nothing.
 
 import { markBytes, readMark } from './durable-mark.ts';
 import { sectorBytes } from './log-scanner.ts';
@@ -8,7 +8,7 @@ import type { Files, HistoryDirs } from './files.ts';
 export class Repairs {
   readonly #files: Files;
   readonly #dirs: HistoryDirs;
-  /** Paths that the state rests on. */
+  /** Files that the recovered state was read from. */
   readonly #used = new Set<string>();
   readonly #removed = new Set<string>();
   readonly #rewrites: (() => void)[] = [];
@@ -21,7 +21,7 @@ export class Repairs {
     this.#dirs = dirs;
   }
 
-  /** The state rests on this file. */
+  /** Marks a file to be synced before the server starts. */
   uses(path: string): void {
     this.#used.add(path);
   }
@@ -33,11 +33,11 @@ export class Repairs {
   confirmLastBatch(path: string, end: number): void {
     const start = readMark(this.#files.read(path, end, markBytes), 0, end);
     if (start !== undefined) this.#rewrites.push(() => this.#files.rewrite(path, start, end + markBytes - start));
-    // The cache may have dropped just the page with the mark. A cut writes the whole file again.
+    // The page cache may have dropped just the page with the mark. Truncating rewrites the whole file.
     else if (end % sectorBytes === 0 && end < this.#files.size(path)) this.cut(path, end);
   }
 
-  /** The file holds nothing that is needed, and the next transaction may need its very name. */
+  /** Schedules the removal of an unneeded log, whose name the next log may need. */
   remove(path: string, why: string): void {
     this.#used.delete(path);
     this.notes.push(`${path} ${why}; removed`);
@@ -46,14 +46,15 @@ export class Repairs {
     this.#changes.push(() => this.#files.remove(path));
   }
 
-  /** Nothing behind `offset` was ever promised to anybody. */
+  /** Schedules a truncation. Nothing after `offset` may have been acknowledged. */
   cut(path: string, offset: number): void {
     this.#changes.push(() => this.#files.truncate(path, offset));
   }
 
   /**
-   * A crash may have left bytes only in the cache: everything that was read is made durable before it is reported to
-   * anyone, and before anything that it replaces is removed. The list of an incomplete history stays, as the evidence.
+   * Syncs all files that were read, then applies the repairs. After a crash, data may be only in the page cache, and
+   * must be durable before it is served or older files are removed. If the history is incomplete, `newestLog` stays as
+   * evidence.
    */
   settle(isComplete: boolean): void {
     const { snapDir, logDir } = this.#dirs;

@@ -1,6 +1,6 @@
-// How a member of an ensemble starts on its disk: history and epochs, and whether it may vote on them. Where they are
-// damaged, and the others are enough to decide without this server, it does not wait for an operator: what is damaged is
-// set aside, and this server begins like one whose disk was replaced, except that it keeps its promise.
+// Restores a member's history and epochs, and determines whether it may vote. If they are damaged and the other voters
+// form a quorum, the files are set aside without waiting for an operator. The server then starts empty, but keeps its
+// accepted epoch.
 
 import { historyIdFile, readHistoryIdFile, restoreEpochs } from './epoch-files.ts';
 import type { EpochNumbers } from './epoch-files.ts';
@@ -12,20 +12,20 @@ import type { RefusalFacts } from './recovery-refused.ts';
 import { finishSettingAside, isSetAside, setAside } from './set-aside.ts';
 
 export interface MemberRecovery extends RecoveryOptions {
-  /** The ensemble was declared as new: an empty directory is not a loss. */
+  /** The ensemble was declared new, so an empty directory does not mean data loss. */
   readonly mayBegin: boolean;
   /** A damaged history may be set aside: the other voters are a quorum without this server. */
   readonly maySetAside: boolean;
-  /** Name of a directory for it, in the directories of the history. */
+  /** Name of the subdirectory for damaged files. */
   readonly asideName: string;
-  /** Called before anything is moved; without facts, when an earlier start was interrupted doing so. */
+  /** Called before files are moved. `facts` is undefined when this start has finished an interrupted move. */
   readonly settingAside: (facts: RefusalFacts | undefined) => void;
 }
 
 export interface RestoredMember<T> {
   readonly result: RecoveryResult<T>;
   readonly epochs: EpochNumbers;
-  /** There is no history, and nobody has declared the ensemble as new. */
+  /** There is no history, and the ensemble was not declared new. */
   readonly isEmpty: boolean;
 }
 

@@ -1,6 +1,6 @@
-// A snapshot that came from a leader replaces the history before it. Once the snapshot is durable everything else goes:
-// later snapshots and all log files, newest first. Interrupted at any point, what is left leads either to the state before
-// or to the snapshot; log files that end before the newest snapshot are finished off at the next start.
+// After a SNAP, the leader's snapshot replaces the local history. Once it is durable, later snapshots and all logs are
+// removed, newest first. A crash at any point recovers either the earlier state or the snapshot, and the next start
+// removes leftover logs.
 
 import type { Zxid } from '@corral/protocol';
 import { logFilesIn, newestFirst, snapshotsIn } from './file-names.ts';
@@ -8,7 +8,7 @@ import type { Files, HistoryDirs } from './files.ts';
 import { forgetNewestLog } from './newest-log.ts';
 import { directoriesAside } from './set-aside.ts';
 
-/** Removes what a snapshot named `zxid`, durable already, has replaced, or moves it into the directories `aside`. */
+/** Removes the files that the durable snapshot `zxid` replaces, or moves them into the subdirectory `aside`. */
 export function retireHistory(files: Files, dirs: HistoryDirs, zxid: Zxid, aside?: string): void {
   const { snapDir, logDir } = dirs;
   const name = aside === undefined ? undefined : directoriesAside(files, dirs, aside);

@@ -1,4 +1,4 @@
-// The file of a roster (zab/roster.ts), beside the epochs.
+// Reads the roster file (zab/roster.ts) in the snapshot directory.
 
 import { emptyRoster, encodeText, formatRoster, parseRoster, rosterBytesMax } from '@corral/protocol';
 import type { RosterRecord } from '@corral/protocol';

@@ -1,10 +1,8 @@
-// Handles a damaged history of a member: sets the files aside, keeps the promise, and records that this server has no
-// vote until it has the history of a leader. Nothing is deleted: the files are moved to a directory beside them, on the
-// same disk.
+// Moves the damaged history of a member into a subdirectory. Nothing is deleted. The server keeps its accepted epoch,
+// and does not vote until a leader has synchronized it.
 //
-// The epoch file records the progress. First it says, durably, that the history counts for nothing; then the files are
-// moved one by one; then it says that this is done. After an interruption, the next start continues at the same step,
-// and in no state between is a part of the history taken for the whole.
+// currentEpoch records the progress: it is marked before the first file moves, and again after the last. A start after
+// a crash finishes the move, so a partial history is never mistaken for a complete one.
 
 import { epochOf } from '@corral/protocol';
 import type { Epoch } from '@corral/protocol';
@@ -14,11 +12,11 @@ import type { Files, HistoryDirs } from './files.ts';
 import { forgetNewestLog } from './newest-log.ts';
 import { RecoveryRefused } from './recovery-refused.ts';
 
-/** Moves the history into the directory `name` and takes this server's vote from it. */
+/** Moves the history into the subdirectory `name`, and marks this server as unable to vote. */
 export function setAside(files: Files, dirs: HistoryDirs, name: string): void {
   const { snapDir } = dirs;
   const free = directoriesAside(files, dirs, name);
-  const promise = highestPromise(files, dirs);
+  const promise = highestEpoch(files, dirs);
   const present = files.list(snapDir);
   for (const file of ['acceptedEpoch', 'currentEpoch'].filter((file) => present.includes(file))) {
     files.writeDurably(
@@ -31,7 +29,7 @@ export function setAside(files: Files, dirs: HistoryDirs, name: string): void {
   move(files, dirs, free);
 }
 
-/** Ends what was interrupted. Returns whether there was anything to end. */
+/** Finishes an interrupted `setAside`. Returns whether there was one. */
 export function finishSettingAside(files: Files, dirs: HistoryDirs, name: string): boolean {
   if (currentOf(files, dirs.snapDir) !== epochMarks.isBeingSetAside) return false;
   const free = directoriesAside(files, dirs, name);
@@ -39,7 +37,7 @@ export function finishSettingAside(files: Files, dirs: HistoryDirs, name: string
   return true;
 }
 
-/** Whether this server has no history of its own: it was set aside, and no leader has given it another one yet. */
+/** Whether the history was set aside, and no leader has synchronized this server since. */
 export const isSetAside = (files: Files, snapDir: string): boolean => (currentOf(files, snapDir) ?? 0) < 0;
 
 function move(files: Files, dirs: HistoryDirs, name: string): void {
@@ -52,7 +50,7 @@ function move(files: Files, dirs: HistoryDirs, name: string): void {
   writeEpochFile(files, snapDir, 'currentEpoch', epochMarks.isSetAside);
 }
 
-/** Makes directories of this name beside the history, or of a similar one: one that is in use has files of the same names. */
+/** Creates the subdirectory `name` in both directories, with a numeric suffix if it is in use. Returns its name. */
 export function directoriesAside(files: Files, { snapDir, logDir }: HistoryDirs, name: string): string {
   const isFree = (candidate: string): boolean =>
     files.list(`${snapDir}/${candidate}`).length === 0 && files.list(`${logDir}/${candidate}`).length === 0;
@@ -63,8 +61,8 @@ export function directoriesAside(files: Files, { snapDir, logDir }: HistoryDirs,
   return free;
 }
 
-/** The lowest epoch that this server may have promised, according to its disk. */
-function highestPromise(files: Files, { snapDir, logDir }: HistoryDirs): Epoch {
+/** The highest epoch found on disk, which is a lower bound on the accepted epoch. */
+function highestEpoch(files: Files, { snapDir, logDir }: HistoryDirs): Epoch {
   const names = [...snapshotsIn(files.list(snapDir)), ...logFilesIn(files.list(logDir))];
   const known = [
     readEpochCopy(files, snapDir, 'acceptedEpoch'),

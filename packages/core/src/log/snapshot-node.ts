@@ -18,10 +18,10 @@ export class SnapshotNode {
   ctime = 0;
   mtime = 0;
   version = 0;
-  /** Stored form: creates so far. */
+  /** The stored cversion: number of children ever created. */
   cversion = 0;
   aversion = 0;
-  /** The stored 64 bits in two halves, each read as signed. */
+  /** ephemeralOwner as two signed 32-bit halves. */
   ownerHigh = 0;
   ownerLow = 0;
   pzxid = 0;

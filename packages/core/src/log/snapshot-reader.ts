@@ -1,5 +1,5 @@
-// Reads a snapshot as it streams by, a million znodes a second: one reused node object, paths and data as views. Nothing
-// is trusted before the seals fit, so the sink must be a tree that can be thrown away.
+// Streaming snapshot parser. It reuses one node object and passes paths and data as views, to read a million nodes per
+// second. The checksums (seals) come last, so the sink must be discardable.
 
 import { JuteReader, ProtocolError, decodeText, isSafeZxid, records } from '@corral/protocol';
 import type { Acl, SessionId, Zxid } from '@corral/protocol';
@@ -13,7 +13,7 @@ export interface SnapshotSink {
   acl(id: number, acl: readonly Acl[]): void;
   /** Valid during the call only. */
   node(node: SnapshotNode): void;
-  /** All nodes that have arrived were passed on: work that was put off must be done now. */
+  /** Called after each chunk. The sink must finish any deferred work. */
   nodesRead?(): void;
 }
 
@@ -54,7 +54,7 @@ export class SnapshotReader {
   #summed = 0;
   #checksum = 1;
   #part: Part;
-  /** Sessions or access lists still to come. */
+  /** Sessions or ACLs still to be read. */
   #left = 0;
   #sessions = 0;
   #nodes = 0;
@@ -66,7 +66,7 @@ export class SnapshotReader {
     this.#part = form === 'file' ? 'header' : 'sessionCount';
   }
 
-  /** Takes the next bytes, of any number. Throws ProtocolError when they cannot be a snapshot. */
+  /** Parses the next chunk, of any size. Throws ProtocolError for invalid content. */
   push(chunk: Uint8Array): void {
     this.#bytes += chunk.length;
     this.#take(chunk);
@@ -75,17 +75,17 @@ export class SnapshotReader {
     this.#sum(this.#at);
   }
 
-  /** A stream is complete when its signature has come; a file only ends where it ends. */
+  /** True once the signature of a stream was read. Never true for a file. */
   get done(): boolean {
     return this.#part === 'done';
   }
 
-  /** Bytes behind the signature of a stream: they belong to the packets that follow. */
+  /** Bytes after the signature of a stream. They belong to the next packets. */
   leftover(): Uint8Array {
     return this.#buffer.slice(this.#at, this.#end);
   }
 
-  /** No more bytes will come. Throws ProtocolError unless a complete and well sealed snapshot was read. */
+  /** Call at the end of the input. Throws ProtocolError if the snapshot is incomplete or a checksum is wrong. */
   finish(): SnapshotSummary {
     const counts = { sessions: this.#sessions, nodes: this.#nodes, bytes: this.#bytes };
     if (this.#part === 'done') return counts;
@@ -93,7 +93,8 @@ export class SnapshotReader {
     const rest = this.#end - this.#at;
     const hasDigest = rest === digestSectionBytes || rest === digestSectionBytes + lastZxidSectionBytes;
     const hasLastZxid = rest === lastZxidSectionBytes || rest === digestSectionBytes + lastZxidSectionBytes;
-    if (rest !== 0 && !hasDigest && !hasLastZxid) throw new ProtocolError(`the snapshot ends with ${rest} odd bytes`);
+    if (rest !== 0 && !hasDigest && !hasLastZxid)
+      throw new ProtocolError(`the snapshot ends with ${rest} unexpected bytes`);
     const digest = hasDigest ? this.#readDigest() : undefined;
     const lastZxid = hasLastZxid ? this.#readLastZxid() : undefined;
     return { ...counts, ...(digest && { digest }), ...(lastZxid !== undefined && { lastZxid }) };
@@ -116,7 +117,7 @@ export class SnapshotReader {
     return zxid;
   }
 
-  /** Moves what is left to the front and puts the chunk behind it. */
+  /** Moves the unread bytes to the front of the buffer, and appends the chunk. */
   #take(chunk: Uint8Array): void {
     const left = this.#end - this.#at;
     const needed = left + chunk.length;
@@ -151,7 +152,7 @@ export class SnapshotReader {
         return this.#firstSeal();
       case 'sections':
         if (this.#end - this.#at > digestSectionBytes + lastZxidSectionBytes) {
-          throw new ProtocolError('bytes behind the end of the snapshot');
+          throw new ProtocolError('bytes after the end of the snapshot');
         }
         return false;
       case 'done':
@@ -294,7 +295,7 @@ export class SnapshotReader {
     return true;
   }
 
-  /** Compares everything before with the checksum that follows. */
+  /** Verifies the checksum of all bytes so far. */
   #seal(): void {
     this.#sum(this.#at);
     const at = this.#at;
@@ -317,7 +318,7 @@ export class SnapshotReader {
 
 function longAt(numbers: DataView, at: number): number {
   const high = numbers.getInt32(at);
-  if (high >= safeHighMax || high < -safeHighMax) throw new ProtocolError('a number of a node is out of range');
+  if (high >= safeHighMax || high < -safeHighMax) throw new ProtocolError('a 64-bit field of a node is out of range');
   return high * twoTo32 + numbers.getUint32(at + 4);
 }
 

@@ -1,5 +1,5 @@
-// Serialises a tree: as a snapshot file with its three seals, or as the bare stream that a leader sends to a follower
-// which is too far behind. The caller pushes sessions, access lists and znodes, and drains chunks as they fill.
+// Serializes a tree as a snapshot file with up to three checksums (seals), or as the stream that follows a SNAP packet.
+// The caller pushes sessions, ACLs and nodes, and drains the chunks as they fill.
 
 import { JuteWriter, records } from '@corral/protocol';
 import type { Acl, SessionId, Zxid } from '@corral/protocol';
@@ -10,9 +10,9 @@ import type { SnapshotNode } from './snapshot-node.ts';
 export const snapshotMagic = 0x5a4b534e;
 const formatVersion = 2;
 export const snapshotHeaderBytes = 16;
-/** Stored part of a node behind path and data: ACL id and persisted Stat. */
+/** Size of the ACL id and persisted Stat, which follow a node's path and data. */
 export const nodeTailBytes = 68;
-/** With the lengths of path and data. */
+/** `nodeTailBytes` plus the length fields of path and data. */
 export const nodeFixedBytes = nodeTailBytes + 8;
 /** Version of the tree digest, as in transactions. */
 export const treeDigestVersion = 2;
@@ -31,7 +31,7 @@ export interface SnapshotEnding {
   readonly lastZxid?: Zxid;
 }
 
-/** The first chunk begins like this and grows, so that the snapshot of a small tree is cheap. */
+/** Initial capacity of the first chunk, so that the snapshot of a small tree is cheap. */
 const firstBytes = 4096;
 
 export class SnapshotWriter {
@@ -55,7 +55,7 @@ export class SnapshotWriter {
     }
   }
 
-  /** Sessions with their timeouts, then the access lists that nodes refer to. Once, before the first node. */
+  /** Writes the sessions and the ACL table. Call once, before the first node. */
   begin(
     sessions: Iterable<readonly [id: SessionId, timeoutMs: number]>,
     acls: Iterable<readonly [id: number, acl: readonly Acl[]]>,
@@ -101,7 +101,7 @@ export class SnapshotWriter {
     if (w.length >= this.#chunkBytes) this.#flush();
   }
 
-  /** Everything after the last node. */
+  /** Writes the trailer, after the last node. */
   finish(ending: SnapshotEnding): void {
     const w = this.#w;
     w.text('/');

@@ -1,5 +1,5 @@
-// Cutting the end of a history that a leader does not share. Interrupted at any point, what is left is a shorter or longer
-// but whole history: the files beyond the cut go from the newest back, then the tail of the last log.
+// Truncates the history on disk for a TRUNC. Later files are removed newest first, then the tail of the last log, so
+// that a crash at any point leaves a history without gaps.
 
 import type { Zxid } from '@corral/protocol';
 import { logFilesIn, newestFirst, snapshotsIn } from './file-names.ts';
@@ -8,21 +8,21 @@ import { logHeaderBytes } from './log-codec.ts';
 import { LogScanner } from './log-scanner.ts';
 import { forgetNewestLog } from './newest-log.ts';
 
-/** The first transaction after the cut. */
+/** The position at which a log is truncated. */
 interface Cut {
   readonly path: string;
   /** End of the last record that stays. */
   readonly offset: number;
-  /** Its zxid. */
+  /** Zxid of the last record that stays. */
   readonly last: Zxid | undefined;
 }
 
 /**
- * Cuts the history on disk behind `zxid`, durably. Where that is not part of the history, it ends at the transaction
- * before. Memory has to be restored from the disk afterwards, and shows where the history ends now.
+ * Durably removes all transactions after `zxid`, which need not be in the history. The caller must reload the state to
+ * learn the new last zxid.
  *
- * Nothing is touched if the cut would take more than that: without a snapshot at or before `zxid`, and when a snapshot
- * beyond it is the only copy of what precedes it, as one that a leader has sent is.
+ * Does nothing if earlier transactions would be lost too: when there is no snapshot at or before `zxid`, or when a
+ * later snapshot, such as one from a leader, is their only copy.
  */
 export function truncateHistory(files: Files, { snapDir, logDir }: HistoryDirs, zxid: Zxid): void {
   const snapshots = snapshotsIn(files.list(snapDir));
@@ -36,7 +36,7 @@ export function truncateHistory(files: Files, { snapDir, logDir }: HistoryDirs, 
   const beyond = newestFirst({ snapDir, logDir }, snapshots, logs).filter((file) => file.zxid > zxid);
   for (const { dir, name } of beyond) files.remove(`${dir}/${name}`);
   if (cut === undefined) return;
-  // A file without records would only be in the way of the next one with its name.
+  // Remove a log without records, because the next log may need its name.
   if (cut.offset <= logHeaderBytes) files.remove(cut.path);
   else files.truncate(cut.path, cut.offset);
 }

@@ -30,7 +30,7 @@ import type {
 
 export const txnHeaderBytes = 32;
 export const txnDigestBytes = 12;
-/** Where the type stands in a payload. */
+/** Offset of the type field in a payload. */
 const typeAt = 28;
 export const errorTxnType = -1;
 const slash = 0x2f;
@@ -145,7 +145,7 @@ export function peekZxid(bytes: Uint8Array, start: number): Zxid | undefined {
 export const peekType = (bytes: Uint8Array, start: number): number =>
   new JuteReader(bytes, start + typeAt, start + txnHeaderBytes).int();
 
-/** Buffers lie in the memory that is read. */
+/** Returns buffers as views of the input instead of copies. */
 class InPlaceReader extends JuteReader {
   override buffer(): Uint8Array | null {
     return this.view();
@@ -153,10 +153,9 @@ class InPlaceReader extends JuteReader {
 }
 
 /**
- * Decodes bytes[start, end). The data in the result is copied, or lies in `bytes` when those never
- * change.
+ * Decodes bytes[start, end). With `inPlace`, node data is a view of `bytes`, which must then never change.
  *
- * @throws ProtocolError when this version cannot know what the transaction does.
+ * @throws ProtocolError for a malformed transaction or an unknown type.
  */
 export function readTxnPayload(
   bytes: Uint8Array,
@@ -172,7 +171,7 @@ export function readTxnPayload(
   if (!isSafeZxid(zxid)) throw new ProtocolError(`zxid out of range in a transaction: ${zxid}`);
   const header: TxnHeader = { clientId, cxid, zxid, time: r.longNumber() };
   const txn = readBody(r, r.int());
-  // Apache ignores what it does not know behind a body: so few bytes are no digest, and more follow only from a later version.
+  // Like Apache, ignore trailing bytes that are too few for a digest, and any that a later version adds after it.
   if (r.remaining < txnDigestBytes) return { header, txn };
   return { header, txn, digest: { version: r.int(), value: BigInt.asUintN(64, r.long()) } };
 }
@@ -231,7 +230,9 @@ function readCreate(r: JuteReader, code: CreateTxn['code']): CreateTxn {
   return { kind: 'create', code, path, data, acl, ephemeral, parentCversion, ttlMs };
 }
 
-/** The body may be missing altogether; twelve bytes alone may then be a digest. Paths tell: they start with a slash. */
+/**
+ * The path list is optional, so twelve bytes may be a list or a digest. They differ in that paths start with a slash.
+ */
 function readCloseSession(r: JuteReader): CloseSessionTxn {
   if (r.remaining === 0) return { kind: 'closeSession', paths: null };
   const bodyAt = r.at;
@@ -292,7 +293,7 @@ function readFailed(raw: readonly RawPart[]): SingleTxn[] {
       return { kind: 'error', code: 0 };
     }
   });
-  // Nobody may take a failure for a success, so one part at least says that there was one.
+  // At least one part must have a nonzero code, or the multi would look successful.
   if (parts.some((part) => part.kind === 'error' && part.code !== 0)) return parts;
   return parts.map((part) => (part.kind === 'error' ? { kind: 'error', code: errorCodes.RuntimeInconsistency } : part));
 }
@@ -303,5 +304,5 @@ function readPath(r: JuteReader): string {
   return path;
 }
 
-/** Apache takes a missing list for an open one. */
+/** Apache treats a null ACL as the open ACL. */
 const readAcl = (r: JuteReader): readonly Acl[] => readAcls(r) ?? openAcl;

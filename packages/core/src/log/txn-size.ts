@@ -1,5 +1,5 @@
-// How long a transaction is once it is written: asked before it is logged, because what is logged has to travel. A record
-// that a learner, a later start or Apache's server cannot read could not be taken back.
+// Computes the encoded size of a transaction before it is logged. A record that is too large for a learner, for
+// recovery or for Apache could not be withdrawn afterwards.
 
 import type { Acl } from '@corral/protocol';
 import { txnDigestBytes, txnHeaderBytes } from './txn-codec.ts';
@@ -12,7 +12,7 @@ const unitBytesMax = 3;
 
 /** Whether the payload has at most this many bytes. */
 export function fitsInto(bytesMax: number, txn: Txn): boolean {
-  // Nearly all are far from the limit: counting every letter is only for those that are not.
+  // Try a cheap upper bound first. Only transactions near the limit need their exact UTF-8 length.
   return sizeOf(txn, atMost) <= bytesMax || sizeOf(txn, exactly) <= bytesMax;
 }
 
@@ -31,7 +31,7 @@ const exactly: TextSize = (text) => {
   return bytes;
 };
 
-/** Whether the unit is half of a letter that has two; a half alone is written as U+FFFD. */
+/** Whether a UTF-16 unit is part of a surrogate pair. A lone surrogate is encoded as U+FFFD. */
 function isPaired(text: string, at: number, unit: number): boolean {
   if (unit < 0xd800 || unit > 0xdfff) return false;
   const other = text.charCodeAt(unit < 0xdc00 ? at + 1 : at - 1);

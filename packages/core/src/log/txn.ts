@@ -77,7 +77,7 @@ export interface MultiTxn {
 }
 export type Txn = SingleTxn | CreateSessionTxn | CloseSessionTxn | MultiTxn;
 
-/** Tree digest after a transaction, as servers with digest.enabled put it behind the body. */
+/** Tree digest after a transaction. Servers with digest.enabled append it to the body. */
 export interface TxnDigest {
   readonly version: number;
   /** Unsigned 64 bits. */

@@ -1,6 +1,5 @@
-// The pipeline of one replica in one role: admit -> prepare -> (ordering, outside) -> apply -> reply. It joins the parts that
-// do the work: connections.ts, sessions.ts, and for writes in flight proposals.ts where they are ordered here, or
-// learner-side.ts where a leader does that.
+// The request pipeline of one server in one role: admit -> prepare -> (Zab) -> apply -> reply. This file wires up its
+// parts. Writes go through proposals.ts on a leader or standalone server, and through learner-side.ts on a learner.
 
 import { JuteWriter, errorCodes, opcodes } from '@corral/protocol';
 import type { JuteReader, SessionId, Zxid } from '@corral/protocol';
@@ -32,14 +31,12 @@ import { Outstanding } from './context/outstanding.ts';
 import { Proposals } from './writes/proposals.ts';
 import { Sessions } from './clients/sessions.ts';
 import { Throttle } from '../limits/throttle.ts';
-import { Work } from './connection/work-budget.ts';
+import { WorkBudget } from './connection/work-budget.ts';
 import { inFlightBytesMax } from './writes/write-queue.ts';
 import { AccessGuard } from './context/access-guard.ts';
 import { SessionPasswords } from '../sessions/passwords.ts';
 
-/**
- * The previous role: its counters and watches continue, and no session id is used twice. Local sessions end with it.
- */
+/** State from the previous role. Statistics, watches and the session id counter carry over; local sessions do not. */
 export interface Before {
   readonly pipeline: Pipeline;
   /** Connections that continue in the new role, with their watches. */
@@ -54,9 +51,9 @@ export class Pipeline implements Next {
   readonly connections: Connections;
   readonly cachedReads: CachedReads;
   readonly sessions: Sessions;
-  /** There when this server orders writes. */
+  /** Defined on a leader or standalone server. */
   readonly proposals: Proposals | undefined;
-  /** Requests that need the leader, when that is another server. */
+  /** Forwards requests to the leader. Idle unless this server is a learner. */
   readonly learner: LearnerSide;
   readonly #holders: SessionOwners;
   readonly #admission: Admission;
@@ -68,7 +65,7 @@ export class Pipeline implements Next {
     const admission = (this.#admission = new Admission(ctx, this));
     const moved = (id: SessionId, from: number): void =>
       ordering.kind === 'leading' ? ordering.moved?.(id, from) : undefined;
-    const holders = (this.#holders = new SessionOwners(options.serverId, ctx.hangUp, moved, before?.owners));
+    const holders = (this.#holders = new SessionOwners(options.serverId, ctx.disconnect, moved, before?.owners));
     this.connections = new Connections(byId, { ctx, ordering, admission, holders, load: this });
     this.cachedReads = new CachedReads(ctx, this.connections);
     const proposals = ordering.kind === 'leading' ? new Proposals({ ctx, admission, holders }, ordering) : undefined;
@@ -97,7 +94,7 @@ export class Pipeline implements Next {
     });
     const permissions = new Permissions(schemes, options.skipAcl);
     const { roster = { key: '', isAllCorral: true } } = ordering;
-    const work = new Work(() => host.requestTurn());
+    const work = new WorkBudget(() => host.requestTurn());
     const audited = host.probe?.audited;
     before?.audit?.abandon();
     return {
@@ -127,18 +124,18 @@ export class Pipeline implements Next {
       audit: audited && new Audit({ tree: state.tree, work, digest: options.digest }, audited),
       isReadOnly: ordering.kind === 'readOnly',
       epoch: ordering.kind === 'readOnly' ? 0 : (ordering.epoch ?? 0),
-      heard: (session) => this.sessions.heard(session),
+      touchSession: (session) => this.sessions.touchSession(session),
       arena: new Arena(),
       scratch: new JuteWriter(1024),
       now: 0,
       wall: options.startedAt,
       markDirty: (connection) => this.connections.markDirty(connection),
       sendNow: () => this.connections.flush(),
-      hangUp: (connection) => this.connections.hangUp(connection),
+      disconnect: (connection) => this.connections.disconnect(connection),
     };
   }
 
-  /** Writes in flight: proposed and not decided, or at the leader. */
+  /** Writes in flight: proposed or forwarded, and not yet committed. */
   get outstandingCount(): number {
     return (this.proposals?.count ?? 0) + this.learner.count;
   }
@@ -160,21 +157,21 @@ export class Pipeline implements Next {
     return this.connections.isHeld;
   }
 
-  /** Where the clients of sessions are, as far as a leader knows. */
+  /** Id of the owning server, by session. Meaningful on a leader. */
   get owners(): ReadonlyMap<SessionId, number> {
     return this.#holders.owners;
   }
 
   // Time.
 
-  /** At every tick: ends sessions whose time is up and connections that never said who they are. */
+  /** Called at every tick: expires sessions, and connections without a handshake. */
   expire(): void {
     this.sessions.expire();
     this.connections.expire();
     this.ctx.throttle.sweep(this.ctx.now);
   }
 
-  /** The host's event loop has turned: work that was too much for one turn continues. */
+  /** Continues the work that exceeded the budget of the previous event loop turn. */
   turn(): void {
     const { work, watches, sessions, locals } = this.ctx;
     work.turn();
@@ -183,14 +180,14 @@ export class Pipeline implements Next {
     this.connections.turn();
   }
 
-  // Requests of this server's clients, as they are admitted.
+  // Admitted requests of this server's clients.
 
-  greeting(connection: Connection, body: JuteReader): void {
-    this.sessions.greeting(connection, body);
+  handshake(connection: Connection, body: JuteReader): void {
+    this.sessions.handshake(connection, body);
   }
 
-  farewell(connection: Connection): void {
-    this.sessions.farewell(connection);
+  localClosed(connection: Connection): void {
+    this.sessions.localClosed(connection);
   }
 
   write(connection: Connection, xid: number, opcode: number, body: JuteReader): void {
@@ -223,15 +220,15 @@ export class Pipeline implements Next {
     return true;
   }
 
-  // Decided transactions.
+  // Committed transactions.
 
-  /** Leading: everything that was proposed up to zxid. */
-  decided(zxid: Zxid): void {
-    this.proposals?.decided(zxid);
+  /** On a leader: applies and answers all proposals up to `zxid`. */
+  committed(zxid: Zxid): void {
+    this.proposals?.committed(zxid);
     this.connections.resumeWaiting();
   }
 
-  /** Learning: a transaction, next in order. When a client of this server waits for it, that client is answered. */
+  /** On a learner: applies the next committed transaction, and replies if a client of this server waits for it. */
   deliver(header: TxnHeader, txn: Txn): void {
     invariant(this.proposals === undefined, 'a leader applies what it has proposed itself');
     invariant(header.zxid > this.ctx.tree.lastZxid, 'transactions are applied in order', header);

@@ -1,5 +1,5 @@
-// Finds the containers and TTL nodes that are due: containers that have lost their last child, TTL nodes that nobody has touched
-// for long enough. The leader deletes them by ordinary transactions.
+// Finds containers that have lost their last child, and expired TTL nodes. The leader deletes them with ordinary
+// transactions.
 
 import type { ReplicaOptions } from '../contract/options.ts';
 import type { ReadView } from '../tree/read-view.ts';
@@ -8,7 +8,7 @@ export class Reaper {
   readonly #tree: ReadView;
   readonly #options: ReplicaOptions;
   #lastCheck: number | undefined;
-  /** Deletions that the limit allows by now. */
+  /** Deletions that the rate limit currently allows. */
   #credit = 0;
 
   constructor(tree: ReadView, options: ReplicaOptions) {
@@ -22,7 +22,7 @@ export class Reaper {
     const elapsed = now - this.#lastCheck;
     if (elapsed < this.#options.containerCheckMs) return [];
     this.#lastCheck = now;
-    // Checks come late when the host's ticks are rarer, so what they may delete goes by the time that has passed.
+    // A check may run late if ticks are rare, so the allowance follows the elapsed time.
     const gained = (this.#options.containersPerMinuteMax * elapsed) / 60_000;
     this.#credit = Math.min(this.#credit, 1) + gained;
     const paths: string[] = [];

@@ -1,4 +1,4 @@
-// The digests that come with transactions, compared with the tree that applying them leads to.
+// Compares the digest in each transaction with the tree after applying it.
 
 import type { Zxid } from '@corral/protocol';
 import type { TxnDigest } from '../log/txn.ts';
@@ -12,17 +12,17 @@ interface Replicated {
   readonly stats: ReplicaStats;
 }
 
-/** A leader that told wrong digests steps down at most once in such a time, ms. */
-const doubtMs = 10 * 60_000;
+/** Minimum time between two step-downs for a wrong digest, in ms. */
+const stepDownIntervalMs = 10 * 60_000;
 
 export class RecordedDigests {
   readonly #isEnabled: boolean;
   /**
-   * Digests of transactions before this one say nothing about the tree. Infinity: it came from a leader, and may hold a
-   * part of what comes next, as ZooKeeper's leaders go on changing what they are sending.
+   * Digests of earlier zxids are not compared. Infinity after a SNAP until `caughtUp`: Apache's snapshots are fuzzy,
+   * and may already contain later transactions.
    */
   comparableFrom: number;
-  /** Wrong digests told so far, and until when another one is no reason to step down. */
+  /** Wrong digests handled so far, and the time before which another one causes no step-down. */
   #counted = 0;
   #trustedUntil = -Infinity;
 
@@ -31,15 +31,12 @@ export class RecordedDigests {
     this.comparableFrom = comparableFrom;
   }
 
-  /** The first part of the leader's digests has arrived; it ends with `last`. */
+  /** Called when synchronization has ended at `last`. Later digests are comparable. */
   caughtUp(last: Zxid): void {
     if (this.comparableFrom === Infinity) this.comparableFrom = last + 1;
   }
 
-  /**
-   * Whether the tree is the one that the server which ordered this transaction had behind it; undefined when there is nothing
-   * to compare. Counts when it is not.
-   */
+  /** Whether the tree matches a transaction's digest; undefined if there is nothing to compare. Counts mismatches. */
   agree(zxid: Zxid, digest: TxnDigest | undefined, { tree, stats }: Replicated): boolean | undefined {
     if (!this.#isEnabled || digest?.version !== digestVersion || zxid < this.comparableFrom) return undefined;
     if (digest.value === tree.digest.value) return true;
@@ -48,14 +45,14 @@ export class RecordedDigests {
   }
 
   /**
-   * Leading: what this server told, or what it holds, turned out to be wrong. Another leader shows which it is, and gives
-   * this server the right tree.
+   * Whether this leader should step down because its tree did not match a digest that it proposed. Following another
+   * leader shows which of the two was wrong, and repairs the tree.
    */
-  isInDoubt({ stats }: Pick<Replicated, 'stats'>, now: number): boolean {
-    const isNew = stats.digestsToldWrongly > this.#counted;
-    this.#counted = stats.digestsToldWrongly;
+  mustStepDown({ stats }: Pick<Replicated, 'stats'>, now: number): boolean {
+    const isNew = stats.wrongDigestsSent > this.#counted;
+    this.#counted = stats.wrongDigestsSent;
     if (!isNew || now < this.#trustedUntil) return false;
-    this.#trustedUntil = now + doubtMs;
+    this.#trustedUntil = now + stepDownIntervalMs;
     return true;
   }
 }

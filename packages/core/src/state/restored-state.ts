@@ -1,4 +1,4 @@
-// The state while it is being restored from disk, snapshot first, then the log on top; and what was found on the way.
+// The state as a recovery target: it loads a snapshot, replays the log, and records any anomalies.
 
 import { digestVersion, zxidZero } from '@corral/protocol';
 import type { Acl, SessionId, Zxid } from '@corral/protocol';
@@ -10,31 +10,31 @@ import { State } from './state.ts';
 import type { StateOptions } from './state.ts';
 
 /**
- * Whether the owner of a node says a time to live: 0xff on top, and for 3.5.3 0x80 with zeros, where the id of a session has a
- * clock.
+ * Whether an ephemeralOwner looks like a TTL: top byte 0xff, or in 3.5.3 0x80 followed by zeros where a session id has
+ * its timestamp.
  */
-function saysTtl(owner: bigint): boolean {
+function looksLikeTtl(owner: bigint): boolean {
   const bits = BigInt.asUintN(64, owner);
   return bits >> 56n === 0xffn || bits >> 40n === 0x800000n;
 }
 
 export class RestoredState extends State implements RecoveryTarget {
-  /** Recorded tree digests that did not match what was replayed: a defect somewhere, here or in the writer. */
+  /** Logged digests that did not match the replayed tree. Each is a defect, here or in the server that wrote it. */
   digestMismatches = 0;
   /** The last recorded digest did not match. An earlier mismatch alone was a wrong digest, not a wrong tree. */
   hasDiverged = false;
-  /** Nodes with a time to live on a server that has no such nodes; they stay until somebody decides. */
+  /** TTL nodes found while TTL support is off. They are kept for the operator to deal with. */
   keptTtlNodes = 0;
   /** Zxid of the snapshot that was loaded. */
   snapshotZxid: Zxid = zxidZero;
-  /** The last transactions as bytes, and the zxid before them, for a member of an ensemble. */
+  /** The most recent transactions, and the zxid before them. They seed a member's in-memory history. */
   readonly entries: Entry[] = [];
   base: Zxid = zxidZero;
   readonly #entriesKept: number;
-  /** Digests recorded behind a fuzzy snapshot's own mean nothing until replay has caught up with it. */
+  /** First zxid whose digest is comparable. Before it, a fuzzy snapshot may be ahead of the replay. */
   comparableFrom = 0;
 
-  /** `entriesKept`: how many of the last transactions are remembered as bytes. */
+  /** `entriesKept`: minimum number of recent transactions to keep in `entries`. */
   constructor(options: StateOptions, entriesKept = 0) {
     super(options);
     this.#entriesKept = entriesKept;
@@ -81,7 +81,7 @@ export class RestoredState extends State implements RecoveryTarget {
     if (this.hasDiverged) this.digestMismatches++;
   }
 
-  /** Keeps between one and two times as many as are asked for, so that forgetting costs nothing. */
+  /** Keeps up to twice `entriesKept`, so that the cost of trimming is amortized. */
   #remember(entry: Entry): void {
     this.entries.push(entry);
     if (this.entries.length < 2 * this.#entriesKept) return;
@@ -90,9 +90,9 @@ export class RestoredState extends State implements RecoveryTarget {
   }
 
   /**
-   * Ephemerals whose session did not survive go, as on every server that restarts. A node whose owner looks like a TTL
-   * stays also where TTL nodes are switched off: it is more likely data than an ephemeral of server 255. So does what has
-   * children, which no ephemeral has.
+   * Deletes ephemeral nodes whose session no longer exists. A node whose owner looks like a TTL stays even with TTL
+   * support off: it is more likely data than an ephemeral of server 255. So does a node with children, which cannot be
+   * ephemeral.
    */
   finish(): void {
     if (this.tree.count === 0) this.tree.addSystemNodes();
@@ -100,7 +100,7 @@ export class RestoredState extends State implements RecoveryTarget {
     for (const clientId of orphaned) {
       if (this.sessions.get(clientId) !== undefined) continue;
       const nodes = this.tree.ephemeralsOf(clientId);
-      if (saysTtl(clientId) || [...nodes].some((node) => this.tree.childCount(node) > 0)) {
+      if (looksLikeTtl(clientId) || [...nodes].some((node) => this.tree.childCount(node) > 0)) {
         this.keptTtlNodes += nodes.size;
         continue;
       }

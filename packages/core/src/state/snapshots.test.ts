@@ -12,9 +12,9 @@ test.each([
     const world = new MemoryReplica();
     world.tree.dataBytes = bytes;
     const snapshots = new Snapshots({ ...plainOptions, snapCount }, world, () => 0, 0);
-    snapshots.decided(least, 0, world.state);
+    snapshots.committed(least, 0, world.state);
     expect(world.snapshots).toHaveLength(0);
-    snapshots.decided(1, 0, world.state);
+    snapshots.committed(1, 0, world.state);
     expect(world.snapshots).toHaveLength(1);
   },
 );

@@ -1,5 +1,4 @@
-// When snapshots are taken, and how a state becomes one: after so many transactions or log bytes, never two at a time,
-// never at the same moment on all servers.
+// Schedules snapshots by transaction count or log size: one at a time, with jitter between servers.
 
 import type { Zxid } from '@corral/protocol';
 import { zxidZero } from '@corral/protocol';
@@ -12,13 +11,13 @@ import type { State } from './state.ts';
 import { FrozenTree } from '../tree/frozen-tree.ts';
 
 /**
- * Without a snapCount, the count is one transaction for so many bytes of the tree, and at least the minimum. The cost of
- * snapshots for each write then does not grow with the tree, and replaying the log takes about as long as loading the snapshot.
+ * The default snapCount is the tree size divided by `snapshotBytesPerTxn`, and at least `snapCountMin`. So the snapshot
+ * cost per write does not grow with the tree, and replaying the log takes about as long as loading the snapshot.
  */
 const snapCountMin = 100_000;
 const snapshotBytesPerTxn = 500;
 
-/** The state as of now, to be pulled at leisure. */
+/** A point-in-time snapshot that the caller reads in chunks while the state keeps changing. */
 export function snapshotOf(
   { tree, sessions }: State,
   options: Pick<ReplicaOptions, 'digestEnabled' | 'serializeLastZxid'>,
@@ -44,7 +43,7 @@ export function snapshotOf(
         const chunk = writer.drain();
         if (chunk !== undefined) return chunk;
         if (!isOpen) return null;
-        // One at a time, because each may be a megabyte.
+        // One node at a time, because each may be a megabyte.
         if (frozen.advance(1)) continue;
         isOpen = false;
         writer.finish(ending);
@@ -65,7 +64,7 @@ export class Snapshots {
   #txns: number;
   #bytesAtSnapshot = 0;
   #bytesAtRoll = 0;
-  /** The share of snapCount after which the next one is due. */
+  /** Fraction of snapCount, from 0.5 to 1, after which the next snapshot is due. */
   #dueShare = 1;
   #dueBytes = 0;
   /** The snapshot that was written last, for reports. */
@@ -77,11 +76,11 @@ export class Snapshots {
     this.#host = host;
     this.#random = random;
     this.#txns = replayed;
-    this.drawMoment();
+    this.drawThresholds();
   }
 
-  /** Transactions were decided; the log has grown to `logBytes`. Begins a snapshot or a new log file when due. */
-  decided(txns: number, logBytes: number, state: State): void {
+  /** Counts committed transactions, and starts a snapshot or rolls the log when due. `logBytes` is a running total. */
+  committed(txns: number, logBytes: number, state: State): void {
     this.#txns += txns;
     const { snapBytes, logBytesMax } = this.#options;
     const dueTxns = this.#dueShare * (this.#options.snapCount ?? snapCountFor(state));
@@ -90,13 +89,13 @@ export class Snapshots {
     else if (logBytesMax > 0 && logBytes - this.#bytesAtRoll > logBytesMax) this.#roll(logBytes);
   }
 
-  /** Begins a snapshot of what is applied now; false when one is being written already. */
+  /** Starts a snapshot of the applied state. False if one is already being written. */
   start(logBytes: number, state: State): boolean {
     if (this.#isWriting) return false;
     this.#isWriting = true;
     this.#txns = 0;
     this.#bytesAtSnapshot = logBytes;
-    this.drawMoment();
+    this.drawThresholds();
     this.#roll(logBytes);
     this.#host.writeSnapshot(snapshotOf(state, this.#options));
     return true;
@@ -114,7 +113,7 @@ export class Snapshots {
   }
 
   /** Servers that started together should not all write their snapshots at the same moment. */
-  drawMoment(): void {
+  drawThresholds(): void {
     const { snapBytes } = this.#options;
     this.#dueShare = (1 + this.#random()) / 2;
     this.#dueBytes = snapBytes / 2 + this.#random() * (snapBytes / 2);

@@ -1,5 +1,5 @@
-// The replicated state: the tree, the sessions, and the usage of quotas, which every replica keeps by itself. A transaction
-// changes it in one place, `apply`, whether it comes from the log, from a leader or from a client of this server.
+// The replicated state: tree, sessions and quota usage, which each replica computes locally. All transactions change it
+// through `apply`, whether they come from the log, a leader or a local client.
 
 import {
   EnsembleConfigError,
@@ -22,7 +22,7 @@ import { AccessKeeper } from '../access/keeper.ts';
 
 export type StateOptions = Pick<ReplicaOptions, 'tickMs' | 'extendedTypes' | 'emulate353' | 'seed' | 'crc32'>;
 
-/** Hears of what happens to the state while it serves clients. */
+/** Notified of state changes while the server serves clients. */
 export interface StateObserver extends TreeObserver {
   softQuotaExceeded(path: string): void;
   accessChanged?(isEnabled: boolean): void;
@@ -43,16 +43,16 @@ export class State {
     this.tree.observers = [this.quotas, this.access];
   }
 
-  /** From now on `observer` hears of every change, after the quotas and in place of the one before. */
+  /** Replaces the observer. It is notified of each change after the quotas and access rules. */
   announceTo(observer: StateObserver): void {
     this.#observer = observer;
     this.tree.observers = [this.quotas, this.access, observer];
   }
 
   /**
-   * Applies a decided transaction, next in order. Returns the node that it concerns, -1 when there is none (left).
+   * Applies the next committed transaction. Returns the affected node, or -1 if there is none or it was deleted.
    *
-   * @param partDone hears of each part of a multi right after it: the Stat in its answer is the one of that moment.
+   * @param partDone called after each part of a multi, whose result needs the Stat of that moment.
    */
   apply(header: TxnHeader, txn: Txn, partDone?: (part: SingleTxn, node: number, index: number) => void): number {
     const { tree, sessions } = this;
@@ -86,7 +86,7 @@ export class State {
 
   hasChangesBetween(after: Zxid, before: Zxid): boolean {
     const { tree } = this;
-    // The first configuration carries the start of an epoch, which is no transaction.
+    // The first configuration has the start of an epoch as its zxid, which is not a transaction.
     const isBetween = (zxid: number): boolean => zxid > after && zxid < before && counterOf(zxid as Zxid) > 0;
     for (let node = 0; node < tree.indexEnd; node++)
       if (tree.isLive(node) && (isBetween(tree.mzxid(node)) || isBetween(tree.pzxid(node)))) return true;
@@ -107,8 +107,8 @@ export class State {
   }
 
   /**
-   * Writes the configuration that is in force where clients read it, unless it is there already. A newer one that was applied,
-   * up to the `proposed` one, stays: a snapshot has to pass it on with the history.
+   * Writes the active configuration to /zookeeper/config. A newer one that is already applied, up to `proposed`, is
+   * kept, because a snapshot must pass it on with the history.
    */
   configure(config: EnsembleConfig, proposed: EnsembleConfig | undefined, time: number): void {
     if (proposed !== undefined) {

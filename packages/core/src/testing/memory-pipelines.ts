@@ -207,7 +207,7 @@ export class MemoryPipelines {
           if (digest !== undefined && digest.value !== learner.tree.digest.value)
             throw new Error(`the tree differs from the leader's behind ${header.zxid}`);
         });
-    this.leader.run(() => this.leader.pipeline.decided(last.zxid));
+    this.leader.run(() => this.leader.pipeline.committed(last.zxid));
   }
 
   #confirm(): boolean {

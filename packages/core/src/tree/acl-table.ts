@@ -1,5 +1,5 @@
-// Access control lists, each stored once: znodes name them by a small number, as snapshots do. Open to everyone is -1 and
-// needs no entry. Ids are never given a second meaning, so that a snapshot being written may resolve them later.
+// Deduplicated, reference-counted ACLs. Nodes refer to them by id, as in snapshots. The open ACL is -1 and has no
+// entry. Ids are never reused, so that a snapshot in progress can resolve them later.
 
 import type { Acl } from '@corral/protocol';
 import { ProtocolError, isOpenAcl, openAcl } from '@corral/protocol';
@@ -30,7 +30,7 @@ export class AclTable {
     return id === openAclId || this.#byId.has(id);
   }
 
-  /** Id of a list, with one more reference. */
+  /** Returns the id of an ACL, and adds a reference to it. */
   acquire(acl: readonly Acl[]): number {
     if (acl === openAcl || isOpenAcl(acl)) return openAclId;
     const key = keyOf(acl);
@@ -61,24 +61,24 @@ export class AclTable {
     if (this.#byKey.get(entry.key) === id) this.#byKey.delete(entry.key);
   }
 
-  /** An entry of a snapshot, without references yet. */
+  /** Adds an ACL from a snapshot, without references yet. */
   load(id: number, acl: readonly Acl[]): void {
     this.#add(id, acl, keyOf(acl), 0);
     this.#lastId = Math.max(this.#lastId, id);
   }
 
   /**
-   * A node of a snapshot has this id. Apache writes its table before the nodes: one that was made in between may have a list
-   * that is not in it, which the log brings. Until then nobody may touch the node.
+   * Ensures that the ACL id of a snapshot node exists. Apache writes the ACL table before the nodes, so a node created
+   * in between may have an ACL that only the log contains. Until that is replayed, the node denies all access.
    */
   expect(id: number): void {
     if (this.has(id)) return;
-    if (!(id > 0 && id <= idMax)) throw new ProtocolError(`there can be no ACL ${id}`);
+    if (!(id > 0 && id <= idMax)) throw new ProtocolError(`invalid ACL id ${id}`);
     this.load(id, []);
     this.#expected.add(id);
   }
 
-  /** Nodes whose list was expected and never came. */
+  /** Number of nodes whose ACL was in neither the snapshot nor the log. */
   get missing(): number {
     let nodes = 0;
     for (const id of this.#expected) nodes += this.#byId.get(id)?.references ?? 0;
@@ -90,7 +90,7 @@ export class AclTable {
     for (const [id, entry] of this.#byId) if (entry.references === 0) this.release(id);
   }
 
-  /** Number of lists that were ever added. While `entries` has as many, none has gone. */
+  /** Number of ACLs ever added. It equals the length of `entries` until one is removed. */
   get added(): number {
     return this.#lastId;
   }

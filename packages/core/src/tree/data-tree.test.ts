@@ -249,5 +249,5 @@ test('a node whose permissions are not in the snapshot is nobody’s until the l
   expect(state.tree.acls.missing).toBe(1);
   const impossible = nodeAt('/odd', 5);
   impossible.aclId = -7;
-  expect(() => state.node(impossible)).toThrow('no ACL -7');
+  expect(() => state.node(impossible)).toThrow('invalid ACL id -7');
 });

@@ -1,7 +1,7 @@
-// The replicated tree: applies transactions and keeps what depends on the nodes (ephemerals by session, containers, digest)
-// in step; read-view.ts answers what is asked of it. It knows nothing of requests, connections or logs.
+// The mutable data tree: applies transactions, and maintains the ephemeral, container and TTL indexes and the digest.
+// Queries are in read-view.ts. It knows nothing of requests, connections or logs.
 //
-// Applying is idempotent, so a log may be replayed over a snapshot that already holds part of its effects.
+// Applying is idempotent, so a log can be replayed over a fuzzy snapshot.
 
 import { openAcl, perms, systemPaths } from '@corral/protocol';
 import type { Acl, Zxid } from '@corral/protocol';
@@ -12,20 +12,20 @@ import { int, long, longRow } from './node-store.ts';
 import { storedOwner } from './owner.ts';
 import { ReadView } from './read-view.ts';
 
-/** Hears of changes in the order they happen, with the header of their transaction. */
+/** Notified of each change in order, with the header of its transaction. */
 export interface TreeObserver {
   created(path: string, node: number, header: TxnHeader): void;
-  /** The data of a node was replaced, and has grown by so many bytes. */
+  /** `bytes` is the change in the size of the node's data. */
   dataChanged(path: string, node: number, bytes: number, header: TxnHeader): void;
-  /** A node is about to go: it is still there. */
+  /** Called before a node is removed. */
   deleting(node: number, header: TxnHeader): void;
 }
 
-/** Is told of a node right before it changes, so that a snapshot being written can set the old state aside. */
+/** Notified before a node changes, so that a snapshot in progress can write its old state first. */
 export interface ChangeGuard {
   beforeChange(node: number): void;
   created(node: number): void;
-  /** The guard that was set before this one and is told as well. */
+  /** The previously installed guard, to which calls are passed on. */
   next: ChangeGuard | undefined;
 }
 
@@ -88,7 +88,7 @@ export class DataTree extends ReadView {
     this.ephemerals.delete(header.clientId);
   }
 
-  /** The leader lists them in the order in which they are kept here, as a rule: then none has to be looked up. */
+  /** The leader's order usually matches the local one, which saves the path lookups. */
   #deleteListed(header: TxnHeader, paths: readonly string[], own: readonly number[]): void {
     for (let i = 0; i < paths.length; i++) {
       const path = paths[i];
@@ -110,7 +110,7 @@ export class DataTree extends ReadView {
     return this.nodes.isAt(node, bytes, 0, length);
   }
 
-  /** An ephemeral goes with its session: it stays in the session's list, which goes as a whole. */
+  /** Deletes an ephemeral node but leaves it in its session's set, which the caller drops as a whole. */
   #deleteOwn(header: TxnHeader, node: number): void {
     this.#touchParent(this.nodes.get(node, int.parent), header.zxid);
     this.guard?.beforeChange(node);
@@ -150,7 +150,7 @@ export class DataTree extends ReadView {
     n.set(node, int.ownerLow, owner.low);
   }
 
-  /** Adds a node to the lists of its kind. */
+  /** Adds a node to the ephemeral, container or TTL index. */
   #index(node: number): void {
     switch (this.kind(node)) {
       case 'persistent':
@@ -198,17 +198,17 @@ export class DataTree extends ReadView {
   }
 
   /**
-   * Raises the parent's count of creates, never beyond 2^31 - 1: what wraps there is smaller, so the count stands still and
-   * the next sequential node has the name of the last one, as it does for Apache.
+   * Raises the parent's stored cversion. As in Apache, it saturates at 2^31 - 1, after which sequential nodes repeat
+   * the last name.
    */
   #countCreate(parent: number, parentCversion: number, zxid: Zxid): void {
     const n = this.nodes;
     const next = parentCversion === -1 ? (n.get(parent, int.cversion) + 1) | 0 : parentCversion;
     if (next > n.get(parent, int.cversion)) this.setCreates(parent, next, zxid);
-    else this.guard?.beforeChange(parent); // it may get a child all the same
+    else this.guard?.beforeChange(parent); // the parent may still gain a child
   }
 
-  /** Sets how many children a node has had, which numbers the sequential ones, and when that was. */
+  /** Sets pzxid and the stored cversion, which counts child creations and numbers sequential nodes. */
   setCreates(node: number, creates: number, zxid: number): void {
     this.guard?.beforeChange(node);
     this.nodes.set(node, int.cversion, creates);
@@ -222,7 +222,7 @@ export class DataTree extends ReadView {
     const parent = this.#parentOf(path);
     if (parent >= 0) this.#touchParent(parent, header.zxid);
     if (node > 0) {
-      // Children mean a replay: they are younger than this transaction, and their own will bring them back.
+      // Children exist only when replaying over a fuzzy snapshot. Later transactions will recreate them.
       for (let child = n.get(node, int.firstChild); child >= 0; child = n.get(node, int.firstChild))
         this.#applyDelete(header, this.path(child));
       this.guard?.beforeChange(node);
@@ -233,7 +233,7 @@ export class DataTree extends ReadView {
   }
 
   #touchParent(parent: number, zxid: Zxid): void {
-    this.guard?.beforeChange(parent); // it loses a child, whatever its zxid
+    this.guard?.beforeChange(parent); // the parent loses a child even if its pzxid stays
     if (zxid <= this.nodes.getLong(parent, long.pzxid)) return;
     this.nodes.setLong(parent, long.pzxid, zxid);
     this.digest.childrenChanged(parent);
@@ -280,7 +280,7 @@ export class DataTree extends ReadView {
     this.acls.release(old);
   }
 
-  /** Replaces the data of a node and nothing else: no zxid, version or watch moves. */
+  /** Replaces a node's data without changing zxids or versions, and without firing watches. */
   rewrite(node: number, data: Uint8Array): void {
     this.guard?.beforeChange(node);
     this.dataBytes += data.length - Math.max(0, this.nodes.get(node, int.dataLength));
@@ -290,8 +290,8 @@ export class DataTree extends ReadView {
   // Loading a snapshot: nodes come parents first.
 
   /**
-   * Adds a node of a snapshot; it can be found after `listLoaded`. Throws ProtocolError when its parent is missing or its ACL
-   * impossible, and as `listLoaded` does.
+   * Adds a snapshot node, which `find` sees after `listLoaded`. Throws ProtocolError for a missing parent, an invalid
+   * ACL id or a duplicate path.
    */
   loadNode(from: SnapshotNode): void {
     const node = this.#loader.load(from);
@@ -307,7 +307,7 @@ export class DataTree extends ReadView {
     this.#loader.list();
   }
 
-  /** After the last node: unused ACLs go. */
+  /** Call after the last node of a snapshot. */
   finishLoading(): void {
     this.#loader.finish();
     this.acls.dropUnused();

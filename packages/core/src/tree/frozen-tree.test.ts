@@ -102,6 +102,6 @@ test('a snapshot that holds a node twice is refused, because replicas could disa
   loaded.listLoaded();
   for (const node of nodes) {
     loaded.loadNode(node);
-    expect(() => loaded.listLoaded()).toThrow(/comes twice/);
+    expect(() => loaded.listLoaded()).toThrow(/appears twice/);
   }
 });

@@ -1,6 +1,6 @@
-// A snapshot of the tree as it was at one moment, written while the tree goes on changing. A node is written when the
-// cursor reaches it or right before it changes for the first time, whichever is earlier, and its ancestors before it,
-// since readers need parents first. So the result is exact, and nothing is copied up front but one byte a node.
+// A point-in-time snapshot, written while the tree keeps changing. A node is written when the cursor reaches it or just
+// before its first change, whichever is earlier, and after its ancestors, because readers need parents first. The
+// result is exact, and costs only one byte per node up front.
 
 import { invariant } from '../base/invariant.ts';
 import { SnapshotNode } from '../log/snapshot-node.ts';
@@ -14,7 +14,7 @@ export class FrozenTree implements ChangeGuard {
   readonly #node = new SnapshotNode();
   #cursor = 0;
 
-  /** A snapshot that was begun before this one and is not finished. */
+  /** An earlier snapshot that is still in progress. */
   next: ChangeGuard | undefined;
 
   /** Freezes the tree; `emit` gets each node once, valid only during the call. */
@@ -50,7 +50,7 @@ export class FrozenTree implements ChangeGuard {
     return false;
   }
 
-  /** Gives the snapshot up. */
+  /** Stops tracking changes of the tree. */
   thaw(): void {
     if (this.#tree.guard === this) {
       this.#tree.guard = this.next;

@@ -47,7 +47,7 @@ test('every node is found with its data and its parent, in whatever order the fa
 
 test.each([0, 10, 100])('a node that comes again after %d others is refused at once', (others) => {
   const between = Array.from({ length: others }, (_, i) => `/${i}`);
-  expect(() => load(bare('', '/a', ...between, '/a'))).toThrow('node /a comes twice');
+  expect(() => load(bare('', '/a', ...between, '/a'))).toThrow('node /a appears twice');
 });
 
 test('a node before its parent is refused', () => {

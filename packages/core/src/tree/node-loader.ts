@@ -1,5 +1,5 @@
-// Fills rows from the nodes of a snapshot. A restart does this ten million times, so it makes use of what a snapshot is like:
-// neighbours are mostly siblings, they lie in one buffer, and nobody looks for them before that buffer is used up.
+// Bulk-loads snapshot nodes into the store. A restart may load ten million, so this exploits that consecutive nodes are
+// mostly siblings, share one buffer, and are not looked up before that buffer is consumed.
 
 import { ProtocolError, decodeText } from '@corral/protocol';
 import type { SnapshotNode } from '../log/snapshot-node.ts';
@@ -12,9 +12,9 @@ const noView: DataView = new DataView(noBytes.buffer);
 
 export class NodeLoader {
   readonly #nodes: NodeStore;
-  /** Parent of the node before. */
+  /** Parent of the previous node. */
   #parent = -1;
-  /** The buffer that the node before lay in, in two forms. */
+  /** The buffer of the previous node, and a cached view of it. */
   #bytes = noBytes;
   #view = noView;
 
@@ -51,16 +51,16 @@ export class NodeLoader {
     return node;
   }
 
-  /** Makes the loaded nodes findable. Throws ProtocolError when one was there already. */
+  /** Adds the loaded nodes to the path index. Throws ProtocolError for a duplicate path. */
   list(): void {
     const n = this.#nodes;
     const twice = n.list();
     if (twice < 0) return;
     const path = n.slab.bytes(n.get(twice, int.pathAddress), n.get(twice, int.pathLength));
-    throw new ProtocolError(`node ${decodeText(path, 0, path.length) || '/'} comes twice`);
+    throw new ProtocolError(`node ${decodeText(path, 0, path.length) || '/'} appears twice`);
   }
 
-  /** No more nodes come: the buffer, which may have grown large, is let go. */
+  /** Indexes the remaining nodes and releases the buffer, which may be large. */
   finish(): void {
     this.list();
     this.#bytes = noBytes;

@@ -1,20 +1,19 @@
-// The znodes themselves. A node is an index and has one row of numbers; its path and data lie in the slab, its children hang
-// on a doubly linked list of indexes, and `path-index.ts` leads from the bytes of a path to the index. A read finds its
-// node from the bytes of the request without making a string or an object.
+// Storage of znodes. A node is an index to a row of numbers. Its path and data are in the slab, its children form a
+// doubly linked list, and path-index.ts maps path bytes to the index. So a lookup allocates no string and no object.
 //
-// The rows lie in pages, so a tree grows by one page and never copies what it has.
+// Rows are stored in pages, so that a large tree grows without copying.
 
 import { invariant } from '../base/invariant.ts';
 import { PathIndex, hashPath } from './path-index.ts';
 import { Slab } from './slab.ts';
 
-/** The fields of a row that need more than 32 bits, by their place among its doubles. */
+/** Offsets of the 64-bit fields in a row, counted in doubles. */
 export const long = { czxid: 0, mzxid: 1, pzxid: 2, ctime: 3, mtime: 4 } as const;
 
-/** The other fields, by their place among its 32-bit integers. Fields that are read together lie together. */
+/** Offsets of the 32-bit fields in a row. Fields that are read together are adjacent. */
 export const int = {
   version: 10,
-  /** Stored form: creates so far. */
+  /** The stored cversion: number of children ever created. */
   cversion: 11,
   aversion: 12,
   ownerHigh: 13,
@@ -44,30 +43,30 @@ type Int = (typeof int)[keyof typeof int];
 const rowInts = 28;
 const pageShift = 14;
 const pageRows = 1 << pageShift;
-/** The first page begins like this and doubles, so that a small tree is small. */
+/** Initial size of the first page. It doubles as needed, so that a small tree uses little memory. */
 const firstRows = 128;
-/** Loaded nodes that enter the index together. */
+/** Batch size for adding loaded nodes to the path index. */
 const unlistedMax = 64;
 const none = -1;
 const free = -2;
 const slash = 47;
 const noBytes = new Uint8Array(0);
 /**
- * The page of an index that no node ever had, such as -1. Reading it must not throw: a learner answers its client from
- * whatever the leader has decided, also when that names a node that is missing here.
+ * The page for an invalid index such as -1. Reading it must not throw: a learner replies from whatever the leader has
+ * committed, even if that names a node that is missing here.
  */
 const [noInts, noLongs] = [new Int32Array(0), new Float64Array(0)];
 
-/** Where the row of a node begins among the integers of its page. */
+/** Offset of a node's row in the Int32Array of its page. */
 export const intRow = (node: number): number => (node & (pageRows - 1)) * rowInts;
-/** The same among the doubles. */
+/** Offset of a node's row in the Float64Array of its page. */
 export const longRow = (node: number): number => (node & (pageRows - 1)) * (rowInts >> 1);
 
 export class NodeStore {
   readonly slab = new Slab();
   readonly #seed: number;
   readonly #index = new PathIndex();
-  /** Each page in two forms, over the same memory. */
+  /** Two views of each page, over the same memory. */
   readonly #ints: Int32Array[] = [];
   readonly #longs: Float64Array[] = [];
   readonly #free: number[] = [];
@@ -107,7 +106,7 @@ export class NodeStore {
     return this.#ints[node >> pageShift] ?? noInts;
   }
 
-  /** The same page as doubles. */
+  /** Like `ints`, viewed as doubles. */
   longs(node: number): Float64Array {
     return this.#longs[node >> pageShift] ?? noLongs;
   }
@@ -163,7 +162,7 @@ export class NodeStore {
   /** Adds a node with this path as a child of `parent` (-1 for the root). Its Stat starts at zero. */
   add(parent: number, bytes: Uint8Array, start: number, end: number): number {
     const hash = hashPath(this.#seed, bytes, start, end);
-    const node = this.#hang(parent, this.slab.store(bytes, start, end - start), end - start, hash);
+    const node = this.#link(parent, this.slab.store(bytes, start, end - start), end - start, hash);
     this.#index.add(hash, node);
     return node;
   }
@@ -172,12 +171,12 @@ export class NodeStore {
   addUnlisted(parent: number, address: number, length: number): number {
     const at = this.slab.offset(address);
     const unlisted = this.#unlisted;
-    // The path begins with that of the parent, whose hash is the state after those bytes.
+    // The parent's path is a prefix of this one, so hashing continues from the parent's hash.
     const seed = parent === none ? this.#seed : this.get(parent, int.hash);
     const known = parent === none ? 0 : this.get(parent, int.pathLength);
     const hash = hashPath(seed, this.slab.chunk(address), at + known, at + length);
     unlisted.hashes[unlisted.count] = hash;
-    return (unlisted.nodes[unlisted.count++] = this.#hang(parent, address, length, hash));
+    return (unlisted.nodes[unlisted.count++] = this.#link(parent, address, length, hash));
   }
 
   /** Whether `list` has to come before the next `addUnlisted`. */
@@ -185,24 +184,24 @@ export class NodeStore {
     return this.#unlisted.count === unlistedMax;
   }
 
-  /** Puts the unlisted nodes into the index. Returns one whose path was there already, which spoils the store, or -1. */
+  /** Indexes the unlisted nodes. Returns -1, or a node with a duplicate path, which leaves the store unusable. */
   list(): number {
     const unlisted = this.#unlisted;
     const { count, nodes, hashes } = unlisted;
     unlisted.count = 0;
     this.#index.warm(hashes, count);
     for (let i = 0; i < count; i++)
-      if (this.#index.add(hashes[i], nodes[i]) && this.#hasTwin(nodes[i])) return nodes[i];
+      if (this.#index.add(hashes[i], nodes[i]) && this.#hasDuplicate(nodes[i])) return nodes[i];
     return none;
   }
 
-  #hasTwin(node: number): boolean {
-    const isTwin = (other: number): boolean => other !== node && this.comparePaths(node, other, 0) === 0;
-    return this.#index.find(this.get(node, int.hash), { isAt: isTwin }, noBytes, 0, 0) >= 0;
+  #hasDuplicate(node: number): boolean {
+    const isDuplicate = (other: number): boolean => other !== node && this.comparePaths(node, other, 0) === 0;
+    return this.#index.find(this.get(node, int.hash), { isAt: isDuplicate }, noBytes, 0, 0) >= 0;
   }
 
-  #hang(parent: number, pathAddress: number, pathLength: number, hash: number): number {
-    invariant(parent === none || this.isLive(parent), 'a node hangs below one that is there');
+  #link(parent: number, pathAddress: number, pathLength: number, hash: number): number {
+    invariant(parent === none || this.isLive(parent), 'the parent of a new node exists');
     const node = this.#take();
     const ints = this.ints(node);
     const row = intRow(node);
@@ -224,7 +223,7 @@ export class NodeStore {
     return node;
   }
 
-  /** These nodes are about to be removed: see `PathIndex.warm`. */
+  /** Prefetches the index slots of nodes that are about to be removed. */
   warm(nodes: readonly number[]): void {
     this.#index.warm(
       nodes.map((node) => this.get(node, int.hash)),
@@ -236,7 +235,7 @@ export class NodeStore {
   remove(node: number): void {
     const ints = this.ints(node);
     const row = intRow(node);
-    invariant(this.isLive(node) && ints[row + int.childCount] === 0, 'a node goes once, and after its children');
+    invariant(this.isLive(node) && ints[row + int.childCount] === 0, 'only a live leaf node is removed');
     this.#index.remove(ints[row + int.hash], node);
     this.slab.free(ints[row + int.pathAddress], ints[row + int.pathLength]);
     this.slab.free(ints[row + int.dataAddress], Math.max(0, ints[row + int.dataLength]));
@@ -248,7 +247,7 @@ export class NodeStore {
 
   /** Replaces the data by a copy of source[start, start + length); length -1 stores null. */
   setData(node: number, source: Uint8Array, start: number, length: number): void {
-    invariant(this.isLive(node), 'only nodes that are there have data');
+    invariant(this.isLive(node), 'only live nodes have data');
     const ints = this.ints(node);
     const row = intRow(node);
     this.slab.free(ints[row + int.dataAddress], Math.max(0, ints[row + int.dataLength]));
@@ -265,7 +264,7 @@ export class NodeStore {
     above[intRow(parent) + int.childCount]--;
   }
 
-  /** An index whose row is all zeros. */
+  /** Allocates an index with a zeroed row. */
   #take(): number {
     const node = this.#free.pop();
     if (node !== undefined) {

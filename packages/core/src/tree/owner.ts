@@ -1,12 +1,12 @@
-// The 64 bits that a znode stores as its owner say what kind of node it is: nothing, a session, a container or a time to
-// live. They are held as two signed halves, since a session id does not fit a JavaScript number.
+// The 64-bit ephemeralOwner encodes the kind of a node: persistent, ephemeral, container or TTL. It is held as two
+// signed halves, because a session id does not fit a JavaScript number.
 
 import { opcodes } from '@corral/protocol';
 
 export type OwnerKind = 'persistent' | 'ephemeral' | 'container' | 'ttl';
 
 export interface OwnerOptions {
-  /** Without it, TTL encodings are taken for session ids, as ZooKeeper does. */
+  /** When false, TTL encodings are read as session ids, as in ZooKeeper. */
   readonly extendedTypes: boolean;
   /** Also read the TTL encoding of 3.5.3. */
   readonly emulate353: boolean;
@@ -40,7 +40,7 @@ export const sessionOwner = (id: bigint): { high: number; low: number } => ({
 });
 export const sessionOfOwner = (high: number, low: number): bigint => (BigInt(high) << 32n) | BigInt(low >>> 0);
 
-/** The stored owner of a node that was created like this; undefined for a node that nobody owns. `session`: 0 for none. */
+/** The ephemeralOwner to store for a create; undefined for a persistent node. `session` is 0 unless it is ephemeral. */
 export function storedOwner(
   code: number,
   ttlMs: number,

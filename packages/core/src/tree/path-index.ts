@@ -1,8 +1,8 @@
-// A hash table from the hash of a path to the index of its node, with linear probing. A slot holds the hash beside the
-// node, so that a search touches no node but the right one.
+// A hash table from path to node index, with linear probing. Each slot stores the hash too, so that a lookup reads no
+// other node's row.
 //
-// A large table is cut into shards that grow one by one. Moving ten million entries at once would hold the event loop for
-// a second.
+// A large table is split into shards that grow separately. Rehashing ten million entries at once would block the event
+// loop for a second.
 
 /**
  * The secret seed makes it hard for a client to choose paths that collide. The shift matters: without it, as in FNV, only the low
@@ -17,13 +17,13 @@ export function hashPath(seed: number, bytes: Uint8Array, start: number, end: nu
   return hash;
 }
 
-/** The index asks this whether a node with the right hash really has the path. */
+/** Resolves hash collisions by comparing the actual path. */
 export interface Paths {
   isAt(node: number, bytes: Uint8Array, start: number, end: number): boolean;
 }
 
 const firstSlots = 64;
-/** A single table of so many entries is cut into shards. */
+/** Number of entries at which the table is split into shards. */
 const shardedFrom = 1 << 14;
 const shardBits = 10;
 const shardShift = 32 - shardBits;
@@ -32,7 +32,7 @@ export class PathIndex {
   /** Slot i of a shard: the hash at 2i, and at 2i + 1 the node plus one, which is 0 in an empty slot. */
   #shards = [new Int32Array(2 * firstSlots)];
   #counts = [0];
-  /** Means nothing, but the compiler drops reads whose result is not kept. */
+  /** Keeps the result of `warm`, so that the compiler does not eliminate its reads. */
   #warmed = 0;
 
   #shardOf(hash: number): number {
@@ -49,8 +49,7 @@ export class PathIndex {
   }
 
   /**
-   * Reads the slots at which the searches for these hashes begin. In a large table each is a miss of the processor's cache:
-   * here it waits for many of them at once.
+   * Prefetches the first slot for each hash. In a large table each is a CPU cache miss, and here the misses overlap.
    */
   warm(hashes: ArrayLike<number>, count: number): void {
     let sum = this.#warmed;
@@ -65,7 +64,7 @@ export class PathIndex {
   add(hash: number, node: number): boolean {
     if (this.#shards.length === 1 && this.#counts[0] === shardedFrom) this.#cut();
     const shard = this.#shardOf(hash);
-    // At most five eighths are full: beyond that, the search for a missing path gets long quickly.
+    // Keep the load factor at most 5/8. Above it, probes for a missing path quickly get long.
     if (16 * ++this.#counts[shard] > 5 * this.#shards[shard].length) this.#shards[shard] = doubled(this.#shards[shard]);
     return put(this.#shards[shard], hash, node + 1);
   }
@@ -84,7 +83,7 @@ export class PathIndex {
     const mask = slots.length - 1;
     let gap = (hash << 1) & mask;
     while (slots[gap + 1] !== node + 1) gap = (gap + 2) & mask;
-    // A search stops at an empty slot, so an entry moves into the gap if the gap lies between its first choice and itself.
+    // A probe stops at an empty slot, so shift an entry back if the gap is between its home slot and its position.
     for (let at = (gap + 2) & mask; slots[at + 1] !== 0; at = (at + 2) & mask) {
       if (((at - (slots[at] << 1)) & mask) < ((at - gap) & mask)) continue;
       slots[gap] = slots[at];

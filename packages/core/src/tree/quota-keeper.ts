@@ -1,11 +1,11 @@
-// Quotas: limits that administrators write below /zookeeper/quota, and usage that every replica keeps there by itself.
+// Quotas. Administrators write limits under /zookeeper/quota, and each replica maintains the usage there locally.
 //
-// Usage is what the tree holds below the node of the quota, other quotas below included, so it is the same on every member
-// whenever it started. Apache counts like this when a quota begins and when a server starts; in between its figures leave
-// out what changes below a deeper quota, so its members differ. Enforced is only the deepest quota above a change.
+// Usage covers the whole subtree, including nested quotas, so it is the same on every member. Apache counts this way
+// when a quota is created and at startup, but in between skips changes under a nested quota, so its members differ.
+// Only the deepest quota above a change is enforced.
 //
-// Usage is counted once for each node that ever had a quota and kept up to date from then on: anybody may make and delete
-// quotas, and a count takes as long as the subtree is large.
+// A subtree is counted once and then tracked incrementally, even after its quota is deleted: any client may create and
+// delete quotas, and each count walks the whole subtree.
 
 import { PathSet, decodeText, encodeText, errorCodes, systemPaths } from '@corral/protocol';
 import type { DataTree, TreeObserver } from './data-tree.ts';
@@ -23,14 +23,14 @@ export interface Quota {
   isCounted: boolean;
   count: number;
   bytes: number;
-  /** Whether usage is beyond a limit that only warns. */
+  /** Whether usage exceeds a soft limit. */
   isExceeded: boolean;
-  /** Changes that it did not let pass. */
+  /** Number of writes rejected by a hard limit. */
   refusals: number;
 }
 
 const none: readonly string[] = [];
-/** Four limits take a hundred bytes. A megabyte of numbers would hold everybody up, whoever writes it. */
+/** Four limits need about 100 bytes. Parsing a megabyte of digits would block the event loop. */
 const limitsBytesMax = 4096;
 
 export class QuotaKeeper implements TreeObserver {
@@ -40,7 +40,7 @@ export class QuotaKeeper implements TreeObserver {
   readonly #byNode = new Map<number, Quota>();
   /** Statistics nodes. Usage counts them as empty, or it would depend on itself. */
   readonly #statsNodes = new Set<number>();
-  /** Usage that has changed since it was written. */
+  /** Quotas whose statistics node is out of date. */
   readonly #changed = new Set<Quota>();
   readonly #paths = new PathSet();
 
@@ -68,7 +68,7 @@ export class QuotaKeeper implements TreeObserver {
     else this.#startStats(quota, node);
   }
 
-  /** The data of a node has grown by so many bytes. */
+  /** `bytes` is the change in the size of the node's data. */
   dataChanged(path: string, node: number, bytes: number): void {
     if (this.#statsNodes.has(node)) return;
     const place = quotaNodeOf(path);
@@ -76,7 +76,6 @@ export class QuotaKeeper implements TreeObserver {
     if (this.#byPath.size > 0) this.#add(node, 0, bytes);
   }
 
-  /** A node is about to go. */
   deleting(node: number): void {
     if (this.#byPath.size === 0) return;
     const path = this.#tree.path(node);
@@ -98,8 +97,7 @@ export class QuotaKeeper implements TreeObserver {
   }
 
   /**
-   * The transaction is complete: usage that it changed is written down. Returns the paths whose usage has crossed a limit
-   * that does not refuse.
+   * Updates the statistics nodes at the end of a transaction. Returns the paths that have just exceeded a soft limit.
    */
   settle(): readonly string[] {
     if (this.#changed.size === 0) return none;
@@ -115,20 +113,20 @@ export class QuotaKeeper implements TreeObserver {
     return crossed;
   }
 
-  /** A snapshot has been loaded: quotas are taken up, and all of them are counted in one walk. */
+  /** Finds the quotas of a loaded snapshot, and counts their usage in one walk. */
   loaded(): void {
     this.#walk(this.#tree.find(systemPaths.quota), (node) => {
       const place = quotaNodeOf(this.#tree.path(node));
       if (place === undefined) return;
       const quota = this.#at(place.target);
       if (place.kind === 'stats') this.#statsNodes.add((quota.statsNode = node));
-      // Apache takes a node with children for no limits when it starts.
+      // At startup, Apache ignores a limits node that has children.
       else if (this.#tree.childCount(node) === 0) quota.limits = this.#limitsOf(node);
     });
     if (this.#byPath.size === 0) return;
     for (const quota of this.#byPath.values()) {
       quota.isCounted = true;
-      // Also when its node is gone: a snapshot that was taken during the deletion may hold the usage from before.
+      // Even if the subtree is gone: a snapshot taken during its deletion may hold stale usage.
       this.#changed.add(quota);
     }
     this.#walk(0, (node) => this.#add(node, 1, this.#bytesOf(node)));
@@ -137,7 +135,7 @@ export class QuotaKeeper implements TreeObserver {
 
   // Limits.
 
-  /** Error code of a change that adds so much below path; 0 when it may go on. */
+  /** Checks a write against the hard limits that cover `path`. Returns an error code, or 0. */
   check(path: string, countAdded: number, bytesAdded: number): number {
     const quota = this.#enforced(path);
     if (quota?.limits === undefined) return 0;
@@ -162,7 +160,7 @@ export class QuotaKeeper implements TreeObserver {
     return undefined;
   }
 
-  /** Null is no list of limits, an empty text is one without any. */
+  /** Null data is malformed, while an empty string means no limits. */
   #limitsOf(node: number): QuotaLimits | 'malformed' {
     const data = this.#tree.data(node);
     return data === null || data.length > limitsBytesMax ? 'malformed' : parseLimits(decodeText(data, 0, data.length));
@@ -170,7 +168,7 @@ export class QuotaKeeper implements TreeObserver {
 
   // Usage.
 
-  /** The quota of exactly this path, made when missing. */
+  /** Gets or creates the quota of exactly this path. */
   #at(path: string): Quota {
     let quota = this.#byPath.get(path);
     if (quota !== undefined) return quota;
@@ -185,7 +183,9 @@ export class QuotaKeeper implements TreeObserver {
     return quota;
   }
 
-  /** Forgets a quota of which neither node is left, unless its subtree would have to be counted again. */
+  /**
+   * Forgets a quota without limits and statistics nodes, unless that would discard the count of an existing subtree.
+   */
   #dropIfUnused(quota: Quota, node: number): void {
     if (quota.limits !== undefined || quota.statsNode >= 0 || (quota.isCounted && node >= 0)) return;
     this.#byPath.delete(quota.path);
@@ -236,7 +236,7 @@ export class QuotaKeeper implements TreeObserver {
   }
 }
 
-/** A hard limit takes the place of the soft one of its kind. */
+/** A hard limit overrides the soft limit of the same kind. */
 function exceedsSoftLimit({ limits, count, bytes }: Quota): boolean {
   if (limits === undefined || limits === 'malformed') return false;
   const tooMany = limits.countHard < 0 && limits.count > -1 && count > limits.count;

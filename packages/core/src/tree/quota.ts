@@ -1,4 +1,4 @@
-// The words of quotas: which nodes hold them, and how limits and usage are written there.
+// Paths and text format of the quota nodes.
 
 import { quotaLimitsName, quotaStatsName, systemPaths } from '@corral/protocol';
 
@@ -11,7 +11,7 @@ export interface QuotaLimits {
 
 const quotaPrefix = `${systemPaths.quota}/`;
 
-/** `/a/b` and which of the two nodes, for `/zookeeper/quota/a/b/zookeeper_limits`; undefined for any other path. */
+/** Splits `/zookeeper/quota/a/b/zookeeper_limits` into `/a/b` and `limits`. Undefined for a non-quota path. */
 export function quotaNodeOf(path: string): { target: string; kind: 'limits' | 'stats' } | undefined {
   if (!path.startsWith(quotaPrefix)) return undefined;
   for (const kind of ['limits', 'stats'] as const) {
@@ -36,7 +36,7 @@ export function parseLimits(text: string): QuotaLimits | 'malformed' {
   if (parts.at(-1) === '') parts.pop();
   for (const part of parts) {
     const [key = '', value = '', ...more] = part.split('=');
-    // Nothing between two equals signs stands for no limit.
+    // An empty value between two equals signs means no limit.
     const digits = value === '' && more.some((piece) => piece !== '') ? '-1' : value;
     if (!/^[+-]?\d+$/.test(digits)) return 'malformed';
     const number = BigInt(digits.replace('+', ''));

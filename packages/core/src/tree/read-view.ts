@@ -1,5 +1,5 @@
-// The tree as its readers see it. A node is found once, by its path, and read by its index from then on; an ordinary read
-// makes no string and no object. The rows themselves are for this folder alone.
+// Read-only interface of the tree. A node is looked up once by path and then read by index, so an ordinary read
+// allocates nothing. The row layout is private to this directory.
 
 import { JuteWriter, decodeText, encodeText, records } from '@corral/protocol';
 import type { Acl, Zxid } from '@corral/protocol';
@@ -17,7 +17,7 @@ export interface TreeOptions extends OwnerOptions {
 }
 
 const emptyBytes = new Uint8Array(0);
-const nobody: ReadonlySet<number> = new Set();
+const noNodes: ReadonlySet<number> = new Set();
 
 export abstract class ReadView {
   protected readonly nodes: NodeStore;
@@ -73,12 +73,12 @@ export abstract class ReadView {
     return this.nodes.find(bytes, 0, length);
   }
 
-  /** The same for a path that is bytes[start, end). */
+  /** Like `find`, for the path in bytes[start, end). */
   findBytes(bytes: Uint8Array, start: number, end: number): number {
     return this.nodes.find(bytes, start, end);
   }
 
-  /** A path in UTF-8, until the next call. */
+  /** Encodes a path as UTF-8. The result is valid until the next call. */
   protected pathBytes(path: string): JuteWriter {
     const scratch = this.#pathScratch;
     scratch.clear();
@@ -98,7 +98,7 @@ export abstract class ReadView {
 
   /** Indexes of the ephemerals a session owns. */
   ephemeralsOf(session: bigint): ReadonlySet<number> {
-    return this.ephemerals.get(session) ?? nobody;
+    return this.ephemerals.get(session) ?? noNodes;
   }
 
   ephemeralOwners(): IterableIterator<[bigint, ReadonlySet<number>]> {
@@ -115,7 +115,7 @@ export abstract class ReadView {
     return this.nodes.get(node, int.firstChild);
   }
 
-  /** -1 behind the last one. */
+  /** -1 after the last sibling. */
   nextSibling(node: number): number {
     return this.nodes.get(node, int.nextSibling);
   }
@@ -135,7 +135,7 @@ export abstract class ReadView {
     return count;
   }
 
-  // Kinds of nodes.
+  // Fields of a node.
 
   /** Path as text; `/` for the root. */
   path(node: number): string {
@@ -181,7 +181,7 @@ export abstract class ReadView {
     return this.acls.get(this.nodes.get(node, int.aclId));
   }
 
-  /** Whether everybody may do everything with it. */
+  /** Whether the node has the open ACL (world:anyone, all permissions). */
   isOpen(node: number): boolean {
     return this.nodes.get(node, int.aclId) === openAclId;
   }
@@ -204,7 +204,7 @@ export abstract class ReadView {
     return this.nodes.get(node, int.version);
   }
 
-  /** Creates of children so far, which is not what clients see: compare `writeStat`. */
+  /** Number of children ever created. Clients see another cversion, which counts deletions too. */
   cversion(node: number): number {
     return this.nodes.get(node, int.cversion);
   }
@@ -229,9 +229,9 @@ export abstract class ReadView {
     return this.nodes.getLong(node, long.mtime);
   }
 
-  // Answers, written from the rows without a copy in between.
+  // Serialization of replies, directly from the rows.
 
-  /** The Stat as clients see it: 68 bytes, by hand, since nearly every reply carries one. */
+  /** Writes the 68-byte Stat. It bypasses the record codec, because nearly every reply has one. */
   writeStat(node: number, to: JuteWriter): void {
     const ints = this.nodes.ints(node);
     const longs = this.nodes.longs(node);

@@ -1,7 +1,6 @@
-// Memory for paths and data of znodes, outside the JavaScript heap: a million small values cost neither a million
-// objects nor garbage collection time. Blocks come in size classes out of 1 MiB chunks; a freed block waits in the list
-// of its class. Values too large for a class get memory of their own, which is given back when they are freed.
-// An address is a 32-bit integer. A positive one counts 8-byte units, a negative one numbers a large value, and 0 is "nothing".
+// Slab allocator for paths and data, outside the JavaScript heap, so that a million small values cost no objects and no
+// garbage collection. Blocks are cut from 1 MiB chunks in size classes, each with a free list. Larger values get a
+// separate array. An address is a 32-bit integer: positive in 8-byte units, negative for a large value, 0 for none.
 
 import { crc32OfView } from '@corral/protocol';
 import type { JuteWriter } from '@corral/protocol';
@@ -12,13 +11,13 @@ const chunkUnitShift = 17;
 const chunkUnits = 1 << chunkUnitShift;
 const chunkBytes = chunkUnits << unitShift;
 const unitMask = chunkUnits - 1;
-/** The first chunk begins like this and doubles, so that a small tree is small. */
+/** Initial size of the first chunk. It doubles as needed, so that a small tree uses little memory. */
 const firstUnits = 1 << 11;
-/** Positive addresses reach 16 GiB. Beyond that, small values get memory of their own as well. */
+/** Positive addresses reach 16 GiB. Beyond that, small values get separate arrays too. */
 const addressableChunks = 2 ** 31 / chunkUnits;
 /** Largest block that lives in a shared chunk. */
 const classBytesMax = 65536;
-/** Longer pieces are copied faster by the engine. */
+/** Above this size, a native copy is faster than a loop over words. */
 const wordCopyBytesMax = 192;
 const empty = new Uint8Array(0);
 
@@ -39,11 +38,11 @@ function classOf(size: number): number {
 
 export class Slab {
   readonly #chunks: Uint8Array[] = [];
-  /** The same memory, to be read and written four bytes at a time. */
+  /** Views of `#chunks`, for 4-byte access. */
   readonly #views: DataView[] = [];
   readonly #freeByClass = new Int32Array(classSizes.length);
   readonly #large: Uint8Array[] = [];
-  /** Numbers of large values that were freed. */
+  /** Free slots of `#large`. */
   readonly #freeLarge: number[] = [];
   readonly #chunksMax: number;
   #bump = 0;
@@ -56,7 +55,7 @@ export class Slab {
     this.#startChunk(firstUnits);
   }
 
-  /** The memory that holds an address, until the next allocation; `offset` tells where in it. */
+  /** The array that contains an address at `offset(address)`. Valid until the next allocation. */
   chunk(address: number): Uint8Array {
     return address >= 0 ? this.#chunks[address >> chunkUnitShift] : this.#large[~address];
   }
@@ -76,7 +75,7 @@ export class Slab {
     to.rawFrom(this.chunk(address), at + from, at + end);
   }
 
-  /** The same as a field with its length. A list may have a million short ones, so those are copied by words. */
+  /** Like `write`, with a length prefix. A list may have a million short fields, so those are copied by words. */
   writeField(address: number, from: number, end: number, to: JuteWriter): void {
     const length = end - from;
     if (length < 4 || length > wordCopyBytesMax || address < 0) {
@@ -119,10 +118,10 @@ export class Slab {
     return address;
   }
 
-  /** Gives back what `allocate(size)` returned. */
+  /** Frees a block from `allocate(size)`. */
   free(address: number, size: number): void {
     if (size === 0) return;
-    invariant(address !== 0, 'only memory that was allocated is given back');
+    invariant(address !== 0, 'only allocated memory is freed');
     if (address < 0) {
       this.capacityBytes -= size;
       this.#large[~address] = empty;
@@ -145,7 +144,7 @@ export class Slab {
     return address;
   }
 
-  /** The same for one of many pieces of a source. The engine copies a piece only after making an object for it. */
+  /** Like `store`, but copies short values by words, because a native copy would allocate a view for each. */
   storeFrom(source: DataView, start: number, size: number): number {
     if (size > wordCopyBytesMax)
       return this.store(new Uint8Array(source.buffer, source.byteOffset + start, size), 0, size);
@@ -161,7 +160,9 @@ export class Slab {
     return address;
   }
 
-  /** False when the addresses are used up. To throw would stop every server on the same write, and again at each start. */
+  /**
+   * False when the address space is exhausted. Throwing would stop every server on the same write, and at each replay.
+   */
   #makeRoom(): boolean {
     if (this.#chunks[0].length < chunkBytes) this.#doubleFirst();
     else if (this.#chunks.length < this.#chunksMax) this.#startChunk(chunkUnits);

@@ -1,5 +1,5 @@
-// A number that two replicas share exactly when their trees do (ACLs aside): the sum, modulo 2^64, of a CRC-32 over every
-// node. Kept by adding and subtracting, so that it is always at hand. Nodes below /zookeeper do not count.
+// ZooKeeper's tree digest: the sum of the CRC-32 of every node, modulo 2^64, maintained incrementally. It covers
+// neither ACLs nor the nodes under /zookeeper.
 
 import { crc32, crc32OfView, encodeText } from '@corral/protocol';
 import type { DigestHalves } from '@corral/protocol';
@@ -14,12 +14,11 @@ const nativeFromBytes = 512;
 const twoTo16 = 65536;
 const twoTo32 = 4294967296;
 
-/** The sum, kept in halves of the addends: each stays exact for 2^37 nodes. */
+/** Sums the 16-bit halves of the CRCs separately, so that each sum stays exact for 2^37 nodes. */
 export class DigestSum {
   #high = 0;
   #low = 0;
 
-  /** Takes one addend away and puts another in its place. */
   replace(before: number, after: number): void {
     this.#high += (after >>> 16) - (before >>> 16);
     this.#low += (after & 0xffff) - (before & 0xffff);
@@ -46,8 +45,8 @@ export class DigestSum {
 const fields = new DataView(new ArrayBuffer(statFieldsBytes));
 
 /**
- * The CRC-32, as a signed number, of a node whose path and data have the CRC-32 `content`. Positional: this is on the path
- * of every write.
+ * The signed CRC-32 of a node, continuing `content`, the CRC-32 of its path and data. The arguments are positional to
+ * avoid an allocation on every write.
  */
 export function digestOfNode(
   content: number,
@@ -75,7 +74,7 @@ export function digestOfNode(
   return crc32OfView(fields, 0, statFieldsBytes, content);
 }
 
-/** Whether a node at this path counts. */
+/** Whether the digest covers the node at this path. */
 export const isDigested = (path: string): boolean => !path.startsWith(excludedPrefix);
 
 /** Continues a CRC-32, which is unsigned, as `crc32` of Node's zlib does. */
@@ -84,7 +83,7 @@ export type NativeCrc32 = (bytes: Uint8Array, seed: number) => number;
 export class TreeDigest {
   readonly #nodes: NodeStore;
   readonly #native: NativeCrc32 | undefined;
-  /** Nodes whose children came or went with the transaction that is being applied. */
+  /** Nodes whose children the current transaction has changed. */
   #parents: number[] = [];
   readonly sum = new DigestSum();
 
@@ -102,7 +101,6 @@ export class TreeDigest {
     return this.sum.halves;
   }
 
-  /** Whether this is the digest of the tree. */
   is({ high, low }: DigestHalves): boolean {
     const { halves } = this.sum;
     return halves.high === high && halves.low === low;
@@ -118,7 +116,7 @@ export class TreeDigest {
     return this.#nodes.get(node, int.content);
   }
 
-  /** Continues the CRC-32 of a path over data, by the fastest means at hand. */
+  /** Continues the CRC-32 of a path over data, natively if that is faster. */
   withData(crc: number, data: Uint8Array): number {
     if (this.#native === undefined || data.length < nativeFromBytes) return crc32(data, 0, data.length, crc);
     return this.#native(data, crc >>> 0);
@@ -130,19 +128,19 @@ export class TreeDigest {
     this.refresh(node);
   }
 
-  /** Children of a node came or went: it counts when the transaction is complete, once for all of them. */
+  /** Defers rehashing a parent to `settle`, so that it happens once for many children. */
   childrenChanged(node: number): void {
     if (this.#parents.at(-1) !== node) this.#parents.push(node);
   }
 
-  /** The transaction is complete. */
+  /** Call at the end of each transaction. */
   settle(): void {
     if (this.#parents.length === 0) return;
     for (const node of this.#parents) if (this.#nodes.isLive(node)) this.refresh(node);
     this.#parents = [];
   }
 
-  /** Something else than the content of a node changed. */
+  /** Rehashes the Stat of a node, reusing the CRC of its path and data. */
   refresh(node: number): void {
     const before = this.#nodes.get(node, int.digest);
     const after = this.#nodes.startsWith(node, excludedBytes, 0, excludedBytes.length) ? 0 : this.#compute(node);
@@ -150,7 +148,6 @@ export class TreeDigest {
     this.sum.replace(before, after);
   }
 
-  /** A node is about to go. */
   remove(node: number): void {
     this.sum.replace(this.#nodes.get(node, int.digest), 0);
     this.#nodes.set(node, int.digest, 0);

@@ -84,7 +84,7 @@ test('what others only say is in force is kept in no file until a leader confirm
       kept.push(`${which} ${version}`);
     },
   );
-  configuration.believe(configOf(4, 0, 2));
+  configuration.adoptUnconfirmed(configOf(4, 0, 2));
   expect([configuration.quorums.committed.version, kept]).toEqual([2, []]);
   configuration.activate(configOf(4, 0, 1));
   configuration.activate(configOf(4, 0, 2));
@@ -111,7 +111,7 @@ test("a leader's configuration replaces a newer one that was cut, in one write",
 
 test('a configuration that the history gains is written although others have already told of it', () => {
   const { it, files, held } = configuration();
-  it.believe(c15);
+  it.adoptUnconfirmed(c15);
   it.propose(c11);
   it.propose(c15);
   expect(held()).toEqual([c15, undefined]);

@@ -1,11 +1,11 @@
-// The configuration of a member: the one in force and a newer one that is proposed, each kept in a file of the host.
+// A member's active configuration and, during a reconfiguration, the proposed one. Each is stored in a file.
 //
-// The proposed one follows the history. A server that leads without a configuration of its history ignores voters that may
-// have gone on without it. A server that keeps one that was cut waits for voters that nobody has chosen, or brings them in.
-// So the file is written before the history gains the configuration, and corrected after the history has lost it.
+// The proposed configuration tracks the history. A leader that misses one in its history would ignore voters that may
+// have committed without it. A leader that keeps a truncated one would wait for, or add, voters that were never agreed.
+// So the file is written before the history gains the configuration, and corrected after a truncation.
 //
-// The one in force is never older than the predecessor of a proposal that may still be given up. A server that skipped it
-// could lead with quorums of an old configuration and of the proposed one, beside the voters that are really in charge.
+// The active configuration is never older than the predecessor of an uncommitted one. Otherwise a server could lead
+// with quorums of an obsolete and the proposed configuration, while the real voters have another leader.
 
 import { epochOf } from '@corral/protocol';
 import type { EnsembleConfig, Epoch, Zxid } from '@corral/protocol';
@@ -20,13 +20,13 @@ export class Configuration {
   readonly #isFixed: boolean;
   readonly #overruled: Zxid | undefined;
   #active: EnsembleConfig;
-  /** Counts only while it is newer than the active one. */
+  /** The proposed configuration. Ignored unless it is newer than `#active`. */
   #next: EnsembleConfig;
-  /** In force in memory only: others say so, and no leader has confirmed it. */
-  #hearsay: EnsembleConfig | undefined;
+  /** Learned from election notifications and not yet confirmed by a leader. Overrides `#active`, in memory only. */
+  #unconfirmed: EnsembleConfig | undefined;
   readonly #keep: (which: 'next' | 'active', config: EnsembleConfig) => void;
 
-  /** `keep` writes the file; the quorums are those of the change by then. */
+  /** `keep` writes a configuration file. It is called after `quorums` is updated. */
   constructor(
     options: Pick<EnsembleOptions, 'config' | 'nextConfig' | 'overruledVersion' | 'reconfigEnabled'>,
     keep: (which: 'next' | 'active', config: EnsembleConfig) => void,
@@ -39,20 +39,20 @@ export class Configuration {
     this.#keep = keep;
   }
 
-  /** The history is about to gain this configuration. */
+  /** Call before the history gains this configuration. */
   propose(config: EnsembleConfig): void {
     if (config.version > this.#next.version) this.#setNext(config);
   }
 
-  /** The history is about to gain the successor of this configuration, and a leader proposes that only after a decision. */
+  /** Activates `config` because its successor is proposed, which a leader does only after committing `config`. */
   precedes(config: EnsembleConfig): void {
     if (this.#isFixed) return;
     if (config.version > this.#active.version && config.version !== this.#overruled) this.#setActive(config);
   }
 
   /**
-   * The history ends at `last`, after a start or a cut. A proposal beyond that gives way to the newest configuration that is
-   * left. The first configuration of an ensemble stays: its version is the start of an epoch, and it is in nobody's log.
+   * After a start or truncation, replaces a proposed configuration beyond `last` by the newest one left in the history.
+   * An ensemble's first configuration stays: its version is the start of an epoch, and it is in no log.
    */
   forgetBeyond(last: Zxid, newestLeft: () => EnsembleConfig | undefined): void {
     const { version } = this.#next;
@@ -62,16 +62,16 @@ export class Configuration {
     this.#setNext(binds ? left : this.#active);
   }
 
-  /** The history is now that of the leader of `epoch`, which holds nothing newer than `config` from earlier epochs. */
+  /** Adopts the configuration in NEWLEADER. It overrides any proposal from before `epoch`, which the leader lacks. */
   adopt(config: EnsembleConfig, epoch: Epoch): void {
     if (epochOf(this.#next.version) < epoch) this.#setNext(config);
     else this.propose(config);
   }
 
-  /** Brings into force what others say is in force, as long as this server runs. */
-  believe(config: EnsembleConfig): void {
+  /** Uses a configuration learned from election notifications, without storing it. */
+  adoptUnconfirmed(config: EnsembleConfig): void {
     if (this.#isFixed || config.version <= this.quorums.committed.version) return;
-    this.#hearsay = config;
+    this.#unconfirmed = config;
     this.quorums = new Quorums(config, this.#next);
   }
 
@@ -81,10 +81,10 @@ export class Configuration {
   }
 
   #setActive(config: EnsembleConfig): void {
-    if (this.#hearsay !== undefined && this.#hearsay.version <= config.version) this.#hearsay = undefined;
+    if (this.#unconfirmed !== undefined && this.#unconfirmed.version <= config.version) this.#unconfirmed = undefined;
     invariant(config.version > this.#active.version, 'the version of the active configuration only grows');
     this.#active = config;
-    this.quorums = new Quorums(this.#hearsay ?? config, this.#next);
+    this.quorums = new Quorums(this.#unconfirmed ?? config, this.#next);
     this.#keep('active', config);
   }
 
@@ -94,7 +94,7 @@ export class Configuration {
     const next = newer(config);
     if (this.#isFixed || next.version === newer(this.#next).version) return;
     this.#next = next;
-    this.quorums = new Quorums(this.#hearsay ?? this.#active, next);
+    this.quorums = new Quorums(this.#unconfirmed ?? this.#active, next);
     this.#keep('next', next);
   }
 }

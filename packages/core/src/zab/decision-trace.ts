@@ -1,5 +1,5 @@
-// The three steps of majority agreement, remembered for a while: who proposed a transaction, which servers accepted it
-// and when, when it was decided. Kept as ranges, since all three come in batches.
+// A ring buffer of the times at which recent transactions were proposed, acknowledged by each server, and committed. It
+// stores zxid ranges, because all three happen in batches.
 
 import { epochOf, zxidOf } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
@@ -16,7 +16,7 @@ interface Event {
   readonly now: number;
 }
 
-/** One decision as an operator asks for it. Times are wall clock ms; `afterMs` counts from the proposal. */
+/** The timeline of one transaction. Times are wall-clock ms; `afterMs` counts from the proposal. */
 export interface Decision {
   readonly zxid: Zxid;
   readonly proposed: { readonly by: number; readonly at: number } | undefined;
@@ -26,7 +26,7 @@ export interface Decision {
 
 const eventsKept = 4096;
 
-/** Batches of proposals whose moment is kept for measuring what comes after. */
+/** Batches whose proposal time is kept, to measure ACK and commit latency. */
 const proposalsKept = 1024;
 
 export class DecisionTrace {
@@ -36,15 +36,15 @@ export class DecisionTrace {
   readonly #proposals: { readonly to: Zxid; readonly now: number }[] = [];
   readonly #probe: Probe;
 
-  /** `probe` hears how long after its proposal the last transaction of each batch took a step. */
+  /** `probe` receives the ACK and commit latency of the last transaction of each batch. */
   constructor(probe: Probe = {}) {
     this.#probe = probe;
   }
 
-  /** All transactions in (after, to] took a step at one moment. */
+  /** Records a step for all transactions in (after, to]. */
   add(step: Step, sid: number, after: Zxid, to: Zxid, now: number, wall: number): void {
     if (to <= after) return;
-    // An epoch begins at 0: nothing lies between the end of the last one and there.
+    // Clamp the range to the epoch of `to`, because the zxids between two epochs do not exist.
     const from = Math.max(after, zxidOf(epochOf(to), 0)) as Zxid;
     const event: Event = { step, sid, from, to, wall, now };
     if (this.#events.length < eventsKept) this.#events.push(event);

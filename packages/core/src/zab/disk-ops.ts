@@ -1,32 +1,32 @@
-// The pending disk operations of a member, other than appends to the log, by number. Numbers grow, and the
-// disk takes one operation after the other: the highest that is done stands for all before it. The result of an operation
-// is recorded in any role, but its continuation runs only while the role that asked for it lasts.
+// Tracks a member's pending disk operations other than log appends. Operations are numbered and complete in order, so
+// one completion implies all earlier ones. A result is recorded in any role, but its continuation runs only in the role
+// that requested it.
 
 import type { DiskOp } from '../contract/effects.ts';
 import { invariant } from '../base/invariant.ts';
 
 interface PendingOp {
-  /** A fact that holds from now on, whatever the role. */
+  /** Updates the state in memory, even if the role has changed. */
   readonly record: () => void;
-  /** How its role goes on, if it is still the same. */
+  /** The continuation. Skipped if the role has changed. */
   readonly then: () => void;
 }
 
 export class DiskOps {
-  /** Last operation reported done, all before it included. */
+  /** All operations up to this one are complete. Never decreases. */
   durable: DiskOp = 0;
   #last: DiskOp = 0;
-  /** Counts the roles; what belongs to an earlier one is stale. */
+  /** Incremented at each role change, to recognize stale continuations. */
   #term = 0;
   readonly #pending = new Map<DiskOp, PendingOp>();
   readonly #whenLogged: (() => void)[] = [];
 
-  /** The next role: what the last one waits for does not come to it. */
+  /** Cancels the continuations of the previous role. */
   nextTerm(): void {
     this.#term++;
   }
 
-  /** Skipped when the role has ended meanwhile. */
+  /** Wraps a callback so that it does nothing once the current role has ended. */
   inThisTerm(then: () => void): () => void {
     const term = this.#term;
     return () => {
@@ -34,7 +34,7 @@ export class DiskOps {
     };
   }
 
-  /** A number for an operation that is awaited elsewhere. */
+  /** Allocates a number for a log append, which `LogBatches` tracks. */
   next(): DiskOp {
     return ++this.#last;
   }
@@ -49,8 +49,8 @@ export class DiskOps {
   }
 
   finished(op: DiskOp): void {
-    invariant(op > this.durable, 'a disk answers once, and in order', { op, durable: this.durable });
-    invariant(op <= this.#last, 'a disk has done what it was asked for, and no more', { op, asked: this.#last });
+    invariant(op > this.durable, 'disk operations complete once, in order', { op, durable: this.durable });
+    invariant(op <= this.#last, 'only requested disk operations complete', { op, asked: this.#last });
     this.durable = op;
     const pending = this.#pending.get(op);
     this.#pending.delete(op);
@@ -58,7 +58,7 @@ export class DiskOps {
     pending?.then();
   }
 
-  /** `then` is called when the log is said to be on disk the next time. */
+  /** Calls `then` the next time that all log appends are durable. */
   whenLogged(then: () => void): void {
     this.#whenLogged.push(this.inThisTerm(then));
   }

@@ -1,6 +1,5 @@
-// The end of the log as memory knows it: the latest transactions as bytes with a zxid, decided or not. Learners that are
-// a little behind are served from here, and a proposal waits here until it is decided. Transactions before `base` are only on
-// disk and in the tree.
+// The tail of the transaction log in memory, committed or not. It holds proposals until their commit, and serves DIFFs
+// to lagging learners. Transactions up to `base` are only on disk and in the tree.
 
 import { counterOf, epochOf, zxidOf, zxidZero } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
@@ -8,49 +7,49 @@ import type { Entry } from '../contract/effects.ts';
 import { invariant } from '../base/invariant.ts';
 
 export interface HistoryLimits {
-  /** Decided transactions that are kept at least. */
+  /** Entries to keep. Only committed ones are dropped. */
   readonly entries: number;
-  /** Decided transactions beyond this many bytes go even so. */
+  /** Size above which committed entries are dropped, even if fewer than `entries` remain. */
   readonly bytes: number;
 }
 
-/** Zxids are dense inside an epoch, and an epoch starts at 1. */
+/** Zxids are consecutive within an epoch, and each epoch's counter starts at 1. */
 export function follows(zxid: Zxid, last: Zxid): boolean {
   return epochOf(zxid) === epochOf(last) ? zxid === last + 1 : epochOf(zxid) > epochOf(last) && counterOf(zxid) === 1;
 }
 
-/** Whether this zxid is the place where an epoch begins, which no transaction has. */
+/** A zxid with counter 0 marks the start of an epoch. No transaction has it. */
 export const isEpochStart = (zxid: Zxid): boolean => counterOf(zxid) === 0;
 
 const compactAt = 1024;
-const restMsMin = 1000;
-const restMsMax = 30_000;
-/** A server that needed no replacement for so long waits the shortest time again. */
-const restForgottenMs = 10 * 60_000;
+const backoffMinMs = 1000;
+const backoffMaxMs = 30_000;
+/** The backoff resets after this time without a snapshot request. */
+const backoffResetMs = 10 * 60_000;
 
-/** Whether the next leader is asked for a snapshot. Any leader is: two may take turns at sending the same transaction. */
+/** A pending request for a SNAP. It outlives the leader, because the next one may send the same bad transaction. */
 export class Replacement {
   /** `stuck`: this history could not be continued. `wrong`: the state itself may be wrong, and is not served. */
   cause: 'stuck' | 'wrong' | undefined;
   /**
-   * A cut that cannot be made, and the epoch whose leader wanted it. The request holds for this epoch alone, which is
-   * promised already: in the next one the leader may need this server to count.
+   * A TRUNC that failed, and the epoch of its leader. A snapshot is requested only in that epoch, which is already
+   * accepted: the leader of the next one may need this server's ACKEPOCH for a quorum.
    */
   uncut: { readonly at: Zxid; readonly epoch: number } | undefined;
-  #restMs = 0;
+  #backoffMs = 0;
   #since = -Infinity;
 
-  /** This server serves again, so it has passed the transaction that it could not take. */
+  /** Clears `stuck`: a server that serves again is past the unreadable transaction. */
   established(): void {
     if (this.cause === 'stuck') this.cause = undefined;
   }
 
-  /** Asks for it; returns the milliseconds to wait before, so that this server neither spins nor floods its leader. */
+  /** Requests a snapshot. Returns the backoff in ms, which keeps this server from flooding the leader. */
   ask(now: number): number {
-    if (now - this.#since > restForgottenMs) this.#restMs = 0;
+    if (now - this.#since > backoffResetMs) this.#backoffMs = 0;
     this.#since = now;
     this.cause ??= 'stuck';
-    return (this.#restMs = Math.min(restMsMax, Math.max(restMsMin, this.#restMs * 2)));
+    return (this.#backoffMs = Math.min(backoffMaxMs, Math.max(backoffMinMs, this.#backoffMs * 2)));
   }
 }
 
@@ -59,9 +58,9 @@ export class History {
   #entries: Entry[] = [];
   #first = 0;
   #bytes = 0;
-  /** Zxid right before the first entry that is kept. */
+  /** The zxid before the oldest entry. Always `base <= last`. */
   base: Zxid;
-  /** Last transaction that was logged or is on its way to the log. */
+  /** Zxid of the newest entry, or `base` if there is none. It may not be durable yet. */
   last: Zxid;
   #committed: Zxid = zxidZero;
   #committedTxn: Zxid = zxidZero;
@@ -80,24 +79,24 @@ export class History {
     return index < 0 ? undefined : this.#entries[this.#first + index];
   }
 
-  /** Last transaction known to be decided; what is decided stays so, whatever is loaded instead. */
+  /** Highest zxid known to be committed. It survives a reload of the history. */
   get committed(): Zxid {
     return this.#committed;
   }
 
   /**
-   * No leader's history may end before this. It is `committed`, unless that is the start of an epoch: Apache's leaders give
-   * this name to a snapshot until they decide something, and other servers know the same state by its last transaction.
+   * No leader's history may end before this. It equals `committed`, unless that is the start of an epoch: an Apache
+   * leader labels snapshots so until its first commit, while others know the same state by its last transaction.
    */
   get committedTxn(): Zxid {
     return this.#committedTxn;
   }
 
-  /** Everything up to `zxid` is decided. */
+  /** Marks everything up to `zxid` as committed. */
   decide(zxid: Zxid): void {
     const { last } = this;
     const isKept = zxid >= this.#committed && zxid <= last;
-    invariant(isKept, 'what is decided stays so, and is in the history', { zxid, committed: this.#committed, last });
+    invariant(isKept, 'the commit point only advances, within the history', { zxid, committed: this.#committed, last });
     this.#committed = zxid;
     if (!isEpochStart(zxid)) this.#committedTxn = zxid;
   }
@@ -110,7 +109,7 @@ export class History {
     this.last = zxid;
   }
 
-  /** Index of the first entry behind `zxid`; `length` when there is none. */
+  /** Index of the first entry after `zxid`; `length` if there is none. */
   indexAfter(zxid: Zxid): number {
     let low = 0;
     let high = this.length;
@@ -122,23 +121,26 @@ export class History {
     return low;
   }
 
-  /** The last place of this history up to `zxid`, which may lie beyond its end or in the gap between two epochs. */
+  /** The highest zxid of this history that is at most `zxid`, which may be past its end or between two epochs. */
   floor(zxid: Zxid): Zxid {
     if (zxid >= this.last) return this.last;
     if (zxid <= this.base || (epochOf(zxid) === epochOf(this.last) && !isEpochStart(zxid))) return zxid;
     return this.at(this.indexAfter(zxid) - 1)?.zxid ?? this.base;
   }
 
-  /** Whether a history that ends at `zxid` is a beginning of this one and the rest of it is kept here. */
+  /** Whether a history that ends at `zxid` is a prefix of this one, with all later entries still in memory. */
   continues(zxid: Zxid): boolean {
     if (zxid === this.base) return true;
     const index = this.indexAfter(zxid) - 1;
     return this.at(index)?.zxid === zxid;
   }
 
-  /** Forgets everything behind `zxid`. */
+  /** Drops all entries after `zxid`. */
   cut(zxid: Zxid): void {
-    invariant(zxid >= this.#committed, 'what is decided is not cut off', { zxid, committed: this.#committed });
+    invariant(zxid >= this.#committed, 'committed transactions are never truncated', {
+      zxid,
+      committed: this.#committed,
+    });
     const kept = this.indexAfter(zxid);
     for (let i = kept; i < this.length; i++) this.#bytes -= this.at(i)!.payload.length;
     this.#entries.length = this.#first + kept;
@@ -146,7 +148,7 @@ export class History {
     invariant(this.length > 0 || this.#bytes === 0, 'an empty history has no bytes');
   }
 
-  /** Starts anew behind a snapshot. */
+  /** Empties the history after a snapshot at `base`. */
   reset(base: Zxid): void {
     this.#entries = [];
     this.#first = 0;
@@ -155,7 +157,7 @@ export class History {
     this.base = this.last = base;
   }
 
-  /** Forgets old decided entries beyond the limits, but nothing behind `needed`. */
+  /** Drops old committed entries over the limits, but none after `needed`. */
   trim(needed: Zxid): void {
     const { entries, bytes } = this.#limits;
     for (let oldest = this.at(0); oldest !== undefined; oldest = this.at(0)) {
@@ -172,5 +174,5 @@ export class History {
   }
 }
 
-/** The zxid that announces an epoch. */
+/** The zxid in LEADERINFO and NEWLEADER. */
 export const epochStart = (epoch: number): Zxid => zxidOf(epoch, 0);

@@ -1,65 +1,65 @@
-// How long a server rests that is refused by the leader it would follow, again and again. A leader that has its quorum does
-// not change its mind within milliseconds, and hundreds of tries a second would fill the logs of both. The first tries
-// come at once: right after an election, refusing is a matter of who was faster.
+// Backoff after a leader rejects this server, or a role ends before it serves. An established leader would reject an
+// immediate retry too, and the attempts would flood both logs. The first retry has no delay, because right after an
+// election a rejection may just be a race.
 
 const freeTries = 2;
-const restMinMs = 50;
-const restMaxMs = 10_000;
-/** As long at least, even if others look for a leader and could need this server. */
+const backoffMinMs = 50;
+const backoffMaxMs = 10_000;
+/** Remaining minimum of a backoff when other voters are LOOKING and may need this server. */
 const atLeastMs = 100;
 
-export class Refusals {
+export class JoinBackoff {
   readonly #random: () => number;
   readonly #maxMs: number;
   #count = 0;
   #since = -Infinity;
   #until = -Infinity;
-  /** Until it is started: its host ticks and listens before, and may have much to do in between. */
-  #awayUntil = Infinity;
+  /** No election is joined before this time. Infinity until `start`, because ticks and packets may arrive earlier. */
+  #suspendedUntil = Infinity;
 
-  /** `random`: from 0 up to, not including, 1. */
+  /** `random` is uniform in [0, 1). */
   constructor(random: () => number, initLimitMs: number) {
     this.#random = random;
-    this.#maxMs = Math.min(restMaxMs, initLimitMs);
+    this.#maxMs = Math.min(backoffMaxMs, initLimitMs);
   }
 
-  /** In a row. */
+  /** Consecutive failed attempts. */
   get count(): number {
     return this.#count;
   }
 
-  /** The server rests until then. */
+  /** End of the backoff. */
   get until(): number {
-    return Math.max(this.#until, this.#awayUntil);
+    return Math.max(this.#until, this.#suspendedUntil);
   }
 
-  /** The server has a leader. */
+  /** Resets the backoff once this server serves clients. */
   clear(): void {
     this.#count = 0;
     this.#until = -Infinity;
   }
 
-  /** A leader was found, and nothing came of it. */
+  /** Records a failed attempt, and backs off exponentially with jitter. */
   add(now: number): void {
     this.#since = now;
     const steps = ++this.#count - freeTries;
     if (steps < 0) return;
-    const restMs = Math.min(this.#maxMs, restMinMs * 2 ** Math.min(steps, 20));
-    this.#until = Math.max(this.#until, now + Math.ceil(restMs * (0.5 + this.#random() / 2)));
+    const backoffMs = Math.min(this.#maxMs, backoffMinMs * 2 ** Math.min(steps, 20));
+    this.#until = Math.max(this.#until, now + Math.ceil(backoffMs * (0.5 + this.#random() / 2)));
   }
 
-  /** Trying again costs the leader much, or leads to the same: this server rests for so long, unless it is needed. */
-  rest(now: number, restMs: number): void {
+  /** Backs off for a given time, when a retry would be expensive or futile. `cutShort` may end it early. */
+  backOff(now: number, backoffMs: number): void {
     this.#since = now;
-    this.#until = Math.max(this.#until, now + restMs);
+    this.#until = Math.max(this.#until, now + backoffMs);
   }
 
-  /** Somebody else is to lead: this server takes no part in elections for so long, whoever needs it. */
-  stayAway(now: number, restMs: number): void {
-    this.#awayUntil = now + restMs;
+  /** Stays out of elections, so that another server leads. `cutShort` does not affect this. */
+  suspend(now: number, backoffMs: number): void {
+    this.#suspendedUntil = now + backoffMs;
   }
 
-  /** Somebody else looks for a leader: this server may be needed. */
+  /** Shortens the backoff because another voter is LOOKING and may need this server. */
   cutShort(): void {
     this.#until = Math.min(this.#until, this.#since + atLeastMs);
   }

@@ -1,6 +1,5 @@
-// Accept: what is proposed becomes durable here. Records gather while the disk is busy and go to it together (group
-// commit), with one log operation in flight. In an ensemble of one, durable is decided. To this file a transaction is
-// bytes with a zxid.
+// Group commit. Records accumulate while the disk is busy and are written as one batch, with at most one append in
+// flight. Transactions are opaque bytes with a zxid here.
 
 import { JuteWriter, zxidZero } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
@@ -23,15 +22,15 @@ export class LogBatches {
   #batch = new JuteWriter(batchBytesMin);
   #batchFirst = zxidZero;
   #batchLast = zxidZero;
-  /** Records in the batch, and in the append under way. */
+  /** Number of records in the open batch, and in the append in flight. */
   #gathered = 0;
   #appending = 0;
-  /** Last zxid of the batch that the disk is busy with. */
+  /** Last zxid of the append in flight. */
   #appendingLast = zxidZero;
   #op: DiskOp = 0;
   #isAppending = false;
   #turnRequested = false;
-  /** Last append that is done. */
+  /** The last completed append. Never decreases. */
   durable: DiskOp = 0;
   /** Log bytes handed to the disk so far. */
   bytesAppended = 0;
@@ -43,7 +42,7 @@ export class LogBatches {
     this.#accepted = accepted;
   }
 
-  /** Takes the next transaction: the caller appends its record to what is returned, at once. Zxids must follow each other. */
+  /** Returns the open batch, to which the caller must append the record of `zxid` at once. Zxids must increase. */
   log(zxid: Zxid): JuteWriter {
     if (this.#gathered++ === 0) this.#batchFirst = zxid;
     else invariant(zxid > this.#batchLast, 'a batch is in order', { zxid, last: this.#batchLast });
@@ -58,21 +57,21 @@ export class LogBatches {
     this.#host.requestTurn();
   }
 
-  /** Everything that had arrived was handled: what has gathered goes to the disk. */
+  /** Submits the open batch at the end of an event loop turn, unless an append is in flight. */
   turn(): void {
     this.#turnRequested = false;
     if (!this.#isAppending && this.#gathered > 0) this.#append();
   }
 
-  /** The disk operation is done. Stale answers, of an operation that is not the current one, change nothing. */
+  /** Completes the append in flight. Ignores any other operation. */
   appended(op: DiskOp): void {
     if (!this.#isAppending || op !== this.#op) return;
     this.#isAppending = false;
     invariant(op > this.durable, 'appends complete in order');
     this.durable = op;
     const accepted = this.#appendingLast;
-    // Enough has gathered: the disk goes on at once. Otherwise the answers about to leave will bring more requests, and
-    // one larger append after them costs less than two.
+    // Submit the next batch at once if it is at least half as large. Otherwise wait: the replies about to be sent will
+    // bring more requests, and one larger append costs less than two.
     if (this.#gathered * 2 >= this.#appending && this.#gathered > 0) this.#append();
     this.#accepted(accepted);
     if (!this.#isAppending && this.#gathered > 0) this.#requestTurn();

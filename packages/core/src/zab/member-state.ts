@@ -1,5 +1,5 @@
-// The facts that a member knows: the time, its configuration, its history, its promises. Every phase of Zab reads them. The
-// history and the epochs change with what is on the disk (zab-disk.ts).
+// State that all Zab phases of a member share: time, configuration, history and epochs. zab-disk.ts keeps the history
+// and the epochs in step with the disk.
 
 import type { RosterRecord, Zxid } from '@corral/protocol';
 import type { EnsembleNote, Host } from '../contract/effects.ts';
@@ -14,7 +14,7 @@ import { RepeatedNotes } from './throttled-log.ts';
 import { ZabStats } from './zab-stats.ts';
 import type { EnsembleOptions, Epochs, RestoredHistory } from './zab.ts';
 
-/** How a member starts: what its disk holds. */
+/** The state recovered from disk at startup. */
 export interface ZabStart {
   readonly history: RestoredHistory;
   readonly epochs: Epochs;
@@ -29,23 +29,23 @@ export interface ZabStart {
 
 type Facts = EnsembleNote['facts'];
 
-export class Known {
+export class MemberState {
   readonly options: EnsembleOptions;
   readonly history: History;
   readonly epochs: Epochs;
   readonly #configuration: Configuration;
   readonly #host: Host;
-  /** Moment of the input that is being handled. */
+  /** Monotonic and wall-clock time of the current input. */
   now = 0;
   wall = 0;
-  /** This server cannot say what it has promised: it counts nowhere until it is synchronised. */
+  /** This server may have lost acknowledged state. It counts toward no quorum until a leader has synchronized it. */
   isUnknown: boolean;
-  /** Whether the whole state has to come from a leader. */
+  /** Whether the next synchronization must be a SNAP. */
   readonly replacement = new Replacement();
   readonly claims: EpochClaims;
   readonly trace: DecisionTrace;
   readonly stats: ZabStats;
-  /** Lines that strangers could cause in any number. */
+  /** Rate-limited log, for lines that untrusted peers can trigger. */
   readonly repeated = new RepeatedNotes((level, message, facts) => this.note(level, message, facts));
 
   constructor(options: EnsembleOptions, configuration: Configuration, start: ZabStart, host: Host) {
@@ -62,7 +62,7 @@ export class Known {
     this.restoreHistory(start.history);
   }
 
-  /** Nothing on disk is known to be decided: even a snapshot may come from a leader that was never established. */
+  /** Nothing on disk is known to be committed: even a snapshot may come from a leader that was never established. */
   restoreHistory({ base, entries }: RestoredHistory): void {
     this.history.reset(base);
     for (const entry of entries) this.history.append(entry);
@@ -81,7 +81,7 @@ export class Known {
     this.stats.established(state, this.now);
   }
 
-  /** Notes that transactions in (after, to] took a step. */
+  /** Records a step of the transactions in (after, to] in the trace. */
   traced(step: Step, sid: number, after: Zxid, to: Zxid): void {
     this.trace.add(step, sid, after, to, this.now, this.wall);
   }

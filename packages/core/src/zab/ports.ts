@@ -1,5 +1,5 @@
-// Which part of a member a connection belongs to: the election, the present role, or, while there is none, the callers that
-// wait for one.
+// Routes each peer connection to the election, to the current role, or to the learners that wait for this server to
+// lead.
 
 import type { EnsembleInput, PeerLink, PeerPort } from '../contract/effects.ts';
 import { EarlyLearners } from './leading/early-learners.ts';
@@ -13,7 +13,7 @@ export interface PortsOwner {
   readonly role: () => Role | undefined;
   /** Whether this server may lead soon, without knowing it yet. */
   readonly mayLead: () => boolean;
-  /** How long a caller waits for the role. */
+  /** Longest wait of an early learner for this server to lead. */
   readonly waitMs: number;
 }
 
@@ -56,12 +56,12 @@ export class Ports {
     if (port === 'election') return mesh.opened(connection, link, dial, now);
     if (dial !== undefined || role?.kind === 'leading')
       return role === undefined ? link.close() : role.opened(connection, link, dial);
-    // It may know before us that we lead; a follower has nothing to say to it.
+    // The peer may learn before this server that it leads. A settled learner accepts no connections.
     if (mayLead()) this.#callers.add(connection, link, now);
     else link.close();
   }
 
-  /** A role has begun: the leader hears those that have called. */
+  /** Passes the early learners to a new leader role, or closes them. */
   begun(role: Role): void {
     if (role.kind === 'leading') this.#callers.introduceTo(role);
     else this.#callers.dismissAll();

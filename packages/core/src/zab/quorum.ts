@@ -1,17 +1,15 @@
-// Quorums. A verifier answers for one configuration whether a set of servers is a quorum of it; while a
-// reconfiguration is on its way there are two, and a quorum is needed in both. Election, discovery, synchronisation,
-// broadcast and the leader's check of its own followers all ask here, some of them for every batch of
-// acknowledgements: asking allocates nothing.
+// Quorum checks for all phases of Zab. A verifier covers one configuration; during a reconfiguration, a quorum of both
+// is needed. The checks run for every batch of ACKs, so they allocate nothing.
 
 import { formatEnsembleConfig } from '@corral/protocol';
 import type { EnsembleConfig, Member, Zxid } from '@corral/protocol';
 
-/** The servers that agree, as a set or as a question. */
+/** A set of server ids, or a predicate for it. */
 export type Supporters = ReadonlySet<number> | ((sid: number) => boolean);
 
 interface Group {
   readonly sids: readonly number[];
-  /** Of the servers, in the order of `sids`. */
+  /** Parallel to `sids`. */
   readonly weights: readonly number[];
   readonly weight: number;
 }
@@ -23,7 +21,7 @@ export class QuorumVerifier {
   /** Ascending. */
   readonly observers: readonly number[];
   readonly #isVoter: ReadonlySet<number>;
-  /** Groups without weight decide nothing and are left out. Undefined: each voter has one vote. */
+  /** Hierarchical groups, without those of weight 0. Undefined for a simple majority. */
   readonly #groups: readonly Group[] | undefined;
   #text: string | undefined;
 
@@ -40,7 +38,7 @@ export class QuorumVerifier {
     return this.config.version;
   }
 
-  /** As it goes over the wire. */
+  /** The configuration in its wire format. */
   get text(): string {
     return (this.#text ??= formatEnsembleConfig(this.config));
   }
@@ -53,7 +51,7 @@ export class QuorumVerifier {
     return this.config.members.has(sid);
   }
 
-  /** A voter without weight can follow and never win; whoever is no voter has none. */
+  /** 0 for a non-voter. A voter with weight 0 can follow, but never wins an election. */
   weight(sid: number): number {
     if (!this.#isVoter.has(sid)) return 0;
     return this.#groups === undefined ? 1 : (this.config.weights?.get(sid) ?? 1);
@@ -94,15 +92,15 @@ function groupsOf(
   });
 }
 
-/** The committed configuration and the newer one that was proposed last, if any. A value: a change makes a new one. */
+/** The committed configuration and the proposed one, if any. Immutable. */
 export class Quorums {
   readonly committed: QuorumVerifier;
   /** Always newer than `committed`. */
   readonly lastSeen: QuorumVerifier | undefined;
-  /** Of both configurations, ascending. */
+  /** The voters of both configurations, ascending. */
   readonly voters: readonly number[];
 
-  /** A `lastSeen` that is not newer counts for nothing. */
+  /** `lastSeen` is ignored unless it is newer than `committed`. */
   constructor(committed: EnsembleConfig, lastSeen?: EnsembleConfig) {
     this.committed = new QuorumVerifier(committed);
     const isNewer = lastSeen !== undefined && lastSeen.version > committed.version;
@@ -126,7 +124,7 @@ export class Quorums {
     return this.committed.knows(sid) || this.lastSeen?.knows(sid) === true;
   }
 
-  /** As committed, or as proposed for a server that is not a member yet. */
+  /** A server's entry in the committed configuration, or else in the proposed one. */
   member(sid: number): Member | undefined {
     return this.committed.config.members.get(sid) ?? this.lastSeen?.config.members.get(sid);
   }

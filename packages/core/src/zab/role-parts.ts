@@ -1,25 +1,25 @@
 // The parts of a member that its roles share. Each part of a role gets only those that it uses.
 
-import type { Differences } from './divergence.ts';
+import type { Divergence } from './divergence.ts';
 import type { HistoryIdentity } from './history-identity.ts';
-import type { Known } from './member-state.ts';
+import type { MemberState } from './member-state.ts';
 import type { ZabDisk } from './zab-disk.ts';
 import type { Application, Role, Term } from './zab.ts';
 import type { Roster } from './roster.ts';
 
 export interface RoleParts {
-  readonly known: Known;
+  readonly known: MemberState;
   readonly disk: ZabDisk;
   readonly term: Term;
   readonly app: Application;
   /** Identity of this server's history. */
   readonly identity: HistoryIdentity;
   readonly roster: Roster;
-  /** Members whose trees differ. */
-  readonly differences: Differences;
+  /** Handles digest mismatches between leader and learners. */
+  readonly divergence: Divergence;
 }
 
-/** Makes the role that an election has given to a member: all that speaks on the quorum port. */
+/** Creates the leader and learner roles, which implement the protocol of the quorum port. */
 export interface Roles {
   leader(parts: RoleParts): Role;
   learner(parts: RoleParts, leader: number, kind: 'following' | 'observing'): Role;

@@ -8,18 +8,18 @@
 
 import { emptyRoster, formatRoster } from '@corral/protocol';
 import type { RosterRecord } from '@corral/protocol';
-import type { Known } from './member-state.ts';
+import type { MemberState } from './member-state.ts';
 import type { LearnerProgress } from './leading/learner-progress.ts';
 import type { ZabDisk } from './zab-disk.ts';
 
 export class Roster {
-  readonly #known: Known;
+  readonly #known: MemberState;
   readonly #disk: ZabDisk;
   readonly #newKey: string;
   #record: RosterRecord;
 
-  /** `newKey` becomes the ensemble's key if this server leads before it has heard of one. */
-  constructor(known: Known, disk: ZabDisk, record = emptyRoster, newKey = '') {
+  /** `newKey` becomes the ensemble's key if this server leads before it has received one. */
+  constructor(known: MemberState, disk: ZabDisk, record = emptyRoster, newKey = '') {
     this.#known = known;
     this.#disk = disk;
     this.#record = record;
@@ -41,7 +41,7 @@ export class Roster {
     return true;
   }
 
-  /** Leading: notes what the learners run that have promised the epoch. Returns whether the roster has changed. */
+  /** On a leader: updates the roster from the learners' ACKEPOCH packets. Returns whether it changed. */
   call(learners: readonly LearnerProgress[]): boolean {
     const { options, quorums } = this.#known;
     const corral = new Set([options.sid, ...this.#record.corral.filter((sid) => quorums.knows(sid))]);
@@ -55,7 +55,7 @@ export class Roster {
     return this.adopt({ key, corral: [...corral].sort((a, b) => a - b) });
   }
 
-  /** Learning from an Apache leader, which does not say what the others run. */
+  /** For following an Apache leader, which does not report what the other members run. */
   forgetMembers(): void {
     this.adopt({ key: this.key, corral: [] });
   }

@@ -1,28 +1,28 @@
-// Lines for the log that anybody on the network could cause, as often as they like: each is written once, and what is like
-// it is then only counted and told from time to time.
+// Rate-limits log lines that any host on the network can trigger. Repeats are suppressed, and their count is added to
+// the next line of the same kind.
 
 import type { EnsembleNote } from '../contract/effects.ts';
 
 type Facts = NonNullable<EnsembleNote['facts']>;
 
-/** Lines of one kind are counted for so long, in milliseconds. */
+/** Length of the rate limit window. */
 const pauseMs = 60_000;
-/** So many lines of one kind are news within that time, where each of them may be something an operator has to know. */
-export const newsMax = 5;
-/** Kinds that are remembered; whoever invents more within a pause is not told of. */
+/** Lines per kind and window, for events of which each may matter to an operator. */
+export const burstMax = 5;
+/** Limit on tracked kinds. Lines of further kinds are dropped until a window expires. */
 const kindsMax = 256;
 
 export class RepeatedNotes {
   readonly #note: (level: EnsembleNote['level'], message: string, facts: Facts) => void;
-  readonly #kinds = new Map<string, { since: number; told: number; untold: number }>();
+  readonly #kinds = new Map<string, { since: number; logged: number; suppressed: number }>();
 
   constructor(note: (level: EnsembleNote['level'], message: string, facts: Facts) => void) {
     this.#note = note;
   }
 
   /**
-   * Tells it, unless the same `kind` was told `often` times within the last minute. `kind` must not hold what changes every
-   * time, nor a name that anybody can invent.
+   * Logs a line, unless its `kind` was already logged `often` times in this minute. `kind` must not contain values that
+   * vary each time or that a peer can choose.
    */
   tell(
     now: number,
@@ -30,18 +30,18 @@ export class RepeatedNotes {
     level: EnsembleNote['level'],
     message: string,
     facts: Facts = {},
-    often: 1 | typeof newsMax = 1,
+    often: 1 | typeof burstMax = 1,
   ): void {
     const known = this.#kinds.get(kind);
     const isRecent = known !== undefined && now - known.since < pauseMs;
-    if (isRecent && known.told >= often) return void known.untold++;
-    if (isRecent) known.told++;
+    if (isRecent && known.logged >= often) return void known.suppressed++;
+    if (isRecent) known.logged++;
     else {
       if (known === undefined && !this.#hasRoom(now)) return;
-      this.#kinds.set(kind, { since: now, told: 1, untold: 0 });
+      this.#kinds.set(kind, { since: now, logged: 1, suppressed: 0 });
     }
-    const untold = isRecent ? 0 : (known?.untold ?? 0);
-    this.#note(level, message, untold > 0 ? { ...facts, alsoBefore: untold } : facts);
+    const suppressed = isRecent ? 0 : (known?.suppressed ?? 0);
+    this.#note(level, message, suppressed > 0 ? { ...facts, alsoBefore: suppressed } : facts);
   }
 
   #hasRoom(now: number): boolean {
@@ -50,13 +50,13 @@ export class RepeatedNotes {
     return this.#kinds.size < kindsMax;
   }
 
-  /** Something that is news the first time, and after that, as one of many `tries`, only from time to time. */
+  /** Logs the first attempts directly, and rate-limits the line once `tries` is above 1. */
   try(now: number, level: EnsembleNote['level'], message: string, tries: number, facts: Facts = {}): void {
     if (tries <= 1) this.#note(level, message, facts);
     else this.tell(now, message.replace(/\d+/g, ''), level, message, { ...facts, tries });
   }
 
-  /** The next one of this kind is news again. */
+  /** Resets the rate limit of a kind. */
   forget(kind: string): void {
     this.#kinds.delete(kind);
   }

@@ -6,7 +6,7 @@ import { expect, test, vi } from 'vitest';
 import { ConfigFiles } from '../hosting/config-files.ts';
 import { MemoryCluster } from '../testing/memory-cluster.ts';
 import type { ClusterNode } from '../testing/memory-cluster.ts';
-import { keepDecided } from './learning/learner-safety.ts';
+import { checkKeepsCommitted } from './learning/learner-safety.ts';
 
 function restartAll(cluster: MemoryCluster): ClusterNode {
   for (const node of cluster.nodes.values()) node.stop();
@@ -60,7 +60,7 @@ test('a leader that names a negative history is left', () => {
     [packetTypes.newLeader, zxidOf(2, 0)],
   ]);
   expect(follower.halts).toEqual([]);
-  expect(follower.notes.map(({ message }) => message).join()).toContain('history is negative');
+  expect(follower.notes.map(({ message }) => message).join()).toContain('history id is negative');
 });
 
 test('a learner cannot open session 0, which would own every persistent node', () => {
@@ -77,8 +77,8 @@ test('a state that is named after an epoch is not given up for one without its l
   const parts = { known: follower.zab.known, app: follower.member };
   parts.known.history.reset(zxidOf(2, 0));
   parts.known.history.decide(zxidOf(2, 0));
-  keepDecided(parts, 3, zxidOf(1, 2));
-  expect(() => keepDecided(parts, 3, zxidOf(1, 1))).toThrow(/decided/);
+  checkKeepsCommitted(parts, 3, zxidOf(1, 2));
+  expect(() => checkKeepsCommitted(parts, 3, zxidOf(1, 1))).toThrow(/would discard committed/);
 });
 
 // Otherwise a split vote gives it another try, and two healthy servers can take turns at following it for ever.

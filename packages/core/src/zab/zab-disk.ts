@@ -1,13 +1,13 @@
-// The disk as Zab uses it: transactions go to the log in batches, and everything else is an operation of its own. The
-// state in memory changes once the disk is done, whatever role this server has by then.
+// Zab's disk operations: batched log appends, epoch files, truncation and snapshot installation. The state in memory is
+// updated when an operation completes, even if the role has changed.
 
 import { zxidHex } from '@corral/protocol';
 import type { EnsembleConfig, Epoch, JuteWriter, Zxid } from '@corral/protocol';
 import type { DiskOp, EnsembleHost, Entry, EpochFile } from '../contract/effects.ts';
 import { invariant } from '../base/invariant.ts';
-import type { Differences } from './divergence.ts';
+import type { Divergence } from './divergence.ts';
 import { DiskOps } from './disk-ops.ts';
-import type { Known } from './member-state.ts';
+import type { MemberState } from './member-state.ts';
 import { LogBatches } from './log-batches.ts';
 import type { Application, IncomingSnapshot } from './zab.ts';
 
@@ -15,23 +15,23 @@ const keys = { acceptedEpoch: 'accepted', currentEpoch: 'current', historyId: 'h
 
 export interface ZabDiskParts {
   readonly host: EnsembleHost;
-  readonly known: Known;
+  readonly known: MemberState;
   readonly app: Application;
-  readonly differences: Differences;
+  readonly divergence: Divergence;
   /** Nothing is on disk: a snapshot has to come before the first log record. */
   readonly isEmpty: boolean;
-  /** Frames a payload as a log record; returns where the payload lies. */
+  /** Frames a payload as a log record, and returns the offset of the payload. */
   readonly frame: (out: JuteWriter, payload: Uint8Array) => number;
   readonly requestTurn: () => void;
   /** Everything that was logged up to zxid is durable. */
   readonly accepted: (zxid: Zxid) => void;
-  /** The history was cut or replaced, on disk and in memory. */
+  /** Called after a TRUNC or SNAP has taken effect on disk and in memory. */
   readonly replaced: () => void;
 }
 
 export class ZabDisk {
   readonly #parts: ZabDiskParts;
-  readonly #known: Known;
+  readonly #known: MemberState;
   readonly #ops = new DiskOps();
   readonly batches: LogBatches;
   #needsBase: boolean;
@@ -54,7 +54,7 @@ export class ZabDisk {
     );
   }
 
-  /** Last operation reported done, all before it included. */
+  /** All disk operations up to this one are complete. */
   get durable(): DiskOp {
     return this.#ops.durable;
   }
@@ -63,7 +63,7 @@ export class ZabDisk {
     return this.batches.idle && this.#ops.areDone;
   }
 
-  /** Another role begins: the `then` of what the last one asked for is skipped. */
+  /** Cancels the continuations of the previous role. */
   nextTerm(): void {
     this.#ops.nextTerm();
   }
@@ -94,8 +94,8 @@ export class ZabDisk {
   }
 
   /**
-   * A learner has the history of this epoch's leader. Its vote returns with the write, even if the role has ended by then:
-   * a restart would give it back too, and the others may need it for a quorum.
+   * Writes a synchronized learner's currentEpoch. That restores its vote even if the role has ended meanwhile: a
+   * restart would restore it too, and the others may need it for a quorum.
    */
   enterEpoch(epoch: Epoch, then: () => void): void {
     this.writeEpoch('currentEpoch', epoch, then, () => (this.#known.isUnknown = false));
@@ -104,9 +104,9 @@ export class ZabDisk {
   /** `record` runs once the file is durable, in any role; `then` only in the role that asked. */
   writeEpoch(file: EpochFile, value: number, then: () => void, record: () => void = nothing): void {
     const { accepted, current } = this.#known.epochs;
-    if (file === 'acceptedEpoch') invariant(value > accepted, 'a promise is not taken back', { value, accepted });
+    if (file === 'acceptedEpoch') invariant(value > accepted, 'acceptedEpoch only increases', { value, accepted });
     if (file === 'currentEpoch')
-      invariant(value >= current && value <= accepted, 'an epoch is promised before it is entered', {
+      invariant(value >= current && value <= accepted, 'currentEpoch only grows, up to acceptedEpoch', {
         value,
         accepted,
       });
@@ -125,9 +125,9 @@ export class ZabDisk {
     this.#parts.host.writeConfig(this.#ops.start(nothing), which, config);
   }
 
-  /** Cuts the history behind `zxid`, as far as that is possible: `history` says where it ends then. */
+  /** Truncates the history after `zxid`, if possible. The caller must check `history.last` in `then`. */
   truncate(zxid: Zxid, then: () => void): void {
-    invariant(this.batches.idle, 'a log is not cut while it is written', { zxid });
+    invariant(this.batches.idle, 'a log is not truncated while it is written', { zxid });
     const { history } = this.#known;
     const isInMemory = zxid >= history.base;
     const mustReload = !isInMemory || zxid < this.#parts.app.applied;
@@ -145,7 +145,7 @@ export class ZabDisk {
     this.#parts.host.truncate(op, zxid);
   }
 
-  /** Memory has what was cut: it is dropped and restored from the disk. */
+  /** Reloads the state from disk, because the tree contains truncated transactions. */
   #reload(then: () => void): void {
     const reload = this.#parts.app.reload();
     const op = this.#ops.start(() => {
@@ -155,25 +155,25 @@ export class ZabDisk {
     this.#parts.host.reload(op, () => reload.makeTarget());
   }
 
-  /** Puts a leader's state in the place of the one here. */
+  /** Replaces the local state with a leader's snapshot. */
   install(snapshot: IncomingSnapshot, zxid: Zxid, then: () => void): void {
     invariant(this.batches.idle, 'a history is not replaced while it is written', { zxid });
-    const { host, differences } = this.#parts;
+    const { host, divergence } = this.#parts;
     const { history, replacement } = this.#known;
     const adopt = (): void => {
       snapshot.adopt();
       history.reset(zxid);
       this.#needsBase = false;
       replacement.cause = replacement.uncut = undefined;
-      differences.replaced();
+      divergence.replaced();
       this.#parts.replaced();
     };
     const op = this.#ops.start(adopt, then);
-    const aside = differences.mustKeep ? `differing-${zxidHex(history.last)}` : undefined;
+    const aside = divergence.mustKeep ? `differing-${zxidHex(history.last)}` : undefined;
     host.installSnapshot(op, snapshot.source(zxid), aside);
   }
 
-  /** A leader of a new ensemble begins with a snapshot of nothing: a log alone would not be trusted. */
+  /** Writes an empty snapshot if there is none, because recovery refuses a log without a snapshot. */
   secureBase(then: () => void): void {
     if (!this.#needsBase) return then();
     const op = this.#ops.start(() => (this.#needsBase = false), then);

@@ -1,25 +1,25 @@
-// A member of the ensemble through its roles: looking for a leader, leading, following, observing. It owns what outlives a
-// role: the history, the epochs, the configuration, the election. A role that ends leaves nothing running: its connections
-// are closed, and the next one begins only when the disk has finished what the last one asked for.
+// The state machine of a member, like ZooKeeper's QuorumPeer: looking, leading, following or observing. It owns what
+// outlives a role: history, epochs, configuration and election. A role closes its connections when it ends, and the
+// next one starts only after its disk operations have completed.
 
 import { formatZxid } from '@corral/protocol';
 import type { EnsembleConfig, Epoch, JuteWriter, Notification } from '@corral/protocol';
 import type { DiskOp, EnsembleHost, EnsembleInput, PeerAddress } from '../contract/effects.ts';
 import { invariant } from '../base/invariant.ts';
 import { Configuration, newestConfigIn } from './configuration.ts';
-import { Differences } from './divergence.ts';
+import { Divergence } from './divergence.ts';
 import type { Election } from './election/election.ts';
 import { Elector } from './election/elector.ts';
 import type { Guards, Progress } from './election/guards.ts';
 import type { Vote } from './election/vote.ts';
 import { HistoryIdentity } from './history-identity.ts';
-import { Known } from './member-state.ts';
+import { MemberState } from './member-state.ts';
 import type { ZabStart } from './member-state.ts';
 import type { HandOver } from './leading/handover.ts';
 import { Leader, uncountedBy } from './leading/leader.ts';
 import { Learner } from './learning/learner.ts';
 import { Ports } from './ports.ts';
-import { Refusals } from './join-backoff.ts';
+import { JoinBackoff } from './join-backoff.ts';
 import type { RoleParts, Roles } from './role-parts.ts';
 import { ZabDisk } from './zab-disk.ts';
 import type { Application, EnsembleOptions, Role, Term } from './zab.ts';
@@ -32,7 +32,7 @@ export interface ZabParts {
   readonly start: ZabStart;
   readonly roles: Roles;
   readonly random: () => number;
-  /** Frames a payload as a log record; returns where the payload lies. */
+  /** Frames a payload as a log record, and returns the offset of the payload. */
   readonly frame: (out: JuteWriter, payload: Uint8Array) => number;
 }
 
@@ -44,7 +44,7 @@ export const ownRoles: Roles = {
 export type ZabState = 'looking' | Role['kind'] | 'leaving';
 
 export class ZabNode implements Term {
-  readonly known: Known;
+  readonly known: MemberState;
   readonly disk: ZabDisk;
   readonly election: Election;
   readonly guards: Guards;
@@ -55,7 +55,7 @@ export class ZabNode implements Term {
   readonly #parts: RoleParts;
   readonly #elector: Elector;
   readonly #ports: Ports;
-  readonly #refusals: Refusals;
+  readonly #backoff: JoinBackoff;
   readonly #roles: Roles;
   #role: Role | undefined;
   #state: ZabState = 'leaving';
@@ -75,14 +75,14 @@ export class ZabNode implements Term {
       this.disk.writeConfig(which, config);
       this.#elector.mesh.configured(this.known.now);
     });
-    const known = (this.known = new Known(options, this.configuration, start, host));
-    const differences = new Differences(known, this);
-    if (start.isSuspect === true) differences.giveUp();
+    const known = (this.known = new MemberState(options, this.configuration, start, host));
+    const divergence = new Divergence(known, this);
+    if (start.isSuspect === true) divergence.giveUp();
     this.disk = new ZabDisk({
       host,
       known,
       app,
-      differences,
+      divergence,
       frame,
       isEmpty: start.isEmpty,
       requestTurn: () => this.requestTurn(),
@@ -91,18 +91,18 @@ export class ZabNode implements Term {
     });
     const identity = new HistoryIdentity(known, this.disk, this, start.epochs.historyId ?? 0, random);
     this.roster = new Roster(known, this.disk, start.roster, start.newKey);
-    this.#parts = { known, disk: this.disk, term: this, app, identity, roster: this.roster, differences };
-    this.#refusals = new Refusals(random, options.initLimitMs);
+    this.#parts = { known, disk: this.disk, term: this, app, identity, roster: this.roster, divergence };
+    this.#backoff = new JoinBackoff(random, options.initLimitMs);
     this.#elector = new Elector({
       known,
       host,
       random,
       nextDial: () => ++this.#dials,
       durable: () => this.disk.durable,
-      heard: (from, notification) => this.#heard(from, notification),
+      received: (from, notification) => this.#receiveNotification(from, notification),
       decided: (vote) => this.#elected(vote),
       progress: () => progressOf(this.#role),
-      newerConfig: (config) => this.#heardOf(config),
+      newerConfig: (config) => this.#adoptNewerConfig(config),
     });
     ({ election: this.election, guards: this.guards } = this.#elector);
     this.#ports = new Ports({
@@ -130,16 +130,16 @@ export class ZabNode implements Term {
     return this.#isReadOnly;
   }
 
-  /** True when the disk has nothing to do and everything that was proposed is decided. */
+  /** True when the disk is idle and every proposal is committed. */
   get isSettled(): boolean {
     return this.disk.isIdle && (!this.isServing || this.known.history.committed === this.known.history.last);
   }
 
-  // Life.
+  // Role changes.
 
   start(): void {
     this.#matchHistory();
-    this.#refusals.stayAway(this.known.now, 0);
+    this.#backoff.suspend(this.known.now, 0);
     this.#look();
   }
 
@@ -149,7 +149,7 @@ export class ZabNode implements Term {
     this.leaderSid = undefined;
     this.#lookingSince = this.known.now;
     this.known.stats.elections++;
-    this.known.repeated.try(this.known.now, 'info', 'looking for a leader', this.#refusals.count);
+    this.known.repeated.try(this.known.now, 'info', 'looking for a leader', this.#backoff.count);
     this.#elector.look();
   }
 
@@ -166,12 +166,12 @@ export class ZabNode implements Term {
     }
     this.disk.nextTerm();
     this.leaderSid = leader;
-    // A voter of the present or the proposed configuration acknowledges, because decisions need majorities of both.
+    // A voter of the committed or the proposed configuration follows, because commits need quorums of both.
     const isObserver = !this.known.quorums.isVoter(sid) && (this.known.quorums.knows(sid) || peerType === 'observer');
     const kind = isObserver ? 'observing' : 'following';
     const role = leader === sid ? this.#roles.leader(this.#parts) : this.#roles.learner(this.#parts, leader, kind);
     this.#enter(role.kind, role);
-    // A leader is ready before it hears those that have called early; a learner sends them away before it dials.
+    // A leader must start before it gets the early learners. A learner closes them before it dials.
     if (leader === sid) role.start();
     this.#ports.begun(role);
     if (leader !== sid) role.start();
@@ -185,14 +185,14 @@ export class ZabNode implements Term {
     const { known } = this;
     const took = Math.round(known.now - this.#lookingSince);
     const facts = { leader: this.leaderSid ?? -1, zxid: formatZxid(known.history.last), epoch: known.epochs.current };
-    known.repeated.try(known.now, 'info', `${state}: elected in ${took} ms`, this.#refusals.count, facts);
+    known.repeated.try(known.now, 'info', `${state}: elected in ${took} ms`, this.#backoff.count, facts);
   }
 
   established(state: Role['kind'], epoch: Epoch): void {
     invariant(this.#role?.kind === state && !this.#isReadOnly, 'only the current role is established');
     this.known.established(state, epoch);
     this.election.established(epoch);
-    this.#refusals.clear();
+    this.#backoff.clear();
     this.known.note('info', `${state}: established, clients are served`, { epoch, leader: this.leaderSid ?? -1 });
   }
 
@@ -204,55 +204,55 @@ export class ZabNode implements Term {
       this.known.stats.servedUntil = this.known.now;
       this.known.note(level, message);
     } else {
-      this.#refusals.add(this.known.now);
-      this.known.repeated.try(this.known.now, level, message, this.#refusals.count);
+      this.#backoff.add(this.known.now);
+      this.known.repeated.try(this.known.now, level, message, this.#backoff.count);
     }
     this.#role = undefined;
     this.#state = 'leaving';
-    // Never twice without service or an election between: a leader that never leads would keep this server from all others.
+    // Skip the election only once in a row, or a designated leader that never leads would trap this server.
     this.#designated = role.isServing || this.#designated === undefined ? designated : undefined;
     this.disk.nextTerm();
     this.election.left();
     role.end();
     this.#app.stop();
     this.disk.batches.turn();
-    this.#goOnWhenIdle();
+    this.#continueWhenIdle();
   }
 
-  /** Ends the role; takes no part in elections for a while, so that another server leads, or follows the successor. */
-  resign(reason: string, restMs: number, successor?: number): void {
-    this.#refusals.stayAway(this.known.now, successor === undefined || restMs === Infinity ? restMs : 0);
+  /** Ends the role as planned. Follows the successor if there is one, or else stays out of elections for `backoffMs`. */
+  resign(reason: string, backoffMs: number, successor?: number): void {
+    this.#backoff.suspend(this.known.now, successor === undefined || backoffMs === Infinity ? backoffMs : 0);
     this.leave(reason, successor, 'info');
   }
 
-  leaveFor(restMs: number, reason: string): void {
-    this.#refusals.rest(this.known.now, restMs);
+  leaveFor(backoffMs: number, reason: string): void {
+    this.#backoff.backOff(this.known.now, backoffMs);
     this.leave(reason);
   }
 
-  /** Begins to hand over when this server leads. */
+  /** Starts a handover if this server leads. */
   handOver(): HandOver | undefined {
     return this.#role instanceof Leader ? this.#role.handOver() : undefined;
   }
 
-  /** The next role begins when everything the last one logged is on disk. */
-  #goOnWhenIdle(): void {
-    if (this.#state !== 'leaving' || !this.disk.isIdle || this.known.now < this.#refusals.until) return;
+  /** Starts the next election or role, once the disk is idle and the backoff has passed. */
+  #continueWhenIdle(): void {
+    if (this.#state !== 'leaving' || !this.disk.isIdle || this.known.now < this.#backoff.until) return;
     this.#lookingSince = this.known.now;
     if (!this.known.quorums.isVoter(this.#designated ?? -1)) this.#designated = undefined;
     if (this.#designated === undefined) this.#look();
     else this.#begin(this.#designated);
   }
 
-  #heard(from: number, notification: Notification): void {
+  #receiveNotification(from: number, notification: Notification): void {
     // A candidate in a later round does not count this server's vote, and may have no quorum without it.
     const hasMovedOn = from === this.#designated || notification.round > this.election.round;
     if (hasMovedOn && notification.state === 'looking' && awaitsEpoch(this.#role, from))
       this.leave(`server ${from} looks for a leader instead of leading`);
     const isLooking = this.#state === 'looking';
     if (isLooking && notification.leader === this.known.options.sid && this.#parts.identity.wasRefused(from)) return;
-    if (notification.state === 'looking' && this.known.quorums.isVoter(from)) this.#refusals.cutShort();
-    if (isLooking && this.#parts.differences.heard(from, notification)) this.election.look(this.known.now);
+    if (notification.state === 'looking' && this.known.quorums.isVoter(from)) this.#backoff.cutShort();
+    if (isLooking && this.#parts.divergence.received(from, notification)) this.election.look(this.known.now);
     this.election.receive(from, notification, this.known.now);
   }
 
@@ -273,10 +273,10 @@ export class ZabNode implements Term {
     this.#app.configured();
   }
 
-  /** A newer configuration was heard of: a looking server looks for the leader by it. Returns whether it does. */
-  #heardOf(config: EnsembleConfig): boolean {
+  /** Adopts a newer configuration from a notification, but only while LOOKING. Returns whether it did. */
+  #adoptNewerConfig(config: EnsembleConfig): boolean {
     if (!this.known.options.reconfigEnabled || this.#state !== 'looking') return false;
-    this.configuration.believe(config);
+    this.configuration.adoptUnconfirmed(config);
     this.#elector.mesh.configured(this.known.now);
     return true;
   }
@@ -290,13 +290,13 @@ export class ZabNode implements Term {
       this.#role?.dialFailed(input.dial, input.reason);
     } else if (input.kind === 'diskDone') {
       this.disk.finished(input.op);
-      this.#goOnWhenIdle();
+      this.#continueWhenIdle();
     } else this.#ports.step(input);
   }
 
   appended(op: DiskOp): void {
     this.disk.appended(op);
-    this.#goOnWhenIdle();
+    this.#continueWhenIdle();
   }
 
   turn(): void {
@@ -312,7 +312,7 @@ export class ZabNode implements Term {
   }
 
   tick(): void {
-    this.#goOnWhenIdle();
+    this.#continueWhenIdle();
     this.#elector.tick();
     this.#role?.tick();
     this.#ports.tick(this.known.now);
@@ -332,10 +332,10 @@ export class ZabNode implements Term {
     this.#role?.flush();
   }
 
-  /** When the next tick is wanted. */
+  /** Time of the next required tick. */
   get deadline(): number {
-    const rest = this.#state === 'leaving' && this.#refusals.until > this.known.now ? this.#refusals.until : Infinity;
-    return Math.min(this.#elector.deadline, this.#role?.deadline ?? Infinity, this.#readOnlyAt, rest);
+    const backOff = this.#state === 'leaving' && this.#backoff.until > this.known.now ? this.#backoff.until : Infinity;
+    return Math.min(this.#elector.deadline, this.#role?.deadline ?? Infinity, this.#readOnlyAt, backOff);
   }
 
   dial(addresses: readonly PeerAddress[]): number {
@@ -344,7 +344,7 @@ export class ZabNode implements Term {
   }
 }
 
-/** How long this server looks for a leader before clients may read without one. */
+/** Time without a leader before read-only mode begins. */
 const readOnlyAfterMs = (tickMs: number): number => Math.max(2000, tickMs);
 
 const awaitsEpoch = (role: Role | undefined, leader: number): boolean =>

@@ -1,12 +1,11 @@
-// Figures that a member keeps about its part in the ensemble: plain fields, read by whoever reports them. Names are those of
-// ZooKeeper's metrics.
+// Zab counters of a member, for the metrics.
 
 import type { Probe } from '../contract/probe.ts';
 
 type SyncKind = 'DIFF' | 'TRUNC' | 'SNAP';
 
 export class ZabStats {
-  /** Since when this server serves in its present role, and until when it did in the last one. */
+  /** The times at which the current role began to serve, and the previous one stopped. */
   servingSince = 0;
   servedUntil = 0;
   /** Elections entered. */
@@ -14,13 +13,13 @@ export class ZabStats {
   /** Proposals made as leader; received as learner. */
   proposals = 0;
   proposalsReceived = 0;
-  /** Decisions received as learner. */
+  /** Commits received as a learner. */
   commitsReceived = 0;
-  /** Learners that this leader brought up to date, by the kind of synchronisation. */
+  /** Synchronizations started as the leader, by kind. */
   readonly syncs = { DIFF: 0, TRUNC: 0, SNAP: 0 };
-  /** Sessions that learners asked this leader about. */
+  /** REVALIDATE requests handled as the leader. */
   revalidations = 0;
-  /** Leaderships given up because a voter had promised a later epoch to somebody else. */
+  /** Times that this leader stepped down because a voter had accepted a higher epoch. */
   disloyalVoters = 0;
   lastProposalBytes = -1;
   minProposalBytes = -1;
@@ -36,8 +35,8 @@ export class ZabStats {
     this.probe.measured?.(state === 'leading' ? 'leader_unavailable_time' : 'unavailable_time', now - this.servedUntil);
   }
 
-  /** A leader begins to bring a learner up to date; `learners` are all it has, this one not yet among those under way. */
-  synchronising(
+  /** Counts a new synchronization. Call before its learner enters the state `sending`. */
+  synchronizing(
     kind: SyncKind,
     learners: Iterable<{ readonly state: string; readonly sync: 'none' | SyncKind }>,
   ): void {
@@ -48,7 +47,7 @@ export class ZabStats {
     this.probe.measured?.(kind === 'SNAP' ? 'inflight_snap_count' : 'inflight_diff_count', underWay);
   }
 
-  synchronised(kind: 'following' | 'observing', ms: number): void {
+  synchronized(kind: 'following' | 'observing', ms: number): void {
     this.probe.measured?.(kind === 'following' ? 'follower_sync_time' : 'observer_sync_time', ms);
   }
 

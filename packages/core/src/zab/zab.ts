@@ -1,5 +1,5 @@
-// The vocabulary of Zab: its settings, what it asks of the state machine above, which sees what it orders, and what a role is.
-// To Zab a transaction is bytes with a zxid.
+// Zab's interfaces: its settings, the state machine that it replicates, and its roles. To Zab, a transaction is opaque
+// bytes with a zxid.
 
 import type { EnsembleConfig, Epoch, ForwardedRequest, HandOver, JuteWriter, SessionId, Zxid } from '@corral/protocol';
 import type { Entry, PeerAddress, PeerLink, RecoveryTarget, SnapshotSource } from '../contract/effects.ts';
@@ -9,11 +9,11 @@ import type { ReconfigRequest } from './leading/reconfiguration.ts';
 /** Settings of a member. Times in milliseconds. */
 export interface EnsembleOptions {
   readonly sid: number;
-  /** In force when the server starts. */
+  /** The active configuration at startup. */
   readonly config: EnsembleConfig;
   /** Proposed before the server stopped, newer than `config`. */
   readonly nextConfig?: EnsembleConfig;
-  /** Of a configuration in the data that must not come back, as in a backup of another ensemble. */
+  /** Version of a configuration in the data that must never become active, as in a backup of another ensemble. */
   readonly overruledVersion?: Zxid | undefined;
   readonly peerType: 'participant' | 'observer';
   readonly tickMs: number;
@@ -22,11 +22,11 @@ export interface EnsembleOptions {
   readonly electionMinMs: number;
   readonly electionMaxMs: number;
   readonly electionFinalizeMs: number;
-  /** Decided transactions kept in memory for learners that are a little behind. */
+  /** Committed transactions kept in memory for DIFFs. */
   readonly commitLogCount: number;
   readonly commitLogBytes: number;
   readonly forceSnapshotSync: boolean;
-  /** A leader whose counter has come this far makes room for a new epoch. */
+  /** The zxid counter at which the leader starts a new epoch, before it overflows. */
   readonly counterMax: number;
   readonly leaderServes: boolean;
   readonly readOnlyEnabled: boolean;
@@ -34,75 +34,77 @@ export interface EnsembleOptions {
   readonly standaloneEnabled: boolean;
 }
 
-/** The two values a member promises by: each is durable before anything is said that rests on it. */
+/** A member's epochs. Each is durable before any packet that depends on it is sent. */
 export interface Epochs {
-  /** Highest epoch this server has agreed to take part in. */
+  /** Highest epoch accepted in discovery. Never decreases. */
   accepted: number;
-  /** Epoch of the leader whose history this server has. */
+  /** Epoch of the last leader whose history this server adopted. Always `current <= accepted`. */
   current: number;
-  /** Number of the history (history-identity.ts), as its file has it. */
+  /** The history id as stored (history-identity.ts). */
   historyId?: number;
 }
 
 /** A snapshot that is arriving as a stream. */
 export interface IncomingSnapshot {
-  /** Takes bytes[start, end); returns where the stream ended, or `end` while it goes on. Throws ProtocolError. */
+  /**
+   * Consumes bytes[start, end). Returns the offset after the snapshot, or `end` if incomplete. Throws ProtocolError.
+   */
   push(bytes: Uint8Array, start: number, end: number): number;
   readonly isComplete: boolean;
   /** The configuration in the complete state, if it holds one. */
   readonly config: EnsembleConfig | undefined;
   /** The received state as a snapshot file, named `zxid`. */
   source(zxid: Zxid): SnapshotSource;
-  /** From now on this is the state. */
+  /** Makes the received snapshot the server's state. */
   adopt(): void;
 }
 
-/** Transactions on the disk behind its newest snapshot. */
+/** The logged transactions after the newest snapshot. */
 export interface RestoredHistory {
   /** Zxid before the first of `entries`. */
   readonly base: Zxid;
   readonly entries: readonly Entry[];
 }
 
-/** How the state machine reaches the leader from a learner. */
+/** Requests from a learner's state machine to the leader. */
 export interface LeaderAccess {
   forward(request: ForwardedRequest, identities: Identities): void;
   revalidate(session: SessionId, timeoutMs: number): void;
 }
 
-/** Identities of a connection in the form of the wire; null for the server's own requests. */
+/** A connection's identities in wire format; null for the server's own requests. */
 export type Identities = readonly { readonly scheme: string | null; readonly id: string | null }[] | null;
 
-/** How the state machine has its transactions ordered as the leader. */
+/** The interface through which the leader's state machine proposes transactions. */
 export interface Ordering {
   /** Zxid before the first proposal of the epoch. */
   readonly epochStart: Zxid;
-  /** Takes the next proposal: the caller appends its record to what is returned, then says which part is the payload. */
+  /** Starts the next proposal. The caller appends its log record to the result, then passes the payload to `end`. */
   begin(zxid: Zxid): JuteWriter;
   /** Returns the length of the payload. */
   end(zxid: Zxid, payload: Uint8Array): number;
-  /** The configuration that is asked for with the version `zxid`, or the error code that refuses it. */
+  /** Validates a reconfig request. Returns the new configuration with version `zxid`, or an error code. */
   plan(request: ReconfigRequest, expectedVersion: bigint, zxid: Zxid): EnsembleConfig | number;
-  /** The proposal `zxid` was the transaction of a configuration. */
+  /** Marks the proposal `zxid` as a reconfiguration to `config`. */
   reconfigure(zxid: Zxid, config: EnsembleConfig): void;
-  /** Calls back when a majority has confirmed this leader and all proposed so far is decided. */
+  /** Calls back once a quorum has confirmed this leader and all earlier proposals are committed. */
   confirm(done: () => void): void;
-  /** Tells the learner `from` that the session has moved away. */
+  /** Notifies the learner `from` that the session has moved away. */
   moved(session: SessionId, from: number): void;
 }
 
-/** Clients as they are served in the present role, for what leader and learners tell each other about them. */
+/** The part of the pipeline that handles session traffic between leader and learners. */
 export interface Clients {
-  /** Undefined where writes are not ordered. */
+  /** Undefined unless this server leads. */
   readonly proposals:
     | {
-        /** The client of a session has moved to a learner. Returns whether the session is alive. */
+        /** Moves a session to a learner. False if the session has expired. */
         revalidateFor(learner: number, session: SessionId, timeoutMs: number): boolean;
         syncFor(learner: number, session: SessionId): void;
       }
     | undefined;
   readonly sessions: {
-    /** A learner has heard from the client of a session. */
+    /** Renews the timeout of a session that a learner has reported as active. */
     touched(session: SessionId): void;
   };
   readonly learner: {
@@ -114,32 +116,32 @@ export interface Clients {
   };
 }
 
-/** The state machine that the broadcast keeps in step on all servers. */
+/** The replicated state machine. */
 export interface Application {
-  /** Last transaction in memory. */
+  /** Last zxid applied to the tree. */
   readonly applied: Zxid;
-  /** Whether a node was last changed by a transaction between these two. Looks at every node. */
+  /** Whether any node has an mzxid or pzxid strictly between the two zxids. Scans the whole tree. */
   hasChangesBetween(after: Zxid, before: Zxid): boolean;
-  /** A decided transaction, next in order. Returns whether the tree is the one its digest speaks of; undefined if it has none. */
+  /** Applies the next committed transaction. Returns whether its digest matches; undefined if it is not comparable. */
   deliver(entry: Entry): boolean | undefined;
-  /** Learning: keeps back whatever clients are answered until `trust`, and has transactions made that tell more. */
+  /** After a digest mismatch: withholds all replies until `trust`, and triggers transactions to get more digests. */
   doubt(): void;
   trust(): void;
-  /** Next in order in the history of a leader that is not established yet: it may not be decided, so no client hears of it. */
+  /** Applies the next transaction of a prospective leader's history. It may be uncommitted, so no client may see it. */
   assume(entry: Entry): void;
-  /** Leading: what this server proposed is decided up to zxid. */
+  /** On a leader: applies its proposals up to `zxid`, which are now committed. */
   decided(zxid: Zxid): void;
   lead(ordering: Ordering): void;
-  /** Learning from server `sid`, which leads `epoch`. */
+  /** Starts serving as a learner of server `sid`, which leads `epoch`. */
   follow(leader: LeaderAccess, sid: number, epoch: Epoch): void;
   serveReadOnly(): void;
-  /** Answers what is in flight, takes nothing new, and then begins a new epoch. */
+  /** Holds new requests, finishes those in flight, and then starts a new epoch. */
   beginHandOver(reason: string): void;
-  /** Learning: no more requests for this leader. */
+  /** On a learner: stops forwarding requests, for a handover. */
   hold(): void;
-  /** The term of the leader, or of this one, is over, and this is who leads the next epoch. */
+  /** Records the announced successor of the leader of `epoch`. */
   handedOver(over: HandOver, epoch: Epoch): void;
-  /** Serves nobody any more; memory stays at what is decided. */
+  /** Stops serving clients. Outstanding proposals are not applied. */
   stop(): void;
   /** The configuration may have changed: /zookeeper/config has to show it. */
   configured(): void;
@@ -153,8 +155,8 @@ export interface Application {
   readonly pipeline: Clients;
 
   /**
-   * Looks into a transaction before it is logged; returns the configuration in that of a reconfiguration. Throws
-   * UnreadableTxn for one that could not be applied.
+   * Validates a transaction before it is logged, and returns its configuration if it is a reconfig. Throws
+   * UnreadableTxn.
    */
   check(zxid: Zxid, payload: Uint8Array): EnsembleConfig | undefined;
   /** The configuration in a reconfiguration's transaction; undefined for any other. */
@@ -163,15 +165,15 @@ export interface Application {
   /** The state in memory as a stream for a learner, or as a file. */
   snapshot(form: 'stream' | 'file'): SnapshotSource;
   receiveSnapshot(): IncomingSnapshot;
-  /** Where the disk's state is restored to, and how it becomes the state. */
+  /** Prepares a reload from disk: `makeTarget` receives the recovered state, and `adopt` switches to it. */
   reload(): { makeTarget(): RecoveryTarget; adopt(): RestoredHistory };
 }
 
-/** Calls that a role may make to its server while it lasts. */
+/** The calls from a role to its `ZabNode`. */
 export interface Term {
-  /** Wants the input `turn`. */
+  /** Requests the input `turn`. */
   requestTurn(): void;
-  /** Connects to another member's quorum port; returns the number that the connection or the failure comes with. */
+  /** Connects to a member's quorum port. Returns the dial id that `opened` or `dialFailed` will carry. */
   dial(addresses: readonly PeerAddress[]): number;
   /** Keeps the proposed configuration in step with the history. */
   readonly configuration: {
@@ -179,21 +181,20 @@ export interface Term {
     propose(config: EnsembleConfig): void;
     adopt(config: EnsembleConfig, epoch: Epoch): void;
   };
-  /** Brings a configuration into force. */
+  /** Activates a committed configuration. */
   activate(config: EnsembleConfig): void;
-  /** The role has a leader that a quorum follows: LOOKING servers are told of it. */
+  /** Reports that a quorum follows the leader. LOOKING servers are then notified. */
   established(state: Role['kind'], epoch: Epoch): void;
   /** Ends the role and looks for a leader again, or follows the designated one. A planned end is logged as `info`. */
   leave(reason: string, designated?: number, level?: 'info' | 'warn'): void;
-  /** The same, and looks for one only after `restMs`, or when others do. */
-  leaveFor(restMs: number, reason: string): void;
-  /** The elected leader could not be reached, or it was and did not get as far as to be followed. */
+  /** Like `leave`, but backs off for `backoffMs` first, unless another voter is LOOKING. */
+  leaveFor(backoffMs: number, reason: string): void;
+  /** Reports that the elected leader was unreachable, or never sent UPTODATE. */
   didNotLead(sid: number, wasReached: boolean, costMs: number): void;
-  /** Facts that the election port knows. */
   readonly election: Pick<Election, 'lookedAt' | 'hasJoinedOthers'>;
 }
 
-/** The inputs of a term, as its role handles them. */
+/** A leader, follower or observer, for the duration of one term. */
 export interface Role {
   readonly kind: 'leading' | 'following' | 'observing';
   /** Whether clients are served in this role. */
@@ -208,9 +209,9 @@ export interface Role {
   accepted(zxid: Zxid): void;
   turn(): void;
   tick(): void;
-  /** When `tick` is wanted next. */
+  /** Time of the next required tick. */
   readonly deadline: number;
-  /** Sends what the step has written. */
+  /** Sends the packets buffered during the step. */
   flush(): void;
   /** Closes all connections of the role. */
   end(): void;

@@ -1,5 +1,5 @@
-// The pipeline's rules for reads that client threads answer from their caches: when they may, what they may keep, and how
-// their answers are counted afterwards.
+// Rules for reads that client threads serve from their caches: when caching is allowed, which replies are cacheable,
+// and how cached reads are counted.
 
 import { opcodes, perms } from '@corral/protocol';
 import type { JuteReader, JuteWriter } from '@corral/protocol';
@@ -34,7 +34,7 @@ export class CachedReads implements CacheSource {
     return isIdle && isAdmitted(this.#ctx, connection);
   }
 
-  /** Only for a well-formed read without a watch, of a node that exists and that everybody may read. */
+  /** Writes a cacheable reply and returns its node, or -1. Only watchless reads of a world-readable node qualify. */
   writeReply(request: JuteReader, to: JuteWriter, bytesMax: number): number {
     const { tree } = this;
     const opcode = request.int();
@@ -47,7 +47,7 @@ export class CachedReads implements CacheSource {
       if (tree.dataLength(node) > bytesMax) return -1;
       tree.writeData(node, to);
     } else if (opcode !== opcodes.exists) {
-      // The count comes first, because adding up a million names takes long.
+      // Check the count first: summing the lengths of a million names is slow.
       if (5 * tree.childCount(node) > bytesMax || tree.childrenBytes(node) > bytesMax) return -1;
       tree.writeChildren(node, to);
     }
@@ -55,7 +55,7 @@ export class CachedReads implements CacheSource {
     return node;
   }
 
-  /** A thread has answered reads of a connection. */
+  /** Accounts for reads that a client thread served from its cache. */
   answered(id: number, { counts, lastOpcode, lastXid, lastZxid, bytesReceived, bytesSent }: CachedAnswers): void {
     const ctx = this.#ctx;
     const { stats } = ctx;
@@ -74,7 +74,7 @@ export class CachedReads implements CacheSource {
     stats.latency.add(0, count);
     const connection = ctx.connections.get(id);
     if (connection?.session === undefined || connection.state === 'gone') return;
-    ctx.heard(connection.session);
+    ctx.touchSession(connection.session);
     ctx.host.probe?.sessions?.heard(id, lastOpcode, ctx, count);
     connection.packetsReceived += count;
     connection.packetsSent += count;

@@ -1,5 +1,4 @@
-// The client connections of a server in one role: when their bytes are taken, when their answers are sent, and which of
-// them have to go.
+// The client connections of a server in one role: receiving, flushing replies, back-pressure and closing.
 
 import type { DiskOp, Input } from '../../contract/effects.ts';
 import { invariant } from '../../base/invariant.ts';
@@ -28,16 +27,16 @@ export class Connections {
   readonly #parts: ConnectionParts;
   readonly #ctx: Context;
   #isHeld = false;
-  /** Answers stay here: the tree they come from may be wrong. */
+  /** While true, no reply is sent: after a digest mismatch the tree may be wrong. */
   isWithheld = false;
   #dirty: Connection[] = [];
   /** Disk operation that the last flush depended on. */
   #durable: DiskOp = 0;
-  /** Stopped for their output, all of which the network has taken. */
+  /** Connections stalled on output whose backlog the last flush emptied. */
   #taken: Connection[] = [];
   #isResumeDue = false;
 
-  /** `byId`: empty, and shown to the other parts as `ctx.connections`. */
+  /** `byId` must be empty. The other parts see it as `ctx.connections`. */
   constructor(byId: Map<number, Connection>, parts: ConnectionParts) {
     this.#byId = byId;
     this.#parts = parts;
@@ -48,7 +47,7 @@ export class Connections {
 
   opened(input: Of<'opened'>): void {
     const { connection: id, link, now, wall } = input;
-    invariant(!this.#byId.has(id), 'the number of a connection is given out again only after it was closed', { id });
+    invariant(!this.#byId.has(id), 'the number of a connection is reused only after it was closed', { id });
     this.#byId.set(id, new Connection(id, link, input, now, wall));
   }
 
@@ -57,11 +56,11 @@ export class Connections {
     if (connection === undefined) return;
     const { stats } = this.#ctx;
     stats.bytesReceived += end - start;
-    // Not before it has spoken: a four-letter word is answered in every role, and only its first bytes tell.
+    // Reject on the first bytes, not on open: the connection may carry a four-letter word, which every role answers.
     const { ordering, admission } = this.#parts;
     const isClosed = ordering.kind === 'closed' && !this.#isHeld;
     if (isClosed) stats.closedWithoutLeader++;
-    if (isClosed || (ordering.kind === 'leading' && ordering.turnsClientsAway === true))
+    if (isClosed || (ordering.kind === 'leading' && ordering.rejectsClients === true))
       return refuseClient(this.#ctx, connection, isClosed ? 'noLeader' : 'leaderServes');
     admission.receive(connection, bytes, start, end);
     this.#makeRoom();
@@ -71,8 +70,8 @@ export class Connections {
     const connection = this.#byId.get(id);
     if (connection === undefined) return;
     this.#ctx.memory.sent(connection);
-    // It reads: its pings may be far behind.
-    if (hadToWait && connection.session !== undefined) this.#ctx.heard(connection.session);
+    // A client that reads replies is alive, even if its pings are still queued.
+    if (hadToWait && connection.session !== undefined) this.#ctx.touchSession(connection.session);
     if (connection.stalled === 'output') this.#resume(connection);
   }
 
@@ -84,18 +83,21 @@ export class Connections {
     this.#byId.delete(id);
   }
 
-  // Answers.
+  // Replies.
 
-  /** There is something to send at the end of the step. */
+  /** Schedules a flush of the connection at the end of the step. */
   markDirty(connection: Connection): void {
     if (connection.dirty) return;
     connection.dirty = true;
     this.#dirty.push(connection);
   }
 
-  /** Sends what is written; all of it rests on disk operations up to `durable`. */
+  /** Sends the buffered replies. They depend only on disk operations up to `durable`. */
   flush(durable: DiskOp = this.#durable): void {
-    invariant(durable >= this.#durable, 'what was durable stays durable', { durable, before: this.#durable });
+    invariant(durable >= this.#durable, 'the last durable operation never decreases', {
+      durable,
+      before: this.#durable,
+    });
     this.#durable = durable;
     const dirty = this.#dirty;
     if (dirty.length === 0 || this.isWithheld) return;
@@ -112,9 +114,9 @@ export class Connections {
     this.#makeRoom();
   }
 
-  // Requests that had to wait.
+  // Back-pressure.
 
-  /** Takes no requests: what is in flight is answered, the rest waits for `resume` or the end of the role. */
+  /** Stops admitting requests until `resume` or the end of the role. Requests in flight still get their replies. */
   hold(): void {
     this.#isHeld = true;
   }
@@ -123,20 +125,20 @@ export class Connections {
     return this.#isHeld;
   }
 
-  /** Whether requests are taken, and their answers sent. */
+  /** Whether requests are admitted and replies are sent. */
   get isAnswering(): boolean {
     const { ordering } = this.#parts;
     if (this.#isHeld || this.isWithheld || ordering.kind === 'closed') return false;
-    return ordering.kind !== 'leading' || ordering.turnsClientsAway !== true;
+    return ordering.kind !== 'leading' || ordering.rejectsClients !== true;
   }
 
-  /** Takes requests again. */
+  /** Ends a `hold`. */
   resume(): void {
     this.#isHeld = false;
     this.resumeWaiting();
   }
 
-  /** Takes requests of clients that waited for others to be answered, if there is room for more. */
+  /** Resumes connections that stalled on the limit of outstanding requests, if there is room again. */
   resumeWaiting(): void {
     const { stalled } = this.#ctx;
     const { load } = this.#parts;
@@ -148,21 +150,21 @@ export class Connections {
   }
 
   /**
-   * Asks for `resumeWaiting` at the end of the step. After each transaction of a batch, every waiting client would be
-   * woken for the one place that has become free.
+   * Defers `resumeWaiting` to the end of the step. Calling it after each transaction of a batch would wake every
+   * stalled client for a single free slot.
    */
   resumeLater(): void {
     this.#isResumeDue = true;
   }
 
-  /** The step ends. */
+  /** Called at the end of each step. */
   resumeIfDue(): void {
     if (!this.#isResumeDue) return;
     this.#isResumeDue = false;
     this.resumeWaiting();
   }
 
-  /** Takes requests of clients whose answers the network took at once: no `drained` follows. False if there are none. */
+  /** Resumes connections that drained during the flush and so get no `drained` input. False if there are none. */
   resumeDrained(): boolean {
     const taken = this.#taken;
     if (taken.length === 0) return false;
@@ -171,10 +173,7 @@ export class Connections {
     return true;
   }
 
-  /**
-   * The host's event loop has turned: clients that had to wait continue, starting with those that used the least
-   * recently.
-   */
+  /** Resumes the connections that wait for a new event loop turn, those with the least recent work first. */
   turn(): void {
     const { stalled, work } = this.#ctx;
     if (stalled.size === 0) return;
@@ -192,21 +191,21 @@ export class Connections {
     if (!this.#ctx.stalled.delete(connection)) return;
     connection.stalled = 'no';
     this.#parts.admission.resume(connection);
-    // Under overload most are stopped again by what they had sent before, and starting a socket takes a system call.
+    // Under overload most stall again on their buffered requests, and resuming a socket costs a system call.
     if (!this.#ctx.stalled.has(connection)) connection.link.resume();
   }
 
-  // Ends.
+  // Closing.
 
-  /** Ends a connection after what is written; its session lives on. */
-  hangUp(connection: Connection, by: Closer = 'server'): void {
+  /** Closes a connection after its buffered replies. The session stays alive. */
+  disconnect(connection: Connection, by: Closer = 'server'): void {
     if (connection.state === 'gone') return;
     this.#forget(connection, by);
     this.#ctx.stats.hungUp++;
     connection.link[this.isWithheld ? 'cut' : 'close']();
   }
 
-  /** Ends those that never said who they are. */
+  /** Closes connections whose handshake has timed out. */
   expire(): void {
     const { now, options, stats } = this.#ctx;
     for (const connection of this.#byId.values()) {
@@ -216,30 +215,30 @@ export class Connections {
     }
   }
 
-  /** The role of this server is over. */
+  /** Called when the role of this server ends. */
   closeAll(): void {
     this.#isHeld = false;
-    for (const connection of this.#byId.values()) this.hangUp(connection, 'election');
+    for (const connection of this.#byId.values()) this.disconnect(connection, 'election');
   }
 
-  /** The role is over: ends the connections whose clients wait for something, and returns the others. */
+  /** For a handover: closes connections with requests in flight, and returns the idle ones. */
   releaseIdle(): Connection[] {
     const kept: Connection[] = [];
     for (const connection of this.#byId.values()) {
-      if (connection.isAtRest) kept.push(connection);
-      else this.hangUp(connection, 'election');
+      if (connection.canSurviveHandover) kept.push(connection);
+      else this.disconnect(connection, 'election');
     }
     return kept;
   }
 
-  /** Goes on with a connection of the role before. Its requests are not taken before `resume`. */
+  /** Adopts a connection from the previous role. Its requests wait until `resume`. */
   keep(connection: Connection): void {
     const { stalled, memory, sessions } = this.#ctx;
     const { session } = connection;
     this.#isHeld = true;
     this.#byId.set(connection.id, connection);
     if (connection.stalled !== 'no') {
-      connection.stalled = 'outstanding'; // its output may be gone by now: `resume` looks again
+      connection.stalled = 'outstanding'; // its output may have drained: `resume` checks again
       stalled.add(connection);
     }
     if (connection.dirty) this.#dirty.push(connection);
@@ -248,12 +247,12 @@ export class Connections {
     if (session === undefined) return;
     connection.barrier = 'needed'; // the session may move before the next leader can report that here
     const isAlive = sessions.get(session.id) === session && !session.closing;
-    if (!isAlive || !this.#parts.holders.keep(session.id, connection)) this.hangUp(connection);
+    if (!isAlive || !this.#parts.holders.keep(session.id, connection)) this.disconnect(connection);
   }
 
   #makeRoom(): void {
     const { memory } = this.#ctx;
-    for (let victim = memory.tooGreedy(); victim !== undefined; victim = memory.tooGreedy()) {
+    for (let victim = memory.nextToEvict(); victim !== undefined; victim = memory.nextToEvict()) {
       this.#reportCutOff(victim);
       this.#forget(victim, 'server');
       victim.link.cut();

@@ -1,6 +1,5 @@
-// Sessions of this server alone: no transaction makes or ends them, no other server knows them, and they end with the
-// role of this server. With the first ephemeral such a session becomes known everywhere, or the ephemeral is refused.
-// A server without a leader has no other sessions to give.
+// Local sessions exist on one server only, need no transaction, and end with the server's role. Creating an ephemeral
+// node upgrades the session to a global one, or fails if upgrading is off. A read-only server has only local sessions.
 
 import { ProtocolError, opcodes } from '@corral/protocol';
 import type { JuteReader, SessionId } from '@corral/protocol';
@@ -12,9 +11,9 @@ import type { Context } from '../context/context.ts';
 import type { SessionOwners } from '../connection/session-owners.ts';
 import { createsEphemeral } from '../writes/prepare.ts';
 import { multiCreatesEphemeral } from '../writes/prepare-multi.ts';
-import { greet } from '../context/reply.ts';
+import { replyToHandshake } from '../context/reply.ts';
 
-/** Whether a request creates an ephemeral; `body` stays where it is. */
+/** Whether a request creates an ephemeral node. Does not advance `body`. */
 export function asksForEphemeral(opcode: number, body: JuteReader): boolean {
   const at = body.at;
   try {
@@ -22,7 +21,7 @@ export function asksForEphemeral(opcode: number, body: JuteReader): boolean {
     return (opcode === opcodes.create || opcode === opcodes.create2) && createsEphemeral(body);
   } catch (error) {
     if (!(error instanceof ProtocolError)) throw error;
-    return false; // whoever prepares it will find the same
+    return false; // the prepare stage reports the malformed request
   } finally {
     body.at = at;
   }
@@ -47,10 +46,10 @@ export class LocalSessions {
     session.persisted = true;
     connection.session = session;
     this.#holders.attach(id, connection);
-    greet(this.#ctx, connection, true);
+    replyToHandshake(this.#ctx, connection, true);
   }
 
-  /** The client says farewell: answered behind whatever is in flight. */
+  /** Handles closeSession. The reply follows those of the requests in flight. */
   close(connection: Connection, xid: number): void {
     this.#ctx.audit?.record(connection, 'closeSession', 0);
     connection.state = 'ending';
@@ -68,7 +67,7 @@ export class LocalSessions {
     locals.observe(now);
     for (const session of locals.expire()) {
       session.closing = false;
-      if (session.scope !== 'local') continue; // the leader decides from now on
+      if (session.scope !== 'local') continue; // being upgraded: expiry is now the leader's job
       host.probe?.sessions?.expired(session.id, session.touchedAt, this.#ctx.options.serverId, now);
       stats.staleSessionsExpired++;
       host.note({ kind: 'sessionExpired', session: session.id });

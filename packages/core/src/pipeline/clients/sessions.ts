@@ -1,4 +1,4 @@
-// Sessions at the server of their client: a greeting begins one or moves it here; its client, time or the leader ends it.
+// Session lifecycle on the server that the client is connected to: create, resume, upgrade, expire and close.
 
 import { errorCodes, formatZxid, opcodes, records, traceContext } from '@corral/protocol';
 import type { JuteReader, SessionId } from '@corral/protocol';
@@ -14,19 +14,22 @@ import type { SessionOwners } from '../connection/session-owners.ts';
 import type { LearnerSide } from '../writes/learner-side.ts';
 import { LocalSessions, asksForEphemeral } from './local-sessions.ts';
 import type { Proposals } from '../writes/proposals.ts';
-import { greet, refuseClient, refuseSession } from '../context/reply.ts';
+import { replyToHandshake, refuseClient, refuseSession } from '../context/reply.ts';
 
 /** The other parts of the pipeline, see pipeline.ts. */
 export interface SessionParts {
   readonly ctx: Context;
   readonly admission: Admission;
   readonly holders: SessionOwners;
-  /** There when this server decides which sessions live. */
+  /** Defined on a leader or standalone server, which expires global sessions. */
   readonly proposals: Proposals | undefined;
   readonly learner: LearnerSide;
 }
 
-/** Until the first commit of an epoch, Apache's servers tell clients its start, which is the zxid of no transaction. */
+/**
+ * Whether a client has seen a later zxid than this server. The start of a known epoch (counter 0) is not later: Apache
+ * reports it to clients until the first commit of that epoch.
+ */
 const isAhead = ({ tree, epoch }: Context, seen: bigint): boolean =>
   seen > BigInt(tree.lastZxid) && !(BigInt.asUintN(32, seen) === 0n && seen >> 32n <= epoch);
 
@@ -41,10 +44,10 @@ export class Sessions {
     this.#locals = new LocalSessions(parts.ctx, parts.admission, parts.holders);
   }
 
-  // Begin.
+  // Handshake.
 
   /** Handles a ConnectRequest, the first frame of a connection. Throws ProtocolError when it cannot be decoded. */
-  greeting(connection: Connection, body: JuteReader): void {
+  handshake(connection: Connection, body: JuteReader): void {
     const ctx = this.#ctx;
     const request = records.connectRequest.read(body);
     connection.knowsReadOnly = body.remaining > 0;
@@ -54,11 +57,11 @@ export class Sessions {
     connection.state = 'open';
     ctx.stats.connectionRequests++;
     if (ctx.isReadOnly && !mayBeReadOnly) return refuseClient(ctx, connection, 'readOnly');
-    // A client that has seen the future must not be served the past: it will find a server that is up to date.
+    // A client must never read older state than it has seen. It will retry on a server that is up to date.
     if (isAhead(ctx, request.lastZxidSeen)) return this.#refuseAhead(connection, request.lastZxidSeen);
     const scope = ctx.options.localSessionsEnabled === true ? 'local' : 'global';
     if (!ctx.throttle.admitsHandshake(request.sessionId === 0n ? scope : 'renewal', ctx.now))
-      return this.#turnAway(connection, 'handshakes');
+      return this.#throttle(connection, 'handshakes');
     const { minSessionTimeoutMs, maxSessionTimeoutMs } = ctx.options;
     const timeoutMs = Math.min(Math.max(request.timeOut, minSessionTimeoutMs), maxSessionTimeoutMs);
     if (request.sessionId === 0n) this.#open(connection, timeoutMs);
@@ -70,10 +73,10 @@ export class Sessions {
     refuseClient(this.#ctx, connection, 'laterZxid', facts);
   }
 
-  /** The client gets no answer, so it keeps its session and tries again. */
-  #turnAway(connection: Connection, limit: Limit): void {
+  /** Closes without a reply, so that the client keeps its session and retries. */
+  #throttle(connection: Connection, limit: Limit): void {
     this.#ctx.throttled(connection, limit);
-    this.#ctx.hangUp(connection);
+    this.#ctx.disconnect(connection);
   }
 
   #open(connection: Connection, timeoutMs: number): void {
@@ -93,11 +96,11 @@ export class Sessions {
     const { holders, learner } = this.#parts;
     ctx.stats.revalidations++;
     const isLocal = ctx.locals.get(id) !== undefined;
-    // Whether a session that others know is alive cannot be said without a leader.
+    // Only a leader can validate a global session.
     if (ctx.isReadOnly && !isLocal) return refuseClient(ctx, connection, 'readOnlySession');
     if (!ctx.throttle.admitsAttempt('session', connection.address, ctx.now))
-      return this.#turnAway(connection, 'failures');
-    // A stranger must not be able to cut the owner of a session off: nothing happens to its connection before this check.
+      return this.#throttle(connection, 'failures');
+    // Check the password before touching the session's connection, or any client could disconnect the owner.
     const isOwner = password !== null && ctx.passwords.opens(id, password);
     ctx.audit?.resuming(connection, id, isOwner);
     if (!isOwner) {
@@ -110,25 +113,25 @@ export class Sessions {
     const session = table.get(id);
     if (session === undefined || session.closing) return refuseSession(ctx, connection, 'sessionExpired', id);
     const holder = holders.get(id);
-    if (holder !== undefined && holder !== connection) ctx.hangUp(holder);
+    if (holder !== undefined && holder !== connection) ctx.disconnect(holder);
     table.add(id, timeoutMs);
     connection.session = session;
     holders.attach(id, connection);
     if (holder !== undefined) ctx.host.note({ kind: 'sessionMoved', session: id, address: connection.address });
-    greet(ctx, connection, true);
+    replyToHandshake(ctx, connection, true);
   }
 
-  // Live.
+  // Heartbeats and upgrades.
 
-  /** The client was heard. */
-  heard(session: Session): void {
+  /** Renews the timeout of a session whose client has sent a packet. */
+  touchSession(session: Session): void {
     const { proposals, learner } = this.#parts;
     if (session.scope === 'local') this.#locals.touch(session);
     else if (proposals !== undefined) this.#ctx.sessions.touch(session);
     else if (session.scope === 'global') learner.touch(session);
   }
 
-  /** A learner has heard from the client of a session. */
+  /** Renews the timeout of a session that a learner has reported as active. */
   touched(id: SessionId): void {
     const { sessions } = this.#ctx;
     const session = sessions.get(id);
@@ -145,7 +148,7 @@ export class Sessions {
     }
     if (isReadOnly || !asksForEphemeral(opcode, body)) return false;
     if (options.localSessionsUpgradingEnabled === true) this.#upgrade(connection, session);
-    // A leader finds out itself, and of a multi's parts the leader must say which.
+    // A leader rejects this while preparing. A multi goes to the leader too, which reports the failed operation.
     else if (proposals === undefined && opcode !== opcodes.multi) {
       admission.refuse(connection, xid, errorCodes.EphemeralOnLocalSession);
       return true;
@@ -153,7 +156,7 @@ export class Sessions {
     return false;
   }
 
-  /** The session becomes known everywhere, ahead of the request that needs it. */
+  /** Makes a local session global. Its createSession is ordered before the request that needs it. */
   #upgrade(connection: Connection, session: Session): void {
     const { sessions, locals } = this.#ctx;
     const { proposals, learner } = this.#parts;
@@ -166,18 +169,18 @@ export class Sessions {
     proposals.openSession(undefined, id, 0, timeoutMs);
   }
 
-  // End.
+  // Expiry and closing.
 
-  /** Ends those whose time is up: local ones, and all others when this server decides. */
+  /** Expires timed-out local sessions and, on a leader or standalone server, global ones. */
   expire(): void {
     const { sessions, locals, work } = this.#ctx;
-    const decides = this.#parts.proposals !== undefined;
-    if (decides) for (const session of sessions.expire()) this.#expired(session);
+    const isLeader = this.#parts.proposals !== undefined;
+    if (isLeader) for (const session of sessions.expire()) this.#expired(session);
     this.#locals.expire();
-    if ((decides && sessions.hasMore) || locals.hasMore) work.ask();
+    if ((isLeader && sessions.hasMore) || locals.hasMore) work.ask();
   }
 
-  /** As if its time were up; false when there is none, or another server decides. */
+  /** Expires a session regardless of its timeout. False if it does not exist or this server is not the leader. */
   expireNow(id: SessionId): boolean {
     const session = this.#ctx.sessions.get(id);
     if (session === undefined || session.closing || this.#parts.proposals === undefined) return false;
@@ -186,7 +189,7 @@ export class Sessions {
     return true;
   }
 
-  /** An operator ends a session. Nothing happens when there is none, or nobody to decide. */
+  /** Closes a session for an operator. Does nothing if it is unknown, or is global and there is no leader. */
   end(id: SessionId): void {
     const { proposals, learner } = this.#parts;
     if (this.#ctx.locals.get(id)?.scope === 'local') return this.#locals.end(id, 'operator');
@@ -207,9 +210,9 @@ export class Sessions {
     this.#parts.proposals!.closeSession(undefined, 0, id);
   }
 
-  /** The client of a local session was told that it has ended. */
-  farewell(connection: Connection): void {
+  /** Removes a local session once the reply to its closeSession is written. */
+  localClosed(connection: Connection): void {
     this.#locals.end(connection.session!.id, 'closed');
-    this.#ctx.hangUp(connection);
+    this.#ctx.disconnect(connection);
   }
 }

@@ -1,26 +1,26 @@
-// Buffers for requests that have not arrived completely. A stream of large writes needs one at nearly every read, and new
-// memory of that size has to be cleared, and brings the next garbage collection nearer.
+// Reusable buffers for partly received requests. A stream of large writes needs one at nearly every socket read, and
+// allocating each would cost zeroing and garbage collection.
 
-/** Larger buffers are not kept. */
-export const spareBytesMax = 1 << 18;
-/** Of each size; that makes 4 MB at most. */
-const sparesMax = 8;
+/** Larger buffers are not pooled. */
+export const pooledBytesMax = 1 << 18;
+/** Buffers per size class, which bounds the pool at 4 MB. */
+const buffersMax = 8;
 
 const powerFor = (bytes: number): number => 32 - Math.clz32(bytes - 1);
 
-export class Spares {
-  readonly #byPower = Array.from({ length: powerFor(spareBytesMax) + 1 }, (): Uint8Array[] => []);
+export class BufferPool {
+  readonly #byPower = Array.from({ length: powerFor(pooledBytesMax) + 1 }, (): Uint8Array[] => []);
 
-  /** Room for 1 to `spareBytesMax` bytes, and less than twice as many. It may hold old bytes. */
+  /** A buffer of `bytes` (1 to `pooledBytesMax`) rounded up to a power of two. It is not zeroed. */
   take(bytes: number): Uint8Array {
     const power = powerFor(bytes);
     return this.#byPower[power].pop() ?? new Uint8Array(1 << power);
   }
 
-  /** Nobody looks at this buffer any more. It came from `take`, unless it is larger than those. */
+  /** Returns an unused buffer to the pool. It must come from `take` or exceed `pooledBytesMax`. */
   give(buffer: Uint8Array | undefined): void {
-    if (buffer === undefined || buffer.length > spareBytesMax) return;
-    const spares = this.#byPower[powerFor(buffer.length)];
-    if (spares.length < sparesMax) spares.push(buffer);
+    if (buffer === undefined || buffer.length > pooledBytesMax) return;
+    const free = this.#byPower[powerFor(buffer.length)];
+    if (free.length < buffersMax) free.push(buffer);
   }
 }

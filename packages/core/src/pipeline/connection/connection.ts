@@ -1,5 +1,5 @@
-// One client connection as the core sees it: what it is, who it is, and what it waits for. Replies leave in request
-// order: while a write of the connection is in flight, everything behind it queues up here.
+// State of one client connection. Replies are sent in request order, so while a write is in flight, the later requests
+// of its connection queue here.
 
 import type { Session } from '../../sessions/session-table.ts';
 import type { Identity } from '../../acl/schemes.ts';
@@ -7,13 +7,13 @@ import type { ClientOrigin, Link } from '../../contract/effects.ts';
 import { JuteReader } from '@corral/protocol';
 import type { DigestHalves, SaslAcceptor } from '@corral/protocol';
 import type { Txn, TxnHeader } from '../../log/txn.ts';
-import { spareBytesMax } from './buffer-pool.ts';
-import type { Spares } from './buffer-pool.ts';
+import { pooledBytesMax } from './buffer-pool.ts';
+import type { BufferPool } from './buffer-pool.ts';
 
-/** A write between its proposal and its application: the transaction and whoever waits for the answer. */
+/** A write that is proposed and not yet applied. */
 export interface Write {
   readonly kind: 'write';
-  /** Undefined for the server's own: expiry and reaping. */
+  /** Undefined if no client of this server waits for it: forwarded writes, session expiry, reaping. */
   readonly connection: Connection | undefined;
   readonly xid: number;
   readonly opcode: number;
@@ -27,7 +27,7 @@ export interface Write {
   /** See `Probe.stamp`. */
   readonly admittedAt: number;
   readonly preparedAt: number;
-  /** Of the tree behind this write, as it was told to others. */
+  /** Tree digest after this write, as sent in its proposal. */
   readonly digest: DigestHalves | undefined;
   /** Size of its transaction in the log. */
   readonly bytes: number;
@@ -42,18 +42,18 @@ export interface DeferredFrame {
   readonly identities: readonly Identity[];
   readonly receivedAt: number;
 }
-/** An answer that is known but must not overtake earlier ones. */
+/** An error reply that must wait for earlier replies. */
 export interface DeferredError {
   readonly kind: 'error';
   readonly xid: number;
   readonly code: number;
 }
-/** The end of a session that no transaction ends: answered, then hung up. */
-export interface Farewell {
-  readonly kind: 'farewell';
+/** A queued closeSession of a local session, which needs no transaction. */
+export interface LocalClose {
+  readonly kind: 'localClose';
   readonly xid: number;
 }
-/** A write that was sent to the leader: it is answered when its transaction comes back. */
+/** A write forwarded to the leader. It is answered when its transaction is committed. */
 export interface Forwarded {
   readonly kind: 'forwarded';
   readonly connection: Connection;
@@ -64,9 +64,9 @@ export interface Forwarded {
   readonly receivedAt: number;
   /** See `Probe.stamp`. */
   readonly admittedAt: number;
-  /** Makes a local session known everywhere; the client does not wait for it. */
+  /** True for the createSession that upgrades a local session. The client gets no reply to it. */
   readonly isUpgrade: boolean;
-  /** A copy of the request, where the leader may be an Apache server (forwarded.ts). */
+  /** A copy of the request, kept only if the leader may be an Apache server (forwarded.ts). */
   readonly body: Uint8Array | undefined;
   /** Size of the request. */
   readonly bytes: number;
@@ -77,9 +77,9 @@ export interface WaitingSync {
   readonly frame: DeferredFrame;
   isDone: boolean;
 }
-export type Waiting = Write | Forwarded | WaitingSync | DeferredFrame | DeferredError | Farewell;
+export type Waiting = Write | Forwarded | WaitingSync | DeferredFrame | DeferredError | LocalClose;
 
-/** Whether everything behind it has to wait for something to arrive. */
+/** Whether a queue entry still awaits a commit or the leader, and so blocks the later entries. */
 export const blocks = (waiting: Waiting): boolean =>
   waiting.kind === 'write' || waiting.kind === 'forwarded' || (waiting.kind === 'sync' && !waiting.isDone);
 
@@ -89,43 +89,43 @@ export class Connection {
   readonly address: string;
   readonly isSecure: boolean;
   readonly openedAt: number;
-  /** Same moment in wall clock, for `cons`. */
+  /** `openedAt` as wall-clock time, for `cons`. */
   readonly openedWall: number;
-  /** ending: its closeSession is in flight, nothing more is read. gone: hung up. */
+  /** greeting: before the handshake. ending: closeSession is in flight, nothing more is read. gone: closed. */
   state: 'greeting' | 'open' | 'ending' | 'gone' = 'greeting';
   session: Session | undefined;
   /** Whether the client sent the read-only byte and expects it back. */
   knowsReadOnly = false;
-  /** Whether the client has asked to send trace contexts, and may. */
+  /** Whether the handshake has negotiated trace contexts. */
   sendsContext = false;
-  /** The leader is asked whether its session is alive: nothing is taken until it answers. */
+  /** True while the leader revalidates the session. No request is admitted meanwhile. */
   isRevalidating = false;
   /** The sync before the first write of a resumed session (forwarded.ts). While it is `sent`, no write is answered. */
   barrier: 'none' | 'needed' | 'sent' = 'none';
-  /** The leader has given the session to another server: no write is answered here any more. */
+  /** The session has moved to another server, so no write is answered on this connection any more. */
   hasMoved = false;
-  /** Replaced, never changed, so that a request keeps those it arrived with. */
+  /** Replaced, never mutated, so that a queued request keeps the identities that it arrived with. */
   identities: readonly Identity[];
-  /** Identities that credentials have proven, the memory that they take, and how many were one too many. */
+  /** Authenticated identities as `scheme:id`, their size, and the number of auth packets over the limits. */
   readonly proven = new Set<string>();
   identityBytes = 0;
   identitiesRefused = 0;
   sasl: SaslAcceptor | undefined;
   waiting: Waiting[] = [];
-  /** Requests that are kept until their turn comes: each may be large, or have a large answer. */
+  /** Number of reads and syncs in `waiting`. It is bounded, because each request or reply may be large. */
   deferred = 0;
   /** Bytes of an incomplete frame, or of requests that may not be handled yet. */
   stash: Uint8Array | undefined;
   stashLength = 0;
-  /** turn: it has used up what one turn of the loop has for everybody. */
+  /** Why reading is paused: too many outstanding requests, unread replies, or the work budget of this turn. */
   stalled: 'no' | 'outstanding' | 'output' | 'turn' = 'no';
-  /** Since when the requests in the stash have waited for writes in flight. */
+  /** Time since which the stashed requests have waited for writes in flight. */
   stalledAt: number | undefined;
   spent = 0;
   spentAt = 0;
   dirty = false;
 
-  // For `cons` and its relatives.
+  // Statistics for `cons` and `stat`.
   packetsReceived = 0;
   packetsSent = 0;
   lastOpcode = 0;
@@ -147,13 +147,13 @@ export class Connection {
     this.identities = identities;
   }
 
-  /** Whether its requests are taken. */
+  /** Whether the connection still accepts requests. */
   get isOpen(): boolean {
     return this.state === 'open' || this.state === 'greeting';
   }
 
-  /** Whether it can continue in another role: nothing is in flight, and every server knows its session. */
-  get isAtRest(): boolean {
+  /** Whether the connection can survive a handover: nothing is in flight, and its session is global and committed. */
+  get canSurviveHandover(): boolean {
     if (this.state === 'greeting') return true;
     if (this.state !== 'open' || this.waiting.length > 0 || this.isRevalidating) return false;
     return this.session?.scope === 'global' && this.session.persisted;
@@ -165,29 +165,29 @@ export class Connection {
     this.minLatency = Infinity;
   }
 
-  /** Keeps bytes[start, end) behind what is kept already. */
-  keep(bytes: Uint8Array, start: number, end: number, spares: Spares): void {
+  /** Appends bytes[start, end) to the stash. */
+  keep(bytes: Uint8Array, start: number, end: number, pool: BufferPool): void {
     const needed = this.stashLength + end - start;
     if (this.stash === undefined || this.stash.length < needed) {
-      const grown = needed <= spareBytesMax ? spares.take(needed) : new Uint8Array(this.#roomFor(needed));
+      const grown = needed <= pooledBytesMax ? pool.take(needed) : new Uint8Array(this.#roomFor(needed));
       if (this.stash !== undefined) grown.set(this.stash.subarray(0, this.stashLength));
-      spares.give(this.stash);
+      pool.give(this.stash);
       this.stash = grown;
     }
     this.stash.set(bytes.subarray(start, end), this.stashLength);
     this.stashLength = needed;
   }
 
-  /** Twice as much, so that a long frame is not copied at every read. Beyond a megabyte, no more than that frame takes. */
+  /** Doubles the stash, so that a long frame is not copied at every read. Above 1 MB, the frame size is the cap. */
   #roomFor(needed: number): number {
     const frameBytes = this.stashLength < 4 ? 0 : 4 + new JuteReader(this.stash).int();
     return Math.max(needed, Math.min(2 * needed, Math.max(frameBytes, 1 << 20)));
   }
 
-  /** Drops the first `count` bytes that are kept. */
-  consume(count: number, spares: Spares): void {
+  /** Drops the first `count` bytes of the stash. */
+  consume(count: number, pool: BufferPool): void {
     if (count >= this.stashLength) {
-      spares.give(this.stash);
+      pool.give(this.stash);
       this.stash = undefined;
       this.stashLength = 0;
     } else if (count > 0) {

@@ -1,6 +1,6 @@
-// Bytes that clients make the server hold: requests that have not arrived completely, and answers that are not read. One
-// connection holds a few megabytes at most; many of them, from one machine or from all, would use up the memory. Beyond a
-// limit for all together the greediest is cut off: its session lives on, and everybody else is served.
+// Bounds the memory held for clients: incomplete requests and unread replies. One connection holds a few megabytes at
+// most, but many together could exhaust the memory. Above the total limit, the largest consumer is disconnected. Its
+// session stays alive.
 
 import { invariant } from '../../base/invariant.ts';
 import type { ReplicaOptions } from '../../contract/options.ts';
@@ -10,8 +10,8 @@ const noLimit = 0;
 
 const exceeds = (bytes: number, limit = noLimit): boolean => limit !== noLimit && bytes > limit;
 
-/** Bytes by connection, in the order in which they began to hold some. */
-class Holdings {
+/** Bytes per connection, ordered by how long each has held any. `total` is their sum. */
+class ByteCounts {
   readonly byConnection = new Map<Connection, number>();
   total = 0;
 
@@ -29,10 +29,10 @@ type MemoryLimits = Pick<ReplicaOptions, 'inputTotalBytesMax' | 'outputTotalByte
 
 export class ClientMemory {
   readonly #limits: MemoryLimits;
-  readonly #input = new Holdings();
-  readonly #output = new Holdings();
-  /** Counted, but no reason to cut anybody off: much of it may only be on its way to a client thread. */
-  readonly #relayed = new Holdings();
+  readonly #input = new ByteCounts();
+  readonly #output = new ByteCounts();
+  /** Output of connections on client threads. It causes no eviction, as it may just be in transit to the thread. */
+  readonly #relayed = new ByteCounts();
 
   /** The limits may change at any time. */
   constructor(limits: MemoryLimits) {
@@ -47,17 +47,17 @@ export class ClientMemory {
     return this.#output.total + this.#relayed.total;
   }
 
-  /** Clients that leave their answers unread are to wait sooner than usual. */
+  /** True above half of the output limit. Clients with unread replies then stall earlier. */
   get isOutputScarce(): boolean {
     return exceeds(2 * this.outputBytes, this.#limits.outputTotalBytesMax);
   }
 
-  /** A connection holds other bytes of requests than before. */
+  /** Records the current size of a connection's input buffer. */
   kept(connection: Connection): void {
     this.#input.set(connection, connection.stash?.length ?? 0);
   }
 
-  /** The network has taken some of the answers of a connection, or not. */
+  /** Records the current output backlog of a connection. */
   sent(connection: Connection): void {
     const { link } = connection;
     (link.isRelayed === true ? this.#relayed : this.#output).set(connection, link.backlog);
@@ -70,11 +70,11 @@ export class ClientMemory {
   }
 
   /** The next connection to close; undefined when there is enough memory. */
-  tooGreedy(): Connection | undefined {
+  nextToEvict(): Connection | undefined {
     return this.#slowestSender() ?? this.#slowestReader();
   }
 
-  /** Of the address that holds most, the one whose request has been on its way for longest. */
+  /** Over the input limit: the connection with the oldest incomplete request, from the address that holds most. */
   #slowestSender(): Connection | undefined {
     if (!exceeds(this.#input.total, this.#limits.inputTotalBytesMax)) return undefined;
     const byAddress = new Map<string, { bytes: number; readonly oldest: Connection }>();
@@ -86,7 +86,7 @@ export class ClientMemory {
     return largest(byAddress.values(), ({ bytes }) => bytes)?.oldest;
   }
 
-  /** Only now is it visible how much the network has accepted since. */
+  /** Over the output limit: the connection with the largest backlog. Backlogs may have shrunk, so it rereads them. */
   #slowestReader(): Connection | undefined {
     const { outputTotalBytesMax } = this.#limits;
     if (!exceeds(this.#output.total, outputTotalBytesMax)) return undefined;

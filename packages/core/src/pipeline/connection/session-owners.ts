@@ -1,5 +1,5 @@
-// Where the clients of sessions are: on which connection of this server, and, as far as a leader knows, at which server of
-// the ensemble. A session has one owner at a time: requests that come from anywhere else are refused.
+// Maps each session to its connection on this server and, on a leader, to the server that owns it. A session has one
+// owner at a time. Requests through any other server fail with SessionMoved.
 
 import type { SessionId } from '@corral/protocol';
 import { invariant } from '../../base/invariant.ts';
@@ -11,25 +11,25 @@ export class SessionOwners {
   readonly #owners: Map<SessionId, number>;
   readonly #isSuccessor: boolean;
 
-  readonly #hangUp: (connection: Connection) => void;
-  /** Tells a learner that it no longer owns a session. */
+  readonly #disconnect: (connection: Connection) => void;
+  /** Notifies a learner that it no longer owns a session. */
   readonly #moved: (session: SessionId, from: number) => void;
 
-  /** `owners`: what the leader before knew, if it has handed over to this server. */
+  /** `owners`: the previous leader's table, after a handover to this server. */
   constructor(
     self: number,
-    hangUp: (connection: Connection) => void,
+    disconnect: (connection: Connection) => void,
     moved: (session: SessionId, from: number) => void,
     owners?: ReadonlyMap<SessionId, number>,
   ) {
     this.#self = self;
-    this.#hangUp = hangUp;
+    this.#disconnect = disconnect;
     this.#moved = moved;
     this.#owners = new Map(owners);
     this.#isSuccessor = owners !== undefined;
   }
 
-  /** Server number by session. */
+  /** Id of the owning server, by session. */
   get owners(): ReadonlyMap<SessionId, number> {
     return this.#owners;
   }
@@ -45,37 +45,37 @@ export class SessionOwners {
     this.move(session, this.#self);
   }
 
-  /** Goes on with a connection of the role before; false when its client has been somewhere else since. */
+  /** Adopts a connection from the previous role. False if its session has moved to another server since. */
   keep(session: SessionId, connection: Connection): boolean {
     if (this.#isSuccessor && !this.claim(session, this.#self)) return false;
     this.#connections.set(session, connection);
     return true;
   }
 
-  /** The connection is gone; the session keeps its owner until it turns up elsewhere. */
+  /** Forgets a closed connection. The session keeps its owner until the client reconnects elsewhere. */
   detach(session: SessionId, connection: Connection): void {
     if (this.#connections.get(session) === connection) this.#connections.delete(session);
   }
 
   /**
-   * Whether a request that came through `server` comes from the owner. Only a handshake makes an owner: learners keep their
-   * connections, stale ones included, even if the successor has lost the list of owners.
+   * Whether `server` owns the session. Only a handshake assigns an owner, never a request: learners keep their
+   * connections across a handover, stale ones included, even if the new leader has lost the table.
    */
   claim(session: SessionId, server: number): boolean {
     return this.#owners.get(session) === server;
   }
 
-  /** The client has moved to another server. */
+  /** Makes `server` the owner, and notifies the previous one. */
   move(session: SessionId, server: number): void {
     const before = this.#owners.get(session);
     this.#owners.set(session, server);
     if (before !== undefined && before !== server && before !== this.#self) this.#moved(session, before);
   }
 
-  /** The session is over, and with it the connection of its client. */
+  /** Forgets a closed session and disconnects its client. */
   ended(session: SessionId): void {
     this.#owners.delete(session);
     const holder = this.#connections.get(session);
-    if (holder !== undefined) this.#hangUp(holder);
+    if (holder !== undefined) this.#disconnect(holder);
   }
 }

@@ -4,7 +4,7 @@ import { MemoryReplica } from '../../testing/memory-replica.ts';
 import { encodeRequest, frameOf, open } from '../../testing/test-client.ts';
 import { multiBody } from '../../testing/multi.ts';
 import type { Part } from '../../testing/multi.ts';
-import { Work, costs } from './work-budget.ts';
+import { WorkBudget, costs } from './work-budget.ts';
 
 const create = (path: string) => ({ path, data: null, acl: open, flags: 0 });
 const upTo = (n: number): number[] => Array.from({ length: n }, (_, i) => i + 1);
@@ -121,7 +121,7 @@ describe('a multiRead', () => {
 
 test('work asks for one turn when it is half used up, and what was used long ago does not count', () => {
   let asked = 0;
-  const work = new Work(() => asked++);
+  const work = new WorkBudget(() => asked++);
   const worker = { spent: 0, spentAt: 0 };
   const use = (units: number): void => {
     const before = work.spent;

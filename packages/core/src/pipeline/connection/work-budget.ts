@@ -1,10 +1,10 @@
-// How much has been done since the last turn of the host's loop. One connection can pipeline thousands of expensive requests,
-// and many connections can do so at once: when the budget is spent, requests wait for the next turn, so that everybody else
-// is heard in between. The unit is one small step, about 20 ns; the core has no clock, so costs are estimates.
+// Work budget per event loop turn. Clients can pipeline thousands of expensive requests. Once the budget is spent,
+// requests wait for the next turn, so that other sockets are read in between. One unit is about 20 ns; costs are
+// estimates, because the core has no clock.
 
-/** In units. */
+/** Estimated costs, in units of about 20 ns. */
 export const costs = {
-  /** Any request: its frame, a look-up, an answer. */
+  /** Base cost of a request: framing, lookup and reply. */
   request: 50,
   /** One name in a list of children. */
   child: 5,
@@ -12,17 +12,17 @@ export const costs = {
   watch: 50,
   /** One part of a multi, prepared and later applied. */
   part: 300,
-  /** One ephemeral node that goes with its session. */
+  /** One ephemeral node that a closeSession deletes. */
   ended: 25,
-  /** One identity that a list of permissions is asked about. */
+  /** One identity checked against an ACL. */
   identity: 5,
-  /** One entry of a list of permissions that is told or stored, and one identity that is told. */
+  /** One ACL entry that is sent or stored, or one identity that is sent. */
   aclEntry: 25,
-  /** One node whose path is compared or told. */
+  /** One path that is compared or sent. */
   path: 5,
   /** One node that is counted. */
   descendant: 0.25,
-  /** One byte of a list of permissions as it is stored. */
+  /** One byte of a stored ACL. */
   aclByte: 0.5,
   /** One credential: a hash, and a line in the log when it is refused. */
   credential: 500,
@@ -30,52 +30,50 @@ export const costs = {
   audited: 300,
 } as const;
 
-/** Bytes are counted by this many bits less: 64 are copied for one unit. */
+/** Copying 64 bytes costs one unit. */
 export const bytesShift = 6;
 
 /** About 5 ms. */
 const unitsPerTurn = 250_000;
-/**
- * Share of a connection in a turn whose budget is used up, so that a ping does not have to wait for the work of others.
- */
-const unitsPerModest = unitsPerTurn / 32;
+/** A connection with less recent work is served even over budget, so that pings do not wait for heavy clients. */
+const lightClientUnits = unitsPerTurn / 32;
 
-/** The user of the budget of a turn. */
+/** A consumer of the work budget. */
 export interface Worker {
-  /** Units used of late: halved with every turn. */
+  /** Units used recently. The value halves with every turn. */
   spent: number;
-  /** Number of the turn that `spent` is about. */
+  /** The turn in which `spent` was last updated. */
   spentAt: number;
 }
 
-export class Work {
+export class WorkBudget {
   readonly #askForTurn: () => void;
   #isAsked = false;
   #turn = 0;
-  /** Where the slice of the connection that is being served ends. */
+  /** Value of `spent` at which the current connection must yield; Infinity outside `slice`. */
   #sliceEnd = Infinity;
   /** Units since the last turn. */
   spent = 0;
 
-  /** `askForTurn`: the budget is being used up, so a turn has to come. */
+  /** `askForTurn` requests the `turn` input, which resets the budget. */
   constructor(askForTurn: () => void) {
     this.#askForTurn = askForTurn;
   }
 
   spend(units: number): void {
     this.spent += units;
-    // Little work never asks: a turn costs more than it.
+    // After little work, an extra turn would cost more than it saves.
     if (this.spent >= unitsPerTurn / 2) this.ask();
   }
 
-  /** Something waits for the next turn. */
+  /** Requests the next turn, at most once per turn. */
   ask(): void {
     if (this.#isAsked) return;
     this.#isAsked = true;
     this.#askForTurn();
   }
 
-  /** Puts what was spent since it was `before` down to a worker. */
+  /** Charges a worker for the units used since `spent` was `before`. */
   charge(worker: Worker, before: number): void {
     worker.spent = this.recent(worker) + this.spent - before;
     worker.spentAt = this.#turn;
@@ -91,19 +89,19 @@ export class Work {
 
   /** Serves one of the connections that have waited for this turn. They share the rest of its budget. */
   slice(waiting: number, serve: () => void): void {
-    this.#sliceEnd = this.spent + Math.max(unitsPerModest, unitsPerTurn / waiting);
+    this.#sliceEnd = this.spent + Math.max(lightClientUnits, unitsPerTurn / waiting);
     serve();
     this.#sliceEnd = Infinity;
   }
 
-  /** Whether the requests of this one have to wait for the next turn. */
+  /** Whether a worker's requests must wait for the next turn. */
   mustWait(worker: Worker): boolean {
     if (this.spent >= this.#sliceEnd) return true;
     if (this.spent < unitsPerTurn) return false;
-    return this.spent >= 2 * unitsPerTurn || this.recent(worker) > unitsPerModest;
+    return this.spent >= 2 * unitsPerTurn || this.recent(worker) > lightClientUnits;
   }
 
-  /** The loop has turned: everybody who had something to say was heard. */
+  /** Resets the budget for a new event loop turn. */
   turn(): void {
     this.spent = 0;
     this.#turn++;

@@ -1,5 +1,5 @@
-// Holds requests against the access rules, and guards the node that contains them. The check comes before any look at the
-// tree, so that an answer does not reveal whether a forbidden node exists.
+// Checks requests against the access rules, and protects the node that stores them. The check precedes any tree lookup,
+// so that a reply does not reveal whether a forbidden node exists.
 
 import { errorCodes, perms } from '@corral/protocol';
 import { inRange } from '../../acl/ip-address.ts';
@@ -15,7 +15,7 @@ export class AccessGuard {
   readonly #state: State;
   readonly #permissions: Permissions;
   readonly #roster: RosterView;
-  /** At a leader: the rules once every write in flight is applied. The next write is ordered behind those. */
+  /** On a leader: the rules after all writes in flight, which are ordered before the next write. */
   #proposed: AccessRules | undefined;
 
   constructor(state: State, permissions: Permissions, roster: RosterView) {
@@ -43,11 +43,11 @@ export class AccessGuard {
     return rules?.document.enabled !== true || rules.grants(identities, mask, path);
   }
 
-  /** Reading the rules needs as much as changing them, because they hold the hashes of passwords. */
+  /** Reading the rules needs the same permission as changing them, because they contain password hashes. */
   #manages(rules: AccessRules | undefined, identities: readonly Identity[]): boolean {
     if (rules?.grants(identities, perms.admin, accessPath) === true) return true;
     if (rules?.document.enabled === true) return false;
-    // The ACL of the root is not enough. It is open on most ensembles, and a stranger could shut everybody else out.
+    // The root's ACL is not enough: it is open on most ensembles, so any client could lock out all others.
     return (
       identities.some(isSuperOrLocal) && this.#permissions.allows(this.#state.tree.acl(0), perms.admin, identities)
     );
@@ -62,7 +62,7 @@ export class AccessGuard {
     return next.document.allowLockOut === true || this.#manages(next, identities) ? 0 : errorCodes.InvalidAcl;
   }
 
-  /** A transaction is on its way. A multi cannot change the rules. */
+  /** Tracks a proposed change of the rules. A multi cannot change them. */
   proposed(txn: Txn): void {
     if (txn.kind !== 'create' && txn.kind !== 'setData' && txn.kind !== 'delete') return;
     if (txn.path === accessPath) this.#proposed = txn.kind === 'delete' ? undefined : AccessRules.from(txn.data);

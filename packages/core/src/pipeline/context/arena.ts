@@ -1,8 +1,8 @@
-// Keeps the data of writes in flight, and the requests that wait behind them: a request lies in memory that the next bytes
-// from the network overwrite. Many small copies share one chunk, which is garbage as soon as none of them is needed.
+// Holds copies of write data and deferred requests, because the next socket read overwrites the receive buffer. Small
+// copies share a chunk, which is garbage collected once none of them is referenced.
 
 const chunkBytes = 65536;
-/** Up to here a loop is faster than the view that `set` needs. */
+/** Up to this size, a loop is faster than creating a view for `set`. */
 const loopBytesMax = 64;
 
 export class Arena {

@@ -1,8 +1,8 @@
-// Events for the audit log. A transaction names neither its author's identities nor, when it failed, its path, so requests are
-// remembered until they are decided. No event holds the data of a node or the hash of a password.
+// Produces audit log events. A transaction has neither the client's identities nor, if it failed, a path, so requests
+// are kept until they are committed. No event contains node data or a password hash.
 //
-// A leader reports every write, and a learner those of its own clients as well. A learner's record alone can be fooled: it
-// matches transactions to requests by session and xid, which a client may use at two servers at once.
+// A leader reports every write, and a learner also reports those of its own clients. A learner's log alone can be
+// misled: it matches transactions to requests by session and xid, which a client may use on two servers at once.
 
 import { JuteReader, ProtocolError, encodeText, errorCodes, limits, opcodes, readAcls } from '@corral/protocol';
 import type { Acl, ForwardedRequest, SessionId, Zxid } from '@corral/protocol';
@@ -13,23 +13,23 @@ import type { AuditEvent } from '../../contract/probe.ts';
 import type { ReadView } from '../../tree/read-view.ts';
 import type { Connection } from '../connection/connection.ts';
 import { costs } from '../connection/work-budget.ts';
-import type { Work } from '../connection/work-budget.ts';
+import type { WorkBudget } from '../connection/work-budget.ts';
 
-/** One step of a request. */
+/** One operation of a request. */
 type Action = Pick<AuditEvent, 'operation' | 'path' | 'createMode' | 'acl'>;
 type Author = Pick<AuditEvent, 'session' | 'address' | 'identities'>;
 
-/** Writes of one source are decided in the order in which they came. */
+/** Writes from one source are committed in arrival order. */
 type Source = Connection | 'learners';
 
-interface Asked {
+interface PendingWrite {
   readonly author: Author;
   readonly action: Action;
-  /** Of a multi. */
+  /** The operations of a multi; empty for other requests. */
   readonly parts: readonly Action[];
 }
 
-/** ZooKeeper's names. */
+/** Operation names of ZooKeeper's audit log. */
 const operations = new Map<number, string>([
   [opcodes.create, 'create'],
   [opcodes.create2, 'create'],
@@ -44,21 +44,21 @@ const operations = new Map<number, string>([
 
 interface AuditParts {
   readonly tree: ReadView;
-  readonly work: Work;
+  readonly work: WorkBudget;
   readonly digest: Digester;
 }
 
 export class Audit {
   readonly #parts: AuditParts;
   readonly #report: (event: AuditEvent) => void;
-  /** Writes in flight, oldest first. They outlive their connection: hanging up must not hide a write. */
-  readonly #asked = new Map<Source, Asked[]>();
+  /** Writes in flight, oldest first. They outlive their connection, so that disconnecting cannot hide a write. */
+  readonly #asked = new Map<Source, PendingWrite[]>();
   readonly #resuming = new WeakMap<Connection, { readonly session: SessionId; readonly isOwner: boolean }>();
   readonly #shown = new WeakMap<readonly Identity[], readonly Identity[]>();
 
   constructor(parts: AuditParts, report: (event: AuditEvent) => void) {
     this.#parts = parts;
-    // Every event leaves here, so no other place has to think of secrets.
+    // All events pass through here, so this is the only place that has to redact secrets.
     this.#report = ({ identities, acl, ...event }) => {
       parts.work.spend(costs.audited);
       report({
@@ -69,19 +69,18 @@ export class Audit {
     };
   }
 
-  /** Something that a client did, and that is no write. */
+  /** Records a client action other than a write. */
   record(connection: Connection, operation: string, code: number, other: Author = {}): void {
     const { session = connection.session?.id, identities = connection.identities } = other;
     this.#report({ operation, code, session, address: connection.address, identities });
   }
 
-  /** A client asks for an existing session; `greeted` follows. */
+  /** Notes an attempt to resume a session. `handshakeDone` reports its result. */
   resuming(connection: Connection, session: SessionId, isOwner: boolean): void {
     this.#resuming.set(connection, { session, isOwner });
   }
 
-  /** A handshake is answered. */
-  greeted(connection: Connection, isValid: boolean): void {
+  handshakeDone(connection: Connection, isValid: boolean): void {
     const resuming = this.#resuming.get(connection);
     const refusal = resuming?.isOwner === false ? errorCodes.AuthFailed : errorCodes.SessionExpired;
     this.record(connection, resuming ? 'resumeSession' : 'createSession', isValid ? 0 : refusal, resuming);
@@ -91,7 +90,7 @@ export class Audit {
     this.#report({ operation: 'expireSession', session, code: 0 });
   }
 
-  /** A write is about to be handled; `refused` or `decided` follows. Leaves `body` where it is. */
+  /** Remembers a client's write until `refused` or `committed`. Does not advance `body`. */
   asked(connection: Connection, opcode: number, body: JuteReader): void {
     if (!operations.has(opcode)) return;
     const { session, address, identities } = connection;
@@ -99,7 +98,7 @@ export class Audit {
     this.#remember(connection, { author, ...actionsIn(opcode, body) });
   }
 
-  /** The same for a write that a learner has forwarded; `decided` follows. */
+  /** Remembers a write forwarded by a learner until `committed`. */
   forwarded({ session, opcode, body }: ForwardedRequest, identities: readonly Identity[]): void {
     if (!operations.has(opcode)) return;
     const address = identities.find(({ scheme }) => scheme === 'ip')?.id ?? '';
@@ -107,14 +106,14 @@ export class Audit {
     this.#remember('learners', { author: { session, address, identities }, ...actions });
   }
 
-  /** The request that is being handled gets an error and no transaction. */
+  /** Reports that the current request failed without a transaction. */
   refused(connection: Connection, code: number): void {
     const asked = operations.has(connection.lastOpcode) ? this.#take(connection, 'pop') : undefined;
     if (asked !== undefined) this.#report({ ...asked.author, ...asked.action, code });
   }
 
-  /** A transaction is about to be applied. `connection` is there when a client of this server has asked for it. */
-  decided(connection: Connection | undefined, opcode: number, { zxid, clientId }: TxnHeader, txn: Txn): void {
+  /** Reports a transaction before it is applied. `connection` is set if a client of this server requested it. */
+  committed(connection: Connection | undefined, opcode: number, { zxid, clientId }: TxnHeader, txn: Txn): void {
     if (connection !== undefined && opcode === opcodes.closeSession)
       this.record(connection, 'closeSession', txn.kind === 'error' ? txn.code : 0, { session: clientId });
     if (txn.kind === 'closeSession') return this.deletesEphemerals(clientId, zxid);
@@ -134,14 +133,14 @@ export class Audit {
     });
   }
 
-  /** The role has ended. The next leader may or may not decide the writes in flight. */
+  /** Reports the writes in flight without a result when the role ends: the next leader may or may not commit them. */
   abandon(): void {
     for (const { author, action, parts } of [...this.#asked.values()].flat())
       for (const one of [action, ...parts]) this.#report({ ...author, ...one, code: undefined });
     this.#asked.clear();
   }
 
-  /** A session is about to end. As in ZooKeeper, every member records this. */
+  /** Reports the ephemeral nodes that a closeSession is about to delete. As in ZooKeeper, every member does so. */
   deletesEphemerals(session: SessionId, zxid: Zxid): void {
     const { tree } = this.#parts;
     const operation = 'ephemeralZNodeDeletionOnSessionCloseOrExpire';
@@ -149,13 +148,13 @@ export class Audit {
       this.#report({ operation, session, path: tree.path(node), code: 0, zxid });
   }
 
-  #remember(source: Source, asked: Asked): void {
+  #remember(source: Source, asked: PendingWrite): void {
     const queue = this.#asked.get(source);
     if (queue === undefined) this.#asked.set(source, [asked]);
     else queue.push(asked);
   }
 
-  #take(source: Source, end: 'shift' | 'pop'): Asked | undefined {
+  #take(source: Source, end: 'shift' | 'pop'): PendingWrite | undefined {
     const queue = this.#asked.get(source);
     if (queue?.length === 1) this.#asked.delete(source);
     return queue?.[end]();
@@ -177,20 +176,20 @@ export function shownIdentity({ scheme, id }: Acl['id'], digest: Digester): Iden
   const whole = { scheme: scheme ?? '', id: id ?? '' };
   if (publicSchemes.has(scheme)) return whole;
   const [name, hash]: (string | undefined)[] = whole.id.split(':', 2);
-  // A credential without a colon is its own user name, so that name is the secret. If it was not UTF-8, nobody can tell.
+  // A credential without a colon becomes the user name, so the name is the secret. Invalid UTF-8 cannot be checked.
   const isSecret =
     name === undefined || hash === undefined || name.includes('\ufffd') || hash === base64(digest(encodeText(name)));
   return { ...whole, id: isSecret ? '' : name };
 }
 
-/** The transaction knows the final name of a sequential node, and the identities behind an `auth` entry. */
+/** Only the transaction has the final name of a sequential node and the expansion of an `auth` ACL entry. */
 function outcomeOf(txn: SingleTxn): Pick<AuditEvent, 'code' | 'path' | 'acl'> {
   if (txn.kind === 'error') return { code: txn.code };
   return { code: 0, path: txn.path, ...('acl' in txn && { acl: txn.acl }) };
 }
 
-/** Reads as much of a request as can be read. */
-function actionsIn(opcode: number, body: JuteReader): Omit<Asked, 'author'> {
+/** Decodes the operations of a request, up to the first malformed one. */
+function actionsIn(opcode: number, body: JuteReader): Omit<PendingWrite, 'author'> {
   const { at } = body;
   const parts: Action[] = [];
   let action: Action = { operation: operations.get(opcode)! };

@@ -1,5 +1,4 @@
-// The state that the stages of the pipeline share. Each field has one owner, named here; the stages are functions over
-// it.
+// State shared by the pipeline stages, which are functions over it.
 
 import type { JuteWriter } from '@corral/protocol';
 import type { State } from '../../state/state.ts';
@@ -18,21 +17,21 @@ import type { Outstanding } from './outstanding.ts';
 import type { ReplicaStats } from '../../contract/stats.ts';
 import type { ClientMemory } from '../connection/memory-budget.ts';
 import type { Throttle } from '../../limits/throttle.ts';
-import type { Work } from '../connection/work-budget.ts';
+import type { WorkBudget } from '../connection/work-budget.ts';
 import type { AccessGuard } from './access-guard.ts';
 import type { SessionPasswords } from '../../sessions/passwords.ts';
 
 export interface Context {
   readonly options: ReplicaOptions;
   readonly host: Host;
-  /** Changed by `apply` alone; `tree` and `sessions` are its parts, for reading. */
+  /** Changed only by the apply stage. `tree` and `sessions` are shortcuts to its parts. */
   readonly state: State;
   readonly tree: ReadView;
   readonly outstanding: Outstanding;
   readonly sessions: SessionTable;
-  /** Sessions of this server alone. */
+  /** Local sessions, which no other server knows. */
   readonly locals: SessionTable;
-  /** Survives the pipeline: no id is given out twice. */
+  /** Outlives the pipeline, so that no session id is issued twice. */
   readonly sessionIds: SessionIds;
   readonly passwords: SessionPasswords;
   readonly access: AccessGuard;
@@ -40,36 +39,36 @@ export interface Context {
   readonly permissions: Permissions;
   readonly schemes: SchemeTable;
   readonly connections: ReadonlyMap<number, Connection>;
-  /** Connections whose requests are not taken for the time being. */
+  /** Connections paused by back-pressure. */
   readonly stalled: Set<Connection>;
   readonly stats: ReplicaStats;
   /** Memory that clients occupy in this server. */
   readonly memory: ClientMemory;
-  /** How much was done since the last turn. */
-  readonly work: Work;
-  /** Survives the pipeline. */
+  /** Work budget of the current event loop turn. */
+  readonly work: WorkBudget;
+  /** Outlives the pipeline, so that a role change resets no rate limit. */
   readonly throttle: Throttle;
-  /** Counts and reports that a client has met a limit. */
+  /** Counts and logs that a client has hit a limit. */
   throttled(connection: Connection, limit: Limit): void;
-  /** There when the host keeps an audit log. */
+  /** Defined if the audit log is enabled. */
   readonly audit: Audit | undefined;
   /** No leader: clients may only read. */
   readonly isReadOnly: boolean;
   /** The tree has every committed transaction of the epochs before this one. 0 without a leader. */
   readonly epoch: number;
-  /** The client of a session was heard. */
-  heard(session: Session): void;
-  /** Where the data of writes in flight is kept. */
+  /** Renews the timeout of a session whose client has sent a packet. */
+  touchSession(session: Session): void;
+  /** Holds the data of writes in flight. */
   readonly arena: Arena;
   /** For results that are assembled before they are sent. */
   readonly scratch: JuteWriter;
-  /** Moment of the input that is being handled. */
+  /** Monotonic and wall-clock time of the current input. */
   now: number;
   wall: number;
-  /** The connection's output was written to and has to be flushed at the end of the step. */
+  /** Schedules a flush of the connection at the end of the step. */
   markDirty(connection: Connection): void;
-  /** Sends everything that is written so far, in the middle of a step. */
+  /** Flushes all connections without waiting for the end of the step. */
   sendNow(): void;
-  /** Ends a connection after what is written; its session lives on. */
-  readonly hangUp: (connection: Connection) => void;
+  /** Closes a connection after its buffered replies. The session stays alive. */
+  readonly disconnect: (connection: Connection) => void;
 }

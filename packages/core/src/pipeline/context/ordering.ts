@@ -1,5 +1,5 @@
-// Where writes go to be ordered, by the role of this server: proposed here when it leads (or is alone), sent to the leader
-// when it learns, refused when it has none.
+// The route of writes in each role: a leader or standalone server proposes them, a learner forwards them, and a server
+// without a leader rejects them.
 
 import type { EnsembleConfig, ForwardedRequest, SessionId, Zxid } from '@corral/protocol';
 import type { Txn, TxnHeader } from '../../log/txn.ts';
@@ -11,20 +11,20 @@ export interface Leading {
   readonly kind: 'leading';
   /** Zxid before the first proposal. */
   readonly lastZxid: Zxid;
-  /** Orders for the others and has no clients of its own (leaderServes=no): whoever greets is turned away. */
-  readonly turnsClientsAway?: boolean;
-  /** `digest`: of the tree behind this transaction. Returns how many bytes it takes. */
+  /** True with leaderServes=no: the leader accepts no client connections. */
+  readonly rejectsClients?: boolean;
+  /** Returns the size of the transaction in bytes. `digest` is that of the tree after the transaction. */
   propose(header: TxnHeader, txn: Txn, digest: DigestHalves | undefined): number;
   /**
-   * Calls back once a majority has confirmed that this server still leads and all it proposed is decided. Missing where
-   * there is nobody to ask.
+   * Calls back once a quorum has confirmed this leader and all earlier proposals are committed. Absent on a standalone
+   * server.
    */
   confirm?(done: () => void): void;
-  /** Tells the learner `from` that the session has moved away, ahead of all later proposals. */
+  /** Notifies the learner `from` that the session has moved away, before all later proposals. */
   moved?(session: SessionId, from: number): void;
   /** Result of a reconfiguration, with the version `zxid`, or the error code that refuses it. */
   plan?(request: ReconfigurationRequest, zxid: Zxid): EnsembleConfig | number;
-  /** The proposal `zxid` was a reconfiguration to this. */
+  /** Marks the proposal `zxid` as a reconfiguration to `config`. */
   reconfigure?(zxid: Zxid, config: EnsembleConfig): void;
 }
 
@@ -48,9 +48,9 @@ export interface Learning {
   readonly leader: LeaderAccess;
 }
 
-/** readOnly: no leader, clients that can live with that may read. closed: nobody is served. */
+/** readOnly: no leader, only read-only clients are served. closed: no client is served. */
 export type Ordering = (Leading | Learning | { readonly kind: 'readOnly' } | { readonly kind: 'closed' }) & {
-  /** The servers that take part; by default this one alone, without a key. */
+  /** Defaults to a standalone server without a session key. */
   readonly roster?: RosterView;
   /** The current epoch of a member. */
   readonly epoch?: number;

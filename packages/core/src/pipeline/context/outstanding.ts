@@ -1,5 +1,5 @@
-// The tree as it will be when every write in flight is applied: requests are checked against this view, since they will
-// be applied after those. Only paths with a change in flight are here; everything else is read from the tree.
+// The tree as it will be after all writes in flight (ZooKeeper's outstandingChanges). New writes are validated against
+// this view. It stores only paths with a pending change, and reads the rest from the tree.
 
 import type { Acl, DigestHalves, Zxid } from '@corral/protocol';
 import { parentPath } from '@corral/protocol';
@@ -8,16 +8,13 @@ import type { ReadView } from '../../tree/read-view.ts';
 import { PendingDigest } from './pending-digest.ts';
 import type { DigestedNode, Stamp, StoredOwner } from './pending-digest.ts';
 
-/**
- * The facts about a node that checks need. Only the write that put them here changes them, so that a failed multi can
- * be undone.
- */
+/** Pending state of a node. Only the write in `stamp` mutates it, so that a failed multi can be rolled back. */
 export interface PendingNode extends DigestedNode {
   /** The write in flight that changed it last; undefined when none did. */
   stamp: Stamp | undefined;
   exists: boolean;
   version: number;
-  /** Creates so far: the next sequence number. */
+  /** Number of children ever created, which is the next sequence number. */
   cversion: number;
   aversion: number;
   children: number;
@@ -38,38 +35,36 @@ export interface NewNode {
   /** Session that owns it as an ephemeral, else 0. */
   readonly owner: bigint;
   readonly acl: readonly Acl[];
-  /** Marks of sessions, containers and times to live, as they are stored. */
+  /** The stored ephemeralOwner, which encodes a session, a container or a TTL. */
   readonly storedOwner: StoredOwner | undefined;
 }
 
-/** The ephemerals that go with a session. */
+/** The ephemeral nodes that a closeSession deletes. */
 export interface EndOfSession {
   readonly count: number;
   /** Null when the list would be too long. */
   readonly paths: readonly string[] | null;
 }
 
-/** Changes; far fewer than fill the young generation. */
+/** Applied changes between two copies of the map; far fewer than would fill V8's young generation. */
 const copiedAfter = 1024;
-/** Lists of more changes are not used again: they would keep the nodes of a large multi alive. */
+/** Longer undo lists are not reused, because they would keep the nodes of a large multi alive. */
 const reusedMax = 64;
 
 export class Outstanding {
   readonly #tree: ReadView;
   #changed = new Map<string, PendingNode>();
   #appliedSinceCopy = 0;
-  /**
-   * Sessions whose end is in flight. Their nodes in the tree count as deleted, and need not be among the changed ones.
-   */
+  /** Sessions with a closeSession in flight. Their nodes count as deleted, even without an entry in `#changed`. */
   readonly #ending = new Set<bigint>();
-  // Changes of the request that is being prepared: each path once, with its previous state. The other two lists are
-  // written over, and only valid as far as the paths go.
+  // Undo log of the current request: each changed path once. `#before` and `#contributed` are parallel to it. They are
+  // reused, and valid only up to its length.
   #paths: string[] = [];
   #before: (PendingNode | undefined)[] = [];
-  /** Previous contribution of each of them to the digest. */
+  /** Digest contribution of each path before the current request. */
   #contributed: number[] = [];
   #stamp: Stamp = { zxid: 0 as Zxid, time: 0 };
-  /** The digest of the tree behind everything in flight, if one is kept. */
+  /** Tree digest after all writes in flight; undefined if digests are off or were found wrong. */
   #digest: PendingDigest | undefined;
 
   constructor(tree: ReadView, keepsDigest = false) {
@@ -81,7 +76,7 @@ export class Outstanding {
     return this.#changed.size;
   }
 
-  /** It was wrong, so no more of it is told. */
+  /** Stops sending digests with proposals for the rest of this role. */
   distrustDigest(): void {
     this.#digest = undefined;
   }
@@ -95,7 +90,7 @@ export class Outstanding {
     this.#contributed = [];
   }
 
-  /** Takes back everything since `begin`. */
+  /** Undoes all changes since `begin`. */
   rollBack(): void {
     for (let i = 0; i < this.#paths.length; i++) {
       const path = this.#paths[i];
@@ -106,7 +101,7 @@ export class Outstanding {
     this.#paths = [];
   }
 
-  /** The request is going to happen. Returns the paths that it changes. */
+  /** Makes the changes of the current request final, and returns their paths. */
   complete(): readonly string[] {
     const digest = this.#digest;
     if (digest === undefined) return this.#paths;
@@ -118,7 +113,7 @@ export class Outstanding {
     return this.#paths;
   }
 
-  /** Digest of the tree once everything that is complete is applied. */
+  /** Tree digest after all completed requests. */
   get digest(): DigestHalves | undefined {
     return this.#digest?.halves;
   }
@@ -130,13 +125,12 @@ export class Outstanding {
     return node < 0 ? undefined : this.#view(node);
   }
 
-  /** A node of the tree without a change in flight; -1 when there is none. */
+  /** Index of a node in the applied tree; -1 if it is missing or its session is closing. */
   #find(path: string): number {
     const node = this.#tree.find(path);
     return node >= 0 && this.#ending.size > 0 && this.#ending.has(this.#tree.owner(node)) ? -1 : node;
   }
 
-  /** A new node. */
   add(path: string, { data, owner, acl, storedOwner }: NewNode): void {
     const now = this.#stamp;
     this.#put(path, {
@@ -159,17 +153,16 @@ export class Outstanding {
     });
   }
 
-  /** The node is gone. */
   remove(path: string, node: PendingNode): void {
     const changed = this.#change(path, node);
     changed.exists = false;
     changed.children = 0;
   }
 
-  /** A child came or went; `creates` is the parent's counter after that. */
+  /** Records the creation or deletion of a child. `creates` is the parent's new stored cversion. */
   setChildren(path: string, node: PendingNode, children: number, creates: number): void {
-    invariant(children >= 0, 'no more children go than there are');
-    // After 2^31 creates the counter of the tree stands still, and this view of it does not.
+    invariant(children >= 0, 'a child count is never negative');
+    // After 2^31 creates the tree's cversion saturates while this one wraps, so the digests would differ.
     if (creates < node.cversion) this.distrustDigest();
     const changed = this.#change(path, node);
     changed.children = children;
@@ -191,10 +184,10 @@ export class Outstanding {
     changed.acl = acl;
   }
 
-  /** The node as the request under way may change it. */
+  /** Copy on write: returns a version of the node that the current request may mutate. */
   #change(path: string, node: PendingNode): PendingNode {
     if (node.stamp === this.#stamp) return node;
-    // Nobody else has what was just read from the tree.
+    // A node just read from the tree is not shared, and needs no copy.
     const own = node.stamp === undefined ? node : copyOf(node);
     own.stamp = this.#stamp;
     this.#put(path, own);
@@ -206,14 +199,14 @@ export class Outstanding {
     this.#changed.set(path, node);
     if (before?.stamp === this.#stamp) return;
     const at = this.#paths.length;
-    // The list lives as long as its write, and the first `push` would make room for seventeen.
+    // The list lives as long as its write, and in V8 the first `push` allocates 17 slots.
     if (at === 0) this.#paths = [path];
     else this.#paths.push(path);
     this.#before[at] = before;
     this.#contributed[at] = before?.contributes ?? (node.index < 0 ? 0 : this.#tree.digest.of(node.index));
   }
 
-  /** The write with this zxid was applied: what it changed last is in the tree now. */
+  /** Drops the pending changes of an applied write, unless a later write has replaced them. */
   applied(zxid: Zxid, touched: readonly string[]): void {
     for (const path of touched) if (this.#changed.get(path)?.stamp?.zxid === zxid) this.#changed.delete(path);
     this.#appliedSinceCopy += touched.length;
@@ -263,12 +256,12 @@ export class Outstanding {
     this.setChildren(path, parent, parent.children - count, parent.cversion);
   }
 
-  /** The end of a session was applied. */
+  /** Called once the closeSession is applied. */
   sessionEnded(session: bigint): void {
     this.#ending.delete(session);
   }
 
-  /** A node without a change in flight. */
+  /** Reads a node without pending changes from the tree. */
   #view(index: number): PendingNode {
     const tree = this.#tree;
     return {

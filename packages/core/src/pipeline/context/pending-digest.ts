@@ -1,6 +1,5 @@
-// The digest of the tree as it will be when every write in flight is applied: a transaction carries the digest of the tree
-// behind it before it is applied anywhere, so that each replica can compare what it has come to. Kept like the tree's own,
-// by taking what a node contributed and adding what it will: once for each node that a transaction changes, however often.
+// The tree digest after all writes in flight. Each proposal carries the digest that applying it must produce, so that
+// replicas can detect divergence. It is updated incrementally, once per changed node and transaction.
 
 import { crc32, encodeText } from '@corral/protocol';
 import type { DigestHalves, Zxid } from '@corral/protocol';
@@ -8,14 +7,14 @@ import { SnapshotNode } from '../../log/snapshot-node.ts';
 import type { ReadView } from '../../tree/read-view.ts';
 import { DigestSum, digestOfNode, isDigested } from '../../tree/tree-digest.ts';
 
-/** A write in flight: all that it changes shares this one object. */
+/** Identifies a write in flight. All nodes that it changes share this object. */
 export interface Stamp {
   readonly zxid: Zxid;
   /** Time in the header of its transaction. */
   readonly time: number;
 }
 
-/** The 64 bits a node stores as its owner. */
+/** The 64-bit ephemeralOwner of a node. */
 export interface StoredOwner {
   readonly high: number;
   readonly low: number;
@@ -35,7 +34,7 @@ export interface DigestedNode {
   readonly createdBy: Stamp | undefined;
   readonly writtenBy: Stamp | undefined;
   readonly childrenBy: Stamp | undefined;
-  /** Of a node that a write in flight creates; undefined for nobody. */
+  /** Owner of a node whose create is pending; undefined if it has none. */
   readonly storedOwner: StoredOwner | undefined;
 }
 
@@ -54,7 +53,7 @@ export class PendingDigest {
     return this.#sum.halves;
   }
 
-  /** Replaces what a node contributed; returns what it will. */
+  /** Replaces the contribution `before` of a node to the digest, and returns the new one. */
   replace(path: string, before: number, node: DigestedNode): number {
     const after = node.exists && isDigested(path) ? this.#of(node) : 0;
     this.#sum.replace(before, after);
@@ -80,7 +79,7 @@ export class PendingDigest {
     );
   }
 
-  /** A node of the tree goes. */
+  /** Subtracts a deleted node from the digest. */
   remove(index: number): void {
     this.#sum.replace(this.#tree.digest.of(index), 0);
   }
@@ -91,7 +90,7 @@ export class PendingDigest {
     return (data === null || data.length === 0 ? crc : this.#tree.digest.withData(crc, data)) | 0;
   }
 
-  /** The root has the empty path. */
+  /** The root is hashed as the empty path. */
   #crcOf(path: string): number {
     const length = path === '/' ? 0 : path.length;
     if (this.#scratch.length < length) this.#scratch = new Uint8Array(2 * length);

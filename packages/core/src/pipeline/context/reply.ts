@@ -1,4 +1,4 @@
-// Writing answers: header, body, length, and the statistics for `cons` and the metrics.
+// Writes reply frames, and updates the statistics for `cons` and the metrics.
 
 import { formatSessionId, limits, records, syncConnected, traceContext, xids } from '@corral/protocol';
 import type { SessionId, Zxid } from '@corral/protocol';
@@ -18,7 +18,7 @@ export function beginReply(connection: Connection, xid: number, zxid: number, er
   return frame;
 }
 
-/** Ends the frame. `latency` (ms) is 0 for what was answered in the step that received it. */
+/** Ends a reply frame. `latency` is in ms, and 0 for a request answered in the step that received it. */
 export function endReply(ctx: Context, connection: Connection, frame: number, latency: number): void {
   const out = connection.link.out;
   out.endFrame(frame);
@@ -41,7 +41,7 @@ export function replyHeader(ctx: Context, connection: Connection, xid: number, z
   endReply(ctx, connection, beginReply(connection, xid, zxid, err), 0);
 }
 
-/** Tells a connection of a change. */
+/** Writes a watch event. */
 export function sendEvent(ctx: Context, connection: Connection, type: number, path: string, zxid: Zxid): void {
   const out = connection.link.out;
   const frame = out.length;
@@ -59,12 +59,12 @@ export function sendEvent(ctx: Context, connection: Connection, type: number, pa
   ctx.stats.eventBytes += out.length - frame;
 }
 
-/** Answers a handshake: the session, or that there is none. */
-export function greet(ctx: Context, connection: Connection, accepted: boolean): void {
+/** Writes the ConnectResponse. A rejection has session id 0, and closes the connection. */
+export function replyToHandshake(ctx: Context, connection: Connection, accepted: boolean): void {
   const { session } = connection;
   const out = connection.link.out;
   const isValid = accepted && session !== undefined;
-  ctx.audit?.greeted(connection, isValid);
+  ctx.audit?.handshakeDone(connection, isValid);
   const frame = out.beginFrame();
   out.int(0);
   out.int(isValid ? session.timeoutMs : 0);
@@ -75,17 +75,17 @@ export function greet(ctx: Context, connection: Connection, accepted: boolean): 
   out.endFrame(frame);
   ctx.markDirty(connection);
   if (isValid) ctx.host.probe?.sessions?.attached(connection.id, ctx.now);
-  else ctx.hangUp(connection);
+  else ctx.disconnect(connection);
 }
 
 /** Answers a handshake with "session expired", and reports the real reason. */
 export function refuseSession(ctx: Context, connection: Connection, reason: ClientRefusal, id: SessionId): void {
   ctx.host.probe?.refused?.(connection.address, reason, { session: formatSessionId(id) });
-  greet(ctx, connection, false);
+  replyToHandshake(ctx, connection, false);
 }
 
-/** Closes the connection after what is written, and reports the reason. */
+/** Reports the reason, and closes the connection after its buffered replies. */
 export function refuseClient(ctx: Context, connection: Connection, reason: ClientRefusal, facts?: RefusalFacts): void {
   if (connection.state !== 'gone') ctx.host.probe?.refused?.(connection.address, reason, facts);
-  ctx.hangUp(connection);
+  ctx.disconnect(connection);
 }

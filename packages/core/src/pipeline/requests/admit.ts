@@ -1,6 +1,6 @@
-// Admit: bytes become frames, frames become requests, and each request goes where its kind of operation is handled. Reads
-// are answered at once unless an earlier write of the connection is in flight; writes are prepared at once and answered
-// when they are applied. Replies leave in the order of requests.
+// The admit stage splits received bytes into frames and dispatches each request by opcode. Reads are answered at once,
+// unless an earlier write of the connection is in flight. Writes are prepared at once and answered when applied.
+// Replies keep the request order.
 
 import { JuteReader, ProtocolError, errorCodes, opcodes, records, traceContext } from '@corral/protocol';
 import type { OpName } from '@corral/protocol';
@@ -11,24 +11,24 @@ import type { Connection, DeferredFrame, Waiting, WaitingSync } from '../connect
 import type { Context } from '../context/context.ts';
 import { refusesFrame, refusesRequest } from './limits.ts';
 import * as reads from './reads.ts';
-import type { ReadBehaviour, Request } from './reads.ts';
+import type { ReadHandler, Request } from './reads.ts';
 import { refuseClient, replyHeader } from '../context/reply.ts';
-import { Spares } from '../connection/buffer-pool.ts';
+import { BufferPool } from '../connection/buffer-pool.ts';
 import * as watchOps from './watch-ops.ts';
 import { bytesShift, costs } from '../connection/work-budget.ts';
 
-/** The behaviour of each operation in the table. The rest of the pipeline decides when to call it. */
-type Behaviour =
-  | { readonly kind: 'read'; readonly run: ReadBehaviour }
+/** The handler of an operation. Its kind determines when it runs. */
+type Handler =
+  | { readonly kind: 'read'; readonly run: ReadHandler }
   | { readonly kind: 'immediate'; run(ctx: Context, c: Connection, xid: number, body: JuteReader): void }
-  | { readonly kind: 'sync'; readonly run: ReadBehaviour }
+  | { readonly kind: 'sync'; readonly run: ReadHandler }
   | { readonly kind: 'write' }
   | { readonly kind: 'refused' };
 
-const read = (run: ReadBehaviour): Behaviour => ({ kind: 'read', run });
-const write: Behaviour = { kind: 'write' };
+const read = (run: ReadHandler): Handler => ({ kind: 'read', run });
+const write: Handler = { kind: 'write' };
 
-const behaviours: { readonly [N in OpName]: Behaviour } = {
+const handlers: { readonly [N in OpName]: Handler } = {
   create: write,
   delete: write,
   exists: read(reads.exists),
@@ -61,30 +61,30 @@ const behaviours: { readonly [N in OpName]: Behaviour } = {
   createSession: write,
   closeSession: write,
 };
-const behaviourByCode = new Map<number, Behaviour>(
-  (Object.keys(behaviours) as OpName[]).map((name) => [opcodes[name], behaviours[name]]),
+const handlerByCode = new Map<number, Handler>(
+  (Object.keys(handlers) as OpName[]).map((name) => [opcodes[name], handlers[name]]),
 );
 
-/** Reads of one connection that may wait behind a write: they are answered all at once, whatever their size. */
+/** Reads that one connection may queue after a write. Their replies are buffered together, whatever their size. */
 const deferredMax = 32;
 
-/** When memory for answers is scarce, a client that does not read them waits from here on. */
+/** Unread bytes at which a connection stalls while reply memory is scarce. */
 const scarceOutputBytesMax = 65536;
 
-/** The later stages, as this one needs them. */
+/** The interface of the later pipeline stages. */
 export interface Next {
-  greeting(connection: Connection, body: JuteReader): void;
-  /** Prepares and proposes; answers itself, now or when applied. */
+  handshake(connection: Connection, body: JuteReader): void;
+  /** Proposes or forwards a write, and takes care of its reply. */
   write(connection: Connection, xid: number, opcode: number, body: JuteReader): void;
-  /** Asks for everything decided so far; false when there is nobody to ask. `frame` makes the copy that waits. */
+  /** Starts a sync; false on a standalone server, which answers it like a read. `frame` copies the request. */
   sync(connection: Connection, xid: number, body: JuteReader, frame: () => DeferredFrame): boolean;
-  /** The client of a session that this server alone knows was told that it has ended. */
-  farewell(connection: Connection): void;
-  /** Whether no request is taken any more: another server is about to lead. */
+  /** Removes a local session once the reply to its closeSession is written. */
+  localClosed(connection: Connection): void;
+  /** True during a leader handover, when no request is admitted. */
   readonly isHeld: boolean;
-  /** Whether too much is in flight to take more requests. */
+  /** True at the limit of writes in flight. Connections with queued requests stall. */
   readonly isFull: boolean;
-  /** Whether that holds even for clients that have nothing in flight. */
+  /** True at `inFlightMax`. All connections stall, even idle ones. */
   readonly isThrottled: boolean;
   readonly bytesInFlight: number;
 }
@@ -94,7 +94,7 @@ export class Admission {
   readonly #next: Next;
   readonly #body: JuteReader;
   readonly #request: Request;
-  readonly #spares = new Spares();
+  readonly #bufferPool = new BufferPool();
 
   constructor(ctx: Context, next: Next) {
     this.#ctx = ctx;
@@ -107,23 +107,23 @@ export class Admission {
   receive(connection: Connection, bytes: Uint8Array, start: number, end: number): void {
     if (!connection.isOpen) return;
     if (connection.stashLength > 0) {
-      connection.keep(bytes, start, end, this.#spares);
+      connection.keep(bytes, start, end, this.#bufferPool);
       this.resume(connection);
     } else {
       const consumed = this.#frames(connection, bytes, start, end);
       if (consumed === end || !connection.isOpen) return;
-      connection.keep(bytes, consumed, end, this.#spares);
+      connection.keep(bytes, consumed, end, this.#bufferPool);
     }
     if (connection.isOpen) this.#ctx.memory.kept(connection);
   }
 
-  /** Goes on with what was kept. */
+  /** Continues with the queued and stashed requests of a connection. */
   resume(connection: Connection): void {
     const [head] = connection.waiting;
     if (head !== undefined && !blocks(head)) this.release(connection);
     const { stash, stashLength } = connection;
     if (stash === undefined || connection.stalled === 'turn') return;
-    connection.consume(this.#frames(connection, stash, 0, stashLength), this.#spares);
+    connection.consume(this.#frames(connection, stash, 0, stashLength), this.#bufferPool);
     if (connection.isOpen) this.#ctx.memory.kept(connection);
   }
 
@@ -133,7 +133,7 @@ export class Admission {
     let at = start;
     while (end - at >= 4 && connection.isOpen) {
       const length = (bytes[at] << 24) | (bytes[at + 1] << 16) | (bytes[at + 2] << 8) | bytes[at + 3];
-      if (refusesFrame(this.#ctx, connection, length, this.#next)) this.#ctx.hangUp(connection);
+      if (refusesFrame(this.#ctx, connection, length, this.#next)) this.#ctx.disconnect(connection);
       if (!connection.isOpen || end - at - 4 < length || this.#mustStall(connection)) break;
       at += 4 + length;
       const before = work.spent;
@@ -145,7 +145,7 @@ export class Admission {
     return connection.isOpen ? at : end;
   }
 
-  /** Stops taking requests while too many are in flight or the client does not read its answers. */
+  /** Applies back-pressure if too many requests are in flight or the client does not read its replies. */
   #mustStall(connection: Connection): boolean {
     const { link } = connection;
     const { options, memory } = this.#ctx;
@@ -168,7 +168,7 @@ export class Admission {
     return true;
   }
 
-  /** Leaves the rest of what may be answered for the next turn. */
+  /** Pauses a connection until the next event loop turn. */
   #stallForTurn(connection: Connection): void {
     if (connection.stalled !== 'no') this.#ctx.stalled.delete(connection);
     connection.stalled = 'turn';
@@ -176,7 +176,7 @@ export class Admission {
     connection.link.pause();
   }
 
-  /** Nothing is answered before the handshake is, not even what does not wait for its turn. */
+  /** No reply may precede the handshake's, not even that of an auth packet, which bypasses the queue. */
   #mustWait({ session, waiting, deferred, isRevalidating }: Connection): boolean {
     if (isRevalidating || session?.persisted === false || this.#next.isFull) return true;
     return deferred >= deferredMax || waiting.length >= this.#ctx.options.outstandingMax;
@@ -187,12 +187,12 @@ export class Admission {
     connection.packetsReceived++;
     ctx.stats.packetsReceived++;
     try {
-      if (connection.state === 'greeting') this.#next.greeting(connection, this.#body.reset(bytes, start, end));
+      if (connection.state === 'greeting') this.#next.handshake(connection, this.#body.reset(bytes, start, end));
       else if (end - start < records.requestHeaderBytes) refuseClient(ctx, connection, 'malformed');
       else this.#dispatch(connection, bytes, start, end);
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
-      refuseClient(ctx, connection, 'malformed'); // what could be answered was; this is a handshake or an auth packet
+      refuseClient(ctx, connection, 'malformed'); // a bad handshake or auth packet; others get an error reply
     }
   }
 
@@ -201,11 +201,11 @@ export class Admission {
     const body = this.#body.reset(bytes, start, end);
     const xid = body.int();
     const opcode = body.int();
-    const behaviour = behaviourByCode.get(opcode);
+    const handler = handlerByCode.get(opcode);
     connection.lastOpcode = opcode;
     ctx.stats.operation(opcode);
-    if (behaviour?.kind === 'immediate') return behaviour.run(ctx, connection, xid, body);
-    if (connection.session !== undefined) ctx.heard(connection.session);
+    if (handler?.kind === 'immediate') return handler.run(ctx, connection, xid, body);
+    if (connection.session !== undefined) ctx.touchSession(connection.session);
     ctx.host.probe?.sessions?.heard(connection.id, opcode, ctx);
     if (xid > 0) connection.lastXid = xid;
     if (!isAdmitted(ctx, connection)) {
@@ -213,18 +213,19 @@ export class Admission {
       replyHeader(ctx, connection, xid, 0, errorCodes.SessionClosedRequireAuth);
       return refuseClient(ctx, connection, 'authRequired', { schemes: ctx.options.requiredSchemes.join() });
     }
-    if (connection.sendsContext && opcode === traceContext.opcode) return hearContext(ctx, connection, xid, body);
+    if (connection.sendsContext && opcode === traceContext.opcode)
+      return receiveTraceContext(ctx, connection, xid, body);
     if (refusesRequest(ctx, connection, opcode)) return this.#fail(connection, xid, errorCodes.ThrottledOp);
     ctx.host.probe?.admitted?.(connection.session?.id, xid, opcode);
-    if (behaviour?.kind === 'write') return this.#write(connection, xid, opcode);
-    if (behaviour?.kind === 'sync') {
+    if (handler?.kind === 'write') return this.#write(connection, xid, opcode);
+    if (handler?.kind === 'sync') {
       const at = body.at;
       const frame = (): DeferredFrame => this.#deferred(connection, bytes, start, end);
       if (this.#next.sync(connection, xid, body, frame)) return;
       body.at = at;
     }
     if (connection.waiting.length > 0) this.#defer(connection, bytes, start, end);
-    else this.#run(connection, behaviour, xid, opcode, connection.identities, 0);
+    else this.#run(connection, handler, xid, opcode, connection.identities, 0);
   }
 
   #defer(connection: Connection, bytes: Uint8Array, start: number, end: number): void {
@@ -254,7 +255,7 @@ export class Admission {
     this.#fail(connection, xid, code);
   }
 
-  /** Answers an error behind whatever is in flight. */
+  /** Replies with an error, after the replies to earlier requests. */
   #fail(connection: Connection, xid: number, code: number): void {
     if (connection.waiting.length > 0) connection.waiting.push({ kind: 'error', xid, code });
     else this.#answerError(connection, xid, code);
@@ -268,13 +269,13 @@ export class Admission {
 
   #run(
     connection: Connection,
-    behaviour: Behaviour | undefined,
+    handler: Handler | undefined,
     xid: number,
     opcode: number,
     identities: Request['identities'],
     waited: number,
   ): void {
-    if (behaviour?.kind !== 'read' && behaviour?.kind !== 'sync')
+    if (handler?.kind !== 'read' && handler?.kind !== 'sync')
       return this.#answerError(connection, xid, errorCodes.Unimplemented);
     const request = this.#request;
     request.connection = connection;
@@ -284,7 +285,7 @@ export class Admission {
     const out = connection.link.out;
     const before = out.length;
     try {
-      reads.answer(request, behaviour.run, waited);
+      reads.answer(request, handler.run, waited);
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
       this.#ctx.work.spend((out.length - before) >> bytesShift);
@@ -293,7 +294,6 @@ export class Admission {
     }
   }
 
-  /** A sync takes its place in the queue. */
   enqueueSync(connection: Connection, frame: DeferredFrame): WaitingSync {
     const sync: WaitingSync = { kind: 'sync', frame, isDone: false };
     connection.deferred++;
@@ -301,15 +301,15 @@ export class Admission {
     return sync;
   }
 
-  /** A sync has completed. */
+  /** Marks a sync as confirmed by the leader, and answers it if it heads the queue. */
   arrived(connection: Connection, sync: WaitingSync): void {
     sync.isDone = true;
     if (connection.waiting[0] === sync) this.release(connection);
   }
 
   /**
-   * Syncs in front of a write that is decided are done as well: the write was proposed after they were asked for, so a
-   * majority has confirmed the leader since, and everything before the write is applied here.
+   * Completes the syncs queued before a committed write. The write was proposed after them, so a quorum has confirmed
+   * the leader since, and all earlier transactions are applied here.
    */
   completeSyncsBefore(connection: Connection, until: Waiting): void {
     for (
@@ -324,33 +324,33 @@ export class Admission {
     }
   }
 
-  /** Ends a local session behind whatever is in flight. */
+  /** Closes a local session after its requests in flight. */
   endSession(connection: Connection, xid: number): void {
-    if (connection.waiting.length > 0) connection.waiting.push({ kind: 'farewell', xid });
-    else this.#farewell(connection, xid);
+    if (connection.waiting.length > 0) connection.waiting.push({ kind: 'localClose', xid });
+    else this.#closeLocal(connection, xid);
   }
 
-  #farewell(connection: Connection, xid: number): void {
+  #closeLocal(connection: Connection, xid: number): void {
     replyHeader(this.#ctx, connection, xid, this.#ctx.tree.lastZxid, 0);
-    this.#next.farewell(connection);
+    this.#next.localClosed(connection);
   }
 
   /**
-   * The request that blocked the queue is answered: the following ones run, up to the next write, or with `modest` up
-   * to the share of this connection in one turn.
+   * Runs queued requests up to the next blocking one. With `withinBudget`, it also stops when the connection has used its
+   * work budget for this turn.
    */
-  release(connection: Connection, how: 'modest' | 'all' = 'modest'): void {
+  release(connection: Connection, how: 'withinBudget' | 'all' = 'withinBudget'): void {
     const { waiting, deferred } = connection;
     const { work } = this.#ctx;
     for (let next: Waiting | undefined = waiting[0]; next !== undefined && !blocks(next); next = waiting[0]) {
-      if (how === 'modest' && work.mustWait(connection)) {
+      if (how === 'withinBudget' && work.mustWait(connection)) {
         this.#stallForTurn(connection);
         break;
       }
       waiting.shift();
       if (connection.state === 'gone') continue;
       if (next.kind === 'error') this.#answerError(connection, next.xid, next.code);
-      else if (next.kind === 'farewell') this.#farewell(connection, next.xid);
+      else if (next.kind === 'localClose') this.#closeLocal(connection, next.xid);
       else if (next.kind === 'sync' || next.kind === 'frame') {
         connection.deferred--;
         invariant(connection.deferred >= 0, 'a deferred request runs once');
@@ -368,18 +368,11 @@ export class Admission {
     const body = this.#body.reset(bytes, start, end);
     const xid = body.int();
     const opcode = body.int();
-    this.#run(
-      connection,
-      behaviourByCode.get(opcode),
-      xid,
-      opcode,
-      identities,
-      Math.max(0, this.#ctx.now - receivedAt),
-    );
+    this.#run(connection, handlerByCode.get(opcode), xid, opcode, identities, Math.max(0, this.#ctx.now - receivedAt));
   }
 }
 
-/** A context frame is no request: it has no reply, and no place in the order. */
-function hearContext(ctx: Context, connection: Connection, xid: number, body: JuteReader): void {
+/** A trace context frame is not a request: it gets no reply and is not queued. */
+function receiveTraceContext(ctx: Context, connection: Connection, xid: number, body: JuteReader): void {
   ctx.host.probe?.traceContext?.(connection, xid, body.text() ?? '');
 }

@@ -1,4 +1,4 @@
-// Authentication packets: handled the moment they arrive, outside the order of replies.
+// Auth and SASL packets. They are handled on arrival and bypass the request queue.
 
 import { errorCodes, limits, records } from '@corral/protocol';
 import type { JuteReader } from '@corral/protocol';
@@ -9,7 +9,10 @@ import type { Context } from '../context/context.ts';
 import { beginReply, endReply, refuseClient, replyHeader } from '../context/reply.ts';
 import { costs } from '../connection/work-budget.ts';
 
-/** Adds the identities a credential proves; one that proves nothing is refused and hung up on. Throws ProtocolError for an undecodable packet. */
+/**
+ * Adds the identities that a credential proves. An invalid credential gets AuthFailed and closes the connection. Throws
+ * ProtocolError for a malformed packet.
+ */
 export function authenticate(ctx: Context, connection: Connection, xid: number, body: JuteReader): void {
   const { scheme, auth } = records.authPacket.read(body);
   const rules = scheme === null ? undefined : ctx.schemes.get(scheme);
@@ -19,16 +22,16 @@ export function authenticate(ctx: Context, connection: Connection, xid: number, 
   const added = proven?.filter((identity) => !known.has(keyOf(identity)));
   if (added === undefined || !isWithinLimits(connection, added)) {
     ctx.stats.authFailures++;
-    // A client that keeps asking does not flood the log.
+    // Log the identity limit once per connection, so that retries cannot flood the log.
     if (added === undefined || connection.identitiesRefused++ === 0) {
-      // With swapped arguments the scheme is the credential.
+      // Never log an unknown scheme: if the client swapped the arguments, it is the credential.
       const shown = rules === undefined ? 'unknown' : scheme!;
       ctx.host.note({ kind: 'authFailed', scheme: shown, address: connection.address });
       ctx.audit?.record(connection, 'auth', errorCodes.AuthFailed);
     }
     replyHeader(ctx, connection, xid, 0, errorCodes.AuthFailed);
-    // One identity too many takes nothing from those that were proven before.
-    return added === undefined ? ctx.hangUp(connection) : undefined;
+    // At the identity limit, the connection stays open with the identities that it has.
+    return added === undefined ? ctx.disconnect(connection) : undefined;
   }
   addIdentities(ctx, connection, added);
   replyHeader(ctx, connection, xid, 0, 0);
@@ -46,7 +49,7 @@ const keyOf = ({ scheme, id }: Identity): string => `${scheme}:${id}`;
 const bytesOf = (identities: readonly Identity[]): number =>
   identities.reduce((sum, { scheme, id }) => sum + scheme.length + 3 * id.length, 0);
 
-/** Everything that a learner forwards for this connection carries them, and the leader has to read it. */
+/** Identities are bounded because every forwarded request carries them, and must fit the leader's packet limit. */
 const isWithinLimits = ({ identities, identityBytes }: Connection, added: readonly Identity[]): boolean =>
   identities.length + added.length <= limits.identitiesMax && identityBytes + bytesOf(added) <= limits.identityBytesMax;
 
@@ -59,7 +62,7 @@ export function saslStep(ctx: Context, connection: Connection, xid: number, body
   if (sasl?.accept === undefined) return replyToken(ctx, connection, xid, 0, null);
   if (!ctx.throttle.admitsAttempt('sasl', connection.address, ctx.now)) {
     ctx.throttled(connection, 'failures');
-    return ctx.hangUp(connection); // no verdict, which would be final: a client with the right password tries again
+    return ctx.disconnect(connection); // AuthFailed would be final; after a disconnect, a legitimate client retries
   }
   ctx.work.spend(costs.credential);
   const step = (connection.sasl ??= sasl.accept())(token);
@@ -81,7 +84,7 @@ function saslFailed(ctx: Context, connection: Connection, xid: number): void {
   const isRequired = ctx.options.requiredSchemes.includes('sasl');
   if (!isRequired && ctx.options.sasl?.allowsFailed === true) return replyToken(ctx, connection, xid, 0, null);
   replyToken(ctx, connection, xid, isRequired ? errorCodes.SessionClosedRequireAuth : errorCodes.AuthFailed, null);
-  ctx.hangUp(connection);
+  ctx.disconnect(connection);
 }
 
 function replyToken(ctx: Context, connection: Connection, xid: number, code: number, token: Uint8Array | null): void {
@@ -90,7 +93,7 @@ function replyToken(ctx: Context, connection: Connection, xid: number, code: num
   endReply(ctx, connection, frame, 0);
 }
 
-/** Whether the connection has proven one of the schemes the server insists on. */
+/** Whether the connection has authenticated with one of the required schemes, if any are configured. */
 export function isAdmitted(ctx: Context, connection: Connection): boolean {
   const { requiredSchemes } = ctx.options;
   return requiredSchemes.length === 0 || connection.identities.some(({ scheme }) => requiredSchemes.includes(scheme));

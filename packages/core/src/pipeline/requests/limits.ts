@@ -5,16 +5,18 @@ import type { Connection } from '../connection/connection.ts';
 import type { Context } from '../context/context.ts';
 import { costs } from '../connection/work-budget.ts';
 
-/** A client has sent its identities and restored its watches within so many packets. */
+/** Packets within which a client is expected to authenticate and restore its watches. */
 const openingPackets = 2000;
 
-/** Clients send these by themselves and do not retry them: a refusal would cost a session or its watches. */
+/**
+ * Client libraries send these automatically and never retry them, so throttling would lose a session or its watches.
+ */
 const isExempt = ({ packetsReceived }: Connection, opcode: number): boolean =>
   opcode === opcodes.ping ||
   opcode === opcodes.closeSession ||
   ((opcode === opcodes.setWatches || opcode === opcodes.setWatches2) && packetsReceived <= openingPackets);
 
-/** Judges a frame by its length, before its bytes are there. */
+/** Checks the announced length of a frame, before its body has arrived. */
 export function refusesFrame(
   ctx: Context,
   connection: Connection,

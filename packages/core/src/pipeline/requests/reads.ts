@@ -1,5 +1,5 @@
-// Reads: answered from the tree at once. The path is looked up from the bytes of the request, so an ordinary read makes
-// no string and no object.
+// Read operations, served directly from the tree. The path is looked up from the request's bytes, so an ordinary read
+// allocates no string and no object.
 
 import { ProtocolError, decodeText, encodeText, errorCodes, opcodes, perms, records } from '@corral/protocol';
 import type { JuteReader, JuteWriter } from '@corral/protocol';
@@ -10,43 +10,43 @@ import type { Context } from '../context/context.ts';
 import { beginReply, endReply, replyHeader } from '../context/reply.ts';
 import { costs } from '../connection/work-budget.ts';
 
-/** A request on its way through the read side. */
+/** The read that is being served. */
 export interface Request {
   readonly ctx: Context;
   connection: Connection;
   xid: number;
   opcode: number;
-  /** Positioned behind the header. */
+  /** Positioned after the request header. */
   readonly body: JuteReader;
   identities: readonly Identity[];
-  /** How long it has waited, ms. */
+  /** Time spent in the queue, in ms. */
   latency: number;
-  /** Error code of its answer. */
+  /** Error code of the reply. */
   code: number;
 }
 
 /**
- * Longer answers are refused. A node may have any number of children, with names of a megabyte each; a client that could
- * take such an answer would be cut off for the bytes that it has not read yet.
+ * Largest reply. A node may have any number of children with names of a megabyte each, and a larger reply would get its
+ * client disconnected for the unread backlog.
  */
 const answerBytesMax = 48 << 20;
 
-/** Reserves this many bytes and a Stat at once, because growing step by step would take longer than writing them. */
+/** Reserves `bytes` plus a Stat at once, because growing the buffer stepwise would cost more than the writing. */
 function makeRoom(out: JuteWriter, bytes: number): void {
-  if (out.length + bytes > answerBytesMax) throw new ProtocolError('the answer would be too long');
+  if (out.length + bytes > answerBytesMax) throw new ProtocolError('the reply exceeds the size limit');
   out.reserve(bytes + records.statBytes);
 }
 
-export type ReadBehaviour = (request: Request) => void;
+export type ReadHandler = (request: Request) => void;
 
-/** The one object that serves for all reads; the rest of it is set before every use. */
+/** Creates the request object that all reads reuse. Its other fields are set before each use. */
 export function blankRequest(ctx: Context, body: JuteReader): Request {
-  const nobody = undefined as unknown as Connection;
-  return { ctx, body, connection: nobody, xid: 0, opcode: 0, identities: [], latency: 0, code: 0 };
+  const unset = undefined as unknown as Connection;
+  return { ctx, body, connection: unset, xid: 0, opcode: 0, identities: [], latency: 0, code: 0 };
 }
 
-/** Runs a read that has `waited` so many milliseconds for its turn, and tells the probe. */
-export function answer(request: Request, run: ReadBehaviour, waited: number): void {
+/** Runs a read that was queued for `waited` ms, and reports it to the probe. */
+export function answer(request: Request, run: ReadHandler, waited: number): void {
   const { host, work } = request.ctx;
   const { at } = request.body;
   const { spent } = work;
@@ -57,7 +57,7 @@ export function answer(request: Request, run: ReadBehaviour, waited: number): vo
   host.probe?.read?.(request, waited, at, work.spent - spent);
 }
 
-/** Where a path field lies; `length` -1 stands for null. */
+/** Skips a path field and returns its byte range. */
 function pathField(body: JuteReader): { start: number; end: number; isNull: boolean } {
   const length = body.skipField();
   return { start: body.at - Math.max(0, length), end: body.at, isNull: length < 0 };
@@ -85,12 +85,12 @@ export function mayRead(request: Request, node: number, mask: number): boolean {
   return ctx.permissions.allows(acl, mask, request.identities);
 }
 
-/** Whether the access rules forbid the path that lies at [start, end) of the request. */
+/** Whether the access rules forbid the path at [start, end) of the request. */
 function isForbidden({ ctx, body, identities }: Request, start: number, end: number, mask: number): boolean {
   return ctx.access.guardsReads && !ctx.access.mayRead(identities, decodeText(body.bytes, start, end), mask);
 }
 
-/** Finds the node a request names; answers the error itself and returns -1 when it cannot be read. */
+/** Looks up the requested node. If it is missing or forbidden, replies with the error and returns -1. */
 function readable(request: Request, start: number, end: number, isNull: boolean, mask: number): number {
   if (isNull) return (fail(request, errorCodes.MarshallingError), -1);
   if (isForbidden(request, start, end, mask)) return (fail(request, errorCodes.NoAuth), -1);
@@ -206,7 +206,7 @@ export function getAllChildrenNumber(request: Request): void {
   done(request, frame);
 }
 
-/** Blanks, up to U+0020 as in Java, count as nothing only where nothing else is asked for, as in ZooKeeper. */
+/** As in ZooKeeper, a prefix matches every path if Java's `trim` leaves nothing or just `/`. */
 function isEveryPath(prefix: string): boolean {
   let slashes = 0;
   for (let i = 0; i < prefix.length; i++) {
@@ -235,7 +235,7 @@ export function getEphemerals(request: Request): void {
   done(request, frame);
 }
 
-/** Nothing to catch up with alone; the path is echoed unread. */
+/** Writes the reply to a completed sync. The path is echoed without validation. */
 export function sync(request: Request): void {
   const path = request.body.text();
   const frame = begin(request);
@@ -258,7 +258,7 @@ export function whoAmI(request: Request): void {
   done(request, frame);
 }
 
-/** The answer to a multiRead is not longer than this many of the largest frames that a client may send. */
+/** Size limit of a multiRead reply, in multiples of jute.maxbuffer. */
 const multiReadFramesMax = 4;
 
 interface ReadPart {
@@ -267,13 +267,13 @@ interface ReadPart {
   readonly end: number;
 }
 
-/** Minimum size of a part of the answer. */
+/** Lower bound on the size of one result. */
 function bytesAtLeast(request: Request, node: number, opcode: number): number {
   const { tree } = request.ctx;
   return opcode === opcodes.getChildren ? 5 * tree.childCount(node) : tree.dataLength(node);
 }
 
-/** Several reads; each fails alone. A request of a few kilobytes could ask for gigabytes: then all of it is refused. */
+/** Each read fails independently. A small request could ask for gigabytes, so an oversized reply fails as a whole. */
 export function multiRead(request: Request): void {
   const parts = readParts(request.body);
   if (parts === undefined) return fail(request, errorCodes.MarshallingError);

@@ -1,4 +1,4 @@
-// Operations on the watches of the connection itself.
+// addWatch, checkWatches, removeWatches and setWatches.
 
 import { addWatchModes, errorCodes, eventTypes, perms, watcherTypes, zxidNone } from '@corral/protocol';
 import { watchKinds } from '../../watches/watch-table.ts';
@@ -9,7 +9,7 @@ import type { Request } from './reads.ts';
 
 const { data, child, persistent, recursive } = watchKinds;
 
-/** Registrations that removeWatches and checkWatches mean by each type. */
+/** The watch kinds that each watcher type of removeWatches and checkWatches selects. */
 const kindsOfType = new Map<number, number>([
   [watcherTypes.children, child],
   [watcherTypes.data, data],
@@ -66,33 +66,33 @@ type Registration = (request: Request, path: string, since: number) => void;
 
 const kindOfList = [data, data, child, persistent, recursive];
 
-/** The lists of setWatches in wire order: what each entry does at once or registers. */
+/** One handler per list of setWatches, in wire order. Each fires the missed event or registers the watch. */
 const registrations: readonly Registration[] = [
   (request, path, since) => {
     const { tree } = request.ctx;
     const node = tree.find(path);
     if (node < 0) fire(request, eventTypes.nodeDeleted, path);
-    else if (tree.mzxid(node) > since) tell(request, node, eventTypes.nodeDataChanged, path);
+    else if (tree.mzxid(node) > since) fireIfReadable(request, node, eventTypes.nodeDataChanged, path);
     else register(request, path, data);
   },
   (request, path) => {
     const node = request.ctx.tree.find(path);
-    if (node >= 0) tell(request, node, eventTypes.nodeCreated, path);
+    if (node >= 0) fireIfReadable(request, node, eventTypes.nodeCreated, path);
     else register(request, path, data);
   },
   (request, path, since) => {
     const { tree } = request.ctx;
     const node = tree.find(path);
     if (node < 0) fire(request, eventTypes.nodeDeleted, path);
-    else if (tree.pzxid(node) > since) tell(request, node, eventTypes.nodeChildrenChanged, path);
+    else if (tree.pzxid(node) > since) fireIfReadable(request, node, eventTypes.nodeChildrenChanged, path);
     else register(request, path, child);
   },
   (request, path) => register(request, path, persistent),
   (request, path) => register(request, path, recursive),
 ];
 
-/** As with every other event: nobody hears of a node that they may not read. */
-function tell(request: Request, node: number, type: number, path: string): void {
+/** Like any watch event, a missed one needs read permission on the node. */
+function fireIfReadable(request: Request, node: number, type: number, path: string): void {
   if (mayRead(request, node, perms.read)) fire(request, type, path);
 }
 

@@ -1,29 +1,29 @@
-// Apply: a decided transaction changes the state, which fires watches, and its client is answered, in this order, so that
-// nobody sees new data before the event that announces it.
+// The apply stage: a committed transaction changes the state, fires watches and is answered, in this order. So no
+// client sees new data before the watch event for it.
 
 import { opcodes } from '@corral/protocol';
 import type { JuteWriter } from '@corral/protocol';
 import type { SingleTxn, Txn, TxnHeader } from '../../log/txn.ts';
 import type { Connection, Write } from '../connection/connection.ts';
 import type { Context } from '../context/context.ts';
-import { beginReply, endReply, greet, refuseSession } from '../context/reply.ts';
+import { beginReply, endReply, replyToHandshake, refuseSession } from '../context/reply.ts';
 
-type DecidedWrite = Omit<Write, 'kind' | 'touched' | 'digest' | 'bytes' | 'preparedAt'>;
+type CommittedWrite = Omit<Write, 'kind' | 'touched' | 'digest' | 'bytes' | 'preparedAt'>;
 
 /** The cxid of a closeSession that an operator asked for. That of an expiry is 0, and clients count up from 1. */
 export const operatorCxid = -99;
 
-/** Tells the probe of a decided transaction that begins or ends a session. `isAsked`: by a client of this server. */
+/** Reports a committed createSession or closeSession to the probe. `isAsked`: a client of this server requested it. */
 export function reportSessionTxn({ host }: Context, header: TxnHeader, txn: Txn, isAsked: boolean): void {
   if (txn.kind === 'createSession') host.probe?.sessions?.created(header.clientId, txn.timeoutMs, header.time);
   if (txn.kind !== 'closeSession') return;
-  const told = header.cxid === 0 ? 'expired' : header.cxid === operatorCxid ? 'operator' : 'closed';
-  const how = isAsked ? 'closed' : told; // a client may choose any xid
+  const byCxid = header.cxid === 0 ? 'expired' : header.cxid === operatorCxid ? 'operator' : 'closed';
+  const how = isAsked ? 'closed' : byCxid; // a client may choose any xid
   host.probe?.sessions?.closed(header.clientId, how, header.zxid, header.time);
 }
 
 /** Applies a write of one of our clients and answers it. */
-export function applyAndReply(ctx: Context, write: DecidedWrite): void {
+export function applyAndReply(ctx: Context, write: CommittedWrite): void {
   ctx.host.probe?.applying?.(write.header);
   applyWrite(ctx, write);
   ctx.host.probe?.wrote?.(write);
@@ -37,10 +37,10 @@ export function applyLearned(ctx: Context, header: TxnHeader, txn: Txn): void {
   ctx.host.probe?.learned?.(header, txn);
 }
 
-function applyWrite(ctx: Context, write: DecidedWrite): void {
+function applyWrite(ctx: Context, write: CommittedWrite): void {
   const { connection, header, txn } = write;
   const latency = Math.max(0, Math.round(ctx.now - write.receivedAt));
-  ctx.audit?.decided(connection, write.opcode, header, txn);
+  ctx.audit?.committed(connection, write.opcode, header, txn);
   if (connection === undefined || connection.state === 'gone') {
     ctx.host.probe?.applied?.('leader', latency, header.zxid);
     ctx.state.apply(header, txn);
@@ -51,7 +51,7 @@ function applyWrite(ctx: Context, write: DecidedWrite): void {
   const node = ctx.state.apply(header, txn);
   if (write.opcode === opcodes.createSession)
     return txn.kind === 'createSession'
-      ? greet(ctx, connection, true)
+      ? replyToHandshake(ctx, connection, true)
       : refuseSession(ctx, connection, 'sessionNotCreated', header.clientId);
   const frame = beginReply(connection, write.xid, header.zxid, txn.kind === 'error' ? txn.code : 0);
   writeResult(ctx, connection, write.opcode, txn, node);
@@ -77,7 +77,7 @@ function writeResult(ctx: Context, connection: Connection, opcode: number, txn: 
   }
 }
 
-/** Type of the result that a part announces: every create with a Stat in its answer looks like create2. */
+/** The result type of an operation in a multi. Every create that returns a Stat is reported as create2. */
 function resultType(opcode: number): number {
   return opcode === opcodes.createContainer || opcode === opcodes.createTTL ? opcodes.create2 : opcode;
 }
@@ -85,11 +85,11 @@ function resultType(opcode: number): number {
 function applyMulti(
   ctx: Context,
   connection: Connection,
-  write: DecidedWrite,
+  write: CommittedWrite,
   parts: readonly SingleTxn[],
   latency: number,
 ): void {
-  // The results go to a buffer of their own: events of the parts have to leave before them.
+  // Buffer the results separately, because the watch events of the multi must be sent before them.
   const results = ctx.scratch;
   results.clear();
   ctx.state.apply(write.header, write.txn, (part, node, i) => {
@@ -101,7 +101,7 @@ function applyMulti(
     const hasStat = part.kind === 'setData' || (part.kind === 'create' && opcode !== opcodes.create);
     if (hasStat) ctx.tree.writeStat(node, results);
   });
-  // Nothing was applied if any part failed: each part is answered by an error then, and 0 is that of one that did not.
+  // A failed multi applies nothing. Every operation then gets an error result, with code 0 if it had passed.
   if (results.length === 0) for (const part of parts) writeError(results, part.kind === 'error' ? part.code : 0);
   results.int(-1);
   results.bool(true);

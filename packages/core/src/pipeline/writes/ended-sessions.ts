@@ -1,5 +1,5 @@
-// The global sessions that a leader has ended lately. With local sessions enabled, a leader accepts writes of sessions that
-// it does not know. A write that was in flight when its session ended must not pass for one of those.
+// Global sessions that this leader closed recently. With local sessions enabled, a leader accepts writes from unknown
+// sessions, and must not mistake a late write of a closed session for one of those.
 
 import type { SessionId } from '@corral/protocol';
 

@@ -1,5 +1,5 @@
-// A learner's clients: their writes go to the leader and are answered when they come back as transactions. Whether a
-// session may move here is the leader's decision as well, and a sync is answered when the leader has been asked.
+// Client requests that a learner needs the leader for: writes, syncs and session revalidation. A forwarded write is
+// answered when its transaction is committed.
 
 import { JuteWriter, copyBytes, errorCodes, opcodes } from '@corral/protocol';
 import type { JuteReader, SessionId } from '@corral/protocol';
@@ -17,7 +17,7 @@ import type { SessionOwners } from '../connection/session-owners.ts';
 import type { LeaderAccess, Ordering } from '../context/ordering.ts';
 import { isClientsDeleteContainer } from './prepare.ts';
 import { multiOpcodes } from './prepare-multi.ts';
-import { greet, refuseSession } from '../context/reply.ts';
+import { replyToHandshake, refuseSession } from '../context/reply.ts';
 
 interface Revalidation {
   /** Undefined when this server claims the session in order to end it. */
@@ -38,21 +38,21 @@ export class LearnerSide {
   readonly #roster: RosterView | undefined;
   readonly #unstall: () => void;
   /**
-   * Requests at the leader, oldest first, those of connections that are gone included: a client that comes back may use
-   * the same xids again.
+   * Unanswered forwarded requests per session, oldest first. Those of closed connections stay, because a reconnecting
+   * client may reuse their xids.
    */
   readonly #forwarded = new Map<SessionId, Forwarded[]>();
   readonly #revalidations = new Map<SessionId, Revalidation[]>();
-  /** In the order in which the leader answers them. One without `sync` is a barrier. */
+  /** Pending syncs, in the order in which the leader answers. An entry without `sync` is a barrier (forwarded.ts). */
   readonly #syncs: { readonly connection: Connection; readonly sync?: WaitingSync }[] = [];
   readonly #touched = new Set<Session>();
   readonly #body = new JuteWriter(4);
-  /** Requests that the leader has not answered. */
+  /** Number of requests in `#forwarded`. */
   count = 0;
-  /** Size of these requests. */
+  /** Total size of the requests in `#forwarded`. */
   bytes = 0;
 
-  /** Elsewhere than at a learner nothing is asked, and nothing comes. `unstall` takes requests again that had to wait. */
+  /** Inactive unless the role is `learning`. `unstall` resumes stalled connections. */
   constructor(ctx: Context, admission: Admission, holders: SessionOwners, ordering: Ordering, unstall: () => void) {
     this.#ctx = ctx;
     this.#admission = admission;
@@ -78,10 +78,7 @@ export class LearnerSide {
     return touched;
   }
 
-  /**
-   * Registers the session of a connection with the whole ensemble. `upgrade`: the client has the session already and
-   * waits for nothing.
-   */
+  /** Forwards a createSession. For an `upgrade`, the client already has the session and gets no reply. */
   open(connection: Connection, { id, timeoutMs }: Session, reason: 'new' | 'upgrade'): void {
     this.#body.clear();
     this.#body.int(timeoutMs);
@@ -90,9 +87,7 @@ export class LearnerSide {
     this.#leader?.forward({ session: id, cxid: 0, opcode: opcodes.createSession, body: this.#body.view() }, null);
   }
 
-  /**
-   * A client wants to continue its session here. No request is accepted before the leader has confirmed the session.
-   */
+  /** Asks the leader to validate a resumed session. No request is admitted until it has answered. */
   revalidate(connection: Connection, id: SessionId, timeoutMs: number): void {
     invariant(!connection.isRevalidating, 'a connection has one handshake');
     connection.isRevalidating = true;
@@ -107,7 +102,7 @@ export class LearnerSide {
     this.#leader?.revalidate(id, timeoutMs);
   }
 
-  /** The leader's answer to the oldest question about this session. */
+  /** Handles the leader's reply to the oldest pending revalidation of a session. */
   revalidated(id: SessionId, isValid: boolean): void {
     const asked = this.#revalidations.get(id);
     const oldest = asked?.shift();
@@ -118,21 +113,21 @@ export class LearnerSide {
     connection.isRevalidating = false;
     if (!isValid) return refuseSession(this.#ctx, connection, 'sessionExpired', id);
     const before = this.#holders.get(id);
-    if (before !== undefined) this.#ctx.hangUp(before);
+    if (before !== undefined) this.#ctx.disconnect(before);
     connection.session = this.#ctx.sessions.add(id, timeoutMs);
     this.touch(connection.session);
     this.#holders.attach(id, connection);
-    greet(this.#ctx, connection, true);
+    replyToHandshake(this.#ctx, connection, true);
     this.#unstall();
   }
 
-  /** The leader has given the session to another server. */
+  /** Handles the leader's notice that a session has moved to another server. */
   moved(id: SessionId): void {
     const holder = this.#holders.get(id);
     if (holder !== undefined) holder.hasMoved = true;
   }
 
-  /** Has the leader end a session. It takes that only from the session's owner, so this server claims the session first. */
+  /** Closes a session for an operator. The leader accepts that only from the owner, so this server claims it first. */
   end({ id, timeoutMs }: Session): void {
     this.#claim(undefined, id, timeoutMs);
     this.#leader?.forward({ session: id, cxid: operatorCxid, opcode: opcodes.closeSession, body: noBytes }, []);
@@ -140,7 +135,7 @@ export class LearnerSide {
 
   // Requests.
 
-  /** Throws ProtocolError when the leader need not be asked. */
+  /** Forwards a write. Throws ProtocolError if it is already known to be malformed. */
   write(connection: Connection, xid: number, opcode: number, body: JuteReader): void {
     const at = body.at;
     if (opcode === opcodes.deleteContainer && isClientsDeleteContainer(body))
@@ -208,8 +203,8 @@ export class LearnerSide {
     this.#unstall();
   }
 
-  /** Has two transactions made that change nothing: a session begins and ends. */
-  provoke(): void {
+  /** Creates and closes a session, to get two harmless transactions whose digests can be compared. */
+  requestDigests(): void {
     const id = newSessionId(this.#ctx);
     this.#body.clear();
     this.#body.int(2 * this.#ctx.options.tickMs);
@@ -219,7 +214,7 @@ export class LearnerSide {
 
   // Transactions.
 
-  /** A decided transaction, next in order: applied for everyone, and the answer for who asked for it here. */
+  /** Applies the next committed transaction, and replies if a client of this server waits for it. */
   deliver(header: TxnHeader, txn: Txn): void {
     const { sessions } = this.#ctx;
     const id = header.clientId;
@@ -229,11 +224,11 @@ export class LearnerSide {
     else if (asked.isUpgrade) this.#upgraded(asked.connection, header, txn);
     else this.#answer(asked, header, txn);
     if (txn.kind === 'createSession') this.touch(sessions.get(id)!);
-    // A session that the leader did not create is not one.
+    // The leader rejected the createSession, so drop the provisional entry.
     else if (asked?.opcode === opcodes.createSession && sessions.get(id)?.persisted === false) sessions.remove(id);
   }
 
-  /** The oldest request of the session, when this is what has become of it. */
+  /** Dequeues the session's oldest forwarded request, if this transaction is its result. */
   #take(header: TxnHeader, txn: Txn): Forwarded | undefined {
     const queue = this.#forwarded.get(header.clientId);
     const oldest = queue?.[0];
@@ -250,10 +245,10 @@ export class LearnerSide {
   #answer(asked: Forwarded, header: TxnHeader, txn: Txn): void {
     const ctx = this.#ctx;
     const { connection, xid, opcode, partOpcodes, receivedAt, admittedAt } = asked;
-    if (mayBeForeign(asked, txn)) ctx.hangUp(connection);
+    if (mayBeForeign(asked, txn)) ctx.disconnect(connection);
     this.#admission.completeSyncsBefore(connection, asked);
     applyAndReply(ctx, { connection, xid, opcode, header, txn, partOpcodes, receivedAt, admittedAt });
-    if (opcode === opcodes.closeSession) ctx.hangUp(connection);
+    if (opcode === opcodes.closeSession) ctx.disconnect(connection);
     if (connection.state === 'gone') return;
     invariant(connection.waiting[0] === asked, 'a connection is answered in the order of its requests');
     connection.waiting.shift();
@@ -266,7 +261,7 @@ export class LearnerSide {
     ctx.state.apply(header, txn);
     ctx.locals.remove(id);
     const holder = this.#holders.get(id) ?? connection;
-    if (txn.kind !== 'createSession') ctx.hangUp(holder);
+    if (txn.kind !== 'createSession') ctx.disconnect(holder);
     else holder.session = ctx.sessions.get(id);
   }
 

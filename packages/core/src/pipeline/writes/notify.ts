@@ -1,4 +1,4 @@
-// Turns changes of the state into events for those who watch and may read, and into notes for the host.
+// Turns state changes into log lines, and into watch events for clients with read permission.
 
 import { eventTypes, perms } from '@corral/protocol';
 import type { Acl, Zxid } from '@corral/protocol';
@@ -7,14 +7,14 @@ import type { StateObserver } from '../../state/state.ts';
 import type { Context } from '../context/context.ts';
 import { sendEvent } from '../context/reply.ts';
 
-/** Events that may gather in one step, in bytes. */
+/** Bytes of watch events after which connections are flushed in the middle of a step. */
 const eventBytesMax = 16 << 20;
 
 export class WatchNotifier implements StateObserver {
   readonly #ctx: Context;
-  /** Events of the change that is being announced. */
+  /** Number of events fired for the current change. */
   #fired = 0;
-  /** Bytes of all events when they were last sent in the middle of a step. */
+  /** Value of `stats.eventBytes` at the last mid-step flush. */
   #sentBytes = 0;
 
   constructor(ctx: Context) {
@@ -75,8 +75,8 @@ export class WatchNotifier implements StateObserver {
       this.#ctx.stats.events[type - 1]++;
       this.#fired++;
       sendEvent(this.#ctx, connection, type, path, zxid);
-      // One step may apply thousands of changes, each with an event for thousands of watchers. The network takes them, or
-      // their connections are cut, before they fill the memory.
+      // One step may apply thousands of changes, each with thousands of watchers. Flushing sends the events, or evicts
+      // slow readers, before they fill the memory.
       const { eventBytes } = this.#ctx.stats;
       if (eventBytes - this.#sentBytes < eventBytesMax) return;
       this.#sentBytes = eventBytes;

@@ -1,5 +1,5 @@
-// A multi: its parts are prepared one after another, each seeing the ones before. When one fails, everything is taken
-// back, and the transaction records which part failed and why, as replicas and clients expect.
+// Prepares the operations (parts) of a multi in order, each seeing the effects of the earlier ones. If one fails, all
+// are rolled back, and the transaction records which failed and why.
 
 import { ProtocolError, createModes, errorCodes, opcodes } from '@corral/protocol';
 import type { JuteReader } from '@corral/protocol';
@@ -10,7 +10,7 @@ import type { Prepared, Requester } from './prepare.ts';
 import { costs } from '../connection/work-budget.ts';
 import { accessPath } from '../../access/document.ts';
 
-/** The parts of a multi: what each asks for, and where its request begins. There may be fifty thousand. */
+/** Opcode and start offset of each operation in a multi. There may be fifty thousand. */
 interface Parts {
   readonly opcodes: number[];
   readonly starts: number[];
@@ -19,7 +19,7 @@ interface Parts {
 /** Result for a part that was not checked, because an earlier one failed. */
 const notTried: ErrorTxn = { kind: 'error', code: errorCodes.RuntimeInconsistency };
 
-/** How to step over the request of each operation a multi may hold; what is given back is the operation it amounts to. */
+/** For each operation allowed in a multi: a function that skips its body and returns its effective opcode. */
 const steps = new Map<number, (body: JuteReader, opcode: number) => number>([
   [opcodes.create, skipCreate],
   [opcodes.create2, skipCreate],
@@ -35,7 +35,7 @@ export interface PreparedMulti {
   readonly opcodes: readonly number[];
 }
 
-/** A request that is not a valid multi still becomes a failed transaction with a zxid, as at other servers. */
+/** As in Apache, a malformed multi still becomes an error transaction with a zxid. */
 export function prepareMulti(ctx: Context, by: Requester, body: JuteReader): PreparedMulti {
   try {
     const parts = findParts(body);
@@ -61,13 +61,13 @@ function prepareParts(ctx: Context, by: Requester, body: JuteReader, parts: Part
     body.at = starts[i];
     const prepared = withoutRules(prepareSingle(ctx, by, asked[i], body));
     // Invalid data fails the whole request and names no part.
-    if (prepared === errorCodes.MarshallingError) throw new ProtocolError('a part of the multi makes no sense');
+    if (prepared === errorCodes.MarshallingError) throw new ProtocolError('a part of the multi is malformed');
     if (typeof prepared === 'number') {
       failed = true;
       ctx.outstanding.rollBack();
-      // The request as a whole is too long, although the answer names a part.
+      // The ACL size limit applies to the whole request, so the error names no part.
       if (by.aclRoom.bytes < 0) return { txn: { kind: 'error', code: prepared }, opcodes: [] };
-      // The intended changes are left out: nobody applies them, and they would have to travel.
+      // Drop the changes of the earlier parts: they are never applied, and would only enlarge the proposal.
       txns.fill({ kind: 'error', code: errorCodes.Ok });
       txns.push({ kind: 'error', code: prepared });
     } else txns.push(prepared);
@@ -76,13 +76,13 @@ function prepareParts(ctx: Context, by: Requester, body: JuteReader, parts: Part
   return { txn: { kind: 'multi', parts: txns }, opcodes: asked };
 }
 
-/** All parts are judged by the same access rules, so none of them may change those. */
+/** All parts are checked against the same access rules, so none of them may change the rules. */
 function withoutRules(part: Prepared): Prepared {
   const isChange = typeof part !== 'number' && part.kind !== 'check' && part.kind !== 'error';
   return isChange && part.path === accessPath ? errorCodes.BadArguments : part;
 }
 
-/** Opcodes of the parts, in order; undefined when this is no multi of writes, which the leader will find as well. */
+/** Opcodes of the parts, in order. Undefined for a malformed multi, which the leader will reject. */
 export function multiOpcodes(body: JuteReader): readonly number[] | undefined {
   try {
     return findParts(body).opcodes;
@@ -115,7 +115,7 @@ export function findParts(body: JuteReader): Parts {
   }
 }
 
-// A null path, a create without a list of ACLs or unknown create flags spoil the whole request, not just the part.
+// A null path, a null ACL or unknown create flags fail the whole multi, not just the part.
 
 function skipPath(body: JuteReader): void {
   if (body.skipField() < 0) throw new ProtocolError('a part of the multi has no path');
@@ -134,7 +134,7 @@ function skipSetData(body: JuteReader, opcode: number): number {
   return opcode;
 }
 
-/** The fields of every create: its flags, and whether there is a list of ACLs. */
+/** Skips the fields common to all creates. */
 function skipNode(body: JuteReader): { readonly flags: number; readonly hasAcl: boolean } {
   skipPath(body);
   body.skipField();
@@ -147,8 +147,8 @@ function skipNode(body: JuteReader): { readonly flags: number; readonly hasAcl: 
   return { flags: body.int(), hasAcl: entries >= 0 };
 }
 
-// Inside a multi the flags say what kind of node is made and the opcode gives way, unlike outside of one: ZooKeeper makes
-// each part anew from its flags. Mixed ensembles need the same transaction from either leader.
+// Inside a multi, the flags override the opcode, because ZooKeeper rebuilds each create from its flags. Mixed ensembles
+// need the same transaction from either leader.
 
 function skipCreate(body: JuteReader, opcode: number): number {
   const { flags, hasAcl } = skipNode(body);

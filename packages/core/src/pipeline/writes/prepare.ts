@@ -1,6 +1,6 @@
-// Prepare: checks a write against the tree as it will be when everything in flight is applied, and turns it into a
-// transaction that says what happens rather than what was asked. The order of the checks is part of the protocol.
-// A check that fails answers its error code instead of a transaction.
+// The prepare stage validates a write against the tree plus all writes in flight, and turns it into an idempotent
+// transaction or an error code. The order of the checks is ZooKeeper's, because it determines which error a client
+// sees.
 
 import {
   ProtocolError,
@@ -27,9 +27,9 @@ import { accessPath, accessSeal } from '../../access/document.ts';
 export interface Requester {
   readonly session: SessionId;
   readonly identities: readonly Identity[];
-  /** The code that refuses ephemerals to this session; 0 when it may have some. */
+  /** Error code for creating an ephemeral node; 0 if this session may create them. */
   readonly ephemeralRefusal: number;
-  /** For the access lists of the whole request: `auth` in ten thousand parts may stand for a thousand identities each. */
+  /** ACL size budget of the whole request: `auth` in ten thousand parts may expand to a thousand identities each. */
   readonly aclRoom: Room;
 }
 
@@ -52,7 +52,7 @@ const sequentialFlags: ReadonlySet<number> = new Set([
 const ephemeralFlags: ReadonlySet<number> = new Set([createModes.ephemeral, createModes.ephemeralSequential]);
 const undeletable: ReadonlySet<string> = new Set(Object.values(systemPaths));
 
-/** Behaviour of each write that stands for one transaction, by opcode. Inside a multi the same functions are used. */
+/** The prepare function of each single write, by opcode. A multi uses the same functions. */
 const preparations = new Map<number, (ctx: Context, by: Requester, body: JuteReader, opcode: number) => Prepared>([
   [opcodes.create, prepareCreate],
   [opcodes.create2, prepareCreate],
@@ -67,7 +67,7 @@ const preparations = new Map<number, (ctx: Context, by: Requester, body: JuteRea
 const isEphemeral = (opcode: number, flags: number): boolean =>
   ephemeralFlags.has(flags) && opcode !== opcodes.createContainer;
 
-/** Whether the request of a plain create, at which `body` stands, is for an ephemeral. */
+/** Reads a create request from `body`, and returns whether it is for an ephemeral node. */
 export function createsEphemeral(body: JuteReader): boolean {
   body.skipField();
   body.skipField();
@@ -79,7 +79,7 @@ export function createsEphemeral(body: JuteReader): boolean {
   return ephemeralFlags.has(body.int());
 }
 
-/** Whether a deleteContainer is one that clients must not ask for; what is refused for its path has another code. */
+/** Clients may not send deleteContainer. True means Unimplemented; false, for a system node, means BadArguments. */
 export function isClientsDeleteContainer(body: JuteReader): boolean {
   const path = body.text();
   if (path === null) throw new ProtocolError('no path');
@@ -169,7 +169,7 @@ function rulesRefusal(ctx: Context, by: Requester, data: Uint8Array | null, isNe
   return ctx.access.refusalOf(by.identities, data, isNew);
 }
 
-/** The list as it will be stored, or the code that refuses it. */
+/** The ACL as it will be stored, or an error code. */
 function fixedAcl(ctx: Context, by: Requester, acl: readonly Acl[] | null): readonly Acl[] | number {
   if (acl !== null && isOpenAcl(acl)) return openAcl;
   ctx.work.spend((acl?.length ?? 0) * costs.aclEntry);
@@ -215,7 +215,7 @@ export function prepareReap(ctx: Context, path: string): Prepared {
   const parentName = parentPath(path);
   const parent = ctx.outstanding.get(parentName);
   if (node === undefined || parent === undefined) return errorCodes.NoNode;
-  // The reaper has judged the applied tree. A write in flight may have renewed the node, or put another in its place.
+  // The reaper saw only the applied tree. A write in flight may have updated or recreated the node.
   if (node.writtenBy !== undefined) return errorCodes.BadVersion;
   if (node.children > 0) return errorCodes.NotEmpty;
   ctx.outstanding.setChildren(parentName, parent, parent.children - 1, parent.cversion);

@@ -1,5 +1,5 @@
-// Writes at the server that orders them (the leader, or a server alone): prepared, numbered, proposed, and applied and
-// answered when they are decided. Those of clients of other servers are answered by their transaction alone.
+// Writes on a leader or standalone server: each is prepared, given a zxid and proposed, then applied and answered once
+// committed. A forwarded write is answered by its learner, from the transaction.
 
 import {
   JuteReader,
@@ -34,7 +34,7 @@ import { prepareMulti } from './prepare-multi.ts';
 import { costs } from '../connection/work-budget.ts';
 import { WriteQueue } from './write-queue.ts';
 
-/** The list of a session's ephemerals is told up to here: a hundred thousand take longer to write than to delete. */
+/** Size limit of the ephemeral list in a closeSession. Listing 100,000 nodes takes longer than deleting them. */
 const listedBytesMax = 65536;
 
 const asTxn = (prepared: Txn | number): Txn =>
@@ -76,7 +76,7 @@ export class Proposals {
 
   // Sessions.
 
-  /** A session that is known everywhere once this is decided. `connection` is greeted then. */
+  /** Proposes a createSession. `connection` gets its handshake reply on commit. */
   openSession(connection: Connection | undefined, id: SessionId, cxid: number, timeoutMs: number): void {
     this.#begin();
     this.#submit(connection, cxid, opcodes.createSession, id, { kind: 'createSession', timeoutMs });
@@ -87,8 +87,8 @@ export class Proposals {
     const { options, outstanding } = this.#ctx;
     const { count, paths } = outstanding.endSession(id, options.closeSessionPaths ? listedBytesMax : -1);
     this.#ctx.work.spend(count * costs.ended);
-    // The end of a session is one transaction, or a client that comes back under the next leader could find half of its
-    // locks gone. A long list stays at home, also one that could travel: every server deletes what the session holds there.
+    // A session must close in one transaction, or a client that reconnects under the next leader could find half of its
+    // locks gone. So a long path list is omitted, not split: every server knows the session's nodes.
     const txn: Txn = { kind: 'closeSession', paths };
     const isListed = fitsInto(options.fieldBytesMax, txn);
     this.#submit(connection, xid, opcodes.closeSession, id, isListed ? txn : { kind: 'closeSession', paths: null });
@@ -96,7 +96,7 @@ export class Proposals {
 
   // Requests.
 
-  /** A write of a client of this server. */
+  /** Handles a write from a client of this server. */
   write(connection: Connection, xid: number, opcode: number, body: JuteReader): void {
     const session = connection.session!;
     const { admission } = this.#parts;
@@ -130,11 +130,11 @@ export class Proposals {
     this.#submit(undefined, cxid, opcode, session, { kind: 'error', code });
   }
 
-  /** Proposes what was asked for, or returns the code that refuses it. */
+  /** Proposes a forwarded write and returns 0, or returns an error code. */
   #forwarded(learner: number, request: ForwardedRequest, identities: readonly Identity[] | null): number {
     const { sessions } = this.#ctx;
     const { session: id, cxid, opcode } = request;
-    // The learner's jute.maxbuffer decided how long a field may be; it may be larger than this server's.
+    // The learner has applied its own jute.maxbuffer, which may be larger than this server's.
     const body = new JuteReader(request.body, 0, request.body.length, limits.learnerFieldBytesMax);
     const session = sessions.get(id);
     if (opcode === opcodes.createSession) return this.#openFor(learner, id, cxid, body.int());
@@ -148,14 +148,14 @@ export class Proposals {
         return 0;
       }
     } else if (opcode === opcodes.closeSession) return errorCodes.SessionExpired;
-    // Nobody to check against an ACL; only the servers' own requests come like this.
+    // Only a server's own requests lack identities, and without them no ACL can be checked.
     if (identities === null) return errorCodes.MarshallingError;
     const ephemeralRefusal = session === undefined ? errorCodes.SessionExpired : 0;
     const by = { session: id, identities, ephemeralRefusal, aclRoom: this.#aclRoom() };
     return this.#propose(undefined, cxid, opcode, by, body) ? 0 : errorCodes.Unimplemented;
   }
 
-  /** No transaction may have longer fields. */
+  /** The ACLs of a request must fit the size limit of a transaction. */
   #aclRoom(): Room {
     return { bytes: this.#ctx.options.fieldBytesMax };
   }
@@ -167,10 +167,10 @@ export class Proposals {
     return BigInt.asUintN(8, id >> 56n) !== BigInt.asUintN(8, BigInt(serverId));
   }
 
-  /** An id is given out once. If two servers have given the same, the second client has to ask again. */
+  /** Creates a session for a learner. If two servers issued the same id, the second client has to retry. */
   #openFor(learner: number, id: SessionId, cxid: number, timeoutMs: number): number {
     const { sessions, locals } = this.#ctx;
-    if (id === 0n) return errorCodes.BadArguments; // the owner of every persistent node
+    if (id === 0n) return errorCodes.BadArguments; // ephemeralOwner 0 means a persistent node
     if (sessions.get(id) !== undefined || locals.get(id) !== undefined) return errorCodes.SessionMoved;
     sessions.add(id, timeoutMs);
     this.#parts.holders.move(id, learner);
@@ -178,9 +178,9 @@ export class Proposals {
     return 0;
   }
 
-  /** The client of a session has moved to a learner. Whether the session is alive. */
+  /** Moves a session to a learner. False if the session has expired. */
   revalidateFor(learner: number, id: SessionId, timeoutMs: number): boolean {
-    const { sessions, hangUp } = this.#ctx;
+    const { sessions, disconnect } = this.#ctx;
     const { holders } = this.#parts;
     const session = sessions.get(id);
     if (session === undefined || session.closing) return false;
@@ -188,11 +188,11 @@ export class Proposals {
     const holder = holders.get(id);
     holders.move(id, learner);
     this.#ctx.host.probe?.sessions?.moved(id, learner, this.#ctx.now);
-    if (holder !== undefined) hangUp(holder);
+    if (holder !== undefined) disconnect(holder);
     return true;
   }
 
-  /** A learner syncs for a session. It is told first if it does not own that session. */
+  /** Before a sync is answered, notifies the learner if it no longer owns the session. */
   syncFor(learner: number, id: SessionId): void {
     if (this.#ctx.sessions.get(id) !== undefined && !this.#parts.holders.claim(id, learner))
       this.#leading.moved?.(id, learner);
@@ -209,7 +209,7 @@ export class Proposals {
 
   // Preparing.
 
-  /** False when clients must not ask for this at all. */
+  /** False for an operation that clients may not send. */
   #propose(connection: Connection | undefined, xid: number, opcode: number, by: Requester, body: JuteReader): boolean {
     this.#begin();
     if (opcode === opcodes.multi) {
@@ -235,7 +235,7 @@ export class Proposals {
     return { kind: 'error', code: errorCodes.BadArguments };
   }
 
-  /** A transaction, or the code that refuses it. */
+  /** Returns a transaction, an error code, or undefined for an operation that clients may not send. */
   #prepare(by: Requester, opcode: number, body: JuteReader): Txn | number | undefined {
     if (opcode === opcodes.reconfig) return this.#prepareReconfiguration(by, body);
     if (opcode === opcodes.deleteContainer) return isClientsDeleteContainer(body) ? undefined : errorCodes.BadArguments;
@@ -285,8 +285,8 @@ export class Proposals {
     const header = { clientId, cxid: xid, zxid, time: wall };
     const touched = outstanding.complete();
     this.#ctx.access.proposed(txn);
-    // A failed write changes nothing, and ZooKeeper's servers put no digest behind it. Behind the end of a session without
-    // a list they would take it for the list.
+    // Apache appends no digest to an error transaction. After a closeSession without paths, it would misread the digest
+    // as the path list.
     const isBare = txn.kind === 'error' || (txn.kind === 'closeSession' && txn.paths === null);
     const digest = isBare ? undefined : outstanding.digest;
     const bytes = this.#leading.propose(header, txn, digest);
@@ -313,9 +313,9 @@ export class Proposals {
     this.#reconfiguration = undefined;
   }
 
-  /** Everything up to zxid is decided: it is applied, answered, and what waited behind it follows. */
-  decided(zxid: Zxid): void {
-    invariant(zxid <= this.#lastProposed, 'only proposals are decided');
+  /** Applies and answers all proposals up to `zxid`, and runs the requests queued after them. */
+  committed(zxid: Zxid): void {
+    invariant(zxid <= this.#lastProposed, 'only proposed zxids are committed');
     const ctx = this.#ctx;
     const { admission, holders } = this.#parts;
     for (
@@ -329,7 +329,7 @@ export class Proposals {
       if (connection !== undefined && connection.waiting[0] !== write) admission.completeSyncsBefore(connection, write);
       reportSessionTxn(ctx, write.header, write.txn, connection !== undefined);
       applyAndReply(ctx, write);
-      if (write.digest !== undefined && !ctx.tree.digest.is(write.digest)) toldWrongly(ctx, write);
+      if (write.digest !== undefined && !ctx.tree.digest.is(write.digest)) reportWrongDigest(ctx, write);
       ctx.outstanding.applied(write.header.zxid, write.touched);
       ctx.stats.commits++;
       if (write.txn.kind === 'create' && write.txn.ttlMs > 0) ctx.stats.ttlNodesCreated++;
@@ -346,14 +346,14 @@ export class Proposals {
   }
 }
 
-/** The digest that went out with a transaction is not that of the tree: a defect here, for which no replica must pay. */
-function toldWrongly({ stats, host, outstanding }: Context, { header, txn }: Write): void {
+/** Handles a proposal whose digest did not match the applied tree. This is a local defect, so stop sending digests. */
+function reportWrongDigest({ stats, host, outstanding }: Context, { header, txn }: Write): void {
   stats.digestMismatches++;
-  stats.digestsToldWrongly++;
+  stats.wrongDigestsSent++;
   outstanding.distrustDigest();
   const facts = { zxid: formatZxid(header.zxid), type: txn.kind };
   const message =
-    'the digest that was computed for a transaction is not that of the tree behind it: no more digests are told ' +
-    'until the next leader begins. Please report this with these facts';
+    'the digest in a proposal does not match the tree after applying it: this server sends no more digests ' +
+    'until the next epoch. Please report this line as a bug';
   host.note({ kind: 'ensemble', level: 'error', message, facts });
 }

@@ -6,15 +6,15 @@ import type { Write } from '../connection/connection.ts';
 const compactAt = 1024;
 
 /**
- * With more bytes of writes in flight no others are taken. A thousand requests of a megabyte would take gigabytes here, and
- * on their way to others, who would lose the connection.
+ * Bytes in flight at which back-pressure starts. A thousand 1 MB requests would take gigabytes here, and overflow the
+ * send backlog of the learners.
  */
 export const inFlightBytesMax = 32 << 20;
 
 export class WriteQueue {
   #writes: (Write | undefined)[] = [];
   #first = 0;
-  /** Log bytes of all of them. */
+  /** Sum of the log sizes of the queued writes. */
   bytes = 0;
 
   get length(): number {
@@ -33,7 +33,7 @@ export class WriteQueue {
   shift(): void {
     invariant(this.length > 0, 'a write leaves the queue once');
     this.bytes -= this.head!.bytes;
-    // Otherwise the queue would keep the data of a thousand writes that are done, which may be a gigabyte.
+    // Clear the slot, or the queue would retain up to a thousand finished writes, possibly a gigabyte.
     this.#writes[this.#first++] = undefined;
     invariant(this.length > 0 || this.bytes === 0, 'an empty queue has no bytes');
     if (this.#first < compactAt || this.#first * 2 < this.#writes.length) return;

@@ -1,5 +1,5 @@
-// This server as a voter and as a candidate: how far its history reaches, and whether its vote counts. A voter that cannot
-// say what it has acknowledged takes no part in an election, but may follow whoever wins it.
+// This server's eligibility in an election: whether it may vote or lead, and with which epoch and zxid. A voter that
+// may have lost acknowledged transactions does not vote, but may follow the winner.
 
 import { zxidNone, zxidZero } from '@corral/protocol';
 import type { Ballot } from '@corral/protocol';
@@ -20,7 +20,7 @@ export class Candidacy {
     this.#o = options;
   }
 
-  /** An election begins: the history may be longer than in the last one, and the configuration another. */
+  /** Rereads history and configuration at the start of an election. */
   renew(): void {
     const { sid, ownVote } = this.#o;
     const quorums = this.#o.quorums();
@@ -30,29 +30,29 @@ export class Candidacy {
     this.#canLead = isKnown && quorums.committed.isVoter(sid);
   }
 
-  /** No voter has been in an ensemble, so nothing can be lost: this server votes, and may lead. */
-  beginAnew(): void {
+  /** Lets an empty server vote and lead in a new ensemble, where no data can be lost. */
+  startNewEnsemble(): void {
     this.#isNewEnsemble = true;
     this.#end = beginning;
     this.isCounted = this.#canLead = true;
   }
 
-  /** A voter without a vote. */
+  /** Whether this server is configured as a voter but may not vote. */
   get isUnknown(): boolean {
     return !this.isCounted && this.#o.quorums().isVoter(this.#o.sid);
   }
 
-  /** It was in an ensemble. */
+  /** Whether this server has ever been in an epoch. */
   get hasPast(): boolean {
     return (this.#end?.peerEpoch ?? 0) > 0;
   }
 
-  /** The vote for itself, with which it starts each round; undefined: it cannot lead. */
+  /** The vote for itself that starts each round; undefined if this server cannot lead. */
   vote(round: number): Vote | undefined {
     return this.#canLead ? { leader: this.#o.sid, round, ...this.#end! } : undefined;
   }
 
-  /** How it asks for a leader without a vote for anybody. */
+  /** A notification that asks for the leader without casting a vote. */
   question(round: number): Ballot {
     const { sid, peerType } = this.#o;
     if (this.isUnknown)

@@ -1,73 +1,71 @@
-// A connection of the election port (mesh.ts), and the limits there. Anybody can open one and say anything, so each is read
-// no faster than an election needs.
+// One connection of the election port, and the port's limits. Peers may be unauthenticated, so reads are rate-limited.
 
 import { JuteWriter, notificationEnd, parseInitialMessage } from '@corral/protocol';
 import type { InitialMessage } from '@corral/protocol';
 import type { PeerLink } from '../../contract/effects.ts';
 
 export const meshLimits = {
-  /** For a greeting to arrive. */
-  greetingMs: 5000,
+  /** Timeout for the initial message, which carries the peer's server id. */
+  handshakeTimeoutMs: 5000,
   /**
-   * For a word from the other end while this server looks for a leader. After a long partition TCP tries again only
-   * minutes later, so a connection that may be dead is replaced: at worst by one that says the same, and each time in
-   * an election after twice as long.
+   * Reply timeout during an election. After a long partition, TCP may retransmit only minutes later, so a silent
+   * connection is replaced. The timeout doubles each time.
    */
   answerMinMs: 10_000,
   answerMaxMs: 600_000,
-  /** Connections that have not greeted; beyond it the oldest is closed. */
-  greetingsMax: 64,
-  /** Servers that no configuration names. */
-  strangersMax: 16,
+  /** Connections without an initial message. Above this limit, the oldest is closed. */
+  handshakesMax: 64,
+  /** Limit on connected servers that are in no configuration. */
+  nonMembersMax: 16,
   /** Unread bytes of one connection. */
   backlogMax: 1 << 20,
   backoffMinMs: 50,
   backoffMaxMs: 5000,
-  /** A connection so young, and still silent, is the answer to a "please call me" that arrives now. */
+  /** A callback request is ignored if a connection younger than this, and still silent, has crossed with it. */
   crossingMs: 250,
-  /** A server whose address has answered so lately is taken to be there. */
+  /** A server counts as reachable for this long after a successful dial. */
   reachedMs: 30_000,
-  /** Messages of one connection within `paceMs`: an election needs fewer, and each may have to be answered. */
+  /** Messages per connection and `rateWindowMs`. An election needs fewer, and each may cost a reply. */
   messagesMax: 100,
-  paceMs: 100,
-  /** Complaints about one address are this far apart. */
+  rateWindowMs: 100,
+  /** Minimum interval between equal warnings about one address. */
   notePauseMs: 60_000,
   notedMax: 256,
 } as const;
 
-/** Room for an ordinary message, which a connection keeps while it is idle. */
+/** Buffer size of an idle connection, enough for an ordinary message. */
 const keptBytes = 512;
 
 export class Connection {
   readonly number: number;
   readonly link: PeerLink;
   readonly openedAt: number;
-  /** This server has opened it. */
-  readonly isDialled: boolean;
-  /** Undefined until the other end has greeted. */
+  /** Whether this server opened the connection. */
+  readonly isDialed: boolean;
+  /** The peer's id. Undefined on an accepted connection until its initial message arrives. */
   sid: number | undefined;
   hasReceived = false;
-  /** This server looks for a leader and has to hear something on it until then; Infinity: it has not asked. */
+  /** Deadline for a reply to this server's LOOKING notification; Infinity if none is awaited. */
   answerBy = Infinity;
-  /** After too many messages no more are read until then; else Infinity. */
+  /** End of a pause imposed by the rate limit; Infinity if not paused. */
   pausedUntil = Infinity;
-  /** Messages heard since `heardSince`. */
-  #heard = 0;
-  #heardSince: number;
+  /** Messages received since `#windowStart`. */
+  #messageCount = 0;
+  #windowStart: number;
   readonly #bytes = new JuteWriter(keptBytes);
-  /** Where the next message begins. */
+  /** Offset of the next unread message in `#bytes`. */
   #at = 0;
 
-  constructor(number: number, link: PeerLink, isDialled: boolean, now: number) {
+  constructor(number: number, link: PeerLink, isDialed: boolean, now: number) {
     this.number = number;
     this.link = link;
-    this.isDialled = isDialled;
-    this.openedAt = this.#heardSince = now;
+    this.isDialed = isDialed;
+    this.openedAt = this.#windowStart = now;
   }
 
-  /** When it is given up. */
+  /** The time at which the connection times out. */
   get expiresAt(): number {
-    return this.sid === undefined ? this.openedAt + meshLimits.greetingMs : this.answerBy;
+    return this.sid === undefined ? this.openedAt + meshLimits.handshakeTimeoutMs : this.answerBy;
   }
 
   received(bytes: Uint8Array, start: number, end: number): void {
@@ -76,24 +74,24 @@ export class Connection {
     this.#bytes.rawFrom(bytes, start, end);
   }
 
-  /** Introduction of the other end; undefined until all of it has come. Throws ProtocolError. */
-  readGreeting(): InitialMessage | undefined {
+  /** The peer's initial message; undefined while it is incomplete. Throws ProtocolError. */
+  readHandshake(): InitialMessage | undefined {
     const initial = parseInitialMessage(this.#bytes.bytes, 0, this.#bytes.length);
     if (initial !== undefined) this.#at = initial.consumed;
     return initial;
   }
 
-  /** The next message; undefined: it has not come in full, or has to wait. Throws ProtocolError. */
+  /** The next message; undefined if it is incomplete or rate-limited. Throws ProtocolError. */
   readMessage(now: number): Uint8Array | undefined {
     const { bytes, length } = this.#bytes;
     const start = this.#at;
     const end = notificationEnd(bytes, start, length);
-    if (end === undefined || this.#hasSaidEnough(now)) return undefined;
+    if (end === undefined || this.#exceedsRateLimit(now)) return undefined;
     this.#at = end;
     return bytes.subarray(start + 4, end);
   }
 
-  /** Makes room for what comes next: messages that were read are gone. */
+  /** Drops the messages that were read from the buffer. */
   trim(): void {
     const buffer = this.#bytes;
     buffer.bytes.copyWithin(0, this.#at, buffer.length);
@@ -102,19 +100,18 @@ export class Connection {
     if (buffer.length === 0 && buffer.bytes.length > keptBytes) buffer.detach(keptBytes);
   }
 
-  /** Whether it has said so much that the rest has to wait. */
-  #hasSaidEnough(now: number): boolean {
-    if (now - this.#heardSince >= meshLimits.paceMs) {
-      this.#heardSince = now;
-      this.#heard = 0;
+  /** Counts a message, and pauses the connection if it exceeds the rate limit. */
+  #exceedsRateLimit(now: number): boolean {
+    if (now - this.#windowStart >= meshLimits.rateWindowMs) {
+      this.#windowStart = now;
+      this.#messageCount = 0;
     }
-    if (this.#heard++ < meshLimits.messagesMax) return false;
-    this.pausedUntil = this.#heardSince + meshLimits.paceMs;
+    if (this.#messageCount++ < meshLimits.messagesMax) return false;
+    this.pausedUntil = this.#windowStart + meshLimits.rateWindowMs;
     this.link.pause();
     return true;
   }
 
-  /** The pause is over. */
   resume(): void {
     this.pausedUntil = Infinity;
     this.link.resume();

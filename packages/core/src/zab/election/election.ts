@@ -1,54 +1,53 @@
-// Fast leader election: how servers that have no leader agree on a candidate whose history is at least as long as that of
-// a quorum. Every server first votes for itself, tells all voters, and takes over any better vote that it hears; when a
-// quorum has cast the vote it holds, the election is decided. A round numbers the elections, so that votes of an earlier
-// one do not count. The outcome is only a hint: discovery makes sure of it, so a wrong one costs time and nothing else.
+// Fast leader election finds a candidate whose history is at least as recent as that of a quorum. Each server votes for
+// itself, broadcasts the vote, and adopts any better one that it receives, until a quorum agrees. Votes of earlier
+// rounds do not count. The result is only a hint: discovery verifies it, so a wrong one costs only time.
 //
-// Each election is a poll (poll.ts). In every other state this machine answers those that are looking with the vote of the
-// established leader. It knows neither connections (mesh.ts) nor what a role does.
+// poll.ts runs one election. Outside of elections, this class answers LOOKING servers with the vote for the current
+// leader. Connections are in mesh.ts.
 
 import { ballotNone, sameMembers, zxidNone } from '@corral/protocol';
 import type { Notification } from '@corral/protocol';
 import { Candidacy } from './candidacy.ts';
 import { FailedCandidates } from './failed-candidates.ts';
-import { HeardConfigs } from './received-configs.ts';
+import { ReceivedConfigs } from './received-configs.ts';
 import type { Proof } from './received-configs.ts';
 import { KnownLeader } from './known-leader.ts';
 import { EmptyVoters } from './new-ensemble.ts';
 import type { ElectionOptions } from './options.ts';
 import { Poll } from './poll.ts';
 import type { ElectionMemory } from './poll.ts';
-import { Scrutiny, roundMax } from './vote-validation.ts';
+import { VoteValidator, roundMax } from './vote-validation.ts';
 import { SplitVote } from './split-vote.ts';
 import type { Vote } from './vote.ts';
 
 export class Election {
   readonly #o: ElectionOptions;
-  readonly #configs: HeardConfigs;
+  readonly #configs: ReceivedConfigs;
   readonly #memory: ElectionMemory;
   readonly #leader = new KnownLeader();
-  /** When members asked, by server. */
+  /** Time of each member's last LOOKING notification, received while this server had a leader. */
   readonly #lookedAt = new Map<number, number>();
   #isLooking = false;
-  /** The election under way, or the last one. */
+  /** The current or most recent election. */
   #poll: Poll;
 
   constructor(options: ElectionOptions) {
     this.#o = options;
     const { sid, quorums } = options;
-    const scrutiny = new Scrutiny(quorums, (message) => options.note('warn', message));
+    const validator = new VoteValidator(quorums, (message) => options.note('warn', message));
     this.#memory = {
       candidacy: new Candidacy(options),
       emptyVoters: new EmptyVoters(quorums().committed.voters),
       failed: new FailedCandidates(),
-      scrutiny,
+      validator,
       split: new SplitVote(sid, quorums),
       wasEstablished: false,
       elections: 0,
     };
     this.#poll = new Poll(options, this.#memory, 0);
     const proof = (other: number): Proof => options.proof?.(other) ?? 'none';
-    this.#configs = new HeardConfigs(sid, proof, (from, reason) => {
-      scrutiny.noteOnce(from, `server ${from} sent a configuration that cannot be read: ${reason}`);
+    this.#configs = new ReceivedConfigs(sid, proof, (from, reason) => {
+      validator.noteOnce(from, `server ${from} sent a configuration that cannot be read: ${reason}`);
     });
   }
 
@@ -61,28 +60,28 @@ export class Election {
     return this.#poll.round;
   }
 
-  /** The present leader had followers already when this server found it. */
+  /** Whether the current leader already had followers when this server found it. */
   get hasJoinedOthers(): boolean {
     return this.#poll.hasJoinedOthers;
   }
 
-  /** When the next tick is wanted. */
+  /** Time of the next required tick. */
   get deadline(): number {
     return this.#isLooking ? this.#poll.deadline : Infinity;
   }
 
-  /** When a member was last heard to look for a leader while this server had one. */
+  /** Time of a member's last LOOKING notification, received while this server had a leader. */
   lookedAt(sid: number): number {
     return this.#lookedAt.get(sid) ?? -Infinity;
   }
 
-  // Calls by the owner.
+  // Role changes and timers.
 
   /** Starts an election. */
   look(now: number): void {
     this.#isLooking = true;
     this.#memory.elections++;
-    this.#memory.scrutiny.clear();
+    this.#memory.validator.clear();
     this.#leader.lost();
     this.#configs.clear();
     this.#poll = new Poll(this.#o, this.#memory, Math.min(this.round + 1, roundMax));
@@ -90,7 +89,7 @@ export class Election {
     this.#conclude();
   }
 
-  /** Enters the role that follows from the election, if it is decided. */
+  /** Reports the winner, once the election has one. */
   #conclude(): void {
     const { decision } = this.#poll;
     if (decision === undefined) return;
@@ -108,7 +107,7 @@ export class Election {
     this.#memory.split.clear();
   }
 
-  /** This server has entered a role, by the vote that was decided or, with another leader, by a reconfiguration. */
+  /** Records the role entered, under the elected leader or one designated by a handover or reconfiguration. */
   settled(state: 'leading' | 'following' | 'observing', leader: number): void {
     this.#stopLooking();
     this.#leader.found(state, this.#leader.voteFor(leader) ?? this.#designated(leader));
@@ -118,7 +117,7 @@ export class Election {
     return { leader, zxid: this.#o.ownVote()?.zxid ?? zxidNone, round: ballotNone, peerEpoch: ballotNone };
   }
 
-  /** A quorum follows the leader, in this epoch. */
+  /** Called once a quorum follows the leader in `epoch`. */
   established(epoch: number): void {
     const askers = this.#leader.established(epoch);
     if (askers === undefined) return;
@@ -128,19 +127,19 @@ export class Election {
     for (const sid of askers) this.#answer(sid);
   }
 
-  /** The role has ended and the next election has not begun: there is nothing to tell. */
+  /** Stops advertising the leader, between the end of a role and the next election. */
   left(): void {
     this.#leader.lost();
   }
 
-  /** The outcome of the election was of no use: the leader could not be reached, or it was and announced no epoch. */
+  /** Penalizes a winner that was unreachable, or was reached but never established an epoch. */
   didNotLead(sid: number, wasReached: boolean, costMs: number, now: number): void {
     const { failed } = this.#memory;
     if (wasReached) failed.unused(sid, costMs, now);
     else failed.unreachable(sid, costMs, now);
   }
 
-  /** A connection came up: the other end learns this server's vote of now. */
+  /** Sends the current vote to a newly connected voter. */
   connected(sid: number, now: number): void {
     this.#memory.emptyVoters.connected(sid);
     if (!this.#o.quorums().isVoter(sid)) return;
@@ -154,16 +153,16 @@ export class Election {
     this.#conclude();
   }
 
-  // Messages of the others.
+  // Incoming notifications.
 
-  /** `from` is the server at the other end of the connection; what it says is not to be trusted. */
+  /** `from` is the id from the connection's handshake. The notification is untrusted. */
   receive(from: number, notification: Notification, now: number): void {
     if (from === this.#o.sid) return;
     if (this.#isLooking && this.#takeConfig(from, notification, now)) return;
     if (!this.#isLooking && notification.state === 'looking' && this.#o.quorums().knows(from))
       this.#lookedAt.set(from, now);
-    if (!this.#o.quorums().isVoter(from)) return this.#hearNonVoter(from, now);
-    this.#memory.emptyVoters.heard(from, notification);
+    if (!this.#o.quorums().isVoter(from)) return this.#receiveFromNonVoter(from, now);
+    this.#memory.emptyVoters.received(from, notification);
     if (this.#isLooking) {
       this.#poll.receive(from, notification, now);
       return this.#conclude();
@@ -173,7 +172,7 @@ export class Election {
     this.#answer(from);
   }
 
-  /** A looking server that hears of a newer configuration brings it into force and starts again. */
+  /** Adopts a newer configuration from a notification. Returns true if that restarted the election. */
   #takeConfig(from: number, { config: text }: Notification, now: number): boolean {
     const before = this.#o.quorums().committed;
     const config = this.#configs.newer(from, text, this.#o.quorums());
@@ -184,8 +183,8 @@ export class Election {
     return true;
   }
 
-  #hearNonVoter(from: number, now: number): void {
-    const isMember = this.#memory.scrutiny.isMember(from);
+  #receiveFromNonVoter(from: number, now: number): void {
+    const isMember = this.#memory.validator.isMember(from);
     if (this.#isLooking && !this.#poll.mayAnswer(from, now)) return;
     if (isMember) this.#leader.asked(from);
     this.#answer(from);

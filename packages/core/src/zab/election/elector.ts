@@ -1,9 +1,9 @@
-// A member as a voter: its election, and the connections through which that speaks and hears.
+// Wires up a member's election, its connections and its guards.
 
 import { zxidNone, zxidZero } from '@corral/protocol';
 import type { EnsembleConfig, Notification } from '@corral/protocol';
 import type { DiskOp, EnsembleHost } from '../../contract/effects.ts';
-import type { Known } from '../member-state.ts';
+import type { MemberState } from '../member-state.ts';
 import { Election } from './election.ts';
 import { Guards } from './guards.ts';
 import type { Progress } from './guards.ts';
@@ -12,19 +12,19 @@ import type { HistoryEnd } from './options.ts';
 import type { Vote } from './vote.ts';
 
 export interface ElectorOptions {
-  readonly known: Known;
+  readonly known: MemberState;
   readonly host: EnsembleHost;
-  /** From 0 up to, not including, 1. */
+  /** Uniform in [0, 1). */
   readonly random: () => number;
-  /** A number for a dial; shared with the other port. */
+  /** Allocates a dial id, unique across the election and quorum ports. */
   readonly nextDial: () => number;
   /** Last disk operation reported done. */
   readonly durable: () => DiskOp;
-  /** A notification has come; the election is told by `election.receive`. */
-  readonly heard: (from: number, notification: Notification) => void;
+  /** Called for each notification. The owner passes it on to `election.receive`. */
+  readonly received: (from: number, notification: Notification) => void;
   readonly decided: (vote: Vote) => void;
   readonly progress: () => Progress;
-  /** A newer configuration was heard of; returns whether it is in force now. */
+  /** Offers a newer configuration from a notification. Returns whether it was adopted. */
   readonly newerConfig: (config: EnsembleConfig) => boolean;
 }
 
@@ -32,9 +32,9 @@ export class Elector {
   readonly election: Election;
   readonly mesh: ElectionMesh;
   readonly guards: Guards;
-  readonly #known: Known;
+  readonly #known: MemberState;
 
-  constructor({ known, host, random, nextDial, durable, heard, decided, progress, newerConfig }: ElectorOptions) {
+  constructor({ known, host, random, nextDial, durable, received, decided, progress, newerConfig }: ElectorOptions) {
     const { sid, peerType, electionMinMs, electionMaxMs, electionFinalizeMs } = known.options;
     const quorums = () => known.quorums;
     const note = known.note.bind(known);
@@ -49,8 +49,8 @@ export class Elector {
       connected: (other, now) => this.election.connected(other, now),
       durable,
       message: (from, notification) => {
-        this.guards.heard(from, notification);
-        heard(from, notification);
+        this.guards.received(from, notification);
+        received(from, notification);
       },
       random,
     });
@@ -91,14 +91,14 @@ export class Elector {
     this.guards.tick();
   }
 
-  /** When the next tick is wanted. */
+  /** Time of the next required tick. */
   get deadline(): number {
     return Math.min(this.election.deadline, this.mesh.deadline);
   }
 }
 
-/** A server that may have lost something says so by -1; one that has a part of a history says that it is not new. */
-function endOf({ history, epochs, isUnknown }: Known): HistoryEnd | undefined {
+/** Epoch and zxid for this server's vote. Zxid -1: it may have lost data, but is not new. Undefined: it is empty. */
+function endOf({ history, epochs, isUnknown }: MemberState): HistoryEnd | undefined {
   if (!isUnknown) return { zxid: history.last, peerEpoch: epochs.current };
   if (history.last === zxidZero && epochs.current === 0) return undefined;
   return { zxid: zxidNone, peerEpoch: Math.max(1, epochs.current) };

@@ -1,16 +1,16 @@
-// Explains why a server without a leader waits, and decides whether an operator may lift the guard that holds it back.
-// Until then it only listens.
+// Explains why a server without a leader is waiting, and checks whether an operator may override the safety guard
+// responsible. It affects elections only through such an override.
 
 import { EnsembleConfigError, formatZxid, parseEnsembleConfig, zxidNone, zxidZero } from '@corral/protocol';
 import type { EnsembleConfig, Notification } from '@corral/protocol';
 import type { EnsembleInput } from '../../contract/effects.ts';
-import type { Known } from '../member-state.ts';
+import type { MemberState } from '../member-state.ts';
 import { isEmpty, listsVoters } from './new-ensemble.ts';
 import { newEnsemble, newerConfig, noVote, othersHaveNoVote, serverList } from './obstacles.ts';
 import type { NoVoteCause, Obstacle } from './obstacles.ts';
 import { sendersMax } from './vote-validation.ts';
 
-/** An ordinary election is over by then. */
+/** Delay of the first warning, longer than an ordinary election. */
 const firstLogMs = 3000;
 const logIntervalMs = 60_000;
 
@@ -22,11 +22,11 @@ export interface Progress {
 }
 
 export interface GuardsOptions {
-  readonly known: Known;
+  readonly known: MemberState;
   readonly progress: () => Progress;
   readonly isLooking: () => boolean;
   readonly isConnected: (sid: number) => boolean;
-  /** Returns whether the configuration is in force now. */
+  /** Returns whether the configuration was adopted. */
   readonly newerConfig: (config: EnsembleConfig) => boolean;
   /** Restarts the election. */
   readonly look: () => void;
@@ -34,9 +34,9 @@ export interface GuardsOptions {
 
 export class Guards {
   readonly #o: GuardsOptions;
-  readonly #known: Known;
+  readonly #known: MemberState;
   /** The last notification of each sender since this server had a quorum. */
-  readonly #heard = new Map<number, Notification>();
+  readonly #lastReceived = new Map<number, Notification>();
   readonly #loggedAt = new Map<Obstacle['kind'], number>();
   /** The current epoch at startup, if the server started without a vote. Synchronization raises it. */
   readonly #unverifiedEpoch: number | undefined;
@@ -50,9 +50,9 @@ export class Guards {
     this.#unverifiedEpoch = options.known.isUnknown ? options.known.epochs.current : undefined;
   }
 
-  heard(from: number, notification: Notification): void {
-    if (this.#heard.size < sendersMax || this.#heard.has(from) || this.#known.quorums.knows(from))
-      this.#heard.set(from, notification);
+  received(from: number, notification: Notification): void {
+    if (this.#lastReceived.size < sendersMax || this.#lastReceived.has(from) || this.#known.quorums.knows(from))
+      this.#lastReceived.set(from, notification);
   }
 
   tick(): void {
@@ -61,7 +61,7 @@ export class Guards {
     if (hasQuorum) {
       this.#checkAt = undefined;
       this.#uncounted.until = -Infinity;
-      return this.#heard.clear();
+      return this.#lastReceived.clear();
     }
     if (sids.length > 0) this.#uncounted = { sids, until: now + 2 * this.#known.options.initLimitMs };
     if (now < (this.#checkAt ??= now + firstLogMs)) return;
@@ -104,7 +104,7 @@ export class Guards {
     }
     const recent = this.#known.now < this.#uncounted.until ? this.#uncounted.sids : [];
     const uncounted = quorums.voters.filter(
-      (sid) => recent.includes(sid) || (this.#o.isConnected(sid) && this.#heard.get(sid)?.zxid === zxidNone),
+      (sid) => recent.includes(sid) || (this.#o.isConnected(sid) && this.#lastReceived.get(sid)?.zxid === zxidNone),
     );
     return uncounted.length === 0
       ? offers
@@ -122,19 +122,19 @@ export class Guards {
 
   // A new ensemble.
 
-  /** Also those that have gone down since: their data still exists. */
+  /** Includes voters that have gone down since, because their data still exists. */
   get #votersWithData(): number[] {
     return this.#known.quorums.voters.filter((sid) => {
-      const heard = this.#heard.get(sid);
-      return heard !== undefined && (!isEmpty(heard) || heard.zxid! > zxidZero);
+      const received = this.#lastReceived.get(sid);
+      return received !== undefined && (!isEmpty(received) || received.zxid! > zxidZero);
     });
   }
 
   get #missingVoters(): number[] {
     const { quorums, options } = this.#known;
     return quorums.voters.filter((sid) => {
-      const heard = this.#heard.get(sid);
-      return sid !== options.sid && (heard === undefined || !listsVoters(heard, quorums.voters));
+      const received = this.#lastReceived.get(sid);
+      return sid !== options.sid && (received === undefined || !listsVoters(received, quorums.voters));
     });
   }
 
@@ -148,7 +148,7 @@ export class Guards {
     if (!quorums.isVoter(options.sid)) return `server ${options.sid} is not a voter`;
     if (!this.#o.isLooking()) return `server ${options.sid} has found a leader`;
     const missing = this.#missingVoters;
-    const isUp = (sid: number): boolean => this.#heard.has(sid) || this.#o.isConnected(sid);
+    const isUp = (sid: number): boolean => this.#lastReceived.has(sid) || this.#o.isConnected(sid);
     if (missing.some(isUp)) return `no matching list of voters has come from ${serverList(missing.filter(isUp))}`;
     if (!quorums.isQuorum((sid) => !missing.includes(sid)))
       return `the waiting voters are no quorum (missing: ${serverList(missing)})`;
@@ -157,14 +157,14 @@ export class Guards {
     return `an observer may have data: name ${serverList(unasked)} with --server or --admin too`;
   }
 
-  // A configuration that the election has not believed.
+  // Announced configurations that the election has not adopted.
 
-  /** With their senders, newest first. */
+  /** Newer configurations and their senders, newest first. */
   get #offers(): [from: number, config: EnsembleConfig][] {
     const { quorums, options } = this.#known;
     if (!options.reconfigEnabled || !this.#o.isLooking()) return [];
     const offers: [number, EnsembleConfig][] = [];
-    for (const [from, { config: text }] of this.#heard) {
+    for (const [from, { config: text }] of this.#lastReceived) {
       const config = text === undefined || text === quorums.committed.text ? undefined : parsed(text);
       if (config !== undefined && config.version > quorums.committed.version) offers.push([from, config]);
     }
@@ -176,7 +176,7 @@ export class Guards {
     const offers = this.#offers.filter(([, config]) => config.version === version);
     if (offers.length === 0) return `this server is not waiting to accept a configuration ${formatZxid(version)}`;
     const senders = offers.map(([from]) => from);
-    if (new Set(senders.map((from) => this.#heard.get(from)?.config)).size === 1) return offers[0][1];
+    if (new Set(senders.map((from) => this.#lastReceived.get(from)?.config)).size === 1) return offers[0][1];
     return `${serverList(senders)} announce different configurations as ${formatZxid(version)}`;
   }
 }

@@ -1,14 +1,14 @@
-// The leader that this server has found, as it tells those that look for one.
+// The current leader, as this server reports it to LOOKING servers.
 
 import type { Ballot, ElectionState } from '@corral/protocol';
 import type { Vote } from './vote.ts';
 
 export class KnownLeader {
   #found: { readonly state: ElectionState; readonly vote: Vote; readonly isEstablished: boolean } | undefined;
-  /** Members that asked and are told when the leadership is established. */
+  /** Members to notify again once the leader is established. */
   readonly #askers = new Set<number>();
 
-  /** Undefined: there is none. */
+  /** Undefined without a leader. */
   get ballot(): Ballot | undefined {
     return this.#found && { state: this.#found.state, ...this.#found.vote };
   }
@@ -19,7 +19,6 @@ export class KnownLeader {
     return vote?.leader === leader ? vote : undefined;
   }
 
-  /** This server has entered a role under the leader it votes for. */
   found(state: ElectionState, vote: Vote): void {
     this.#found = { state, vote, isEstablished: false };
   }
@@ -32,7 +31,7 @@ export class KnownLeader {
     if (this.#found?.isEstablished !== true) this.#askers.add(from);
   }
 
-  /** A quorum follows the leader, in this epoch. Returns those that asked before, ascending; undefined: there is no leader. */
+  /** Marks the leader as established. Returns the members to notify, ascending, or undefined without a leader. */
   established(epoch: number): number[] | undefined {
     if (this.#found === undefined) return undefined;
     const { state, vote } = this.#found;

@@ -156,7 +156,9 @@ test('a member that greets with another port than the configuration has is told 
   accept(1).receive(greeting(1, 'elsewhere', 9));
   accept(2).receive(greeting(3, 'alias', 3003));
   expect(notes).toHaveLength(1);
-  expect(notes[0]).toContain('server 1 names election port 9, here it has 3001: two servers may have this id');
+  expect(notes[0]).toContain(
+    'server 1 announces election port 9, but is configured here with 3001: two servers may have this id',
+  );
   expect(hosts()).toEqual(['h1:3001']);
 });
 
@@ -259,10 +261,10 @@ test('after a minute the same complaint is made again', () => {
 test('whoever does not greet is closed after a while; of too many, the oldest', () => {
   const { accept, mesh } = open();
   const { link } = accept(0);
-  expect(mesh.deadline).toBe(meshLimits.greetingMs);
-  mesh.tick(meshLimits.greetingMs);
+  expect(mesh.deadline).toBe(meshLimits.handshakeTimeoutMs);
+  mesh.tick(meshLimits.handshakeTimeoutMs);
   expect([link.isOpen, mesh.deadline]).toEqual([false, Infinity]);
-  const all = Array.from({ length: meshLimits.greetingsMax + 1 }, () => accept(9000).link);
+  const all = Array.from({ length: meshLimits.handshakesMax + 1 }, () => accept(9000).link);
   expect(all.map(({ isOpen }) => isOpen)).toEqual([false, ...all.slice(1).map(() => true)]);
 });
 
@@ -281,7 +283,7 @@ test('servers that no configuration names are heard, called back once, and few',
   expect(mesh.deadline).toBe(Infinity);
   accept().receive(greeting(2, 'joiner', 0));
   expect(dials).toHaveLength(1);
-  const all = Array.from({ length: meshLimits.strangersMax + 1 }, (_, i) => {
+  const all = Array.from({ length: meshLimits.nonMembersMax + 1 }, (_, i) => {
     const stranger = accept();
     stranger.receive(greeting(100 + i));
     return stranger.link.isOpen;
@@ -302,14 +304,14 @@ test('whoever votes without end is heard in portions, and in order', () => {
   const { accept, mesh, messages } = open();
   const { link, receive } = accept();
   receive(greeting(3));
-  const { messagesMax, paceMs } = meshLimits;
+  const { messagesMax, rateWindowMs } = meshLimits;
   const votes = new JuteWriter();
   for (let round = 0; round < 2.5 * messagesMax; round++) writeNotification(votes, { ...own, round });
   receive(votes.toBytes());
-  expect([messages.length, link.isPaused, mesh.deadline]).toEqual([messagesMax, true, paceMs]);
-  mesh.tick(paceMs);
+  expect([messages.length, link.isPaused, mesh.deadline]).toEqual([messagesMax, true, rateWindowMs]);
+  mesh.tick(rateWindowMs);
   expect([messages.length, link.isPaused]).toEqual([2 * messagesMax, true]);
-  mesh.tick(2 * paceMs);
+  mesh.tick(2 * rateWindowMs);
   expect(link.isPaused).toBe(false);
   expect(messages.map(([, { round }]) => round)).toEqual(Array.from({ length: 2.5 * messagesMax }, (_, i) => i));
 });
@@ -374,7 +376,7 @@ test('a voter that cannot be reached is named with its address and the reason on
   expect(notes).toEqual([line, line]);
   mesh.tick(mesh.deadline);
   answerDial(mesh.deadline);
-  expect(notes.at(-1)).toBe('server 1 is reached again');
+  expect(notes.at(-1)).toBe('server 1 is reachable again');
 });
 
 test('what a server says is proven by a connection that was opened from here; a larger id has to be reached at least', () => {
@@ -386,7 +388,7 @@ test('what a server says is proven by a connection that was opened from here; a 
   );
   const third = accept();
   third.receive(greeting(3));
-  expect([1, 3, 7].map((sid) => mesh.proofOf(sid))).toEqual(['dialled', 'none', 'none']);
+  expect([1, 3, 7].map((sid) => mesh.proofOf(sid))).toEqual(['dialed', 'none', 'none']);
   answerDial(1);
   expect(mesh.proofOf(3)).toBe('reached');
   mesh.tick(60_000);

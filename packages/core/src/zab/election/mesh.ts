@@ -1,10 +1,9 @@
-// The connections of the election port: one between each two servers, opened by the one with the larger id. A server with
-// the smaller id may dial too, but that only means "please call me": it says who it is, hangs up, and is called back.
-// Connections to all voters are kept up in every role, so that an election finds them there.
+// The connections of the election port, as in ZooKeeper's QuorumCnxManager: one per pair of servers, opened by the one
+// with the larger id. The other may dial too, but only sends its id and disconnects, to request a callback. Connections
+// to voters stay open in every role, so that an election can start at once.
 //
-// No message is kept here: whenever a connection comes up, the election says afresh what it has to say. A message is
-// believed to come from the server the connection was greeted by, and from nobody else; whatever cannot be read costs
-// the connection or the message, never more.
+// Nothing is queued: the election resends its vote on each new connection. A message is attributed to the id from its
+// connection's handshake. Malformed input drops only that message or connection.
 
 import {
   JuteWriter,
@@ -16,7 +15,7 @@ import {
 } from '@corral/protocol';
 import type { InitialMessage, Notification } from '@corral/protocol';
 import type { DiskOp, EnsembleNote, PeerLink } from '../../contract/effects.ts';
-import { Complaints, hostOf } from './log-throttle.ts';
+import { LogThrottle, hostOf } from './log-throttle.ts';
 import { Connection, meshLimits } from './connection.ts';
 import type { OwnNotification } from './options.ts';
 import type { Proof } from './received-configs.ts';
@@ -26,29 +25,29 @@ import type { DialOptions, Peer } from './peers.ts';
 export interface ElectionMeshOptions extends DialOptions {
   readonly sid: number;
   readonly message: (from: number, notification: Notification) => void;
-  /** Whether an answer is waited for. */
+  /** Whether an election is running, so that replies are expected. */
   readonly isLooking: () => boolean;
-  /** A connection came up: whatever the other end should know is sent now. */
+  /** Called for each new connection, to send the current vote. */
   readonly connected: (sid: number, now: number) => void;
-  /** Last disk operation reported done: votes rest on the log. */
+  /** Last completed disk operation. A vote depends on the log being durable. */
   readonly durable?: () => DiskOp;
   readonly note: (level: EnsembleNote['level'], message: string, facts?: EnsembleNote['facts']) => void;
 }
 
 export class ElectionMesh {
-  /** When the next tick is wanted. */
+  /** Time of the next required tick. */
   deadline = Infinity;
   readonly #o: ElectionMeshOptions;
   readonly #peers: Peers;
-  readonly #complaints: Complaints;
-  /** Those that are open and not given up. */
+  readonly #log: LogThrottle;
+  /** Open connections, by the host's connection number. */
   readonly #connections = new Map<number, Connection>();
   #now = 0;
 
   constructor(options: ElectionMeshOptions) {
     this.#o = options;
     this.#peers = new Peers(options);
-    this.#complaints = new Complaints(options.note);
+    this.#log = new LogThrottle(options.note);
   }
 
   isConnected(sid: number): boolean {
@@ -56,39 +55,43 @@ export class ElectionMesh {
   }
 
   /**
-   * How certain it is that what `sid` says comes from that member: on a connection that this server has opened, or, as a
-   * server with a larger id is the one to call, at least from somewhere while its address answers. Tries that address when
-   * it was not reached lately.
+   * The evidence that messages from `sid` come from that member. A server with a larger id is never dialed for
+   * messages, so the best evidence is that its address accepts connections. Probes the address if it was not reached
+   * recently.
    */
   proofOf(sid: number): Proof {
     const peer = this.#peers.get(sid);
     if (peer?.connection === undefined || !this.#o.quorums().knows(sid)) return 'none';
-    if (peer.connection.isDialled) return 'dialled';
+    if (peer.connection.isDialed) return 'dialed';
     if (this.#now - peer.reachedAt < meshLimits.reachedMs) return 'reached';
     this.#peers.probe(peer);
     return 'none';
   }
 
-  /** Servers there is a connection with, ascending. */
+  /** Ids of the connected servers, ascending. */
   get connectedTo(): number[] {
     return this.#peers.connected;
   }
 
-  /** An election begins or the configuration has changed: every voter that is not connected is dialled at once. */
+  /** Dials all disconnected voters at once. Call when an election starts or the configuration changes. */
   configured(now: number): void {
     this.#now = now;
-    this.#peers.hurry(this.#o.sid, now);
+    this.#peers.dialVotersNow(this.#o.sid, now);
     this.tick(now);
   }
 
-  /** Sends to a server that is connected. For any other this does nothing: it is told when it is connected. */
+  /** Does nothing if the server is not connected. It gets the current vote when it connects. */
   send(to: number, notification: OwnNotification, now: number): void {
     const connection = this.#peers.get(to)?.connection;
     if (connection === undefined) return;
     this.#now = now;
     const { link } = connection;
     if (link.backlog > meshLimits.backlogMax) {
-      this.#o.note('warn', `server ${to} does not read its election connection: closed`, { backlog: link.backlog });
+      this.#o.note(
+        'warn',
+        `closed the election connection to server ${to}: over ${meshLimits.backlogMax} bytes unread`,
+        { backlog: link.backlog },
+      );
       this.#drop(connection);
       this.#retry(connection);
       return this.#setDeadline();
@@ -105,9 +108,9 @@ export class ElectionMesh {
     this.#now = now;
     const connection = new Connection(number, link, dial !== undefined, now);
     if (dial === undefined) {
-      this.#limitGreetings();
+      this.#limitHandshakes();
       this.#connections.set(number, connection);
-    } else this.#dialled(connection, dial);
+    } else this.#dialed(connection, dial);
     this.#setDeadline();
   }
 
@@ -116,16 +119,16 @@ export class ElectionMesh {
     const connection = this.#connections.get(number);
     if (connection === undefined) return;
     connection.received(bytes, start, end);
-    if (connection.pausedUntil === Infinity) this.#hear(connection);
+    if (connection.pausedUntil === Infinity) this.#receive(connection);
     this.#setDeadline();
   }
 
-  #hear(connection: Connection): void {
+  #receive(connection: Connection): void {
     try {
       this.#read(connection);
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
-      this.#complain(connection.link, 'is closed', error.message);
+      this.#warn(connection.link, 'is closed', error.message);
       this.#drop(connection);
       this.#retry(connection);
     }
@@ -145,7 +148,7 @@ export class ElectionMesh {
     const peer = this.#peers.dialEnded(dial);
     if (peer === undefined) return;
     const at = this.#peers.addressesOf(peer).map(formatHostPort);
-    this.#complaints.unreachable(peer.sid, at.join(', '), reason, now);
+    this.#log.unreachable(peer.sid, at.join(', '), reason, now);
     this.#peers.retry(peer, now);
     this.#setDeadline();
   }
@@ -156,12 +159,12 @@ export class ElectionMesh {
     for (const connection of [...this.#connections.values()]) {
       if (now >= connection.pausedUntil) {
         connection.resume();
-        this.#hear(connection);
+        this.#receive(connection);
       }
       if (now < connection.expiresAt || !this.#connections.has(connection.number)) continue;
       if (connection.sid !== undefined) this.#unanswered(connection, connection.sid);
       else {
-        this.#complain(connection.link, 'is closed', 'it does not say who it is');
+        this.#warn(connection.link, 'is closed', `no handshake within ${meshLimits.handshakeTimeoutMs} ms`);
         this.#drop(connection);
       }
     }
@@ -170,7 +173,7 @@ export class ElectionMesh {
 
   #unanswered(connection: Connection, sid: number): void {
     connection.answerBy = Infinity;
-    // A server that agreed with the vote had nothing to say.
+    // The election is over, and a peer that agreed with the vote had no reason to reply.
     if (!this.#o.isLooking()) return;
     const peer = this.#peers.get(sid)!;
     peer.answerMs = Math.min(peer.answerMs * 2, meshLimits.answerMaxMs);
@@ -178,15 +181,13 @@ export class ElectionMesh {
     this.#retry(connection);
   }
 
-  // Dialling.
-
-  #dialled(connection: Connection, dial: number): void {
+  #dialed(connection: Connection, dial: number): void {
     const peer = this.#peers.dialEnded(dial);
     if (peer === undefined) return connection.link.close();
     peer.reachedAt = this.#now;
-    // The other side was faster.
+    // The peer connected first.
     if (peer.connection !== undefined) return connection.link.close();
-    this.#greet(connection.link);
+    this.#sendHandshake(connection.link);
     if (peer.sid > this.#o.sid) {
       connection.link.close();
       return this.#peers.retry(peer, this.#now);
@@ -201,28 +202,28 @@ export class ElectionMesh {
       this.#peers.retry(peer, this.#now);
   }
 
-  // Greeting.
-
-  #greet(link: PeerLink): void {
+  #sendHandshake(link: PeerLink): void {
     const { sid } = this.#o;
-    // A server that is no member has no address to give; this one, which leads nowhere, is skipped by the reader.
+    // A non-member has no address. Receivers ignore this placeholder.
     const addresses = electionAddresses(this.#o.quorums(), sid) ?? [{ host: '0.0.0.0', port: 0 }];
     const out = new JuteWriter(64);
     writeInitialMessage(out, { form: addresses.length > 1 ? 'v2' : 'v1', sid, addresses });
     link.send(out.view(), this.#durable);
   }
 
-  #greeted(connection: Connection, { sid, addresses }: InitialMessage): void {
+  #receiveHandshake(connection: Connection, { sid, addresses }: InitialMessage): void {
     const own = this.#o.sid;
     if (sid === undefined) throw new ProtocolError('observers without an id are not supported');
     if (sid === own) {
       throw new ProtocolError(
-        `it greets as server ${sid}, which is this server: two servers have one id (file myid), or an address in the configuration leads to the wrong server`,
+        `the peer claims this server's id ${sid}: two servers have one id (file myid), or an address in the configuration leads to the wrong server`,
       );
     }
-    const isStranger = !this.#o.quorums().knows(sid) && this.#peers.get(sid) === undefined;
-    if (isStranger && this.#peers.strangers >= meshLimits.strangersMax) {
-      throw new ProtocolError(`server ${sid} is in no configuration, and too many such are connected`);
+    const isNonMember = !this.#o.quorums().knows(sid) && this.#peers.get(sid) === undefined;
+    if (isNonMember && this.#peers.nonMembers >= meshLimits.nonMembersMax) {
+      throw new ProtocolError(
+        `server ${sid} is in no configuration, and the limit of ${meshLimits.nonMembersMax} non-members is reached`,
+      );
     }
     const peer = this.#peers.remember(sid);
     peer.callback = addresses.filter(({ port }) => port > 0);
@@ -232,22 +233,22 @@ export class ElectionMesh {
     this.#keep(connection, peer);
   }
 
-  /** A greeting that does not fit what is known of its sender is good for one line: nobody could tell which is right. */
+  /** Warns of a handshake that suggests a duplicate id. It is not rejected, because either side may be wrong. */
   #compare(link: PeerLink, peer: Peer): void {
     const { sid, connection: former, callback } = peer;
     const known = this.#peers.addressesOf(peer);
     if (callback.length > 0 && !callback.some(({ port }) => known.some((own) => own.port === port))) {
       const ports = [callback, known].map((list) => list.map(({ port }) => port).join(', '));
-      const reason = `server ${sid} names election port ${ports[0]}, here it has ${ports[1]}: two servers may have this id, or the server lines differ`;
-      this.#complain(link, 'does not fit the configuration', reason);
+      const reason = `server ${sid} announces election port ${ports[0]}, but is configured here with ${ports[1]}: two servers may have this id, or the server lines differ`;
+      this.#warn(link, 'does not match the configuration', reason);
     }
-    // A connection that this server has opened says nothing: names may lead there by another way.
+    // Compare only accepted connections: a dialed name may resolve to another address of the same server.
     if (former === undefined || sid < this.#o.sid || hostOf(former.link) === hostOf(link)) return;
     const reason = `server ${sid} is connected from ${former.link.address} too: two servers may have this id`;
-    this.#complain(link, 'takes over', reason);
+    this.#warn(link, 'replaces an existing one', reason);
   }
 
-  /** A server with a smaller id asks to be called: it may have lost a connection that still looks good from here. */
+  /** Handles a callback request from a smaller id. The peer may have lost a connection that still looks open here. */
   #callBack(connection: Connection, peer: Peer): void {
     const former = peer.connection;
     this.#drop(connection);
@@ -259,11 +260,11 @@ export class ElectionMesh {
   #keep(connection: Connection, peer: Peer): void {
     connection.sid = peer.sid;
     this.#peers.connect(peer, connection);
-    this.#complaints.reached(peer.sid);
+    this.#log.reached(peer.sid);
     this.#o.connected(peer.sid, this.#now);
   }
 
-  #limitGreetings(): void {
+  #limitHandshakes(): void {
     let count = 0;
     let oldest: Connection | undefined;
     for (const connection of this.#connections.values()) {
@@ -271,16 +272,14 @@ export class ElectionMesh {
       oldest ??= connection;
       count++;
     }
-    if (oldest !== undefined && count >= meshLimits.greetingsMax) this.#drop(oldest);
+    if (oldest !== undefined && count >= meshLimits.handshakesMax) this.#drop(oldest);
   }
-
-  // Reading.
 
   #read(connection: Connection): void {
     if (connection.sid === undefined) {
-      const greeting = connection.readGreeting();
-      if (greeting === undefined) return;
-      this.#greeted(connection, greeting);
+      const handshake = connection.readHandshake();
+      if (handshake === undefined) return;
+      this.#receiveHandshake(connection, handshake);
     }
     while (this.#connections.has(connection.number)) {
       const message = connection.readMessage(this.#now);
@@ -290,21 +289,19 @@ export class ElectionMesh {
     connection.trim();
   }
 
-  /** A message that cannot be read is dropped; the next one may be better. */
+  /** A malformed message is dropped, and the connection stays open. */
   #readMessage({ link, sid }: Connection, bytes: Uint8Array): void {
     let notification: Notification;
     try {
       notification = readNotification(bytes);
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
-      return this.#complain(link, `(server ${sid!}) sent a notification that is dropped`, error.message);
+      return this.#warn(link, `(server ${sid!}) sent a notification that is dropped`, error.message);
     }
     const peer = this.#peers.get(sid!);
     if (peer !== undefined) peer.backoffMs = meshLimits.backoffMinMs;
     this.#o.message(sid!, notification);
   }
-
-  // Ends.
 
   #drop(connection: Connection): void {
     this.#forget(connection);
@@ -319,8 +316,8 @@ export class ElectionMesh {
     this.#peers.forgetIfIdle(peer);
   }
 
-  #complain(link: PeerLink, what: string, reason: string): void {
-    this.#complaints.about(link, what, reason, this.#now);
+  #warn(link: PeerLink, what: string, reason: string): void {
+    this.#log.about(link, what, reason, this.#now);
   }
 
   get #durable(): DiskOp {

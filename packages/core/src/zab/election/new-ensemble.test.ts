@@ -64,7 +64,7 @@ test('empty voters begin no ensemble while their lists differ, because each list
 
 test('an empty server that hears that it was the only voter does not begin anew beside those that have the data', () => {
   const { election, state } = open({ sid: 1, zxid: undefined });
-  state.proofs.set(2, 'dialled');
+  state.proofs.set(2, 'dialed');
   election.look(0);
   election.receive(2, { ...looks(2, zxidOf(1, 9), 1, 1), config: formatEnsembleConfig(configOf(1, 0, 5)) }, 1);
   expect([state.quorums.voters, state.newEnsembles]).toEqual([[1], 0]);

@@ -1,15 +1,13 @@
-// Telling a new ensemble from one that lost its memory. A server with an empty data directory cannot know whether it
-// ever acknowledged anything, so it votes for nobody (zxid -1). Only when every voter says that it is empty too is there
-// nothing that could be lost, and all may begin at zero. A voter that has only what it wrote alone, before there was an
-// ensemble, is as good as empty: that is how one server becomes several, and its data is where the ensemble begins.
+// Distinguishes a new ensemble from one that lost its data. A server with an empty data directory cannot know whether
+// it ever acknowledged anything, so it abstains (zxid -1) until every voter reports being empty too. A voter with only
+// standalone data counts as empty: that is how one server grows into an ensemble, which starts from its data.
 //
-// Each server finds out for itself, at its own moment. That is safe: a voter that was empty after this server started
-// holds nothing this server could have acknowledged before; whatever it accepts later, it accepts without this server,
-// which is then no more than a voter that has fallen behind. The only possible loss is the promise of an epoch that nobody got to
-// lead yet, by a disk that is replaced during the very first election.
+// Each server concludes this independently. That is safe: a voter that was empty after this server started holds
+// nothing that this server could have acknowledged, and for later transactions this server is just a lagging voter. At
+// worst, a disk replaced during the very first election loses an accepted epoch that was never established.
 //
-// All of them must also agree on who votes. Otherwise two of a list of three and three of a list of five could each begin
-// an ensemble. And a shorter list that is only heard of excuses nobody: the voters that it leaves out may have the data.
+// All must also list the same voters. Otherwise two servers of a list of three and three of a list of five could each
+// start an ensemble. A shorter list from a notification is not enough, because the omitted voters may have the data.
 
 import { EnsembleConfigError, epochOf, parseEnsembleConfig, zxidNone } from '@corral/protocol';
 import type { Notification } from '@corral/protocol';
@@ -17,7 +15,7 @@ import { QuorumVerifier } from '../quorum.ts';
 
 export class EmptyVoters {
   readonly #empty = new Set<number>();
-  /** Their next message may be one that was kept from an earlier life of the connection. */
+  /** Servers whose next message may be a stale one from an earlier connection. */
   readonly #mayRepeat = new Set<number>();
   readonly #founders: readonly number[];
 
@@ -26,18 +24,18 @@ export class EmptyVoters {
     this.#founders = founders;
   }
 
-  /** A connection came up. ZooKeeper then repeats its last message, however old; no more than one. */
+  /** On a new connection, ZooKeeper resends its last message, however old. So the first message is ignored. */
   connected(sid: number): void {
     this.#mayRepeat.add(sid);
   }
 
-  heard(from: number, notification: Notification): void {
+  received(from: number, notification: Notification): void {
     if (this.#mayRepeat.delete(from)) return;
     if (isEmpty(notification) && listsVoters(notification, this.#founders)) this.#empty.add(from);
     else this.#empty.delete(from);
   }
 
-  /** Those that have not said, `self` aside, that they are empty. */
+  /** The other voters that have not reported being empty. */
   missing(voters: readonly number[], self: number): number[] {
     return [...new Set([...voters, ...this.#founders])].filter((sid) => sid !== self && !this.#empty.has(sid));
   }
@@ -55,7 +53,7 @@ export function listsVoters({ config }: Notification, expected: readonly number[
   }
 }
 
-/** A vote is never below what the voter has itself: one for epoch 0, in which nobody leads, comes from where no leader was. */
+/** A vote is never older than the voter's own history, so a vote in epoch 0 proves that it never had a leader. */
 export const isEmpty = ({ state, zxid, peerEpoch }: Notification): boolean =>
   state === 'looking' &&
   peerEpoch !== undefined &&

@@ -13,7 +13,7 @@ const withConfig = (config: EnsembleConfig, leader = 2): Notification => {
 
 test('a looking server takes a newer configuration from a member and starts again', () => {
   const { election, state, take } = open({ sid: 1, config: configOf(3, 0, 5) });
-  state.proofs.set(2, 'dialled');
+  state.proofs.set(2, 'dialed');
   election.look(0);
   take();
   election.receive(2, withConfig(configOf(4, 0, 4)), 1);

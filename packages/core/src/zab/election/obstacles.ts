@@ -64,7 +64,7 @@ export const othersHaveNoVote = (sids: readonly number[], hasData: boolean, isRe
     (hasData ? '`corral doctor --restore-vote`' : '`corral cluster initialize`'),
 });
 
-/** The text comes from the network. */
+/** Bounds the logged member list, which comes from the network. */
 const membersTextMax = 1000;
 
 export function newerConfig(from: number, { version, members }: EnsembleConfig): Obstacle {

@@ -9,7 +9,7 @@ import type { Vote } from './vote.ts';
 /** A notification to be sent. */
 export type OwnNotification = Ballot & { readonly config: string };
 
-/** How far a history reaches. */
+/** Last zxid and current epoch of a history. */
 export interface HistoryEnd {
   /** -1: this server may have lost what it acknowledged. */
   readonly zxid: Zxid;
@@ -18,24 +18,24 @@ export interface HistoryEnd {
 
 export interface ElectionOptions {
   readonly sid: number;
-  /** The role that a server wants that no configuration names. */
+  /** The role of this server if no configuration lists it. */
   readonly peerType: 'participant' | 'observer';
   /** First and longest wait for a notification before the vote is repeated. */
   readonly minMs: number;
   readonly maxMs: number;
-  /** How long a vote that has a quorum waits for a better one. */
+  /** Time to wait for a better vote once a quorum agrees (ZooKeeper's finalizeWait). */
   readonly finalizeMs: number;
   readonly quorums: () => Quorums;
-  /** This server's log to its end, decided or not. Undefined: it is empty and may have lost what it acknowledged. */
+  /** The end of this server's log, committed or not. Undefined if it is empty and may have lost acknowledged data. */
   readonly ownVote: () => HistoryEnd | undefined;
   readonly send: (to: number, notification: OwnNotification) => void;
   readonly isConnected: (sid: number) => boolean;
   readonly decided: (vote: Vote) => void;
-  /** Whether it is certain that what `sid` says comes from that member; may find out for the next time. */
+  /** The evidence that messages from `sid` come from that member. May start a probe for a later call. */
   readonly proof?: (sid: number) => Proof;
-  /** A newer configuration was heard of; returns whether it is in force now. */
+  /** Offers a newer configuration from a notification. Returns whether it was adopted. */
   readonly newerConfig: (config: EnsembleConfig) => boolean;
-  /** All voters are empty, so this server has lost nothing: it is unknown no more. */
+  /** Called when all voters are empty: this server has lost nothing, and may vote. */
   readonly newEnsemble?: () => void;
   readonly note: (level: EnsembleNote['level'], message: string, facts?: EnsembleNote['facts']) => void;
 }

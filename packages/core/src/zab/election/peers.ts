@@ -1,5 +1,5 @@
-// The servers that the election port (mesh.ts) knows of, and when it dials each: at once when an election begins, and then
-// after longer and longer pauses.
+// The peers of the election port and their dial schedule: at once when an election starts, then with exponential
+// backoff.
 
 import type { PeerAddress } from '../../contract/effects.ts';
 import type { Quorums } from '../quorum.ts';
@@ -10,25 +10,25 @@ import type { Connection } from './connection.ts';
 export interface Peer {
   readonly sid: number;
   connection: Connection | undefined;
-  /** The dial under way. */
+  /** Id of the dial in progress. */
   dial: number | undefined;
   dialAt: number;
-  /** Wait after the next failure. */
+  /** Delay after the next failed dial. */
   backoffMs: number;
-  /** Time for the next answer. */
+  /** Current reply timeout. */
   answerMs: number;
-  /** When somebody answered last at the address that the configuration has for it. */
+  /** Time of the last successful dial. */
   reachedAt: number;
-  /** Address at which a server can be called back that no configuration names. */
+  /** Addresses from the peer's handshake, used if no configuration lists it. */
   callback: readonly PeerAddress[];
 }
 
 export interface DialOptions {
   readonly quorums: () => Quorums;
-  /** A number for a dial; shared with the other port. */
+  /** Allocates a dial id, unique across the election and quorum ports. */
   readonly nextDial: () => number;
   readonly dial: (dial: number, addresses: readonly PeerAddress[]) => void;
-  /** From 0 up to, not including, 1. */
+  /** Uniform in [0, 1). */
   readonly random: () => number;
 }
 
@@ -45,20 +45,20 @@ export class Peers {
     return this.#peers.get(sid);
   }
 
-  /** Those there is a connection with, ascending. */
+  /** Ids of the connected servers, ascending. */
   get connected(): number[] {
     return [...this.#peers.values()].flatMap(({ sid, connection }) => (connection ? [sid] : [])).sort((a, b) => a - b);
   }
 
-  /** How many of them no configuration names. */
-  get strangers(): number {
+  /** Number of peers that are in no configuration. */
+  get nonMembers(): number {
     const quorums = this.#o.quorums();
     let count = 0;
     for (const { sid } of this.#peers.values()) if (!quorums.knows(sid)) count++;
     return count;
   }
 
-  /** The server `sid`, remembered from now on. */
+  /** Gets or creates the entry of a peer. */
   remember(sid: number): Peer {
     let peer = this.#peers.get(sid);
     if (peer === undefined) {
@@ -78,7 +78,6 @@ export class Peers {
     return peer;
   }
 
-  /** There is a connection with this server again. */
   connect(peer: Peer, connection: Connection): void {
     peer.connection = connection;
     peer.dialAt = Infinity;
@@ -95,10 +94,10 @@ export class Peers {
     return electionAddresses(this.#o.quorums(), sid) ?? callback;
   }
 
-  // When they are dialled.
+  // Dial schedule.
 
-  /** Every voter but `self` that is not connected is due at once. */
-  hurry(self: number, now: number): void {
+  /** Resets the backoffs, and schedules an immediate dial of every disconnected voter. */
+  dialVotersNow(self: number, now: number): void {
     for (const sid of this.#o.quorums().voters) {
       if (sid === self) continue;
       const peer = this.remember(sid);
@@ -109,7 +108,7 @@ export class Peers {
     for (const peer of this.#peers.values()) this.forgetIfIdle(peer);
   }
 
-  /** When the next one is due. */
+  /** Time of the next dial. */
   get deadline(): number {
     let deadline = Infinity;
     for (const { dialAt } of this.#peers.values()) deadline = Math.min(deadline, dialAt);
@@ -120,14 +119,14 @@ export class Peers {
     for (const peer of this.#peers.values()) if (peer.dialAt <= now) this.dial(peer);
   }
 
-  /** Connects to a server, unless that is done or under way. */
+  /** Dials a peer, unless it is connected or being dialed. */
   dial(peer: Peer): void {
     this.#peers.set(peer.sid, peer);
     peer.dialAt = Infinity;
     if (peer.connection === undefined) this.probe(peer);
   }
 
-  /** The same in spite of a connection: to see whether somebody answers at its address. */
+  /** Dials a peer even if it is connected, to check that its address is reachable. */
   probe(peer: Peer): void {
     if (peer.dial !== undefined) return;
     const addresses = this.addressesOf(peer);
@@ -137,7 +136,7 @@ export class Peers {
     this.#o.dial(peer.dial, addresses);
   }
 
-  /** A dial has come to its end; returns who was called. */
+  /** Forgets a finished dial, and returns its peer. */
   dialEnded(dial: number): Peer | undefined {
     const peer = this.#dials.get(dial);
     this.#dials.delete(dial);
@@ -145,7 +144,7 @@ export class Peers {
     return peer;
   }
 
-  /** Voters are dialled again for as long as it takes, others when they ask for it. */
+  /** Voters are redialed indefinitely, other servers only when they request a callback. */
   retry(peer: Peer, now: number): void {
     if (!this.#o.quorums().isVoter(peer.sid)) return this.forgetIfIdle(peer);
     const jitter = 0.5 + this.#o.random() / 2;
@@ -154,7 +153,7 @@ export class Peers {
   }
 }
 
-/** Undefined for a server that is no member. */
+/** Undefined for a non-member. */
 export function electionAddresses(quorums: Quorums, sid: number): PeerAddress[] | undefined {
   return quorums.member(sid)?.addresses.map(({ host, electionPort }) => ({ host, port: electionPort }));
 }

@@ -1,5 +1,5 @@
-// One election, from this server's first vote to a decision. It takes as many rounds as it needs, and within a round a vote
-// only ever gets better.
+// One election, from this server's first vote to its result. It may take several rounds. Within a round, the vote only
+// changes to a better one.
 
 import { zxidNone } from '@corral/protocol';
 import type { Ballot, Notification } from '@corral/protocol';
@@ -8,14 +8,14 @@ import type { FailedCandidates } from './failed-candidates.ts';
 import type { EmptyVoters } from './new-ensemble.ts';
 import type { ElectionOptions } from './options.ts';
 import { roundMax, sendersMax } from './vote-validation.ts';
-import type { Scrutiny } from './vote-validation.ts';
+import type { VoteValidator } from './vote-validation.ts';
 import { splitMs } from './split-vote.ts';
 import type { SplitVote } from './split-vote.ts';
 import { VoteTally } from './vote-tally.ts';
 import { isBetter, isEqualVote } from './vote.ts';
-import type { HeardVote, Vote } from './vote.ts';
+import type { ReceivedVote, Vote } from './vote.ts';
 
-/** A server without a vote is answered no more often than this. */
+/** Minimum interval between replies to a non-voter. */
 const answerPauseMs = 20;
 
 /** State that earlier elections leave to the next one. */
@@ -23,18 +23,18 @@ export interface ElectionMemory {
   readonly candidacy: Candidacy;
   readonly emptyVoters: EmptyVoters;
   readonly failed: FailedCandidates;
-  readonly scrutiny: Scrutiny;
+  readonly validator: VoteValidator;
   readonly split: SplitVote;
-  /** Whether this server was in a working ensemble before: then its connections are there already. */
+  /** Whether this server has had an established leader since it started, so that its connections already exist. */
   wasEstablished: boolean;
-  /** Elections since then, with this one. */
+  /** Elections since the last established leader, including the current one. */
   elections: number;
 }
 
 export class Poll {
-  /** The logical clock: number of the round. In memory only; the others pull it up. */
+  /** ZooKeeper's logical clock. It is not stored; after a restart it catches up from notifications. */
   round: number;
-  /** The vote that was decided; nothing more is done then. */
+  /** The winning vote. Once it is set, the election is over. */
   decision: Vote | undefined;
   /** The leader had followers already when this server found it. */
   hasJoinedOthers = false;
@@ -46,10 +46,10 @@ export class Poll {
   /** Votes of servers that have a leader, whatever the round. */
   readonly #outOfElection: VoteTally;
   /** Servers that have taken part in this round and are connected to this one. */
-  readonly #heard = new Set<number>();
-  /** Servers that claimed to lead while this one saw no quorum for them. One that looks again has led in vain. */
-  readonly #heardLeading = new Set<number>();
-  /** Servers that were connected to this one at some time; the first contact is a reason to ask everybody soon. */
+  readonly #participants = new Set<number>();
+  /** Servers that claimed to lead without a visible quorum. One that is LOOKING again has failed to lead. */
+  readonly #claimedLeaders = new Set<number>();
+  /** Voters that have connected during this election. The first connection of each resets the resend backoff. */
   readonly #met = new Set<number>();
   readonly #answered = new Map<number, number>();
   #waitMs: number;
@@ -74,7 +74,7 @@ export class Poll {
     this.#check(now);
   }
 
-  /** When the next tick is wanted. */
+  /** Time of the next required tick. */
   get deadline(): number {
     return Math.min(this.#silenceAt, this.#finalizeAt, this.#memory.split.at);
   }
@@ -88,9 +88,8 @@ export class Poll {
     this.#broadcast();
   }
 
-  // Messages of the others.
+  // Incoming notifications.
 
-  /** A voter is connected. */
   connected(sid: number, now: number): void {
     this.answer(sid);
     if (this.#met.has(sid)) return;
@@ -99,37 +98,36 @@ export class Poll {
     this.#silenceAt = Math.min(this.#silenceAt, now + this.#waitMs);
   }
 
-  /** A voter has sent a notification. */
   receive(from: number, notification: Notification, now: number): void {
     this.#silenceAt = now + this.#waitMs;
-    if (notification.state === 'looking') this.#hearLooking(from, notification, now);
-    else if (notification.state !== 'observing') this.#hearSettled(from, notification, now);
+    if (notification.state === 'looking') this.#receiveLooking(from, notification, now);
+    else if (notification.state !== 'observing') this.#receiveSettled(from, notification, now);
   }
 
-  #hearLooking(from: number, notification: Notification, now: number): void {
-    const { candidacy, failed, scrutiny, split } = this.#memory;
+  #receiveLooking(from: number, notification: Notification, now: number): void {
+    const { candidacy, failed, validator, split } = this.#memory;
     if (notification.zxid === zxidNone) {
       if (candidacy.isCounted && notification.round <= this.round) this.answer(from);
       return this.#tryNewEnsemble(now);
     }
-    const vote = scrutiny.voteIn(from, notification);
-    if (vote === undefined || !scrutiny.isPlausible(from, vote.round, this.round)) return;
-    // Others do not hear the round of whoever names nobody, so they would never come to it: it comes to them.
+    const vote = validator.voteIn(from, notification);
+    if (vote === undefined || !validator.isPlausible(from, vote.round, this.round)) return;
+    // Peers ignore the round of a server without a candidate, so such a server adopts even a lower round.
     if (vote.round < this.round && this.#proposal !== undefined) {
       if (candidacy.isCounted) this.answer(from);
       return;
     }
     const isNewRound = vote.round !== this.round;
     if (isNewRound) {
-      if (this.#heardLeading.delete(from)) failed.unused(from, 0, now);
+      if (this.#claimedLeaders.delete(from)) failed.unused(from, 0, now);
       this.round = vote.round;
       this.#startRound();
     }
-    this.#heard.add(from);
-    if (candidacy.isCounted) split.heard(from, now);
+    this.#participants.add(from);
+    if (candidacy.isCounted) split.received(from, now);
     this.#received.add(from, vote);
-    // A server without a vote never ends a split, so it goes by the voters: their candidate may need it as a voter to come.
-    if (!candidacy.isCounted && this.#received.hasQuorum(vote)) failed.forgive(vote.leader, now);
+    // A non-voter never resolves a split, so it defers to the voters. Their candidate may need it as a joining voter.
+    if (!candidacy.isCounted && this.#received.hasQuorum(vote)) failed.endBackoff(vote.leader, now);
     if (this.#prefers(from, vote, now)) {
       const { leader, zxid, round, peerEpoch } = vote;
       this.#proposal = { leader, zxid, round, peerEpoch };
@@ -137,20 +135,20 @@ export class Poll {
       this.#broadcastVote();
     } else if (isNewRound) this.#broadcastVote();
     else if (candidacy.isCounted && this.#proposal !== undefined && isBetter(this.#proposal, vote, this.#weight)) {
-      // It may have been elsewhere when this server's vote was sent to all.
+      // The sender may have missed the broadcast of this server's better vote.
       this.answer(from);
     }
     this.#tryNewEnsemble(now);
     this.#check(now);
   }
 
-  #hearSettled(from: number, notification: Notification, now: number): void {
-    const { candidacy, scrutiny } = this.#memory;
-    const vote = scrutiny.voteIn(from, notification);
+  #receiveSettled(from: number, notification: Notification, now: number): void {
+    const { candidacy, validator } = this.#memory;
+    const vote = validator.voteIn(from, notification);
     if (vote === undefined) return;
-    if (vote.state === 'leading' && vote.leader === from && !this.#heardLeading.has(from)) {
-      this.#heardLeading.add(from);
-      // Its followers tell this only to who asks, and it may need this server as well.
+    if (vote.state === 'leading' && vote.leader === from && !this.#claimedLeaders.has(from)) {
+      this.#claimedLeaders.add(from);
+      // Resend soon: followers name their leader only when asked, and the leader may need this server for a quorum.
       this.#waitMs = this.#o.minMs;
       this.#silenceAt = now + this.#waitMs;
     }
@@ -161,7 +159,7 @@ export class Poll {
     }
     this.#outOfElection.add(from, vote);
     if (!this.#outOfElection.isLed(vote, false, mayLead)) return;
-    if (vote.round >= 0 && scrutiny.isPlausible(from, vote.round, this.round)) this.round = vote.round;
+    if (vote.round >= 0 && validator.isPlausible(from, vote.round, this.round)) this.round = vote.round;
     this.#join(vote);
   }
 
@@ -170,36 +168,36 @@ export class Poll {
     this.decision = vote;
   }
 
-  #ownVoteEquals(vote: HeardVote): boolean {
+  #ownVoteEquals(vote: ReceivedVote): boolean {
     const own = this.#proposal;
     const { isCounted } = this.#memory.candidacy;
     return isCounted && own !== undefined && isEqualVote({ ...own, state: 'looking', version: 2 }, vote);
   }
 
-  /** Whether this vote is taken over: a better one, or another when this server gave itself up. */
+  /** Whether to adopt a vote. It must be better, or equally recent if the current candidate is in backoff. */
   #prefers(from: number, vote: Vote, now: number): boolean {
     const { failed } = this.#memory;
     const own = this.#proposal;
-    if (!this.#isHeard(vote.leader) || failed.isPassedOver(vote.leader, now)) return false;
-    const isGivenUp = own !== undefined && failed.isPassedOver(own.leader, now);
+    if (!this.#isEligible(vote.leader) || failed.isInBackoff(vote.leader, now)) return false;
+    const isGivenUp = own !== undefined && failed.isInBackoff(own.leader, now);
     // A voter that backs a candidate without weight knows a proposed configuration in which it has some.
     const weight = from !== vote.leader && this.#o.quorums().isVoter(vote.leader) ? (): number => 1 : this.#weight;
     return isBetter(vote, isGivenUp ? { ...own, leader: -1 } : own, weight);
   }
 
-  #isHeard(leader: number): boolean {
+  #isEligible(leader: number): boolean {
     const { candidacy, failed } = this.#memory;
     if (leader === this.#o.sid) return candidacy.isCounted;
-    return failed.hearsayElects || this.#heard.has(leader);
+    return failed.allowsIndirectVotes || this.#participants.has(leader);
   }
 
   readonly #weight = (sid: number): number => this.#o.quorums().weight(sid);
 
-  // The own vote.
+  // This server's vote.
 
   #startRound(): void {
     this.#received.clear();
-    this.#heard.clear();
+    this.#participants.clear();
     this.#finalizeAt = Infinity;
     this.#proposal = this.#memory.candidacy.vote(this.round);
   }
@@ -212,20 +210,20 @@ export class Poll {
   #tryNewEnsemble(now: number): void {
     const { candidacy } = this.#memory;
     if (!candidacy.isUnknown || candidacy.hasPast || this.#missingVoters.length > 0) return;
-    this.#o.note('info', 'no voter has been in an ensemble before: this is a new one');
+    this.#o.note('info', 'no voter has been in an ensemble before: starting a new ensemble');
     this.#o.newEnsemble?.();
-    candidacy.beginAnew();
+    candidacy.startNewEnsemble();
     const own = candidacy.vote(this.round)!;
     if (isBetter(own, this.#proposal, this.#weight)) this.#proposal = own;
     this.#broadcast();
     this.#check(now);
   }
 
-  // The decision.
+  // Termination.
 
   #check(now: number): void {
     if (this.decision !== undefined || this.#proposal === undefined) return;
-    const vote: HeardVote = { ...this.#proposal, state: 'looking', version: 2 };
+    const vote: ReceivedVote = { ...this.#proposal, state: 'looking', version: 2 };
     const supporters = this.#received.supporters(vote, this.#memory.candidacy.isCounted);
     if (!this.#o.quorums().isQuorum(supporters)) this.#finalizeAt = Infinity;
     else if (this.#isUnanimous(vote, supporters)) this.decision = this.#proposal;
@@ -233,9 +231,9 @@ export class Poll {
   }
 
   /**
-   * Whether no better vote is to be expected: every voter has this one. When a leader is lost, whoever is not connected
-   * is not waited for; at a cold start the connections are yet to come. After an election that came to nothing everybody
-   * waits: a server that decides early and in vain would start round after round before the others have decided.
+   * Whether the finalize wait can be skipped because every voter agrees. After the loss of a leader, disconnected
+   * voters are not waited for; at a cold start they may still connect. After a failed election the wait always applies,
+   * or a server that finishes early would keep starting new rounds before the others finish.
    */
   #isUnanimous(vote: Vote, supporters: (sid: number) => boolean): boolean {
     const { elections, wasEstablished } = this.#memory;
@@ -248,8 +246,8 @@ export class Poll {
   }
 
   /**
-   * The vote is split: this server gives up its candidate, which may be itself, when that alone hinders another or when it
-   * is its turn. In a new round, because within one a vote only ever gets better.
+   * Resolves a split vote. This server drops its candidate if only its vote is missing for another one, or if it is its
+   * turn. That needs a new round, because within a round a vote may only improve.
    */
   #endSplit(now: number): void {
     const { failed, split } = this.#memory;
@@ -261,45 +259,47 @@ export class Poll {
     const givesUp = hindered !== undefined || (other === undefined && isTurn && own?.leader !== this.#o.sid);
     if (own !== undefined && givesUp) failed.notElected(own.leader, splitMs, now);
     else if (other === undefined) return;
-    if (other !== undefined) failed.forgive(other, now);
+    if (other !== undefined) failed.endBackoff(other, now);
     this.round = Math.min(this.round + 1, roundMax);
     this.#startRound();
     this.#broadcast();
   }
 
-  /** A candidate that this server's vote alone is missing to, and whose history is no shorter than the one here. */
+  /** A candidate that lacks only this server's vote, and whose history is at least as recent as this server's. */
   #hindered(now: number): number | undefined {
     const { candidacy, failed } = this.#memory;
     const own = candidacy.vote(this.round);
     const least = own && { ...own, leader: -1 };
     return this.#received.withinReach.find(
       (vote) =>
-        isBetter(vote, least, this.#weight) && this.#isHeard(vote.leader) && !failed.isOutOfReach(vote.leader, now),
+        isBetter(vote, least, this.#weight) && this.#isEligible(vote.leader) && !failed.isUnreachable(vote.leader, now),
     )?.leader;
   }
 
-  /** A better candidate that is passed over in vain: it votes for itself, and there is no quorum without it. */
+  /** A better candidate in backoff that votes for itself, and without which there is no quorum. */
   #indispensable(now: number): number | undefined {
     const { failed } = this.#memory;
     return this.#received.indispensable.find(
-      (vote) => failed.isForgivable(vote.leader, now) && isBetter(vote, this.#proposal, this.#weight),
+      (vote) => failed.mayEndBackoff(vote.leader, now) && isBetter(vote, this.#proposal, this.#weight),
     )?.leader;
   }
 
-  /** Voters to come, of which others have not heard, may not know that there is a leader; and it may need them. */
+  /**
+   * If this server has won: the voters that did not vote for it. It may need a joining voter that peers do not know.
+   */
   get unawareVoters(): number[] {
     const { sid } = this.#o;
     if (this.decision?.leader !== sid) return [];
     return this.#o.quorums().voters.filter((voter) => voter !== sid && this.#received.candidateOf(voter) !== sid);
   }
 
-  // Telling the others.
+  // Outgoing notifications.
 
   #broadcast(): void {
     for (const sid of this.#o.quorums().voters) if (sid !== this.#o.sid) this.answer(sid);
   }
 
-  /** The vote has changed. A server whose vote does not count does not send it: its repeated questions are enough. */
+  /** Broadcasts a changed vote. A server that may not vote relies on its periodic queries instead. */
   #broadcastVote(): void {
     if (!this.#memory.candidacy.isUnknown) this.#broadcast();
   }
@@ -308,7 +308,7 @@ export class Poll {
     this.#o.send(to, { config: this.#o.quorums().committed.text, ...this.#ballot });
   }
 
-  /** Whether a server without a vote is answered now: it may ask without end. */
+  /** Rate-limits replies to a non-voter, which could otherwise ask in a tight loop. */
   mayAnswer(from: number, now: number): boolean {
     const last = this.#answered.get(from);
     if (last !== undefined && now - last < answerPauseMs) return false;

@@ -1,25 +1,27 @@
-// Configurations that arrive with notifications. A server that was away learns from them that the ensemble was
-// reconfigured. Anybody who reaches the election port can send one in any name, so none is believed for its sender's name
-// alone. One is enough that came on a connection which this server has opened, to the address where its own configuration
-// has that member. One is also enough for a configuration that a leader has proposed to this server: a departing voter may
-// be the only one to know of the decision, and a server with a higher id is never dialled. Otherwise it must come from a
-// quorum of the present configuration, or from servers that form a quorum of the new one together with this server: nobody
-// else may be left to tell it. At least one sender must be known here, and a known sender counts only if its address
-// answers. Even then the configuration is only kept in memory, to find the leader by. It is written to the disk when that
-// leader confirms it.
+// Configurations in election notifications, from which a server learns of a reconfiguration that it missed. Any host
+// that reaches the port can claim any id, so a configuration is adopted only if one of these holds:
+//
+// - It arrived on a connection that this server opened to a member's configured address.
+// - A leader has proposed it to this server. A departing voter may be the only one to know of the commit, and a server
+//   with a higher id is never dialed.
+// - Its senders are a quorum of the current configuration or, together with this server, of the new one. The old
+//   members may all be gone.
+//
+// At least one sender must be a known member, and a member counts only if its address is reachable. The configuration
+// stays in memory, to find the leader, and is stored only when the leader confirms it.
 
 import { EnsembleConfigError, parseEnsembleConfig } from '@corral/protocol';
 import type { EnsembleConfig } from '@corral/protocol';
 import { QuorumVerifier } from '../quorum.ts';
 import type { Quorums } from '../quorum.ts';
 
-/** Senders that are remembered. */
+/** Limit on tracked senders, whose ids may be forged. */
 const sendersMax = 64;
 
-/** How far it is certain who a sender is. `dialled`: it answers at its address; `reached`: somebody does. */
-export type Proof = 'dialled' | 'reached' | 'none';
+/** Evidence of a sender's id. `dialed`: this server opened the connection. `reached`: its address is reachable. */
+export type Proof = 'dialed' | 'reached' | 'none';
 
-export class HeardConfigs {
+export class ReceivedConfigs {
   /** The latest configuration from each sender. */
   readonly #texts = new Map<number, string>();
   readonly #self: number;
@@ -36,7 +38,7 @@ export class HeardConfigs {
     this.#texts.clear();
   }
 
-  /** The configuration in `text` if it is newer than the committed one and can be believed. */
+  /** The configuration in `text`, if it is newer than the committed one and trustworthy. */
   newer(from: number, text: string | undefined, quorums: Quorums): EnsembleConfig | undefined {
     if (text === undefined || text === quorums.committed.text) return void this.#texts.delete(from);
     const config = this.#parse(from, text);
@@ -45,13 +47,13 @@ export class HeardConfigs {
     this.#texts.set(from, text);
     const isProposed = text === quorums.lastSeen?.text;
     const proof = quorums.knows(from) ? this.#proof(from) : 'none';
-    if (proof === 'dialled' || (proof === 'reached' && isProposed)) return config;
+    if (proof === 'dialed' || (proof === 'reached' && isProposed)) return config;
     const says = (sid: number): boolean => {
       if (sid === this.#self || this.#texts.get(sid) !== text) return false;
       return !quorums.knows(sid) || this.#proof(sid) !== 'none';
     };
     const next = new QuorumVerifier(config);
-    // A single caller must not be able to make this server a quorum by itself, unless a leader has proposed just that.
+    // A single sender must not be able to make this server a quorum of one, unless a leader has proposed that.
     const countsItself = isProposed || !next.isQuorum((sid) => sid === this.#self);
     const isSaid =
       quorums.committed.isQuorum(says) || next.isQuorum((sid) => (sid === this.#self ? countsItself : says(sid)));

@@ -1,14 +1,15 @@
-// A split vote: a quorum takes part in an election and does not agree, because not all hear the same servers, or some know
-// of a candidate that it cannot be reached. It may be anybody's candidate that stands in the way, and if all gave theirs up
-// at once they would only change places; so first those act whose vote alone is missing to another candidate, and after
-// them one server after the other.
+// Detects a split vote: a quorum takes part but does not agree, because of a partial partition or because only some
+// know that a candidate is unreachable. If all dropped their candidates at once, they would just swap. So servers whose
+// vote completes another quorum act first, and then the others take turns.
 
 import type { Quorums } from '../quorum.ts';
 
-/** A healthy election agrees within a few round trips. After this time the vote is taken for split, and again after as long. */
+/**
+ * Time until a vote counts as split, and between attempts to resolve it. A healthy election takes a few round trips.
+ */
 export const splitMs = 2000;
 
-/** Longer than a round trip: of two servers that would change places for ever, one acts first and the other hears of it. */
+/** Staggers the servers by more than a round trip, so that two of them cannot swap votes forever. */
 const apartMs = 100;
 
 export class SplitVote {
@@ -16,7 +17,7 @@ export class SplitVote {
   readonly #quorums: () => Quorums;
   readonly #takePart = new Set<number>();
   #attempts = 0;
-  /** When the next attempt is made to end it. */
+  /** Time of the next attempt to resolve the split; Infinity until a quorum takes part. */
   at = Infinity;
 
   constructor(self: number, quorums: () => Quorums) {
@@ -30,14 +31,14 @@ export class SplitVote {
     this.at = Infinity;
   }
 
-  /** A server has voted, in whatever round. */
-  heard(from: number, now: number): void {
+  /** Records that a server has voted, in any round. */
+  received(from: number, now: number): void {
     this.#takePart.add(from);
     const isQuorum = this.#quorums().isQuorum((sid) => sid === this.#self || this.#takePart.has(sid));
     if (this.at === Infinity && isQuorum) this.at = this.#next(now);
   }
 
-  /** Another attempt: whether it is this server's turn to give up its candidate for no other reason. The first is nobody's. */
+  /** Schedules the next attempt. True if it is this server's turn to drop its candidate; never at the first attempt. */
   attempt(now: number): boolean {
     const { voters } = this.#quorums();
     this.at = this.#next(now);

@@ -1,13 +1,13 @@
-// The votes that were heard, one of each voter, and how they are counted.
+// The latest vote of each voter, with quorum checks.
 
 import type { Quorums } from '../quorum.ts';
 import { isEqualVote } from './vote.ts';
-import type { HeardVote } from './vote.ts';
+import type { ReceivedVote } from './vote.ts';
 
 export class VoteTally {
   readonly #self: number;
   readonly #quorums: () => Quorums;
-  readonly #votes = new Map<number, HeardVote>();
+  readonly #votes = new Map<number, ReceivedVote>();
 
   constructor(self: number, quorums: () => Quorums) {
     this.#self = self;
@@ -18,7 +18,7 @@ export class VoteTally {
     this.#votes.clear();
   }
 
-  add(from: number, vote: HeardVote): void {
+  add(from: number, vote: ReceivedVote): void {
     this.#votes.set(from, vote);
   }
 
@@ -27,8 +27,8 @@ export class VoteTally {
     return this.#votes.get(sid)?.leader;
   }
 
-  /** Tells whether a server has cast an equal vote; `isOwn` says so for this server. */
-  supporters(vote: HeardVote, isOwn: boolean): (sid: number) => boolean {
+  /** A predicate for the servers that cast an equal vote. `isOwn` is its result for this server. */
+  supporters(vote: ReceivedVote, isOwn: boolean): (sid: number) => boolean {
     return (sid) => {
       if (sid === this.#self) return isOwn;
       const other = this.#votes.get(sid);
@@ -37,25 +37,27 @@ export class VoteTally {
   }
 
   /** Whether the other servers that have cast this vote are a quorum. */
-  hasQuorum(vote: HeardVote): boolean {
+  hasQuorum(vote: ReceivedVote): boolean {
     return this.#quorums().isQuorum(this.supporters(vote, false));
   }
 
-  /** Whether a quorum has this vote, and the leader itself says that it leads; for this server `mayLead` says so. */
-  isLed(vote: HeardVote, isOwn: boolean, mayLead: boolean): boolean {
+  /**
+   * Whether a quorum has this vote and the candidate reports LEADING. For this server, `mayLead` replaces the report.
+   */
+  isLed(vote: ReceivedVote, isOwn: boolean, mayLead: boolean): boolean {
     const isSelf = vote.leader === this.#self;
     const isLeader = isSelf ? mayLead : this.#votes.get(vote.leader)?.state === 'leading';
     const quorums = this.#quorums();
-    // A server that is in no configuration has no address to give, so voters with larger ids cannot call it back. It may
-    // hear only a leader that has proposed to add it, and that leader cannot begin without it.
+    // A server in no configuration has no address at which voters with larger ids could call it back. Its only contact
+    // may be a leader that has proposed to add it, and that needs it for a quorum.
     if (!quorums.knows(this.#self)) return isLeader;
-    // A proposed configuration that only this server may know of is no reason to stay away from whoever leads.
+    // To follow, a quorum of the committed configuration is enough: only this server may know the proposed one.
     const needed = isSelf ? quorums : quorums.committed;
     return isLeader && needed.isQuorum(this.supporters(vote, isOwn));
   }
 
   /** The votes of candidates for themselves, if the other servers that have voted are no quorum without them. */
-  get indispensable(): HeardVote[] {
+  get indispensable(): ReceivedVote[] {
     const hasVoted = (sid: number): boolean => sid === this.#self || this.#votes.has(sid);
     return [...this.#votes]
       .filter(
@@ -65,7 +67,7 @@ export class VoteTally {
   }
 
   /** The votes that would have a quorum if this server cast them too. */
-  get withinReach(): HeardVote[] {
+  get withinReach(): ReceivedVote[] {
     return [...this.#votes.values()].filter((vote) => this.#quorums().isQuorum(this.supporters(vote, true)));
   }
 }

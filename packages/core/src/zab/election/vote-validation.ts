@@ -1,20 +1,20 @@
-// Whether a vote that arrives counts: its sender may have another configuration, or be anybody. An operator is told of it
-// once for each sender in an election, whatever else comes from there.
+// Validates incoming votes, whose sender may be untrusted or have another configuration. Warns at most once per sender
+// and election.
 
 import { ballotNone } from '@corral/protocol';
 import type { Notification } from '@corral/protocol';
 import type { Quorums } from '../quorum.ts';
-import type { HeardVote } from './vote.ts';
+import type { ReceivedVote } from './vote.ts';
 
-/** A round further ahead than this was not reached by counting. */
+/** A round that is further ahead than this must be corrupt or forged. */
 const roundStepMax = 2 ** 32;
 export const roundMax = 2 ** 52;
-/** Warnings for the operator. */
+/** Suffix of warnings about a configuration mismatch. */
 const differ = ': the server lines of the two may differ';
-/** Senders remembered although no configuration names them. */
+/** Limit on tracked senders, whose ids may be forged. */
 export const sendersMax = 64;
 
-export class Scrutiny {
+export class VoteValidator {
   readonly #quorums: () => Quorums;
   readonly #warn: (message: string) => void;
   readonly #noted = new Set<number>();
@@ -24,13 +24,13 @@ export class Scrutiny {
     this.#warn = warn;
   }
 
-  /** The next election begins. */
+  /** Call at the start of each election. */
   clear(): void {
     this.#noted.clear();
   }
 
-  /** The vote that a notification casts, if it is for somebody who can be elected. */
-  voteIn(from: number, notification: Notification): HeardVote | undefined {
+  /** The vote in a notification; undefined unless its candidate is a voter. */
+  voteIn(from: number, notification: Notification): ReceivedVote | undefined {
     const { state, leader, zxid, round, peerEpoch, version } = notification;
     if (leader === undefined || zxid === undefined) return undefined;
     if (!this.#quorums().isVoter(leader)) {
@@ -40,14 +40,14 @@ export class Scrutiny {
     return { state, leader, zxid, round, peerEpoch: peerEpoch ?? ballotNone, version };
   }
 
-  /** Whether a round may follow `own`; one absurdly high would leave no room to count on. */
+  /** Rejects a round so far ahead of `own` that the counter could overflow. */
   isPlausible(from: number, round: number, own: number): boolean {
     if (round <= own + roundStepMax && round <= roundMax) return true;
     this.noteOnce(from, `server ${from} claims election round ${round}, far from ${own}: its vote is ignored`);
     return false;
   }
 
-  /** A server without a vote may be an observer, or one that no configuration names. */
+  /** Whether a non-voter is an observer. Warns if it is in no configuration. */
   isMember(from: number): boolean {
     const isMember = this.#quorums().knows(from);
     if (!isMember)

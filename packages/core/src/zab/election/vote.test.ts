@@ -1,12 +1,12 @@
 import type { ElectionState, Zxid } from '@corral/protocol';
 import { expect, test } from 'vitest';
 import { isBetter, isEqualVote } from './vote.ts';
-import type { HeardVote } from './vote.ts';
+import type { ReceivedVote } from './vote.ts';
 
-const vote = (leader: number, zxid: number, peerEpoch: number, round = 1): HeardVote => {
+const vote = (leader: number, zxid: number, peerEpoch: number, round = 1): ReceivedVote => {
   return { leader, zxid: zxid as Zxid, peerEpoch, round, state: 'looking', version: 2 };
 };
-const as = (state: ElectionState, of: HeardVote, version = 2): HeardVote => ({ ...of, state, version });
+const as = (state: ElectionState, of: ReceivedVote, version = 2): ReceivedVote => ({ ...of, state, version });
 const one = (): number => 1;
 
 test('votes are ordered by epoch, then zxid, then server id; the round does not matter', () => {

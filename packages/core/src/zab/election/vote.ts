@@ -1,30 +1,28 @@
-// A vote says whom a server would follow and how far that candidate's history reaches. Votes are ordered, so that all
-// servers that hear the same votes end with the same one; and they are compared for counting, more loosely once the
-// voters have made up their minds.
+// A vote names a candidate with its epoch and last zxid. Votes are totally ordered, so servers that receive the same
+// votes choose the same candidate.
 
 import type { ElectionState, Zxid } from '@corral/protocol';
 
-/** A vote for somebody. */
 export interface Vote {
   readonly leader: number;
-  /** End of the candidate's history. */
+  /** The candidate's last logged zxid. */
   readonly zxid: Zxid;
-  /** The election it was cast in, by the voter's logical clock. */
+  /** The voter's logical clock (electionEpoch). */
   readonly round: number;
   /** The candidate's current epoch; the epoch of the leader once that is established. */
   readonly peerEpoch: number;
 }
 
-/** A vote as it was heard, with the state of the voter. */
-export interface HeardVote extends Vote {
+/** A received vote, with the state of its sender. */
+export interface ReceivedVote extends Vote {
   readonly state: ElectionState;
-  /** Of the message: 0 stands for old releases, which say less. */
+  /** Version of the notification format. Old releases send 0, with fewer fields. */
   readonly version: number;
 }
 
 /**
- * Whether `vote` is to be preferred: the longer history wins, then the larger server id. A candidate without weight
- * never does. The round has no part in it: votes of different rounds are not compared.
+ * Orders votes by epoch, then zxid, then server id. A candidate with weight 0 never wins. Both votes must be from the
+ * same round.
  */
 export function isBetter(vote: Vote, than: Vote | undefined, weight: (sid: number) => number): boolean {
   if (weight(vote.leader) === 0) return false;
@@ -38,7 +36,7 @@ export function isBetter(vote: Vote, than: Vote | undefined, weight: (sid: numbe
  * Whether two votes count as the same. Among servers that follow or lead, zxid and round may differ: each has them from
  * the election it took part in.
  */
-export function isEqualVote(a: HeardVote, b: HeardVote): boolean {
+export function isEqualVote(a: ReceivedVote, b: ReceivedVote): boolean {
   if (a.leader !== b.leader) return false;
   if (a.state === 'looking' || b.state === 'looking') {
     return a.zxid === b.zxid && a.round === b.round && a.peerEpoch === b.peerEpoch;

@@ -1,6 +1,6 @@
-// Broadcast, the leader's side, in three steps. Prepare: a transaction is proposed to every learner that has the history,
-// and logged here. Accept: a server acknowledges it once it is durable there; this one counts like any other. Decide: when
-// a quorum has accepted it and everything before it, it is committed, everywhere in the same order.
+// Zab's broadcast phase on the leader. Each transaction is proposed to all synchronized followers and logged locally. A
+// server acknowledges it once it is durable there, the leader included. When a quorum has acknowledged it and all
+// earlier ones, it is committed, in zxid order.
 
 import {
   beginPacket,
@@ -15,36 +15,36 @@ import type { EnsembleConfig, JuteWriter, SessionId, Zxid } from '@corral/protoc
 import { invariant } from '../../base/invariant.ts';
 import { epochStart } from '../history.ts';
 import { Confirmations } from './confirmations.ts';
-import { isFollowed } from './learner-progress.ts';
+import { isSyncedFollower } from './learner-progress.ts';
 import type { LearnerProgress } from './learner-progress.ts';
 import { PendingConfig } from './pending-config.ts';
 import type { ReconfigRequest } from './reconfiguration.ts';
 import { Streams } from './streams.ts';
-import type { Known } from '../member-state.ts';
+import type { MemberState } from '../member-state.ts';
 import type { RoleParts } from '../role-parts.ts';
 import type { ZabDisk } from '../zab-disk.ts';
 import type { Application, Ordering, Term } from '../zab.ts';
 
 export class Broadcast implements Ordering {
-  readonly #known: Known;
+  readonly #known: MemberState;
   readonly #disk: ZabDisk;
   readonly #term: Term;
   readonly #app: Application;
   readonly #learners: ReadonlyMap<number, LearnerProgress>;
   readonly epochStart: Zxid;
   readonly #streams: Streams;
-  /** Last proposal of this epoch, and the last that was reported to the trace. */
+  /** Last zxid proposed, reported to the trace, and durable locally. Each is between `epochStart` and `#proposed`. */
   #proposed: Zxid;
   #traced: Zxid;
   #ownAcked: Zxid;
-  /** The proposal that this server's own disk is to confirm, and since when. */
-  #owes: Zxid;
-  #owesSince = Infinity;
+  /** While above `#ownAcked`, the local log must make progress within syncLimit of `#awaitedSince`. */
+  #awaitedZxid: Zxid;
+  #awaitedSince = Infinity;
   readonly #confirmations: Confirmations;
   readonly #pending: PendingConfig;
-  /** In the step under way. */
-  #hasDecided = false;
-  /** Nothing is decided any more: another server was designated to lead. */
+  /** Whether the current step has committed anything. */
+  #hasCommitted = false;
+  /** Set once a reconfiguration designates another leader. Nothing is proposed or committed afterwards. */
   #isOver = false;
 
   constructor({ known, disk, term, app }: RoleParts, epoch: number, learners: ReadonlyMap<number, LearnerProgress>) {
@@ -57,30 +57,30 @@ export class Broadcast implements Ordering {
     this.#streams = new Streams(learners, disk);
     this.#pending = new PendingConfig(known, learners);
     this.#confirmations = new Confirmations(known, this.epochStart);
-    this.#proposed = this.#traced = this.#ownAcked = this.#owes = this.epochStart;
+    this.#proposed = this.#traced = this.#ownAcked = this.#awaitedZxid = this.epochStart;
   }
 
   get lastProposed(): Zxid {
     return this.#proposed;
   }
 
-  /**
-   * The reason why this leader cannot have anything decided. It accepts proposals like its learners: when its disk does not
-   * confirm them in time, it must not hinder a majority that can do without it.
-   */
-  get whyNothingIsDecided(): string | undefined {
+  /** Set if the quorum is lost, or if the local disk has stalled and the other voters could do without this server. */
+  get stepDownReason(): string | undefined {
     const { now, options, quorums } = this.#known;
-    const isLate = this.#owes > this.#ownAcked && now - this.#owesSince > options.syncLimitMs;
+    const isLate = this.#awaitedZxid > this.#ownAcked && now - this.#awaitedSince > options.syncLimitMs;
     const counts = !isLate || !quorums.isQuorum((sid) => sid !== options.sid);
-    if (quorums.isQuorum((sid) => (sid === options.sid ? counts : isFollowed(this.#learners, sid)))) return undefined;
-    return counts ? 'no quorum of followers is connected any more' : 'the disk here does not confirm in time';
+    if (quorums.isQuorum((sid) => (sid === options.sid ? counts : isSyncedFollower(this.#learners, sid))))
+      return undefined;
+    return counts
+      ? 'quorum lost: too few synchronized followers are connected'
+      : `local fsync exceeded syncLimit (${options.syncLimitMs} ms)`;
   }
 
   get pendingSyncs(): number {
     return this.#confirmations.count;
   }
 
-  // Prepare.
+  // Propose.
 
   begin(zxid: Zxid): JuteWriter {
     invariant(zxid === nextZxid(this.#proposed), 'proposals follow each other', { zxid, last: this.#proposed });
@@ -101,15 +101,15 @@ export class Broadcast implements Ordering {
     return this.#pending.plan(request, expectedVersion, zxid);
   }
 
-  /** From the proposal `zxid` on, decisions need quorums of the present configuration and of this one. */
+  /** From the proposal `zxid` on, a commit needs quorums of both the current configuration and `config`. */
   reconfigure(zxid: Zxid, config: EnsembleConfig): void {
     this.#pending.propose(zxid, config);
     this.#term.configuration.propose(config);
   }
 
   /**
-   * The last proposal that others have. Nothing follows a configuration before that is decided: a voter to be, which cannot
-   * lead yet, would know more than all that can, and after a loss of power nobody could.
+   * The last proposal sent to followers. Proposals after a reconfig are held until it commits. Otherwise a joining
+   * voter, which cannot lead yet, could be ahead of all servers that can, and none could lead after a power failure.
    */
   get #sent(): Zxid {
     return this.#pending.proposed?.zxid ?? this.#proposed;
@@ -119,61 +119,61 @@ export class Broadcast implements Ordering {
     const { now, options } = this.#known;
     if (this.#traced < this.#proposed) this.#known.traced('proposed', options.sid, this.#traced, this.#proposed);
     this.#traced = this.#proposed;
-    if (this.#owes <= this.#ownAcked) {
-      this.#owes = this.#proposed;
-      this.#owesSince = now;
+    if (this.#awaitedZxid <= this.#ownAcked) {
+      this.#awaitedZxid = this.#proposed;
+      this.#awaitedSince = now;
     }
     for (const learner of this.#learners.values()) {
-      if (!learner.isForwarded || learner.isObserver || learner.owes > learner.acked) continue;
-      learner.owes = this.#sent;
-      learner.owesSince = now;
+      if (!learner.isForwarded || learner.isObserver || learner.awaitedZxid > learner.acked) continue;
+      learner.awaitedZxid = this.#sent;
+      learner.awaitedSince = now;
     }
     if (this.#confirmations.isPingWanted) this.ping();
     this.flushStreams();
   }
 
-  // Accept.
+  // Acknowledge.
 
-  /** This server has everything up to zxid durably. */
+  /** The leader's own ACK: its log is durable up to `zxid`. */
   accepted(zxid: Zxid): void {
-    invariant(zxid <= this.#proposed, 'no disk has more than was proposed', { zxid, last: this.#proposed });
+    invariant(zxid <= this.#proposed, 'only proposed zxids become durable', { zxid, last: this.#proposed });
     if (zxid <= this.#ownAcked) return;
     this.#known.traced('accepted', this.#known.options.sid, this.#ownAcked, zxid);
     this.#ownAcked = zxid;
-    if (zxid < this.#owes) this.#owesSince = this.#known.now;
-    this.decide();
+    if (zxid < this.#awaitedZxid) this.#awaitedSince = this.#known.now;
+    this.tryCommit();
   }
 
-  /** A learner has. Acknowledgements of one connection arrive in order, so each stands for all before it. */
+  /** Records a follower's ACK. ACKs arrive in order, so each implies all earlier ones. */
   acknowledged(learner: LearnerProgress, zxid: Zxid): void {
     if (zxid <= learner.acked || zxid > this.#proposed) return;
     learner.acked = zxid;
-    if (zxid < learner.owes) learner.owesSince = this.#known.now;
+    if (zxid < learner.awaitedZxid) learner.awaitedSince = this.#known.now;
   }
 
-  // Decide.
+  // Commit.
 
-  decide(): void {
+  tryCommit(): void {
     const { history } = this.#known;
     if (this.#isOver) return;
     traceAccepted(this.#known, this.#learners);
-    for (let target = this.#decidable(); target > history.committed; target = this.#decidable()) {
+    for (let target = this.#committable(); target > history.committed; target = this.#committable()) {
       const pending = this.#pending.proposed;
-      // A new configuration changes who decides what follows it.
+      // Stop at a reconfig, because it changes the quorum for later proposals.
       const end = this.#confirmations.before(pending !== undefined && target >= pending.zxid ? pending.zxid : target);
-      // Decided proposals may be forgotten at once.
+      // Read the payload first: committing may trim it from the history.
       const txn = end === pending?.zxid ? history.at(history.indexAfter(end) - 1)!.payload : undefined;
       this.#commit(end);
       if (pending === undefined || txn === undefined) continue;
-      this.#pending.decided();
+      this.#pending.committed();
       this.#activate(pending.zxid, pending.config, txn);
       if (this.#isOver) return;
     }
     this.#confirmations.answer();
   }
 
-  /** The last proposal that the quorums have accepted. */
-  #decidable(): Zxid {
+  /** The last proposal acknowledged by all the quorums that it needs. */
+  #committable(): Zxid {
     const { history, quorums } = this.#known;
     const pending = this.#pending.proposed;
     if (pending === undefined) return this.#highest((has) => quorums.isQuorum(has));
@@ -185,14 +185,14 @@ export class Broadcast implements Ordering {
       : (Math.max(history.committed, history.floor((pending.zxid - 1) as Zxid)) as Zxid);
   }
 
-  /** The highest zxid that a quorum has accepted. */
+  /** The highest zxid that a quorum has acknowledged. */
   #highest(isQuorum: (has: (sid: number) => boolean) => boolean): Zxid {
     const { committed } = this.#known.history;
     const marks = [this.#ownAcked];
     for (const learner of this.#learners.values()) if (learner.acked > committed) marks.push(learner.acked);
     marks.sort((a, b) => b - a);
     for (const mark of marks) {
-      // Where the epoch begins is a place, not a proposal.
+      // The start of the epoch is not a proposal.
       if (mark <= committed || mark <= this.epochStart) break;
       if (isQuorum((sid) => this.#ackedBy(sid) >= mark)) return mark;
     }
@@ -214,18 +214,18 @@ export class Broadcast implements Ordering {
     for (let i = history.indexAfter(from); i < history.length; i++) {
       const entry = history.at(i)!;
       if (entry.zxid > to) break;
-      if (entry.zxid === pending) continue; // goes out with its own packet
+      if (entry.zxid === pending) continue; // sent as COMMITANDACTIVATE
       this.#streams.commit(entry, hasObservers);
     }
     history.decide(to);
-    this.#hasDecided = true;
+    this.#hasCommitted = true;
     this.#known.traced('decided', options.sid, from, to);
     this.#app.decided(to);
     invariant(this.#app.applied === to, 'a leader has applied exactly what it has committed');
     history.trim(this.#needed());
   }
 
-  /** Entries behind this one are still to be sent to somebody. */
+  /** Entries after this zxid must stay in memory: they are uncommitted, or a synchronizing learner needs them. */
   #needed(): Zxid {
     let needed = this.#known.history.committed;
     for (const learner of this.#learners.values())
@@ -245,16 +245,16 @@ export class Broadcast implements Ordering {
     this.#term.leave(`server ${designated} leads from now on`, undefined, 'info');
   }
 
-  /** Sends the proposals that had to wait for a decision. */
-  #proposeFrom(decided: Zxid): void {
+  /** Sends the proposals that were held until the reconfig committed. */
+  #proposeFrom(committed: Zxid): void {
     const { history } = this.#known;
-    for (let i = history.indexAfter(decided); i < history.length; i++) {
+    for (let i = history.indexAfter(committed); i < history.length; i++) {
       const { zxid, payload } = history.at(i)!;
       this.#streams.propose(zxid, payload);
     }
   }
 
-  // Leadership confirmed: sync.
+  // Sync and pings.
 
   confirm(done: () => void): void {
     this.#confirmations.ask(this.#proposed, done);
@@ -292,14 +292,14 @@ export class Broadcast implements Ordering {
 
   // Sending.
 
-  /** Writes a packet for one learner, behind everything that was broadcast before. */
+  /** Writes a packet for one learner, ordered after everything broadcast so far. */
   sendTo(learner: LearnerProgress, write: (out: JuteWriter) => void): void {
     if (learner.isGone) return;
     if (learner.isForwarded) this.flushStreams();
     write(learner.out);
   }
 
-  /** The history of a learner is complete from here on: the rest it gets with everybody. */
+  /** Prepares a synchronized learner for the broadcast. A follower is sent the outstanding proposals. */
   joins(learner: LearnerProgress): void {
     const { history } = this.#known;
     const { cursor } = learner;
@@ -313,28 +313,27 @@ export class Broadcast implements Ordering {
     }
   }
 
-  /** Sends what was broadcast. */
   flushStreams(): void {
     this.#streams.flush();
   }
 
-  /** Packets for one learner and decisions leave with the step. Proposals wait for the turn, to be sent together. */
+  /** Commits and unicast packets are sent at the end of the step. Proposals wait for the turn, to form a batch. */
   flush(): void {
-    if (this.#hasDecided) this.flushStreams();
-    this.#hasDecided = false;
+    if (this.#hasCommitted) this.flushStreams();
+    this.#hasCommitted = false;
     for (const learner of this.#learners.values()) learner.flush(this.#disk.durable);
   }
 }
 
-function measureQueue({ now, stats }: Known, learner: LearnerProgress): void {
+function measureQueue({ now, stats }: MemberState, learner: LearnerProgress): void {
   const { backlog } = learner.link;
   learner.queuedSince = backlog === 0 ? Infinity : Math.min(learner.queuedSince, now);
   stats.probe.measured?.('learner_handler_qp_size', backlog, String(learner.sid));
   stats.probe.measured?.('learner_handler_qp_time_ms', Math.max(0, now - learner.queuedSince), String(learner.sid));
 }
 
-/** Acknowledgements come one by one and are remembered as they arrived: many at once. */
-function traceAccepted(known: Known, learners: ReadonlyMap<number, LearnerProgress>): void {
+/** Records each learner's new ACKs in the trace as one range. */
+function traceAccepted(known: MemberState, learners: ReadonlyMap<number, LearnerProgress>): void {
   for (const learner of learners.values()) {
     if (learner.acked <= learner.traced) continue;
     known.traced('accepted', learner.sid, learner.traced, learner.acked);

@@ -1,82 +1,82 @@
-// Confirms for sync that this server still leads. A replaced leader may not know it yet, and must not answer from its old
-// state. A question is answered when a majority has replied to a ping that was sent after it, and when everything that was
-// proposed before it is decided.
+// Confirms leadership for sync, like Raft's ReadIndex. A deposed leader may not know it yet, and must not answer from
+// stale state. A sync completes when a quorum has answered a ping sent after it, and all earlier proposals are
+// committed.
 
 import type { Zxid } from '@corral/protocol';
 import { invariant } from '../../base/invariant.ts';
-import type { Known } from '../member-state.ts';
+import type { MemberState } from '../member-state.ts';
 import type { LearnerProgress } from './learner-progress.ts';
 
-interface Question {
-  /** Last proposal before it. */
+interface PendingSync {
+  /** Last zxid proposed before the sync. */
   readonly after: Zxid;
   readonly done: (() => void)[];
-  /** How many pings each learner must have answered; undefined until they are sent. */
+  /** The number of ping replies that each learner must reach; undefined until the ping is sent. */
   needed: ReadonlyMap<LearnerProgress, number> | undefined;
 }
 
 export class Confirmations {
-  readonly #known: Known;
+  readonly #known: MemberState;
   readonly #epochStart: Zxid;
-  readonly #questions: Question[] = [];
+  readonly #syncs: PendingSync[] = [];
 
-  constructor(known: Known, epochStart: Zxid) {
+  constructor(known: MemberState, epochStart: Zxid) {
     this.#known = known;
     this.#epochStart = epochStart;
   }
 
   get count(): number {
-    return this.#questions.reduce((sum, { done }) => sum + done.length, 0);
+    return this.#syncs.reduce((sum, { done }) => sum + done.length, 0);
   }
 
-  /** Calls `done` when it is confirmed that this server led when it had proposed up to `after`. */
+  /** Calls `done` once leadership is confirmed and the proposals up to `after` are committed. */
   ask(after: Zxid, done: () => void): void {
-    const last = this.#questions.at(-1);
+    const last = this.#syncs.at(-1);
     invariant(last === undefined || last.after <= after, 'syncs wait in the order of the proposals before them');
     if (last?.needed === undefined && last?.after === after) last.done.push(done);
-    else this.#questions.push({ after, done: [done], needed: undefined });
+    else this.#syncs.push({ after, done: [done], needed: undefined });
   }
 
-  /** Whether a question waits for a ping. */
+  /** Whether a sync is waiting for a ping to be sent. */
   get isPingWanted(): boolean {
-    return this.#questions.at(-1)?.needed === undefined && this.#questions.length > 0;
+    return this.#syncs.at(-1)?.needed === undefined && this.#syncs.length > 0;
   }
 
-  /** A ping went out. For each learner the first one after a question counts, also when it has joined since. */
+  /** Records a round of pings. Each learner's first ping after a sync counts, even if the learner joined later. */
   pinged(needed: ReadonlyMap<LearnerProgress, number>): void {
-    for (const question of this.#questions) {
-      const before = question.needed;
-      if (before === undefined) question.needed = needed;
+    for (const sync of this.#syncs) {
+      const before = sync.needed;
+      if (before === undefined) sync.needed = needed;
       else if ([...needed.keys()].some((learner) => !before.has(learner)))
-        question.needed = new Map([...needed, ...before]);
+        sync.needed = new Map([...needed, ...before]);
     }
     this.answer();
   }
 
-  /** Answers the questions that are confirmed, in their order. */
+  /** Completes the confirmed syncs, in order. */
   answer(): void {
-    for (let first = this.#questions[0]; first?.needed !== undefined; first = this.#questions[0]) {
-      if (this.#isUndecided(first.after) || !this.#isConfirmed(first.needed)) return;
+    for (let first = this.#syncs[0]; first?.needed !== undefined; first = this.#syncs[0]) {
+      if (this.#isUncommitted(first.after) || !this.#isConfirmed(first.needed)) return;
       this.#answerFirst();
     }
   }
 
   /**
-   * Everything up to `end` is about to be decided. Returns how far that may go before a question has to be answered.
+   * Called before committing up to `end`. Returns how far to commit before the next sync must be answered.
    *
-   * A quorum has accepted what was proposed after the question, so this server led then: the pings are not waited for. The
-   * answer goes out before the commit. Apache's followers match what comes against the oldest write or sync they have
-   * forwarded, and after one in another order they answer no write and no sync any more.
+   * A quorum's ACK of a later proposal confirms leadership too, so such a sync need not wait for pings. Its reply must
+   * precede that commit: an Apache follower matches replies against its oldest forwarded write or sync, and after a
+   * reordering answers none any more.
    */
   before(end: Zxid): Zxid {
-    for (let first = this.#questions[0]; first !== undefined && first.after < end; first = this.#questions[0]) {
-      if (this.#isUndecided(first.after)) return first.after;
+    for (let first = this.#syncs[0]; first !== undefined && first.after < end; first = this.#syncs[0]) {
+      if (this.#isUncommitted(first.after)) return first.after;
       this.#answerFirst();
     }
     return end;
   }
 
-  #isUndecided(after: Zxid): boolean {
+  #isUncommitted(after: Zxid): boolean {
     return after > this.#known.history.committed && after > this.#epochStart;
   }
 
@@ -91,6 +91,6 @@ export class Confirmations {
   }
 
   #answerFirst(): void {
-    for (const done of this.#questions.shift()!.done) done();
+    for (const done of this.#syncs.shift()!.done) done();
   }
 }

@@ -1,14 +1,14 @@
-// Discovery, the leader's side: a new epoch, higher than any that a quorum has promised to take part in, and the
-// assurance that nobody in that quorum knows a longer history than this leader. The epoch is durable here before anyone is
-// told of it; a learner's promise is durable there before its ACKEPOCH leaves.
+// Quorum counting for Zab's discovery phase. The leader picks an epoch above all that a quorum has accepted, and
+// verifies that no server in that quorum has a more recent history. The epoch is durable on the leader before
+// LEADERINFO, and on a learner before ACKEPOCH.
 
 import { epochMax } from '@corral/protocol';
 import type { Epoch, Zxid } from '@corral/protocol';
 import { invariant } from '../../base/invariant.ts';
 
 /**
- * How far a claimed epoch may be ahead of what this server has promised, to be counted at once. A voter is a few failed
- * elections ahead; one that is further takes several discoveries (epoch-claims.ts), and no stranger uses the epochs up.
+ * Maximum lead of a learner's accepted epoch over the leader's, so that a forged one cannot exhaust the epochs. A real
+ * voter is a few failed elections ahead; one further ahead needs several discoveries (epoch-claims.ts).
  */
 export const epochStepMax = 64;
 
@@ -19,11 +19,11 @@ export class Discovery {
   #highest: number;
   readonly #followers = new Set<number>();
   readonly #promises = new Set<number>();
-  /** Undefined until a quorum is there. */
+  /** The new epoch. Set once, when a quorum has sent FOLLOWERINFO. */
   epoch: Epoch | undefined;
   isPromised = false;
 
-  /** `start`: what this server has promised, or what it knows of others' promises. */
+  /** `start`: this server's accepted epoch, or a higher one that peers have claimed. */
   constructor(self: number, start: number, isQuorum: (has: (sid: number) => boolean) => boolean) {
     this.#self = self;
     this.#isQuorum = isQuorum;
@@ -37,7 +37,7 @@ export class Discovery {
     return accepted >= 0 && accepted <= this.#start + epochStepMax && accepted < epochMax;
   }
 
-  /** A member connected that has promised `accepted`. True when the epoch is fixed by this. */
+  /** Counts a member's FOLLOWERINFO. True if it completes the quorum, which fixes the epoch. */
   followerInfo(sid: number, accepted: number): boolean {
     if (this.epoch !== undefined || this.#highest >= epochMax) return false;
     this.#highest = Math.max(this.#highest, accepted);
@@ -48,12 +48,12 @@ export class Discovery {
     return true;
   }
 
-  /** Whether no epoch is left after what was promised. */
+  /** Whether the highest accepted epoch is the last possible one. */
   get isUsedUp(): boolean {
     return this.epoch === undefined && this.#highest >= epochMax;
   }
 
-  /** A member has promised the epoch just now. True when a quorum has by this. */
+  /** Counts a member's first ACKEPOCH for this epoch. True if it completes the quorum. */
   ackEpoch(sid: number): boolean {
     invariant(this.epoch !== undefined, 'an epoch is chosen before it is promised', { sid });
     if (this.isPromised) return false;
@@ -62,14 +62,14 @@ export class Discovery {
     return this.isPromised;
   }
 
-  /** A member that has gone counts no more; `hasGreeted`, `hasPromised`: it has done so on another connection. */
-  lost(sid: number, hasGreeted: boolean, hasPromised: boolean): void {
+  /** Stops counting a disconnected member, unless it has sent the same packets on another connection. */
+  lost(sid: number, hasSentInfo: boolean, hasPromised: boolean): void {
     if (sid === this.#self) return;
-    if (this.epoch === undefined && !hasGreeted) this.#followers.delete(sid);
+    if (this.epoch === undefined && !hasSentInfo) this.#followers.delete(sid);
     if (!this.isPromised && !hasPromised) this.#promises.delete(sid);
   }
 }
 
-/** Whether a history (its epoch, its end) is ahead of another: such a server must not follow. */
+/** Whether a learner's history is more recent than the leader's, by current epoch and then last zxid. */
 export const isAhead = (epoch: number, zxid: number, ownEpoch: number, ownZxid: Zxid): boolean =>
   epoch > ownEpoch || (epoch === ownEpoch && zxid > ownZxid);

@@ -1,11 +1,10 @@
-// Connections to the leader port of a server that does not know yet whether it leads: whoever calls has heard of the
-// outcome of the election first. They are kept, with what they say, until the role is decided. Strangers may call as well:
-// a caller that says nothing is kept for a short time only, and when too many call, the oldest of these goes first.
+// Buffers connections to the quorum port until this server knows whether it leads, because a learner may finish the
+// election first. Peers are untrusted, so silent connections time out early and are evicted first.
 
 import { copyBytes } from '@corral/protocol';
 import type { PeerLink } from '../../contract/effects.ts';
 import { admissionLimits } from './admission.ts';
-import { greetingBytesMax } from './learner-progress.ts';
+import { handshakeBytesMax } from './learner-progress.ts';
 import type { Role } from '../zab.ts';
 
 interface Caller {
@@ -18,7 +17,7 @@ interface Caller {
 const callersMax = 128;
 
 export class EarlyLearners {
-  /** In the order in which they came. */
+  /** In order of arrival. */
   readonly #callers = new Map<number, Caller>();
 
   add(connection: number, link: PeerLink, now: number): void {
@@ -38,12 +37,12 @@ export class EarlyLearners {
     caller?.link.close();
   }
 
-  /** Keeps what a caller says; false when the connection is none of them. */
+  /** Buffers received bytes. False if the connection is not held here. */
   received(connection: number, bytes: Uint8Array, start: number, end: number): boolean {
     const caller = this.#callers.get(connection);
     if (caller === undefined) return false;
     caller.bytes += end - start;
-    if (caller.bytes > greetingBytesMax) this.#end(connection);
+    if (caller.bytes > handshakeBytesMax) this.#end(connection);
     else caller.kept.push(copyBytes(bytes, start, end));
     return true;
   }
@@ -52,7 +51,7 @@ export class EarlyLearners {
     this.#callers.delete(connection);
   }
 
-  /** This server leads: it hears them now. */
+  /** Passes the connections and their buffered bytes to the new leader role. */
   introduceTo(role: Role): void {
     const callers = [...this.#callers];
     this.#callers.clear();
@@ -62,15 +61,15 @@ export class EarlyLearners {
     }
   }
 
-  /** Ends those that have waited for longer than `waitMs`, or for long without a word. */
+  /** Closes connections older than `waitMs`, and silent ones after the handshake timeout. */
   dismissLate(now: number, waitMs: number): void {
     for (const [connection, { bytes, since }] of this.#callers) {
-      const ms = bytes === 0 ? Math.min(waitMs, admissionLimits.greetingMs) : waitMs;
+      const ms = bytes === 0 ? Math.min(waitMs, admissionLimits.handshakeTimeoutMs) : waitMs;
       if (now - since > ms) this.#end(connection);
     }
   }
 
-  /** This server does not lead. */
+  /** Called when this server becomes a learner. */
   dismissAll(): void {
     for (const connection of [...this.#callers.keys()]) this.#end(connection);
   }

@@ -1,25 +1,25 @@
-// Claims of epochs that a leader cannot grant. A member that has promised a later epoch may not follow a leader of an
-// earlier one. It comes back into the ensemble with the next discovery, which goes beyond its promise; but whoever reaches
-// the port can claim to be that member, so a claim by itself ends no leadership and moves no epoch far:
+// Tracks members that claim an accepted epoch above the leader's. Such a member can rejoin only after a discovery that
+// passes its epoch. But any host can forge the claim, so a claim alone neither deposes a leader nor moves the epoch
+// far:
 //
-// - a leader that has its quorum goes on leading. When a member has been waiting outside for long, by its claims and by its
-//   votes on the election port, the leader begins a new epoch by a hand-over. Clients reconnect and keep their sessions;
-// - the new epoch goes as far as the claims say, by limited steps: after as many discoveries as it takes, the member is in.
+// - An established leader keeps leading. Once a member has kept claiming, and LOOKING on the election port, for long
+//   enough, the leader starts a new epoch by handover. Clients keep their sessions.
+// - Each discovery advances the epoch toward the claim by a bounded step, until the member can join.
 //
-// A leader that finds no quorum takes the claims into its next discovery for the same reason.
+// A leader that finds no quorum also carries the claims into its next discovery.
 
 import { epochMax } from '@corral/protocol';
 
 /**
- * How far claims take the epoch in the first discovery and in any later one; each step is twice as long. A stranger who claims
- * while servers look for a leader gains little, and a member that is thousands of epochs ahead still comes in after a few.
+ * Bounds on the epoch step per discovery, which doubles each time. A forged claim gains little, and a member that is
+ * thousands of epochs ahead still joins after a few discoveries.
  */
 const stepMin = 64;
 const stepMax = 1024;
-/** In units of initLimit: how long a member has to wait outside, and how long a claim is remembered. */
+/** In units of initLimit: the wait before a claim is granted, and the time until it is forgotten. */
 const patience = 3;
 const memory = 6;
-/** Between two epochs that are begun for the sake of a claim, in units of initLimit; each time twice as long. */
+/** Backoff between two epochs started for claims, in units of initLimit. It doubles each time. */
 const pauseMin = 30;
 const pauseMax = 7200;
 
@@ -32,7 +32,7 @@ interface Claim {
 export class EpochClaims {
   readonly #unitMs: number;
   readonly #claims = new Map<number, Claim>();
-  /** The next discovery begins here. */
+  /** The next discovery picks an epoch above this. 0 without claims. */
   #floor = 0;
   #step = stepMin;
   #notBefore = -Infinity;
@@ -42,8 +42,8 @@ export class EpochClaims {
     this.#unitMs = initLimitMs;
   }
 
-  /** Somebody says that it is member `sid` and has promised the epoch `accepted`. */
-  heard(sid: number, accepted: number, now: number): void {
+  /** Records the unverified claim that member `sid` has accepted the epoch `accepted`. */
+  received(sid: number, accepted: number, now: number): void {
     if (accepted >= epochMax) return;
     const claim = this.#claims.get(sid);
     if (claim === undefined || now - claim.last > memory * this.#unitMs)
@@ -52,13 +52,13 @@ export class EpochClaims {
     claim.last = now;
   }
 
-  /** The member follows the leader: it waits for nothing. */
+  /** Drops the claim of a member that has joined. */
   isIn(sid: number): void {
     this.#claims.delete(sid);
     this.#forget();
   }
 
-  /** The member for whose sake an established leader should begin a new epoch now. `lookedAt`: when it last looked for one. */
+  /** A member that has waited long enough for a new epoch. `lookedAt`: time of its last LOOKING notification. */
   due(now: number, lookedAt: (sid: number) => number): number | undefined {
     if (this.#claims.size === 0 || now < this.#notBefore) return undefined;
     const patienceMs = patience * this.#unitMs;
@@ -69,7 +69,7 @@ export class EpochClaims {
     return undefined;
   }
 
-  /** The next discovery begins where the claims are, as far as a step goes beyond the epoch `accepted` here or the last step. */
+  /** Raises the floor toward the highest claim, at most one step above `accepted` or the previous floor. */
   adopt(accepted: number): void {
     let claimed = 0;
     for (const claim of this.#claims.values()) claimed = Math.max(claimed, claim.accepted);
@@ -77,13 +77,13 @@ export class EpochClaims {
     this.#step = Math.min(2 * this.#step, stepMax);
   }
 
-  /** A new epoch is begun for a claim: the next one has to wait. */
+  /** Starts the backoff after a new epoch was started for a claim. */
   granted(now: number): void {
     this.#notBefore = now + this.#pause * this.#unitMs;
     this.#pause = Math.min(this.#pause * 2, pauseMax);
   }
 
-  /** Where a discovery begins at least. */
+  /** Expires old claims, and returns the epoch that the next discovery must exceed. */
   floor(now: number): number {
     for (const [sid, { last }] of this.#claims) if (now - last > memory * this.#unitMs) this.#claims.delete(sid);
     this.#forget();

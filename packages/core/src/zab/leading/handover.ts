@@ -1,27 +1,26 @@
-// The planned end of a leader's term, so that clients notice nothing. The leader asks its learners to hold back their
-// clients' requests; when all have, and everything is decided and answered, it tells them who leads the next epoch, and
-// gives the successor what only a leader knows: at which server the client of each session is. With that, the clients'
-// connections can stay where they are: a request that comes from a server which its client has left is still refused.
-// Apache learners skip these packets and look for a leader when the connection ends, as ever.
+// Planned leader handover, without disconnecting clients. The leader asks its learners to hold new requests. Once all
+// have, and everything is committed and answered, it announces its successor and sends it the session owners. So
+// connections stay open, and a request through a server that no longer owns the session is still rejected. Apache
+// learners ignore these packets, and start an election when the connection closes.
 
 import { beginPacket, endPacket, limits, packetTypes, writeHandOver, writePacket, zxidNone } from '@corral/protocol';
 import type { SessionId } from '@corral/protocol';
 import { invariant } from '../../base/invariant.ts';
 import type { Broadcast } from './broadcast.ts';
 import type { LearnerProgress } from './learner-progress.ts';
-import type { Known } from '../member-state.ts';
+import type { MemberState } from '../member-state.ts';
 
-/** A packet takes no more. */
+/** Session owners that fit into one packet. */
 const ownersMax = Math.floor((limits.fieldBytesMax - 8) / 16);
 
 export class HandOver {
-  readonly #known: Known;
+  readonly #known: MemberState;
   readonly #broadcast: Broadcast;
   readonly #asked: ReadonlySet<LearnerProgress>;
-  /** Those that send no more requests. */
+  /** Learners that have confirmed that they forward no more requests. A subset of `#asked`. */
   readonly #holding = new Set<LearnerProgress>();
 
-  constructor(known: Known, broadcast: Broadcast, learners: Iterable<LearnerProgress>) {
+  constructor(known: MemberState, broadcast: Broadcast, learners: Iterable<LearnerProgress>) {
     this.#known = known;
     this.#broadcast = broadcast;
     this.#asked = new Set([...learners].filter(({ state }) => state === 'serving'));
@@ -34,25 +33,25 @@ export class HandOver {
     if (this.#asked.has(learner)) this.#holding.add(learner);
   }
 
-  /** Whether everyone who was asked holds its clients back, and every sync is answered. */
+  /** Whether all learners have confirmed or disconnected, and no sync is pending. */
   get isAnswered(): boolean {
     for (const learner of this.#asked) if (!learner.isGone && !this.#holding.has(learner)) return false;
     return this.#broadcast.pendingSyncs === 0;
   }
 
   /**
-   * The next leader: this server, or the voter among those asked that has accepted most. Undefined unless a quorum will hear
-   * of it: the others follow only a leader that has one, so it would wait for them in vain.
+   * The next leader: this server, or the confirming voter with the highest ACK. Undefined unless a quorum will get the
+   * announcement, because the others follow only a leader that already has a quorum.
    */
   successor(next: 'self' | 'another', self: 'stays' | 'stops'): number | undefined {
     const { options, quorums } = this.#known;
-    const told = [...this.#holding].filter(({ isGone, isObserver }) => !isGone && !isObserver);
+    const confirmed = [...this.#holding].filter(({ isGone, isObserver }) => !isGone && !isObserver);
     const follows = (sid: number): boolean =>
-      sid === options.sid ? self === 'stays' : told.some((learner) => learner.sid === sid);
+      sid === options.sid ? self === 'stays' : confirmed.some((learner) => learner.sid === sid);
     if (!quorums.isQuorum(follows)) return undefined;
     if (next === 'self') return options.sid;
     let best: LearnerProgress | undefined;
-    for (const learner of told) {
+    for (const learner of confirmed) {
       if (!quorums.isVoter(learner.sid)) continue;
       if (quorums.weight(learner.sid) === 0) continue; // no election would choose it either
       if (best === undefined || learner.acked > best.acked) best = learner;
@@ -60,7 +59,7 @@ export class HandOver {
     return best?.sid;
   }
 
-  /** The term is over. False: too many sessions to hand them over. */
+  /** Announces the successor. False if the session owners do not fit into a packet. */
   finish(successor: number, owners: ReadonlyMap<SessionId, number>): boolean {
     invariant(this.#known.quorums.isVoter(successor), 'a voter leads next', { successor });
     if (owners.size > ownersMax) return false;

@@ -1,5 +1,5 @@
-// Discovery, as the leader talks it: hears what each server has promised, fixes a new epoch, tells it, and takes the
-// promises of a quorum. Which epoch it is and who counts is in discovery.ts. Learners that come later go through the same.
+// The packet exchange of discovery on the leader: FOLLOWERINFO, LEADERINFO, ACKEPOCH. Learners that connect later go
+// through it too. discovery.ts picks the epoch and counts the quorums.
 
 import {
   ProtocolError,
@@ -19,31 +19,31 @@ import {
 import type { Epoch, QuorumPacket, Zxid } from '@corral/protocol';
 import { invariant } from '../../base/invariant.ts';
 import { Discovery, isAhead } from './discovery.ts';
-import { historySays } from '../history-identity.ts';
+import { historyIdStatus } from '../history-identity.ts';
 import { epochStart } from '../history.ts';
-import type { Greeting, Leading } from './leading.ts';
+import type { Handshake, Leading } from './leading.ts';
 import type { LearnerProgress, LearnerState } from './learner-progress.ts';
-import type { Known } from '../member-state.ts';
+import type { MemberState } from '../member-state.ts';
 import type { RoleParts } from '../role-parts.ts';
 
 export interface DiscoveryNext {
-  /** A quorum has promised the epoch, which is on disk here, too. */
+  /** Called once a quorum has sent ACKEPOCH and the leader's currentEpoch is durable. */
   readonly promised: (epoch: Epoch) => void;
-  /** A learner has promised it after that. */
+  /** Called for each ACKEPOCH after discovery has ended. */
   readonly joined: (learner: LearnerProgress) => void;
 }
 
 export class LeaderDiscovery {
   readonly #leading: Leading;
-  readonly #known: Known;
+  readonly #known: MemberState;
   readonly #parts: Pick<RoleParts, 'disk' | 'term' | 'identity' | 'roster'>;
   readonly #next: DiscoveryNext;
   readonly #discovery: Discovery;
-  /** End of the history this server was elected with. */
+  /** The leader's last zxid at its election. */
   readonly #initialLast: Zxid;
-  /** Whether the phase is over. */
+  /** True once the new epoch is durable as currentEpoch. */
   #isOver = false;
-  /** The number of the history is fixed. */
+  /** True once the history id is chosen. */
   #isChosen = false;
 
   constructor(parts: RoleParts, leading: Leading, next: DiscoveryNext) {
@@ -63,7 +63,7 @@ export class LeaderDiscovery {
     else if (this.#discovery.isUsedUp) this.#usedUp();
   }
 
-  /** A learner that has gone counts no more, unless its server is there by another connection. */
+  /** Stops counting a disconnected learner, unless the same server has another connection. */
   lost(learner: LearnerProgress): void {
     const { sid } = learner;
     if (sid < 0) return;
@@ -73,25 +73,30 @@ export class LeaderDiscovery {
     this.#discovery.lost(sid, hasPromised || has('promised', 'informed'), hasPromised);
   }
 
-  /** A learner has come in. */
-  greeting(learner: LearnerProgress, { sid, accepted, configVersion, isObserver }: Greeting): void {
+  /** Handles FOLLOWERINFO or OBSERVERINFO. */
+  handshake(learner: LearnerProgress, { sid, accepted, configVersion, isObserver }: Handshake): void {
     const { quorums, options, epochs, claims, now } = this.#known;
     const { epoch } = this.#discovery;
     if (configVersion > quorums.newest.version && options.reconfigEnabled && !this.#leading.isServing)
-      throw new ProtocolError(`its configuration (${formatZxid(configVersion)}) is newer than this leader's`);
+      throw new ProtocolError(`the learner's configuration (${formatZxid(configVersion)}) is newer than this leader's`);
     const isVoter = quorums.isVoter(sid);
-    const isBeyond = accepted > (epoch ?? Infinity) || (epoch === undefined && !this.#discovery.isPlausible(accepted));
-    if (isBeyond && quorums.knows(sid)) claims.heard(sid, accepted, now);
-    if (isBeyond && epoch === undefined)
-      throw new ProtocolError(`it claims epoch ${accepted}, this server is at ${epochs.accepted}`);
+    const hasHigherEpoch =
+      accepted > (epoch ?? Infinity) || (epoch === undefined && !this.#discovery.isPlausible(accepted));
+    if (hasHigherEpoch && quorums.knows(sid)) claims.received(sid, accepted, now);
+    if (hasHigherEpoch && epoch === undefined)
+      throw new ProtocolError(
+        `server ${sid} claims epoch ${accepted}, too far above the local epoch ${epochs.accepted}`,
+      );
     learner.isObserver = isObserver;
     learner.configVersion = configVersion;
     learner.state = 'promised';
-    learner.isBeyond = isBeyond;
-    if (isBeyond && isVoter && !this.#canDoWithout()) {
+    learner.hasHigherEpoch = hasHigherEpoch;
+    if (hasHigherEpoch && isVoter && !this.#canDoWithout()) {
       this.#known.stats.disloyalVoters++;
       claims.adopt(epochs.accepted);
-      return this.#parts.term.leave(`voter ${sid} has promised epoch ${accepted} to another candidate, and is needed`);
+      return this.#parts.term.leave(
+        `voter ${sid} has accepted the higher epoch ${accepted}, and is needed for a quorum`,
+      );
     }
     if (epoch !== undefined) {
       if (epochs.accepted >= epoch) this.#inform(learner);
@@ -102,12 +107,14 @@ export class LeaderDiscovery {
     else if (this.#discovery.isUsedUp) this.#usedUp();
   }
 
-  /** Whether this leader has a quorum of voters that may promise its epoch. A claim is no reason to leave while it has. */
+  /**
+   * Whether the connected voters that can accept this epoch are a quorum. If so, a higher claim is no reason to quit.
+   */
   #canDoWithout(): boolean {
     const { options, quorums } = this.#known;
     const may = new Set([options.sid]);
-    for (const { sid, state, isBeyond } of this.#leading.learners.values())
-      if (!isBeyond && state !== 'greeting' && state !== 'waiting' && state !== 'gone') may.add(sid);
+    for (const { sid, state, hasHigherEpoch } of this.#leading.learners.values())
+      if (!hasHigherEpoch && state !== 'greeting' && state !== 'waiting' && state !== 'gone') may.add(sid);
     return quorums.isQuorum(may);
   }
 
@@ -115,7 +122,7 @@ export class LeaderDiscovery {
     this.#known.note('error', 'no epoch is left: the epoch files of all members have to be set back', {
       last: epochMax,
     });
-    this.#parts.term.leave('no epoch is left after those that were promised');
+    this.#parts.term.leave(`no epoch is left: the maximum ${epochMax} is already accepted`);
   }
 
   #epochFound(): void {
@@ -132,7 +139,7 @@ export class LeaderDiscovery {
   }
 
   #inform(learner: LearnerProgress): void {
-    // No leader moves its epoch for a server that it does not know, so such a server must not promise one that may fail.
+    // A non-member must not accept an epoch that may still fail, because no later leader raises its epoch for it.
     if (!this.#isOver && !this.#known.quorums.knows(learner.sid)) return;
     learner.state = 'informed';
     const frame = beginPacket(learner.out, packetTypes.leaderInfo, epochStart(this.#discovery.epoch!));
@@ -141,24 +148,24 @@ export class LeaderDiscovery {
   }
 
   ackEpoch(learner: LearnerProgress, packet: QuorumPacket): void {
-    if (learner.isBeyond) throw new ProtocolError('it has promised a later epoch than it acknowledges');
-    if (learner.state !== 'informed') throw new ProtocolError(`ackEpoch out of turn (${learner.state})`);
+    if (learner.hasHigherEpoch) throw new ProtocolError('ACKEPOCH from a learner that has accepted a higher epoch');
+    if (learner.state !== 'informed') throw new ProtocolError(`unexpected ACKEPOCH (${learner.state})`);
     const current = readAckEpoch(packet.data);
     const { epochs, quorums } = this.#known;
     const { identity } = this.#parts;
     learner.lastZxid = packet.zxid;
     learner.historyId = readHistoryId(packet.data);
     learner.currentEpoch = current ?? -1;
-    if (identity.contradicts(learner.historyId ?? 0, this.#isChosen)) return this.#keepOut(learner);
+    if (identity.contradicts(learner.historyId ?? 0, this.#isChosen)) return this.#rejectForeignHistory(learner);
     learner.state = 'acknowledged';
     const roster = parseRoster(readRosterBytes(packet.data));
     learner.make = roster === undefined ? 'apache' : 'corral';
     learner.key = roster?.key ?? '';
     if (this.#isOver) return this.#next.joined(learner);
-    if (current === undefined) return; // has promised this epoch before: nothing can be concluded from it
+    if (current === undefined) return; // accepted this epoch before, perhaps from another leader: does not count
     if (isAhead(current, packet.zxid, epochs.current, this.#initialLast)) {
       throw new ProtocolError(
-        `it has a longer history (${formatZxid(packet.zxid)}, epoch ${current}) than this leader`,
+        `the learner has a more recent history (${formatZxid(packet.zxid)}, epoch ${current}) than this leader`,
       );
     }
     if (packet.zxid === zxidNone || !quorums.isVoter(learner.sid)) return;
@@ -180,17 +187,23 @@ export class LeaderDiscovery {
     this.#isChosen = true;
     this.#parts.roster.call(promised.filter(({ make }) => make === 'corral'));
     this.#parts.disk.secureBase(() => identity.choose(promised, enter));
-    for (const learner of promised) if (identity.contradicts(learner.historyId ?? 0, true)) this.#keepOut(learner);
+    for (const learner of promised)
+      if (identity.contradicts(learner.historyId ?? 0, true)) this.#rejectForeignHistory(learner);
   }
 
-  /** Another history is neither brought to this one nor followed. */
-  #keepOut(learner: LearnerProgress): void {
+  /** Rejects a learner with another history id, without overwriting its data. */
+  #rejectForeignHistory(learner: LearnerProgress): void {
     const { identity } = this.#parts;
-    // Before a quorum follows this server, nobody knows which of the two is the odd one.
+    // Only an established leader knows that its own history is the ensemble's.
     if (this.#leading.isServing)
-      writePacket(learner.out, packetTypes.historyId, identity.number as Zxid, new Uint8Array([historySays.refused]));
-    const isOdd = identity.refused(learner.sid, learner.historyId ?? 0, this.#leading.isServing);
-    this.#leading.drop(learner, 'it has another history');
-    if (isOdd) this.#parts.term.leave('a majority has another history');
+      writePacket(
+        learner.out,
+        packetTypes.historyId,
+        identity.number as Zxid,
+        new Uint8Array([historyIdStatus.refused]),
+      );
+    const isInMinority = identity.refused(learner.sid, learner.historyId ?? 0, this.#leading.isServing);
+    this.#leading.drop(learner, 'history id differs');
+    if (isInMinority) this.#parts.term.leave('a quorum has a different history id');
   }
 }

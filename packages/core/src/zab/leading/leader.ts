@@ -1,6 +1,6 @@
-// Leading, from a won election to the loss of the quorum. Discovery (leader-discovery.ts) fixes a new epoch,
-// synchronisation (synchroniser.ts) brings a quorum to this server's history, broadcast orders what comes after. Learners
-// that arrive later go through the same steps. Here are the connections, the packets and the time limits.
+// The leader role: learner connections, packet dispatch and timeouts. It runs Zab's three phases: discovery
+// (leader-discovery.ts), synchronization (synchronizer.ts) and broadcast (broadcast.ts). Learners that connect later go
+// through the same steps.
 
 import { ProtocolError, counterOf, packetNames, packetTypes, zxidNone } from '@corral/protocol';
 import type { QuorumPacket, Zxid } from '@corral/protocol';
@@ -12,33 +12,33 @@ import type { Broadcast } from './broadcast.ts';
 import { HandOver } from './handover.ts';
 import { LeaderDiscovery } from './leader-discovery.ts';
 import type { Leading } from './leading.ts';
-import { tellLost } from './learner-log.ts';
+import { logDisconnect } from './learner-log.ts';
 import { LearnerProgress } from './learner-progress.ts';
 import { LearnerRequests } from './learner-requests.ts';
-import { Pace } from './learner-rate-limit.ts';
-import { Synchroniser } from './synchronizer.ts';
-import type { Known } from '../member-state.ts';
+import { LearnerRateLimit } from './learner-rate-limit.ts';
+import { Synchronizer } from './synchronizer.ts';
+import type { MemberState } from '../member-state.ts';
 import type { RoleParts } from '../role-parts.ts';
 import type { Role } from '../zab.ts';
 
-/** Bytes a learner may leave unread; each proposal and every commit is among them. */
+/** Send backlog, in bytes, above which a learner is dropped. */
 const backlogMax = 64 << 20;
 
 type Handler = (leader: Leader, learner: LearnerProgress, packet: QuorumPacket) => void;
 
 export class Leader implements Role, Leading {
   readonly kind = 'leading';
-  readonly known: Known;
+  readonly known: MemberState;
   readonly #parts: RoleParts;
   readonly #learners = new Map<number, LearnerProgress>();
   readonly #admission: Admission;
   readonly #discovery: LeaderDiscovery;
-  readonly #synchroniser: Synchroniser;
+  readonly #synchronizer: Synchronizer;
   readonly #requests: LearnerRequests;
-  readonly #pace: Pace;
-  /** Learners that get more of the history in the next turn. */
-  readonly #hungry = new Set<LearnerProgress>();
-  /** The phase under way must be over by then. */
+  readonly #rateLimit: LearnerRateLimit;
+  /** Synchronizing learners whose socket has drained. They are sent more in the next turn. */
+  readonly #drained = new Set<LearnerProgress>();
+  /** The initLimit deadline of the current phase; Infinity once established. */
   #phaseDeadline: number;
   #nextPing = Infinity;
   #nextCheck = Infinity;
@@ -50,14 +50,14 @@ export class Leader implements Role, Leading {
     this.#parts = parts;
     this.#phaseDeadline = known.now + known.options.initLimitMs;
     this.#requests = new LearnerRequests(parts, this);
-    this.#pace = new Pace(() => term.requestTurn());
-    const synchroniser = new Synchroniser(parts, this, () => this.#established());
-    this.#synchroniser = synchroniser;
+    this.#rateLimit = new LearnerRateLimit(() => term.requestTurn());
+    const synchronizer = new Synchronizer(parts, this, () => this.#established());
+    this.#synchronizer = synchronizer;
     this.#discovery = new LeaderDiscovery(parts, this, {
-      promised: (epoch) => synchroniser.begin(epoch),
-      joined: (learner) => synchroniser.synchronise(learner),
+      promised: (epoch) => synchronizer.begin(epoch),
+      joined: (learner) => synchronizer.synchronize(learner),
     });
-    this.#admission = new Admission(this, (learner, greeting) => this.#discovery.greeting(learner, greeting));
+    this.#admission = new Admission(this, (learner, handshake) => this.#discovery.handshake(learner, handshake));
   }
 
   start(): void {
@@ -65,7 +65,7 @@ export class Leader implements Role, Leading {
   }
 
   get isServing(): boolean {
-    return this.#synchroniser.isEstablished;
+    return this.#synchronizer.isEstablished;
   }
 
   get phase(): 'discovery' | 'synchronisation' | 'broadcast' {
@@ -81,9 +81,9 @@ export class Leader implements Role, Leading {
     return this.isServing ? this.#broadcast : undefined;
   }
 
-  /** From synchronisation on. */
+  /** Undefined during discovery. */
   get #broadcast(): Broadcast | undefined {
-    return this.#synchroniser.broadcast;
+    return this.#synchronizer.broadcast;
   }
 
   // Connections.
@@ -92,54 +92,57 @@ export class Leader implements Role, Leading {
     invariant(!this.#learners.has(connection), 'a connection is opened once', { connection });
     const { now } = this.known;
     this.#admission.makeRoom();
-    this.#learners.set(connection, new LearnerProgress(connection, link, now, now + this.#admission.greetingMs));
+    this.#learners.set(
+      connection,
+      new LearnerProgress(connection, link, now, now + this.#admission.handshakeTimeoutMs),
+    );
   }
 
   received(connection: number, bytes: Uint8Array, start: number, end: number): void {
     const learner = this.#learners.get(connection);
     if (learner === undefined || learner.isGone) return;
     if (learner.isPostponed) return learner.kept.raw(bytes.subarray(start, end));
-    this.#pace.came(learner, end - start);
-    this.#hear(learner, bytes, start, end);
+    this.#rateLimit.received(learner, end - start);
+    this.#receive(learner, bytes, start, end);
   }
 
-  #hear(learner: LearnerProgress, bytes: Uint8Array, start: number, end: number): void {
+  #receive(learner: LearnerProgress, bytes: Uint8Array, start: number, end: number): void {
     try {
       learner.push(bytes, start, end);
-      let isOver = this.#pace.isOver(learner);
+      let isOver = this.#rateLimit.isOver(learner);
       for (let packet = learner.reader.next(); packet !== undefined; packet = learner.reader.next()) {
         this.#packet(learner, packet);
         if (learner.isGone) return;
-        isOver = this.#pace.handled(learner, packet);
+        isOver = this.#rateLimit.handled(learner, packet);
         if (!isOver) continue;
         learner.kept.raw(learner.reader.takeRest());
         break;
       }
-      if (isOver) this.#pace.postpone(learner);
+      if (isOver) this.#rateLimit.postpone(learner);
       this.#admission.boundUnfinished(learner);
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
       return this.drop(learner, error.message);
     }
-    this.#broadcast?.decide();
+    this.#broadcast?.tryCommit();
   }
 
-  /** Hears the rest of those that have said much. */
-  #goOn(): void {
-    for (const learner of this.#pace.turn()) {
+  /** Resumes the learners that were rate-limited in the previous turn. */
+  #resumePostponed(): void {
+    for (const learner of this.#rateLimit.turn()) {
       learner.isPostponed = false;
       if (learner.isGone) continue;
       learner.link.resume();
       const bytes = learner.kept.detach(0);
-      this.#hear(learner, bytes, 0, bytes.length);
+      this.#receive(learner, bytes, 0, bytes.length);
     }
   }
 
   drained(connection: number): void {
     const learner = this.#learners.get(connection);
     if (learner?.state !== 'sending') return;
-    // Not at once: a fast network drains again before the host's loop has turned, and nobody else would be heard.
-    this.#hungry.add(learner);
+    // Wait for the next turn: a fast network would drain again at once, and starve all other sockets.
+    this.#drained.add(learner);
     this.#parts.term.requestTurn();
   }
 
@@ -147,17 +150,17 @@ export class Leader implements Role, Leading {
     const learner = this.#learners.get(connection);
     if (learner === undefined) return;
     this.#learners.delete(connection);
-    if (!learner.isGone) tellLost(this.known, learner, 'it has closed the connection');
+    if (!learner.isGone) logDisconnect(this.known, learner, 'the learner closed the connection');
     this.#forget(learner);
   }
 
   dialFailed(): void {
-    // A leader dials nobody.
+    // A leader never dials.
   }
 
   drop(learner: LearnerProgress, reason: string): void {
     if (learner.isGone) return;
-    tellLost(this.known, learner, reason);
+    logDisconnect(this.known, learner, reason);
     learner.flush(this.#parts.disk.durable);
     this.#forget(learner);
     learner.link.close();
@@ -176,8 +179,8 @@ export class Leader implements Role, Leading {
   // Packets.
 
   static readonly #handlers = new Map<number, Handler>([
-    [packetTypes.followerInfo, (leader, learner, packet) => leader.#admission.greeted(learner, packet, false)],
-    [packetTypes.observerInfo, (leader, learner, packet) => leader.#admission.greeted(learner, packet, true)],
+    [packetTypes.followerInfo, (leader, learner, packet) => leader.#admission.receiveHandshake(learner, packet, false)],
+    [packetTypes.observerInfo, (leader, learner, packet) => leader.#admission.receiveHandshake(learner, packet, true)],
     [packetTypes.ackEpoch, (leader, learner, packet) => leader.#discovery.ackEpoch(learner, packet)],
     [packetTypes.ack, (leader, learner, packet) => leader.#ack(learner, packet.zxid)],
     [packetTypes.ping, (leader, learner, packet) => leader.#pong(learner, packet)],
@@ -195,14 +198,14 @@ export class Leader implements Role, Leading {
     const isGreeting = packet.type === packetTypes.followerInfo || packet.type === packetTypes.observerInfo;
     if (learner.state === 'waiting' || (learner.state === 'greeting') !== isGreeting)
       throw new ProtocolError(`unexpected ${packetNames.get(packet.type) ?? packet.type} (${learner.state})`);
-    this.#admission.heard(learner);
+    this.#admission.received(learner);
     learner.deadline = now + (learner.isForwarded && learner.hasHistory ? options.syncLimitMs : options.initLimitMs);
     Leader.#handlers.get(packet.type)?.(this, learner, packet);
   }
 
   #ack(learner: LearnerProgress, zxid: Zxid): void {
     const { hasHistory } = learner;
-    this.#synchroniser.acknowledged(learner, zxid);
+    this.#synchronizer.acknowledged(learner, zxid);
     if (hasHistory || !learner.hasHistory) return;
     this.#admission.settle(learner);
     this.known.claims.isIn(learner.sid);
@@ -215,12 +218,12 @@ export class Leader implements Role, Leading {
   }
 
   turn(): void {
-    this.#goOn();
-    for (const learner of this.#hungry)
-      if (this.#hungry.delete(learner) && !learner.isGone) this.#synchroniser.feed(learner);
+    this.#resumePostponed();
+    for (const learner of this.#drained)
+      if (this.#drained.delete(learner) && !learner.isGone) this.#synchronizer.feed(learner);
     this.#broadcast?.turn();
-    if (this.isServing && counterOf(this.#synchroniser.lastProposed) >= this.known.options.counterMax)
-      this.#parts.app.beginHandOver('the counter of this epoch is nearly used up; the next epoch starts anew');
+    if (this.isServing && counterOf(this.#synchronizer.lastProposed) >= this.known.options.counterMax)
+      this.#parts.app.beginHandOver('the zxid counter is nearly exhausted: starting a new epoch');
   }
 
   #pong(learner: LearnerProgress, packet: QuorumPacket): void {
@@ -228,9 +231,9 @@ export class Leader implements Role, Leading {
     if (packet.zxid !== zxidNone) this.#broadcast?.ponged(learner);
   }
 
-  // Handing over.
+  // Handover.
 
-  /** Begins to hand over; undefined when this server does not lead yet. */
+  /** Starts a handover. Undefined if this leader is not established yet. */
   handOver(): HandOver | undefined {
     if (!this.isServing) return undefined;
     return (this.#handOver ??= new HandOver(this.known, this.#broadcast!, this.#learners.values()));
@@ -272,31 +275,36 @@ export class Leader implements Role, Leading {
     }
     if (now < this.#nextCheck) return;
     this.#nextCheck = now + options.tickMs;
-    const reason = this.#broadcast!.whyNothingIsDecided;
+    const reason = this.#broadcast!.stepDownReason;
     if (reason !== undefined) return this.#parts.term.leave(reason);
-    this.#letIn();
+    this.#grantEpochClaim();
   }
 
-  /** A member that cannot follow in this epoch may in the next one. */
-  #letIn(): void {
+  /** Starts a new epoch for a member that cannot join because it has accepted a higher one. */
+  #grantEpochClaim(): void {
     const { known } = this;
     const sid = known.claims.due(known.now, (member) => this.#parts.term.election.lookedAt(member));
     if (sid === undefined) return;
     known.stats.disloyalVoters++;
     known.claims.granted(known.now);
     known.claims.adopt(known.epochs.accepted);
-    this.#parts.app.beginHandOver(`server ${sid} has promised a later epoch and waits: the next epoch takes it in`);
+    this.#parts.app.beginHandOver(`server ${sid} has accepted a higher epoch: starting a new epoch to let it join`);
   }
 
   #dropLate(): void {
     const { now, options } = this.known;
     for (const learner of [...this.#learners.values()]) {
-      if (learner.isGone || (this.isServing && this.#synchroniser.turnsAway(learner))) continue;
+      if (learner.isGone || (this.isServing && this.#synchronizer.dropIfIncompatible(learner))) continue;
       if (learner.link.backlog > backlogMax && learner.state !== 'sending')
-        this.drop(learner, 'it does not read what it is sent');
-      else if (now >= learner.deadline) this.drop(learner, `silent for too long (${learner.state})`);
-      else if (learner.hasHistory && learner.owes > learner.acked && now - learner.owesSince > options.syncLimitMs)
-        this.drop(learner, 'it does not acknowledge proposals in time');
+        this.drop(learner, `send backlog exceeds ${backlogMax} bytes`);
+      else if (now >= learner.deadline)
+        this.drop(learner, `timed out in state ${learner.state} (${timeoutOf(learner, this.known, this.#admission)})`);
+      else if (
+        learner.hasHistory &&
+        learner.awaitedZxid > learner.acked &&
+        now - learner.awaitedSince > options.syncLimitMs
+      )
+        this.drop(learner, `no ACK within syncLimit (${options.syncLimitMs} ms)`);
     }
   }
 
@@ -306,7 +314,7 @@ export class Leader implements Role, Leading {
   }
 
   end(): void {
-    // Decisions go out before the end: a follower answers its clients before it hears that this leader has gone.
+    // Flush the commits first, so that followers can reply to their clients before the connection closes.
     this.#broadcast?.flushStreams();
     for (const learner of this.#learners.values()) {
       if (learner.isGone) continue;
@@ -325,3 +333,9 @@ export const uncountedBy = ({ learners, known }: Leader): number[] =>
       ({ sid, state, lastZxid }) => state === 'acknowledged' && lastZxid === zxidNone && known.quorums.isVoter(sid),
     )
     .map(({ sid }) => sid);
+
+/** Names the limit that set a learner's deadline, for the log. */
+function timeoutOf({ state, hasHistory }: LearnerProgress, { options }: MemberState, admission: Admission): string {
+  if (state === 'greeting') return `no handshake within ${admission.handshakeTimeoutMs} ms`;
+  return hasHistory ? `syncLimit, ${options.syncLimitMs} ms` : `initLimit, ${options.initLimitMs} ms`;
+}

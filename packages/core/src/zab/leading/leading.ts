@@ -1,23 +1,22 @@
-// The leader as its own parts see it: admission, discovery and synchronisation.
+// The leader's interface for admission, discovery and synchronization.
 
 import type { LearnerProgress } from './learner-progress.ts';
-import type { Known } from '../member-state.ts';
+import type { MemberState } from '../member-state.ts';
 
-/** The leader as its own parts see it. */
 export interface Leading {
-  readonly known: Known;
-  /** By connection. */
+  readonly known: MemberState;
+  /** Keyed by connection number. */
   readonly learners: ReadonlyMap<number, LearnerProgress>;
-  /** Whether a quorum has this leader's history. */
+  /** Whether a quorum has acknowledged NEWLEADER. */
   readonly isServing: boolean;
   /** Ends the connection to a learner. */
   drop(learner: LearnerProgress, reason: string): void;
-  /** A quorum has initLimit from now on to get through the next phase. */
+  /** Restarts the initLimit timeout for the next phase. */
   restartClock(): void;
 }
 
-/** The introduction of a learner. */
-export interface Greeting {
+/** The content of FOLLOWERINFO or OBSERVERINFO. */
+export interface Handshake {
   readonly sid: number;
   readonly accepted: number;
   readonly configVersion: number;

@@ -1,31 +1,34 @@
-// Log lines of a leader about learners. Anybody can come and go in any name, as often as they like: a few lines a
-// minute are news if they are about a member.
+// The leader's log lines about learners. They are rate-limited, because any host can connect under any id.
 
 import type { EnsembleNote, PeerLink } from '../../contract/effects.ts';
-import type { Known } from '../member-state.ts';
-import { newsMax } from '../throttled-log.ts';
+import type { MemberState } from '../member-state.ts';
+import { burstMax } from '../throttled-log.ts';
 import type { LearnerProgress } from './learner-progress.ts';
 
-/** Writes a line about a server that learns here, or says so; one who only says so cannot fill the log. */
-export function tellOfLearner(
-  { quorums, repeated, now }: Known,
+/** Logs up to `burstMax` lines of a kind per minute for a member, and one for all non-members together. */
+export function logLearner(
+  { quorums, repeated, now }: MemberState,
   sid: number,
   kind: string,
   level: EnsembleNote['level'],
   message: string,
   facts: NonNullable<EnsembleNote['facts']>,
-  isNews = true,
+  allowsBurst = true,
 ): void {
   const isMember = quorums.knows(sid);
-  const who = isMember ? `server ${sid}` : 'a stranger';
-  repeated.tell(now, `${who} ${kind}`, level, message, facts, isMember && isNews ? newsMax : 1);
+  const who = isMember ? `server ${sid}` : 'a non-member';
+  repeated.tell(now, `${who} ${kind}`, level, message, facts, isMember && allowsBurst ? burstMax : 1);
 }
 
-export function tellLost(known: Known, { sid, state, link, hasHistory }: LearnerProgress, reason: string): void {
+export function logDisconnect(
+  known: MemberState,
+  { sid, state, link, hasHistory }: LearnerProgress,
+  reason: string,
+): void {
   const facts = { sid, address: link.address, reason };
-  const what = hasHistory ? `server ${sid} is lost as a learner` : 'connection to a learner closed';
+  const what = hasHistory ? `lost the connection to learner ${sid}` : 'connection to a learner closed';
   const kind = `lost ${hasHistory ? '' : `${state} ${hostOf(link)} ${reason.replace(/\d+/g, '')}`}`;
-  tellOfLearner(known, sid, kind, 'warn', what, facts, hasHistory);
+  logLearner(known, sid, kind, 'warn', what, facts, hasHistory);
 }
 
 const hostOf = ({ address }: PeerLink): string => address.replace(/:\d+$/, '');

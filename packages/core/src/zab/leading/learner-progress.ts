@@ -1,16 +1,23 @@
-// A learner as its leader sees it: one connection, who is at the other end, and how far it has come.
+// The leader's state for one learner connection, like ZooKeeper's LearnerHandler.
 
 import { JuteWriter, PacketReader, ProtocolError, limits, zxidZero } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
 import type { DiskOp, PeerLink, SnapshotSource } from '../../contract/effects.ts';
 
-/** A greeting takes less than a hundred bytes, and nothing follows it before an answer. */
-export const greetingBytesMax = 4096;
+/** Bytes allowed before the handshake is answered. FOLLOWERINFO takes fewer than 100. */
+export const handshakeBytesMax = 4096;
 
 /**
- * greeting: has not said who it is. waiting: says it is a server that is connected already. promised: waits for the epoch to be fixed. informed: was told the epoch. acknowledged:
- * waits until a quorum has accepted the epoch. sending: its history is on the way. synchronised: has all of it and gets
- * every proposal. serving: was told that the leader is established.
+ * The states of a learner, in order:
+ * - greeting: FOLLOWERINFO or OBSERVERINFO has not arrived.
+ * - waiting: another live connection has the same server id.
+ * - promised: has reported its accepted epoch, and awaits LEADERINFO.
+ * - informed: LEADERINFO is sent.
+ * - acknowledged: ACKEPOCH has arrived; awaits the end of discovery.
+ * - sending: DIFF, TRUNC or SNAP is in progress.
+ * - synchronised: NEWLEADER is sent; receives the broadcast.
+ * - serving: UPTODATE is sent.
+ * - gone: disconnected.
  */
 export type LearnerState =
   'greeting' | 'waiting' | 'promised' | 'informed' | 'acknowledged' | 'sending' | 'synchronised' | 'serving' | 'gone';
@@ -19,48 +26,48 @@ export class LearnerProgress {
   readonly connection: number;
   readonly link: PeerLink;
   readonly reader: PacketReader;
-  /** Packets for this learner alone, in their place before whatever is broadcast next. */
+  /** Packets for this learner only. Always flushed before the next broadcast bytes. */
   readonly out = new JuteWriter(1024);
   state: LearnerState = 'greeting';
   sid = -1;
   isObserver = false;
-  /** Version of the configuration that it has in force. */
+  /** Version of the learner's active configuration. */
   configVersion = 0;
-  /** It has promised a later epoch than the leader's, by what it says: it may hear which one that is, and no more. */
-  isBeyond = false;
-  /** The end of its history when it connected. */
+  /** The learner claims an accepted epoch above the leader's. It gets LEADERINFO, but its ACKEPOCH is rejected. */
+  hasHigherEpoch = false;
+  /** The learner's last zxid in ACKEPOCH; -1 if it requests a snapshot. */
   lastZxid = zxidZero;
-  /** The epoch and the number of that history; undefined for a server that keeps no such number. */
+  /** Current epoch and history id from ACKEPOCH. Apache servers send no history id. */
   currentEpoch = -1;
   historyId: number | undefined;
-  /** Known once it has promised the epoch. */
+  /** The learner's implementation; `unknown` until ACKEPOCH. */
   make: 'unknown' | 'corral' | 'apache' = 'unknown';
-  /** The session key that it came with, if any. */
+  /** The learner's key for session passwords; empty if it sent none. */
   key = '';
-  /** Whether it has acknowledged NEWLEADER. */
+  /** True from the ACK of NEWLEADER until the disconnect. Only then do the learner's ACKs count toward a quorum. */
   hasHistory = false;
-  /** Highest proposal of this epoch that it has accepted. */
+  /** The learner's log is durable up to this zxid. Never decreases, and never exceeds the last proposal. */
   acked: Zxid = zxidZero;
-  /** The same, as far as the trace has it. */
+  /** Last ACK recorded in the trace. Always `traced <= acked`. */
   traced: Zxid = zxidZero;
-  /** Last transaction it was sent, while its history is on the way. */
+  /** Last zxid sent during synchronization. While the state is `sending`, later entries stay in the history. */
   cursor = zxidZero;
   snapshot: SnapshotSource | undefined;
-  /** How it was synchronised. */
+  /** `none` until synchronization starts. */
   sync: 'none' | 'DIFF' | 'TRUNC' | 'SNAP' = 'none';
-  /** Silence or slowness beyond this moment ends the connection. */
+  /** The learner is dropped at this time. Each packet extends it by initLimit, or by syncLimit once synchronized. */
   deadline: number;
-  /** Since when it owes an acknowledgement, and for what. */
-  owesSince = Infinity;
-  owes: Zxid = zxidZero;
-  /** Since when something waits to be sent, as far as the pings have seen it. */
+  /** While `awaitedZxid > acked`, the next ACK must arrive within syncLimit of `awaitedSince`. */
+  awaitedSince = Infinity;
+  awaitedZxid: Zxid = zxidZero;
+  /** Time since which every ping has found a send backlog; Infinity if the last one found none. */
   queuedSince = Infinity;
   pings = 0;
   pongs = 0;
-  /** Amount that it has said in a turn of the host's loop, in the units of pace.ts, and the number of that turn. */
-  heard = 0;
-  heardAt = -1;
-  /** It is not read before the next turn; what had come already waits here. */
+  /** Rate limit units used in the turn `spentAt` (learner-rate-limit.ts). */
+  spent = 0;
+  spentAt = -1;
+  /** While true, the socket is paused until the next turn, and unparsed bytes wait in `kept`. */
   isPostponed = false;
   readonly kept = new JuteWriter(0);
   readonly since: number;
@@ -74,7 +81,7 @@ export class LearnerProgress {
     this.deadline = deadline;
   }
 
-  /** Whether it gets what is broadcast. */
+  /** Whether the learner receives the broadcast. */
   get isForwarded(): boolean {
     return this.state === 'synchronised' || this.state === 'serving';
   }
@@ -83,22 +90,21 @@ export class LearnerProgress {
     return this.state === 'gone';
   }
 
-  /** Takes what it says: next to nothing until it has said who it is. Throws ProtocolError. */
+  /** Buffers received bytes. Throws ProtocolError above the size limit of the handshake. */
   push(bytes: Uint8Array, start: number, end: number): void {
     this.#received += end - start;
-    if ((this.state === 'greeting' || this.state === 'waiting') && this.#received > greetingBytesMax)
-      throw new ProtocolError('it says more than who it is, before it has an answer');
+    if ((this.state === 'greeting' || this.state === 'waiting') && this.#received > handshakeBytesMax)
+      throw new ProtocolError(`the learner sent more than ${handshakeBytesMax} bytes during the handshake`);
     this.reader.push(bytes, start, end);
   }
 
-  /** Sends what is written for it. */
   flush(durable: DiskOp): void {
     if (this.out.length > 0 && this.state !== 'gone') this.link.send(this.out.split(1024), durable);
   }
 }
 
-/** Whether a server has its leader's history and acknowledges its proposals; who is to become a voter only observes. */
-export function isFollowed(learners: ReadonlyMap<number, LearnerProgress>, sid: number): boolean {
+/** Whether server `sid` is a synchronized follower. A joining voter that is still connected as an observer is not. */
+export function isSyncedFollower(learners: ReadonlyMap<number, LearnerProgress>, sid: number): boolean {
   for (const learner of learners.values())
     if (learner.sid === sid && learner.hasHistory && !learner.isObserver) return true;
   return false;

@@ -1,36 +1,35 @@
-// How much a leader hears of one learner before the others have their turn. All learners talk to one loop, and any of them
-// could talk without end: small packets cost little, and a million of them hold up every write. A learner that has said enough is
-// not read before the host's loop has turned; a learner that has as much to say as its clients never notices.
+// Read budget per learner and event loop turn. Without it, one learner could delay all writes with a flood of small
+// packets. A learner over budget is paused until the next turn. Ordinary client traffic is not slowed down.
 
 import { packetTypes } from '@corral/protocol';
 import type { QuorumPacket } from '@corral/protocol';
 import type { LearnerProgress } from './learner-progress.ts';
 
-/** In units of about 5 ns: for all learners together, and for each of them at least. */
+/** Budget of all learners together, and the minimum for each, in units of about 5 ns. */
 const unitsPerTurn = 400_000;
 const unitsMin = 20_000;
-/** A request is prepared, logged and applied. */
+/** A request costs more than other packets, because it is prepared, logged and applied. */
 const costs = { packet: 60, request: 2000 } as const;
 /** One unit for 8 bytes. */
 const bytesShift = 3;
 
-export class Pace {
+export class LearnerRateLimit {
   readonly #askForTurn: () => void;
   #waiting: LearnerProgress[] = [];
   #turn = 0;
-  /** Amount that all learners have said in this turn. */
-  #heard = 0;
+  /** Units used by all learners in this turn. */
+  #spent = 0;
   #allowance = unitsMin;
 
   constructor(askForTurn: () => void) {
     this.#askForTurn = askForTurn;
   }
 
-  came(learner: LearnerProgress, bytes: number): void {
+  received(learner: LearnerProgress, bytes: number): void {
     this.#spend(learner, bytes >> bytesShift);
   }
 
-  /** A packet was handled. Returns whether the learner has said enough for this turn. */
+  /** Charges a learner for a packet. Returns whether it is over budget. */
   handled(learner: LearnerProgress, { type, data }: QuorumPacket): boolean {
     this.#spend(learner, type === packetTypes.request ? costs.request : costs.packet);
     this.#spend(learner, (data?.length ?? 0) >> bytesShift);
@@ -38,17 +37,17 @@ export class Pace {
   }
 
   #spend(learner: LearnerProgress, units: number): void {
-    if (learner.heardAt !== this.#turn) learner.heard = 0;
-    learner.heardAt = this.#turn;
-    learner.heard += units;
-    this.#heard += units;
+    if (learner.spentAt !== this.#turn) learner.spent = 0;
+    learner.spentAt = this.#turn;
+    learner.spent += units;
+    this.#spent += units;
   }
 
-  isOver({ heard, heardAt }: LearnerProgress): boolean {
-    return this.#heard > unitsPerTurn && heardAt === this.#turn && heard > this.#allowance;
+  isOver({ spent, spentAt }: LearnerProgress): boolean {
+    return this.#spent > unitsPerTurn && spentAt === this.#turn && spent > this.#allowance;
   }
 
-  /** Reads no more of a learner until the next turn. */
+  /** Pauses a learner until the next turn. */
   postpone(learner: LearnerProgress): void {
     learner.isPostponed = true;
     learner.link.pause();
@@ -56,11 +55,11 @@ export class Pace {
     this.#askForTurn();
   }
 
-  /** The loop has turned: returns those that go on. */
+  /** Resets the budget for a new turn, and returns the paused learners. */
   turn(): readonly LearnerProgress[] {
     const waiting = this.#waiting;
     this.#turn++;
-    this.#heard = 0;
+    this.#spent = 0;
     this.#allowance = Math.max(unitsMin, unitsPerTurn / (waiting.length + 1));
     if (waiting.length > 0) this.#waiting = [];
     return waiting;

@@ -1,5 +1,5 @@
-// Messages that the learners of an established leader forward for their clients: requests, sessions that move, signs of life; and
-// the results when they compare their state with the leader's.
+// Handles what learners send to an established leader: forwarded requests, session revalidations, session heartbeats
+// and divergence reports.
 
 import {
   ProtocolError,
@@ -17,11 +17,11 @@ import {
 import type { QuorumPacket, Zxid } from '@corral/protocol';
 import type { RoleParts } from '../role-parts.ts';
 import type { Broadcast } from './broadcast.ts';
-import { tellOfLearner } from './learner-log.ts';
+import { logLearner } from './learner-log.ts';
 import type { LearnerProgress } from './learner-progress.ts';
 import type { Leading } from './leading.ts';
 
-/** A learner may know of so many sessions that have ended here, or are not decided yet. */
+/** Allowance for sessions in a ping reply that are already closed on the leader, or not yet committed. */
 const sessionsSpare = 10_000;
 
 export class LearnerRequests {
@@ -33,7 +33,7 @@ export class LearnerRequests {
     this.#leading = leading;
   }
 
-  /** Clients that the learner has heard from, in its answer to a ping. */
+  /** Renews the sessions listed in a learner's ping reply. */
   touches({ data }: QuorumPacket): void {
     const { app } = this.#parts;
     if (!this.#leading.isServing) return;
@@ -41,9 +41,9 @@ export class LearnerRequests {
     for (const { session } of touches) app.pipeline.sessions.touched(session);
   }
 
-  /** `broadcast`: undefined before there is one. */
+  /** `broadcast` is undefined during discovery. */
   request(learner: LearnerProgress, { data, authinfo }: QuorumPacket, broadcast: Broadcast | undefined): void {
-    if (learner.state !== 'serving' || broadcast === undefined) throw new ProtocolError('a request too early');
+    if (learner.state !== 'serving' || broadcast === undefined) throw new ProtocolError('REQUEST before UPTODATE');
     const request = readRequest(data);
     const { app } = this.#parts;
     if (request.opcode !== opcodes.sync) return app.request(learner.sid, request, authinfo);
@@ -51,9 +51,10 @@ export class LearnerRequests {
     broadcast.confirm(() => broadcast.answerSync(learner));
   }
 
-  /** The client of a session has moved to this learner. */
+  /** Handles REVALIDATE: a client wants to resume its session on this learner. */
   revalidate(learner: LearnerProgress, { data }: QuorumPacket, broadcast: Broadcast | undefined): void {
-    if (!this.#leading.isServing || broadcast === undefined) throw new ProtocolError('a session to validate too early');
+    if (!this.#leading.isServing || broadcast === undefined)
+      throw new ProtocolError('REVALIDATE before the leader is established');
     const { known, app } = this.#parts;
     const { session, timeoutMs } = readRevalidateRequest(data);
     known.stats.revalidations++;
@@ -65,14 +66,14 @@ export class LearnerRequests {
     });
   }
 
-  /** A learner has come to another state than this server, and is about to leave. */
+  /** Handles a learner's report of a digest mismatch, sent just before it disconnects. */
   differs(learner: LearnerProgress, zxid: Zxid): void {
-    if (learner.state !== 'serving') throw new ProtocolError('a difference found too early');
-    const what = 'the data of a learner differs from the data of this leader';
-    const { known, differences, term } = this.#parts;
+    if (learner.state !== 'serving') throw new ProtocolError('digest mismatch reported before UPTODATE');
+    const what = `learner ${learner.sid} reports a digest mismatch with this leader`;
+    const { known, divergence, term } = this.#parts;
     const facts = { sid: learner.sid, zxid: formatZxid(zxid) };
-    tellOfLearner(known, learner.sid, 'differs', 'error', what, facts);
+    logLearner(known, learner.sid, 'differs', 'error', what, facts);
     if (learner.isObserver) return;
-    if (differences.reported(learner.sid)) term.leave('its data differs from that of a majority');
+    if (divergence.reported(learner.sid)) term.leave('a quorum has reported a digest mismatch with this leader');
   }
 }

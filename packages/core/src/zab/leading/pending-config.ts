@@ -1,12 +1,12 @@
-// The configuration that a leader has proposed and not decided yet. There is never more than one: everything from its
-// transaction on needs quorums of both, the present one and this.
+// The leader's uncommitted reconfiguration, of which there is at most one. From its zxid on, a commit needs quorums of
+// both the old and the new configuration.
 
 import { EnsembleConfigError, errorCodes } from '@corral/protocol';
 import type { EnsembleConfig, Zxid } from '@corral/protocol';
 import { invariant } from '../../base/invariant.ts';
-import type { Known } from '../member-state.ts';
+import type { MemberState } from '../member-state.ts';
 import { QuorumVerifier } from '../quorum.ts';
-import { isFollowed } from './learner-progress.ts';
+import { isSyncedFollower } from './learner-progress.ts';
 import type { LearnerProgress } from './learner-progress.ts';
 import { nextConfig } from './reconfiguration.ts';
 import type { ReconfigRequest } from './reconfiguration.ts';
@@ -17,11 +17,11 @@ interface ProposedConfig {
 }
 
 export class PendingConfig {
-  readonly #known: Known;
+  readonly #known: MemberState;
   readonly #learners: ReadonlyMap<number, LearnerProgress>;
   #proposed: ProposedConfig | undefined;
 
-  constructor(known: Known, learners: ReadonlyMap<number, LearnerProgress>) {
+  constructor(known: MemberState, learners: ReadonlyMap<number, LearnerProgress>) {
     this.#known = known;
     this.#learners = learners;
   }
@@ -30,7 +30,7 @@ export class PendingConfig {
     return this.#proposed;
   }
 
-  /** The configuration that is asked for with the version `zxid`, or the error code that refuses it. */
+  /** Validates a reconfig request. Returns the new configuration with version `zxid`, or an error code. */
   plan(request: ReconfigRequest, expectedVersion: bigint, zxid: Zxid): EnsembleConfig | number {
     const { quorums, options } = this.#known;
     const current = quorums.committed.config;
@@ -42,7 +42,7 @@ export class PendingConfig {
       if (verifier.voters.length < (options.standaloneEnabled ? 2 : 1)) {
         throw new EnsembleConfigError('fewer than two voters would be left, and standaloneEnabled=true');
       }
-      return verifier.isQuorum((sid) => sid === options.sid || isFollowed(this.#learners, sid))
+      return verifier.isQuorum((sid) => sid === options.sid || isSyncedFollower(this.#learners, sid))
         ? config
         : errorCodes.NewConfigNoQuorum;
     } catch (error) {
@@ -53,17 +53,17 @@ export class PendingConfig {
   }
 
   propose(zxid: Zxid, config: EnsembleConfig): void {
-    invariant(this.#proposed === undefined, 'one configuration is decided before the next is proposed', { zxid });
+    invariant(this.#proposed === undefined, 'one configuration is committed before the next is proposed', { zxid });
     this.#proposed = { zxid, config };
     invariant(config.version === zxid, 'the version of a configuration is the zxid of its proposal');
   }
 
-  decided(): void {
-    invariant(this.#proposed !== undefined, 'only a proposed configuration is decided');
+  committed(): void {
+    invariant(this.#proposed !== undefined, 'only a proposed configuration is committed');
     this.#proposed = undefined;
   }
 
-  /** The leader under the new configuration: this server while it can, else the voter that has accepted most. */
+  /** The leader of the new configuration: this server if it stays a voter, else the voter with the highest ACK. */
   designate({ members }: EnsembleConfig): number {
     const { sid } = this.#known.options;
     if (members.get(sid)?.role === 'participant') return sid;

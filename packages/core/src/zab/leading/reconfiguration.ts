@@ -1,20 +1,17 @@
-// The next configuration of an ensemble, from what an administrator asks for: members that join and leave, or a whole new
-// list. Pure rules; whether a quorum of it is there is asked by the leader, who alone knows.
+// Computes the next configuration from an incremental or bulk reconfig request. The leader checks separately that a
+// quorum of it is connected.
 
 import { EnsembleConfigError, parseEnsembleConfig, parseMember, zxidZero } from '@corral/protocol';
 import type { EnsembleConfig, Member } from '@corral/protocol';
 
-/** As in the request: texts are null or empty when there is nothing of the kind. */
+/** The fields of a reconfig request. Unused ones are null or empty. */
 export interface ReconfigRequest {
   readonly joining: string | null;
   readonly leaving: string | null;
   readonly newMembers: string | null;
 }
 
-/**
- * The configuration that is asked for, still without a version. Throws EnsembleConfigError, which says what is wrong with
- * the request.
- */
+/** The requested configuration, without a version. Throws EnsembleConfigError for an invalid request. */
 export function nextConfig(current: EnsembleConfig, request: ReconfigRequest): EnsembleConfig {
   const joining = list(request.joining);
   const leaving = list(request.leaving);
@@ -47,7 +44,7 @@ function changed(current: EnsembleConfig, joining: readonly string[], leaving: r
     members.set(sid, member);
   }
   if (![...members.values()].some(({ role }) => role === 'participant'))
-    throw new EnsembleConfigError('nobody would be left to vote');
+    throw new EnsembleConfigError('no voter would be left');
   return members;
 }
 

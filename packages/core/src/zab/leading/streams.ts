@@ -1,5 +1,5 @@
-// The broadcast of a leader: one stream for all followers and one for all observers, each written once and sent to every learner
-// that has the history.
+// The leader's broadcast buffers, one for followers and one for observers. Each packet is encoded once, and sent to all
+// synchronized learners of that kind.
 
 import {
   JuteWriter,
@@ -38,13 +38,13 @@ export class Streams {
     writePacket(this.#toFollowers, packetTypes.proposal, zxid, payload);
   }
 
-  /** Observers, who were not sent the proposal, get it now; `hasObservers` is asked once for many commits. */
+  /** Writes COMMIT for followers and INFORM for observers. The caller computes `hasObservers` once per batch. */
   commit({ zxid, payload }: Entry, hasObservers: boolean): void {
     writePacket(this.#toFollowers, packetTypes.commit, zxid);
     if (hasObservers) writePacket(this.#toObservers, packetTypes.inform, zxid, payload);
   }
 
-  /** The commit of a reconfiguration, `txn`, and who leads from then on. */
+  /** Writes the commit of the reconfig transaction `txn`, with the designated leader. */
   activate(zxid: Zxid, txn: Uint8Array, designatedLeader: number): void {
     const followers = this.#toFollowers;
     const frame = beginPacket(followers, packetTypes.commitAndActivate, zxid);
@@ -56,7 +56,7 @@ export class Streams {
     endPacket(observers, body);
   }
 
-  /** Sends what was written, behind what is for one learner alone. */
+  /** Sends both buffers, after each learner's unicast packets. */
   flush(): void {
     const { durable } = this.#disk;
     const followers = detach(this.#toFollowers);

@@ -1,6 +1,6 @@
-// Synchronisation, the leader's side: bringing a learner's history to the leader's before it takes part. The learner said
-// where its history ends; it is sent what is missing (DIFF), told to cut what no one else has (TRUNC), or given the whole
-// state (SNAP). Everything comes from one ordered history with one cursor, so nothing can fall between two sources.
+// Chooses how to synchronize a learner from its last zxid: send the missing transactions (DIFF), truncate its
+// uncommitted tail (TRUNC), or send a snapshot (SNAP). All transactions come from one history through one cursor, so
+// none can fall between two sources.
 
 import { epochOf, packetTypes, writePacket, zxidZero } from '@corral/protocol';
 import type { JuteWriter, Zxid } from '@corral/protocol';
@@ -13,41 +13,38 @@ export type SyncPlan =
   | { readonly kind: 'TRUNC'; readonly to: Zxid }
   | { readonly kind: 'SNAP' };
 
-/**
- * How to bring a history that ends at `last` to ours as far as that is decided. A zxid of ours in its place means the same
- * history up to there.
- */
-export function planSync(history: History, last: number, decided: Zxid): SyncPlan {
+/** Plans the way from a learner's `last` zxid to `committed`. A common zxid implies a common history up to it. */
+export function planSync(history: History, last: number, committed: Zxid): SyncPlan {
   if (last === zxidZero) return history.last === zxidZero ? { kind: 'DIFF', after: zxidZero } : { kind: 'SNAP' };
   if (last < 0) return { kind: 'SNAP' };
   const zxid = last as Zxid;
-  // The mark where an epoch begins is no transaction: its history is the one before it.
+  // The start of an epoch is not a transaction. It stands for the history before that epoch.
   if (isEpochStart(zxid) && zxid > history.base && zxid < history.last) return { kind: 'DIFF', after: zxid };
-  if (zxid > decided) {
-    // A tail of the same epoch that nobody else has, or one this leader proposed and has not decided: the learner gets
-    // that again, with everybody. Across epochs its history may differ before the cut already.
-    const isTail = epochOf(zxid) === epochOf(decided) || (zxid <= history.last && history.continues(zxid));
-    return isTail ? { kind: 'TRUNC', to: decided } : { kind: 'SNAP' };
+  if (zxid > committed) {
+    // Truncate an uncommitted tail of the same epoch, or this leader's outstanding proposals, which are then resent. A
+    // tail of another epoch needs a SNAP, because the histories may diverge before the truncation point.
+    const isTail = epochOf(zxid) === epochOf(committed) || (zxid <= history.last && history.continues(zxid));
+    return isTail ? { kind: 'TRUNC', to: committed } : { kind: 'SNAP' };
   }
   return zxid >= history.base && history.continues(zxid) ? { kind: 'DIFF', after: zxid } : { kind: 'SNAP' };
 }
 
-/** Session, request, zxid and time of a transaction. */
+/** Size of session id, cxid, zxid and time at the start of a transaction. */
 const beginningBytes = 28;
 
 /**
- * Identifies a transaction. A zxid is not enough when an epoch was led twice: an old backup was put in the
- * place of a member's data, and with it the promise of that epoch was forgotten.
+ * Identifies a transaction. The zxid is not enough if an epoch was used twice, which can happen when restoring an old
+ * backup rolls back a member's accepted epoch.
  */
 export const beginningOf = ({ payload }: Entry): Uint8Array => payload.subarray(0, beginningBytes);
 
-/** Bytes on the way to one learner before the rest waits. */
+/** Send backlog, in bytes, at which a DIFF pauses. */
 export const syncBacklogMax = 1 << 20;
-/** The same for a snapshot, whose bytes take longer to make: a few milliseconds. */
+/** Send backlog at which a SNAP pauses. It is lower, because serializing this much takes a few milliseconds. */
 export const snapshotBacklogMax = 1 << 19;
 
-/** Writes a decided transaction of the past: proposal and commit. */
-export function writeDecided(out: JuteWriter, { zxid, payload }: Entry): void {
+/** Writes a committed transaction of a DIFF as PROPOSAL and COMMIT. */
+export function writeCommitted(out: JuteWriter, { zxid, payload }: Entry): void {
   writePacket(out, packetTypes.proposal, zxid, payload);
   writePacket(out, packetTypes.commit, zxid);
 }

@@ -1,5 +1,5 @@
-// Synchronisation, the leader's side: brings each learner to this server's history, and begins to order new transactions
-// once a quorum has it. Owns the broadcast and the configuration that this leader was elected with.
+// Zab's synchronization phase on the leader: sends each learner the leader's history, then NEWLEADER. Once a quorum has
+// acknowledged that, the leader is established and may propose. Owns the broadcast and the initial configuration.
 
 import {
   beginPacket,
@@ -16,28 +16,28 @@ import {
 import type { EnsembleConfig, Epoch, Zxid } from '@corral/protocol';
 import { Broadcast } from './broadcast.ts';
 import { invariant } from '../../base/invariant.ts';
-import { historySays } from '../history-identity.ts';
+import { historyIdStatus } from '../history-identity.ts';
 import { epochStart } from '../history.ts';
 import type { Leading } from './leading.ts';
-import { tellOfLearner } from './learner-log.ts';
-import { isFollowed } from './learner-progress.ts';
+import { logLearner } from './learner-log.ts';
+import { isSyncedFollower } from './learner-progress.ts';
 import type { LearnerProgress } from './learner-progress.ts';
-import { beginningOf, planSync, snapshotBacklogMax, syncBacklogMax, writeDecided } from './sync-plan.ts';
-import type { Known } from '../member-state.ts';
+import { beginningOf, planSync, snapshotBacklogMax, syncBacklogMax, writeCommitted } from './sync-plan.ts';
+import type { MemberState } from '../member-state.ts';
 import type { RoleParts } from '../role-parts.ts';
 
-export class Synchroniser {
+export class Synchronizer {
   readonly #leading: Leading;
-  readonly #known: Known;
+  readonly #known: MemberState;
   readonly #parts: RoleParts;
-  /** End of the history this server was elected with. */
+  /** The leader's last zxid at its election. */
   readonly #initialLast: Zxid;
   readonly #established: () => void;
   #broadcast: Broadcast | undefined;
   #config: EnsembleConfig;
   isEstablished = false;
 
-  /** `established` is called once, when a quorum has this leader's history. */
+  /** `established` is called once, when a quorum has acknowledged NEWLEADER. */
   constructor(parts: RoleParts, leading: Leading, established: () => void) {
     const { known } = parts;
     this.#parts = parts;
@@ -57,7 +57,7 @@ export class Synchroniser {
     return this.#broadcast?.lastProposed ?? this.#initialLast;
   }
 
-  /** A quorum has promised the epoch. */
+  /** Starts synchronization, after a quorum has accepted the epoch. */
   begin(epoch: Epoch): void {
     invariant(epoch === this.#known.epochs.current, 'a leader orders in the epoch that is on its disk', { epoch });
     const { app } = this.#parts;
@@ -65,10 +65,10 @@ export class Synchroniser {
     this.#leading.restartClock();
     this.#config = this.#firstVersion(epoch);
     this.#broadcast = new Broadcast(this.#parts, epoch, this.#leading.learners);
-    // Its whole history, decided or not, is the state that a leader gives away.
+    // Apply the whole initial history, committed or not, because snapshots for learners must contain it.
     for (let i = history.indexAfter(app.applied); i < history.length; i++) app.assume(history.at(i)!);
     for (const learner of this.#leading.learners.values())
-      if (learner.state === 'acknowledged') this.synchronise(learner);
+      if (learner.state === 'acknowledged') this.synchronize(learner);
     this.#checkEstablished();
   }
 
@@ -81,29 +81,29 @@ export class Synchroniser {
     return config;
   }
 
-  /** All this leader regards as decided: before it is established, the whole history it was elected with. */
-  get #decided(): Zxid {
+  /** The zxid to synchronize learners to: the last commit or, until established, the end of the initial history. */
+  get #committed(): Zxid {
     return this.isEstablished ? this.#known.history.committed : this.#initialLast;
   }
 
-  synchronise(learner: LearnerProgress): void {
+  synchronize(learner: LearnerProgress): void {
     invariant(learner.state === 'acknowledged', 'a learner promises the epoch before it gets the history');
     const { app } = this.#parts;
-    if (this.turnsAway(learner)) return;
-    this.#callRoster();
+    if (this.dropIfIncompatible(learner)) return;
+    this.#updateRoster();
     const { history, options } = this.#known;
     const plan = options.forceSnapshotSync
       ? ({ kind: 'SNAP' } as const)
-      : planSync(history, learner.lastZxid, this.#decided);
+      : planSync(history, learner.lastZxid, this.#committed);
     const { out } = learner;
     learner.sync = plan.kind;
-    this.#known.stats.synchronising(plan.kind, this.#leading.learners.values());
+    this.#known.stats.synchronizing(plan.kind, this.#leading.learners.values());
     learner.state = 'sending';
-    if (plan.kind !== 'SNAP') this.#tellShared(learner, plan.kind === 'DIFF' ? plan.after : plan.to);
+    if (plan.kind !== 'SNAP') this.#sendLastCommonTxn(learner, plan.kind === 'DIFF' ? plan.after : plan.to);
     switch (plan.kind) {
       case 'DIFF':
         learner.cursor = plan.after;
-        writePacket(out, packetTypes.diff, this.#decided);
+        writePacket(out, packetTypes.diff, this.#committed);
         break;
       case 'TRUNC':
         learner.cursor = plan.to;
@@ -112,57 +112,60 @@ export class Synchroniser {
       case 'SNAP':
         learner.cursor = app.applied;
         learner.snapshot = app.snapshot('stream');
-        this.#tellInForce(learner);
+        this.#sendActiveConfig(learner);
         writePacket(out, packetTypes.snap, app.applied);
         break;
     }
-    tellOfLearner(this.#known, learner.sid, 'synchronised', 'info', 'synchronising a learner', {
+    logLearner(this.#known, learner.sid, 'synchronised', 'info', 'synchronizing a learner', {
       sid: learner.sid,
       kind: plan.kind,
       from: formatZxid(learner.lastZxid),
-      to: formatZxid(this.#decided),
+      to: formatZxid(this.#committed),
     });
     this.feed(learner);
   }
 
   /** Drops a learner that would serve its clients without the access rules. */
-  turnsAway(learner: LearnerProgress): boolean {
-    if (!this.#isUnwelcome(learner)) return false;
-    this.#leading.drop(learner, 'it is an Apache server and would ignore the access rules; see corral access disable');
+  dropIfIncompatible(learner: LearnerProgress): boolean {
+    if (!this.#isIncompatible(learner)) return false;
+    this.#leading.drop(
+      learner,
+      'the learner is an Apache server and would ignore the access rules; see corral access disable',
+    );
     return true;
   }
 
-  #isUnwelcome({ make }: LearnerProgress): boolean {
+  #isIncompatible({ make }: LearnerProgress): boolean {
     return make === 'apache' && this.#parts.app.hasAccessRules;
   }
 
-  #callRoster(): void {
+  #updateRoster(): void {
     const { learners } = this.#leading;
-    if (!this.#parts.roster.call([...learners.values()].filter((learner) => !this.#isUnwelcome(learner)))) return;
+    if (!this.#parts.roster.call([...learners.values()].filter((learner) => !this.#isIncompatible(learner)))) return;
     for (const other of learners.values())
-      if (other.isForwarded) this.#broadcast!.sendTo(other, () => this.#tellRoster(other));
+      if (other.isForwarded) this.#broadcast!.sendTo(other, () => this.#sendRoster(other));
   }
 
-  #tellRoster({ make, out }: LearnerProgress): void {
+  #sendRoster({ make, out }: LearnerProgress): void {
     if (make === 'corral') writePacket(out, packetTypes.roster, zxidNone, encodeText(this.#parts.roster.text));
   }
 
-  /** Until this leader is established, its state may hold a configuration that is only proposed. */
-  #tellInForce({ make, out }: LearnerProgress): void {
+  /** Sends the active configuration before a SNAP: until established, the snapshot may hold an uncommitted one. */
+  #sendActiveConfig({ make, out }: LearnerProgress): void {
     const { committed, lastSeen } = this.#known.quorums;
     if (make !== 'corral' || this.isEstablished || lastSeen === undefined || committed.version === 0) return;
     writePacket(out, packetTypes.inForce, zxidNone, encodeText(committed.text));
   }
 
-  /** An Apache learner would skip it. */
-  #tellShared({ historyId, out }: LearnerProgress, end: Zxid): void {
+  /** Sends the header of the last common transaction, for a Corral learner to verify. */
+  #sendLastCommonTxn({ historyId, out }: LearnerProgress, end: Zxid): void {
     const { history } = this.#known;
     const entry = history.at(history.indexAfter(end) - 1);
     if (historyId === undefined || entry === undefined) return;
     writePacket(out, packetTypes.shared, entry.zxid, beginningOf(entry));
   }
 
-  /** Sends as much of the history as the connection takes; at its end the learner joins the broadcast. */
+  /** Sends history until the backlog limit. At its end, the learner joins the broadcast. */
   feed(learner: LearnerProgress): void {
     const { history } = this.#known;
     const { durable } = this.#parts.disk;
@@ -176,14 +179,14 @@ export class Synchroniser {
         else learner.link.send(chunk, durable);
         continue;
       }
-      const hasGap = learner.cursor < history.base && learner.cursor < this.#decided;
+      const hasGap = learner.cursor < history.base && learner.cursor < this.#committed;
       if (hasGap && !history.continues(learner.cursor))
-        return this.#leading.drop(learner, 'the history it needs next is not in memory any more');
+        return this.#leading.drop(learner, 'the next transactions for the learner are no longer in memory');
       let index = history.indexAfter(learner.cursor);
       for (; learner.out.length < syncBacklogMax; index++) {
         const entry = history.at(index);
-        if (entry === undefined || entry.zxid > this.#decided) return this.#complete(learner);
-        writeDecided(learner.out, entry);
+        if (entry === undefined || entry.zxid > this.#committed) return this.#complete(learner);
+        writeCommitted(learner.out, entry);
         learner.cursor = entry.zxid;
       }
     }
@@ -191,18 +194,18 @@ export class Synchroniser {
 
   #complete(learner: LearnerProgress): void {
     const { out } = learner;
-    this.#tellRoster(learner);
-    this.#tellHistory(learner, historySays.accept);
+    this.#sendRoster(learner);
+    this.#sendHistoryId(learner, historyIdStatus.accept);
     const frame = beginPacket(out, packetTypes.newLeader, this.#broadcast!.epochStart);
-    // One that is on its way comes as a proposal, like everything that is not decided.
+    // An established leader sends the committed configuration. A pending one follows as an ordinary proposal.
     writeNewLeader(out, this.isEstablished ? this.#known.quorums.committed.text : formatEnsembleConfig(this.#config));
     endPacket(out, frame);
-    learner.cursor = this.#decided;
+    learner.cursor = this.#committed;
     this.#broadcast!.joins(learner);
     learner.state = 'synchronised';
   }
 
-  /** An acknowledgement: of the history (its zxid is where the epoch begins), or of a proposal. */
+  /** Handles an ACK of a proposal or, with the zxid of the epoch's start, of NEWLEADER. */
   acknowledged(learner: LearnerProgress, zxid: Zxid): void {
     const broadcast = this.#broadcast;
     if (broadcast === undefined || !learner.isForwarded) return;
@@ -210,11 +213,11 @@ export class Synchroniser {
       if (epochOf(zxid) === epochOf(broadcast.epochStart)) broadcast.acknowledged(learner, zxid);
       return;
     }
-    if (learner.hasHistory) return; // the answer to upToDate
+    if (learner.hasHistory) return; // the ACK of UPTODATE
     learner.hasHistory = true;
     learner.acked = learner.traced = Math.max(learner.acked, learner.cursor, broadcast.epochStart) as Zxid;
     learner.deadline = this.#known.now + this.#known.options.syncLimitMs;
-    if (this.isEstablished) this.#goLive(learner);
+    if (this.isEstablished) this.#sendUpToDate(learner);
     else this.#checkEstablished();
   }
 
@@ -222,13 +225,13 @@ export class Synchroniser {
     if (this.isEstablished || this.#broadcast === undefined) return;
     const { options, quorums } = this.#known;
     const has = (sid: number): boolean =>
-      sid === options.sid || isFollowed(this.#leading.learners, sid) || this.#hasGivenUpItsVote(sid);
+      sid === options.sid || isSyncedFollower(this.#leading.learners, sid) || this.#hasGivenUpItsVote(sid);
     if (quorums.isQuorum(has)) this.#establish();
   }
 
   /**
-   * A voter may observe already, by a configuration that is only proposed here. It still completes the quorum of the old
-   * one, which ends when this leader is established; otherwise the leader would wait for ever for a server that is there.
+   * A demoted voter may already observe, under a configuration that is only proposed here. It still counts toward the
+   * old quorum, which is needed only to establish this leader. Otherwise the leader would wait for it forever.
    */
   #hasGivenUpItsVote(sid: number): boolean {
     const { newest } = this.#known.quorums;
@@ -238,7 +241,7 @@ export class Synchroniser {
     );
   }
 
-  /** A quorum has this leader's history: it is decided, and new proposals may be made. */
+  /** Commits the initial history and starts the broadcast, after a quorum has acknowledged NEWLEADER. */
   #establish(): void {
     const { app } = this.#parts;
     const { history, options } = this.#known;
@@ -251,35 +254,36 @@ export class Synchroniser {
     this.#established();
     this.#parts.term.established('leading', epochOf(broadcast.epochStart));
     app.lead(broadcast);
-    for (const learner of this.#leading.learners.values()) if (learner.hasHistory) this.#goLive(learner);
-    // The configuration that came with this history has others to vote and to lead: now they know it.
-    if (!this.#known.quorums.isVoter(options.sid)) this.#parts.term.leave('it has no vote in the new configuration');
+    for (const learner of this.#leading.learners.values()) if (learner.hasHistory) this.#sendUpToDate(learner);
+    // The configuration just activated may have removed this server. The learners know it now, and can elect another.
+    if (!this.#known.quorums.isVoter(options.sid))
+      this.#parts.term.leave('this server is not a voter in the new configuration');
   }
 
-  /** To servers that keep the number of their history. */
-  #tellHistory({ historyId, out }: LearnerProgress, says: number): void {
+  /** Sends the history id, if the learner supports it. */
+  #sendHistoryId({ historyId, out }: LearnerProgress, status: number): void {
     const { number } = this.#parts.identity;
     if (historyId === undefined || number === 0) return;
-    writePacket(out, packetTypes.historyId, number as Zxid, new Uint8Array([says]));
+    writePacket(out, packetTypes.historyId, number as Zxid, new Uint8Array([status]));
   }
 
-  /** The number of the history counts for good when a quorum of servers that keep it have acknowledged it. */
-  #countHistory(): void {
+  /** Commits the history id once a quorum of servers that store it has acknowledged NEWLEADER. */
+  #commitHistoryId(): void {
     const { quorums, options } = this.#known;
     const keeping = new Set([options.sid]);
     for (const { sid, hasHistory, historyId, isObserver } of this.#leading.learners.values())
       if (hasHistory && historyId !== undefined && !isObserver) keeping.add(sid);
-    if (quorums.isQuorum((sid) => keeping.has(sid))) this.#parts.identity.count();
+    if (quorums.isQuorum((sid) => keeping.has(sid))) this.#parts.identity.commit();
   }
 
-  #goLive(learner: LearnerProgress): void {
+  #sendUpToDate(learner: LearnerProgress): void {
     if (learner.state === 'serving') return;
     this.#broadcast!.sendTo(learner, (out) => writePacket(out, packetTypes.upToDate, zxidNone));
     invariant(this.isEstablished && learner.hasHistory, 'UPTODATE follows a quorum and the ACK of NEWLEADER');
     learner.state = 'serving';
-    this.#countHistory();
-    if (this.#parts.identity.counts)
-      this.#broadcast!.sendTo(learner, () => this.#tellHistory(learner, historySays.counts));
-    if (learner.sync === 'SNAP') this.#parts.differences.agreed(learner.sid);
+    this.#commitHistoryId();
+    if (this.#parts.identity.isCommitted)
+      this.#broadcast!.sendTo(learner, () => this.#sendHistoryId(learner, historyIdStatus.commit));
+    if (learner.sync === 'SNAP') this.#parts.divergence.agreed(learner.sid);
   }
 }

@@ -109,10 +109,10 @@ describe('silent connections', () => {
     const { cluster, leader, followers } = established();
     const silent: Stranger[] = [];
     const flood = (node: ClusterNode): void => {
-      for (let i = 0; i < 3 * admissionLimits.greetingsMax; i++) silent.push(new Stranger(node, 'quorum'));
+      for (let i = 0; i < 3 * admissionLimits.handshakesMax; i++) silent.push(new Stranger(node, 'quorum'));
     };
     flood(leader);
-    expect(silent.filter(({ isClosed }) => !isClosed).length).toBe(admissionLimits.greetingsMax);
+    expect(silent.filter(({ isClosed }) => !isClosed).length).toBe(admissionLimits.handshakesMax);
     followers[0].restart();
     for (let i = 0; i < 10; i++) {
       flood(leader);
@@ -130,7 +130,7 @@ describe('silent connections', () => {
   test('end soon, at a leader and at a server that looks for one', () => {
     for (const node of [established().leader, alone()]) {
       const silent = new Stranger(node, 'quorum');
-      node.cluster.pass(Math.min(admissionLimits.greetingMs, initLimitMs) + 3 * tickMs);
+      node.cluster.pass(Math.min(admissionLimits.handshakeTimeoutMs, initLimitMs) + 3 * tickMs);
       expect(silent.isClosed).toBe(true);
     }
   });
@@ -257,7 +257,7 @@ describe('epochs', () => {
     const claims = new EpochClaims(1000);
     let accepted = 1;
     for (let election = 0; election < 3; election++) {
-      for (const sid of [2, 3]) claims.heard(sid, 60_000, 0);
+      for (const sid of [2, 3]) claims.received(sid, 60_000, 0);
       for (let attempt = 0; attempt < 2; attempt++) claims.adopt(accepted);
       accepted = claims.floor(0) + 1;
       for (const sid of [2, 3]) claims.isIn(sid);
@@ -281,14 +281,14 @@ describe('epochs', () => {
 
 describe('claims of epochs', () => {
   const heard = (sid: number, claims: EpochClaims, from: number, to: number): void => {
-    for (let now = from; now <= to; now += 500) claims.heard(sid, 9, now);
+    for (let now = from; now <= to; now += 500) claims.received(sid, 9, now);
   };
 
   test('are granted rarely, and ever more rarely', () => {
     const claims = new EpochClaims(1000);
     const granted: number[] = [];
     for (let now = 0; now < 1_000_000; now += 500) {
-      claims.heard(3, 9, now);
+      claims.received(3, 9, now);
       if (claims.due(now, () => now) === undefined) continue;
       granted.push(now);
       claims.granted(now);

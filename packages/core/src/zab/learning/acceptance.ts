@@ -1,25 +1,25 @@
-// Accepting, the learner's side of the broadcast: every proposal is logged in its turn, acknowledged once it is durable here,
-// and ready to be applied when the leader has decided it as well.
+// Zab's broadcast phase on a learner: proposals are logged in order, acknowledged once durable, and ready to apply once
+// they are also committed.
 
 import { ProtocolError, formatZxid } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
 import { invariant } from '../../base/invariant.ts';
 import { newestConfigIn } from '../configuration.ts';
 import { follows } from '../history.ts';
-import type { Known } from '../member-state.ts';
+import type { MemberState } from '../member-state.ts';
 import type { RoleParts } from '../role-parts.ts';
 import type { LeaderChannel } from './leader-channel.ts';
 import { UnreadableTxn } from './learner-safety.ts';
 
 export class Acceptance {
   readonly #parts: RoleParts;
-  readonly #known: Known;
+  readonly #known: MemberState;
   readonly #link: LeaderChannel;
-  /** Decided according to the leader; only true once it is established. */
-  #decided: Zxid;
-  /** Everything logged up to here is durable. */
+  /** Highest zxid that the leader has committed. Provisional until UPTODATE, and may be ahead of `#durable`. */
+  #committed: Zxid;
+  /** The local log is durable up to this zxid. Never exceeds `history.last`. */
   #durable: Zxid;
-  /** Acknowledged to the leader, or not to be. */
+  /** Proposals up to this zxid are acknowledged or need no ACK. Never exceeds `history.last`. */
   #acked: Zxid;
 
   constructor(parts: RoleParts, link: LeaderChannel) {
@@ -27,34 +27,34 @@ export class Acceptance {
     this.#known = parts.known;
     this.#link = link;
     const { history } = parts.known;
-    this.#decided = history.committed;
+    this.#committed = history.committed;
     this.#durable = this.#acked = history.last;
   }
 
-  get decided(): Zxid {
-    return this.#decided;
+  get committed(): Zxid {
+    return this.#committed;
   }
 
   get durable(): Zxid {
     return this.#durable;
   }
 
-  /** The end of what is decided and durable. */
+  /** The highest zxid that is both committed and durable. */
   get ready(): Zxid {
-    return this.#decided < this.#durable ? this.#decided : this.#durable;
+    return this.#committed < this.#durable ? this.#committed : this.#durable;
   }
 
-  /** The history ends at `zxid` now, and all of it is decided and durable. */
+  /** Resets all positions to `zxid` after a TRUNC or SNAP. */
   restart(zxid: Zxid): void {
     const { last } = this.#known.history;
-    invariant(zxid === last, 'a history that was replaced or cut ends where the leader said', { zxid, last });
-    this.#decided = this.#durable = this.#acked = zxid;
+    invariant(zxid === last, 'the history ends at the zxid of the TRUNC or SNAP', { zxid, last });
+    this.#committed = this.#durable = this.#acked = zxid;
   }
 
-  /** The leader shares this history to its end, and calls it decided as far as `zxid`. */
+  /** Advances the commit point to `zxid`, or as far as the local history reaches. */
   share(zxid: Zxid): void {
-    const decided = this.#known.history.floor(zxid);
-    if (decided > this.#decided) this.#decided = decided;
+    const committed = this.#known.history.floor(zxid);
+    if (committed > this.#committed) this.#committed = committed;
   }
 
   /** Logs a proposal. Throws UnreadableTxn. */
@@ -66,13 +66,13 @@ export class Acceptance {
       throw new UnreadableTxn(`proposal ${formatZxid(zxid)} does not follow ${formatZxid(last)}`);
     const config = app.check(zxid, data);
     const before = config && newestConfigIn(history, app);
-    // The state may show a configuration beyond the history, which others have only told of.
+    // The tree may show a configuration beyond the history, learned only from election notifications.
     if (before !== undefined && before.version <= last) term.configuration.precedes(before);
     disk.log(zxid, data);
     if (config !== undefined) term.configuration.propose(config);
   }
 
-  /** Throws ProtocolError. */
+  /** Throws ProtocolError if `zxid` was not proposed. */
   commit(zxid: Zxid): void {
     if (zxid > this.#known.history.last)
       throw new ProtocolError(`commit of ${formatZxid(zxid)}, which was not proposed`);
@@ -80,20 +80,20 @@ export class Acceptance {
     this.share(zxid);
   }
 
-  /** Everything up to zxid is durable here. */
+  /** Called when the local log is durable up to `zxid`. */
   written(zxid: Zxid): void {
     const { last } = this.#known.history;
-    invariant(zxid <= last, 'no disk has more than was logged', { zxid, last });
+    invariant(zxid <= last, 'only logged zxids become durable', { zxid, last });
     if (zxid > this.#durable) this.#durable = zxid;
   }
 
-  /** The leader is established: it asks no more for what it has decided without this server. */
+  /** At UPTODATE: skips the ACKs of transactions that are already committed. */
   begin(): void {
     const { last } = this.#known.history;
-    this.#acked = this.#decided > last ? last : this.#decided;
+    this.#acked = this.#committed > last ? last : this.#committed;
   }
 
-  /** Tells the leader what has become durable; nobody waits for an observer. */
+  /** Sends an ACK for each newly durable proposal. Observers send none. */
   acknowledge(kind: 'following' | 'observing'): void {
     if (kind === 'observing') return void (this.#acked = this.#durable);
     const { history, options } = this.#known;

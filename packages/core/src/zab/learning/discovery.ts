@@ -1,5 +1,5 @@
-// Discovery on the learner's side: the leader announces its epoch, and this server promises to follow nobody of an earlier one.
-// The promise is on the disk before it is given.
+// Zab's discovery phase on a learner. By accepting the epoch in LEADERINFO, it promises to follow no leader of an
+// earlier one. acceptedEpoch is durable before ACKEPOCH is sent.
 
 import { ProtocolError, epochOf, learnerProtocolVersion, readLeaderInfo, zxidNone } from '@corral/protocol';
 import type { Epoch, QuorumPacket } from '@corral/protocol';
@@ -14,9 +14,9 @@ export class Discovery {
   readonly #parts: RoleParts;
   readonly #link: LeaderChannel;
   readonly #intake: Intake;
-  /** The leader's, once it has announced it. */
+  /** The leader's epoch; 0 until LEADERINFO. */
   epoch = 0 as Epoch;
-  /** This server needs a snapshot, but has reported its last zxid so that its promise counts. */
+  /** This server needs a snapshot, but has reported its last zxid so that its ACKEPOCH counts. */
   hasDeferredSnapshot = false;
 
   constructor(parts: RoleParts, link: LeaderChannel, intake: Intake) {
@@ -25,7 +25,7 @@ export class Discovery {
     this.#intake = intake;
   }
 
-  /** Says who this server is, and how far its promises go. */
+  /** Sends FOLLOWERINFO or OBSERVERINFO, with the server id and accepted epoch. */
   introduce(kind: 'following' | 'observing'): void {
     const { options, epochs, quorums } = this.#parts.known;
     this.#link.introduce(kind, epochStart(epochs.accepted), {
@@ -35,9 +35,10 @@ export class Discovery {
     });
   }
 
-  /** Calls `promised` when the leader may send its history. Throws ProtocolError. */
+  /** Handles LEADERINFO, and calls `promised` once ACKEPOCH is written. Throws ProtocolError. */
   announced(packet: QuorumPacket, promised: () => void): void {
-    if (readLeaderInfo(packet.data) < learnerProtocolVersion) throw new ProtocolError('the leader is too old');
+    if (readLeaderInfo(packet.data) < learnerProtocolVersion)
+      throw new ProtocolError('the protocol version of the leader is too old');
     const { known, disk } = this.#parts;
     const { epochs } = known;
     const epoch = epochOf(packet.zxid);
@@ -53,16 +54,16 @@ export class Discovery {
     );
   }
 
-  /** Undefined: this epoch was promised before, so the promise must not count again. */
+  /** Sends ACKEPOCH. `current` is undefined if the epoch was accepted before, so that it is not counted twice. */
   #promise(current: Epoch | undefined, promised: () => void): void {
     const { known, identity } = this.#parts;
-    invariant(known.epochs.accepted === this.epoch, 'a promise is on disk before it is given', known.epochs);
+    invariant(known.epochs.accepted === this.epoch, 'acceptedEpoch is durable before ACKEPOCH', known.epochs);
     const { isUnknown, replacement, history } = known;
     const wantsState = replacement.cause !== undefined || replacement.uncut?.epoch === this.epoch;
-    // No leader counts a promise that asks for a snapshot, and this one may need it for a quorum.
+    // An ACKEPOCH that requests a snapshot does not count, and the leader may need this one for its quorum.
     this.hasDeferredSnapshot = wantsState && !isUnknown && current !== undefined;
     const last = isUnknown || (wantsState && !this.hasDeferredSnapshot) ? zxidNone : history.last;
-    this.#link.promise(current, last, identity.told, this.#parts.roster.text);
+    this.#link.promise(current, last, identity.signedId, this.#parts.roster.text);
     promised();
   }
 }

@@ -1,5 +1,5 @@
-// The packets of a leader in their order, with a snapshot as a stream behind a SNAP packet. Nothing more is read while the
-// disk has to finish something first.
+// Parses the leader's packets in order, including the snapshot stream after SNAP. Reading pauses while a packet waits
+// for a disk operation.
 
 import { JuteWriter, PacketReader, limits } from '@corral/protocol';
 import type { QuorumPacket } from '@corral/protocol';
@@ -17,7 +17,7 @@ export class Intake {
   #stream: { readonly snapshot: IncomingSnapshot; readonly complete: () => void } | undefined;
   isBusy = false;
 
-  /** `takeAgain`: these bytes waited for the disk. */
+  /** `takeAgain` is called with the bytes that were buffered during a disk operation. */
   constructor(link: LeaderChannel, handle: (packet: QuorumPacket) => void, takeAgain: (bytes: Uint8Array) => void) {
     this.#link = link;
     this.#handle = handle;
@@ -28,7 +28,7 @@ export class Intake {
     return this.#stream !== undefined;
   }
 
-  /** The bytes behind the present packet are a snapshot. */
+  /** Treats the bytes after the current packet as a snapshot. */
   stream(snapshot: IncomingSnapshot, complete: () => void): void {
     this.#stream = { snapshot, complete };
   }
@@ -57,7 +57,7 @@ export class Intake {
     this.take(rest, 0, rest.length);
   }
 
-  /** Nothing more is read until the disk has answered, which it may do at once. */
+  /** Pauses reading until `work` calls `done`, which it may do synchronously. */
   waitFor(work: (done: () => void) => void): void {
     invariant(!this.isBusy, 'a learner waits for one disk operation at a time');
     let isAtOnce = true;
@@ -72,7 +72,7 @@ export class Intake {
     if (this.isBusy) this.#link.pause();
   }
 
-  /** The connection is over: a snapshot that has not come in full is dropped. */
+  /** Drops an incomplete snapshot when the connection closes. */
   end(): void {
     this.#stream = undefined;
   }

@@ -1,5 +1,4 @@
-// The connection of a learner to its leader, and everything a learner says on it. Packets are gathered during a step and
-// leave with it.
+// A learner's connection to its leader, and the packets that it sends. They are buffered until the end of the step.
 
 import {
   JuteWriter,
@@ -23,7 +22,7 @@ import type { DiskOp, PeerLink } from '../../contract/effects.ts';
 import type { Identities, LeaderAccess } from '../zab.ts';
 
 const bytesMin = 1024;
-/** Sessions in one answer to a ping: twelve bytes each, and Apache's leader reads no longer field than this by default. */
+/** Sessions per ping reply, at 12 bytes each, that fit an Apache leader's default jute.maxbuffer. */
 const touchesMax = Math.floor(limits.frameBytesMax / 12);
 
 export class LeaderChannel implements LeaderAccess {
@@ -38,7 +37,7 @@ export class LeaderChannel implements LeaderAccess {
     this.#link = link;
   }
 
-  /** The other end has closed it. */
+  /** Called when the leader has closed the connection. */
   lost(): void {
     this.#link = undefined;
   }
@@ -73,7 +72,7 @@ export class LeaderChannel implements LeaderAccess {
     this.#packet(type, acceptedEpoch, (out) => writeLearnerInfo(out, info));
   }
 
-  /** Undefined: this epoch was promised before, so the promise must not count again. */
+  /** Sends ACKEPOCH. `current` is undefined if the epoch was accepted before, so that it is not counted twice. */
   promise(current: Epoch | undefined, last: Zxid, historyId: number, roster: string): void {
     this.#packet(packetTypes.ackEpoch, last, (out) => {
       writeAckEpoch(out, current);
@@ -87,8 +86,8 @@ export class LeaderChannel implements LeaderAccess {
   }
 
   /**
-   * Sessions that do not fit into one packet, which Apache's leader would not read, follow in others. These have no zxid: a
-   * leader that counted them as answers would confirm a sync too early.
+   * Replies to a ping with the active sessions. Those over the limit follow in extra packets without a zxid, because a
+   * leader that counted them as replies would confirm a sync too early.
    */
   pong(zxid: Zxid, touched: readonly (readonly [session: SessionId, timeoutMs: number])[]): void {
     const touches = touched.map(([session, timeoutMs]) => ({ session, timeoutMs }));
@@ -104,7 +103,7 @@ export class LeaderChannel implements LeaderAccess {
     endPacket(this.#out, frame, request.opcode === opcodes.createSession ? null : identities);
   }
 
-  /** No request follows. */
+  /** Confirms a handover: this learner forwards no more requests. */
   handOver(): void {
     writePacket(this.#out, packetTypes.handOver, zxidNone);
   }

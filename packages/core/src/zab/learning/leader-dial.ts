@@ -1,16 +1,16 @@
-// Connecting to the elected leader. It may not listen yet, having learnt of its election later: a few tries are normal. It
-// may also be heard without hearing: then no answer comes at all, and waiting as long as for a history would cost time.
+// Connects to the elected leader. A few retries are normal, because the leader may finish the election later. The
+// timeout is shorter than initLimit, so that a leader cut off by a one-way partition is abandoned quickly.
 
-import type { Known } from '../member-state.ts';
+import type { MemberState } from '../member-state.ts';
 import type { Term } from '../zab.ts';
 
 const triesMax = 5;
 const againMs = 100;
-/** An answer takes a round trip, and a lost first packet is sent again after a second. */
+/** Allows for one lost SYN, which is retransmitted after a second. */
 const answerMinMs = 1500;
 
 export class LeaderDial {
-  readonly #known: Known;
+  readonly #known: MemberState;
   readonly #term: Term;
   readonly #leader: number;
   #dial = -1;
@@ -18,7 +18,7 @@ export class LeaderDial {
   #againAt = Infinity;
   #giveUpAt: number;
 
-  constructor(known: Known, term: Term, leader: number) {
+  constructor(known: MemberState, term: Term, leader: number) {
     this.#known = known;
     this.#term = term;
     this.#leader = leader;
@@ -38,7 +38,7 @@ export class LeaderDial {
     this.#dial = this.#term.dial(addresses);
   }
 
-  /** A connection came up; returns whether it is the one to the leader. */
+  /** Returns whether a new connection is the result of this dial, and if so stops the timeout. */
   answered(dial: number | undefined): boolean {
     if (dial !== this.#dial) return false;
     this.#giveUpAt = Infinity;
@@ -53,7 +53,7 @@ export class LeaderDial {
 
   tick(): void {
     const { now } = this.#known;
-    if (now >= this.#giveUpAt) this.#giveUp('no answer');
+    if (now >= this.#giveUpAt) this.#giveUp('connect timed out');
     else if (now >= this.#againAt) this.start();
   }
 

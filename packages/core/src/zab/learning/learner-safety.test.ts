@@ -4,11 +4,12 @@ import { ProtocolError, zxidOf } from '@corral/protocol';
 import type { Epoch, Zxid } from '@corral/protocol';
 import { describe, expect, test } from 'vitest';
 import { Replacement } from '../history.ts';
-import { checkAnnounced, isOnlyProposed, keepDecided } from './learner-safety.ts';
-import type { Known } from '../member-state.ts';
+import { checkAnnounced, isOnlyProposed, checkKeepsCommitted } from './learner-safety.ts';
+import type { MemberState } from '../member-state.ts';
 import type { RoleParts } from '../role-parts.ts';
 
-const at = (accepted: number, current: number): Known => ({ epochs: { accepted, current } }) as unknown as Known;
+const at = (accepted: number, current: number): MemberState =>
+  ({ epochs: { accepted, current } }) as unknown as MemberState;
 
 describe('an announced epoch', () => {
   test.each([
@@ -34,10 +35,10 @@ test('what is known to be decided is kept, and the server lives on', () => {
   const told: string[] = [];
   const repeated = { tell: (_: number, kind: string) => void told.push(kind) };
   const parts = { known: { history: { committed: 7, committedTxn: 7 }, repeated, now: 0 } } as unknown as RoleParts;
-  keepDecided(parts, 3, 7 as Zxid);
+  checkKeepsCommitted(parts, 3, 7 as Zxid);
   expect(told).toEqual([]);
-  expect(() => keepDecided(parts, 3, 6 as Zxid)).toThrow(ProtocolError);
-  expect(told).toEqual([expect.stringContaining('LOST WHAT WAS DECIDED')]);
+  expect(() => checkKeepsCommitted(parts, 3, 6 as Zxid)).toThrow(ProtocolError);
+  expect(told).toEqual([expect.stringContaining('the leader lacks committed transactions')]);
 });
 
 test.each([

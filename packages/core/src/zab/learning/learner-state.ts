@@ -1,40 +1,39 @@
-// The learner's side of applying: what is decided and durable changes the tree, and a sync is answered when everything that
-// was decided before it is applied.
+// Applies committed, durable transactions on a learner, and answers each sync after the commits that preceded it.
 //
-// A digest that is not that of the tree here says that one of the two is wrong, and not which. A tree that differs goes on to
-// differ; a digest that a leader has told wrongly is followed by right ones. So the next ones decide, which this server has
-// made if nobody writes, and until then no client hears anything from a tree that may be wrong.
+// A digest mismatch means that either the tree or the leader's digest is wrong. A diverged tree keeps mismatching,
+// while a wrong digest is followed by correct ones. So the learner triggers more transactions, and withholds all
+// replies until their digests settle the question.
 
 import { formatZxid } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
 import { invariant } from '../../base/invariant.ts';
-import type { Differences } from '../divergence.ts';
-import type { Known } from '../member-state.ts';
+import type { Divergence } from '../divergence.ts';
+import type { MemberState } from '../member-state.ts';
 import type { RoleParts } from '../role-parts.ts';
 import type { Application } from '../zab.ts';
 
-/** Digests that have to differ in a row. */
-const differingMax = 3;
-/** For these to come, in milliseconds: clients wait meanwhile. */
-const doubtMsMax = 1000;
+/** Consecutive digest mismatches that prove divergence. */
+const mismatchesMax = 3;
+/** Longest wait for further digests after a mismatch. Clients get no replies meanwhile. */
+const mismatchTimeoutMs = 1000;
 
 export class LearnerState {
-  readonly #known: Known;
+  readonly #known: MemberState;
   readonly #app: Application;
-  readonly #differences: Differences;
+  readonly #divergence: Divergence;
   readonly #leader: number;
   /** For each sync the transaction that has to be applied before the answer. */
   readonly #syncs: Zxid[] = [];
-  #doubt: { readonly zxid: Zxid; readonly until: number; differing: number } | undefined;
+  #mismatch: { readonly zxid: Zxid; readonly until: number; differing: number } | undefined;
 
-  constructor({ known, app, differences }: RoleParts, leader: number) {
+  constructor({ known, app, divergence }: RoleParts, leader: number) {
     this.#known = known;
     this.#app = app;
-    this.#differences = differences;
+    this.#divergence = divergence;
     this.#leader = leader;
   }
 
-  /** Applies up to `to`. Returns the transaction behind which the tree is not the leader's and must not be served. */
+  /** Applies transactions up to `to`. If the tree turns out to have diverged, stops and returns that zxid. */
   apply(to: Zxid): Zxid | undefined {
     const { history } = this.#known;
     const app = this.#app;
@@ -43,7 +42,7 @@ export class LearnerState {
     for (let i = history.indexAfter(app.applied); i < history.length; i++) {
       const entry = history.at(i)!;
       if (entry.zxid > to) break;
-      // A sync keeps its place among the commits, because the pipeline tells requests apart by it.
+      // A sync must keep its place among the commits, because the pipeline uses it as a barrier (forwarded.ts).
       this.answerSyncs(app.applied);
       if (this.#isWrong(entry.zxid, app.deliver(entry))) return entry.zxid;
     }
@@ -54,47 +53,51 @@ export class LearnerState {
     return undefined;
   }
 
-  /** Whether the tree behind `zxid` must not be served: it differs, and not for the first time. */
+  /** Tracks digest mismatches. True once the tree counts as diverged and must not be served. */
   #isWrong(zxid: Zxid, agrees: boolean | undefined): boolean {
     const { now } = this.#known;
-    const differences = this.#differences;
+    const divergence = this.#divergence;
     if (agrees === undefined) return false;
     if (agrees) {
-      this.#relieve();
+      this.#clearMismatch();
       return false;
     }
-    if (!differences.mayReplace) return differences.found(this.#leader, zxid);
-    if (this.#doubt === undefined) {
-      this.#doubt = { zxid, until: now + doubtMsMax, differing: 1 };
+    if (!divergence.mayReplace) return divergence.found(this.#leader, zxid);
+    if (this.#mismatch === undefined) {
+      this.#mismatch = { zxid, until: now + mismatchTimeoutMs, differing: 1 };
       this.#app.doubt();
       return false;
     }
-    return ++this.#doubt.differing >= differingMax && differences.found(this.#leader, zxid);
+    return ++this.#mismatch.differing >= mismatchesMax && divergence.found(this.#leader, zxid);
   }
 
-  #relieve(): void {
-    if (this.#doubt === undefined) return;
-    const facts = { leader: this.#leader, zxid: formatZxid(this.#doubt.zxid) };
-    this.#doubt = undefined;
+  #clearMismatch(): void {
+    if (this.#mismatch === undefined) return;
+    const facts = { leader: this.#leader, zxid: formatZxid(this.#mismatch.zxid) };
+    this.#mismatch = undefined;
     this.#app.trust();
-    this.#known.note('warn', "a digest of the leader's was wrong, and the next one is right: nothing differs", facts);
+    this.#known.note(
+      'warn',
+      'the leader sent a wrong digest, but a later one matches: the data has not diverged',
+      facts,
+    );
   }
 
-  /** When it has to be known whose tree is wrong. */
+  /** The time at which an unresolved digest mismatch counts as divergence. */
   get deadline(): number {
-    return this.#doubt?.until ?? Infinity;
+    return this.#mismatch?.until ?? Infinity;
   }
 
-  /** Nothing has come that says more: returns the transaction behind which the tree is taken for wrong. */
+  /** The zxid of a mismatch that no later digest has resolved in time, if the tree now counts as diverged. */
   overdue(): Zxid | undefined {
-    if (this.#doubt === undefined || this.#known.now < this.#doubt.until) return undefined;
-    const { zxid } = this.#doubt;
-    return this.#differences.found(this.#leader, zxid) ? zxid : undefined;
+    if (this.#mismatch === undefined || this.#known.now < this.#mismatch.until) return undefined;
+    const { zxid } = this.#mismatch;
+    return this.#divergence.found(this.#leader, zxid) ? zxid : undefined;
   }
 
-  /** The leader has answered a sync, when it had decided this. */
-  synced(decided: Zxid): void {
-    this.#syncs.push(decided);
+  /** Queues the leader's reply to a sync until `committed` is applied. */
+  synced(committed: Zxid): void {
+    this.#syncs.push(committed);
   }
 
   answerSyncs(applied = this.#known.history.committed): void {

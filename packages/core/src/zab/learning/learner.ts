@@ -1,7 +1,6 @@
-// Following and observing: promise the leader's epoch (discovery.ts), get its history (synchronisation.ts), then log what it
-// proposes, acknowledge what is durable (acceptance.ts) and apply what it decides (learner-state.ts). Memory never holds what
-// the disk does not: a transaction is applied when it is decided and durable here, in that order of its leader. An observer
-// does the same without a voice.
+// The follower and observer roles: accept the leader's epoch (discovery.ts), get its history (synchronization.ts), log
+// and acknowledge proposals (acceptance.ts), and apply commits (learner-state.ts). A transaction is applied only when
+// it is committed and locally durable, so memory is never ahead of the disk. Observers acknowledge no proposals.
 
 import {
   ProtocolError,
@@ -20,15 +19,15 @@ import { Discovery } from './discovery.ts';
 import { Intake } from './intake.ts';
 import { LeaderDial } from './leader-dial.ts';
 import { LeaderChannel } from './leader-channel.ts';
-import { isOnlyProposed, leaveAfter, whyClosed } from './learner-safety.ts';
+import { isOnlyProposed, leaveAfter, whyClosed, whyTimedOut } from './learner-safety.ts';
 import { LearnerState } from './learner-state.ts';
 import { Succession } from './succession.ts';
-import { Synchronisation } from './synchronization.ts';
-import type { Known } from '../member-state.ts';
+import { Synchronization } from './synchronization.ts';
+import type { MemberState } from '../member-state.ts';
 import type { RoleParts } from '../role-parts.ts';
 import type { Role } from '../zab.ts';
 
-/** How far this server has come with its leader. */
+/** established: NEWLEADER is acknowledged. serving: UPTODATE has arrived. over: the tree has diverged. */
 type Phase = 'connecting' | 'discovery' | 'synchronisation' | 'established' | 'serving' | 'over';
 type Handler = (learner: Learner, packet: QuorumPacket) => void;
 
@@ -38,7 +37,7 @@ const continuations: ReadonlySet<number> = new Set([packetTypes.shared, packetTy
 export class Learner implements Role {
   readonly kind: 'following' | 'observing';
   readonly leader: number;
-  readonly #known: Known;
+  readonly #known: MemberState;
   readonly #parts: RoleParts;
   readonly #link = new LeaderChannel();
   readonly #intake = new Intake(
@@ -49,15 +48,15 @@ export class Learner implements Role {
   #connection = -1;
   readonly #dial: LeaderDial;
   readonly #discovery: Discovery;
-  readonly sync: Synchronisation;
+  readonly sync: Synchronization;
   phase: Phase = 'connecting';
   #deadline: number;
-  /** It has led so far that this server could serve. */
+  /** Whether UPTODATE has arrived. If the role ends without it, the election penalizes the leader. */
   #hasServed = false;
   readonly #acceptance: Acceptance;
   readonly #state: LearnerState;
   readonly #succession: Succession;
-  /** The leader is about to end its term, and has until the deadline: others may know the next one before this server. */
+  /** True once a handover has begun. The timeout is no longer extended, and early learners may connect here. */
   isEnding = false;
   readonly #since: number;
 
@@ -72,7 +71,7 @@ export class Learner implements Role {
     this.#dial = new LeaderDial(known, parts.term, leader);
     this.#discovery = new Discovery(parts, this.#link, this.#intake);
     this.#acceptance = new Acceptance(parts, this.#link);
-    this.sync = new Synchronisation(parts, leader, this.#intake, (zxid) => this.#acceptance.restart(zxid));
+    this.sync = new Synchronization(parts, leader, this.#intake, (zxid) => this.#acceptance.restart(zxid));
     this.#since = known.now;
     this.#deadline = known.now + known.options.initLimitMs;
   }
@@ -102,7 +101,7 @@ export class Learner implements Role {
   closed(connection: number): void {
     if (connection !== this.#connection) return;
     this.#link.lost();
-    // A leader that hands over may be gone before the disk here is done with the transaction that says so.
+    // In a handover the leader may disconnect before the last transaction is durable here.
     if (this.#succession.isNamed) return;
     this.#parts.term.leave(whyClosed(this.#known, this.leader, this.phase));
   }
@@ -116,7 +115,7 @@ export class Learner implements Role {
     this.#take(bytes, start, end);
   }
 
-  /** A leader may send anything, however wrong: then this connection ends, and nothing else. */
+  /** Invalid input from the leader ends the role, but never halts the server. */
   #take(bytes: Uint8Array, start: number, end: number): void {
     const { now, options, history } = this.#known;
     const { last } = history;
@@ -135,15 +134,15 @@ export class Learner implements Role {
     const { syncLimitMs, initLimitMs } = this.#known.options;
     if (!this.isEnding) this.#deadline = this.#known.now + (this.isServing ? syncLimitMs : initLimitMs);
     if (this.#discovery.hasDeferredSnapshot && continuations.has(packet.type))
-      return this.#parts.term.leave(`it reconnects to leader ${this.leader} to request a snapshot`, this.leader);
+      return this.#parts.term.leave(`reconnecting to leader ${this.leader} to request a snapshot`, this.leader);
     Learner.#handlers.get(packet.type)?.(this, packet);
   }
 
   static readonly #handlers = new Map<number, Handler>([
     [packetTypes.leaderInfo, (learner, packet) => learner.#leaderInfo(packet)],
     [packetTypes.diff, (learner, packet) => learner.#diff(packet.zxid)],
-    [packetTypes.trunc, (learner, packet) => learner.#synchronise('TRUNC').trunc(packet.zxid)],
-    [packetTypes.snap, (learner, packet) => learner.#synchronise('SNAP').snap(packet.zxid)],
+    [packetTypes.trunc, (learner, packet) => learner.#synchronize('TRUNC').trunc(packet.zxid)],
+    [packetTypes.snap, (learner, packet) => learner.#synchronize('SNAP').snap(packet.zxid)],
     [packetTypes.proposal, (learner, packet) => learner.#proposal(packet.zxid, packet.data)],
     [packetTypes.commit, (learner, packet) => learner.#acceptance.commit(packet.zxid)],
     [packetTypes.inform, (learner, packet) => learner.#inform(packet.zxid, packet.data)],
@@ -158,18 +157,18 @@ export class Learner implements Role {
       (learner, { data }) => learner.#parts.app.pipeline.learner.moved(readRevalidateReply(data).session),
     ],
     [packetTypes.sync, (learner) => learner.#synced()],
-    [packetTypes.historyId, (learner, packet) => learner.sync.historyTold(packet, learner.isServing)],
-    [packetTypes.roster, (learner, packet) => learner.sync.rosterTold(packet)],
-    [packetTypes.inForce, (learner, packet) => learner.#synchronise('inForce').inForceTold(packet)],
+    [packetTypes.historyId, (learner, packet) => learner.sync.receiveHistoryId(packet, learner.isServing)],
+    [packetTypes.roster, (learner, packet) => learner.sync.receiveRoster(packet)],
+    [packetTypes.inForce, (learner, packet) => learner.#synchronize('inForce').receiveActiveConfig(packet)],
     [packetTypes.handOver, (learner, packet) => learner.#handOver(packet)],
-    [packetTypes.shared, (learner, packet) => learner.#parts.differences.checkShared(learner.leader, packet)],
+    [packetTypes.shared, (learner, packet) => learner.#parts.divergence.checkShared(learner.leader, packet)],
   ]);
 
   #expect(phase: Phase, what: string): void {
     if (this.phase !== phase) throw new ProtocolError(`${what} during ${this.phase}`);
   }
 
-  // Discovery and synchronisation.
+  // Discovery and synchronization.
 
   #leaderInfo(packet: QuorumPacket): void {
     this.#expect('discovery', 'leaderInfo');
@@ -177,18 +176,19 @@ export class Learner implements Role {
   }
 
   #diff(zxid: Zxid): void {
-    this.#synchronise('DIFF').diff();
+    this.#synchronize('DIFF').diff();
     this.#acceptance.share(zxid);
   }
 
-  #synchronise(packet: string): Synchronisation {
+  #synchronize(packet: string): Synchronization {
     this.#expect('synchronisation', packet);
     return this.sync;
   }
 
   #proposal(zxid: Zxid, data: Uint8Array | null): void {
-    if (this.sync.kind === 'none' || data === null) throw new ProtocolError(`proposal ${formatZxid(zxid)} out of turn`);
-    // Right after a snapshot a leader may repeat what the snapshot has.
+    if (this.sync.kind === 'none' || data === null)
+      throw new ProtocolError(`proposal ${formatZxid(zxid)} is empty or precedes synchronization`);
+    // After a SNAP, the leader may repeat transactions that the snapshot contains.
     if (zxid > this.#known.history.last || this.phase === 'serving') this.#acceptance.propose(zxid, data);
   }
 
@@ -197,19 +197,19 @@ export class Learner implements Role {
     this.#acceptance.commit(zxid);
   }
 
-  /** Once the history is durable, this server belongs to the epoch and says so. */
+  /** Acknowledges NEWLEADER once the history and currentEpoch are durable. */
   #newLeader(packet: QuorumPacket): void {
     this.#expect('synchronisation', 'newLeader');
     const { epoch } = this.#discovery;
     this.sync.newLeader(packet, epoch, () => {
       this.phase = 'established';
       this.#link.acknowledge(epochStart(epoch));
-      // The leader may need this server's vote to get any further.
+      // A promoted observer must reconnect as a follower now, because the leader may need it for a quorum.
       if (this.kind === 'observing') this.#succession.checkRole(this.#acceptance.durable);
     });
   }
 
-  /** The leader is established: what it called decided is. */
+  /** UPTODATE means that the leader is established, so the commits received during synchronization are final. */
   #upToDate(): void {
     this.#expect('established', 'upToDate');
     const { options, now, stats } = this.#known;
@@ -219,12 +219,13 @@ export class Learner implements Role {
     this.#hasServed = true;
     this.#deadline = now + options.syncLimitMs;
     const { config } = this.sync;
-    if (config !== undefined && !isOnlyProposed(config.version, epoch, this.#acceptance.decided)) term.activate(config);
+    if (config !== undefined && !isOnlyProposed(config.version, epoch, this.#acceptance.committed))
+      term.activate(config);
     this.#link.acknowledge(epochStart(epoch));
     this.#acceptance.begin();
     this.#apply();
     if (!this.isServing) return;
-    stats.synchronised(this.kind, now - this.#since);
+    stats.synchronized(this.kind, now - this.#since);
     term.established(this.kind, epoch);
     app.follow(this.#link, this.leader, epoch);
     this.#acceptance.acknowledge(this.kind);
@@ -233,7 +234,6 @@ export class Learner implements Role {
 
   // Broadcast.
 
-  /** Everything up to zxid is durable here. */
   accepted(zxid: Zxid): void {
     this.#acceptance.written(zxid);
     if (this.isServing) this.#acceptance.acknowledge(this.kind);
@@ -241,7 +241,7 @@ export class Learner implements Role {
     this.#succession.leaveWhenDone(this.#acceptance.durable);
   }
 
-  /** Applies what is decided and durable, unless that shows that the state here is not the leader's. */
+  /** Applies the committed, durable transactions, and ends the role if the tree has diverged. */
   #apply(): void {
     if (this.phase !== 'serving') return;
     this.#leaveIfWrong(this.#state.apply(this.#acceptance.ready));
@@ -251,7 +251,7 @@ export class Learner implements Role {
     if (differing === undefined) return;
     this.phase = 'over';
     this.#link.differs(differing);
-    this.#parts.term.leave(`its data differs from that of the leader (server ${this.leader})`);
+    this.#parts.term.leave(`digest mismatch with the leader (server ${this.leader})`);
   }
 
   #ping(zxid: Zxid): void {
@@ -263,9 +263,9 @@ export class Learner implements Role {
     this.#parts.app.pipeline.learner.revalidated(session, valid);
   }
 
-  /** Everything decided before the leader answered is applied first, which may have to wait for the disk. */
+  /** A sync is answered after all earlier commits are applied, which may have to wait for the disk. */
   #synced(): void {
-    this.#state.synced(this.#acceptance.decided);
+    this.#state.synced(this.#acceptance.committed);
     this.#apply();
     if (this.isServing) this.#state.answerSyncs();
   }
@@ -286,12 +286,12 @@ export class Learner implements Role {
   #reconfigured(zxid: Zxid, designated: number): void {
     const config = this.#succession.configIn(zxid);
     if (config === undefined) return;
-    this.#apply(); // whoever asked for it is answered before the role may end
+    this.#apply(); // reply to the reconfig request before the role can end
     this.#succession.reconfigure(zxid, config, designated);
     this.#succession.leaveWhenDone(this.#acceptance.durable);
   }
 
-  /** The leader wants no more requests, or has ended its term. */
+  /** Handles both handover packets: the empty one asks to hold requests, and the second names the successor. */
   #handOver(packet: QuorumPacket): void {
     this.#expect('serving', 'handOver');
     const over = readHandOver(packet.data);
@@ -307,7 +307,7 @@ export class Learner implements Role {
   }
 
   turn(): void {
-    // It proposes nothing.
+    // A learner has no proposals to batch.
   }
 
   get deadline(): number {
@@ -317,7 +317,7 @@ export class Learner implements Role {
   tick(): void {
     const { now } = this.#known;
     if (now >= this.#deadline && !this.#intake.isBusy)
-      return this.#parts.term.leave(`nothing heard from the leader (server ${this.leader}) in time (${this.phase})`);
+      return this.#parts.term.leave(whyTimedOut(this.#known, this.leader, this.phase));
     this.#dial.tick();
     this.#leaveIfWrong(this.#state.overdue());
   }
@@ -328,7 +328,7 @@ export class Learner implements Role {
 
   end(): void {
     this.flush();
-    const wasReached = this.phase !== 'connecting' && !this.sync.isKeptOut;
+    const wasReached = this.phase !== 'connecting' && !this.sync.isLeaderRejected;
     if (!this.#hasServed) this.#parts.term.didNotLead(this.leader, wasReached, this.#known.now - this.#since);
     this.#link.close();
     this.#intake.end();

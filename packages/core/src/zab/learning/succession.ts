@@ -1,5 +1,5 @@
-// The planned end of a leader's term, as its learners see it: a hand-over or a reconfiguration names who leads next, and a
-// learner goes there without an election, once it has everything that its present leader has decided.
+// A planned leader change on a learner. A handover or reconfiguration designates the next leader, and the learner
+// switches to it without an election, once the old leader's commits are durable locally.
 
 import { ProtocolError } from '@corral/protocol';
 import type { EnsembleConfig, Zxid } from '@corral/protocol';
@@ -9,7 +9,7 @@ export class Succession {
   readonly #parts: RoleParts;
   readonly #leader: number;
   readonly #kind: 'following' | 'observing';
-  /** The transaction behind which another role begins, and who leads then. */
+  /** The last zxid of this role, and the next leader. */
   #next: { readonly zxid: Zxid; readonly designated: number } | undefined;
 
   constructor(parts: RoleParts, leader: number, kind: 'following' | 'observing') {
@@ -37,19 +37,19 @@ export class Succession {
     return config;
   }
 
-  /** Brings it into force; names who leads next if that is another server, or if this one has another role by it. */
+  /** Activates a configuration, and schedules the end of the role if the leader or this server's role changes. */
   reconfigure(zxid: Zxid, config: EnsembleConfig, designated: number): void {
     const { known, term } = this.#parts;
     const { sid } = known.options;
     const roleBefore = known.quorums.member(sid)?.role;
     term.activate(config);
     const role = known.quorums.member(sid)?.role;
-    // A joiner has its role as soon as it is proposed, but begins it only now.
+    // `roleBefore` already shows a joining server's proposed role, so compare with the running role too.
     const isInRole = role === undefined || (role === 'observer') === (this.#kind === 'observing');
     if (designated !== this.#leader || role !== roleBefore || !isInRole) this.name(zxid, designated);
   }
 
-  /** The members may have changed since this server chose its role. A voter that went on observing would accept nothing. */
+  /** Restarts the role if it no longer matches the configuration. A voter that kept observing would send no ACKs. */
   checkRole(durable: Zxid): void {
     const { quorums, options, history } = this.#parts.known;
     if (quorums.knows(options.sid) && quorums.isVoter(options.sid) === (this.#kind === 'observing'))
@@ -57,7 +57,7 @@ export class Succession {
     this.leaveWhenDone(durable);
   }
 
-  /** The role ends when all of it is durable and applied, or whoever asked for something would not be answered. */
+  /** Ends the role once its last transaction is durable and applied, so that every waiting client gets its reply. */
   leaveWhenDone(durable: Zxid): void {
     if (this.#next === undefined || durable < this.#next.zxid) return;
     const { designated } = this.#next;

@@ -1,30 +1,29 @@
-// Synchronisation on the learner's side: its history becomes that of the leader. The local history is kept (DIFF), cut at
-// its end (TRUNC), or replaced by a snapshot (SNAP). The missing transactions then arrive as proposals, and behind the last of
-// them NEWLEADER.
+// Zab's synchronization phase on a learner. The local history is kept (DIFF), truncated (TRUNC) or replaced by a
+// snapshot (SNAP). The missing transactions follow as proposals, and then NEWLEADER.
 
 import { ProtocolError, epochOf, formatZxid, parseEnsembleConfig, parseRoster, readNewLeader } from '@corral/protocol';
 import type { EnsembleConfig, Epoch, QuorumPacket, Zxid } from '@corral/protocol';
-import { historySays } from '../history-identity.ts';
+import { historyIdStatus } from '../history-identity.ts';
 import type { RoleParts } from '../role-parts.ts';
 import type { Intake } from './intake.ts';
-import { enterEpoch, keepDecided } from './learner-safety.ts';
+import { enterEpoch, checkKeepsCommitted } from './learner-safety.ts';
 
-export class Synchronisation {
+export class Synchronization {
   readonly #parts: RoleParts;
   readonly #leader: number;
   readonly #intake: Intake;
   readonly #reached: (zxid: Zxid) => void;
   kind: 'none' | 'DIFF' | 'TRUNC' | 'SNAP' = 'none';
-  /** Number of the leader's history; 0 while it has told none. */
+  /** The leader's history id; 0 until it has sent one. */
   #historyId = 0;
-  /** The configuration that the leader was elected with. */
+  /** The configuration in NEWLEADER. */
   config: EnsembleConfig | undefined;
   /** This server must not follow the leader, however many vote for it. */
-  isKeptOut = false;
+  isLeaderRejected = false;
   /** The leader has sent a roster, so it runs Corral. */
   #hasRoster = false;
 
-  /** `reached`: the history is on disk, decided, and ends at zxid. */
+  /** `reached` is called when a TRUNC or SNAP is durable, with the new last zxid. */
   constructor(parts: RoleParts, leader: number, intake: Intake, reached: (zxid: Zxid) => void) {
     this.#parts = parts;
     this.#leader = leader;
@@ -37,7 +36,7 @@ export class Synchronisation {
     this.kind = kind;
     const { known } = this.#parts;
     const facts = { leader: this.#leader, kind, epoch: known.epochs.accepted };
-    known.note('info', 'the leader synchronises this server', facts);
+    known.note('info', 'synchronizing with the leader', facts);
   }
 
   diff(): void {
@@ -48,12 +47,12 @@ export class Synchronisation {
   trunc(to: Zxid): void {
     this.#begin('TRUNC');
     const { known, disk } = this.#parts;
-    keepDecided(this.#parts, this.#leader, to);
+    checkKeepsCommitted(this.#parts, this.#leader, to);
     // A second try would restore the whole state from the disk again, which may take longer than the leader waits.
-    if (known.replacement.uncut?.at === to) return this.#notCut(to);
+    if (known.replacement.uncut?.at === to) return this.#truncFailed(to);
     this.#intake.waitFor((done) =>
       disk.truncate(to, () => {
-        if (known.history.last !== to) return this.#notCut(to);
+        if (known.history.last !== to) return this.#truncFailed(to);
         this.#reached(to);
         done();
       }),
@@ -61,20 +60,20 @@ export class Synchronisation {
   }
 
   /**
-   * The leader assumed that this history can be cut there. It hears the real end next time, or is asked for its state. This
-   * server calls again without an election: the leader may need it, and cannot prove a quorum until then.
+   * Handles a failed TRUNC by reconnecting, to report the real last zxid or request a snapshot. It skips the election,
+   * because the leader may need this server and cannot show a quorum without it.
    */
-  #notCut(at: Zxid): void {
+  #truncFailed(at: Zxid): void {
     const { history, replacement, epochs } = this.#parts.known;
     if (history.last > at) replacement.uncut = { at, epoch: epochs.accepted };
-    const reason = `the history cannot be cut at ${formatZxid(at)}, it ends at ${formatZxid(history.last)} now`;
+    const reason = `TRUNC to ${formatZxid(at)} failed: the local history ends at ${formatZxid(history.last)}`;
     this.#parts.term.leave(reason, this.#leader);
   }
 
   snap(zxid: Zxid): void {
     this.#begin('SNAP');
     const { disk, app, term } = this.#parts;
-    keepDecided(this.#parts, this.#leader, zxid);
+    checkKeepsCommitted(this.#parts, this.#leader, zxid);
     const snapshot = app.receiveSnapshot();
     this.#intake.stream(snapshot, () => {
       // This server may be elected with the snapshot even if NEWLEADER, which names the configuration, never comes.
@@ -89,37 +88,39 @@ export class Synchronisation {
     });
   }
 
-  /** A snapshot is to come that holds only the successor of this configuration. */
-  inForceTold({ data }: QuorumPacket): void {
+  /** Activates the leader's committed configuration, because the coming snapshot holds only its successor. */
+  receiveActiveConfig({ data }: QuorumPacket): void {
     const text = readNewLeader(data);
-    if (text === undefined || this.kind !== 'none') throw new ProtocolError('inForce is empty or out of turn');
+    if (text === undefined || this.kind !== 'none')
+      throw new ProtocolError('the inForce packet is empty or out of order');
     this.#parts.term.configuration.precedes(parseEnsembleConfig(text));
   }
 
-  /** The leader has told the number of its history, or that this server's is another one. */
-  historyTold({ zxid: number, data }: QuorumPacket, isServing: boolean): void {
+  /** Handles a historyId packet, which proposes or commits the leader's id, or rejects this server's. */
+  receiveHistoryId({ zxid: number, data }: QuorumPacket, isServing: boolean): void {
     const { identity } = this.#parts;
-    if (number < 0) throw new ProtocolError('the number of a history is negative');
-    const says = data?.[0];
-    this.isKeptOut = says === historySays.refused || identity.contradicts(number);
-    if (this.isKeptOut) identity.keptOut(this.#leader, number, says === historySays.refused);
-    else if (isServing && says === historySays.counts) identity.keep(number);
+    if (number < 0) throw new ProtocolError('the history id is negative');
+    const status = data?.[0];
+    this.isLeaderRejected = status === historyIdStatus.refused || identity.contradicts(number);
+    if (this.isLeaderRejected) identity.leaveForeignLeader(this.#leader, number, status === historyIdStatus.refused);
+    else if (isServing && status === historyIdStatus.commit) identity.keep(number);
     else this.#historyId = number;
   }
 
-  rosterTold({ data }: QuorumPacket): void {
+  receiveRoster({ data }: QuorumPacket): void {
     const record = data === null ? undefined : parseRoster(data);
-    if (record === undefined || this.kind === 'none') throw new ProtocolError('a roster is malformed or out of turn');
+    if (record === undefined || this.kind === 'none') throw new ProtocolError('a roster is malformed or out of order');
     this.#hasRoster = true;
     this.#parts.roster.adopt(record);
   }
 
-  /** The history is complete. Calls `entered` once it is durable, and this server belongs to the epoch. */
+  /** Handles NEWLEADER. Calls `entered` once the history and currentEpoch are durable. */
   newLeader({ zxid, data }: QuorumPacket, epoch: Epoch, entered: () => void): void {
-    if (this.kind === 'none') throw new ProtocolError('newLeader before any history');
-    if (epochOf(zxid) !== epoch) throw new ProtocolError('newLeader of another epoch');
-    this.isKeptOut = !this.#hasRoster && this.#parts.app.hasAccessRules;
-    if (this.isKeptOut) throw new ProtocolError('it is an Apache server and would ignore the access rules');
+    if (this.kind === 'none') throw new ProtocolError('NEWLEADER before DIFF, TRUNC or SNAP');
+    if (epochOf(zxid) !== epoch) throw new ProtocolError(`NEWLEADER of epoch ${epochOf(zxid)}, expected ${epoch}`);
+    this.isLeaderRejected = !this.#hasRoster && this.#parts.app.hasAccessRules;
+    if (this.isLeaderRejected)
+      throw new ProtocolError('the leader is an Apache server and would ignore the access rules');
     if (!this.#hasRoster) this.#parts.roster.forgetMembers();
     const text = readNewLeader(data);
     this.config = text === undefined ? undefined : parseEnsembleConfig(text);
