@@ -1,15 +1,15 @@
-// The identities of a connection, looked up instead of gone through: a client may prove a thousand of them, and every part
-// of every request asks whether one is in an access list.
+// A connection's identities, indexed by scheme. A client may have a thousand, and every operation checks them against
+// an ACL.
 
 import type { Acl } from '@corral/protocol';
 import type { Identity, Scheme } from './schemes.ts';
 
-const nobody: ReadonlySet<string> = new Set();
+const noIds: ReadonlySet<string> = new Set();
 
 export class IdentityIndex {
   readonly #byScheme = new Map<string, Set<string>>();
-  /** Permissions that long lists give to these identities, as far as they were needed so far. */
-  readonly given = new WeakMap<readonly Acl[], number>();
+  /** Cache of the permissions that long ACLs grant to these identities. */
+  readonly granted = new WeakMap<readonly Acl[], number>();
   readonly isSuper: boolean;
 
   constructor(identities: readonly Identity[]) {
@@ -21,9 +21,9 @@ export class IdentityIndex {
     this.isSuper = this.#byScheme.has('super');
   }
 
-  /** Whether one of the identities is what an access list names. */
+  /** Whether one of the identities matches an ACL entry. */
   matches(scheme: string, id: string, rules: Scheme): boolean {
-    const ids = this.#byScheme.get(scheme) ?? nobody;
+    const ids = this.#byScheme.get(scheme) ?? noIds;
     if (rules.isByName) return ids.has(id);
     for (const identity of ids) if (rules.matches(identity, id)) return true;
     return false;

@@ -1,4 +1,4 @@
-// Addresses as ACLs of scheme `ip` see them: dotted IPv4 or IPv6, with an optional number of leading bits that count.
+// Addresses and CIDR ranges for the `ip` ACL scheme, in IPv4 and IPv6.
 
 const dot = 46;
 const zero = 48;
@@ -12,7 +12,7 @@ export function parseAddress(text: string): Uint8Array | undefined {
   return mapped ? bytes.slice(12) : bytes;
 }
 
-/** Up to three digits a part; a list may have tens of thousands of addresses, so no part becomes a string. */
+/** Parses without creating substrings, because an ACL may have tens of thousands of addresses. */
 function parseV4(text: string): Uint8Array | undefined {
   const bytes = new Uint8Array(4);
   let part = 0;
@@ -78,7 +78,7 @@ export function parseRange(text: string): AddressRange | undefined {
   return bits <= bytes.length * 8 ? { bytes, bits } : undefined;
 }
 
-/** Whether a literal address lies in a range. Families must agree. */
+/** Whether an IP address is in a range of the same family. */
 export function inRange(address: string, range: string): boolean {
   const a = parseAddress(address);
   const r = parseRange(range);
@@ -91,12 +91,12 @@ export function inRange(address: string, range: string): boolean {
   return true;
 }
 
-/** Many ranges, each with permission bits: asking takes one look-up for each length of prefix, not for each range. */
+/** Ranges with permission bits. A query costs one lookup per distinct prefix length. */
 export class IpRanges {
-  /** By number of bytes and of leading bits, then by those bits. */
+  /** Permissions by address size and prefix length, then by prefix. */
   readonly #byLength = new Map<number, Map<string, number>>();
 
-  /** A text that is no range covers nobody. */
+  /** Ignores an invalid range. */
   add(range: string, perms: number): void {
     const parsed = parseRange(range);
     if (parsed === undefined) return;
@@ -108,7 +108,7 @@ export class IpRanges {
     prefixes.set(prefix, (prefixes.get(prefix) ?? 0) | perms);
   }
 
-  /** Bits of all ranges that a literal address lies in. */
+  /** The combined permissions of all ranges that contain an address. */
   permsOf(address: string): number {
     const bytes = parseAddress(address);
     if (bytes === undefined) return 0;
@@ -119,7 +119,7 @@ export class IpRanges {
   }
 }
 
-/** The first bits of an address, the rest cleared, as a key. */
+/** The network prefix of an address, as a map key. */
 function leading(bytes: Uint8Array, bits: number): string {
   let key = '';
   for (let bit = 0; bit < bits; bit += 8) {

@@ -1,4 +1,4 @@
-// May these identities do that to a node with this ACL? And: what ACL does a client's list become when it is stored?
+// ACL checks, and the validation and expansion of a client's ACL before it is stored.
 
 import { perms } from '@corral/protocol';
 import type { Acl } from '@corral/protocol';
@@ -6,17 +6,16 @@ import { IdentityIndex } from './identity-index.ts';
 import type { Grant, Grants, Identity, SchemeTable } from './schemes.ts';
 import { sealScheme } from './schemes.ts';
 
-/** A list longer than this is prepared once; to go through a shorter one costs less. */
+/** Longer ACLs are indexed once. Scanning a shorter one is cheaper. */
 const shortListMax = 8;
-/** So many comparisons cost less than a look into the index of identities. */
+/** Up to this many comparisons are cheaper than using the identity index. */
 const comparisonsMax = 16;
-/** Every permission there is. */
 const allBits = perms.all;
 const nothing: Grants = () => 0;
-/** Permissions and the lengths of scheme and id. */
+/** Fixed size of an encoded ACL entry: the permissions and two length fields. */
 const aclEntryBytes = 12;
 
-/** Space that is left for lists; each one reduces it. */
+/** Remaining size budget for the ACLs of one request. */
 export interface Room {
   bytes: number;
 }
@@ -24,7 +23,7 @@ export interface Room {
 export class Permissions {
   readonly #schemes: SchemeTable;
   readonly #skip: boolean;
-  /** Long lists that were asked about: what they give, by scheme. They are never changed. */
+  /** Indexes of long ACLs, by scheme. ACLs are immutable, so these never go stale. */
   readonly #prepared = new WeakMap<readonly Acl[], ReadonlyMap<string, Grants>>();
   readonly #indexes = new WeakMap<readonly Identity[], IdentityIndex>();
 
@@ -47,12 +46,12 @@ export class Permissions {
     if (index.isSuper) return true;
     if (acl.length <= Math.max(shortListMax, identities.length))
       return acl.some((entry) => (entry.perms & mask) !== 0 && this.#isNamed(entry, index));
-    let given = index.given.get(acl);
-    if (given === undefined) index.given.set(acl, (given = this.#givenByLongList(acl, identities)));
-    return (given & mask) !== 0;
+    let granted = index.granted.get(acl);
+    if (granted === undefined) index.granted.set(acl, (granted = this.#grantedByLongList(acl, identities)));
+    return (granted & mask) !== 0;
   }
 
-  /** Lists of identities are never changed either. */
+  /** Cached per identity list, which is safe because those are immutable. */
   #indexOf(identities: readonly Identity[]): IdentityIndex {
     let index = this.#indexes.get(identities);
     if (index === undefined) this.#indexes.set(identities, (index = new IdentityIndex(identities)));
@@ -66,16 +65,16 @@ export class Permissions {
     return rules !== undefined && index.matches(scheme, id, rules);
   }
 
-  /** Any client may store a list of tens of thousands of entries: every request for its node would go through them all. */
-  #givenByLongList(acl: readonly Acl[], identities: readonly Identity[]): number {
+  /** Uses an index, because any client may store an ACL with tens of thousands of entries. */
+  #grantedByLongList(acl: readonly Acl[], identities: readonly Identity[]): number {
     let grants = this.#prepared.get(acl);
     if (grants === undefined) this.#prepared.set(acl, (grants = this.#prepare(acl)));
-    let given = (grants.get('world') ?? nothing)('anyone');
+    let granted = (grants.get('world') ?? nothing)('anyone');
     for (const { scheme, id } of identities) {
-      if (given === allBits) break;
-      given |= (grants.get(scheme) ?? nothing)(id);
+      if (granted === allBits) break;
+      granted |= (grants.get(scheme) ?? nothing)(id);
     }
-    return given;
+    return granted;
   }
 
   #prepare(acl: readonly Acl[]): ReadonlyMap<string, Grants> {
@@ -99,7 +98,7 @@ export class Permissions {
     return grants;
   }
 
-  /** Whether the list itself names one of these identities, or one is super: what everyone may do does not count. */
+  /** Whether an entry other than `world` grants the permission, or the caller is a superuser. */
   names(acl: readonly Acl[], mask: number, identities: readonly Identity[]): boolean {
     if (identities.some((identity) => identity.scheme === 'super')) return true;
     return acl.some(
@@ -117,9 +116,9 @@ export class Permissions {
   }
 
   /**
-   * The list as it is stored: `auth` entries stand for the connection's identities, duplicates go. Undefined when it is
-   * empty or names a scheme or id that does not exist; `tooLong` when there is no room for it, which is found out before
-   * it is there: a thousand entries times a thousand identities are a short request.
+   * The ACL as it is stored: without duplicates, and with `auth` expanded to the connection's identities. Undefined if
+   * it is empty or has an invalid scheme or id. Stops with `tooLong` as soon as `room` is used up, because a short
+   * request can expand to a million entries.
    */
   fixUp(
     acl: readonly Acl[] | null,
@@ -151,7 +150,7 @@ export class Permissions {
     return proven.map((identity) => ({ perms: entry.perms, id: { scheme: identity.scheme, id: identity.id } }));
   }
 
-  /** The access list as the caller may see it: without ADMIN, digest ids lose their hash. */
+  /** The ACL as the caller may see it: without ADMIN, digest ids lose their hash. */
   redact(acl: readonly Acl[], identities: readonly Identity[]): readonly Acl[] {
     if (this.allows(acl, perms.admin, identities)) return acl;
     return acl.map((entry) => {
@@ -170,7 +169,7 @@ function withoutDuplicates(acl: readonly Acl[]): readonly Acl[] {
   let ids = new Set<string | null>();
   seen.set(kindOf(kind), ids);
   return acl.filter((entry) => {
-    // Long lists are of one kind, as a rule.
+    // Consecutive entries usually share permissions and scheme, which saves the lookup.
     if (entry.perms !== kind.perms || entry.id.scheme !== kind.id.scheme) {
       kind = entry;
       const known = seen.get(kindOf(kind));
@@ -182,5 +181,5 @@ function withoutDuplicates(acl: readonly Acl[]): readonly Acl[] {
   });
 }
 
-/** A scheme may be missing, which is not the same as an empty one. */
+/** A key of permissions and scheme. It distinguishes a null scheme from an empty one. */
 const kindOf = ({ perms: bits, id: { scheme } }: Acl): string => `${bits}${scheme === null ? '' : ` ${scheme}`}`;

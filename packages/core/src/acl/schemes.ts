@@ -1,5 +1,5 @@
-// The table of authentication schemes: what an id must look like in an ACL, whom it matches, and what an auth packet has
-// to prove. A scheme that is not in the table does not exist; adding one is adding a row.
+// The authentication schemes (ZooKeeper's AuthenticationProviders): each defines its valid ACL ids, how they match
+// identities, and how an auth packet is verified.
 
 import { decodeText, encodeText, sameSecret } from '@corral/protocol';
 import { base64 } from './base64.ts';
@@ -12,31 +12,30 @@ export interface Identity {
 }
 
 export interface AuthContext {
-  /** Literal address of the client. */
+  /** IP address of the client. */
   readonly address: string;
   /** Identities that the client has already. */
   readonly identities: readonly Identity[];
 }
 
-/** Permission bits that a list gives to an identity. */
+/** Returns the permission bits that an ACL grants to an identity. */
 export type Grants = (identity: string) => number;
 
 export interface Grant {
-  /** The id of the entry. */
   readonly id: string;
   readonly perms: number;
 }
 
 export interface Scheme {
-  /** Counts for `auth` entries of an ACL. */
+  /** Whether `auth` entries of an ACL expand to identities of this scheme. */
   readonly authenticated: boolean;
   isValidId(id: string): boolean;
-  /** Whether ids are names, which match when they are equal. */
+  /** Whether `matches` is plain equality, so that a set lookup can replace it. */
   readonly isByName: boolean;
   matches(identity: string, aclId: string): boolean;
-  /** A long list, prepared so that asking takes no longer than for a short one: agrees with `matches`. */
+  /** Indexes the entries of a long ACL. The result must agree with `matches`. */
   grants(list: readonly Grant[]): Grants;
-  /** Identities that a credential proves, or undefined when it proves nothing. */
+  /** The identities that a credential adds; undefined if authentication fails. */
   authenticate(credential: Uint8Array | null, context: AuthContext): readonly Identity[] | undefined;
   /** The id as whoAmI shows it. */
   userName(identity: string): string;
@@ -56,7 +55,7 @@ export interface SchemeOptions {
   readonly sasl?: { readonly anyUser: string | undefined } | undefined;
 }
 
-/** Marks the node of the access rules, which those rules guard in place of an ACL. It is in no table of schemes. */
+/** Marks the node of the access rules, which those rules protect instead of an ACL. Clients cannot use this scheme. */
 export const sealScheme = 'corral-access';
 
 export const superIdentity: Identity = { scheme: 'super', id: '' };
@@ -85,7 +84,7 @@ function hasTwoParts(id: string): boolean {
   return second < 0 || second >= end;
 }
 
-/** For schemes whose ids are names: equal or not. */
+/** Indexes ACL entries whose ids match by equality. */
 function byName(list: readonly Grant[]): Grants {
   const permsById = new Map<string, number>();
   for (const { id, perms } of list) permsById.set(id, (permsById.get(id) ?? 0) | perms);
@@ -113,7 +112,7 @@ function digestScheme(options: SchemeOptions): Scheme {
   };
 }
 
-/** For identities that a connection proves by other means than an auth packet. */
+/** Shared by the schemes that authenticate without an auth packet: x509 and sasl. */
 const provenNames = {
   authenticated: true,
   isByName: true,

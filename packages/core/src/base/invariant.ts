@@ -1,10 +1,10 @@
-// Rules that hold whatever clients, members and hosts do. A broken rule is a defect of Corral, and the state in memory may be
-// wrong. The engine halts (engine.ts), and the next start recovers from the disk.
+// Assertions that hold for any input. A violation is a defect in Corral, and the state in memory may be wrong, so the
+// engine halts and the next start recovers from disk.
 
 /**
- * Checks a rule. `facts` are read only when it is broken; pass values that exist already, because every call pays for them.
+ * Asserts an invariant. Keep `facts` cheap: they are built on every call, but read only on failure.
  *
- * @throws Error with the rule, a sentence about something that is always true, and the facts, unless `holds`.
+ * @throws Error with the rule and the facts, unless `holds`.
  */
 export function invariant(holds: boolean, rule: string, facts?: object): asserts holds {
   if (holds) return;

@@ -1,5 +1,4 @@
-// Files that are written as a whole: epoch files and snapshots. One that has its name is complete and durable, whatever
-// happens meanwhile.
+// Atomic writes of epoch files and snapshots. A file under its final name is always complete.
 
 import { snapshotFileName } from '../log/file-names.ts';
 import type { SnapshotSource } from '../contract/effects.ts';
@@ -23,15 +22,15 @@ export function* writeSnapshot(
 ): Steps<StoredFile> {
   const path = `${dir}/${snapshotFileName(source.zxid, compression)}`;
   try {
-    return yield* writeWhole(storage, path, sealed(source));
+    return yield* writeAtomically(storage, path, sealed(source));
   } catch (error) {
     source.abandon();
     throw error;
   }
 }
 
-/** Content before name, and both before this is done. */
-export function* writeWhole(storage: Storage, path: string, chunks: Iterable<Uint8Array>): Steps<StoredFile> {
+/** Writes a temporary file, syncs it, renames it, and syncs the directory. */
+export function* writeAtomically(storage: Storage, path: string, chunks: Iterable<Uint8Array>): Steps<StoredFile> {
   const file = yield* wait(storage.create(path));
   let bytes: number;
   try {
@@ -46,10 +45,10 @@ export function* writeWhole(storage: Storage, path: string, chunks: Iterable<Uin
   return { path, bytes };
 }
 
-/** Length and text of the string that ends the last seal. */
+/** The last bytes of every snapshot: the Jute string `/`. */
 const seal = [0, 0, 0, 1, 0x2f];
 
-/** Older data may be purged because of a snapshot, so a source that ends too early must not become one. */
+/** Throws if the source ends early. Older data may be purged on the strength of a snapshot, so it must be complete. */
 function* sealed(source: SnapshotSource): Iterable<Uint8Array> {
   let end: number[] = [];
   for (let chunk = source.next(); chunk !== null; chunk = source.next()) {

@@ -1,5 +1,5 @@
-// How a server starts on its files: what they hold is restored, the core is made of it (by the host, which knows the
-// options), and before anything is served a new server writes the snapshot that its log is to be added to.
+// Startup on a data directory: recover the state, let the host build an engine from it, and, on a new server, write the
+// initial snapshot before serving.
 
 import type { SnapshotSource } from '../contract/effects.ts';
 import { historyIdFile, readHistoryIdFile, removeEpochCopies, writeEpochFile } from '../log/epoch-files.ts';
@@ -18,25 +18,25 @@ import type { Storage } from './storage.ts';
 import { writeSnapshot } from './atomic-file.ts';
 import { restoreRoster, rosterFile } from '../log/roster-file.ts';
 
-/** The parts of a core. */
+/** The recovered state from which a host builds an engine. */
 export interface Restored extends Recovered {
   readonly result: RecoveryResult<RestoredState>;
   /**
-   * This server begins a history. It needs a snapshot first, for without any a log would be refused at the next start, here
-   * and by Apache. A server that has lost its history gets one from a leader instead.
+   * This server starts a new history and must write a snapshot first, because Corral and Apache both refuse a log
+   * without one. False for a member that lost its history, which gets a snapshot from a leader.
    */
   readonly isNew: boolean;
 }
 
 export interface MemberBoot extends Omit<MemberRecovery, 'mayBegin'> {
-  /** This file means that the ensemble is new, and that an empty directory is not a loss. */
+  /** Path of the file that declares the ensemble new, so that an empty directory does not mean data loss. */
   readonly initializeFile: string;
   /** @default true */
   readonly digestEnabled?: boolean;
 }
 
 export interface StandaloneBoot extends RecoveryOptions {
-  /** Called when the data is that of a member: returns a number for the history that this server continues alone. */
+  /** Called if the data belonged to an ensemble member. Returns a new history id for its standalone continuation. */
   readonly leftEnsemble: () => number;
   /** The key for session passwords, if the directory has none yet. */
   readonly newKey?: string | undefined;
@@ -47,14 +47,14 @@ const split = (path: string): [dir: string, name: string] => {
   return [path.slice(0, at), path.slice(at + 1)];
 };
 
-function isThere(files: Files, path: string): boolean {
+function exists(files: Files, path: string): boolean {
   const [dir, name] = split(path);
   return files.list(dir).includes(name);
 }
 
 /** Restores a member of an ensemble. Throws RecoveryRefused when it must not start, or the error of a failing disk. */
 export function bootMember(files: Files, options: MemberBoot, makeState: () => RestoredState): Restored {
-  const mayBegin = isThere(files, options.initializeFile);
+  const mayBegin = exists(files, options.initializeFile);
   const { result, epochs, isEmpty } = restoreMember(files, { ...options, mayBegin }, makeState);
   const { snapDir, digestEnabled = true } = options;
   const { roster, notes } = restoreRoster(files, snapDir);
@@ -71,7 +71,7 @@ export function bootMember(files: Files, options: MemberBoot, makeState: () => R
   return restored(result, { roster, notes }, { epochs, isUnknown: epochs.isUnknown || isSuspect, isSuspect, isEmpty });
 }
 
-/** A note on the files that a member can do without. It is normal to lack several of them after running with Apache. */
+/** Warns if exactly one optional file is missing. Several are normally missing after Apache has used the directory. */
 function absentFiles(files: Files, dir: string): string[] {
   const present = files.list(dir);
   const names = [historyIdFile, rosterFile, newestLogFile];
@@ -84,12 +84,12 @@ function absentFiles(files: Files, dir: string): string[] {
   return [`${dir}/${absent[0]} is missing or empty: ${outcome}`];
 }
 
-/** Restores a server on its own, with the same errors. */
+/** Restores a standalone server. Throws like `bootMember`. */
 export function bootStandalone(files: Files, options: StandaloneBoot, makeState: () => RestoredState): Restored {
   const { snapDir } = options;
   if (isSetAside(files, snapDir)) throw historyIsSetAside(snapDir);
   const result = recover(files, options, makeState);
-  // A member's data that is continued alone is a different history from here on, even if its zxids look the same.
+  // Running standalone forks a member's history, even if the zxids look the same.
   if (readHistoryIdFile(files, snapDir) !== 0) writeEpochFile(files, snapDir, 'historyId', options.leftEnsemble());
   const roster = restoreRoster(files, snapDir, options.newKey);
   removeEpochCopies(files, snapDir);
@@ -115,12 +115,11 @@ function restored(
 const historyIsSetAside = (snapDir: string): RecoveryRefused =>
   new RecoveryRefused({
     file: `${snapDir}/currentEpoch`,
-    problem:
-      'as a member of an ensemble this server has set its damaged history aside, and has got none from a leader since',
-    advice: `let it rejoin its ensemble first, or put a whole history in place of this directory: what was set aside lies in ${snapDir}/damaged-*`,
+    problem: 'this ensemble member has set its damaged history aside, and no leader has synchronized it since',
+    advice: `let it rejoin its ensemble first, or restore a complete history into this directory; the damaged files are in ${snapDir}/damaged-*`,
   });
 
-/** Writes that precede all service: the snapshot of a new server, and the record that it is no longer new. */
+/** Before serving: writes the initial snapshot of a new server, and removes the initialize file. */
 export function* secureStart(
   storage: Storage,
   snapDir: string,
@@ -129,5 +128,5 @@ export function* secureStart(
   initializeFile?: string,
 ): Steps {
   if (isNew) yield* writeSnapshot(storage, snapDir, core.snapshotSource());
-  if (initializeFile !== undefined && isThere(storage.files, initializeFile)) storage.files.remove(initializeFile);
+  if (initializeFile !== undefined && exists(storage.files, initializeFile)) storage.files.remove(initializeFile);
 }

@@ -1,5 +1,4 @@
-// The ensemble's configuration as two files beside the data: the one in force, and the one that was proposed. For servers
-// that have no configuration file of their own.
+// Stores the active and the proposed ensemble configuration in the data directory, for hosts without a zoo.cfg.
 
 import { decodeText, encodeText, formatEnsembleConfig, parseEnsembleConfig } from '@corral/protocol';
 import type { EnsembleConfig } from '@corral/protocol';
@@ -16,7 +15,7 @@ export class ConfigFiles {
     this.#dir = dir;
   }
 
-  /** The content of these files, or `first` when they do not exist yet. */
+  /** The stored configurations, or `first` if there are none yet. */
   read(first: EnsembleConfig): { readonly config: EnsembleConfig; readonly nextConfig?: EnsembleConfig } {
     const config = this.#read('active') ?? first;
     const nextConfig = this.#read('next');

@@ -1,6 +1,6 @@
-// The disk operations of a server, one after the other. When one is reported as done, all earlier ones are done too,
-// and the core relies on that. Only snapshots are written and read in parallel. After the first error nothing more is
-// written, because the state of the disk is unknown.
+// Runs a server's disk operations in order. The core relies on one completion implying all earlier ones. Only snapshots
+// are written and read in the background. After the first error nothing more is written, because the state of the disk
+// is unknown.
 
 import { encodeText } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
@@ -20,7 +20,7 @@ import type { PendingSnapshot } from './snapshot-fence.ts';
 import { run, wait } from './steps.ts';
 import type { Steps, Task } from './steps.ts';
 import type { Storage } from './storage.ts';
-import { writeSnapshot, writeWhole } from './atomic-file.ts';
+import { writeSnapshot, writeAtomically } from './atomic-file.ts';
 import type { Compression, StoredFile } from './atomic-file.ts';
 import { rosterFile } from '../log/roster-file.ts';
 
@@ -32,7 +32,7 @@ interface Job {
   readonly begin: () => void;
 }
 
-/** Jobs in the order in which they were asked for, one at a time. */
+/** A FIFO queue that runs one job at a time. */
 class Lane {
   readonly #jobs: Job[] = [];
   #newest: DiskOp = 0;
@@ -85,24 +85,24 @@ class Lane {
   }
 }
 
-/** Every operation answers once by `done`, never inside the call that asks for it. */
+/** Every operation calls its `done` exactly once, and never synchronously. */
 export class Disk {
   readonly storage: Storage;
   readonly dirs: HistoryDirs;
   readonly #compression: Compression;
   readonly #log: LogWriter;
   readonly #lane = new Lane();
-  /** Snapshots, which do not change the history. */
-  readonly #beside = new Lane();
+  /** Background snapshots, which do not change the history. */
+  readonly #background = new Lane();
   readonly #fence = new SnapshotFence();
-  /** The content of the small files beside the snapshots: the epochs, and the place of the latest log. */
-  readonly #small = new Map<string, Uint8Array>();
+  /** Content of the metadata files (epochs, roster, newestLog), to restore them if they are deleted. */
+  readonly #metadata = new Map<string, Uint8Array>();
   #hasSnapshot = false;
-  /** Requested and not yet durable. */
+  /** Configuration writes that are not yet durable. */
   #configWrites = 0;
   #failure: Error | undefined;
 
-  /** `compression`: of the snapshots that are written now and then. */
+  /** `compression` applies to the periodic snapshots. */
   constructor(storage: Storage, dirs: HistoryDirs, compression: Compression = 'none') {
     this.storage = storage;
     this.dirs = dirs;
@@ -111,12 +111,12 @@ export class Disk {
   }
 
   get isIdle(): boolean {
-    return this.#lane.isIdle && this.#beside.isIdle;
+    return this.#lane.isIdle && this.#background.isIdle;
   }
 
-  /** Operations that are asked for and not done. */
+  /** Number of pending operations. */
   get queueLength(): number {
-    return this.#lane.length + this.#beside.length;
+    return this.#lane.length + this.#background.length;
   }
 
   /** The first operation that is not reported done; Infinity when there is none. */
@@ -149,13 +149,13 @@ export class Disk {
   *#append(firstZxid: Zxid, records: Uint8Array): Steps {
     const created = yield* this.#log.append(firstZxid, records);
     if (created !== undefined)
-      yield* this.#writeSmall(newestLogFile, withNewLog(this.storage.files, this.dirs, created));
+      yield* this.#writeMetadata(newestLogFile, withNewLog(this.storage.files, this.dirs, created));
   }
 
-  /** A small file beside the snapshots. */
-  *#writeSmall(name: string, content: Uint8Array): Steps<StoredFile> {
-    const stored = yield* writeWhole(this.storage, `${this.dirs.snapDir}/${name}`, [content]);
-    this.#small.set(name, content);
+  /** Writes a metadata file in the snapshot directory. */
+  *#writeMetadata(name: string, content: Uint8Array): Steps<StoredFile> {
+    const stored = yield* writeAtomically(this.storage, `${this.dirs.snapDir}/${name}`, [content]);
+    this.#metadata.set(name, content);
     return stored;
   }
 
@@ -170,36 +170,36 @@ export class Disk {
   }
 
   *#writeEpoch(file: EpochFile, content: Uint8Array): Steps<StoredFile> {
-    const stored = yield* this.#writeSmall(file, content);
-    if (file !== historyIdFile) yield* this.#writeSmall(copyOf(file), content);
+    const stored = yield* this.#writeMetadata(file, content);
+    if (file !== historyIdFile) yield* this.#writeMetadata(copyOf(file), content);
     return stored;
   }
 
   writeRoster(op: DiskOp, text: string, done: Done<StoredFile>): void {
-    this.#do(op, this.#writeSmall(rosterFile, encodeText(text)), done);
+    this.#do(op, this.#writeMetadata(rosterFile, encodeText(text)), done);
   }
 
-  /** Cuts the history behind `zxid`. */
+  /** Removes the transactions after `zxid`. */
   truncate(op: DiskOp, zxid: Zxid, done: Done): void {
     this.#rewrite(
       op,
       zxid,
-      this.#whole(() => truncateHistory(this.storage.files, this.dirs, zxid)),
+      this.#withLogClosed(() => truncateHistory(this.storage.files, this.dirs, zxid)),
       done,
     );
   }
 
-  /** Restores what the files hold. */
+  /** Recovers the state from the files again. */
   reload(op: DiskOp, makeTarget: () => RecoveryTarget, done: Done): void {
     this.#rewrite(
       op,
       Infinity,
-      this.#whole(() => void recover(this.storage.files, this.dirs, makeTarget)),
+      this.#withLogClosed(() => void recover(this.storage.files, this.dirs, makeTarget)),
       done,
     );
   }
 
-  /** Runs an operation that no snapshot after `lastKept` may outlive. */
+  /** Runs an operation that rewrites the history, after canceling pending snapshots newer than `lastKept`. */
   #rewrite<T>(op: DiskOp, lastKept: number, steps: Steps<T>, done: Done<T>): void {
     const mustWait = this.#fence.beginRewrite(lastKept);
     this.#do(op, mustWait ? this.#afterSnapshots(steps) : steps, (error, value) => {
@@ -213,26 +213,26 @@ export class Disk {
     return yield* steps;
   }
 
-  /** Work on the history as a whole, for which no log file may be open. */
-  *#whole(work: () => void): Steps {
+  /** Closes the log, runs `work` on the history's files, and records the new file list. */
+  *#withLogClosed(work: () => void): Steps {
     yield* this.#log.close();
-    this.#small.delete(newestLogFile);
-    yield* this.#still(work);
-    // A snapshot beside the traffic may have a name that is not durable yet.
+    this.#metadata.delete(newestLogFile);
+    yield* this.#blocking(work);
+    // A background snapshot may have been renamed without a directory sync yet.
     this.storage.files.syncDir(this.dirs.snapDir);
     recordHistory(this.storage.files, this.dirs);
   }
 
-  /** Everything stands still meanwhile. */
-  *#still(work: () => void): Steps {
+  /** Runs synchronous file work, which blocks the server, after the pending inputs. */
+  *#blocking(work: () => void): Steps {
     yield this.storage.pause;
     work();
   }
 
-  /** Writes configuration files, in its turn. */
+  /** Queues a write of the configuration files. */
   work(op: DiskOp, work: () => void, done: Done): void {
     this.#configWrites++;
-    this.#do(op, this.#still(work), (error) => {
+    this.#do(op, this.#blocking(work), (error) => {
       this.#configWrites--;
       done(error);
     });
@@ -244,20 +244,20 @@ export class Disk {
     this.#rewrite(op, aside === undefined ? source.zxid - 1 : -Infinity, this.#install(source, aside), done);
   }
 
-  /** The snapshot is durable before anything goes that it replaces. */
+  /** The snapshot is durable before any file that it replaces is removed. */
   *#install(source: SnapshotSource, aside: string | undefined): Steps<StoredFile> {
     const stored = yield* writeSnapshot(this.storage, this.dirs.snapDir, source);
     this.#hasSnapshot = true;
-    yield* this.#whole(() => retireHistory(this.storage.files, this.dirs, source.zxid, aside));
+    yield* this.#withLogClosed(() => retireHistory(this.storage.files, this.dirs, source.zxid, aside));
     return stored;
   }
 
-  /** Writes a snapshot beside the traffic. When that fails, the log still holds everything. */
+  /** Writes a snapshot in the background. A failure is not fatal, because the log still holds everything. */
   snapshot(source: SnapshotSource, done: Done<StoredFile>, compression = this.#compression): void {
     const snapshot = this.#fence.admit(source);
     // A leader applies a reconfiguration without waiting for its own disk, and must not restart with it in a snapshot only.
-    if (this.#configWrites > 0 && !snapshot.isCancelled) this.#beside.waitFor(this.#lane, this.storage.pause);
-    this.#beside.add(undefined, this.#snapshot(snapshot, compression), (error, file) => {
+    if (this.#configWrites > 0 && !snapshot.isCancelled) this.#background.waitFor(this.#lane, this.storage.pause);
+    this.#background.add(undefined, this.#snapshot(snapshot, compression), (error, file) => {
       this.#fence.release(snapshot);
       done(error, file);
     });
@@ -271,7 +271,7 @@ export class Disk {
     throw new SnapshotCancelled(snapshot.zxid);
   }
 
-  /** Deletes what is not needed beside the newest `keep` snapshots that can be read. Reading them holds up nothing. */
+  /** Deletes the files that the newest `keep` valid snapshots do not need. Verifying them blocks no other operation. */
   purge(keep: number, done: Done<readonly string[]>): void {
     invariant(keep >= 1, 'a purge leaves a snapshot', { keep });
     const inTurn = (removal: Steps<string | undefined>): Steps<string | undefined> =>
@@ -279,49 +279,49 @@ export class Disk {
     run(purge(this.storage, this.dirs, keep, inTurn), done);
   }
 
-  /** Notes which files are there, so that `restoreDeleted` knows what is missing later. */
+  /** Records the existing files for `restoreDeleted`. */
   rememberFiles(): void {
     const { files } = this.storage;
     const { snapDir } = this.dirs;
     const names = files.list(snapDir);
     this.#hasSnapshot = snapshotsIn(names).length > 0;
     for (const name of [...epochFiles, newestLogFile, rosterFile].filter((file) => names.includes(file)))
-      this.#small.set(name, files.read(`${snapDir}/${name}`, 0, files.size(`${snapDir}/${name}`)));
+      this.#metadata.set(name, files.read(`${snapDir}/${name}`, 0, files.size(`${snapDir}/${name}`)));
   }
 
   /**
-   * Writes anew what somebody has deleted or replaced from under this server, and answers with the paths. When there are
-   * any, the caller has to write a snapshot: older files may be gone as well.
+   * Rewrites files that were deleted or replaced while the server ran, and returns their paths. If there are any, the
+   * caller must write a snapshot, because older files may be gone too.
    */
   restoreDeleted(done: Done<readonly string[]>): void {
     this.#lane.add(undefined, this.#restoreDeleted(), done);
   }
 
-  /** Looking changes nothing: it may fail, for lack of file descriptors perhaps, and the disk is still to be trusted. */
+  /** A failure of the check itself, such as EMFILE, does not mark the disk as failed. */
   *#restoreDeleted(): Steps<readonly string[]> {
     const { snapDir } = this.dirs;
     const names = yield* wait(this.storage.names(snapDir));
     const isLogInPlace = yield* this.#log.isInPlace();
-    // When the log was replaced, the files beside it may come from a copy as well, and be older.
-    const lost = [...this.#small.keys()].filter((name) => !isLogInPlace || !names.includes(name));
+    // If the log was replaced, the metadata files may be stale copies too.
+    const lost = [...this.#metadata.keys()].filter((name) => !isLogInPlace || !names.includes(name));
     const paths = lost.map((name) => `${snapDir}/${name}`);
     if (this.#hasSnapshot && snapshotsIn(names).length === 0) paths.push(`${snapDir}/snapshot.*`);
     if (isLogInPlace && paths.length === 0) return paths;
-    return yield* this.#unlessFailed(this.#writeAnew(lost, isLogInPlace, paths));
+    return yield* this.#unlessFailed(this.#recreate(lost, isLogInPlace, paths));
   }
 
-  *#writeAnew(small: readonly string[], isLogInPlace: boolean, paths: readonly string[]): Steps<readonly string[]> {
+  *#recreate(metadata: readonly string[], isLogInPlace: boolean, paths: readonly string[]): Steps<readonly string[]> {
     this.storage.files.makeDir(this.dirs.snapDir);
-    for (const name of small) yield* this.#writeSmall(name, this.#small.get(name)!);
-    return isLogInPlace ? paths : [...paths, yield* this.#log.writeAnew()];
+    for (const name of metadata) yield* this.#writeMetadata(name, this.#metadata.get(name)!);
+    return isLogInPlace ? paths : [...paths, yield* this.#log.recreate()];
   }
 
-  /** Answers when the snapshots are written that were asked for before. */
+  /** Calls back when all snapshots requested so far have finished. */
   settle(done: Done): void {
-    this.#beside.add(undefined, wait(this.storage.pause), done);
+    this.#background.add(undefined, wait(this.storage.pause), done);
   }
 
-  /** Closes the log, after everything that was asked for before. Fails when anything has failed. */
+  /** Closes the log after all pending operations. Fails if any operation has failed. */
   close(done: Done): void {
     this.#do(undefined, this.#log.close(), done);
   }

@@ -1,5 +1,5 @@
-// The transaction log as it is being written. A file is named after its first transaction, and each batch ends in a mark
-// that says what was durable before it (log/durable-mark.ts).
+// Writes the transaction log. Each file is named after its first zxid, and each batch ends with a durability mark
+// (log/durable-mark.ts).
 
 import type { Zxid } from '@corral/protocol';
 import { invariant } from '../base/invariant.ts';
@@ -9,14 +9,14 @@ import { logFileHeader } from '../log/log-codec.ts';
 import { wait } from './steps.ts';
 import type { Steps } from './steps.ts';
 import type { LogFile, Storage } from './storage.ts';
-import { writeWhole } from './atomic-file.ts';
+import { writeAtomically } from './atomic-file.ts';
 
 export class LogWriter {
   readonly #storage: Storage;
   readonly #dir: string;
   #file: LogFile | undefined;
   #path = '';
-  /** Where the next record goes. */
+  /** File offset of the next record. */
   #position = 0;
   #isFull = false;
 
@@ -31,8 +31,8 @@ export class LogWriter {
   }
 
   /**
-   * Appends records, the first of them `firstZxid`. They are durable when this is done, the name of their file included.
-   * The path of the file when it is a new one.
+   * Durably appends records, starting with `firstZxid`. If that creates a file, syncs its directory and returns its
+   * path.
    */
   *append(firstZxid: Zxid, records: Uint8Array): Steps<string | undefined> {
     invariant(records.length > 0, 'an append has records');
@@ -58,16 +58,16 @@ export class LogWriter {
     this.#position = end;
   }
 
-  /** Whether the open file, if there is one, is still where it was made. */
+  /** False if the open log was deleted, replaced or truncated externally. */
   *isInPlace(): Steps<boolean> {
     return this.#file === undefined || (yield* wait(this.#file.isInPlace(this.#position)));
   }
 
-  /** Writes the open file anew, which somebody has deleted or replaced; its path. The next append starts another one. */
-  *writeAnew(): Steps<string> {
-    invariant(this.#file !== undefined, 'only an open log is written anew');
+  /** Recreates a deleted or replaced log from the open descriptor, closes it, and returns its path. */
+  *recreate(): Steps<string> {
+    invariant(this.#file !== undefined, 'only an open log is recreated');
     this.#storage.files.makeDir(this.#dir);
-    yield* writeWhole(this.#storage, this.#path, this.#file.read(this.#position));
+    yield* writeAtomically(this.#storage, this.#path, this.#file.read(this.#position));
     yield* this.close();
     return this.#path;
   }

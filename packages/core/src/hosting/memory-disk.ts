@@ -5,7 +5,7 @@ import type { PlainDisk } from './plain-disk.ts';
 export class MemoryDisk implements PlainDisk {
   /** Files by their paths. Arrays that were put in here are never written to. */
   readonly content = new Map<string, Uint8Array>();
-  /** Memory behind files that grow, so that they need not be copied every time. */
+  /** Backing arrays with spare capacity, so that an append need not copy the file. */
   readonly #rooms = new Map<string, Uint8Array>();
 
   list(dir: string): string[] {
@@ -50,7 +50,7 @@ export class MemoryDisk implements PlainDisk {
     this.#rooms.delete(path);
   }
   syncDir(_dir: string): void {
-    // Nothing is ever only in a cache.
+    // There is no cache to flush.
   }
 
   protected get(path: string): Uint8Array {

@@ -1,5 +1,5 @@
-// Storage on a disk that is as simple as can be: each method is one change that happens or fails as a whole. A simulated
-// disk has a crash point behind each of them, one in memory has no faults; what promises durability is made of them here.
+// Implements `Storage` on a minimal disk interface, in which each method is one atomic change. The simulator's disk has
+// a crash point after each, and the memory disk has no faults.
 
 import { ProtocolError } from '@corral/protocol';
 import type { Files } from '../log/files.ts';
@@ -12,7 +12,7 @@ export interface PlainDisk {
   list(dir: string): string[];
   size(path: string): number;
   read(path: string, offset: number, length: number): Uint8Array;
-  /** An empty file; one of that name is replaced, or refused. */
+  /** Creates an empty file. With `exclusive`, fails if it exists. */
   create(path: string, mode?: 'exclusive' | 'replace'): void;
   write(path: string, offset: number, bytes: Uint8Array): void;
   truncate(path: string, size: number): void;
@@ -23,7 +23,7 @@ export interface PlainDisk {
 }
 
 const parent = (path: string): string => path.slice(0, path.lastIndexOf('/'));
-/** No name that a server reads. */
+/** Recovery ignores files with this suffix. */
 const temporaryName = (path: string): string => `${path}.tmp`;
 
 export class PlainFiles implements Files {
@@ -54,7 +54,7 @@ export class PlainFiles implements Files {
     if (parent(from) !== parent(to)) this.disk.syncDir(parent(from));
   }
   makeDir(): void {
-    // A directory is there as soon as a file is in it.
+    // Directories are implicit in the paths of their files.
   }
   remove(path: string): void {
     this.disk.remove(path);
@@ -79,10 +79,10 @@ export class PlainFiles implements Files {
   }
 }
 
-/** Whether a change only reaches the cache, or takes as long as a disk needs. */
+/** The latency class of a change: page cache only, or a disk access. */
 export type Effort = 'cache' | 'disk';
 
-/** Carries a change out when its time has come. */
+/** Runs a change after the latency of its `effort`. */
 export type Schedule = (change: () => void, effort: Effort) => void;
 
 export class PlainStorage implements Storage {
@@ -110,7 +110,7 @@ export class PlainStorage implements Storage {
       }, effort);
   }
 
-  /** A change of a file, and then the disk has it. */
+  /** A change of a file, followed by its fsync. */
   #durably(path: string, make: () => void): Task {
     const [change, sync] = [this.#change('cache', make), this.#change('disk', () => this.#disk.sync(path))];
     return (done) => change((error) => (error === undefined ? sync(done) : done(error)));

@@ -1,6 +1,5 @@
-// Deleting what is no longer needed: first old snapshots are read to find out which are good, beside the traffic; then one
-// file goes after the other, the oldest first and snapshots before the logs behind them, so that the newest state stays
-// complete wherever this is interrupted.
+// Purges old snapshots and logs. Snapshots are first verified in the background. Files are then deleted oldest first,
+// snapshots before logs, so that a crash at any point leaves the newest state complete.
 
 import { logFilesIn, snapshotsIn } from '../log/file-names.ts';
 import type { Files, HistoryDirs } from '../log/files.ts';
@@ -13,7 +12,7 @@ import type { Storage } from './storage.ts';
 export function* goodSnapshots(storage: Storage, { snapDir }: HistoryDirs, keep: number): Steps<ReadonlySet<string>> {
   const good = new Set<string>();
   const snapshots = snapshotsIn(storage.files.list(snapDir));
-  // Too few to delete any: they are not even read.
+  // With too few to delete any, skip the verification.
   if (snapshots.length <= keep) return good;
   for (const { name } of snapshots.reverse()) {
     if (good.size >= keep) break;
@@ -22,7 +21,7 @@ export function* goodSnapshots(storage: Storage, { snapDir }: HistoryDirs, keep:
   return good;
 }
 
-/** Paths of all files that can go now, in the order in which they should. */
+/** Paths of the files that can be deleted, in the order of deletion. */
 export function obsoleteFiles(
   files: Files,
   { snapDir, logDir }: HistoryDirs,
@@ -40,8 +39,8 @@ export function obsoleteFiles(
 type Removal = Steps<string | undefined>;
 
 /**
- * Deletes what is not needed beside the newest `keep` good snapshots; the paths that are gone. `inTurn` lets each removal
- * happen when nothing else changes the history: a snapshot that was the second best a moment ago may be the last one now.
+ * Deletes the files that the newest `keep` valid snapshots do not need, and returns their paths. `inTurn` serializes
+ * each removal with other changes of the history, because a TRUNC can make an old snapshot the only one.
  */
 export function* purge(
   storage: Storage,

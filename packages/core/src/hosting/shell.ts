@@ -1,5 +1,5 @@
-// The shell around a core: it carries out the effects on the files, the clock and the network of its host, and brings the
-// core what they led to. Server, simulator and test kit run this same code.
+// Executes the core's effects on the host's files, clock and network, and feeds the results back as inputs. The server,
+// the simulator and the test kit share this code.
 
 import type { EnsembleConfig, Zxid } from '@corral/protocol';
 import type {
@@ -20,7 +20,7 @@ import type { Disk, Done } from './disk.ts';
 import type { Net, Time } from './storage.ts';
 import type { StoredFile } from './atomic-file.ts';
 
-/** Observes what becomes of the effects of a core, besides what the core itself tells a probe. For reports and checks. */
+/** Extends the core's probe with the outcomes of effects, for metrics and checkers. */
 export interface Observer extends Probe {
   appending?(records: Uint8Array, count: number): void;
   truncated?(zxid: Zxid): void;
@@ -28,7 +28,7 @@ export interface Observer extends Probe {
   stored?(kind: 'snapshot' | 'installed', file: StoredFile, ms: number): void;
   snapshotFailed?(zxid: Zxid, reason: string): void;
   configured?(which: 'next' | 'active', config: EnsembleConfig): void;
-  /** The regular tick came so late. */
+  /** Reports the delay of each periodic tick. */
   tickLate?(ms: number): void;
 }
 
@@ -36,7 +36,7 @@ export interface ShellParts {
   readonly disk: Disk;
   readonly time: Time;
   readonly net: Net;
-  /** Keeps a configuration of the ensemble, durably. */
+  /** Stores an ensemble configuration durably. */
   readonly keepConfig: (which: 'next' | 'active', config: EnsembleConfig) => void;
   /** Hands an input to the core. */
   readonly feed: (input: InputBody) => void;
@@ -47,9 +47,9 @@ export interface ShellParts {
   readonly observer?: Observer;
 }
 
-/** At least so often a core hears what time it is. */
+/** Longest interval between two ticks. */
 const tickMsMax = 1000;
-/** Containers are looked for no more often, however short the interval that is set. */
+/** Lower bound on the interval of container checks. */
 const reapMsMin = 20;
 
 export class Shell implements EnsembleHost {
@@ -59,7 +59,7 @@ export class Shell implements EnsembleHost {
   readonly probe: Observer;
   #stopTicks: (() => void) | undefined;
   #stopWake: (() => void) | undefined;
-  /** When the timer goes off, and when the core wants it. */
+  /** The time that the timer is set for, and the possibly later time that the core last requested. */
   #wakeSetFor = 0;
   #wakeWanted = 0;
   #isTurnRequested = false;
@@ -174,10 +174,10 @@ export class Shell implements EnsembleHost {
     });
   }
 
-  /** Nearly every input puts the end of some wait off: a timer that goes off too early is set again only then. */
+  /** Nearly every input postpones a deadline, so a timer that is too early is rearmed only when it fires. */
   wakeAt(now: number): void {
     invariant(Number.isFinite(now), 'a timer has a time');
-    // The end of a connection is still an input; what is waited for then never comes.
+    // Closing connections still causes steps after `stop`. They must not start timers.
     if (this.#isOver) return;
     this.#wakeWanted = now;
     if (this.#stopWake !== undefined && this.#wakeSetFor <= now) return;

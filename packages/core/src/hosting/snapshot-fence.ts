@@ -1,5 +1,5 @@
-// Orders snapshots against TRUNC and SNAP. A snapshot of discarded transactions that got its name after the cut would be
-// loaded at the next start, in place of committed ones.
+// Orders snapshots against TRUNC and SNAP. A snapshot of discarded transactions that was renamed after the truncation
+// would be loaded at the next start, instead of committed ones.
 
 import { formatZxid } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';

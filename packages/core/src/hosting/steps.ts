@@ -2,7 +2,7 @@
 // task, and the work continues when the task calls back. The caller decides when to run the steps: a server at once, a
 // simulation at any moment.
 
-/** Begins something when it is called, and calls back once: with an error when it failed. */
+/** An asynchronous operation. It starts when called, and calls back exactly once. */
 export type Task<T = void> = (done: (error: Error | undefined, value?: T) => void) => void;
 
 /** Runs tasks one after the other. Other inputs are handled between two of them. */
@@ -18,10 +18,10 @@ interface Answer {
   readonly value?: unknown;
 }
 
-/** Carries steps out. `done` is called when the last one is done, or with the error that nobody caught. */
+/** Runs a generator of tasks. `done` gets its result or its uncaught error. */
 export function run<T>(steps: Steps<T>, done: (error: Error | undefined, value?: T) => void): void {
   const asked: { isBusy: boolean; answer: Answer | undefined } = { isBusy: false, answer: { error: undefined } };
-  // A loop, because tasks may answer at once, and there may be many of them.
+  // A loop instead of recursion, because many tasks in a row may complete synchronously.
   const goOn = (): void => {
     while (asked.answer !== undefined) {
       const { error, value } = asked.answer;

@@ -1,66 +1,65 @@
-// The interfaces between a server and its machine: files, time and other members. This folder has all code that uses
-// them; a host only implements these three.
+// The three interfaces that a host implements: storage, time and network. All code that uses them is in this directory.
 
 import type { Moment, PeerAddress, PeerPort } from '../contract/effects.ts';
 import type { Files } from '../log/files.ts';
 import type { Task } from './steps.ts';
 
 /**
- * The files of a server. `files` is for work that may block everything; the other operations run beside the traffic. A
- * task must not call back inside of the call that starts it while the core handles an input.
+ * The files of a server. `files` is synchronous and blocks the server; the other operations are asynchronous. A task
+ * must not call back synchronously while the core handles an input.
  */
 export interface Storage {
   readonly files: Files;
-  /** Lets everything else that is due go first: before work that is done with `files`. */
+  /** Yields to pending inputs. Used before blocking work with `files`. */
   readonly pause: Task;
   /** Names of the files in a directory, none when there is no such directory. */
   names(dir: string): Task<readonly string[]>;
   /** Creates a log file. Fails with EEXIST when there is one of that name. */
   createLog(path: string): Task<LogFile>;
-  /** Begins a file that is to be `path` later, in place of another one perhaps. `.gz` packs what is written. */
+  /** Creates a temporary file that `rename` will move to `path`. A path ending in `.gz` is compressed. */
   create(path: string): Task<NewFile>;
   remove(path: string): Task;
   /** Makes the names in a directory durable. */
   syncDir(dir: string): Task;
-  /** Whether a snapshot reads well to its last seal. Fails when the disk does. */
+  /** Whether all checksums of a snapshot match. Fails on an I/O error. */
   verifySnapshot(path: string): Task<boolean>;
 }
 
 export interface LogFile {
-  /** Writes the parts one behind the other. They are durable when this is done, the file's name is not. */
+  /** Writes the parts consecutively and durably. Does not sync the directory. */
   write(position: number, parts: readonly Uint8Array[]): Task;
-  /** Whether its path still leads to this file, with at least `size` bytes: somebody may have put a copy in its place. */
+  /** Whether the path still refers to this file, with at least `size` bytes. It may have been replaced by a copy. */
   isInPlace(size: number): Task<boolean>;
   /**
-   * The first `size` bytes, in chunks that are good until the next one: also of a file that was deleted meanwhile, and less
-   * of one that somebody has cut.
+   * The first `size` bytes, or fewer if the file was truncated. Works on a deleted file too. Each chunk is valid until
+   * the next.
    */
   read(size: number): Iterable<Uint8Array>;
-  /** Cuts the file to its data, durably, and closes it. */
+  /** Truncates the file to `size`, syncs it and closes it. */
   finish(size: number): Task;
 }
 
-/** A file without its name: a crash leaves nothing of it that a server would read. */
+/** A temporary file. Recovery ignores it until it is renamed. */
 export interface NewFile {
   /** Adds bytes, which must not change until this is done. */
   write(bytes: Uint8Array): Task;
-  /** Makes the content durable; its length in bytes. */
+  /** Makes the content durable, and returns its size in bytes. */
   sync(): Task<number>;
-  /** Closes the file and gives it its name, which is durable after `syncDir`. */
+  /** Closes the file and moves it to its final name, which is durable after `syncDir`. */
   rename(): Task;
-  /** Gives the file up. Never fails. */
+  /** Deletes the temporary file. Never fails. */
   discard(): Task;
 }
 
 export interface Time {
   moment(): Moment;
-  /** Calls back when `now` has come, and what had arrived by then was handled. The result takes that back. */
+  /** Runs `task` at the time `now`, after the inputs that have arrived by then. Returns a cancel function. */
   at(now: number, task: () => void): () => void;
-  /** Calls back after everything that has arrived by now. */
+  /** Runs `task` after the pending inputs. */
   soon(task: () => void): void;
 }
 
 export interface Net {
-  /** Connects to the first of the addresses that answers: the input `peerOpened` with this number, or `dialFailed`. */
+  /** Connects to the first reachable address. Answers with `peerOpened` or `dialFailed`, carrying the id `dial`. */
   dial(dial: number, port: PeerPort, addresses: readonly PeerAddress[]): void;
 }

@@ -1,5 +1,4 @@
-// Limits on how often clients may do something: open sessions, send requests, and give wrong passwords. Each server counts
-// for itself.
+// Rate limits on handshakes, requests and wrong passwords. Each server counts separately.
 
 import type { Identity } from '../acl/schemes.ts';
 
@@ -15,11 +14,11 @@ export interface HandshakeLimits {
   readonly tokensPerMs: number;
   /** Tokens that a handshake takes. */
   readonly costs: Readonly<Record<'global' | 'local' | 'renewal', number>>;
-  /** Least time between two changes of the share; Infinity means that nothing is shed. */
+  /** Minimum time between two changes of the shed share; Infinity disables shedding. */
   readonly adjustMs: number;
   readonly shareUp: number;
   readonly shareDown: number;
-  /** The share shrinks while at most this part of the tokens is missing. */
+  /** The shed share shrinks while at most this fraction of the tokens is used. */
   readonly calmDeficit: number;
 }
 
@@ -42,7 +41,7 @@ class Buckets {
     this.#perMs = perMs;
   }
 
-  /** These buckets if nothing differs, otherwise full ones. */
+  /** Returns `this` if the limits are unchanged, and new full buckets otherwise. */
   resized(size: number, perMs: number): Buckets {
     return size === this.size && perMs === this.#perMs ? this : new Buckets(size, perMs);
   }
@@ -74,7 +73,7 @@ export class Throttle {
   #addresses = new Buckets(0, 0);
   #identities = new Buckets(0, 0);
   #adjustedAt = 0;
-  /** The share adds up here, and each whole 1 sheds a handshake: that is as even as chance, and repeatable. */
+  /** Accumulates the shed share, and sheds a handshake at each whole 1. Unlike random drops, this is deterministic. */
   #toShed = 0;
   /** Share of the handshakes that is shed, from 0 to 1. */
   shedShare = 0;
@@ -88,7 +87,7 @@ export class Throttle {
   configure({ budgets, handshakes, failuresPerMinute = 0 }: ThrottleOptions = {}): void {
     const { perAddress = 0, perIdentity = 0 } = budgets ?? {};
     this.#limits = handshakes;
-    // Nothing would ever lower the share again.
+    // Shedding is now off, so nothing else would reset the share.
     if (handshakes === undefined || handshakes.adjustMs === Infinity) this.shedShare = 0;
     this.#handshakes = this.#handshakes.resized(handshakes?.tokens ?? 0, handshakes?.tokensPerMs ?? 0);
     this.#failures = this.#failures.resized(failuresPerMinute, failuresPerMinute / 60_000);
@@ -125,7 +124,7 @@ export class Throttle {
     return true;
   }
 
-  /** Whether a password from this address is looked at. The kinds count apart, so that guessing one does not block the other. */
+  /** Whether an address may try another password. Session and SASL attempts are limited separately. */
   admitsAttempt(kind: 'session' | 'sasl', address: string, now: number): boolean {
     return this.#failures.has(`${kind} ${address}`, now);
   }

@@ -38,7 +38,7 @@ export class SessionPasswords {
     return this.#mode !== 'apache' && this.#roster.key !== '' && this.#roster.isAllCorral;
   }
 
-  /** The password for a greeting. Clients replace theirs with it at every reconnect. */
+  /** The password for a ConnectResponse. Clients replace theirs with it at every reconnect. */
   of(id: SessionId): Uint8Array {
     return (this.#mode === 'apache' ? undefined : this.#keyed(id)) ?? apachePassword(id);
   }

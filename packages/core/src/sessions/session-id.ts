@@ -4,7 +4,7 @@
 import { limits } from '@corral/protocol';
 import type { SessionId } from '@corral/protocol';
 
-/** First id of a server started at `nowMs`: the server's number on top, then the clock; later ids count up from it. */
+/** First id of a server started at `nowMs`: the server id in the top byte, then the time. Later ids count up. */
 export function firstSessionId(serverId: number, nowMs: number): SessionId {
   const clock = BigInt.asUintN(64, BigInt(nowMs) << 24n) >> 8n;
   return BigInt.asIntN(64, (BigInt(serverId) << 56n) | clock) as SessionId;
@@ -19,8 +19,8 @@ export function nextSessionId(id: SessionId): SessionId {
 }
 
 /**
- * The top four bits of an id's clock are 7 if its password is keyed. No server of Apache's gives out such ids: its clock would
- * have to show fifteen years of uptime or, in old releases, a start between February 2020 and April 2022.
+ * The top four bits of an id's timestamp are 7 if its password is keyed. Apache issues no such ids: that would take
+ * fifteen years of uptime or, in old releases, a start between February 2020 and April 2022.
  */
 const markMask = 0xfn << 52n;
 const keyedMark = 0x7n << 52n;
@@ -32,7 +32,7 @@ function marked(id: SessionId, isKeyed: boolean): SessionId {
   return isKeyedId(id) ? ((id ^ markMask) as SessionId) : id;
 }
 
-/** Gives out the ids of one server, each once. Keep it for as long as the server runs. */
+/** Issues unique session ids. Keep one instance for the lifetime of the server. */
 export class SessionIds {
   readonly #serverId: number;
   readonly #startedAt: number;
@@ -43,7 +43,7 @@ export class SessionIds {
     this.#startedAt = startedAt;
   }
 
-  /** `wall`: what the clock shows; ids begin there when it is later than the start of the server. */
+  /** The first id is derived from `wall` or the server's start time, whichever is later. */
   take(wall: number): SessionId {
     const id = this.#next ?? firstSessionId(this.#serverId, Math.max(this.#startedAt, wall));
     this.#next = nextSessionId(id);
@@ -51,7 +51,7 @@ export class SessionIds {
   }
 }
 
-/** An id that nobody has. */
+/** The next id that is not in the session table. */
 export function newSessionId({
   sessions,
   sessionIds,

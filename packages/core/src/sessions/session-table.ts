@@ -1,34 +1,33 @@
-// Sessions and when they end. Deadlines are rounded up to the next tick and sessions wait in buckets, one per tick; a
-// touch only writes the new deadline, and a session found in an old bucket moves on to the right one.
+// Tracks sessions and their expiry. Deadlines are rounded up to the next tick, with one bucket per tick. A touch only
+// updates the deadline, and the session moves to its new bucket when the old one comes due.
 //
-// The table has a clock of its own that advances with the ticks it is given but never by more than a bounded step: after
-// the process (or the machine) stood still, every deadline is that much later, and clients that went on sending get the
-// chance to be heard before anything expires.
+// The table has a separate clock that advances by a bounded step. So a pause of the process or machine postpones all
+// deadlines, and queued heartbeats are read before any session expires.
 
 import type { SessionId } from '@corral/protocol';
 import { invariant } from '../base/invariant.ts';
 
-/** local: known to one server only. upgrading: about to be known everywhere. */
+/** local: known to one server only. upgrading: its createSession is in flight. */
 export type SessionScope = 'global' | 'local' | 'upgrading';
 
 export interface Session {
   readonly id: SessionId;
   scope: SessionScope;
   timeoutMs: number;
-  /** Its createSession is applied: it belongs into snapshots. */
+  /** True once the createSession is applied. Only such sessions are written to snapshots. */
   persisted: boolean;
-  /** No new request is accepted: closeSession is on its way. */
+  /** True while a closeSession is in flight. New writes are rejected. */
   closing: boolean;
-  /** In the table's clock. */
+  /** Expiry time on the table's clock; a multiple of tickTime. */
   deadline: number;
-  /** When it was touched last, on the host's clock. For reports only. */
+  /** Time of the last touch, on the host's clock. For reports only. */
   touchedAt: number;
-  /** The bucket that it waits in; `noBucket` once `expire` has taken it out. */
+  /** The session's expiry bucket, never later than `deadline`; `noBucket` once it has expired. */
   bucket: number;
 }
 
 const noBucket = 0;
-/** Sessions that `expire` returns at once. */
+/** Limit on sessions per call of `expire`. */
 const expiredMax = 500;
 
 export class SessionTable {
@@ -39,7 +38,7 @@ export class SessionTable {
   #clock = 0;
   #lastNow: number | undefined;
   #nextBucket: number;
-  /** The last call of `expire` has not returned all whose time is up. */
+  /** True if the last `expire` stopped at its limit. */
   hasMore = false;
 
   constructor(tickMs: number, scope: SessionScope = 'global') {
@@ -65,7 +64,7 @@ export class SessionTable {
     return this.#byId.values();
   }
 
-  /** Adds a session, or gives an existing one a new timeout: below zero, which a peer or a log may say, is none at all. */
+  /** Adds a session, or updates its timeout. A negative timeout, from a peer or a log, counts as 0. */
   add(id: SessionId, timeoutMs: number): Session {
     let session = this.#byId.get(id);
     if (session === undefined) {
@@ -90,7 +89,7 @@ export class SessionTable {
     return session;
   }
 
-  /** A leader begins: everybody has the full time again, and what an earlier one had begun is forgotten. */
+  /** For a new role: restarts all timeouts, and forgets uncommitted creations and closes. */
   restart(): void {
     for (const session of [...this.#byId.values()]) {
       if (!session.persisted) {
@@ -102,7 +101,7 @@ export class SessionTable {
     }
   }
 
-  /** The client was heard. */
+  /** Restarts the timeout of a session. */
   touch(session: Session): void {
     session.deadline = this.#roundUp(this.#clock + Math.max(0, session.timeoutMs));
     session.touchedAt = this.#lastNow ?? 0;
@@ -124,9 +123,9 @@ export class SessionTable {
   }
 
   /**
-   * The sessions whose time is up, marked closing; they stay in the table until their closeSession is applied. Call it
-   * at least once a tick, after everything that had arrived was heard, and again a turn of the event loop later while
-   * `hasMore`: somebody may have left a million at the same moment.
+   * Marks timed-out sessions as closing and returns them. They stay in the table until their closeSession is applied.
+   * Call at least once per tick, after pending input, and again in the next turn while `hasMore`: a million sessions
+   * may expire at once.
    */
   expire(): Session[] {
     const expired: Session[] = [];
@@ -138,7 +137,7 @@ export class SessionTable {
     return expired;
   }
 
-  /** Sessions by the moment (table clock) they would end at, for `dump`. */
+  /** Sessions grouped by expiry time on the table's clock, for `dump`. */
   buckets(): { at: number; sessions: SessionId[] }[] {
     const byDeadline = new Map<number, SessionId[]>();
     for (const session of this.#byId.values()) {
@@ -160,14 +159,14 @@ export class SessionTable {
   }
 
   #enter(session: Session, bucket: number): void {
-    invariant(bucket >= this.#nextBucket, 'a session waits for a moment that is still to come, or it would never end');
+    invariant(bucket >= this.#nextBucket, 'a session enters only a bucket that is still to expire');
     session.bucket = bucket;
     const sessions = this.#buckets.get(bucket);
     if (sessions === undefined) this.#buckets.set(bucket, new Set([session]));
     else sessions.add(session);
   }
 
-  /** False when sessions are left in it. */
+  /** Expires or moves the sessions of a bucket. False if it stopped at the limit. */
   #empty(bucket: number, expired: Session[]): boolean {
     const sessions = this.#buckets.get(bucket);
     if (sessions === undefined) return true;
@@ -179,8 +178,8 @@ export class SessionTable {
         this.#enter(session, session.deadline);
         continue;
       }
-      // Its closeSession may never be decided. A session that still named its old bucket would not enter one at `restart`,
-      // and would live for ever.
+      // The closeSession may never commit. If the session kept its old bucket number, `restart` would not schedule it
+      // again, and it would never expire.
       session.bucket = noBucket;
       if (!session.closing) {
         session.closing = true;

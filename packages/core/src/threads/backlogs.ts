@@ -1,12 +1,12 @@
-// The bytes that wait in one thread for clients to read them. The thread keeps its share of the limit itself: the main thread
-// does not see cached replies, and hears nothing while it writes a storm of events.
+// Unread reply bytes in one client thread. The thread enforces its share of the limit itself, because the main thread
+// does not see cached replies, and reads no reports while it writes a burst of events.
 
 import type { Link } from '../contract/effects.ts';
 
 export class Backlogs<T extends { readonly link: Link }> {
   /** 0 means no limit. */
   bytesMax = 0;
-  /** As of their last write. */
+  /** Backlog of each client at its last write. */
   readonly #bytes = new Map<T, number>();
   #total = 0;
 
@@ -21,17 +21,17 @@ export class Backlogs<T extends { readonly link: Link }> {
     return this.bytesMax > 0 && this.#total > this.bytesMax;
   }
 
-  /** Forgets and returns the client that holds most, if all together hold too much. */
-  takeGreediest(): T | undefined {
+  /** Over the limit: removes and returns the client with the largest backlog. */
+  takeLargest(): T | undefined {
     if (!this.#isOver) return undefined;
-    let [greediest, most]: [T | undefined, number] = [undefined, 0];
+    let [largest, most]: [T | undefined, number] = [undefined, 0];
     for (const client of this.#bytes.keys()) {
       const { backlog } = client.link;
       this.set(client, backlog);
-      if (backlog > most) [greediest, most] = [client, backlog];
+      if (backlog > most) [largest, most] = [client, backlog];
     }
     if (!this.#isOver) return undefined;
-    this.set(greediest!, 0);
-    return greediest;
+    this.set(largest!, 0);
+    return largest;
   }
 }

@@ -9,17 +9,17 @@ import { JuteWriter, opcodes } from '@corral/protocol';
 export const toMain = {
   /** Serial, bytes from the client. */
   received: 1,
-  /** Serial, number of bytes that the network has taken, whether they had to wait for the client. */
+  /** Serial, bytes that the socket has accepted, whether they had to wait for the client. */
   taken: 2,
   /** Serial, then the fields of `CachedAnswers`. */
   answered: 3,
   /** Serial. The client sends no more, and may still read. */
   ended: 4,
-  /** Serial, whether the thread has cut it off for the replies that it did not read. */
+  /** Serial, whether the thread closed the connection for its unread replies. */
   closed: 5,
-  /** A request without length and xid, whose reply the thread would like to keep. */
+  /** A request without length and xid, whose reply the thread wants to cache. */
   lookUp: 6,
-  /** The time on the thread's clock, whether a reply is due even if there is nothing else to say. Ends every batch. */
+  /** The time on the thread's clock, whether it requests a lease renewal. Ends every batch. */
   end: 7,
 } as const;
 
@@ -27,11 +27,11 @@ export const toMain = {
 export const toThread = {
   /** Serial, bytes for the client. */
   output: 1,
-  /** Serial, number of the client's bytes handled so far (modulo 2^32), whether to pause, whether it is quiet. */
+  /** Serial, client bytes handled so far (modulo 2^32), whether to pause, whether no request is pending. */
   progress: 2,
-  /** Serial. */
+  /** Serial. Closes the connection after its output. */
   close: 3,
-  /** Serial. */
+  /** Serial. Closes the connection at once. */
   cut: 4,
   /** The request of a `lookUp`, slot and version of its node, the body of its reply. */
   reply: 5,
@@ -39,7 +39,7 @@ export const toThread = {
   generation: 6,
   /** The last zxid, and the time of the last `end` that the main thread has read. Ends a batch. */
   end: 7,
-  /** Ends a batch that had to leave in the middle of a step. */
+  /** Ends a batch that had to be sent in the middle of a step. */
   toBeContinued: 8,
 } as const;
 
@@ -51,20 +51,20 @@ export const cachedOpcodes: readonly number[] = [
   opcodes.getChildren2,
 ];
 
-/** Fewer bytes for a client are not worth a `taken` record, and do not count as a backlog. */
+/** Less unconfirmed output than this gets no `taken` record, and does not count as a backlog. */
 export const untakenBytesMin = 16_384;
-/** A thread stops reading from a client when the main thread is so many bytes behind. */
+/** Flow control window: a thread pauses a client that has this many bytes unhandled by the main thread. */
 export const windowBytes = 131_072;
 
 const firstCapacity = 16_384;
 const keptCapacity = 1 << 20;
 const longBatchBytes = 4 << 20;
 
-/** The way to the other thread. */
+/** The message port to the other thread. */
 export interface Post {
-  /** The batch has its memory to itself, so that it can be transferred. May wait until the other thread has caught up. */
+  /** Transfers a batch, which must own its buffer. May block until the other thread has caught up. */
   send(batch: Uint8Array): void;
-  /** Runs a task after the inputs that wait already. */
+  /** Runs a task after the pending inputs. */
   soon(task: () => void): void;
 }
 
@@ -81,14 +81,14 @@ export class Outbox {
     this.#finish = finish;
   }
 
-  /** Begins a record that leaves at the end of this turn. */
+  /** Begins a record that is sent at the end of this turn. */
   record(kind: number): JuteWriter {
     this.sendSoon();
-    return this.passenger(kind);
+    return this.piggyback(kind);
   }
 
-  /** Begins a record that can wait for the next batch. */
-  passenger(kind: number): JuteWriter {
+  /** Begins a record without scheduling a send. */
+  piggyback(kind: number): JuteWriter {
     this.#out.byte(kind);
     return this.#out;
   }
@@ -104,17 +104,17 @@ export class Outbox {
     if (!this.#isDue) return;
     this.#finish();
     this.#isDue = false;
-    this.#hand();
+    this.#transfer();
   };
 
   /** Sends a long batch early, so that the other thread can work on it meanwhile. */
   spill(lastRecord: number): void {
     if (this.#out.length < longBatchBytes) return;
-    this.passenger(lastRecord);
-    this.#hand();
+    this.piggyback(lastRecord);
+    this.#transfer();
   }
 
-  #hand(): void {
+  #transfer(): void {
     const out = this.#out;
     const batch = out.bytes.length > keptCapacity ? out.detach(firstCapacity) : out.toBytes();
     out.clear();

@@ -1,10 +1,10 @@
-// A thread that owns the sockets of some clients. It passes their bytes to the main thread and the replies back, and it
-// answers a read itself when all of this holds:
+// A thread that owns some client sockets. It relays bytes to and from the main thread, and serves a read from its cache
+// if all of these hold:
 //
-// - The connection is quiet: the main thread has answered everything that it was sent. That keeps the order of a session.
-// - The cache has the reply, and the node has not changed since. The reply arrived behind all events of earlier changes.
-// - The main thread has given a sign of life recently. A client takes replies as proof that its session lives, which only
-//   the main thread can see to.
+// - The connection is quiet: the main thread has answered all its requests. This keeps the session's order.
+// - The node has not changed since its reply was cached. The reply arrived after the events of all earlier changes.
+// - The thread holds a lease from the main thread. Clients take replies as proof that their session is alive, and only
+//   the main thread can keep it so.
 
 import { JuteReader, records } from '@corral/protocol';
 import type { Link } from '../contract/effects.ts';
@@ -19,10 +19,10 @@ export interface ClientThreadParts {
   readonly versions: Versions;
   /** Monotonic milliseconds. */
   readonly now: () => number;
-  /** Runs a task so many milliseconds from now. */
+  /** Runs a task after `ms` milliseconds. */
   readonly after: (ms: number, task: () => void) => void;
   readonly tickMs: number;
-  /** Of the cache's hash. */
+  /** Hash seed of the reply cache. */
   readonly seed: number;
 }
 
@@ -33,13 +33,13 @@ export class Served {
   /** Bytes of the client that were passed on, and those that the main thread has handled; both modulo 2^32. */
   passed = 0;
   handled = 0;
-  /** The generation in which the main thread has called it quiet, at `handled`. */
+  /** The cache generation in which the main thread reported no pending request. Reset when bytes are passed on. */
   quietIn: number | undefined;
   isPausedByMain = false;
   isPaused = false;
   isHungUp = false;
   wasCutOff = false;
-  /** Bytes from the main thread for which it has had no `taken`. */
+  /** Output bytes not yet confirmed to the main thread by a `taken` record. */
   untaken = 0;
   // Reads that were answered here and are not reported yet.
   readonly counts = cachedOpcodes.map(() => 0);
@@ -56,7 +56,9 @@ export class Served {
 
 const leaseMsMax = 200;
 const reportsPerLease = 4;
-/** Replies to one chunk of requests. The main thread gets the rest, and shares its time fairly. */
+/**
+ * Limit on cached reply bytes per socket read. The remaining requests go to the main thread, which schedules fairly.
+ */
 const chunkOutputMax = 1 << 20;
 /** Xid, opcode, length of the path, watch. */
 const readBytesMin = 13;
@@ -71,7 +73,7 @@ export class ClientThread {
   readonly #bySerial = new Map<number, Served>();
   readonly #batch = new JuteReader(new Uint8Array(0), 0, 0, Infinity);
   readonly #leaseMs: number;
-  /** They have reads to report, or wait for the network. */
+  /** Connections with unreported reads or unconfirmed output. */
   readonly #watched = new Set<Served>();
   #generation = 0;
   #zxid = 0;
@@ -84,7 +86,7 @@ export class ClientThread {
     this.#cache = new ReplyCache(parts.versions, parts.seed);
     this.#leaseMs = Math.min(leaseMsMax, parts.tickMs / 2);
     this.#outbox = new Outbox(parts.post, () => {
-      const out = this.#outbox.passenger(toMain.end);
+      const out = this.#outbox.piggyback(toMain.end);
       out.longNumber(Math.floor(parts.now()));
       out.bool(this.#wantsLease);
       this.#wantsLease = false;
@@ -114,12 +116,12 @@ export class ClientThread {
     this.#regulate(client);
   }
 
-  /** The client has read what had piled up. */
+  /** Called when the socket's send backlog is empty. */
   drained(client: Served): void {
     this.#confirm(client, true);
   }
 
-  /** The client sends no more. It still gets the replies that the main thread gives at once. */
+  /** The client has half-closed. It still gets the replies that the main thread can give at once. */
   ended(client: Served): void {
     this.#outbox.record(toMain.ended).int(client.serial);
   }
@@ -143,7 +145,7 @@ export class ClientThread {
     if (client.isHungUp) return client.link.out.clear();
     client.link.flush(0);
     this.#backlogs.set(client, client.link.backlog);
-    for (let victim; (victim = this.#backlogs.takeGreediest()) !== undefined;) {
+    for (let victim; (victim = this.#backlogs.takeLargest()) !== undefined;) {
       victim.isHungUp = victim.wasCutOff = true;
       victim.link.cut();
     }
@@ -155,7 +157,7 @@ export class ClientThread {
     return quietIn === this.#parts.versions.generation && this.#parts.now() < this.#leaseEnd;
   }
 
-  /** Returns where the first request begins that the main thread has to answer. */
+  /** Serves leading requests from the cache. Returns the offset of the first one that needs the main thread. */
   #answerCached(client: Served, bytes: Uint8Array, start: number, end: number): number {
     const { link } = client;
     let at = start;
@@ -164,7 +166,7 @@ export class ClientThread {
       const next = at + 4 + length;
       const operation = cachedOpcodes.indexOf(intAt(bytes, at + 8));
       if (length < readBytesMin || length > cachedBytesMax || next > end) break;
-      if (operation < 0 || bytes[next - 1] !== 0) break; // the last byte asks for a watch
+      if (operation < 0 || bytes[next - 1] !== 0) break; // the last byte is the watch flag
       if (link.out.length >= cachedBytesMax) this.#flush(client);
       if (link.backlog >= cachedBytesMax) break;
       const body = this.#cache.find(bytes, at + 8, next);
@@ -199,7 +201,7 @@ export class ClientThread {
 
   #report(client: Served): void {
     if (client.bytesSent === 0) return;
-    const out = this.#outbox.passenger(toMain.answered);
+    const out = this.#outbox.piggyback(toMain.answered);
     out.int(client.serial);
     for (const count of client.counts) out.int(count);
     out.int(client.lastOpcode);
@@ -235,7 +237,7 @@ export class ClientThread {
 
   read(batch: Uint8Array): void {
     const from = this.#batch.reset(batch, 0, batch.length);
-    this.#leaseEnd = -Infinity; // until the zxid is that of everything in the batch
+    this.#leaseEnd = -Infinity; // no cached reply until the batch's end has updated the zxid
     for (let kind = from.byte(); kind !== toThread.end; kind = from.byte()) {
       if (kind === toThread.toBeContinued) return;
       if (kind === toThread.reply) this.#cache.add(from.view()!, from.int(), from.int(), from.view()!);
@@ -286,7 +288,7 @@ export class ClientThread {
     client.link[isPaused ? 'pause' : 'resume']();
   }
 
-  /** A socket does not announce the end of a short backlog, so the timer looks again. */
+  /** A socket emits no drain event for a short backlog, so the timer polls it. */
   #confirmIfTaken(client: Served): void {
     if (client.untaken < untakenBytesMin) return;
     if (client.link.backlog === 0) this.#confirm(client, false);

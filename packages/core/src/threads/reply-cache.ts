@@ -1,13 +1,13 @@
-// The replies that a client thread can give by itself. The key is the request as it is on the wire, behind its xid.
+// The reply cache of a client thread. The key is the request's wire bytes after the xid.
 
 import { hashPath } from '../tree/path-index.ts';
 import type { Versions } from './versions.ts';
 
 /** Longer requests and replies are left to the main thread, which accounts for the memory that a client holds. */
 export const cachedBytesMax = 65_536;
-/** Of all entries. A full cache starts again empty. */
+/** Total size limit. A full cache is cleared. */
 export const cacheBytesMax = 32 << 20;
-/** An entry's objects. */
+/** Estimated object overhead per entry. */
 const entryBytes = 400;
 const missesKept = 1 << 16;
 
@@ -34,7 +34,7 @@ export class ReplyCache {
     this.#seed = seed;
   }
 
-  /** Small enough that a Map stores it without a box. */
+  /** Reduced to 30 bits, so that V8 does not box it as a Map key. */
   #hash(bytes: Uint8Array, start: number, end: number): number {
     return hashPath(this.#seed, bytes, start, end) >> 2;
   }
@@ -48,7 +48,7 @@ export class ReplyCache {
     return this.#versions.of(entry.slot) === entry.version ? entry.body : undefined;
   }
 
-  /** Notes a miss; true if it is the second of late. A client that walks through a large tree fills no cache that way. */
+  /** Records a miss; true for a repeated one. Caching only those keeps a tree scan from filling the cache. */
   missedTwice(bytes: Uint8Array, start: number, end: number): boolean {
     const hash = this.#hash(bytes, start, end);
     const at = hash & (missesKept - 1);
@@ -57,7 +57,7 @@ export class ReplyCache {
     return isSecond;
   }
 
-  /** Copies what it is given. */
+  /** Stores copies of `request` and `body`. */
   add(request: Uint8Array, slot: number, version: number, body: Uint8Array): void {
     const both = new Uint8Array(request.length + body.length);
     both.set(request);

@@ -13,13 +13,13 @@ import { Versions } from './versions.ts';
 /** A server in one role, as the caches see it. */
 export interface CacheSource {
   readonly tree: DataTree;
-  /** Whether a read of this connection would be answered at once, and like that of anybody else. */
+  /** Whether a connection may be served from a cache: it is established, admitted, and has no pending request. */
   isQuiet(connection: number): boolean;
   /** Writes the body of the reply to a request if it may be cached and is short enough. Returns its node, or -1. */
   writeReply(request: JuteReader, to: JuteWriter, bytesMax: number): number;
 }
 
-/** Connections that come and go without a reply cause no batch, and would pile up. */
+/** Forces a batch at this many links. Connections that close without a reply trigger none, and would accumulate. */
 const touchedMax = 1024;
 
 export class ThreadHub {
@@ -82,15 +82,15 @@ export class ThreadChannel implements LinkOwner {
   readonly #batch = new JuteReader(new Uint8Array(0), 0, 0, Infinity);
   readonly #body = new JuteWriter();
   #touched: ThreadLink[] = [];
-  /** On the thread's clock. */
-  #heardAt = 0;
+  /** Timestamp of the thread's last batch, on its clock. Echoing it renews the thread's lease. */
+  #threadTime = 0;
 
   constructor(hub: ThreadHub, post: Post) {
     this.#hub = hub;
     this.outbox = new Outbox(post, () => this.#finishBatch());
   }
 
-  /** The thread has a connection. This must be known here before its first record arrives. */
+  /** Registers a connection of the thread. Call before its first record arrives. */
   open(id: number, serial: number, events: LinkEvents): ThreadLink {
     const link = new ThreadLink(id, serial, this, events);
     this.#links.set(serial, link);
@@ -111,11 +111,11 @@ export class ThreadChannel implements LinkOwner {
       }
       const serial = from.int();
       const link = this.#links.get(serial);
-      invariant(link !== undefined, 'a thread speaks only of connections that are open', { serial });
+      invariant(link !== undefined, 'a thread sends records only for open connections', { serial });
       if (kind === toMain.closed) this.#links.delete(serial);
       link.read(kind, from);
     }
-    this.#heardAt = from.longNumber();
+    this.#threadTime = from.longNumber();
     if (from.bool()) this.outbox.sendSoon();
   }
 
@@ -131,14 +131,14 @@ export class ThreadChannel implements LinkOwner {
     to.buffer(this.#body.view());
   }
 
-  /** Between two steps, so that every event up to the zxid is in this batch or an earlier one. */
+  /** Runs between two steps, so that every event up to the zxid is in this batch or an earlier one. */
   #finishBatch(): void {
     const { source } = this.#hub;
     const touched = this.#touched;
     this.#touched = [];
-    for (const link of touched) link.tellProgress(source?.isQuiet(link.id) === true);
-    const to = this.outbox.passenger(toThread.end);
+    for (const link of touched) link.reportProgress(source?.isQuiet(link.id) === true);
+    const to = this.outbox.piggyback(toThread.end);
     to.longNumber(source?.tree.lastZxid ?? 0);
-    to.longNumber(this.#heardAt);
+    to.longNumber(this.#threadTime);
   }
 }

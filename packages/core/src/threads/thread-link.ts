@@ -1,4 +1,4 @@
-// A connection whose socket is in a client thread, as the main thread sees it. The core cannot tell it from any other.
+// The main thread's proxy for a socket in a client thread. To the core it is an ordinary `Link`.
 
 import { JuteWriter } from '@corral/protocol';
 import type { JuteReader } from '@corral/protocol';
@@ -13,16 +13,16 @@ export interface LinkEvents {
   /** `hadToWait`: the network did not take everything at once, so the client has been reading. */
   drained(hadToWait: boolean): void;
   answered(answers: CachedAnswers): void;
-  /** The client sends no more. The host closes the link when it has nothing more to say. */
+  /** The client has half-closed. The host closes the link after the remaining replies. */
   ended(): void;
-  /** `wasCutOff`: it held too much memory. */
+  /** `wasCutOff`: the thread closed the connection for holding too much memory. */
   closed(wasCutOff: boolean): void;
 }
 
 /** The part of a channel that its links use. */
 export interface LinkOwner {
   readonly outbox: Outbox;
-  /** The next batch is to tell the progress of this link. */
+  /** Includes the progress of a link in the next batch. */
   touched(link: ThreadLink): void;
 }
 
@@ -37,10 +37,10 @@ export class ThreadLink implements Link {
   readonly #serial: number;
   readonly #owner: LinkOwner;
   readonly #events: LinkEvents;
-  /** Bytes of the client, modulo 2^32: those handled, and how many the thread knows of. */
+  /** Client bytes handled, and the last count reported to the thread; both modulo 2^32. */
   #handled = 0;
-  #told = 0;
-  /** Chunks that were under way when it was paused. They wait here, as they would in a socket, and the end behind them. */
+  #reported = 0;
+  /** Chunks that arrived while paused. As in a socket, they are delivered on resume, before the end of the stream. */
   readonly #held: Uint8Array[] = [];
   #hasEnded = false;
   #untaken = 0;
@@ -55,7 +55,7 @@ export class ThreadLink implements Link {
     this.#events = events;
   }
 
-  /** Bytes on their way to the thread count as well. */
+  /** Includes bytes in transit to the thread. */
   get backlog(): number {
     return this.#untaken < untakenBytesMin ? 0 : this.#untaken;
   }
@@ -110,18 +110,18 @@ export class ThreadLink implements Link {
     this.#owner.touched(this);
   }
 
-  /** Called when a batch is about to leave. */
-  tellProgress(isQuiet: boolean): void {
+  /** Writes the `progress` record, just before a batch is sent. */
+  reportProgress(isQuiet: boolean): void {
     this.#isTouched = false;
     if (this.isHungUp) return;
-    const to = this.#owner.outbox.passenger(toThread.progress);
+    const to = this.#owner.outbox.piggyback(toThread.progress);
     to.int(this.#serial);
-    to.int((this.#told = this.#handled));
+    to.int((this.#reported = this.#handled));
     to.bool(this.#isPaused);
     to.bool(isQuiet && !this.#isPaused);
   }
 
-  /** Handles a record of the thread that is about this connection, from behind its serial number. */
+  /** Handles a record for this connection. `from` is positioned after the serial number. */
   read(kind: number, from: JuteReader): void {
     if (kind === toMain.received) {
       const length = from.skipField();
@@ -144,7 +144,7 @@ export class ThreadLink implements Link {
     if (this.isHungUp) return;
     this.#handled = (this.#handled + end - start) | 0;
     this.#touch();
-    if (((this.#handled - this.#told) | 0) >= windowBytes / 2) this.#owner.outbox.sendSoon();
+    if (((this.#handled - this.#reported) | 0) >= windowBytes / 2) this.#owner.outbox.sendSoon();
     this.#events.received(bytes, start, end);
   }
 

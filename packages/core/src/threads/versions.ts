@@ -1,12 +1,12 @@
-// The only memory that the threads share: counters that tell whether a cached reply is still true. The main thread raises
-// the counter of a node before it changes the node, so nobody can have seen a change that a cache does not know of.
+// The only shared memory between threads: version counters that invalidate cached replies. The main thread increments a
+// node's counter before changing the node, so no cache serves an old value once the change is visible.
 
-/** Nodes share the slots. A change of one of them costs the others their cached replies, and nothing more. */
+/** Nodes share slots. A collision only invalidates cached replies unnecessarily. */
 const slots = 1 << 16;
 const generationSlot = slots;
 
 export class Versions {
-  /** Size of the memory. */
+  /** Required size of the shared buffer. */
   static readonly bytes = 4 * (slots + 1);
   readonly #counters: Int32Array;
 
@@ -22,7 +22,7 @@ export class Versions {
     return Atomics.load(this.#counters, slot);
   }
 
-  /** Stands for everything but the nodes: the tree as a whole, the role of the server, and the rules of access. */
+  /** Invalidates all caches when the tree is replaced, or the server's role or the access rules change. */
   get generation(): number {
     return this.of(generationSlot);
   }

@@ -1,9 +1,9 @@
-// Watches by path. A registration is a few bits beside the number of a connection; the common case of
-// one watcher on a path is a single number in a map, so a million watches are a million map entries and no objects.
+// Watches by path. A registration is a watcher id plus kind bits. A path with one watcher is a single number in a map,
+// so a million watches need no objects.
 //
-// ZooKeeper thinks of two tables: "data" (one-shot data and exists watches, persistent, recursive) and "child" (one-shot
-// child watches, persistent). A change consults the tables in a fixed order and a connection hears of it at most once
-// per table.
+// ZooKeeper has two tables: "data" (one-shot data and exists watches, persistent, recursive) and "child" (one-shot
+// child watches, persistent). A change consults them in a fixed order, and notifies a connection at most once per
+// table.
 
 import { PathSet } from '@corral/protocol';
 
@@ -17,34 +17,36 @@ const kindBits = 4;
 
 /** Memory of an entry besides its path, in bytes: measured, rounded up. */
 const entryBytes = 100;
-/** Entries of connections that are gone that a turn of the event loop has time to remove. */
+/** Entries of closed connections removed per event loop turn. */
 export const sweptPerTurn = 5000;
-/** So many paths that are no longer watched may stay in the list of a watcher, besides as many as are. */
-const untidyMax = 16;
+/** A watcher's path list is compacted when its stale entries outnumber the live ones by more than this. */
+const staleMax = 16;
 
-/** One connection, as the table knows it: by a number of its own, so that the connection's may be used again at once. */
+/**
+ * The watches of one connection. It has a separate id, so that the connection number can be reused before the sweep.
+ */
 interface Watcher {
   readonly id: number;
   readonly connection: number;
-  /** Its connection is gone: it is told nothing, and is no longer counted. */
+  /** The connection is closed: the watcher gets no events and is not counted. */
   isGone: boolean;
-  /** Paths in the order they were added. Some are no longer watched, or are there twice: see `#tidy`. */
+  /** Paths in the order they were added, including stale ones and duplicates until `#compact`. */
   paths: string[];
-  /** How many paths are watched. */
+  /** Number of watched paths. Never above `paths.length`. */
   pathCount: number;
   bytes: number;
   dataCount: number;
   count: number;
 }
 
-/** Several watchers of one path: kinds by number. */
-class Several extends Map<number, number> {
-  /** How many of them are in the data table and still there. */
+/** Several watchers of one path: kind bits by watcher id. */
+class WatcherMap extends Map<number, number> {
+  /** Number of entries with a kind in the data table. */
   dataCount = 0;
 }
 
 /** One watcher is `id << 4 | kinds`. */
-type Watchers = number | Several;
+type Watchers = number | WatcherMap;
 
 export class WatchTable {
   readonly #byPath = new Map<string, Watchers>();
@@ -69,20 +71,20 @@ export class WatchTable {
     return this.#byPath.size;
   }
 
-  /** Whether anybody waits for children to come or go: who only watches subtrees does not. */
+  /** Whether any child or persistent watch exists. Recursive watches get no child events. */
   get hasChildWatches(): boolean {
     return this.count > this.dataCount;
   }
 
   /** Adds kinds (bits of watchKinds) for a connection (a small non-negative number). */
   add(path: string, connection: number, kinds: number): void {
-    const watcher = this.#byConnection.get(connection) ?? this.#introduce(connection);
+    const watcher = this.#byConnection.get(connection) ?? this.#addWatcher(connection);
     const watchers = this.#byPath.get(path);
     const before = this.#kinds(watchers, watcher.id);
     if (before !== (before | kinds)) this.#change(path, watcher, watchers, before, before | kinds);
   }
 
-  #introduce(connection: number): Watcher {
+  #addWatcher(connection: number): Watcher {
     const id = this.#freeIds.pop() ?? this.#byId.length;
     const counts = { pathCount: 0, bytes: 0, dataCount: 0, count: 0 };
     const watcher: Watcher = { id, connection, isGone: false, paths: [], ...counts };
@@ -133,7 +135,7 @@ export class WatchTable {
     this.#gone.push(watcher);
   }
 
-  /** Removes so many entries of connections that are gone; false when some are left. */
+  /** Removes up to `entriesMax` entries of closed connections. False if some are left. */
   sweep(entriesMax: number): boolean {
     let left = entriesMax;
     for (let watcher = this.#gone.at(-1); watcher !== undefined; watcher = this.#gone.at(-1)) {
@@ -148,17 +150,17 @@ export class WatchTable {
     return true;
   }
 
-  /** The node at path was created or its data changed: watchers of the path itself, then recursive ones above. */
+  /** Fires a creation or data change: watchers of the path first, then recursive watchers of its ancestors. */
   fireData(path: string, deliver: (connection: number) => void): void {
     this.#fire(path, dataTable, undefined, deliver);
   }
 
-  /** The node at path is gone: data watchers, then child watchers that were not told yet. */
+  /** Fires a deletion: data watchers first, then the child watchers that were not notified yet. */
   fireDeleted(path: string, deliver: (connection: number) => void): void {
     if (this.#byPath.size === 0) return;
-    const told = new Set<number>();
-    this.#fire(path, dataTable, told, deliver);
-    if (this.hasChildWatches) this.#fire(path, childTable, told, deliver);
+    const alreadyNotified = new Set<number>();
+    this.#fire(path, dataTable, alreadyNotified, deliver);
+    if (this.hasChildWatches) this.#fire(path, childTable, alreadyNotified, deliver);
   }
 
   /** The children of path changed. */
@@ -166,48 +168,53 @@ export class WatchTable {
     this.#fire(path, childTable, undefined, deliver);
   }
 
-  #fire(path: string, table: number, told: Set<number> | undefined, deliver: (connection: number) => void): void {
+  #fire(
+    path: string,
+    table: number,
+    alreadyNotified: Set<number> | undefined,
+    deliver: (connection: number) => void,
+  ): void {
     if (this.#byPath.size === 0) return;
     const watchers = this.#byPath.get(path);
     const above = table === dataTable && this.#recursivePaths.size > 0;
     if (watchers === undefined && !above) return;
-    const heard = told ?? (above ? new Set<number>() : undefined);
-    if (watchers !== undefined) this.#fireAt(path, watchers, table, heard, deliver);
-    if (above) this.#fireAbove(path, heard!, deliver);
+    const notified = alreadyNotified ?? (above ? new Set<number>() : undefined);
+    if (watchers !== undefined) this.#fireAt(path, watchers, table, notified, deliver);
+    if (above) this.#fireAbove(path, notified!, deliver);
   }
 
   #fireAt(
     path: string,
     watchers: Watchers,
     table: number,
-    heard: Set<number> | undefined,
+    notified: Set<number> | undefined,
     deliver: (connection: number) => void,
   ): void {
-    const tell = (id: number, kinds: number): void => {
+    const notify = (id: number, kinds: number): void => {
       const watcher = this.#byId[id];
       if ((kinds & table) === 0 || watcher === undefined || watcher.isGone) return;
       const oneShot = table & (data | child);
       if ((kinds & oneShot) !== 0) this.#set(path, watcher, kinds & ~oneShot);
-      if (heard?.has(id)) return;
-      heard?.add(id);
+      if (notified?.has(id)) return;
+      notified?.add(id);
       deliver(watcher.connection);
     };
-    if (typeof watchers === 'number') tell(watchers >>> kindBits, watchers & allKinds);
-    else watchers.forEach((kinds, id) => tell(id, kinds)); // entries go meanwhile, but none comes
+    if (typeof watchers === 'number') notify(watchers >>> kindBits, watchers & allKinds);
+    else watchers.forEach((kinds, id) => notify(id, kinds)); // safe: entries are only removed meanwhile
   }
 
-  #fireAbove(path: string, heard: Set<number>, deliver: (connection: number) => void): void {
-    const tell = (id: number, kinds: number): void => {
+  #fireAbove(path: string, notified: Set<number>, deliver: (connection: number) => void): void {
+    const notify = (id: number, kinds: number): void => {
       const watcher = this.#byId[id];
-      if ((kinds & recursive) === 0 || heard.has(id) || watcher === undefined || watcher.isGone) return;
-      heard.add(id);
+      if ((kinds & recursive) === 0 || notified.has(id) || watcher === undefined || watcher.isGone) return;
+      notified.add(id);
       deliver(watcher.connection);
     };
     for (let at = this.#recursivePaths.covering(path); at !== undefined; at = at.above) {
       if (at.path.length === path.length) continue;
       const watchers = this.#byPath.get(at.path);
-      if (typeof watchers === 'number') tell(watchers >>> kindBits, watchers & allKinds);
-      else for (const [id, kinds] of watchers ?? []) tell(id, kinds);
+      if (typeof watchers === 'number') notify(watchers >>> kindBits, watchers & allKinds);
+      else for (const [id, kinds] of watchers ?? []) notify(id, kinds);
     }
   }
 
@@ -227,11 +234,11 @@ export class WatchTable {
     watcher.bytes += bytes;
     this.bytes += bytes;
     if (added > 0) watcher.paths.push(path);
-    else if (!watcher.isGone && watcher.paths.length > 2 * watcher.pathCount + untidyMax) this.#tidy(watcher);
+    else if (!watcher.isGone && watcher.paths.length > 2 * watcher.pathCount + staleMax) this.#compact(watcher);
   }
 
-  /** Leaves each path that is watched once. A set would do without, and cost more than all the rest of an entry. */
-  #tidy(watcher: Watcher): void {
+  /** Removes stale and duplicate paths. A Set would avoid this, but would more than double the memory per entry. */
+  #compact(watcher: Watcher): void {
     if (watcher.paths.length === watcher.pathCount) return;
     const isWatched = (path: string): boolean => this.#kinds(this.#byPath.get(path), watcher.id) !== 0;
     watcher.paths = [...new Set(watcher.paths)].filter(isWatched);
@@ -247,7 +254,7 @@ export class WatchTable {
       if (kinds !== 0) watchers.set(id, kinds);
       else if (watchers.delete(id) && watchers.size === 0) now = undefined;
     } else if (watchers >>> kindBits !== id) {
-      const several = new Several([[watchers >>> kindBits, watchers & allKinds], [id, kinds]]); // prettier-ignore
+      const several = new WatcherMap([[watchers >>> kindBits, watchers & allKinds], [id, kinds]]); // prettier-ignore
       several.dataCount = dataAdded + ((watchers & dataTable) !== 0 ? 1 : 0);
       now = several;
     } else now = kinds === 0 ? undefined : packed;
@@ -281,16 +288,16 @@ export class WatchTable {
       }
   }
 
-  /** Data-table registrations, connection by connection, for `wchc`. Nothing is copied: a caller may take its time. */
+  /** Data-table registrations by connection, for `wchc`. Lazy, so that a caller can spread the work over turns. */
   *dataWatchesByConnection(): IterableIterator<{ connection: number; paths: Iterable<string> }> {
     for (const watcher of this.#byConnection.values())
       if (watcher.dataCount > 0) yield { connection: watcher.connection, paths: this.#dataPathsOf(watcher) };
   }
 
   *#dataPathsOf(watcher: Watcher): Iterable<string> {
-    this.#tidy(watcher);
+    this.#compact(watcher);
     const { paths } = watcher;
-    // All have a data watch, as a rule: then none has to be looked up.
+    // Usually every listed path has a data watch, which saves the lookups.
     const isEach = (): boolean =>
       watcher.paths === paths && paths.length === watcher.pathCount && watcher.dataCount === watcher.pathCount;
     for (const path of paths)

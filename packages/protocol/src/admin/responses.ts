@@ -1,7 +1,7 @@
-// The JSON answer of each command of the AdminServer. Servers write by this description and tools read by it. Names and
-// fields are those of ZooKeeper 3.9; what it does not have is marked. Types rather than interfaces, so that each is a record, too.
+// The JSON response of each AdminServer command, shared by the server and the tools. Names and fields are those of
+// ZooKeeper 3.9, and extensions are marked. They are types, not interfaces, so that each is assignable to a Record.
 
-/** A whole number of 64 bits: JSON has all its digits. */
+/** A 64-bit integer, written to JSON with all its digits. */
 type Long = number | bigint;
 
 type ResponseSizes = {
@@ -74,20 +74,20 @@ type AddressSet = {
   readonly one?: string | null;
 };
 
-/** Clock time in milliseconds since 1970; `after_ms` counts from the proposal, null where nobody measured it. */
+/** `at` is Unix time in ms. `after_ms` counts from the proposal, and is null if that was not recorded. */
 type DecisionStep = { readonly at: number; readonly after_ms: number | null };
 
 /** One row of the table of settings at one server. Values are written as in a file; null is unset; secrets are masked. */
 export type AdminSetting = {
   readonly key: string;
-  /** In force now. */
+  /** The current value. */
   readonly value: string | null;
-  /** In force when the server started. */
+  /** The value at startup. */
   readonly started: string | null;
-  /** Where `started` came from: `zoo.cfg:7`, `--client-port`, `default`. */
+  /** The origin of `started`: `zoo.cfg:7`, `--client-port`, `default`. */
   readonly source: string;
   readonly default: string;
-  /** It can be changed while the server runs. */
+  /** Whether the setting can be changed while the server runs. */
   readonly hot: boolean;
   readonly chapter: string;
   readonly expects: string;
@@ -104,7 +104,7 @@ export type AdminSettingChange = {
 
 type Nothing = Readonly<Record<string, never>>;
 
-/** By the name of the command. Each answer has `command` and `error`, too, and nothing else when `error` is a text. */
+/** Responses by command name. Each also has `command` and `error`, and only those if `error` is not null. */
 export type AdminAnswers = {
   /** Not in Apache. */
   readonly accept_config: { readonly server_id: number };
@@ -134,7 +134,7 @@ export type AdminAnswers = {
     readonly expiry_time_to_session_ids: Readonly<Record<string, readonly Long[]>>;
     readonly session_id_to_ephemeral_paths: Readonly<Record<string, readonly string[]>>;
   };
-  /** Not in Apache: the session that has ended, and how many ephemeral nodes went with it. */
+  /** Not in Apache: the closed session, and the number of ephemeral nodes deleted with it. */
   readonly end_session: { readonly session: string; readonly ephemerals: number };
   readonly environment: Readonly<Record<string, string>>;
   readonly get_trace_mask: { readonly tracemask: Long };
@@ -181,7 +181,7 @@ export type AdminAnswers = {
   readonly server_stats: ServerStats;
   /** Not in Apache. `view` is the `SessionView` of the HTTP API, whose schema describes it. */
   readonly session: { readonly view: { readonly server: number } };
-  /** Not in Apache: requests per second that are in force now. */
+  /** Not in Apache: the current limits in requests per second. */
   readonly set_budgets: { readonly per_address: number; readonly per_identity: number };
   /** Not in Apache. `server_id` is 0 at a standalone server. */
   readonly set_settings: {
@@ -196,7 +196,6 @@ export type AdminAnswers = {
   readonly stat_reset: Nothing;
   readonly stats: ServerStats & Connections;
   readonly system_properties: Readonly<Record<string, string>>;
-  /** By the id of the server. */
   /** Not in Apache. `admin_port` and `leader_id` are -1 when there is none. */
   readonly vote: {
     readonly server_id: number;
@@ -241,7 +240,7 @@ export type AdminAnswers = {
     readonly zab_epoch: number;
     readonly zab_counter: number;
     readonly zabstate: string;
-    /** Not in Apache, at members alone: what the epoch files hold, and who leads, -1 when nobody does. */
+    /** Not in Apache, and only on members: the epoch files, and the leader's id or -1. */
     readonly accepted_epoch?: number;
     readonly current_epoch?: number;
     readonly leader_id?: number;

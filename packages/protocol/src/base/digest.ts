@@ -1,6 +1,6 @@
-// The digest of a tree as it stands behind transactions, on the wire and on disk.
+// The tree digest that follows a transaction, on the wire and on disk.
 
-/** The way of counting that Apache ZooKeeper 3.9 and Corral use; digests of another version say nothing. */
+/** The digest algorithm of ZooKeeper 3.9 and Corral. Digests of other versions are not compared. */
 export const digestVersion = 2;
 
 /** A digest in two halves of 32 bits, unsigned. */

@@ -1,7 +1,7 @@
 // The error table: one row per code of the client protocol. Codes, names in every spelling, messages and the reference
 // page all come from here.
 
-/** Bytes that are not a valid record. Carries no trust in the input beyond its message. */
+/** Thrown for malformed or unexpected input. */
 export class ProtocolError extends Error {
   override readonly name = 'ProtocolError';
 }

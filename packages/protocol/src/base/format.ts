@@ -1,4 +1,4 @@
-// Numbers in messages for people.
+// Formats numbers for messages.
 
 /** `1 node`, `2 nodes`. */
 export const counted = (count: number, what: string): string => `${count} ${what}${count === 1 ? '' : 's'}`;

@@ -10,12 +10,9 @@ export const limits = {
    * which may be more than this server's. Memory is allocated only for bytes that have arrived.
    */
   leaderFieldBytesMax: 1 << 28,
-  /**
-   * Limit for packets from a learner that has introduced itself. Its requests can be as long as its own jute.maxbuffer
-   * allows.
-   */
+  /** Limit for packets from a learner after its handshake. Its jute.maxbuffer may be larger than the leader's. */
   learnerFieldBytesMax: 64 << 20,
-  /** A larger jute.maxbuffer counts as this much: what a client sends to a learner has to reach the leader, with a header. */
+  /** Cap on jute.maxbuffer, so that a forwarded request and its header fit `learnerFieldBytesMax`. */
   frameBytesCeiling: (64 << 20) - 1024,
   /** Identities of one connection: each request that a learner forwards carries them all. */
   identitiesMax: 1000,

@@ -1,6 +1,6 @@
 // Comparison of passwords and proofs.
 
-/** Takes the same time wherever the first difference is. */
+/** Compares in constant time, to prevent timing attacks. */
 export function sameSecret(expected: Uint8Array, given: Uint8Array): boolean {
   let difference = expected.length ^ given.length;
   for (let i = 0; i < expected.length; i++) difference |= expected[i] ^ (given[i] ?? 0);

@@ -3,7 +3,7 @@
 // that means a corrupt file and is refused. Only this file does arithmetic on zxids.
 
 declare const brand: unique symbol;
-/** A number or bigint that must not be mixed with others of its kind. */
+/** A nominal type, so that zxids, epochs and plain numbers cannot be mixed up. */
 export type Brand<T, Name extends string> = T & { readonly [brand]: Name };
 
 export type Zxid = Brand<number, 'Zxid'>;

@@ -1,12 +1,12 @@
-// Adler-32, the checksum of Apache's log records and snapshots. Incremental: the value of a prefix is the seed for what
-// follows, so a snapshot is summed chunk by chunk and a log record where it lies.
+// Adler-32, the checksum of Apache's log records and snapshots. The checksum of a prefix is the seed for the rest, so
+// snapshots are summed in chunks, and log records in place.
 
 const modulus = 65521;
 /** Longest run for which both 32-bit sums stay below 2^31, so that the engine keeps them in integer registers. */
 const runBytes = 3776;
-/** Sixteen words: sums of sums of their bytes still fit into 16 bits. */
+/** Sixteen words, so that the second-order sums of a block still fit 16 bits. */
 const blockBytes = 64;
-/** From here on, reading words saves more than making a view for them costs. */
+/** From this size on, reading words outweighs the cost of creating a DataView. */
 const wordsFromBytes = 512;
 
 /** Checksum of bytes[start, end) as an unsigned number; `seed` is the checksum of everything before. */
@@ -20,7 +20,7 @@ export function adler32(bytes: Uint8Array, start = 0, end: number = bytes.length
   return ofFewBytes(bytes, blocksEnd, end, sum);
 }
 
-/** Each of the four places in a word has a sum and a sum of sums. Two places share an integer, so one addition serves both. */
+/** Keeps a sum and a sum of sums for each byte lane of a word. Two lanes share an integer, and so an addition. */
 function ofBlocks(words: DataView, start: number, end: number, seed: number): number {
   let a = seed & 0xffff;
   let b = seed >>> 16;

@@ -1,9 +1,9 @@
-// CRC-32 (the polynomial of zlib), used by the tree digest. Every change of a znode sums its path, data and stat twice,
-// so this takes eight bytes a step from eight tables instead of one byte from one.
+// CRC-32 with zlib's polynomial, for the tree digest. It uses slicing-by-8, because every write hashes a node's path,
+// data and Stat twice.
 
 const polynomial = 0xedb88320;
 
-/** Table k at [256k, 256k + 256): the effect of one byte that has k more bytes behind it. */
+/** Table k at [256k, 256k + 256): the effect of a byte that is followed by k more. */
 const tables = buildTables();
 
 function buildTables(): Int32Array {
@@ -41,7 +41,7 @@ export function crc32(bytes: Uint8Array, start = 0, end: number = bytes.length, 
   return ~crc >>> 0;
 }
 
-/** The same as a signed number, and faster, for a caller that keeps a view of its memory. */
+/** Like `crc32`, but signed, and faster for a caller that already has a DataView. */
 export function crc32OfView(view: DataView, start: number, end: number, seed: number): number {
   const t = tables;
   let crc = ~seed;

@@ -1,4 +1,5 @@
-// The ACL that nearly every node has: everyone may do everything. One list stands for all of them, and is known by its bytes.
+// ACL codecs with a fast path for the open ACL, which nearly every node has. It is recognized by its bytes, and decoded
+// to one shared object.
 
 import type { JuteReader } from '../jute/reader.ts';
 import { JuteWriter } from '../jute/writer.ts';
@@ -6,7 +7,7 @@ import { perms } from './ops.ts';
 import { aclVector } from './records.ts';
 import type { Acl } from './records.ts';
 
-/** Permissions as people write them, in their usual order. */
+/** Permission bits by letter, in the usual order `cdrwa`. */
 export const permOfLetter: ReadonlyMap<string, number> = new Map([
   ['c', perms.create],
   ['d', perms.delete],

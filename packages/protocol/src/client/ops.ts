@@ -1,5 +1,5 @@
-// THE table of client operations: one row per opcode. The client's calls, the server's dispatch, metrics labels and the
-// reference page are derived from it; a behaviour that is missing for a row does not compile.
+// The table of client operations, one row per opcode. The client's calls, the server's dispatch, metric labels and the
+// reference page are derived from it. A row without a handler does not compile.
 
 import * as r from './records.ts';
 import type { Codec, Infer } from '../jute/record.ts';
@@ -105,7 +105,7 @@ export const opName = (code: number): OpName | undefined => namesByCode.get(code
 /** Transaction type that only the log knows: a write that failed. */
 export const errorTxnType = -1;
 
-/** xids with a meaning of their own. */
+/** Reserved xids. */
 export const xids = { watchEvent: -1, ping: -2, auth: -4, setWatches: -8 } as const;
 
 export const eventTypes = {

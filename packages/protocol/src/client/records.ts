@@ -24,7 +24,7 @@ const statFields = record({
 /** 68 bytes. Zxids and the owner are exact; times are milliseconds of wall clock. */
 export const statRecord: typeof statFields = {
   ...statFields,
-  // By hand, because nearly every answer has a Stat, and the loop over its fields was the dearest part of decoding one.
+  // Unrolled, because nearly every reply has a Stat, and the generic field loop dominated decoding.
   read: (from) => ({
     czxid: from.long(),
     mzxid: from.long(),
@@ -45,7 +45,7 @@ export const statBytes = 68;
 export const requestHeader = record({ xid: int, type: int });
 export const requestHeaderBytes = 8;
 const replyFields = record({ xid: int, zxid: long, err: int });
-/** Read by hand, like the Stat. */
+/** The reader is unrolled for speed. */
 export const replyHeader: typeof replyFields = {
   ...replyFields,
   read: (from) => ({ xid: from.int(), zxid: from.long(), err: from.int() }),

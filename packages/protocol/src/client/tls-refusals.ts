@@ -1,5 +1,5 @@
-// Corral's last words to a client that it refuses for reasons of TLS. Read as the length of a frame, their first four bytes
-// are too large for any client, so none mistakes them for an answer.
+// Plain-text messages for a client that is rejected over TLS. Read as a frame length, their first four bytes exceed
+// every client's limit, so none mistakes them for a reply.
 
 import { decodeText } from '../jute/text.ts';
 

@@ -4,7 +4,7 @@
 // appends it to its ConnectResponse, and only then may the client send a context frame: a request with `opcode`, the xid of
 // the request that follows, and a W3C traceparent as its text. That frame has no reply and never leaves the server.
 
-/** Numbers of the extension. */
+/** Wire constants of the extension. */
 export const traceContext = {
   /** "otl1" */
   mark: 0x6f746c31,

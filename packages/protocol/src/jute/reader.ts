@@ -1,6 +1,6 @@
-// Reads Jute, ZooKeeper's serialisation: big-endian fields one after another, no tags. One reader can be pointed at many
-// frames (`reset`), so that the request path allocates nothing. A declared length is never trusted for an allocation: it
-// is checked against the bytes that are really there first.
+// Reads Jute, ZooKeeper's serialization: consecutive big-endian fields without tags. A reader is reusable (`reset`), so
+// that the request path allocates nothing. A declared length is checked against the available bytes before any
+// allocation.
 
 import { ProtocolError } from '../base/errors.ts';
 import { limits } from '../base/limits.ts';
@@ -9,7 +9,7 @@ import { decodeText } from './text.ts';
 
 const twoTo32 = 4294967296;
 const noBytes = new Uint8Array(0);
-/** Scratch of one call: shifting and joining would make four bigints for one. */
+/** Scratch space for `long`. Shifting and combining would allocate four bigints instead of one. */
 const halves = new DataView(new ArrayBuffer(8));
 
 export class JuteReader {

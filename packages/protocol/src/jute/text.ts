@@ -14,14 +14,14 @@ declare const TextDecoder: new (label: string, options: { ignoreBOM: boolean }) 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
-/** Up to here a call into the platform costs more than the work. */
+/** Up to this length, decoding ASCII in JavaScript is faster than calling TextDecoder. */
 const shortTextBytesMax = 40;
-/** Scratch of one call, for each length: to change the length of an array costs as much as all the rest. */
+/** One scratch array per length, because resizing an array would double the cost of decoding. */
 const unitsByLength = Array.from({ length: shortTextBytesMax + 1 }, (_, length) => Array.from({ length }, () => 0));
 
 /**
- * Decodes bytes[start, end) as UTF-8. Invalid sequences become U+FFFD. Short ASCII is made in one go from its units: a
- * string built by concatenation would stay a tree of pieces, five times the size, for as long as it lives.
+ * Decodes bytes[start, end) as UTF-8. Invalid sequences become U+FFFD. Short ASCII is built in one call, because
+ * concatenation would leave a rope of five times the size.
  */
 export function decodeText(bytes: Uint8Array, start: number, end: number): string {
   const length = end - start;

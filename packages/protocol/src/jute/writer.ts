@@ -10,9 +10,9 @@ export class JuteWriter {
   bytes: Uint8Array;
   /** Number of bytes written. */
   length = 0;
-  /** The whole memory behind `bytes`. It stores a number at once, which is four times as fast as byte by byte. */
+  /** A view of the whole buffer under `bytes`. It writes numbers four times as fast as byte stores. */
   #numbers: DataView;
-  /** Where `bytes` begins in that memory. */
+  /** Offset of `bytes` in `#numbers`. */
   #base = 0;
 
   constructor(capacity = 256) {
@@ -49,8 +49,8 @@ export class JuteWriter {
   }
 
   /**
-   * Like `detach`, for a stream of short messages: while as many bytes fit again, it continues in the rest of the buffer. A
-   * new buffer costs more than writing a message.
+   * Like `detach`, but keeps using the rest of the buffer while another message of this size fits. Allocating a buffer
+   * costs more than writing a short message.
    */
   split(capacity: number): Uint8Array {
     const rest = this.bytes.length - this.length;
@@ -148,7 +148,7 @@ export class JuteWriter {
     this.length += length;
   }
 
-  /** source[start, end) without a length: no view is made, which lists of a million names would have one of each. */
+  /** Appends source[start, end) without a length. Short ranges are copied without allocating a view. */
   rawFrom(source: Uint8Array, start: number, end: number): void {
     const length = end - start;
     if (length >= 64) return this.raw(source.subarray(start, end));

@@ -1,5 +1,5 @@
-// The policy for host names, shared by server, client and CLI. Every request asks the name service, so a changed address
-// is picked up. The last answer is the fallback, so an outage of the name service disconnects nobody.
+// Host name resolution for server, client and CLI. Every request queries the name service, so that address changes are
+// picked up. The last answer is the fallback, so that a DNS outage does not prevent connections.
 
 /** `addresses` is empty only together with an `error`. With both, the addresses are the last known ones. */
 export interface NameAnswer<T = string> {
@@ -24,7 +24,7 @@ interface Lookup<T> {
 }
 
 const fallbackAfterMs = 200;
-/** Certificates of clients can name any number of hosts. */
+/** Bounds the cache, because client certificates can name any number of hosts. */
 const namesMax = 4096;
 
 /** Runs at most one lookup per name. Callbacks may run before the call returns. */

@@ -1,6 +1,5 @@
-// Which paths of a set lie above a given one. Each ancestor has to be cut out and hashed, which costs the square of the
-// length, and a multi may change hundreds of nodes that are a thousand levels deep: what was found for a directory is kept
-// for all that lies in it.
+// Finds the ancestors of a path that are in a set. Hashing every ancestor is quadratic in the path length, and a multi
+// may change hundreds of nodes a thousand levels deep, so results are cached per parent.
 
 import { parentPath } from './paths.ts';
 
@@ -11,17 +10,17 @@ export interface Covering {
 }
 
 interface Member {
-  /** The text that was added first: looking it up elsewhere costs no comparison, as its copy would. */
+  /** The string instance that was added first. Map lookups with it match by identity, without comparing characters. */
   readonly path: string;
   count: number;
 }
 
-/** Paths that were asked about are forgotten when they are so long together. */
+/** Total length of cached paths at which the cache is cleared. */
 const keptLengthMax = 1 << 20;
 
 export class PathSet {
   readonly #members = new Map<string, Member>();
-  /** By directory, since the set has last changed. */
+  /** Cached results by parent path. Cleared whenever the set changes. */
   readonly #found = new Map<string, Covering | undefined>();
   #keptLength = 0;
 

@@ -1,5 +1,5 @@
-// Path rules (section 9 of ZooKeeper's behaviour): full validation for names that are about to exist, and the cuts that
-// every operation makes. Paths are compared by code unit; they are never normalised.
+// ZooKeeper's path rules: validation, and splitting into parent and name. Paths are compared by code unit and never
+// normalized.
 
 /** Why a path is invalid, or undefined for a valid one. The root alone may end with a slash. */
 export function pathProblem(path: string): string | undefined {

@@ -17,18 +17,19 @@ export interface AuthPacket {
   readonly consumed: number;
 }
 
-/** Whether the bytes begin with such a packet; undefined when more are needed to tell. */
+/** Whether the bytes start with a SASL packet; undefined if there are too few. */
 export const isAuthPacket = (bytes: Uint8Array): boolean | undefined =>
   bytes.length < 8 ? undefined : new JuteReader(bytes, 0, 8).long() === magic;
 
-/** Undefined when more bytes are needed. Throws ProtocolError for anything else than such a packet. */
+/** Undefined if the packet is incomplete. Throws ProtocolError if it is not a valid SASL packet. */
 export function parseAuthPacket(bytes: Uint8Array): AuthPacket | undefined {
-  if (isAuthPacket(bytes) === false) throw new ProtocolError('it does not use SASL');
+  if (isAuthPacket(bytes) === false) throw new ProtocolError('the peer does not use SASL');
   if (bytes.length < headBytes) return undefined;
   const head = new JuteReader(bytes, 8, headBytes);
   const status = head.int();
   const length = head.int();
-  if (length < -1 || length > saslTokenBytesMax) throw new ProtocolError(`it sent a SASL token of ${length} bytes`);
+  if (length < -1 || length > saslTokenBytesMax)
+    throw new ProtocolError(`the peer sent a SASL token of ${length} bytes; the limit is ${saslTokenBytesMax}`);
   const consumed = headBytes + Math.max(0, length);
   return bytes.length < consumed ? undefined : { status, token: bytes.subarray(headBytes, consumed), consumed };
 }

@@ -27,7 +27,7 @@ function open(data: Uint8Array | null, bytesMin: number, what: string): JuteRead
 
 const rest = (data: Uint8Array, at: number): Uint8Array => data.subarray(at);
 
-/** followerInfo, observerInfo: who has connected. */
+/** The body of FOLLOWERINFO and OBSERVERINFO. */
 export interface LearnerInfo {
   readonly sid: number;
   readonly protocolVersion: number;
@@ -37,7 +37,7 @@ export interface LearnerInfo {
 
 /** Older peers leave out the configuration (12 bytes) or everything but their id (8 bytes). */
 export function readLearnerInfo(data: Uint8Array | null): LearnerInfo {
-  const r = open(data, 8, 'the greeting of a learner');
+  const r = open(data, 8, 'the handshake of a learner');
   const sid = readServerId(r);
   const protocolVersion = r.remaining >= 4 ? r.int() : oldestProtocolVersion;
   const configVersion = r.remaining >= 8 ? readZxid(r) : zxidZero;
@@ -59,7 +59,7 @@ export function writeLeaderInfo(out: JuteWriter, protocolVersion: number = learn
   out.int(protocolVersion);
 }
 
-/** ackEpoch: the epoch the learner has followed last; undefined when it had promised this very epoch before. */
+/** ackEpoch: the learner's current epoch; undefined if it had already accepted the new one. */
 export function readAckEpoch(data: Uint8Array | null): Epoch | undefined {
   const epoch = open(data, 4, 'ackEpoch').int();
   if (epoch === -1) return undefined;
@@ -71,10 +71,7 @@ export function writeAckEpoch(out: JuteWriter, currentEpoch: Epoch | undefined):
   out.int(currentEpoch ?? -1);
 }
 
-/**
- * The number of the sender's history, which Corral's servers append to ackEpoch; 0 for none, undefined for other
- * servers.
- */
+/** The history id that Corral appends to ackEpoch: 0 if it has none, undefined from an Apache server. */
 export function readHistoryId(data: Uint8Array | null): number | undefined {
   if (data === null || data.length < 12) return undefined;
   const r = new JuteReader(data, 4);
@@ -82,7 +79,7 @@ export function readHistoryId(data: Uint8Array | null): number | undefined {
   return id > -maxHistoryId && id < maxHistoryId ? Number(id) : undefined;
 }
 
-/** The rest of ackEpoch behind that number, where Corral's servers put their roster. */
+/** The roster that Corral appends to ackEpoch after the history id. */
 export const readRosterBytes = (data: Uint8Array | null): Uint8Array => data?.subarray(12) ?? new Uint8Array(0);
 
 export function writeHistoryId(out: JuteWriter, id: number): void {
@@ -140,8 +137,9 @@ export interface Touch {
 export function readTouches(data: Uint8Array | null, countMax = Infinity): Touch[] {
   if (data === null) return [];
   if (data.length > countMax * touchBytes)
-    throw new ProtocolError(`a list of ${Math.floor(data.length / touchBytes)} sessions, more than there are`);
-  if (data.length % touchBytes !== 0) throw new ProtocolError(`a list of sessions of ${data.length} bytes is ragged`);
+    throw new ProtocolError(`a ping lists ${Math.floor(data.length / touchBytes)} sessions; the limit is ${countMax}`);
+  if (data.length % touchBytes !== 0)
+    throw new ProtocolError(`the session list of a ping has ${data.length} bytes, not a multiple of ${touchBytes}`);
   const r = new JuteReader(data);
   const touches: Touch[] = [];
   while (r.remaining > 0) touches.push({ session: r.long() as SessionId, timeoutMs: r.int() });
@@ -155,7 +153,7 @@ export function writeTouches(out: JuteWriter, touches: Iterable<Touch>): void {
   }
 }
 
-/** request: what a client sent to the learner, to be answered through the log. */
+/** request: a client's write or sync, forwarded by a learner. */
 export interface ForwardedRequest {
   readonly session: SessionId;
   /** The client's xid; 0 where the server itself asks. */
@@ -186,7 +184,7 @@ export function writeCommitAndActivate(out: JuteWriter, designatedLeader: number
   out.longNumber(designatedLeader);
 }
 
-/** informAndActivate: the same, with the transaction itself. */
+/** informAndActivate: the designated leader and the reconfig transaction. */
 export interface InformAndActivate {
   readonly designatedLeader: number;
   /** A view when read. */
@@ -203,15 +201,15 @@ export function writeInformAndActivate(out: JuteWriter, { designatedLeader, txn 
   out.raw(txn);
 }
 
-/** handOver, of a leader whose term is over. */
+/** handOver: the leader's announcement of its successor. */
 export interface HandOver {
   /** Leader of the next epoch. */
   readonly successor: number;
-  /** At which server the client of each session is; given to the successor. */
+  /** Id of the owning server, by session. Empty except in the successor's packet. */
   readonly owners: ReadonlyMap<SessionId, number>;
 }
 
-/** Undefined: the term is not over yet, but no more requests are taken. */
+/** Undefined for the first, empty packet, which only asks the learner to hold requests. */
 export function readHandOver(data: Uint8Array | null): HandOver | undefined {
   if (data === null || data.length === 0) return undefined;
   const r = open(data, 8, 'handOver');

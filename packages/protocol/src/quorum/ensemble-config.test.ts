@@ -225,9 +225,9 @@ describe('one member', () => {
     ['a:1:2:leader', 'participant or observer'],
     ['a:1:2:observer|b:1:2:participant', 'the same role'],
     ['|a:1:2', 'no valid host'],
-    ['a:1:2;0', 'behind the semicolon'],
-    ['a:1:2;b', 'behind the semicolon'],
-    ['a:1:2;b:1:2', 'behind the semicolon'],
+    ['a:1:2;0', 'after the semicolon'],
+    ['a:1:2;b', 'after the semicolon'],
+    ['a:1:2;b:1:2', 'after the semicolon'],
     ['a:1:2;3;4', 'second semicolon'],
   ])('%j is refused', (value, sentence) => {
     expect(() => parseMember(7, value)).toThrow(EnsembleConfigError);

@@ -42,7 +42,7 @@ export function parseEnsembleConfig(text: string): EnsembleConfig {
   }
   const { version = zxidZero, members, groups, weights } = parts;
   if (![...members.values()].some(({ role }) => role === 'participant')) {
-    throw new EnsembleConfigError('no server.N line has the role participant: nobody could vote, add one');
+    throw new EnsembleConfigError('no server.N line has the role participant: add at least one voter');
   }
   if (groups.size === 0 && weights.size === 0) return { version, members };
   checkGroups(parts);

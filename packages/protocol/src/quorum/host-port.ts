@@ -1,5 +1,4 @@
-// Host and port as the quorum protocols write them: `host:port`, an IPv6 address in brackets. Used by the election
-// port's greeting (notification.ts) and by the lines of a configuration (member.ts).
+// `host:port`, with an IPv6 address in brackets, as in the election handshake and in `server.N` lines.
 
 export interface HostPort {
   /** Name or literal address, without brackets. */
@@ -7,8 +6,7 @@ export interface HostPort {
   readonly port: number;
 }
 
-// Characters that separate the host from the rest, or cannot be part of it. Whether the name exists is not checked
-// here.
+// Excludes separators and characters that cannot be part of a host name.
 const nameForm = /^[^\s\p{Cc}:;|=,/\\[\]]+$/u;
 const bracketsForm = /^\[([^\s\p{Cc};|=,/\\[\]]+)\](?::(.*))?$/u;
 
@@ -30,7 +28,7 @@ export function portOf(digits: string | undefined, least = 1): number | undefine
   return port >= least && port <= 65535 ? port : undefined;
 }
 
-/** The host as it stands in front of a colon. */
+/** Puts an IPv6 address in brackets. */
 export const bracketed = (host: string): string => (host.includes(':') ? `[${host}]` : host);
 
 /** `host:port`, with an IPv6 address in brackets. */

@@ -1,7 +1,8 @@
-// One member of an ensemble, as the value of `server.N` describes it:
-//   host:quorumPort:electionPort[:role][|host:quorumPort:electionPort...][;[clientHost:]clientPort]
-// The same text stands in configuration files, in /zookeeper/config, in newLeader packets and in notifications; it is
-// put together to a whole by ensemble-config.ts.
+// Parses and formats the value of a `server.N` line:
+//
+// host:quorumPort:electionPort[:role][|host:quorumPort:electionPort...][;[clientHost:]clientPort]
+//
+// The same text appears in configuration files, /zookeeper/config, NEWLEADER and election notifications.
 
 import { bracketed, portOf, splitAtColons } from './host-port.ts';
 import type { HostPort } from './host-port.ts';
@@ -20,10 +21,10 @@ export type MemberRole = 'participant' | 'observer';
 
 export interface Member {
   readonly sid: number;
-  /** At least one; several only where the servers are set up for it. */
+  /** At least one. Several need multiAddress support on the servers. */
   readonly addresses: readonly MemberAddress[];
   readonly role: MemberRole;
-  /** Address at which it serves clients; absent when that stands in its static configuration only. */
+  /** The client address; absent if it is only in the member's static configuration. */
   readonly client?: HostPort;
 }
 
@@ -53,7 +54,7 @@ export function formatMember({ addresses, role, client }: Member): string {
   return `${servers}:${role}${client === undefined ? '' : `;${bracketed(client.host)}:${client.port}`}`;
 }
 
-/** By code units, so that every server sorts alike whatever its language. */
+/** Compares by code unit, so that the order does not depend on the locale. */
 const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
 
 /** Java's split: separators at the end do not count. */
@@ -106,11 +107,11 @@ function parseClient(sid: number, clientText: string): HostPort {
   const port = portOf(portText);
   if (port === undefined || more.length > 0) {
     throw new EnsembleConfigError(
-      `server.${sid}: write [host:]port behind the semicolon, with a port from 1 to 65535, instead of ${quoted(clientText)}`,
+      `server.${sid}: write [host:]port after the semicolon, with a port from 1 to 65535, instead of ${quoted(clientText)}`,
     );
   }
   return { host, port };
 }
 
-/** Text of others in a message: short, and on one line. */
+/** Quotes untrusted text for a message: truncated, and on one line. */
 export const quoted = (text: string): string => JSON.stringify(text.length > 60 ? `${text.slice(0, 60)}…` : text);

@@ -1,6 +1,5 @@
-// The election port: the greeting with which a server opens a connection, and the notifications both ends send from then
-// on. A notification is one vote with the state of its sender; who the sender is, the connection knows. Votes are
-// counted elsewhere: here they are only read and written.
+// Codecs of the election port: the initial message that opens a connection, and the notifications that follow. A
+// notification is a vote plus the sender's state. The sender's id is only in the initial message.
 
 import { ProtocolError } from '../base/errors.ts';
 import { JuteReader } from '../jute/reader.ts';
@@ -13,13 +12,13 @@ import type { HostPort } from './host-port.ts';
 import { readServerId, readUnlessNone, readZxid, writeUnlessNone } from './numbers.ts';
 
 export const electionLimits = {
-  /** Longest list of addresses in a greeting. */
+  /** Longest address list in an initial message. */
   addressBytesMax: 2048,
   /** Longest notification, without its length. */
   notificationBytesMax: 0x80000,
 } as const;
 
-/** High halves are -1 for both: -65536 and -65535. */
+/** Low halves of the protocol versions -65536 and -65535. */
 const protocolLows = { v1: 0xffff0000, v2: 0xffff0001 } as const;
 const initialHeadBytes = 20;
 
@@ -29,15 +28,15 @@ const initialHeadBytes = 20;
  */
 export interface InitialMessage {
   readonly form: 'v1' | 'v2' | 'legacy';
-  /** Undefined: an observer of old that has no id and must be given one for the time of the connection. */
+  /** Undefined for an observer of an old release that has no id. */
   readonly sid: number | undefined;
-  /** Where the sender listens for elections. Addresses that stand for all interfaces lead nowhere and are left out. */
+  /** The sender's election addresses. Wildcard addresses cannot be dialed, and are omitted. */
   readonly addresses: readonly HostPort[];
 }
 
 /**
- * Reads the greeting at bytes[start, end); undefined when more bytes are needed. `consumed` is its length: what follows
- * belongs to SASL or is the first notification.
+ * Reads the initial message at bytes[start, end); undefined if it is incomplete. `consumed` is its length. SASL or the
+ * first notification follows.
  */
 export function parseInitialMessage(
   bytes: Uint8Array,
@@ -53,7 +52,7 @@ export function parseInitialMessage(
     return { form: 'legacy', sid: readPeerId(r), addresses: [], consumed: 8 };
   }
   if (high !== -1 || (low !== protocolLows.v1 && low !== protocolLows.v2)) {
-    throw new ProtocolError('the election greeting has an unknown version');
+    throw new ProtocolError('the election handshake has an unknown version');
   }
   if (r.remaining < initialHeadBytes - 8) return undefined;
   const sid = readPeerId(r);
@@ -74,7 +73,7 @@ export function writeInitialMessage(out: JuteWriter, { form, sid, addresses }: I
   out.buffer(encodeText(addresses.map(({ host, port }) => `${bracketed(host)}:${port}`).join('|')));
 }
 
-/** Java's largest long is what observers without an id once used. */
+/** Old observers without an id send Long.MAX_VALUE. */
 function readPeerId(r: JuteReader): number | undefined {
   const start = r.at;
   if (r.int() === 0x7fffffff && r.int() === -1) return undefined;
@@ -106,9 +105,9 @@ export type ElectionState = (typeof electionStates)[number];
 
 /** A vote as servers send it to each other. */
 export interface Ballot {
-  /** Of the sender. */
+  /** The sender's state. */
   readonly state: ElectionState;
-  /** Undefined: the sender has no vote of its own (an observer, a joiner). */
+  /** The candidate; undefined if the sender casts no vote, like an observer or a joining server. */
   readonly leader: number | undefined;
   /** Last zxid of the proposed leader; -1 where its history is not known. */
   readonly zxid: Zxid | undefined;
@@ -118,7 +117,7 @@ export interface Ballot {
   readonly peerEpoch: number | undefined;
 }
 
-/** A vote that was set without an election, at start or by a reconfiguration, has this round; seen on real servers. */
+/** The round that Apache sends for a vote set without an election, at startup or by a reconfiguration. */
 export const ballotNone = -1;
 
 export interface Notification extends Ballot {
@@ -130,14 +129,11 @@ export interface Notification extends Ballot {
 
 /** The version that is written. */
 export const notificationVersion = 2;
-/** Without peerEpoch; and with it, but four bytes that mean nothing where later forms have the version. */
+/** Sizes of the two old formats: without peerEpoch, and with it but with padding instead of the version. */
 const shortFormBytes = 28;
 const middleFormBytes = 40;
 
-/**
- * Where the frame at bytes[start, end) ends: its notification is bytes[start + 4, answer). Undefined when more bytes are
- * needed.
- */
+/** End offset of the frame at `start`, whose notification begins at `start + 4`. Undefined if it is incomplete. */
 export function notificationEnd(bytes: Uint8Array, start: number, end: number): number | undefined {
   if (end - start < 4) return undefined;
   const length = new JuteReader(bytes, start, end).int();

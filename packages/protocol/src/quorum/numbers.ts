@@ -11,7 +11,7 @@ import type { Zxid } from '../base/zxid.ts';
 /** High half of Java's smallest long; the low half is zero. It stands for "no vote". */
 const smallestHigh = -0x80000000;
 
-/** Server ids are 64 bits on the wire. One that is negative or beyond 2^53 cannot be configured, so nobody has it. */
+/** Reads a 64-bit server id. Rejects one that is negative or above 2^53, which no configuration can contain. */
 export function readServerId(from: JuteReader): number {
   const id = from.longNumber();
   if (!Number.isSafeInteger(id) || id < 0) throw new ProtocolError(`impossible server id ${id}`);

@@ -1,6 +1,5 @@
-// The packets between a leader and its learners. The content of `data` depends on the type; bodies.ts reads it. A
-// packet has no length in front: only the lengths inside of it tell where it ends. After a snap packet follows a raw
-// snapshot, which is not a packet.
+// QuorumPackets between a leader and its learners. bodies.ts decodes their `data`. A packet has no length prefix, so
+// its end follows only from the lengths of its fields. A SNAP packet is followed by a raw snapshot.
 
 import { ProtocolError } from '../base/errors.ts';
 import { copyBytes } from '../jute/bytes.ts';
@@ -33,13 +32,13 @@ export const packetTypes = {
   commitAndActivate: 9,
   /** leader to learner: the history is complete; carries the configuration */
   newLeader: 10,
-  /** follower to leader: its first packet, with the epoch it has promised */
+  /** follower to leader: its first packet, with its accepted epoch */
   followerInfo: 11,
-  /** leader to learner: go live */
+  /** leader to learner: start serving clients */
   upToDate: 12,
-  /** leader to learner: keep your state, what is missing follows */
+  /** leader to learner: keep the history; the missing transactions follow */
   diff: 13,
-  /** leader to learner: cut your log back to this zxid */
+  /** leader to learner: truncate the log after this zxid */
   trunc: 14,
   /** leader to learner: a snapshot follows as a raw stream */
   snap: 15,
@@ -47,7 +46,7 @@ export const packetTypes = {
   observerInfo: 16,
   /** leader to learner: the new epoch */
   leaderInfo: 17,
-  /** learner to leader: the new epoch is promised; carries the last epoch followed */
+  /** learner to leader: the new epoch is accepted; carries the current epoch and last zxid */
   ackEpoch: 18,
   /** leader to observer: inform of a reconfiguration */
   informAndActivate: 19,
@@ -56,20 +55,17 @@ export const packetTypes = {
    * this term is over, and this server leads the next epoch. Learner to leader: no more requests will follow.
    */
   handOver: 64,
-  /** Another extension. Learner to leader: behind the transaction `zxid` my tree has another digest than yours. */
+  /** Extension, learner to leader: the tree digest did not match after the transaction `zxid`. */
   differs: 65,
-  /** Another. Leader to learner: the number of the history (as zxid), and one byte that says what of it. */
+  /** Extension, leader to learner: the history id in the zxid field, and a status byte. */
   historyId: 66,
-  /**
-   * Another. Leader to learner, before diff or trunc: how my transaction `zxid` begins, the last one that I take your history to
-   * share.
-   */
+  /** Extension, leader to learner, before diff or trunc: the header of the last common transaction, to verify. */
   shared: 67,
-  /** Another. Leader to learner, before newLeader and after each change: the session key, and which members run Corral. */
+  /** Extension, leader to learner, before newLeader and on changes: the session key and the Corral members. */
   roster: 68,
-  /** Another. Leader to learner, before a snapshot that holds a proposed configuration: the configuration in force. */
+  /** Extension, leader to learner, before a snapshot with a proposed configuration: the active configuration. */
   inForce: 69,
-  /** Another. Leader to learner: a session has moved from you to another server. The body is that of revalidate. */
+  /** Extension, leader to learner: a session has moved to another server. The body is that of revalidate. */
   moved: 70,
 } as const;
 export type PacketName = keyof typeof packetTypes;
@@ -87,17 +83,17 @@ export interface QuorumPacket {
   /** `zxidNone` where the type has no use for it. */
   readonly zxid: Zxid;
   readonly data: Uint8Array | null;
-  /** Null in everything but requests: an empty list and none are not the same to a leader. */
+  /** Null except in requests. A leader treats null differently from an empty list. */
   readonly authinfo: readonly Id[] | null;
 }
 
 /** Type, zxid and the length of the data. */
 const headBytes = 16;
-/** The least an identity takes: two empty strings. */
+/** Minimum size of an identity: two empty strings. */
 const idBytesMin = 8;
-/** Identities that one request may come with; a client that has proved more than a few is a rarity. */
+/** Limit on identities per request, far above any real use. */
 const identitiesMax = 100_000;
-/** A carry buffer above this is given back once its packet is read. */
+/** A larger carry buffer is released once its packet is read. */
 const carryKeptBytesMax = 1 << 18;
 const noBytes = new Uint8Array(0);
 
@@ -120,7 +116,7 @@ export function writePacket(
   out.vector(authinfo, writeId);
 }
 
-/** Starts a packet whose data is written in place, without an array of its own; returns what `endPacket` needs. */
+/** Starts a packet whose data is written in place. Returns the position for `endPacket`. */
 export function beginPacket(out: JuteWriter, type: number, zxid: Zxid): number {
   out.int(type);
   out.longNumber(zxid);
@@ -161,12 +157,12 @@ export class PacketReader {
     this.#reader = new JuteReader(noBytes, 0, 0, fieldBytesMax);
   }
 
-  /** Of a packet whose rest is still to come. */
+  /** Buffered bytes of an incomplete packet. */
   get unfinishedBytes(): number {
     return this.#carryEnd - this.#carryAt;
   }
 
-  /** Takes bytes[start, end), which must stay as they are until `next` has answered undefined. */
+  /** Adds bytes[start, end), which must not change until `next` has returned undefined. */
   push(bytes: Uint8Array, start = 0, end: number = bytes.length): void {
     if (this.#at < this.#end) this.#gather(this.#end - this.#at);
     this.#chunk = bytes;
@@ -228,7 +224,7 @@ export class PacketReader {
     }
     const needed = have + count;
     if (this.#carryEnd + count <= this.#carry.length) return;
-    // Doubling what is really here, not what a length declares: memory is only given for bytes that were sent.
+    // Grow by the bytes received, not by a declared length, so that a peer cannot force a large allocation.
     const room = needed <= this.#carry.length ? this.#carry : new Uint8Array(Math.max(needed, 2 * have, 512));
     room.set(this.#carry.subarray(this.#carryAt, this.#carryEnd));
     this.#carry = room;
@@ -236,7 +232,7 @@ export class PacketReader {
     this.#carryEnd = have;
   }
 
-  /** Whether bytes[at, end) hold the whole packet; then `#wanted` is its length. Goes on where the last call stopped. */
+  /** Whether bytes[at, end) hold the whole packet, whose length is then `#wanted`. Resumes the previous scan. */
   #isComplete(bytes: Uint8Array, at: number, end: number): boolean {
     while (end - at >= this.#wanted) {
       const mark = at + this.#wanted - 4;

@@ -6,7 +6,7 @@ import { crc32 } from '../checksums/crc32.ts';
 import { decodeText, encodeText } from '../jute/text.ts';
 
 export interface RosterRecord {
-  /** The secret behind session passwords; empty until a leader has supplied one. */
+  /** The secret from which session passwords are derived; empty until a leader has supplied one. */
   readonly key: string;
   /** Servers that ran Corral when they last joined a leader, in ascending order. */
   readonly corral: readonly number[];

@@ -1,5 +1,5 @@
-// Both sides of SASL DIGEST-MD5 (RFC 2831) as ZooKeeper speaks it, with the quality of protection `auth`. Each side proves
-// that it knows the password, which does not travel. Nonces come from the caller.
+// Both sides of SASL DIGEST-MD5 (RFC 2831) as ZooKeeper uses it, with qop `auth`. Each side proves that it knows the
+// password without sending it. The caller supplies the nonces.
 
 import { decodeText, encodeText } from '../jute/text.ts';
 import { sameSecret } from '../base/same-secret.ts';
@@ -83,7 +83,7 @@ export function digestAcceptor(
     if (tokens > 2 || token.length > saslTokenBytesMax) return failed;
     const answer = parse(token);
     const [user, cnonce, authzid] = ['username', 'cnonce', 'authzid'].map((name) => answer.get(name));
-    // Nobody may act as another user.
+    // An authzid other than the user would be impersonation.
     if (user === undefined || cnonce === undefined || (authzid ?? user) !== user) return failed;
     const secret = secretOf(user);
     // The proof covers this side's realm, URI and nonce, whatever the client names. An unknown user takes the same time.
@@ -125,7 +125,7 @@ const hash = (data: string | Uint8Array): string =>
     byte.toString(16).padStart(2, '0'),
   ).join('');
 
-/** In what is hashed, text that fits into ISO 8859-1 counts one byte per character. */
+/** RFC 2831 hashes text as ISO 8859-1 if it can be encoded so. */
 function latin1OrUtf8(text: string): Uint8Array {
   const codes = Array.from(text, (character) => character.codePointAt(0)!);
   return codes.every((code) => code < 0x100) ? Uint8Array.from(codes) : encodeText(text);

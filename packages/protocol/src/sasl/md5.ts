@@ -1,4 +1,4 @@
-// MD5 (RFC 1321), for DIGEST-MD5 only: browsers have no MD5 of their own, and the core of the client runs there, too.
+// MD5 (RFC 1321), only for DIGEST-MD5. The client also runs in browsers, which provide no MD5.
 
 const shifts = [
   [7, 12, 17, 22],
