@@ -140,7 +140,7 @@ describe('a client', () => {
       expect(client.call(op, { path: paths[0], type: 3 }).err).toBe(NoAuth);
   });
 
-  test('cannot slip a write behind a revocation that is still in flight', () => {
+  test('cannot write after a revocation that is still in flight', () => {
     const { world, as, root } = server(app);
     const client = as('bob');
     world.isLogHeld = true;
@@ -160,7 +160,7 @@ describe('the node of the rules', () => {
   };
   const data = documentOf(admins);
 
-  test('is created from this machine, and not by a stranger who has put itself into the ACL of the root', () => {
+  test('can be created from localhost, but not by a remote client with ADMIN on the root', () => {
     expect(server().as('ann', '127.0.0.1').create(accessPath, { data }).err).toBe(0);
     const { as, root } = server();
     expect(as('ann').create(accessPath, { data }).err).toBe(NoAuth);

@@ -45,7 +45,7 @@ describe('a check', () => {
   });
 });
 
-/** Slowly and plainly: does one entry match? */
+/** The reference implementation: a linear scan. */
 function allowsPlainly(list: readonly Acl[], mask: number, identities: readonly { scheme: string; id: string }[]) {
   return list.some(({ perms: bits, id }) => {
     if ((bits & mask) === 0) return false;
@@ -76,9 +76,9 @@ describe('a list of any length, asked about any number of identities,', () => {
   );
   const identities = fc
     .tuple(address, fc.subarray([ann, bob]), fc.nat(50))
-    .map(([id, more, strangers]) => [
+    .map(([id, more, outsiders]) => [
       { scheme: 'ip', id },
-      ...Array.from({ length: strangers }, (_, at) => ({ scheme: 'digest', id: `stranger${at}:hash` })),
+      ...Array.from({ length: outsiders }, (_, at) => ({ scheme: 'digest', id: `other${at}:hash` })),
       ...more,
     ]);
 
@@ -111,7 +111,7 @@ describe('a list of any length, asked about any number of identities,', () => {
     expect(looks).toBe(1000);
   });
 
-  test('is gone through once, however often and by however many identities it is asked', () => {
+  test('is scanned only once, however many checks follow', () => {
     let looks = 0;
     const long = Array.from({ length: 5000 }, (_, i) => {
       const id = { scheme: i % 2 === 0 ? 'ip' : 'digest', id: i % 2 === 0 ? `9.9.${i >> 8}.${i & 255}` : `u${i}:hash` };
@@ -209,7 +209,7 @@ describe('addresses', () => {
     ['10.1.2.3', '::/0', false],
     ['::1', '0.0.0.0/0', false],
     ['::ffff:10.1.2.3', '10.1.2.0/24', true],
-  ])('%s lies in %s: %s', (address, range, expected) => {
+  ])('%s is in %s: %s', (address, range, expected) => {
     expect(inRange(address, range)).toBe(expected);
   });
 

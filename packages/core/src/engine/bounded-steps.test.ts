@@ -1,5 +1,5 @@
-// Nothing that a large tree asks of a server may hold its event loop. These tests count the work of a step instead of timing
-// it: rows that it looks at, and memory that it asks for. `npm run bench -- tree` has the milliseconds.
+// No operation on a large tree may block the event loop. These tests count the rows read and the bytes allocated in a
+// step, instead of timing it. `npm run bench -- tree` measures the time.
 
 import { opcodes, openAcl } from '@corral/protocol';
 import type { SessionId, Zxid } from '@corral/protocol';
@@ -139,7 +139,7 @@ test('a leader sends its tree over many turns, however fast the network is', () 
 function bytesToReceive(count: number, dataBytes: number, pieceBytes: number): number {
   const world = new MemoryReplica({ frameBytesMax: 2 * dataBytes, fieldBytesMax: 2 * dataBytes });
   const client = world.connect();
-  // Nothing is made of its data, and so nothing is copied.
+  // A ping ignores its body, so only the receive path allocates.
   const frame = frameOf(1, opcodes.ping, new Uint8Array(dataBytes));
   const meter = new Meter();
   meter.step(() => {
@@ -162,7 +162,7 @@ test('a request of many megabytes is not copied for each of its pieces', () => {
   expect(bytesToReceive(1, 8 * megabyte, 65_536)).toBeLessThan(24 * megabyte);
 });
 
-// These two are one step each, because nobody may see half of them.
+// The next two operations take one step each, because they must be atomic.
 
 test('a list of children looks at each child twice, and its answer is allocated once', () => {
   const world = new MemoryReplica({}, wideTree());

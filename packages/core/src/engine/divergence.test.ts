@@ -14,7 +14,7 @@ function started(voters = 3, observers = 0): { cluster: MemoryCluster; leader: C
   return { cluster, leader, others: [...cluster.nodes.values()].filter((node) => node !== leader) };
 }
 
-/** As a defect of software or memory would: the tree changes, and no transaction says so. `by` -1 takes it back. */
+/** Changes the tree without a transaction, like a bug or a memory fault. `by` -1 undoes it. */
 function corrupt(node: ClusterNode, by: 1 | -1 = 1): void {
   const { tree } = node.member.pipeline.ctx.state;
   const at = tree.find('/a');
@@ -42,14 +42,14 @@ describe('a member whose tree differs from its leader', () => {
       const { cluster, leader, others } = started(3, observers);
       const odd = others[index];
       const client = odd.connect();
-      const heard = client.link.arrived.length;
+      const received = client.link.arrived.length;
       const writer = leader.connect();
       corrupt(odd);
       writer.submit('create', { path: '/b', data: null, acl: open, flags: 0 });
       cluster.settleUntil(() => mismatches(odd) === 1);
       client.submit('exists', { path: '/a', watch: false });
       cluster.pass(1);
-      expect([mismatches(odd), client.link.arrived.length - heard]).toEqual([3, 0]);
+      expect([mismatches(odd), client.link.arrived.length - received]).toEqual([3, 0]);
       expect(errors(odd)).toEqual([expect.stringMatching(/^data differs from leader \d \(digest mismatch\)/)]);
       expect(client.link.isClosed).toBe(true);
       cluster.pass(20 * tickMs);
@@ -62,7 +62,7 @@ describe('a member whose tree differs from its leader', () => {
       expect([mismatches(odd), states(cluster).size]).toEqual([3, 1]);
     });
 
-  test('for one digest, which the leader has told wrongly, goes on when the next is right', () => {
+  test('for one wrong digest keeps serving when the next one matches', () => {
     const { cluster, leader, others } = started();
     const writer = leader.connect();
     for (const other of others) {
@@ -78,7 +78,7 @@ describe('a member whose tree differs from its leader', () => {
     expect(states(cluster).size).toBe(1);
   });
 
-  test('is taken for wrong in the end when no digest comes that would say more', () => {
+  test('counts as diverged if no further digest arrives in time', () => {
     const cluster = new MemoryCluster(3);
     for (const node of cluster.nodes.values()) node.ensemble = { syncLimitMs: 50 * tickMs };
     cluster.start();
@@ -96,7 +96,7 @@ describe('a member whose tree differs from its leader', () => {
     expect(odd.zab.known.isUnknown).toBe(true);
   });
 
-  test('keeps what it had for a look', () => {
+  test('keeps its old files for diagnosis', () => {
     const { cluster, leader, others } = started();
     corrupt(others[0]);
     leader.connect().create('/b');
@@ -105,12 +105,12 @@ describe('a member whose tree differs from its leader', () => {
     expect(kept.some((name) => name.includes('/log.'))).toBe(true);
   });
 
-  test('has no vote until it is given another one', () => {
+  test('may not vote until it gets a snapshot', () => {
     const { cluster, leader, others } = started();
     const [odd, good] = others;
     const client = leader.connect();
     corrupt(odd);
-    // It finds out while its leader goes: nobody is left who could give it the right tree, and it must not lead the others.
+    // The leader stops just as the mismatch is found. The diverged member gets no snapshot, and must not lead.
     client.submit('create', { path: '/b', data: null, acl: open, flags: 0 });
     cluster.settleUntil(() => odd.zab.known.isUnknown);
     leader.stop();
@@ -126,7 +126,7 @@ describe('a member whose tree differs from its leader', () => {
     expect(states(cluster).size).toBe(1);
   });
 
-  test('which is the leader itself gives up its tree and its vote when a majority says so', () => {
+  test('as the leader gives up its tree and its vote when a quorum reports the mismatch', () => {
     const { cluster, leader, others } = started();
     const client = leader.connect();
     for (const other of others) corrupt(other);
@@ -140,7 +140,7 @@ describe('a member whose tree differs from its leader', () => {
     expect([...leader.files.content.keys()].some((name) => name.includes('/differing-'))).toBe(true);
   });
 
-  test('steps down when its tree is not the one it told of, and is given that by the next leader', () => {
+  test('steps down when its tree does not match a digest that it proposed, and gets the tree of the next leader', () => {
     const { cluster, leader } = started();
     corrupt(leader);
     leader.connect().submit('setData', { path: '/a', data: null, version: -1 });
@@ -152,7 +152,7 @@ describe('a member whose tree differs from its leader', () => {
     expect(states(cluster).size).toBe(1);
   });
 
-  test('again right after it was replaced goes on, and says so', () => {
+  test('again soon after a resync keeps serving, and logs it', () => {
     const { cluster, leader, others } = started();
     const [odd] = others;
     corrupt(odd);

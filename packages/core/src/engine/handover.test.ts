@@ -1,4 +1,4 @@
-// A planned change of leader, or of epoch, as the clients of the servers see it: nothing.
+// A planned change of leader or epoch is invisible to clients.
 
 import { errorCodes } from '@corral/protocol';
 import { describe, expect, test } from 'vitest';
@@ -24,7 +24,7 @@ function started(observers = 0, ensemble: ClusterNode['ensemble'] = {}): World {
   return { cluster, leader, clients: [leader, ...others].map((node) => node.connect()) };
 }
 
-/** The leader gives way; returns who leads then. */
+/** Hands leadership over, and returns the new leader. */
 function handOver({ cluster, leader }: World): ClusterNode {
   leader.now({ kind: 'handOver', restMs: 10 * tickMs });
   const next = cluster.elect();
@@ -35,7 +35,7 @@ function handOver({ cluster, leader }: World): ClusterNode {
 const submitCreate = (client: TestClient, path: string): number =>
   client.submit('create', { path, data: null, acl: open, flags: 0 });
 
-describe('a hand-over', () => {
+describe('a handover', () => {
   test('leaves every client where it is, with its session and its watches', () => {
     const world = started(1);
     const { clients } = world;
@@ -101,7 +101,7 @@ describe('a hand-over', () => {
     moved.greet({ sessionId: old.session, password: old.welcome!.password });
     expect(moved.greeting()?.sessionId).toBe(old.session);
     handOver(world);
-    // It was on its way all the time; its client knows nothing of it any more.
+    // A delayed request on the connection that the client has abandoned.
     submitCreate(old, '/ghost');
     cluster.settle();
     expect(old.isClosed).toBe(true);
@@ -109,7 +109,7 @@ describe('a hand-over', () => {
     expect(moved.create('/own').err).toBe(0);
   });
 
-  test('shows nobody what is not decided yet', () => {
+  test('shows no client an uncommitted write', () => {
     const world = started();
     const { cluster, leader, clients } = world;
     const others = [...cluster.nodes.values()].filter((node) => node !== leader);
@@ -146,7 +146,7 @@ describe('a hand-over', () => {
     expect(late.map((client) => client.isClosed)).toEqual([false, false, false]);
   });
 
-  test('sends the clients away when the successor does not lead', () => {
+  test('disconnects the clients if the successor does not take over', () => {
     const world = started();
     const { cluster, leader, clients } = world;
     leader.now({ kind: 'handOver', restMs: 10 * tickMs });
@@ -174,7 +174,7 @@ describe('a hand-over', () => {
   });
 });
 
-describe('a counter that is used up', () => {
+describe('an exhausted zxid counter', () => {
   test('costs no client its connection, and the leader stays the same', () => {
     const world = started(1, { counterMax: 20 });
     const { cluster, leader, clients } = world;

@@ -11,7 +11,7 @@ const write = (cluster: MemoryCluster, path: string): void => {
 };
 const childrenAt = (node: ClusterNode): string[] => node.connect().children('/').sort();
 
-/** Takes the disk of a server that is down. */
+/** Erases the disk of a stopped server. */
 function wipe(node: ClusterNode): void {
   node.files.content.clear();
 }
@@ -29,7 +29,7 @@ function used(): { cluster: MemoryCluster; nodes: ClusterNode[] } {
   return { cluster, nodes };
 }
 
-describe('the number of a history', () => {
+describe('the history id', () => {
   test('is one and the same for all members, through elections and restarts', () => {
     const cluster = new MemoryCluster(3);
     cluster.start();
@@ -46,7 +46,7 @@ describe('the number of a history', () => {
     expect(nodes.map(numberOf)).toEqual([number, number, number]);
   });
 
-  test('is told to a member whose disk was replaced', () => {
+  test('is sent to a member whose disk was replaced', () => {
     const cluster = new MemoryCluster(3);
     cluster.start();
     write(cluster, '/a');
@@ -60,8 +60,8 @@ describe('the number of a history', () => {
   });
 });
 
-describe('an old member that returns to an ensemble begun anew by a majority', () => {
-  function begunAnew(): { cluster: MemoryCluster; old: ClusterNode; anew: ClusterNode[] } {
+describe('an old member that returns to an ensemble recreated by a majority', () => {
+  function recreatedEnsemble(): { cluster: MemoryCluster; old: ClusterNode; recreated: ClusterNode[] } {
     const { cluster, nodes } = used();
     const [one, two, old] = nodes;
     for (const node of [one, two]) {
@@ -70,48 +70,50 @@ describe('an old member that returns to an ensemble begun anew by a majority', (
       node.restart();
     }
     write(cluster, '/new');
-    return { cluster, old, anew: [one, two] };
+    return { cluster, old, recreated: [one, two] };
   }
 
-  test('is kept out, keeps its data, and says why', () => {
-    const { cluster, old, anew } = begunAnew();
+  test('is rejected, keeps its data, and logs why', () => {
+    const { cluster, old, recreated } = recreatedEnsemble();
     const files = new Map(old.files.content);
     old.restart();
     cluster.pass(200 * tickMs);
-    expect(anew.map((node) => node.zab.isServing)).toEqual([true, true]);
+    expect(recreated.map((node) => node.zab.isServing)).toEqual([true, true]);
     expect([old.zab.isServing, old.member.pipeline.ctx.tree.find('/old1') >= 0]).toEqual([false, true]);
     expect(old.zab.known.isUnknown).toBe(true);
     expect([...files.keys()].filter((name) => !old.files.content.has(name))).toEqual([]);
-    expect([...errors(old), ...anew.flatMap(errors)].join()).toMatch(/history id differs.* \(ours \w+, theirs \w+\)/);
-    for (const node of anew) expect(childrenAt(node)).toEqual(['new', 'zookeeper']);
+    expect([...errors(old), ...recreated.flatMap(errors)].join()).toMatch(
+      /history id differs.* \(ours \w+, theirs \w+\)/,
+    );
+    for (const node of recreated) expect(childrenAt(node)).toEqual(['new', 'zookeeper']);
   });
 
   test('does not lead it either when all start together, though its epoch is higher', () => {
-    const { cluster, old, anew } = begunAnew();
-    for (const node of anew) node.stop();
-    for (const node of [...anew, old]) node.restart();
+    const { cluster, old, recreated } = recreatedEnsemble();
+    for (const node of recreated) node.stop();
+    for (const node of [...recreated, old]) node.restart();
     cluster.pass(200 * tickMs);
-    expect(anew).toContain(cluster.leader);
+    expect(recreated).toContain(cluster.leader);
     expect(old.zab.isServing).toBe(false);
-    for (const node of anew) expect(childrenAt(node)).toEqual(['new', 'zookeeper']);
+    for (const node of recreated) expect(childrenAt(node)).toEqual(['new', 'zookeeper']);
     expect(errors(old).join()).toMatch(/history id differs/);
   });
 
-  test('with one of the others alone serves nobody: nobody can know which history is wanted', () => {
-    const { cluster, old, anew } = begunAnew();
-    anew[0].stop();
-    anew[1].stop();
-    anew[0].restart();
+  test('forms no quorum with just one of the others, because either history could be the right one', () => {
+    const { cluster, old, recreated } = recreatedEnsemble();
+    recreated[0].stop();
+    recreated[1].stop();
+    recreated[0].restart();
     old.restart();
     cluster.pass(200 * tickMs);
     expect(cluster.leader).toBe(undefined);
-    anew[1].restart();
+    recreated[1].restart();
     cluster.pass(300 * tickMs);
-    expect(anew).toContain(cluster.leader);
+    expect(recreated).toContain(cluster.leader);
   });
 
   test('is a member again without its data', () => {
-    const { cluster, old } = begunAnew();
+    const { cluster, old } = recreatedEnsemble();
     old.restart();
     cluster.pass(20 * tickMs);
     old.stop();
@@ -123,7 +125,7 @@ describe('an old member that returns to an ensemble begun anew by a majority', (
 });
 
 describe('an old backup on one member, while another one was behind', () => {
-  /** Both lead epoch 2 a second time; the third member has what was written in the first. */
+  /** Two members use epoch 2 a second time, while the third has the transactions of its first use. */
   function ledTwice(first: number, second: number): { cluster: MemoryCluster; away: ClusterNode } {
     const cluster = new MemoryCluster(3);
     cluster.start();
@@ -153,7 +155,7 @@ describe('an old backup on one member, while another one was behind', () => {
       away.start();
       for (let i = 0; i < 40; i++) {
         cluster.pass(tickMs);
-        // Nobody writes: no transaction shows that something is wrong.
+        // There are no writes, so no digest can reveal the difference.
         if (away.zab.isServing) expect(digestOf(away)).toBe(digestOf(cluster.leader!));
       }
       expect(away.zab.isServing).toBe(true);

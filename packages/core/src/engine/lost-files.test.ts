@@ -1,4 +1,4 @@
-// A member that lost a file either still knows all that it promised and acknowledged, or has no vote.
+// A member that lost a file either still has its accepted epoch and all acknowledged transactions, or may not vote.
 
 import { describe, expect, test } from 'vitest';
 import { bootMember } from '../hosting/boot.ts';

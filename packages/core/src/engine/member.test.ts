@@ -54,7 +54,7 @@ describe('a leader that has no clients (leaderServes=no)', () => {
 });
 
 describe('an ensemble of three', () => {
-  test('a write through any server is decided by all of them', () => {
+  test('a write through any server is committed on all of them', () => {
     const { cluster, leader, others } = started();
     for (const [i, node] of [leader, ...others].entries())
       expect(node.connect().create(`/from-${i}`, { data: 'x' }).err).toBe(0);
@@ -64,7 +64,7 @@ describe('an ensemble of three', () => {
       expect(node.connect().children('/')).toEqual(['from-0', 'from-1', 'from-2', 'zookeeper']);
   });
 
-  test('each write is remembered with who proposed it, all who accepted it, and that it was decided', () => {
+  test('the trace of each write has its proposal, ACKs and commit', () => {
     const { cluster, leader } = started();
     const client = leader.connect();
     for (let i = 0; i < 5; i++) client.create(`/n${i}`, { data: 'x' });
@@ -107,7 +107,7 @@ describe('an ensemble of three', () => {
     expect(codes[1]).toEqual(codes[0]);
   });
 
-  test('sync through a follower waits for the leader and shows everything decided before it', () => {
+  test('sync through a follower waits for the leader, and shows all earlier commits', () => {
     const { cluster, leader, others } = started();
     const [follower] = others;
     const writer = leader.connect();
@@ -172,7 +172,7 @@ describe('an ensemble of three', () => {
     expect(again.create('/e2', { flags: 1 }).err).toBe(0);
   });
 
-  test('the leader ends a session that nobody hears of, wherever its client was', () => {
+  test('the leader expires a session without heartbeats, on whichever server it was', () => {
     const { cluster, others } = started();
     const gone = others[0].connect({ timeoutMs: 2000 });
     const stays = others[1].connect({ timeoutMs: 2000 });
@@ -187,7 +187,7 @@ describe('an ensemble of three', () => {
     expect(stays.exists('/stays').err).toBe(0);
   });
 
-  test('a stranger with a wrong password does not cut off the owner of a session, at no server', () => {
+  test('a wrong session password does not disconnect the owner, on any server', () => {
     const { leader, others } = started();
     for (const node of [leader, others[0]]) {
       const owner = node.connect();
@@ -199,7 +199,7 @@ describe('an ensemble of three', () => {
     }
   });
 
-  test('a session whose end a leader has begun, and another has cut off, is ended when the first one leads again', () => {
+  test('a session whose closeSession was truncated expires when the same server leads again', () => {
     const { cluster, leader, others } = started();
     const client = leader.connect({ timeoutMs: 2000 });
     expect(client.create('/e', { flags: 1 }).err).toBe(0);
@@ -257,7 +257,7 @@ describe('an ensemble of three', () => {
     expect(dataAt(after, '/m')).toBe('1');
   });
 
-  test('a minority decides nothing and ends its leadership', () => {
+  test('a leader in a minority commits nothing and steps down', () => {
     const { cluster, leader, others } = started();
     const client = leader.connect();
     for (const other of others) cluster.cut(leader.sid, other.sid);
@@ -294,7 +294,7 @@ describe('an ensemble of three', () => {
     expect(digests(cluster).size).toBe(1);
   });
 
-  test('an observer follows what is decided and has no vote', () => {
+  test('an observer applies commits and does not vote', () => {
     const { cluster, leader } = started(3, 1);
     const observer = cluster.node(4);
     const client = observer.connect();
@@ -306,7 +306,7 @@ describe('an ensemble of three', () => {
     expect(cluster.leader).toBeUndefined();
   });
 
-  test('its very first snapshots hold the configuration: another kind of server may start on them', () => {
+  test('the first snapshots contain the configuration, because Apache may start on them', () => {
     const { cluster } = started();
     const first = [...cluster.nodes.values()].map(({ files }) =>
       new TextDecoder('latin1').decode([...files.content].find(([path]) => path.endsWith('/snapshot.0'))?.[1]),

@@ -38,7 +38,7 @@ test('an input from inside an effect is refused, and the replica stops before it
 });
 
 describe('durability', () => {
-  test('nothing is answered, visible or told before the disk has it', () => {
+  test('no reply, read or event shows a write before it is durable', () => {
     const world = new MemoryReplica();
     const [writer, watcher] = [world.connect(), world.connect()];
     watcher.exists('/a', true);
@@ -70,7 +70,7 @@ describe('durability', () => {
     expect(clients.map((client) => client.replies().length)).toEqual([11, 11, 11, 11, 11]);
   });
 
-  test('an append that fails stops the replica, and nobody hears another word', () => {
+  test('a failed append halts the replica, and nothing more is sent', () => {
     const world = new MemoryReplica();
     const client = world.connect();
     world.isLogHeld = true;
@@ -262,7 +262,7 @@ describe('the order of one session', () => {
     );
   });
 
-  test('errors and reads wait behind writes; a read of another session does not', () => {
+  test('errors and reads wait for earlier writes, but a read of another session does not', () => {
     const world = new MemoryReplica();
     const [a, b] = [world.connect(), world.connect()];
     world.isLogHeld = true;

@@ -1,11 +1,11 @@
-// The planned end of a leadership: by a hand-over, by a reconfiguration, or because an epoch has no numbers left.
+// Planned ends of a leadership: handover, reconfiguration, and an exhausted zxid counter.
 
 import { describe, expect, test } from 'vitest';
 import { MemoryCluster, tickMs } from '../testing/memory-cluster.ts';
 import { open } from '../testing/test-client.ts';
 import { digests, started } from '../testing/started-cluster.ts';
 
-describe('a leader that gives up its place', () => {
+describe('a leader that steps down', () => {
   test('a leader hands over and keeps out of the next election', () => {
     const { cluster, leader } = started();
     leader.now({ kind: 'handOver', restMs: 10 * tickMs });
@@ -36,7 +36,7 @@ describe('a leader that gives up its place', () => {
     expect(others[0].connect().children('/')).toEqual(['h0', 'h1', 'late', 'zookeeper']);
   });
 
-  test('a hand-over does not wait for ever for what cannot be decided', () => {
+  test('a handover times out if writes in flight cannot commit', () => {
     const { cluster, leader, others } = started();
     const client = leader.connect();
     for (const node of others) node.isDiskHeld = true;
@@ -49,7 +49,7 @@ describe('a leader that gives up its place', () => {
     expect(leader.zab.state).not.toBe('leading');
   });
 
-  test('whoever removes the leader through a follower is answered, and another server leads without an election', () => {
+  test('a reconfig that removes the leader is answered on a follower, and needs no election', () => {
     const cluster = new MemoryCluster(3);
     for (const node of cluster.nodes.values()) {
       node.ensemble = { reconfigEnabled: true };
@@ -72,7 +72,7 @@ describe('a leader that gives up its place', () => {
     expect(next.connect().getData('/zookeeper/config').err).toBe(0);
   });
 
-  test('whoever removes the leader through a server with a slow disk is answered when that disk is done', () => {
+  test('a reconfig that removes the leader is answered on a server with a slow disk once it is durable', () => {
     const cluster = new MemoryCluster(5);
     for (const node of cluster.nodes.values()) {
       node.ensemble = { reconfigEnabled: true };

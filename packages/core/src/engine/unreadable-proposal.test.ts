@@ -36,7 +36,7 @@ describe('a transaction that a learner cannot read', () => {
     return { cluster, leader, follower, other, applied };
   }
 
-  test('is not logged: the learner says which it is, stays away, then takes the whole state of its leader', () => {
+  test('is not logged: the learner reports it, backs off, and requests a snapshot', () => {
     const { cluster, follower, applied } = misled();
     expect(follower.halts).toEqual([]);
     expect(follower.zab.known.history.last).toBe(applied);
@@ -84,7 +84,7 @@ describe('a transaction that a learner cannot read', () => {
     expect(leader.zab.state).toBe('leading');
   });
 
-  test('is waited for longer each time, up to half a minute', () => {
+  test('causes a growing backoff, up to 30 seconds', () => {
     const replacement = new Replacement();
     let now = 0;
     const waits = Array.from({ length: 8 }, () => replacement.ask((now += 1000)));

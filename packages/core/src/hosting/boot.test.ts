@@ -59,14 +59,14 @@ test('an empty member of any other ensemble has no vote, and waits for the snaps
   expect(files.list(dir)).toEqual([]);
 });
 
-test('one that has promised an epoch before it is said to be new keeps the promise, and still needs a snapshot', () => {
+test('a member declared new after accepting an epoch keeps that epoch, and still needs a snapshot', () => {
   const files = filesWith({ initialize: '', acceptedEpoch: '3' });
   expect(startMember(files)).toMatchObject({ isNew: true, isUnknown: true, isEmpty: false, epochs: { accepted: 3 } });
   expect(files.list(dir).sort()).toEqual(['acceptedEpoch', 'acceptedEpoch.copy', 'snapshot.0']);
   expect(startMember(files)).toMatchObject({ isNew: false, isUnknown: true, epochs: { accepted: 3 } });
 });
 
-test('a standalone server goes on with the data of a member under a number of its own, and not without a history', () => {
+test('a standalone server gives the data of a member a new history id, and refuses data that was set aside', () => {
   const standalone = { ...dirs, leftEnsemble: () => 77 };
   const files = filesWith({ historyId: '5' });
   secure(files, bootStandalone(files, standalone, makeState));

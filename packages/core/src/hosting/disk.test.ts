@@ -1,4 +1,4 @@
-// One lane: what a core asks of its disk happens in the order in which it asked, and after an error nothing happens any more.
+// Disk operations run in request order, and none runs after an error.
 
 import { JuteWriter, zxidOf } from '@corral/protocol';
 import type { SessionId, Zxid } from '@corral/protocol';
@@ -15,7 +15,7 @@ import type { Steps } from './steps.ts';
 
 const dir = '/data';
 
-/** A disk that makes one change at a time, when it is told to. */
+/** A disk whose changes the test runs one at a time. */
 class Bench {
   readonly files = new MemoryFiles();
   readonly #changes: (() => void)[] = [];
@@ -25,7 +25,7 @@ class Bench {
   });
   readonly log: string[] = [];
 
-  /** Remembers how something ended. */
+  /** A callback that records its name, or the error. */
   readonly as = (name: string) => (error: Error | undefined) => void this.log.push(error?.message ?? name);
 
   advance(changes = Infinity): void {
@@ -67,7 +67,7 @@ function snapshotAt(zxid: number): SnapshotSource {
   return { zxid: zxid as Zxid, next: () => writer.drain() ?? null, abandon: () => undefined };
 }
 
-test('what is asked for is done in that order, and the oldest operation that is not done is known', () => {
+test('operations complete in request order, and the oldest pending one is known', () => {
   const { disk, log, as, advance, ...rest } = benchOf();
   disk.append(1, 1 as Zxid, records(1, 2), as('append'));
   disk.writeEpoch(2, 'acceptedEpoch', 3, as('epoch'));
@@ -103,7 +103,7 @@ test('after a roll the next append finishes the old file and starts a new one', 
   ]);
 });
 
-test('after an error nothing more is written, and everybody is told', () => {
+test('after an error nothing more is written, and every later operation fails', () => {
   const { bench, disk, log, as } = benchOf();
   disk.append(1, 1 as Zxid, records(1, 1), as('append'));
   bench.advance();
@@ -113,7 +113,7 @@ test('after an error nothing more is written, and everybody is told', () => {
   bench.advance();
   bench.files.broken.clear();
   disk.append(4, 3 as Zxid, records(3, 3), as('append'));
-  expect(log.length).toBe(3); // not inside the call
+  expect(log.length).toBe(3); // never synchronously
   bench.advance();
   expect(log).toEqual(['append', 'EIO: /data/log.1', 'EIO: /data/log.1', 'EIO: /data/log.1']);
   expect([bench.names, bench.zxids('log.1')]).toEqual([['log.1'], [1]]);
@@ -143,7 +143,7 @@ test('a purge leaves a snapshot to begin with, wherever the history is cut meanw
     expect(log.slice(-2).sort()).toEqual(['purge', 'truncate']);
     outcomes.add(`${bench.names.filter((name) => name !== 'log.1').join(' ')}: ${bench.zxids('log.1').join(' ')}`);
   }
-  // Cut first, then nothing is old enough to go; or the other way around, then nothing can be cut.
+  // If the truncation comes first, nothing is old enough to purge. If the purge does, the truncation is impossible.
   expect([...outcomes].sort()).toEqual(['snapshot.0 snapshot.1: 1', 'snapshot.1: 1', 'snapshot.2 snapshot.3: 1 2 3 4']);
 });
 
@@ -157,7 +157,7 @@ test('an installed snapshot replaces the history before it', () => {
   expect(bench.names).toEqual(['log.200000002', 'snapshot.0', 'snapshot.200000001']);
 });
 
-test('steps go on where their tasks have ended, and catch their errors', () => {
+test('steps resume after each task, and can catch its error', () => {
   function* work(): Steps<string> {
     let sum = 0;
     for (let i = 0; i < 100_000; i++) sum += yield* wait<number>((done) => done(undefined, 1));
@@ -173,7 +173,7 @@ test('steps go on where their tasks have ended, and catch their errors', () => {
   expect(result).toBe('100000 lost');
 });
 
-test('files that somebody deletes are written anew, the open log with all that it held', () => {
+test('files deleted externally are recreated, including the content of the open log', () => {
   const { bench, disk, as } = benchOf();
   bench.files.writeDurably(`${dir}/snapshot.0`, new Uint8Array(1));
   disk.rememberFiles();
@@ -194,7 +194,7 @@ test('files that somebody deletes are written anew, the open log with all that i
   expect(bench.files.content).toEqual(before);
 });
 
-test('a log that somebody has cut is written anew as far as it goes, with what lies beside it', () => {
+test('a log truncated externally is recreated from what is left, with the metadata files', () => {
   const { bench, disk, as } = benchOf();
   disk.writeEpoch(1, 'currentEpoch', 7, as('epoch'));
   disk.append(2, 1 as Zxid, records(1, 3), as('append'));
@@ -210,7 +210,7 @@ test('a log that somebody has cut is written anew as far as it goes, with what l
   expect(bench.zxids('log.4')).toEqual([4]);
 });
 
-test('that nobody could look for deleted files says nothing against the disk', () => {
+test('a failed check for deleted files does not mark the disk as failed', () => {
   const { bench, disk, as } = benchOf();
   vi.spyOn(disk.storage, 'names').mockReturnValueOnce((done) => done(new Error('too many open files')));
   disk.restoreDeleted(as('looked'));

@@ -7,7 +7,7 @@ import { appendRecord, logFileHeader } from './log-codec.ts';
 import { LogScanner } from './log-scanner.ts';
 import type { LogEnd } from './log-scanner.ts';
 
-/** A log as a server writes it: batch over mark over reserved zeros. Before and after its last batch. */
+/** A log as a server writes it, each batch overwriting the previous mark: before and after the last batch. */
 function written(batches: readonly (readonly number[])[]): {
   before: Uint8Array;
   after: Uint8Array;
@@ -67,7 +67,7 @@ test('a mark that a full disk cut short at any byte leaves a log that can be rea
   }
 });
 
-test('a mark whose one half a power failure kept leaves a log that can be read, wherever the border lies', () => {
+test('a log stays readable if a power failure keeps only one part of a mark', () => {
   const { after } = written([[10], [20, 30]]);
   const end = scan(after).end.offset;
   for (let border = end; border <= end + markBytes; border++) {
@@ -103,7 +103,7 @@ test('whatever sectors of the last batch a power failure keeps, no confirmed tra
     }),
     { numRuns: 500, seed: 4 },
   );
-  // Refusing is for what cannot be told from damage: the mark itself is lost, and later parts of the batch are there.
+  // The log is refused only if it looks corrupt: the mark is lost, and later parts of the batch are present.
   expect((outcomes.get('damaged') ?? 0) + (outcomes.get('header') ?? 0)).toBeLessThan(60);
   expect(outcomes.get('torn') ?? 0).toBeGreaterThan(200);
 });

@@ -15,7 +15,7 @@ const put = (name: string, text: string): Map<string, Uint8Array> =>
 const restore = (epoch: number, counter: number, isEmpty = false): EpochNumbers =>
   restoreEpochs(files, dir, zxidOf(epoch, counter), isEmpty);
 
-test('what is read is made durable, for the next thing said rests on it', () => {
+test('epoch files are synced when read, because later packets depend on them', () => {
   put('acceptedEpoch', '7');
   put('currentEpoch', '6');
   expect(restore(6, 3)).toMatchObject({ accepted: 7, current: 6, isUnknown: false });
@@ -28,7 +28,7 @@ test('data that was never a member of an ensemble counts from the epoch of its l
   expect(restore(3, 9)).toMatchObject({ accepted: 4, current: 3, isUnknown: false });
 });
 
-test('a server that stopped in its first synchronisation has no vote, however much of the history it got', () => {
+test('a server that stopped during its first synchronization may not vote', () => {
   expect(restore(0, 0, true)).toMatchObject({ accepted: 0, current: 0, isUnknown: true });
   expect(files.list(dir)).toEqual([]);
   put('acceptedEpoch', '1');
@@ -44,13 +44,13 @@ test('without its history a server has no vote, whatever epochs it knows', () =>
   expect(restore(0, 0, true)).toMatchObject({ accepted: 3, current: 3, isUnknown: true });
 });
 
-test('a current epoch below the last transaction is an interrupted synchronisation, and kept', () => {
+test('a current epoch below the last transaction means an interrupted synchronization, and is kept', () => {
   put('acceptedEpoch', '5');
   put('currentEpoch', '3');
   expect(restore(5, 2)).toMatchObject({ accepted: 5, current: 3, isUnknown: false });
 });
 
-test('an accepted epoch below what the server knows is a lost promise', () => {
+test('an accepted epoch below the current or logged epoch is refused', () => {
   put('acceptedEpoch', '3');
   put('currentEpoch', '4');
   expect(() => restore(3, 1)).toThrow(RecoveryRefused);

@@ -69,7 +69,7 @@ test('a file that turns to zeros at any byte keeps every complete record and nev
     kinds.set(end.kind, (kinds.get(end.kind) ?? 0) + 1);
   }
   expect([...kinds.keys()].sort()).toEqual(['padding', 'torn']);
-  // An end mark alone missing in the middle of a sector, with more behind it, is something no crash does.
+  // No crash loses only an end byte in the middle of a sector that has more data.
   const marked = whole.slice();
   marked[offsets[3] - 1] = 0;
   expect(scan(marked).end.kind).toBe('damaged');
@@ -107,7 +107,7 @@ test('any single wrong bit is damage, never a shorter log, unless it lies in the
   }
 });
 
-test('a wrong header is told from a missing one', () => {
+test('a corrupt header is distinguished from a missing one', () => {
   for (const at of [0, 1, 2, 3]) {
     const damaged = Uint8Array.from(whole);
     damaged[at] ^= 1;
@@ -116,7 +116,7 @@ test('a wrong header is told from a missing one', () => {
   expect(scan(whole.subarray(0, 7)).end.kind).toBe('header');
 });
 
-test('reading can go on behind damage', () => {
+test('reading can resume after damage', () => {
   const damaged = Uint8Array.from(whole);
   damaged[offsets[4] + 20] ^= 1;
   const scanner = new LogScanner({ size: damaged.length, read: (at, length) => damaged.slice(at, at + length) });

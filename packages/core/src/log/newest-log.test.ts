@@ -1,4 +1,4 @@
-// A log that is missing from a directory leaves no trace there: what is beside the snapshots says that it has to be there.
+// A deleted log leaves no trace in its directory, so the file newestLog records that it must exist.
 
 import type { Zxid } from '@corral/protocol';
 import { beforeEach, expect, test } from 'vitest';
@@ -40,7 +40,7 @@ test('a start without the newest log is refused, and one with it is not', () => 
   expect(start()).toBe(6);
   files.remove('logs/log.4');
   expect(refusal().facts).toMatchObject({ file: 'logs/log.4', lostFrom: 4, isDamage: true });
-  files.remove('data/newestLog'); // as the message advises whoever accepts the loss
+  files.remove('data/newestLog'); // as the message advises, to accept the loss
   expect(start()).toBe(3);
 });
 
@@ -62,7 +62,7 @@ test('logs that were moved, a newer log and a newer snapshot make it irrelevant'
   expect(start()).toBe(4);
 });
 
-test('whatever is removed on purpose is never missed, wherever that is interrupted', () => {
+test('files removed on purpose are never reported as lost, wherever the removal is interrupted', () => {
   const works: readonly ((files: MemoryFiles) => void)[] = [
     (disk) => truncateHistory(disk, dirs, 2 as Zxid),
     (disk) => retireHistory(disk, dirs, 0 as Zxid),
@@ -128,7 +128,7 @@ test.each(withoutRecords)('$bytes.length bytes of a new log are removed, whereve
   }
 });
 
-test('the snapshot with which a running server has answered an emptied log is enough', () => {
+test('an emptied log is accepted if a later snapshot covers it', () => {
   files.writeDurably('logs/log.4', new Uint8Array(0));
   files.writeDurably('data/snapshot.6', snapshotOf(6, []));
   expect(start()).toBe(6);

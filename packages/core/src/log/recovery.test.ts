@@ -97,7 +97,7 @@ describe('a healthy directory', () => {
     expect(start()).toMatchObject({ lastZxid: 0x200000002, replayed: 7 });
   });
 
-  test('looking only changes and syncs nothing', () => {
+  test('read-only recovery changes and syncs nothing', () => {
     snapshot(0);
     log(1, 5);
     change('log.1', (bytes) => bytes.slice(0, -3));
@@ -109,7 +109,7 @@ describe('a healthy directory', () => {
   });
 });
 
-describe('what a crash leaves', () => {
+describe('crash remnants', () => {
   test('a torn tail is cut and reported', () => {
     snapshot(0);
     log(1, 5);
@@ -128,7 +128,7 @@ describe('what a crash leaves', () => {
     expect(files.content.has(`${dir}/log.6`)).toBe(false);
   });
 
-  test('a last log file of zeros is removed although a snapshot is newer: others decided while this disk was writing', () => {
+  test('a last log of zeros is removed even if a snapshot is newer: a quorum committed while it was being written', () => {
     snapshot(0);
     snapshot(5);
     files.content.set(`${dir}/log.1`, new Uint8Array(93));
@@ -136,7 +136,7 @@ describe('what a crash leaves', () => {
     expect(files.content.has(`${dir}/log.1`)).toBe(false);
   });
 
-  test('a last log file with nothing but a header, padding or a torn record makes room for its name', () => {
+  test('a last log with only a header, padding or a torn record is removed', () => {
     for (const bytes of [logOf([]), logOf([], 500), logOf(history(6).slice(5)).slice(0, -4), new Uint8Array(4096)]) {
       files = new MemoryFiles();
       snapshot(0);
@@ -147,7 +147,7 @@ describe('what a crash leaves', () => {
     }
   });
 
-  test('several log files without a transaction at the end make room for their names, all of them', () => {
+  test('all trailing logs without a transaction are removed', () => {
     snapshot(0);
     log(1, 3);
     files.writeDurably(`${dir}/log.4`, logOf([]));
@@ -157,7 +157,7 @@ describe('what a crash leaves', () => {
     expect(files.list(dir).sort()).toEqual(['log.1', 'snapshot.0']);
   });
 
-  test('a torn tail of an earlier start is fine when the next file goes on where it ends', () => {
+  test('an old torn tail is accepted if the next log continues without a gap', () => {
     snapshot(0);
     log(1, 5);
     change('log.1', (bytes) => bytes.slice(0, -3));
@@ -165,7 +165,7 @@ describe('what a crash leaves', () => {
     expect(start()).toMatchObject({ lastZxid: 9, replayed: 9 });
   });
 
-  test('a tail that looks torn held promised transactions when the next file goes on behind them', () => {
+  test('a torn tail is refused if the next log starts after a gap', () => {
     snapshot(0);
     log(1, 5);
     change('log.1', (bytes) => bytes.slice(0, -3));
@@ -174,7 +174,7 @@ describe('what a crash leaves', () => {
   });
 });
 
-describe('what no crash explains', () => {
+describe('faults that no crash explains', () => {
   test('a missing file in the middle is refused', () => {
     snapshot(0);
     log(1, 5);
@@ -275,7 +275,7 @@ describe('a damaged snapshot', () => {
     snapshot(0x200000000);
     change('snapshot.200000000', (bytes) => void (bytes[40] ^= 1));
     expect(refusal().facts).toMatchObject({ file: 'data/snapshot.200000000', lostFrom: 4 });
-    // An epoch that starts behind it looks like a continuation, but what the snapshot held is gone.
+    // A later epoch looks like a valid continuation, but the snapshot's transactions are lost.
     files.writeDurably(`${dir}/log.200000001`, logOf(history(2, 2)));
     expect(refusal().facts.file).toBe('data/snapshot.200000000');
   });

@@ -16,7 +16,7 @@ const epoch = 2 ** 32;
 const nothing = (): void => undefined;
 const ignoring: RecoveryTarget = { session: nothing, acl: nothing, node: nothing, snapshotDone: nothing, txn: nothing };
 
-/** A power failure behind the n-th change of the disk. */
+/** Simulates a power failure after the n-th disk change. */
 class CrashingFiles extends MemoryFiles {
   changesLeft = Infinity;
 
@@ -38,17 +38,17 @@ class CrashingFiles extends MemoryFiles {
 }
 
 let files: CrashingFiles;
-let told: (RefusalFacts | undefined)[];
+let reported: (RefusalFacts | undefined)[];
 let starts: number;
 
 const put = (path: string, bytes: Uint8Array | string): void =>
   files.writeDurably(path, typeof bytes === 'string' ? encodeText(bytes) : bytes);
 const text = (path: string): string => decodeText(files.content.get(path)!, 0, files.size(path));
 
-/** Epoch 1, transactions 1 to 12, in two snapshots and two logs; this server has promised epoch 3. */
+/** Epoch 1, transactions 1 to 12, in two snapshots and two logs. The accepted epoch is 3. */
 beforeEach(() => {
   files = new CrashingFiles();
-  told = [];
+  reported = [];
   starts = 0;
   put(`${snapDir}/${snapshotFileName(epoch as Zxid)}`, snapshotOf(epoch, []));
   put(`${snapDir}/${snapshotFileName((epoch + 4) as Zxid)}`, snapshotOf(epoch + 4, ['a']));
@@ -64,7 +64,7 @@ function damage(path: string, at: number): void {
   put(path, bytes);
 }
 const secondLog = `${logDir}/log.100000009`;
-/** In its first record, behind which there are good ones. */
+/** Corrupts the first record of the second log. Valid records follow it. */
 const damageLog = (): void => damage(secondLog, 60);
 
 const start = (options: Partial<MemberRecovery> = {}): RestoredMember<RecoveryTarget> =>
@@ -76,7 +76,7 @@ const start = (options: Partial<MemberRecovery> = {}): RestoredMember<RecoveryTa
       mayBegin: false,
       maySetAside: true,
       asideName: `damaged-${++starts}`,
-      settingAside: (facts) => told.push(facts),
+      settingAside: (facts) => reported.push(facts),
       ...options,
     },
     () => ignoring,
@@ -95,7 +95,7 @@ function refusalOf(options: Partial<MemberRecovery> = {}): RecoveryRefused {
 const contents = (): string[] => [...files.content.values()].map((bytes) => bytes.join());
 
 describe('a damaged history', () => {
-  test('is moved aside as a whole, and the server has its promise and no vote', () => {
+  test('is set aside, and the server keeps its accepted epoch but may not vote', () => {
     damageLog();
     const { epochs, isEmpty, result } = start();
     expect({ epochs, isEmpty, last: result.lastZxid }).toMatchObject({
@@ -118,10 +118,10 @@ describe('a damaged history', () => {
     ]);
     expect(text(`${snapDir}/damaged-1/currentEpoch`)).toBe('1');
     expect(files.list(`${logDir}/damaged-1`).sort()).toEqual(['log.100000001', 'log.100000009']);
-    expect(told).toEqual([expect.objectContaining({ file: secondLog, offset: 16, lostFrom: epoch + 9 })]);
+    expect(reported).toEqual([expect.objectContaining({ file: secondLog, offset: 16, lostFrom: epoch + 9 })]);
   });
 
-  test('is one whose snapshots are, or whose epochs are, as well', () => {
+  test('includes damaged snapshots and epoch files', () => {
     damage(`${snapDir}/snapshot.100000004`, 40);
     damage(`${snapDir}/snapshot.100000000`, 40);
     expect(start().epochs).toMatchObject({ accepted: 3, current: -1, isUnknown: true });
@@ -131,33 +131,30 @@ describe('a damaged history', () => {
     ['acceptedEpoch', 'x', { accepted: 1, current: -1, isUnknown: true }],
     ['acceptedEpoch', '0', { accepted: 1, current: -1, isUnknown: true }],
     ['currentEpoch', '', { accepted: 3, current: -1, isUnknown: true }],
-  ])(
-    'an epoch file that cannot be right (%s: %j) is damage too; what is still known of the promise is kept',
-    (name, content, epochs) => {
-      put(`${snapDir}/${name}`, content);
-      expect(start().epochs).toMatchObject(epochs);
-      expect(text(`${snapDir}/damaged-1/${name}`)).toBe(content);
-    },
-  );
+  ])('includes an invalid epoch file (%s: %j), and the highest known epoch is kept', (name, content, epochs) => {
+    put(`${snapDir}/${name}`, content);
+    expect(start().epochs).toMatchObject(epochs);
+    expect(text(`${snapDir}/damaged-1/${name}`)).toBe(content);
+  });
 
-  test('leaves no vote until a leader has given the server another, whatever is on the disk by then', () => {
+  test('prevents voting until a leader has synchronized the server, whatever is on disk by then', () => {
     damageLog();
     start();
     put(`${snapDir}/${snapshotFileName((3 * epoch) as Zxid)}`, snapshotOf(3 * epoch, ['a']));
     expect(start()).toMatchObject({ epochs: { accepted: 3, current: -1, isUnknown: true }, isEmpty: false });
-    expect(told).toHaveLength(1);
+    expect(reported).toHaveLength(1);
     expect(isSetAside(files, snapDir)).toBe(true);
     put(`${snapDir}/currentEpoch`, '3');
     expect(start().epochs).toMatchObject({ accepted: 3, current: 3, isUnknown: false });
   });
 
-  test('does not begin a new ensemble, even where somebody says that this is one', () => {
+  test('does not start a new ensemble, even if the ensemble is declared new', () => {
     damageLog();
     expect(start({ mayBegin: true })).toMatchObject({ isEmpty: true, epochs: { isUnknown: true } });
     expect(start({ mayBegin: true })).toMatchObject({ isEmpty: true, epochs: { isUnknown: true } });
   });
 
-  test('that is interrupted behind any change of the disk is finished at the next start, and nothing is deleted', () => {
+  test('is fully set aside by the next start after a crash at any point, and nothing is deleted', () => {
     const intact = new Map(files.content);
     let crashes = 0;
     for (let change = 1; ; change++) {
@@ -175,7 +172,7 @@ describe('a damaged history', () => {
         crashes++;
       }
       files.changesLeft = Infinity;
-      expect(start(), `crash behind change ${change}`).toMatchObject({
+      expect(start(), `crash after change ${change}`).toMatchObject({
         epochs: { accepted: 3, current: -1, isUnknown: true },
         isEmpty: true,
       });
@@ -198,15 +195,15 @@ describe('a damaged history', () => {
 });
 
 describe('the start is refused and nothing is changed', () => {
-  test('where the others are not enough, or setting aside is switched off', () => {
+  test('if the other voters are no quorum, or setting aside is disabled', () => {
     damageLog();
     expect(refusalOf({ maySetAside: false }).facts).toMatchObject({ file: secondLog, isDamage: true });
   });
 
-  test('where the disk cannot be read: another time it may', () => {
+  test('on a read error, which may be temporary', () => {
     for (const name of ['snapshot.100000000', 'snapshot.100000004']) files.broken.add(`${snapDir}/${name}`);
     expect(refusalOf().facts.isDamage).toBe(false);
-    // The older snapshot is good, and what leads on from it was purged.
+    // The older snapshot is valid, but the log after it was purged.
     files.broken.delete(`${snapDir}/snapshot.100000000`);
     files.remove(`${logDir}/log.100000001`);
     expect(refusalOf().facts).toMatchObject({ isDamage: false, lostFrom: epoch + 1 });

@@ -114,7 +114,7 @@ test('the stream between servers ends with its signature and gives back what fol
   }
 });
 
-/** Seals are optional behind the first; a file cut exactly there is complete by the format itself. */
+/** Sections after the first checksum are optional, so a file truncated exactly there is still valid. */
 const cutsThatRead = (bytes: Uint8Array): number[] => {
   const cuts: number[] = [];
   for (let size = 0; size < bytes.length; size++) if (reads(bytes.subarray(0, size))) cuts.push(size);
@@ -148,7 +148,7 @@ test('a snapshot with any single bit or byte wrong is refused', () => {
   }
 });
 
-test('bytes behind the end are refused', () => {
+test('trailing bytes are refused', () => {
   const bytes = snapshotOf(5, ['a']);
   for (const extra of [1, 21, 54, 200]) expect(reads(Uint8Array.of(...bytes, ...new Uint8Array(extra)))).toBe(false);
 });

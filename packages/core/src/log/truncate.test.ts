@@ -25,7 +25,7 @@ beforeEach(() => {
   files.writeDurably('data/log.9', logOf(history(12).slice(8), 100));
 });
 
-test('the history ends where it is cut, and no snapshot beyond is left', () => {
+test('truncation ends the history at the zxid, and removes later snapshots', () => {
   for (const zxid of [12, 11, 9, 8, 7, 5, 4, 3, 1]) {
     truncateHistory(files, dirs, zxid as Zxid);
     expect(lastZxid(files)).toBe(zxid);
@@ -40,7 +40,7 @@ test('a state that only a snapshot holds can be kept', () => {
   expect(lastZxid(files)).toBe(9);
 });
 
-test('cut behind a zxid that is not part of the history, it ends at the transaction before', () => {
+test('truncating to a zxid that is not in the history ends at the transaction before it', () => {
   truncateHistory(files, dirs, 0x100000001 as Zxid);
   expect(lastZxid(files)).toBe(12);
   files.remove('data/log.9');

@@ -66,7 +66,7 @@ test('a create of a server before 3.3 has no cversion of the parent', () => {
   expect(decode(bytes.subarray(0, bytes.length - 4)).txn).toEqual({ ...now, parentCversion: -1 });
 });
 
-test('a closeSession without its list of paths is told from one with a list, digest or not', () => {
+test('a closeSession is decoded with or without its path list, and with or without a digest', () => {
   const digest = { version: 2, value: 0x2f2f2f2fn };
   for (const paths of [null, [], ['/abc'], ['/a', '/b']]) {
     for (const d of [undefined, digest]) {
@@ -96,7 +96,7 @@ test('bytes too few, unknown types and impossible zxids are protocol errors', ()
   expect(() => decode(epochTooLarge)).toThrow('zxid out of range');
 });
 
-test('bytes behind a transaction are ignored as Apache does, and twelve of them are its digest', () => {
+test('trailing bytes are ignored as in Apache, and the first twelve are the digest', () => {
   fc.assert(
     fc.property(anyHeader, anyTxn, anyDigest, fc.uint8Array({ maxLength: 11 }), (head, txn, digest, extra) => {
       // A closeSession may lack its list, so a digest could be one, or the reverse.
@@ -109,7 +109,7 @@ test('bytes behind a transaction are ignored as Apache does, and twelve of them 
   );
 });
 
-/** A multi with parts as they lie in the log: a type, and a body of any bytes. */
+/** Encodes a multi from raw parts: a type and an arbitrary body each. */
 function multiOf(parts: readonly (readonly [type: number, body: Uint8Array | null])[]): Uint8Array {
   const w = new JuteWriter(16);
   w.raw(encode(header, { kind: 'multi', parts: [] }).subarray(0, 32));
@@ -174,7 +174,7 @@ test('a missing list of permissions is an open one, as it is for Apache', () => 
   expect(decode(bytes).txn).toMatchObject({ acl: [{ perms: 31, id: { scheme: 'world', id: 'anyone' } }] });
 });
 
-test('the size that is asked for before a transaction is written is at least its own, and not much more', () => {
+test('the size estimate of a transaction is a tight upper bound', () => {
   fc.assert(
     fc.property(anyHeader, anyTxn, anyDigest, (head, txn, digest) => {
       const { length } = encode(head, txn, digest);

@@ -75,7 +75,7 @@ describe('a session', () => {
     expect(table.size).toBe(0);
   });
 
-  test('that is closing by itself does not expire as well', () => {
+  test('that is already closing does not also expire', () => {
     const table = new SessionTable(1000);
     table.observe(0);
     table.add(id(1), 2000).closing = true;
@@ -83,7 +83,7 @@ describe('a session', () => {
   });
 });
 
-describe('a session whose end was begun and never decided', () => {
+describe('a session whose closeSession was proposed but never committed', () => {
   const begun = {
     'its time was up': (table: SessionTable) => pass(table, 0, 3000),
     'its client said so': (table: SessionTable) => (table.get(id(1))!.closing = true),

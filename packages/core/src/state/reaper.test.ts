@@ -20,7 +20,7 @@ const start = (options: Partial<ReplicaOptions> = {}) => {
 };
 
 describe('containers', () => {
-  test('go once they lost their last child, by a transaction of the server', () => {
+  test('are deleted by a server transaction after losing their last child', () => {
     const { world, client, isThere } = start();
     container(client, '/box');
     client.create('/box/c');
@@ -34,7 +34,7 @@ describe('containers', () => {
     expect(world.tree.containers.size).toBe(0);
   });
 
-  test('that never had a child stay, or go after the time that is set for them', () => {
+  test('that never had a child stay, or are deleted after the configured time', () => {
     const never = start();
     container(never.client, '/box');
     never.world.pass(15_000);
@@ -61,7 +61,7 @@ describe('containers', () => {
     expect(isThere('/box')).toBe(true);
   });
 
-  test('go once, even when the disk is slower than the checks', () => {
+  test('are deleted once, even when the disk is slower than the checks', () => {
     const { world, client, isThere } = start();
     container(client, '/box');
     client.create('/box/c');
@@ -74,7 +74,7 @@ describe('containers', () => {
     expect(isThere('/box')).toBe(false);
   });
 
-  test('that have children take no turn from those that have none', () => {
+  test('that have children do not use up the rate limit', () => {
     const { world, client, isThere } = start({ containersPerMinuteMax: 60 });
     for (const path of ['/full', '/empty']) {
       container(client, path);
@@ -85,7 +85,7 @@ describe('containers', () => {
     expect([isThere('/full'), isThere('/empty')]).toEqual([true, false]);
   });
 
-  test('go as fast as the limit allows, however short the interval and rare the ticks', () => {
+  test('are deleted at the allowed rate, however short the interval and rare the ticks', () => {
     const options = { ...plainOptions, containerCheckMs: 1, containersPerMinuteMax: 600 };
     const { world, client } = start();
     for (let i = 0; i < 40; i++) {
@@ -102,7 +102,7 @@ describe('containers', () => {
     }
   });
 
-  test('go no faster than allowed', () => {
+  test('are deleted no faster than the rate limit', () => {
     const { world, client } = start({ containersPerMinuteMax: 120 });
     for (let i = 0; i < 6; i++) {
       container(client, `/box${i}`);
@@ -121,7 +121,7 @@ describe('containers', () => {
 });
 
 describe('nodes with a time to live', () => {
-  test('go when nobody touched them for so long; setData renews, children do not but keep them', () => {
+  test('expire after their TTL; setData renews them, and children only delay the deletion', () => {
     const { world, client, isThere } = start();
     for (const path of ['/short', '/renewed', '/parent']) ttl(client, path, 3000);
     client.create('/parent/c');

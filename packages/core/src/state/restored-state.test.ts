@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { plainOptions } from '../testing/memory-replica.ts';
 import { RestoredState } from './restored-state.ts';
 
-test('of nodes whose session is over, those stay that are none of a session', () => {
+test('recovery deletes orphaned ephemerals, but keeps nodes that cannot be ephemeral', () => {
   const state = RestoredState.fresh(plainOptions);
   const create = (path: string, owner: bigint): void => {
     const header = { clientId: owner as SessionId, cxid: 0, zxid: (state.tree.lastZxid + 1) as Zxid, time: 0 };

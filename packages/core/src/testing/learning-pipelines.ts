@@ -1,4 +1,4 @@
-// A leader's pipeline with that of one learner, and what their tests ask in few words.
+// A leader's pipeline with one learner, and shorthands for their tests.
 
 import { MemoryPipelines } from './memory-pipelines.ts';
 import type { PipelineNode } from './memory-pipelines.ts';

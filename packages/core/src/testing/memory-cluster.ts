@@ -1,5 +1,5 @@
-// Several members without machines: connections are queues of bytes, disks answer when they are told to, time passes when
-// it is told to. For tests of one rule at a time; schedules and faults at random are the simulator's business.
+// An ensemble in memory, in which the test controls message delivery, disks and time. It is for tests of single rules;
+// random schedules and faults belong in the simulator.
 
 import { parseMember, zxidZero } from '@corral/protocol';
 import type { EnsembleConfig, Member as MemberSpec } from '@corral/protocol';
@@ -119,7 +119,7 @@ export class MemoryCluster {
     }
   }
 
-  /** Lets one thing happen; false when nothing is due. */
+  /** Runs one pending event. False if there is none. */
   advance(): boolean {
     const task = this.tasks.shift();
     if (task !== undefined) {
@@ -139,7 +139,7 @@ export class MemoryCluster {
     for (let steps = 0; this.advance(); steps++) if (steps > 100_000) throw new Error('the cluster does not settle');
   }
 
-  /** Time passes; every server is woken when it wants to be, and at the end. */
+  /** Advances the time, and runs all timers that come due. */
   pass(ms: number): void {
     const until = this.now + ms;
     for (this.settle(); this.now < until; this.settle()) {
@@ -151,12 +151,12 @@ export class MemoryCluster {
     this.settle();
   }
 
-  /** Lets things happen until something is so. */
+  /** Runs events until the condition holds. */
   settleUntil(isSo: () => boolean): void {
     while (!isSo()) if (!this.advance()) throw new Error('it did not happen');
   }
 
-  /** Cuts all connections of a server without a word. */
+  /** Breaks all connections of a server. */
   drop(sid: number): void {
     for (let i = 0; i < this.ends.length; i += 2) {
       const pair = [this.ends[i], this.ends[i + 1]];
@@ -169,12 +169,12 @@ export class MemoryCluster {
     }
   }
 
-  /** The server that leads, when there is one that can. */
+  /** The established leader, if any. */
   get leader(): ClusterNode | undefined {
     return [...this.nodes.values()].find((n) => n.isUp && n.member.zab.state === 'leading' && n.member.zab.isServing);
   }
 
-  /** The leader, after as much time as it takes. */
+  /** Advances the time until there is a leader, and returns it. */
   elect(): ClusterNode {
     for (let i = 0; i < 100 && this.leader === undefined; i++) this.pass(tickMs);
     if (this.leader === undefined) throw new Error('no leader was elected');
@@ -209,7 +209,7 @@ export class ClusterNode extends ClientHost implements Time, Net {
   ensemble: Partial<EnsembleOptions> = {};
   probe: Probe = {};
   isUnknown = false;
-  /** Somebody says that an empty disk is no loss. */
+  /** Declares the ensemble new, so that an empty server may vote. */
   mayBegin = false;
 
   constructor(cluster: MemoryCluster, sid: number) {
@@ -317,7 +317,7 @@ export class ClusterNode extends ClientHost implements Time, Net {
     if (this.isUp) this.member.step({ ...input, ...this.moment() });
   }
 
-  /** Handles an input when its turn comes. */
+  /** Queues an input. */
   feed(input: InputBody): void {
     this.soon(() => this.now(input));
   }
@@ -344,7 +344,7 @@ export class ClusterNode extends ClientHost implements Time, Net {
     return () => this.timers.delete(timer);
   }
 
-  /** Calls back whoever waits for the present time. */
+  /** Runs the timers that are due. */
   wake(): void {
     for (const timer of [...this.timers]) if (timer.at <= this.cluster.now && this.timers.delete(timer)) timer.task();
   }

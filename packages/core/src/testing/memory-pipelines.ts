@@ -1,6 +1,6 @@
-// A leader's pipeline and those of its learners, joined by queues of messages in place of Zab: what is proposed is decided
-// when it is told to, and every direction of every connection can be held. For tests of what the pipeline does in a role.
-// MemoryCluster runs real Zab, where a test cannot commit one proposal at a time or let a commit overtake a sync.
+// The pipelines of a leader and its learners, joined by message queues instead of Zab. The test controls each commit,
+// and can hold each direction of each connection. With the real Zab of MemoryCluster, a test cannot commit one proposal
+// at a time or let a commit overtake a sync.
 
 import { JuteWriter, opcodes } from '@corral/protocol';
 import type { SessionId, Zxid } from '@corral/protocol';
@@ -135,13 +135,13 @@ export class MemoryPipelines {
   now = 1000;
   readonly leader: PipelineNode;
   readonly learners: PipelineNode[] = [];
-  /** While true nothing is decided. */
+  /** While true, nothing is committed. */
   isHeld = false;
   /** While true no leadership is confirmed. */
   areConfirmationsHeld = false;
   /** Everything that was proposed. */
   readonly log: Proposal[] = [];
-  readonly #undecided: Proposal[] = [];
+  readonly #uncommitted: Proposal[] = [];
   readonly #confirmations: { readonly after: number; readonly done: () => void }[] = [];
 
   constructor(learners = 1, options: Partial<ReplicaOptions> = {}) {
@@ -153,7 +153,7 @@ export class MemoryPipelines {
         const start = appendRecord(w, header, txn, digest);
         const proposal = { zxid: header.zxid, payload: w.bytes.slice(start, w.length - 1) };
         this.log.push(proposal);
-        this.#undecided.push(proposal);
+        this.#uncommitted.push(proposal);
         return proposal.payload.length;
       },
       confirm: (done) => this.#confirmations.push({ after: this.log.length, done }),
@@ -194,9 +194,9 @@ export class MemoryPipelines {
     return [this.leader, ...this.learners];
   }
 
-  /** Decides the next `count` proposals. */
+  /** Commits the next `count` proposals. */
   decide(count: number): void {
-    const decided = this.#undecided.splice(0, count);
+    const decided = this.#uncommitted.splice(0, count);
     const last = decided.at(-1);
     if (last === undefined) return;
     for (const learner of this.learners)
@@ -205,7 +205,7 @@ export class MemoryPipelines {
           const { header, txn, digest } = readTxnPayload(payload, 0, payload.length);
           learner.run(() => learner.pipeline.deliver(header, txn));
           if (digest !== undefined && digest.value !== learner.tree.digest.value)
-            throw new Error(`the tree differs from the leader's behind ${header.zxid}`);
+            throw new Error(`the tree differs from the leader's after ${header.zxid}`);
         });
     this.leader.run(() => this.leader.pipeline.committed(last.zxid));
   }
@@ -213,21 +213,21 @@ export class MemoryPipelines {
   #confirm(): boolean {
     const oldest = this.#confirmations[0];
     if (this.areConfirmationsHeld || oldest === undefined) return false;
-    if (oldest.after > this.log.length - this.#undecided.length) return false;
+    if (oldest.after > this.log.length - this.#uncommitted.length) return false;
     this.#confirmations.shift();
     this.leader.run(oldest.done);
     return true;
   }
 
-  /** Lets one thing happen that is due; false when nothing is. */
+  /** Runs one pending event. False if there is none. */
   advance(): boolean {
     for (const { clients } of this.nodes) for (const client of clients) if (client.deliver()) return true;
     for (const { up } of this.learners) if (up.advance()) return true;
-    if (!this.isHeld && this.#undecided.length > 0) {
+    if (!this.isHeld && this.#uncommitted.length > 0) {
       if (this.#confirm()) return true;
       // Like a leader, it answers a sync before it commits later proposals.
-      const ahead = (this.#confirmations.at(0)?.after ?? 0) - (this.log.length - this.#undecided.length);
-      this.decide(ahead > 0 ? ahead : this.#undecided.length);
+      const ahead = (this.#confirmations.at(0)?.after ?? 0) - (this.log.length - this.#uncommitted.length);
+      this.decide(ahead > 0 ? ahead : this.#uncommitted.length);
       return true;
     }
     return this.#confirm() || this.learners.some(({ down }) => down.advance());
@@ -237,7 +237,7 @@ export class MemoryPipelines {
     for (let steps = 0; this.advance(); steps++) if (steps > 100_000) throw new Error('it does not settle');
   }
 
-  /** Learners tell the leader whom they have heard. */
+  /** Reports each learner's active sessions to the leader. */
   ping(): void {
     for (const learner of this.learners)
       for (const [session] of learner.pipeline.learner.takeTouched())

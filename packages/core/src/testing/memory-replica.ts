@@ -1,6 +1,5 @@
-// A replica without a machine: links that collect frames, a log that answers when it is told to, a clock that moves when
-// it is told to. Memory handed to the replica is poisoned after every step, so that whatever was kept without a copy
-// shows.
+// A standalone server in memory, in which the test controls the log and the clock. Input buffers are poisoned after
+// every step, to expose data that was kept without a copy.
 
 import type { Zxid } from '@corral/protocol';
 import type { DiskOp, Host, InputBody, Note, SnapshotSource } from '../contract/effects.ts';
@@ -103,7 +102,7 @@ export class MemoryReplica extends ClientHost implements Host {
     this.notes.push(event);
   }
 
-  // The world.
+  // Test controls.
 
   step(input: InputBody): void {
     this.replica.step({ ...input, now: this.now, wall: this.wall });
@@ -113,7 +112,7 @@ export class MemoryReplica extends ClientHost implements Host {
     return this.#appends.length;
   }
 
-  /** Lets one thing happen that is due; false when nothing is. */
+  /** Runs one pending event. False if there is none. */
   advance(): boolean {
     for (const client of this.clients) if (client.deliver()) return true;
     if (this.#turnRequested) {
@@ -128,7 +127,7 @@ export class MemoryReplica extends ClientHost implements Host {
     return true;
   }
 
-  /** Lets everything happen that is due. */
+  /** Runs all pending events. */
   settle(): void {
     while (this.advance());
   }

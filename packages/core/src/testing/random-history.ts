@@ -4,7 +4,7 @@ import type { Acl, SessionId, Zxid } from '@corral/protocol';
 import type { SingleTxn, Txn, TxnHeader } from '../log/txn.ts';
 import type { DataTree } from '../tree/data-tree.ts';
 
-export interface Happening {
+export interface HistoryEntry {
   readonly header: TxnHeader;
   readonly txn: Txn;
 }
@@ -34,11 +34,11 @@ export interface HistoryOptions {
 }
 
 /** The next transaction, given the state it will be applied to. */
-export function nextHappening(
+export function nextEntry(
   tree: DataTree,
   random: (below: number) => number,
   options: HistoryOptions = {},
-): Happening {
+): HistoryEntry {
   const zxid = (tree.lastZxid + 1) as Zxid;
   const clientId = BigInt(0x100 + random(3)) as SessionId;
   const header = { clientId, cxid: random(1000), zxid, time: 1_700_000_000_000 + zxid };

@@ -72,7 +72,7 @@ export class MemoryLink implements Link {
   }
 
   #send(): void {
-    if (this.isClosed) throw new Error('sent behind the end of a connection');
+    if (this.isClosed) throw new Error('sent after the end of a connection');
     (this.isStuck ? this.#unsent : this.arrived).raw(this.out.view());
     this.out.clear();
   }

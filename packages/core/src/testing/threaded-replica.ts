@@ -102,7 +102,7 @@ export class ThreadedReplica extends MemoryReplica {
     thread.drained(served);
   }
 
-  /** A client closes its side, behind all that it has sent. */
+  /** Half-closes a client's connection, after all that it has sent. */
   end(client: TestClient): void {
     const { thread, served } = this.#clients.get(client)!;
     while (client.deliver());

@@ -15,7 +15,7 @@ import { ReplyCache, cacheBytesMax, cachedBytesMax } from './reply-cache.ts';
 import { Versions } from './versions.ts';
 
 const reads = ['getData', 'exists', 'getChildren', 'getChildren2'] as const satisfies readonly OpName[];
-const nobodyReads = [{ perms: perms.all & ~perms.read, id: { scheme: 'world', id: 'anyone' } }];
+const unreadable = [{ perms: perms.all & ~perms.read, id: { scheme: 'world', id: 'anyone' } }];
 
 /** `writer` is served by the main thread, `reader` by a client thread. */
 function setUp(options: Partial<ReplicaOptions> = {}) {
@@ -47,7 +47,7 @@ describe('a client thread', () => {
     expect(textOf(reader.getData('/a').result.data)).toBe('two');
   });
 
-  it('answers exactly what the main thread would, whatever is written and however late it hears of it', () => {
+  it('replies exactly like the main thread, for any writes and any batch delay', () => {
     const path = fc.constantFrom('/', '/a', '/a/b', '/a/c', '/d');
     const writes = ['create', 'ephemeral', 'set', 'delete', 'hide', 'show', 'multi', 'leave', 'snapshot'] as const;
     const action = fc.oneof(
@@ -63,7 +63,7 @@ describe('a client thread', () => {
         ephemeral: (at) => owner.create(at, { flags: 1 }),
         set: (at) => writer.setData(at, `${world.tree.lastZxid}`),
         delete: (at) => writer.delete(at),
-        hide: (at) => writer.call('setACL', { path: at, acl: nobodyReads, version: -1 }),
+        hide: (at) => writer.call('setACL', { path: at, acl: unreadable, version: -1 }),
         show: (at) => writer.call('setACL', { path: at, acl: open, version: -1 }),
         multi: (at) =>
           writer.callRaw(
@@ -151,7 +151,7 @@ describe('a client thread', () => {
     expect(children()).toEqual([]);
   });
 
-  it('falls silent with the main thread, so that its client does not believe in a session that has expired', () => {
+  it('stops replying when the main thread stalls, so that no client trusts an expired session', () => {
     const { world, thread, reader, warm } = setUp();
     expect(warm()).toBe(true);
     thread.up.isHeld = true;
@@ -193,7 +193,7 @@ describe('a client thread', () => {
 });
 
 describe('a client thread leaves to the main thread', () => {
-  it('a node that not everybody may read, also after its owner has read it often', () => {
+  it('a node that is not world-readable, even after its owner has read it often', () => {
     const { world, thread, writer, reader, warm } = setUp();
     writer.call('setACL', {
       path: '/a',
@@ -224,10 +224,10 @@ describe('a client thread leaves to the main thread', () => {
 
   it('the reads of a client that has not shown the credentials that the server requires', () => {
     const world = new ThreadedReplica({ requiredSchemes: ['digest'] });
-    const [known, stranger] = [world.connectTo(world.threads[0]), world.connectTo(world.threads[0])];
+    const [known, outsider] = [world.connectTo(world.threads[0]), world.connectTo(world.threads[0])];
     known.authenticate('digest', 'user:secret');
     for (let i = 0; i < 4; i++) expect(known.getData('/').err).toBe(0);
-    expect(stranger.getData('/').err).toBe(errorCodes.SessionClosedRequireAuth);
+    expect(outsider.getData('/').err).toBe(errorCodes.SessionClosedRequireAuth);
   });
 
   it('a read that sets a watch', () => {
@@ -297,7 +297,7 @@ describe('memory stays bounded', () => {
     expect(world.replica.inspect().stats.cutOff).toBe(24);
   });
 
-  it('in a storm of events, which costs nobody who reads them the connection', () => {
+  it('in a burst of events, which disconnects no client that reads them', () => {
     const { world, thread, writer } = setUp({ outputTotalBytesMax: 1_000_000 });
     const path = `/${'x'.repeat(200_000)}`;
     const watchers = Array.from({ length: 30 }, () => world.connectTo(thread));

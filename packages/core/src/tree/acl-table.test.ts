@@ -5,7 +5,7 @@ import { AclTable } from './acl-table.ts';
 const acl = (id: string): readonly Acl[] => [{ perms: 1, id: { scheme: 'digest', id } }];
 const open: readonly Acl[] = [{ perms: 31, id: { scheme: 'world', id: 'anyone' } }];
 
-test('equal lists share an id; it goes with the last reference and is never used again', () => {
+test('equal ACLs share an id, which is freed with the last reference and never reused', () => {
   const table = new AclTable();
   const a = table.acquire(acl('a'));
   expect(table.acquire(acl('a'))).toBe(a);

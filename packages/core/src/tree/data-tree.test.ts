@@ -7,8 +7,8 @@ import { nodeAt } from '../log/testing/sample.ts';
 import type { Txn, TxnHeader } from '../log/txn.ts';
 import { RestoredState } from '../state/restored-state.ts';
 import { plainOptions } from '../testing/memory-replica.ts';
-import { nextHappening, randomOf } from '../testing/random-history.ts';
-import type { Happening, HistoryOptions } from '../testing/random-history.ts';
+import { nextEntry, randomOf } from '../testing/random-history.ts';
+import type { HistoryEntry, HistoryOptions } from '../testing/random-history.ts';
 import { dumpReference, dumpTree } from '../testing/tree-dump.ts';
 import { FrozenTree } from './frozen-tree.ts';
 import type { DataTree } from './data-tree.ts';
@@ -49,12 +49,12 @@ function historyOf(
   seed: number,
   count: number,
   historyOptions: HistoryOptions = {},
-): { state: RestoredState; history: Happening[] } {
+): { state: RestoredState; history: HistoryEntry[] } {
   const random = randomOf(seed);
   const state = RestoredState.fresh(options);
-  const history: Happening[] = [];
+  const history: HistoryEntry[] = [];
   for (let i = 0; i < count; i++) {
-    const happening = nextHappening(state.tree, random, historyOptions);
+    const happening = nextEntry(state.tree, random, historyOptions);
     history.push(happening);
     state.apply(happening.header, happening.txn);
   }
@@ -73,7 +73,7 @@ describe('a history', () => {
     const state = RestoredState.fresh(options);
     const reference = referenceOf(state.tree);
     for (let i = 0; i < 150; i++) {
-      const { header, txn } = nextHappening(state.tree, random);
+      const { header, txn } = nextEntry(state.tree, random);
       state.apply(header, txn);
       // The reference knows the root by its empty path only.
       reference.txn(header, 'path' in txn && txn.path === '/' ? { ...txn, path: '' } : txn);
@@ -120,7 +120,7 @@ function expectIndexes(tree: DataTree): void {
 
 /** A snapshot as Apache writes it: each node as it is when the walk comes to it, while transactions go on. */
 function fuzzySnapshot(
-  history: readonly Happening[],
+  history: readonly HistoryEntry[],
   startAt: number,
   random: (below: number) => number,
 ): RestoredState {
@@ -183,7 +183,7 @@ describe('replaying', () => {
     }
   });
 
-  test('what does not fit is ignored', () => {
+  test('ignores transactions on missing nodes', () => {
     const tree = after(
       [1, create('/missing/child', 1)],
       [2, { kind: 'setData', code: 5, path: '/missing', data: null, version: 3 }],
@@ -209,7 +209,7 @@ describe('replaying', () => {
     expect(tree.cversion(0)).toBe(2);
   });
 
-  test('nodes created after a deletion they were found under come back with their parents', () => {
+  test('a delete removes children that a fuzzy snapshot has early, and later creates restore them', () => {
     // The snapshot held the second /a with a child already when the deletion of the first one is replayed.
     const tree = after(
       [8, create('/a', 2)],
@@ -232,7 +232,7 @@ test('paths and data of a node are copies that its later changes do not touch', 
   expect(before === null ? '' : decodeText(before, 0, before.length)).not.toBe('something else');
 });
 
-test('a node whose permissions are not in the snapshot is nobody’s until the log brings them', () => {
+test('a node whose ACL is missing from the snapshot denies access until the log sets it', () => {
   const state = new RestoredState(plainOptions);
   for (const path of ['', '/late', '/lost']) {
     const node = nodeAt(path, 5);

@@ -5,7 +5,7 @@ import { SnapshotNode } from '../log/snapshot-node.ts';
 import type { TxnHeader } from '../log/txn.ts';
 import { RestoredState } from '../state/restored-state.ts';
 import { plainOptions } from '../testing/memory-replica.ts';
-import { nextHappening, randomOf } from '../testing/random-history.ts';
+import { nextEntry, randomOf } from '../testing/random-history.ts';
 import { SnapshotDump, dumpTree } from '../testing/tree-dump.ts';
 import { DataTree } from './data-tree.ts';
 import { FrozenTree } from './frozen-tree.ts';
@@ -17,7 +17,7 @@ function stateAfter(random: (below: number) => number, count: number): RestoredS
 }
 
 function change(state: RestoredState, random: (below: number) => number): void {
-  const { header, txn } = nextHappening(state.tree, random);
+  const { header, txn } = nextEntry(state.tree, random);
   state.apply(header, txn);
 }
 

@@ -31,7 +31,7 @@ function load(
 
 const bare = (...paths: string[]): [string, null][] => paths.map((path) => [path, null]);
 
-test('every node is found with its data and its parent, in whatever order the families come', () => {
+test('every node is found with its data and parent, in any parents-first order', () => {
   const data = fc.option(fc.uint8Array({ maxLength: 300, size: 'max' }));
   fc.assert(
     fc.property(fc.array(fc.tuple(fc.nat(), data), { maxLength: 200, size: 'max' }), (made) => {

@@ -6,7 +6,7 @@ const off = { extendedTypes: false, emulate353: false };
 const on = { extendedTypes: true, emulate353: false };
 const old = { extendedTypes: true, emulate353: true };
 
-test('a session id goes there and back, all 64 bits of it', () => {
+test('a 64-bit session id round-trips', () => {
   fc.assert(
     fc.property(fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }), (id) => {
       const { high, low } = sessionOwner(id);
@@ -15,7 +15,7 @@ test('a session id goes there and back, all 64 bits of it', () => {
   );
 });
 
-test('a TTL goes there and back, all 40 bits of it', () => {
+test('a 40-bit TTL round-trips', () => {
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 0xffffffffff }), (ttlMs) => {
       const { high, low } = ttlOwner(ttlMs);
@@ -26,7 +26,7 @@ test('a TTL goes there and back, all 40 bits of it', () => {
   );
 });
 
-test('the owner tells the kind of a node, by the settings', () => {
+test('the owner and the settings determine the kind of a node', () => {
   const kinds = (value: bigint) => {
     const { high, low } = sessionOwner(BigInt.asIntN(64, value));
     return [off, on, old].map((options) => ownerKind(high, low, options));

@@ -3,7 +3,7 @@ import { encodeText } from '@corral/protocol';
 import { expect, test } from 'vitest';
 import { PathIndex, hashPath } from './path-index.ts';
 
-/** Here a "path" is the number of its node, passed as the start of no bytes. */
+/** The fake path of a node is its index, passed as the `start` argument. */
 const find = (index: PathIndex, hash: number, node: number): number =>
   index.find(hash, { isAt: (found, _bytes, wanted) => found === wanted }, new Uint8Array(0), node, node);
 
@@ -31,7 +31,7 @@ test('it finds what it holds and nothing else, also when hashes collide and runs
 test.each([
   ['all shards', (node: number) => Math.imul(node, 0x9e3779b1)],
   ['one shard', (node: number) => Math.imul(node, 0x9e3779b1) >>> 10],
-])('entries in %s survive when the table is cut, and go again', (_, hashOf) => {
+])('entries in %s survive sharding, and can be removed', (_, hashOf) => {
   const index = new PathIndex();
   const nodes = Array.from({ length: 60_000 }, (__, node) => node);
   for (const node of nodes) index.add(hashOf(node), node);

@@ -109,7 +109,7 @@ describe('memory', () => {
     expect(slab.capacityBytes).toBeLessThanOrEqual(2 << 20);
   });
 
-  test('goes on beyond the last chunk that has addresses', () => {
+  test('can still be allocated when the address space is exhausted', () => {
     const slab = new Slab(1);
     while (slab.allocate(96) > 0);
     const content = contentOf(1, 100);

@@ -23,16 +23,16 @@ class NaiveTable {
     return [...this.#modes.values()].filter((modes) => modes.size > 0).length;
   }
 
-  /** Connections that hear of a change at path; one-shot watches are used up. */
+  /** The connections notified of a change at `path`. One-shot watches are consumed. */
   trigger(path: string, connections: readonly number[]): Set<number> {
-    const heard = new Set<number>();
+    const received = new Set<number>();
     for (const connection of connections) {
       const here = this.of(connection, path);
       const above = ancestors(path).some((ancestor) => this.of(connection, ancestor).has('recursive'));
-      if (here.size > 0 || above) heard.add(connection);
+      if (here.size > 0 || above) received.add(connection);
       here.delete('oneShot');
     }
-    return heard;
+    return received;
   }
 }
 
@@ -72,9 +72,9 @@ class Model {
 
   change(step: Step): Map<number, number> {
     const { connection, path, kinds } = step;
-    const heard = new Map<number, number>();
-    const tell = (who: Iterable<number>): void => {
-      for (const one of who) heard.set(one, (heard.get(one) ?? 0) + 1);
+    const received = new Map<number, number>();
+    const notify = (who: Iterable<number>): void => {
+      for (const one of who) received.set(one, (received.get(one) ?? 0) + 1);
     };
     switch (step.act) {
       case 'add':
@@ -92,18 +92,18 @@ class Model {
         break;
       case 'created':
       case 'changed':
-        tell(this.data.trigger(path, connections));
+        notify(this.data.trigger(path, connections));
         break;
       case 'deleted': {
         const first = this.data.trigger(path, connections);
         const second = this.#childTrigger(path);
-        tell(new Set([...first, ...second]));
+        notify(new Set([...first, ...second]));
         break;
       }
       case 'children':
-        tell(this.#childTrigger(path));
+        notify(this.#childTrigger(path));
     }
-    return heard;
+    return received;
   }
 
   /** No ancestor matters here: the child table holds nothing recursive. */
@@ -113,8 +113,8 @@ class Model {
 }
 
 function real(table: WatchTable, step: Step): Map<number, number> {
-  const heard = new Map<number, number>();
-  const tell = (connection: number): void => void heard.set(connection, (heard.get(connection) ?? 0) + 1);
+  const received = new Map<number, number>();
+  const notify = (connection: number): void => void received.set(connection, (received.get(connection) ?? 0) + 1);
   switch (step.act) {
     case 'add':
       table.add(step.path, step.connection, step.kinds);
@@ -129,18 +129,18 @@ function real(table: WatchTable, step: Step): Map<number, number> {
       break;
     case 'created':
     case 'changed':
-      table.fireData(step.path, tell);
+      table.fireData(step.path, notify);
       break;
     case 'deleted':
-      table.fireDeleted(step.path, tell);
+      table.fireDeleted(step.path, notify);
       break;
     case 'children':
-      table.fireChildren(step.path, tell);
+      table.fireChildren(step.path, notify);
   }
-  return heard;
+  return received;
 }
 
-test('the table tells whom two plain tables would tell, and counts like them', () => {
+test('the table notifies and counts like two naive tables', () => {
   fc.assert(
     fc.property(fc.array(someStep, { maxLength: 60 }), (steps) => {
       const table = new WatchTable();
@@ -196,7 +196,7 @@ describe('reports', () => {
   });
 });
 
-describe('a connection with many watches that is gone', () => {
+describe('a closed connection with many watches', () => {
   const paths = Array.from({ length: 1000 }, (_, i) => `/p${i}`);
   const deafened = (): WatchTable => {
     const table = new WatchTable();
@@ -206,12 +206,12 @@ describe('a connection with many watches that is gone', () => {
     return table;
   };
   const heardAt = (table: WatchTable, path: string): number[] => {
-    const heard: number[] = [];
-    table.fireData(path, (connection) => heard.push(connection));
-    return heard;
+    const received: number[] = [];
+    table.fireData(path, (connection) => received.push(connection));
+    return received;
   };
 
-  test('is not told, counted or shown any more, before its entries are removed', () => {
+  test('is no longer notified, counted or listed, even before the sweep', () => {
     const table = deafened();
     expect([table.count, table.dataCount, table.dataConnections]).toEqual([1, 1, 1]);
     expect(table.kindsOf('/p1', 5)).toBe(0);
@@ -222,7 +222,7 @@ describe('a connection with many watches that is gone', () => {
     expect(heardAt(table, '/p0')).toEqual([6]);
   });
 
-  test('gives its number to the next one at once', () => {
+  test('frees its connection number at once', () => {
     const table = deafened();
     table.add('/p1', 5, data);
     expect([table.kindsOf('/p1', 5), table.kindsOf('/p2', 5)]).toEqual([data, 0]);
@@ -284,7 +284,7 @@ test('a change far down looks at as many ancestors as may be watched, not at all
   table.add('/', 1, recursive);
   table.add('/d/d', 2, recursive);
   const deep = '/d'.repeat(6000);
-  const heard: number[] = [];
-  for (let i = 0; i < 2000; i++) table.fireData(deep, (connection) => heard.push(connection));
-  expect(heard.length).toBe(4000);
+  const received: number[] = [];
+  for (let i = 0; i < 2000; i++) table.fireData(deep, (connection) => received.push(connection));
+  expect(received.length).toBe(4000);
 });

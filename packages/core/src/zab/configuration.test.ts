@@ -19,7 +19,7 @@ function configuration(reconfigEnabled = true, nextConfig?: EnsembleConfig) {
   return { it, files, held: () => [it.quorums.committed.config, it.quorums.lastSeen?.config] };
 }
 
-test('what is proposed is kept beside what is in force, until it is in force itself', () => {
+test('a proposed configuration is stored with the active one until it is activated', () => {
   const { it, files, held } = configuration();
   it.propose(c11);
   expect(held()).toEqual([c10, c11]);
@@ -31,7 +31,7 @@ test('what is proposed is kept beside what is in force, until it is in force its
   ]);
 });
 
-test('a proposal that the log here has lost binds nobody', () => {
+test('a proposal that is no longer in the log is dropped', () => {
   const { it, held } = configuration(true, c15);
   it.forgetBeyond(c15.version, () => c15);
   expect(held()).toEqual([c10, c15]);
@@ -39,14 +39,14 @@ test('a proposal that the log here has lost binds nobody', () => {
   expect(held()).toEqual([c10, undefined]);
 });
 
-test('the first configuration is kept although no log has it: others may have it in force', () => {
+test('the first configuration is kept although no log has it, because others may have activated it', () => {
   const first = { ...c15, version: epochStart(9) };
   const { it, held } = configuration(true, first);
   it.forgetBeyond(c11.version, () => c10);
   expect(held()).toEqual([c10, first]);
 });
 
-test('an older configuration replaces none, and none at all where there is no reconfiguration', () => {
+test('an older configuration is ignored, and so is any if reconfiguration is disabled', () => {
   const { it, files, held } = configuration(true, c15);
   it.propose(c11);
   it.activate(c10);
@@ -58,13 +58,13 @@ test('an older configuration replaces none, and none at all where there is no re
   expect(fixed.held()).toEqual([c10, undefined]);
 });
 
-test('a proposal stays while an older one comes into force', () => {
+test('a proposal stays while an older one is activated', () => {
   const { it, held } = configuration(true, c15);
   it.activate(c11);
   expect(held()).toEqual([c11, c15]);
 });
 
-test('what an earlier leader proposed is given up, on disk too; what the present one proposes is not', () => {
+test('a proposal of an earlier leader is dropped, on disk too, but one of the current leader is kept', () => {
   const { it, files, held } = configuration(true, c15);
   it.adopt(c10, epoch(1));
   expect(held()).toEqual([c10, c15]);
@@ -76,7 +76,7 @@ test('what an earlier leader proposed is given up, on disk too; what the present
   expect(held()).toEqual([c10, c21]);
 });
 
-test('what others only say is in force is kept in no file until a leader confirms it', () => {
+test('a configuration from notifications is not stored until a leader confirms it', () => {
   const kept: string[] = [];
   const configuration = new Configuration(
     { config: configOf(3, 0, 1), reconfigEnabled: true },
@@ -109,7 +109,7 @@ test("a leader's configuration replaces a newer one that was cut, in one write",
   expect(files).toEqual([['next', c11]]);
 });
 
-test('a configuration that the history gains is written although others have already told of it', () => {
+test('a logged configuration is stored even if notifications have already announced it', () => {
   const { it, files, held } = configuration();
   it.adoptUnconfirmed(c15);
   it.propose(c11);

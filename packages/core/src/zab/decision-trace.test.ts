@@ -4,7 +4,7 @@ import { DecisionTrace } from './decision-trace.ts';
 
 const z = (n: number): ReturnType<typeof zxidOf> => zxidOf(1, n);
 
-test('who proposed a write, who accepted it when, and when it was decided', () => {
+test('records the proposal, the ACKs and the commit of a write', () => {
   const trace = new DecisionTrace();
   trace.add('proposed', 2, z(0), z(5), 100, 1000);
   trace.add('accepted', 3, z(0), z(5), 103, 1003);
@@ -23,11 +23,11 @@ test('who proposed a write, who accepted it when, and when it was decided', () =
   expect(trace.find(z(6))).toBeUndefined();
 });
 
-test('whoever measures hears how long after the proposal each step came', () => {
-  const heard: unknown[] = [];
+test('reports the latency of each step to the probe', () => {
+  const received: unknown[] = [];
   const trace = new DecisionTrace({
-    accepted: (sid, ms) => heard.push(['accepted', sid, ms]),
-    decided: (sid, ms) => heard.push(['decided', sid, ms]),
+    accepted: (sid, ms) => received.push(['accepted', sid, ms]),
+    decided: (sid, ms) => received.push(['decided', sid, ms]),
   });
   trace.add('proposed', 2, z(0), z(5), 100, 1000);
   trace.add('proposed', 2, z(5), z(9), 104, 1004);
@@ -35,14 +35,14 @@ test('whoever measures hears how long after the proposal each step came', () => 
   trace.add('accepted', 3, z(2), z(7), 106, 1006);
   trace.add('decided', 2, z(0), z(9), 108, 1008);
   trace.add('accepted', 1, z(9), z(10), 109, 1009);
-  expect(heard).toEqual([
+  expect(received).toEqual([
     ['accepted', 3, 5],
     ['accepted', 3, 2],
     ['decided', 2, 4],
   ]);
 });
 
-test('nothing is made up between two epochs', () => {
+test('has no entry for zxids between two epochs', () => {
   const trace = new DecisionTrace();
   trace.add('decided', 1, z(3), zxidOf(2, 1), 1, 1);
   expect([trace.find(z(4)), trace.find(zxidOf(2, 1))?.decided?.at]).toEqual([undefined, 1]);

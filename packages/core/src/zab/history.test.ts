@@ -6,7 +6,7 @@ import { planSync } from './leading/sync-plan.ts';
 
 const payload = (): Uint8Array => new Uint8Array(10);
 
-/** A history of transactions written as epoch.counter, behind `base`. */
+/** A history with the given zxids after `base`. */
 function historyOf(base: Zxid, ...zxids: Zxid[]): History {
   const history = new History({ entries: 3, bytes: 1000 }, base);
   for (const zxid of zxids) history.append({ zxid, payload: payload() });
@@ -32,7 +32,7 @@ test('a hole or a step back is never appended', () => {
   expect(history.last).toBe(z(1, 1));
 });
 
-test('old decided entries are forgotten, undecided and needed ones never', () => {
+test('old committed entries are trimmed, but never uncommitted or needed ones', () => {
   const history = historyOf(z(1, 0), z(1, 1), z(1, 2), z(1, 3), z(1, 4), z(1, 5));
   history.trim(z(1, 5));
   expect([history.base, history.length]).toEqual([z(1, 0), 5]);
@@ -53,7 +53,7 @@ test('cutting drops the tail', () => {
   expect([history.last, history.length]).toEqual([z(1, 0), 0]);
 });
 
-test('many entries come and go without the array growing for ever', () => {
+test('the entry array stays bounded', () => {
   const history = historyOf(z(1, 0));
   for (let n = 1; n <= 5000; n++) {
     history.append({ zxid: z(1, n), payload: payload() });
@@ -85,7 +85,7 @@ test.each([
   ['it stands where a later epoch begins', z(4, 0), { kind: 'SNAP' }],
   ['it has a tail of the last epoch', z(3, 9), { kind: 'TRUNC', to: z(3, 2) }],
   ['it has a tail of a later epoch, so its history may differ before', z(4, 1), { kind: 'SNAP' }],
-])('synchronisation when %s', (_, last, plan) => {
+])('synchronization when %s', (_, last, plan) => {
   expect(planSync(window(), last, z(3, 2))).toEqual(plan);
 });
 
@@ -94,16 +94,16 @@ test.each([
   ['it ends where the decided history ends', z(3, 1), { kind: 'DIFF', after: z(3, 1) }],
   ['it has a proposal of this leader that is not decided', z(3, 2), { kind: 'TRUNC', to: z(3, 1) }],
   ['it has more of this epoch than this leader', z(3, 9), { kind: 'TRUNC', to: z(3, 1) }],
-])('synchronisation while a proposal is in the balance when %s', (_, last, plan) => {
+])('synchronization with an outstanding proposal when %s', (_, last, plan) => {
   expect(planSync(window(), last, z(3, 1))).toEqual(plan);
 });
 
-test('the first proposals of an epoch, not decided, are taken from a learner that comes back with them', () => {
+test('a returning learner truncates the uncommitted first proposals of an epoch', () => {
   expect(planSync(window(), z(3, 2), z(1, 6))).toEqual({ kind: 'TRUNC', to: z(1, 6) });
   expect(planSync(window(), z(1, 9), z(1, 6))).toEqual({ kind: 'TRUNC', to: z(1, 6) });
   expect(planSync(window(), z(2, 9), z(1, 6))).toEqual({ kind: 'SNAP' });
 });
 
-test('two servers with nothing need nothing', () => {
+test('two empty servers synchronize with an empty DIFF', () => {
   expect(planSync(historyOf(z(0, 0)), z(0, 0), z(0, 0))).toEqual({ kind: 'DIFF', after: 0 });
 });

@@ -37,7 +37,7 @@ test('proposals of one turn share an append; those that come meanwhile share the
   expect(broadcast.bytesAppended).toBe(5);
 });
 
-test('an answer of another operation changes nothing', () => {
+test('the completion of another disk operation changes nothing', () => {
   const { broadcast, decided, propose } = start();
   broadcast.appended(0);
   broadcast.appended(1);

@@ -17,7 +17,7 @@ function quorumsOf(verifier: { isQuorum(set: ReadonlySet<number>): boolean }, si
   return found;
 }
 
-test('a majority is more than half of the voters; observers and strangers do not count', () => {
+test('a majority is more than half of the voters; observers and non-members do not count', () => {
   const verifier = new QuorumVerifier(configOf(3, 2));
   expect([verifier.voters, verifier.observers]).toEqual([
     [1, 2, 3],
@@ -48,13 +48,13 @@ test('groups: more than half of them, each by more than half of its weight', () 
   expect([verifier.weight(4), verifier.weight(5), verifier.weight(99)]).toEqual([3, 1, 0]);
 });
 
-test('servers and groups without weight decide nothing', () => {
+test('servers and groups with weight 0 do not count', () => {
   const config = groupsOf([1, 2, 3, 4], 'group.1=1:2:3', 'group.2=4', 'weight.3=0', 'weight.4=0');
   const verifier = new QuorumVerifier(config);
   expect(quorumsOf(verifier, [1, 2, 3, 4])).toEqual(['12', '123', '124', '1234']);
   expect([verifier.weight(3), verifier.weight(4)]).toEqual([0, 0]);
-  const nobody = new QuorumVerifier(groupsOf([1, 2], 'group.1=1:2', 'weight.1=0', 'weight.2=0'));
-  expect(nobody.isQuorum(new Set([1, 2]))).toBe(false);
+  const weightless = new QuorumVerifier(groupsOf([1, 2], 'group.1=1:2', 'weight.1=0', 'weight.2=0'));
+  expect(weightless.isQuorum(new Set([1, 2]))).toBe(false);
 });
 
 test('a server that is no participant counts in no group, whatever its weight', () => {

@@ -1,4 +1,4 @@
-// Packets and files that no healthy ensemble produces. None of them may halt a server or change what was decided.
+// Packets and files that no healthy ensemble produces. None may halt a server or change committed data.
 
 import { JuteWriter, opcodes, packetTypes, writePacket, zxidOf } from '@corral/protocol';
 import type { SessionId, Zxid } from '@corral/protocol';
@@ -39,7 +39,7 @@ test('a proposed configuration that is in no log does not come back at a later s
   expect(restartAll(cluster).zab.known.quorums.committed.voters).toEqual([1, 2, 3]);
 });
 
-test.each([zxidOf(1, 9), zxidOf(2, 0)])('a commit of %d, between two epochs, decides nothing new', (between) => {
+test.each([zxidOf(1, 9), zxidOf(2, 0)])('a COMMIT of %d, between two epochs, commits nothing new', (between) => {
   const { leader, follower } = used();
   const payload = leader.zab.known.history.at(0)!.payload.slice();
   new DataView(payload.buffer).setBigInt64(12, BigInt(zxidOf(2, 1)));
@@ -50,7 +50,7 @@ test.each([zxidOf(1, 9), zxidOf(2, 0)])('a commit of %d, between two epochs, dec
   expect([follower.halts, follower.member.applied]).toEqual([[], zxidOf(1, 2)]);
 });
 
-test('a leader that names a negative history is left', () => {
+test('a learner leaves a leader that sends a negative history id', () => {
   const { cluster, leader, follower } = used();
   follower.restart();
   cluster.settleUntil(() => follower.zab.role?.phase === 'synchronisation');
@@ -70,7 +70,7 @@ test('a learner cannot open session 0, which would own every persistent node', (
   expect(leader.member.inspect().sessions.get(session)).toBeUndefined();
 });
 
-test('a state that is named after an epoch is not given up for one without its last change', () => {
+test('a snapshot labeled with an epoch start is not replaced by one that lacks its last change', () => {
   const { cluster, follower } = used();
   for (const node of cluster.nodes.values()) node.stop();
   follower.start();
@@ -81,8 +81,8 @@ test('a state that is named after an epoch is not given up for one without its l
   expect(() => checkKeepsCommitted(parts, 3, zxidOf(1, 1))).toThrow(/would discard committed/);
 });
 
-// Otherwise a split vote gives it another try, and two healthy servers can take turns at following it for ever.
-test('a leader of another history counts as out of reach', () => {
+// Otherwise a split vote would retry it, and two healthy servers could alternate in following it forever.
+test('a leader with another history id counts as unreachable', () => {
   const { cluster, leader, follower } = used();
   follower.restart();
   const failed = vi.spyOn(follower.zab.election, 'didNotLead');

@@ -2,7 +2,7 @@ import type { SessionId } from '@corral/protocol';
 import { expect, test } from 'vitest';
 import { MemoryCluster } from '../testing/memory-cluster.ts';
 import { started } from '../testing/started-cluster.ts';
-import { Stranger } from './testing/fake-peer.ts';
+import { FakePeer } from './testing/fake-peer.ts';
 
 test('a server has no role before it is started, however long its host listens before', () => {
   const cluster = new MemoryCluster(3);
@@ -48,15 +48,15 @@ test('a server turns read-only after two seconds without a leader, and back when
   expect(node.connect().create('/a').err).toBe(0);
 });
 
-test('a leader that has resigned no longer tells anybody that it leads', () => {
+test('a leader that has resigned no longer advertises itself', () => {
   const { cluster, leader, others } = started();
   others[0].stop();
   leader.now({ kind: 'handOver', restMs: Infinity });
   cluster.pass(2000);
-  const voter = new Stranger(leader, 'election');
+  const voter = new FakePeer(leader, 'election');
   voter.greet(99);
   voter.notify({ state: 'looking', leader: 99, zxid: leader.member.applied, round: 1, peerEpoch: 1 }, '');
-  expect([leader.zab.state, voter.isClosed, voter.bytesHeard]).toEqual(['leaving', false, 0]);
+  expect([leader.zab.state, voter.isClosed, voter.bytesReceived]).toEqual(['leaving', false, 0]);
 });
 
 test('a snapshot goes to a learner in pieces, and the tree is released when the learner is lost', () => {

@@ -70,7 +70,7 @@ describe('a zxid', () => {
     );
   });
 
-  test('goes on behind the last counter, and ends at an epoch beyond 21 bits', () => {
+  test('carries over after the last counter, and is limited to 21 bits of epoch', () => {
     expect(nextZxid(zxidOf(1, 0xffffffff))).toBe(zxidOf(2, 0));
     expect(isSafeZxid((epochMax + 1) * 2 ** 32)).toBe(false);
     expect(isSafeZxid(zxidNone)).toBe(false);
@@ -95,7 +95,7 @@ describe('the tables', () => {
     expect(errorName(-9999)).toBeUndefined();
   });
 
-  test('hold the codes of section 7 and no others below zero', () => {
+  test('hold exactly the error codes of ZooKeeper', () => {
     const specified = [
       0, -1, -2, -3, -4, -5, -6, -7, -8, -9, -12, -13, -14, -100, -101, -102, -103, -108, -110, -111, -112, -113, -114,
       -115, -116, -117, -118, -119, -120, -121, -122, -123, -124, -125, -127,
@@ -103,7 +103,7 @@ describe('the tables', () => {
     expect(Object.values(errorCodes).sort((a, b) => b - a)).toEqual(specified);
   });
 
-  test('hold the opcodes of section 6', () => {
+  test('hold exactly the opcodes of ZooKeeper', () => {
     expect(Object.values(opcodes).sort((a, b) => a - b)).toEqual([
       -11, -10, 1, 2, 3, 4, 5, 6, 7, 8, 9, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 100, 101, 102, 103, 104, 105, 106, 107,
     ]); // prettier-ignore

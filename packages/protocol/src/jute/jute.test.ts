@@ -57,7 +57,7 @@ function write(w: JuteWriter, { kind, value }: Field): void {
 const read = (r: JuteReader, { kind }: Field): unknown =>
   kind === 'vector' ? r.vector((reader) => reader.text()) : r[kind]();
 
-describe('what is written', () => {
+describe('written data', () => {
   test('is read back, field by field, whatever the capacity and the position', () => {
     fc.assert(
       fc.property(fc.array(field, { maxLength: 20 }), fc.integer({ min: 0, max: 40 }), (fields, capacity) => {
@@ -182,7 +182,7 @@ describe('a view', () => {
 });
 
 describe('text', () => {
-  test('goes there and back when it is well formed', () => {
+  test('round-trips when it is well formed', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'binary', maxLength: 300 }), (value) => {
         const bytes = encodeText(value);

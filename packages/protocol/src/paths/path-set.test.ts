@@ -11,7 +11,7 @@ const covering = (set: PathSet, path: string): string[] => {
 const anyPath = fc.array(fc.constantFrom('a', 'b', 'ab'), { maxLength: 5 }).map((names) => `/${names.join('/')}`);
 const anyStep = fc.record({ act: fc.constantFrom('add', 'delete', 'ask'), path: anyPath });
 
-test('a set of paths tells those that cover a path, the nearest first, whatever was added, deleted and asked before', () => {
+test('a path set returns the covering paths, nearest first, after any changes and queries', () => {
   const check = (steps: readonly { act: string; path: string }[]): void => {
     const set = new PathSet();
     const members: string[] = [];

@@ -166,13 +166,13 @@ describe('bodies as Apache servers write them', () => {
     expect(() => bodies.readInformAndActivate(fromHex(hex))).toThrow(ProtocolError);
   });
 
-  test('ackEpoch says -1 when the epoch was promised before', () => {
+  test('ackEpoch carries -1 if the epoch was accepted before', () => {
     expect(bodies.readAckEpoch(fromHex('ffffffff'))).toBeUndefined();
     expect(() => bodies.readAckEpoch(fromHex('fffffffe'))).toThrow(ProtocolError);
     expect(() => bodies.readAckEpoch(fromHex('00200000'))).toThrow(ProtocolError);
   });
 
-  test('ping lists sessions, and one that is ragged is refused', () => {
+  test('ping lists sessions, and a partial entry is refused', () => {
     const data = fromHex('0100002854470000 00004e20');
     expect(bodies.readTouches(data)).toEqual([{ session: 0x0100002854470000n, timeoutMs: 20_000 }]);
     expect(bodies.readTouches(null)).toEqual([]);

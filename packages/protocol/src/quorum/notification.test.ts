@@ -46,7 +46,7 @@ const initialMessage: fc.Arbitrary<InitialMessage> = fc.oneof(
   fc.record({ form: fc.constant('legacy' as const), sid, addresses: fc.constant([]) }),
 );
 
-describe('the greeting of an election connection', () => {
+describe('the initial message of an election connection', () => {
   test('is read and written as Apache servers write it', () => {
     const hex = 'ffffffffffff0000 0000000000000002 0000000f 3132372e302e302e313a3232303232';
     const message = parse(fromHex(hex));
@@ -57,9 +57,9 @@ describe('the greeting of an election connection', () => {
 
   test('is read as it was written, also between other bytes', () => {
     fc.assert(
-      fc.property(initialMessage, fc.uint8Array({ maxLength: 9 }), (message, behind) => {
+      fc.property(initialMessage, fc.uint8Array({ maxLength: 9 }), (message, trailing) => {
         const bytes = greeting(message);
-        const all = Uint8Array.from([1, 2, 3, ...bytes, ...behind]);
+        const all = Uint8Array.from([1, 2, 3, ...bytes, ...trailing]);
         expect(parseInitialMessage(all, 3, all.length)).toEqual({ ...message, consumed: bytes.length });
       }),
     );
@@ -146,10 +146,10 @@ describe('a notification', () => {
 
   test('is read as it was written', () => {
     fc.assert(
-      fc.property(ballot, fc.uint8Array({ maxLength: 9 }), (value, behind) => {
-        const bytes = Uint8Array.from([...frame(value), ...behind]);
+      fc.property(ballot, fc.uint8Array({ maxLength: 9 }), (value, trailing) => {
+        const bytes = Uint8Array.from([...frame(value), ...trailing]);
         const end = notificationEnd(bytes, 0, bytes.length);
-        expect(end).toBe(bytes.length - behind.length);
+        expect(end).toBe(bytes.length - trailing.length);
         expect(readNotification(bytes.subarray(4, end))).toEqual({ ...value, version: 2 });
       }),
     );

@@ -166,7 +166,7 @@ describe('a stream of packets', () => {
     );
   });
 
-  test('is read where it lies as long as packets are not cut', () => {
+  test('is read in place as long as no packet spans two chunks', () => {
     const packets = Array.from({ length: 5 }, (_, i) => ({
       type: packetTypes.proposal,
       zxid: zxidOf(1, i),
@@ -199,7 +199,7 @@ describe('a stream of packets', () => {
   });
 });
 
-describe('a packet in the making', () => {
+describe('a written packet', () => {
   test('is the same whether its data is written in place or given', () => {
     const out = new JuteWriter(4);
     const at = beginPacket(out, packetTypes.revalidate, zxidNone);
@@ -211,7 +211,7 @@ describe('a packet in the making', () => {
   });
 });
 
-describe('what is not a packet', () => {
+describe('incomplete or invalid input', () => {
   test('is waited for, while it could become one', () => {
     fc.assert(
       fc.property(packet, (p) => {

@@ -24,7 +24,7 @@ function challenged({ login = chris, nonce = 'OA6MG9tEQGm2hh' } = {}, service: S
   return { accept, challenge: step.kind === 'challenge' ? step.token : bytes('') };
 }
 
-it('MD5 is the one that everybody else computes', () => {
+it('MD5 matches the implementation of Node', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (data) => {
       expect(Buffer.from(md5(data)).toString('hex')).toBe(createHash('md5').update(data).digest('hex'));

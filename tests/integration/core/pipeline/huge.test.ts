@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { MemoryReplica } from '../../../../packages/core/src/testing/memory-replica.ts';
 import { open } from '../../../../packages/core/src/testing/test-client.ts';
 
-test('an answer that nobody could take is refused, whatever the names of the children', () => {
+test('an oversized getChildren reply is refused', () => {
   const world = new MemoryReplica();
   const client = world.connect();
   client.create('/p');
@@ -17,7 +17,7 @@ test('an answer that nobody could take is refused, whatever the names of the chi
   expect(client.children('/p')).toHaveLength(46);
 });
 
-test('events of one step leave before they fill the memory', () => {
+test('the events of one step are flushed before they fill the memory', () => {
   const world = new MemoryReplica();
   const watchers = Array.from({ length: 10 }, () => world.connect());
   for (const watcher of watchers) watcher.call('addWatch', { path: '/', mode: 1 });

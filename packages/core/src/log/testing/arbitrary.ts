@@ -48,7 +48,7 @@ const anySingle: fc.Arbitrary<SingleTxn> = fc.oneof(
   }),
   fc.record({ kind: fc.constant('setAcl' as const), path: anyPath, acl: anyAcl, version: int32 }),
   fc.record({ kind: fc.constant('check' as const), path: anyPath, version: int32 }),
-  // No write fails with success.
+  // An error transaction never has code 0.
   fc.record({ kind: fc.constant('error' as const), code: int32.filter((code) => code !== 0) }),
 );
 

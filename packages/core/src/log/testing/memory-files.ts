@@ -14,7 +14,7 @@ class FailingDisk extends MemoryDisk {
 
 export class MemoryFiles extends PlainFiles {
   readonly content: Map<string, Uint8Array>;
-  /** Files and directories that were synced by themselves. */
+  /** Files and directories that were synced explicitly. */
   readonly synced = new Set<string>();
   /** Paths whose reading fails with EIO. */
   readonly broken: Set<string>;

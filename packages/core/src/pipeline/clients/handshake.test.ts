@@ -27,7 +27,7 @@ describe('a new session', () => {
     expect(world.tree.lastZxid).toBe(cases.length);
   });
 
-  test.each([undefined, false, true])('answers a read-only byte of %s in kind', (readOnly) => {
+  test.each([undefined, false, true])('echoes the presence of the read-only byte: %s', (readOnly) => {
     const client = new MemoryReplica().connect({ readOnly });
     expect(client.welcome?.extraBytes).toBe(readOnly === undefined ? 0 : 1);
   });
@@ -50,7 +50,7 @@ describe('a new session', () => {
     expect(client.isClosed).toBe(true);
   });
 
-  test('answers requests that were pipelined behind the handshake after its own answer, in order', () => {
+  test('answers requests pipelined after the handshake in order, after the handshake reply', () => {
     const world = new MemoryReplica();
     const client = world.open();
     const create = encodeRequest('create', { path: '/a', data: null, acl: open, flags: 1 });
@@ -64,7 +64,7 @@ describe('a new session', () => {
     ]);
   });
 
-  test('sends no answer to anything before its own, also when requests arrive one by one while the disk is busy', () => {
+  test('sends no reply before the handshake reply, even while the disk is busy', () => {
     const world = new MemoryReplica();
     world.isLogHeld = true;
     const client = world.open();
@@ -82,7 +82,7 @@ describe('a new session', () => {
     expect(client.isClosed).toBe(true);
   });
 
-  test('is welcomed before it is told that it has to authenticate', () => {
+  test('gets its handshake reply before the error that authentication is required', () => {
     const client = new MemoryReplica({ requiredSchemes: ['digest'] }).open();
     client.send(join(greetingFrame({}), frameOf(-2, opcodes.ping, new Uint8Array(0))));
     expect(client.greeting()?.timeoutMs).toBe(10_000);
@@ -90,7 +90,7 @@ describe('a new session', () => {
     expect(client.isClosed).toBe(true);
   });
 
-  test('exists even when its connection breaks before it is decided, and expires', () => {
+  test('is created even if its connection closes before the commit, and then expires', () => {
     const world = new MemoryReplica();
     world.isLogHeld = true;
     const client = world.open();
@@ -104,7 +104,7 @@ describe('a new session', () => {
   });
 });
 
-describe('a session that comes back', () => {
+describe('a resumed session', () => {
   test('keeps id, password and ephemerals, gets a new timeout, and its old connection is closed', () => {
     const world = new MemoryReplica();
     const first = world.connect({ timeoutMs: 8000 });
@@ -119,18 +119,18 @@ describe('a session that comes back', () => {
     expect(world.notes).toEqual([{ kind: 'sessionMoved', session: sessionId, address: '10.0.0.1' }]);
   });
 
-  test('notices nothing of a stranger with a wrong password', () => {
+  test('is not affected by another client with a wrong password', () => {
     const world = new MemoryReplica();
     const owner = world.connect();
     const { sessionId, password } = owner.welcome!;
-    const stranger = world.connect({ sessionId, password: new Uint8Array(16) });
-    expect(stranger.welcome).toMatchObject({
+    const outsider = world.connect({ sessionId, password: new Uint8Array(16) });
+    expect(outsider.welcome).toMatchObject({
       timeoutMs: 0,
       sessionId: 0n,
       password: new Uint8Array(16),
       extraBytes: 1,
     });
-    expect(stranger.isClosed).toBe(true);
+    expect(outsider.isClosed).toBe(true);
     expect(owner.isClosed).toBe(false);
     expect(owner.create('/still-here').err).toBe(0);
     expect(world.connect({ sessionId, password }).welcome?.sessionId).toBe(sessionId);
@@ -200,7 +200,7 @@ describe('a session that comes back', () => {
   });
 });
 
-test('a connection that never says who it is is closed after ten seconds', () => {
+test('a connection without a handshake is closed after ten seconds', () => {
   const world = new MemoryReplica();
   const silent = world.open();
   const known = world.connect({ timeoutMs: 20_000 });

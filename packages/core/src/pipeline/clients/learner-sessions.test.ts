@@ -14,7 +14,7 @@ const intBody = (value: number): Uint8Array => {
 };
 
 describe('closing a session through a learner', () => {
-  test('drops what is pipelined behind it, an ephemeral above all (A40)', () => {
+  test('drops the requests pipelined after it, including an ephemeral create (A40)', () => {
     const { world, leader, learner } = learning();
     const client = learner.connect();
     client.submit('closeSession', {}, 1);
@@ -25,7 +25,7 @@ describe('closing a session through a learner', () => {
     expect(leader.state.sessions.get(client.session)).toBeUndefined();
   });
 
-  test('takes along an ephemeral that is still in flight (A40)', () => {
+  test('deletes an ephemeral node whose create is still in flight (A40)', () => {
     const { world, learner } = learning();
     const client = learner.connect();
     world.isHeld = true;
@@ -38,7 +38,7 @@ describe('closing a session through a learner', () => {
     expect(world.nodes.map(({ state }) => state.sessions.size)).toEqual([0, 0]);
   });
 
-  test('by the leader, because its time is up, hangs up and refuses what was on its way', () => {
+  test('by expiry disconnects the client and rejects its requests in flight', () => {
     const { world, leader, learner } = learning();
     const client = learner.connect({ timeoutMs: 2000 });
     client.create('/e', { flags: 1 });
@@ -65,7 +65,7 @@ describe('closing a session through a learner', () => {
 });
 
 describe('a session at a learner', () => {
-  test('is greeted when its createSession is applied here, and not before', () => {
+  test('gets its handshake reply only when its createSession is applied locally', () => {
     const { world, learner } = learning();
     learner.down.isHeld = true;
     const client = learner.open();
@@ -79,7 +79,7 @@ describe('a session at a learner', () => {
     expect(client.session >> 56n).toBe(2n);
   });
 
-  test('whose client leaves before it is made stays until its time is up', () => {
+  test('whose client disconnects before the commit stays until it expires', () => {
     const { world, leader, learner } = learning();
     learner.down.isHeld = true;
     const client = learner.open();
@@ -93,7 +93,7 @@ describe('a session at a learner', () => {
     expect(world.nodes.map(({ state }) => state.sessions.size)).toEqual([0, 0]);
   });
 
-  test('lives for as long as the learner reports that it was heard, and never ends by itself there', () => {
+  test('lives while the learner reports heartbeats, and is never expired by the learner', () => {
     const { world, leader, learner } = learning();
     const client = learner.connect({ timeoutMs: 2000 });
     for (let i = 0; i < 10; i++) {
@@ -110,7 +110,7 @@ describe('a session at a learner', () => {
     expect(client.isClosed).toBe(true);
   });
 
-  test('is reported once by each server when it is made, then when it is heard', () => {
+  test('is reported to the leader once by each learner when created, then on activity', () => {
     const world = new MemoryPipelines(2);
     const [here, there] = world.learners;
     const client = here.connect();
@@ -126,12 +126,12 @@ describe('a session at a learner', () => {
     expect([here.pipeline.learner.takeTouched(), there.pipeline.learner.takeTouched()]).toEqual([[], []]);
   });
 
-  test('whose id another server has given out already is not made: its client is hung up and asks again', () => {
+  test('is not created with an id that another server has issued: its client must retry', () => {
     const world = new MemoryPipelines(2);
     const [one, two] = world.learners;
     const first = one.connect();
     Object.assign(two.pipeline.ctx.sessionIds, { take: () => first.session });
-    two.down.isHeld = true; // it has not heard of the first one
+    two.down.isHeld = true; // the second learner has not learned of the first session
     two.state.sessions.remove(first.session);
     world.leader.pipeline.proposals!.request(
       1,
@@ -150,7 +150,7 @@ describe('a session at a learner', () => {
   });
 });
 
-test('an answer about a session changes nothing when the connection that asked is gone', () => {
+test('a revalidation reply for a closed connection changes nothing', () => {
   const { world, learner } = learning();
   const client = learner.connect();
   learner.down.isHeld = true;

@@ -22,7 +22,7 @@ describe('closing a session', () => {
     expect(world.state.sessions.get(owner.session)).toBeUndefined();
   });
 
-  test('drops what is pipelined behind it, an ephemeral above all (A40)', () => {
+  test('drops the requests pipelined after it, including an ephemeral create (A40)', () => {
     const world = new MemoryReplica();
     const client = world.connect();
     client.submit('create', ephemeral('/before'), 1);
@@ -35,7 +35,7 @@ describe('closing a session', () => {
     expect(world.tree.ephemeralCount).toBe(0);
   });
 
-  test('counts in the requests behind it: what it deletes is gone for them', () => {
+  test('is visible to later writes while still in flight', () => {
     const world = new MemoryReplica();
     const [owner, other] = [world.connect(), world.connect()];
     other.create('/p');
@@ -74,7 +74,7 @@ describe('closing a session', () => {
     expect(second.exists('/e').result.stat.ephemeralOwner).toBe(second.session);
   });
 
-  test('takes ephemerals along whose creation is still in flight', () => {
+  test('deletes ephemeral nodes whose create is still in flight', () => {
     const world = new MemoryReplica();
     const client = world.connect();
     world.isLogHeld = true;
@@ -91,7 +91,7 @@ describe('closing a session', () => {
 });
 
 describe('expiry', () => {
-  test('ends a silent session between its timeout and a tick later, and closes its connection without a word', () => {
+  test('ends an idle session within a tick after its timeout, and closes its connection without a reply', () => {
     const world = new MemoryReplica();
     const [silent, lively] = [world.connect({ timeoutMs: 4000 }), world.connect({ timeoutMs: 4000 })];
     silent.create('/e', { flags: 1 });
@@ -107,7 +107,7 @@ describe('expiry', () => {
     expect(lively.exists('/e').err).toBe(NoNode);
   });
 
-  test('waits for a process that paused: clients are heard first (A42)', () => {
+  test('reads pending heartbeats first after a process pause (A42)', () => {
     const world = new MemoryReplica();
     const clients = [1, 2, 3].map(() => world.connect({ timeoutMs: 4000 }));
     world.now += 3_600_000;
@@ -127,7 +127,7 @@ describe('expiry', () => {
     expect(world.state.sessions.size).toBe(1);
   });
 
-  test('refuses writes from the moment it is decided on', () => {
+  test('rejects writes as soon as the closeSession is proposed', () => {
     const world = new MemoryReplica();
     const client = world.connect({ timeoutMs: 2000 });
     world.isLogHeld = true;
@@ -141,7 +141,7 @@ describe('expiry', () => {
     expect(world.connect().exists('/e').err).toBe(NoNode);
   });
 
-  test('is not put off by auth packets', () => {
+  test('is not postponed by auth packets', () => {
     const world = new MemoryReplica();
     const client = world.connect({ timeoutMs: 2000 });
     for (let i = 0; i < 8 && !client.isClosed; i++) {
@@ -181,7 +181,7 @@ test('getEphemerals lists those of the session by prefix of the text', () => {
 });
 
 describe('a session that is ended on demand', () => {
-  test('ends as if its time were up, once', () => {
+  test('expires like a timed-out one, once', () => {
     const world = new MemoryReplica();
     const [owner, other] = [world.connect(), world.connect()];
     owner.create('/e', { flags: 1 });
@@ -196,7 +196,7 @@ describe('a session that is ended on demand', () => {
   });
 });
 
-test('sessions that were left behind at the same moment end a few at a time: others are served in between', () => {
+test('a mass expiry runs in batches, and other clients are served in between', () => {
   const world = new MemoryReplica();
   for (let i = 0; i < 2000; i++) world.connect({ timeoutMs: 4000 }).drop();
   const other = world.connect({ timeoutMs: 20_000 });

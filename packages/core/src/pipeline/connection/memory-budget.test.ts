@@ -9,8 +9,8 @@ const half = (bytes: number): Uint8Array => {
   return frameOf(1, opcodes.create, encodeRequest('create', { path: '/x', data, acl: open, flags: 0 })).slice(0, -1);
 };
 
-describe('requests that do not arrive completely', () => {
-  test('beyond the limit for all cost the slowest sender of the greediest address its connection', () => {
+describe('incomplete requests', () => {
+  test('over the total limit evict the slowest sender of the address that holds most', () => {
     const world = new MemoryReplica({ inputTotalBytesMax: 300_000 });
     const { ctx } = world.replica.pipeline;
     const modest = world.connect();
@@ -36,7 +36,7 @@ describe('requests that do not arrive completely', () => {
     expect(ctx.memory.inputBytes).toBe(0);
   });
 
-  test('of several clients do not mix, although they take turns with the same memory', () => {
+  test('of several clients stay separate, although they reuse pooled buffers', () => {
     const world = new MemoryReplica();
     const value = (client: number, round: number): string => `${client}.${round};`.repeat(1000 + 700 * round);
     const clients = [world.connect(), world.connect(), world.connect()];
@@ -45,7 +45,7 @@ describe('requests that do not arrive completely', () => {
         const request = { path: `/${i}-${round}`, data: encodeText(value(i, round)), acl: open, flags: 0 };
         return frameOf(1, opcodes.create, encodeRequest('create', request));
       });
-      // No write is decided meanwhile, so its data has to outlast the memory that it came in.
+      // Nothing commits meanwhile, so the data of each write must outlive its receive buffer.
       for (let at = 0; at < 20_000; at += 1500)
         for (const [i, { id }] of clients.entries()) {
           const bytes = frames[i].slice(Math.max(0, at - 3000 * i), Math.max(0, at + 1500 - 3000 * i));
@@ -58,13 +58,13 @@ describe('requests that do not arrive completely', () => {
         expect(world.tree.data(world.tree.find(`/${i}-${round}`))).toEqual(encodeText(value(i, round)));
   });
 
-  test('count before a client has said who it is, too', () => {
+  test('count before the handshake too', () => {
     const world = new MemoryReplica({ inputTotalBytesMax: 300_000 });
     for (let i = 0; i < 10; i++) {
-      const stranger = world.open();
+      const outsider = world.open();
       const bytes = new Uint8Array(90_000);
       bytes.set([0, 0x0f, 0xff, 0xff]);
-      stranger.send(bytes);
+      outsider.send(bytes);
       world.settle();
       expect(world.replica.pipeline.ctx.memory.inputBytes).toBeLessThanOrEqual(300_000);
     }
@@ -72,8 +72,8 @@ describe('requests that do not arrive completely', () => {
   });
 });
 
-describe('answers that are not read', () => {
-  test('beyond the limit for all cost whoever holds most its connection, and nobody else anything', () => {
+describe('unread replies', () => {
+  test('over the total limit evict only the connection with the largest backlog', () => {
     const world = new MemoryReplica({ outputTotalBytesMax: 1_000_000 });
     const { ctx } = world.replica.pipeline;
     world.connect().create('/big', { data: 'x'.repeat(100_000) });
@@ -91,7 +91,7 @@ describe('answers that are not read', () => {
     expect(ctx.memory.outputBytes).toBe(0);
   });
 
-  test('of a client that reads them are taken off again', () => {
+  test('stop counting once the client reads them', () => {
     const world = new MemoryReplica({ outputTotalBytesMax: 1_000_000 });
     const client = world.connect();
     client.create('/big', { data: 'x'.repeat(100_000) });

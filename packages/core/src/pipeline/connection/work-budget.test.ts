@@ -11,7 +11,7 @@ const upTo = (n: number): number[] => Array.from({ length: n }, (_, i) => i + 1)
 const list = (xid: number) =>
   frameOf(xid, opcodes.getChildren, encodeRequest('getChildren', { path: '/', watch: false }));
 
-/** A root with so many children that about twenty lists use up a turn. */
+/** A root with enough children that about twenty getChildren calls use up a turn. */
 function withManyNodes(): MemoryReplica {
   const world = new MemoryReplica({ outputBytesMax: 1 << 30 });
   const maker = world.connect();
@@ -42,14 +42,14 @@ describe('expensive requests of one connection', () => {
     expect(world.replica.pipeline.ctx.stalled.size).toBe(0);
   });
 
-  test('and of many connections at once leave room for the one that asks for little', () => {
+  test('and of many connections do not starve a light client', () => {
     const world = withManyNodes();
     const crowd = upTo(30).map(() => world.connect());
     const other = world.connect();
     for (const client of crowd) client.send(Buffer.concat(upTo(100).map(list)));
     crowd.forEach(() => world.advance());
     const { work } = world.replica.pipeline.ctx;
-    // The crowd has had one turn all together, not one each.
+    // The heavy clients have shared the budget of one turn.
     expect(work.spent).toBeLessThan(600_000);
     other.submit('exists', { path: '/', watch: false }, 7);
     let turns = 0;
@@ -59,7 +59,7 @@ describe('expensive requests of one connection', () => {
     for (const client of crowd) expect(client.replies().map(({ xid }) => xid)).toEqual(upTo(100));
   });
 
-  test('that waited behind a write are not all answered at once when it is done, nor is a later write before them', () => {
+  test('queued after a write are spread over turns, and no later write overtakes them', () => {
     const world = withManyNodes();
     const client = world.connect();
     world.isLogHeld = true;
@@ -119,7 +119,7 @@ describe('a multiRead', () => {
   });
 });
 
-test('work asks for one turn when it is half used up, and what was used long ago does not count', () => {
+test('the budget requests one turn when half spent, and old usage decays', () => {
   let asked = 0;
   const work = new WorkBudget(() => asked++);
   const worker = { spent: 0, spentAt: 0 };

@@ -57,7 +57,7 @@ describe('permissions', () => {
     expect(client.delete('/n').err).toBe(Ok);
   });
 
-  test('are checked in the order of section 11', () => {
+  test('are checked in the same order as in ZooKeeper', () => {
     const client = new MemoryReplica().connect();
     client.create('/closed', { acl: world(0) });
     const set = (path: string, version: number) => client.setData(path, 'x', version).err;
@@ -196,7 +196,7 @@ describe('an auth packet', () => {
     expect(client.isClosed).toBe(true);
   });
 
-  test('of a required scheme opens the way for everything else', () => {
+  test('of a required scheme admits all other operations', () => {
     const server = new MemoryReplica({ requiredSchemes: ['digest', 'sasl'] });
     for (const op of ['ping', 'closeSession', 'whoAmI'] as const) {
       const client = server.connect();

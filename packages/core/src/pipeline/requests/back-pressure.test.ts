@@ -55,7 +55,7 @@ describe('a client that does not read its answers', () => {
     expect(frames).toEqual(Array.from({ length: 50 }, (_, i) => i + 1));
   });
 
-  test('cannot gather reads behind a write beyond a few; all are answered in order', () => {
+  test('can queue only a few reads after a write, and all are answered in order', () => {
     const world = new MemoryReplica();
     const client = world.connect();
     client.create('/big', { data: 'x'.repeat(1000) });
@@ -72,7 +72,7 @@ describe('a client that does not read its answers', () => {
     expect(connection).toMatchObject({ deferred: 0, stashLength: 0 });
   });
 
-  test('finds its reads as it sent them, short or long, when the write before them is done', () => {
+  test('gets correct replies to queued reads of any length once the write commits', () => {
     const world = new MemoryReplica();
     const client = world.connect();
     const paths = [1, 60, 10_000, 20_000].flatMap((length) =>
@@ -102,7 +102,7 @@ describe('a client that does not read its answers', () => {
   });
 });
 
-test('a client that reads slowly keeps its session, although its pings are behind what it has not read', () => {
+test('a slow reader keeps its session, although its pings are stalled', () => {
   const world = new MemoryReplica({ outputBytesMax: 1500 });
   const [client, other] = [world.connect({ timeoutMs: 4000 }), world.connect({ timeoutMs: 20_000 })];
   client.create('/big', { data: 'x'.repeat(1000) });
@@ -123,7 +123,7 @@ test('a client that reads slowly keeps its session, although its pings are behin
 });
 
 describe('a client whose answers the network takes at once', () => {
-  test('gets all of them, however large: nothing drains when nothing was left over', () => {
+  test('gets all of them, however large, without a drained input', () => {
     const world = new MemoryReplica({ outputBytesMax: 4000 });
     const client = world.connect();
     client.create('/big', { data: 'x'.repeat(1000) });
@@ -144,7 +144,7 @@ describe('too many requests in flight', () => {
   const sendAtOnce = (client: TestClient, count: number): void =>
     client.send(Buffer.concat(xidsTo(count).map((xid) => frameOf(xid, opcodes.setData, setRoot))));
 
-  test('keep a socket stopped until the requests that it has brought are taken', () => {
+  test('keep a socket paused until its buffered requests are admitted', () => {
     const world = new MemoryReplica({ outstandingMax: 10 });
     const client = world.connect();
     sendAtOnce(client, 100);
@@ -152,7 +152,7 @@ describe('too many requests in flight', () => {
     expect(client.link).toMatchObject({ isPaused: false, resumes: 1 });
   });
 
-  test('at a follower wake the waiting clients once for a batch of decisions, not for each transaction', () => {
+  test('on a follower resume stalled clients once per batch of commits', () => {
     const { cluster, others } = started();
     const [follower] = others;
     const clients = Array.from({ length: 50 }, () => follower.connect());
@@ -165,7 +165,7 @@ describe('too many requests in flight', () => {
     expect(clients.reduce((sum, { link }) => sum + link.pauses, 0)).toBeLessThan(500);
   });
 
-  test('stop connections that wait for answers; they go on when it gets better, in order', () => {
+  test('stall connections with pending requests, which resume in order', () => {
     const world = new MemoryReplica({ outstandingMax: 10 });
     const clients = [world.connect(), world.connect(), world.connect()];
     world.isLogHeld = true;
@@ -176,7 +176,7 @@ describe('too many requests in flight', () => {
       }
     world.settle();
     const { pipeline } = world.replica;
-    // A connection that waits for nothing may always bring in one more.
+    // An idle connection may always submit one more request.
     expect(pipeline.outstandingCount).toBeLessThanOrEqual(10 + clients.length - 1);
     expect(clients.map((client) => client.link.isPaused)).toEqual([true, true, true]);
     world.releaseLog();
@@ -190,7 +190,7 @@ describe('too many requests in flight', () => {
     expect(pipeline.ctx.stalled.size).toBe(0);
   });
 
-  test('never stop a connection that waits for nothing: it gets one request through', () => {
+  test('never stall an idle connection: it gets one request through', () => {
     const world = new MemoryReplica({ outstandingMax: 2 });
     const [busy, idle] = [world.connect(), world.connect()];
     world.isLogHeld = true;
@@ -207,7 +207,7 @@ describe('too many requests in flight', () => {
     expect(busy.replies()).toHaveLength(5);
   });
 
-  test('also counts reads that wait behind one write', () => {
+  test('include reads queued after a write', () => {
     const world = new MemoryReplica({ outstandingMax: 10 });
     const client = world.connect();
     world.isLogHeld = true;

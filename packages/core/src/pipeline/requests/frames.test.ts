@@ -66,7 +66,7 @@ describe('frames', () => {
     expect(client.isClosed).toBe(true);
   });
 
-  test('of too large a length do not keep what was answered before from leaving', () => {
+  test('that are too large do not discard earlier replies', () => {
     const client = new MemoryReplica().connect();
     client.send(join([request(7, opcodes.exists, encodeRequest('exists', { path: '/', watch: false })), Uint8Array.of(0xff, 0, 0, 0)])); // prettier-ignore
     expect(client.take()).toMatchObject([{ xid: 7, err: Ok }]);
@@ -137,18 +137,21 @@ describe('bodies', () => {
 });
 
 describe('operations that clients must not ask for', () => {
-  test.each([0, -1, 10, 13, 20, 23, -10, -12, 99, 108, 0x7fffffff])('%i is answered with -6, and the end', (opcode) => {
-    const world = new MemoryReplica();
-    const client = world.connect();
-    client.create('/box');
-    const reply = client.callRaw(opcode, Uint8Array.of(0, 0, 0, 4, 0x2f, 0x62, 0x6f, 0x78, 0, 0, 0, 0), 41);
-    expect(reply).toMatchObject({ xid: 41, zxid: -1, err: Unimplemented });
-    expect(reply.body).toHaveLength(0);
-    expect(client.isClosed).toBe(true);
-    expect(world.connect().exists('/box').err).toBe(Ok);
-  });
+  test.each([0, -1, 10, 13, 20, 23, -10, -12, 99, 108, 0x7fffffff])(
+    '%i is answered with -6, and closes the connection',
+    (opcode) => {
+      const world = new MemoryReplica();
+      const client = world.connect();
+      client.create('/box');
+      const reply = client.callRaw(opcode, Uint8Array.of(0, 0, 0, 4, 0x2f, 0x62, 0x6f, 0x78, 0, 0, 0, 0), 41);
+      expect(reply).toMatchObject({ xid: 41, zxid: -1, err: Unimplemented });
+      expect(reply.body).toHaveLength(0);
+      expect(client.isClosed).toBe(true);
+      expect(world.connect().exists('/box').err).toBe(Ok);
+    },
+  );
 
-  test('wait their turn behind writes', () => {
+  test('are answered after earlier writes', () => {
     const world = new MemoryReplica();
     const client = world.connect();
     client.submit('create', { path: '/a', data: null, acl: open, flags: 0 }, 1);

@@ -1,5 +1,4 @@
-// Everything that is accepted must be able to travel: nothing is logged that another server, a later start or Apache
-// could not read.
+// No transaction may be logged that is too large for a learner, for recovery or for Apache.
 
 import { errorCodes, limits, opcodes } from '@corral/protocol';
 import { describe, expect, test } from 'vitest';
@@ -15,7 +14,7 @@ const small = { frameBytesMax: 2048, fieldBytesMax };
 const authAcl = (count: number) =>
   Array.from({ length: count }, (_, perms) => ({ perms, id: { scheme: 'auth', id: '' } }));
 
-/** Lengths of all payloads in the log: behind a checksum of eight bytes and a length, before a mark of one. */
+/** Lengths of all payloads in the log. Each follows an 8-byte checksum and a length, and precedes an end byte. */
 function payloadLengths(world: MemoryReplica): number[] {
   return world.log.flatMap(({ bytes }) => {
     const lengths: number[] = [];

@@ -1,4 +1,4 @@
-// A client that is disconnected often cannot tell why, so the server reports each reason.
+// A disconnected client often gets no reason, so the server reports each one.
 
 import { expect, test } from 'vitest';
 import type { ClientRefusal, Probe } from '../../contract/probe.ts';

@@ -16,7 +16,7 @@ function watch(client: TestClient, kind: Watch, path: string): void {
   if (kind === 'recursive') client.call('addWatch', { path, mode: 1 });
 }
 
-/** Events for each watcher of /n, by change. Section 13. */
+/** Expected events for each kind of watch on /n, by change. */
 const matrix: readonly [change: string, expected: Readonly<Partial<Record<Watch, string>>>][] = [
   ['create /n', { exists: 'created /n', persistent: 'created /n', recursive: 'created /n' }],
   ['set /n', { data: 'changed /n', exists: 'changed /n', persistent: 'changed /n', recursive: 'changed /n' }],
@@ -57,22 +57,25 @@ function perform(client: TestClient, change: string): void {
 }
 
 describe.each(matrix)('%s', (change, expected) => {
-  test.each(['data', 'exists', 'child', 'persistent', 'recursive'] as const)('is told right to a %s watch', (kind) => {
-    const world = new MemoryReplica();
-    const writer = world.connect();
-    const watcher = world.connect();
-    prepare(writer, change);
-    watch(watcher, kind, '/n');
-    perform(writer, change);
-    const event = expected[kind];
-    expect(watcher.events()).toEqual(event === undefined ? [] : [event]);
-    // Once more: one-shot watches are used up, the others stay.
-    if (change === 'set /n' || change === 'set /n/c') {
+  test.each(['data', 'exists', 'child', 'persistent', 'recursive'] as const)(
+    'fires the expected event for a %s watch',
+    (kind) => {
+      const world = new MemoryReplica();
+      const writer = world.connect();
+      const watcher = world.connect();
+      prepare(writer, change);
+      watch(watcher, kind, '/n');
       perform(writer, change);
-      const stays = kind === 'persistent' || kind === 'recursive';
-      expect(watcher.events()).toEqual(event !== undefined && stays ? [event] : []);
-    }
-  });
+      const event = expected[kind];
+      expect(watcher.events()).toEqual(event === undefined ? [] : [event]);
+      // Once more: one-shot watches are used up, the others stay.
+      if (change === 'set /n' || change === 'set /n/c') {
+        perform(writer, change);
+        const stays = kind === 'persistent' || kind === 'recursive';
+        expect(watcher.events()).toEqual(event !== undefined && stays ? [event] : []);
+      }
+    },
+  );
 });
 
 describe('events', () => {
@@ -300,7 +303,7 @@ describe('removing and checking watches', () => {
 describe('setWatches', () => {
   const none = { data: [], exist: [], child: [] };
 
-  test('tells at once what changed since, and registers the rest', () => {
+  test('fires the missed events at once, and registers the other watches', () => {
     const client = new MemoryReplica().connect();
     for (const path of ['/same', '/set', '/kids', '/quiet']) client.create(path);
     const since = BigInt(client.exists('/same').zxid);
@@ -329,23 +332,23 @@ describe('setWatches', () => {
     expect(client.events()).toEqual(['changed /same', 'created /later', 'children /quiet']);
   });
 
-  test('tells nothing of nodes that the connection may not read, as if the watches had gone off unheard', () => {
+  test('consumes watches on unreadable nodes without an event', () => {
     const world = new MemoryReplica();
-    const [owner, stranger] = [world.connect(), world.connect()];
+    const [owner, outsider] = [world.connect(), world.connect()];
     const closed = [{ perms: perms.all & ~perms.read, id: { scheme: 'world', id: 'anyone' } }];
     owner.call('create', { path: '/n', data: null, acl: closed, flags: 0 });
     const paths = ['/n', '/gone'];
     const request = { relativeZxid: 0n, data: paths, exist: ['/n'], child: paths };
-    stranger.call('setWatches', request, xids.setWatches);
-    expect(stranger.events()).toEqual(['deleted /gone', 'deleted /gone']);
+    outsider.call('setWatches', request, xids.setWatches);
+    expect(outsider.events()).toEqual(['deleted /gone', 'deleted /gone']);
     owner.call('setACL', { path: '/n', acl: open, version: -1 });
     owner.setData('/n', 'x');
-    expect(stranger.events()).toEqual([]);
-    stranger.call('setWatches', request, xids.setWatches);
-    expect(stranger.events()).toEqual(['changed /n', 'deleted /gone', 'created /n', 'children /n', 'deleted /gone']);
+    expect(outsider.events()).toEqual([]);
+    outsider.call('setWatches', request, xids.setWatches);
+    expect(outsider.events()).toEqual(['changed /n', 'deleted /gone', 'created /n', 'children /n', 'deleted /gone']);
   });
 
-  test('never tells persistent watchers of the past', () => {
+  test('fires no missed events for persistent watches', () => {
     const client = new MemoryReplica().connect();
     client.create('/n');
     const persistent = ['/n', '/missing'];

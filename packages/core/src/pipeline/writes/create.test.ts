@@ -101,7 +101,7 @@ describe('sequence numbers', () => {
   });
 
   test('end at 2147483647, as those of Apache do: the next one has the same name', () => {
-    const world = new MemoryReplica({ digestEnabled: false }); // the tree is changed behind the leader's back
+    const world = new MemoryReplica({ digestEnabled: false }); // the test changes the tree directly
     const client = world.connect();
     client.create('/w');
     const node = world.tree.find('/w');
@@ -125,7 +125,7 @@ describe('sequence numbers', () => {
 });
 
 describe('the checks of a create', () => {
-  test('come in the order of the specification', () => {
+  test('run in the same order as in ZooKeeper', () => {
     const world = new MemoryReplica();
     const client = world.connect();
     client.create('/closed', { acl: readOnlyAcl });
@@ -172,7 +172,7 @@ describe('paths', () => {
     (unit >= 0xd800 && unit <= 0xf8ff) ||
     (unit >= 0xfff0 && unit <= 0xffff);
 
-  /** Section 9, as a sentence of its own. */
+  /** An independent statement of ZooKeeper's path rules. */
   const isLegal = (path: string): boolean =>
     path.startsWith('/') &&
     (path === '/' ||
@@ -189,7 +189,7 @@ describe('paths', () => {
     fc.array(fc.string({ unit: 'binary', maxLength: 3 }), { maxLength: 4 }).map((parts) => [`/${parts.join('/')}`]),
   ).map((parts) => parts.join('')); // prettier-ignore
 
-  test('are valid exactly as section 9 says', () => {
+  test('are valid exactly by the rules of ZooKeeper', () => {
     fc.assert(
       fc.property(anyPath, (path) => isValidPath(path) === isLegal(path)),
       { numRuns: 2000 },
@@ -284,7 +284,7 @@ describe('a fresh tree', () => {
   };
   const zero = { version: 0, aversion: 0, cversion: 0, numChildren: 0, czxid: 0n, ctime: 0, dataLength: 0 };
 
-  test('looks as section 8 says', () => {
+  test('has the same system nodes and Stats as in ZooKeeper', () => {
     const client = new MemoryReplica().connect();
     expect(shown(client, '/')).toEqual({ ...zero, cversion: -1, numChildren: 1 });
     expect(shown(client, '/zookeeper')).toEqual({ ...zero, cversion: -2, numChildren: 2 });
@@ -300,7 +300,7 @@ describe('a fresh tree', () => {
 });
 
 describe('the Stat of a node', () => {
-  test('follows the laws of section 8', () => {
+  test('changes with each write as in ZooKeeper', () => {
     const world = new MemoryReplica();
     const client = world.connect();
     const stat = (path = '/n') => client.exists(path).result.stat;

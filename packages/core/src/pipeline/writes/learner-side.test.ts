@@ -36,7 +36,7 @@ describe('a write through a learner', () => {
     expect(learner.connect().setData('/mine', 'x').err).toBe(errorCodes.NoAuth);
   });
 
-  test('is refused with the same codes, headers and bodies as by a server alone', () => {
+  test('fails with the same codes, headers and bodies as on a standalone server', () => {
     const requests = (client: TestClient) => {
       client.create('/a');
       const replies = [
@@ -62,7 +62,7 @@ describe('a write through a learner', () => {
     expect(alone.at(-2)).toEqual([Unimplemented, new Uint8Array(0)]);
   });
 
-  test('that is a multi has the results it has at a server alone', () => {
+  test('that is a multi has the same results as on a standalone server', () => {
     const multis: Part[][] = [
       [],
       [
@@ -178,7 +178,7 @@ describe('the order of a session at a learner', () => {
     expect(zxids).toEqual([...zxids].sort((a, b) => a - b));
   });
 
-  test('holds when the leader confirms a sync only after a later write is decided', () => {
+  test('holds when the leader confirms a sync only after a later write is committed', () => {
     const { world, leader, learner } = learning();
     for (const client of [learner.connect(), leader.connect()]) {
       world.areConfirmationsHeld = true;
@@ -220,7 +220,7 @@ describe('the order of a session at a learner', () => {
     expect(values).toEqual(['1', '3']);
   });
 
-  test('lets a sync wait for the leader, and what is behind it for the sync', () => {
+  test('makes a sync wait for the leader, and later requests for the sync', () => {
     const { world, leader, learner } = learning();
     const [writer, client] = [leader.connect(), learner.connect()];
     world.areConfirmationsHeld = true;
@@ -249,7 +249,7 @@ describe('the order of a session at a learner', () => {
     expect(clients.slice(1).map(order)).toEqual([[9], [9]]);
   });
 
-  test('takes only so many syncs at once', () => {
+  test('admits a bounded number of pending syncs', () => {
     const { world, learner } = learning();
     const client = learner.connect();
     world.areConfirmationsHeld = true;
@@ -268,24 +268,24 @@ describe('requests of learners at the leader', () => {
       return [view.getInt32(8), view.getInt32(28), payload.length >= 36 ? view.getInt32(32) : 0];
     });
 
-  test('that cannot be decoded, or come from nobody, become error transactions', () => {
+  test('that are malformed or have no valid sender become error transactions', () => {
     const { world, leader, learner } = learning();
     const { session } = learner.connect();
     world.log.length = 0;
     const { pipeline } = leader;
-    const nobody = null;
+    const noIdentities = null;
     const ann = [{ scheme: 'ip', id: '10.0.0.1' }];
     pipeline.proposals!.request(0, { session, cxid: 1, opcode: opcodes.setData, body: new Uint8Array(2) }, ann);
     pipeline.proposals!.request(0, { session, cxid: 2, opcode: opcodes.multi, body: new Uint8Array(2) }, ann);
     pipeline.proposals!.request(
       0,
       { session, cxid: 3, opcode: opcodes.createSession, body: new Uint8Array(2) },
-      nobody,
+      noIdentities,
     );
     pipeline.proposals!.request(
       0,
       { session, cxid: 4, opcode: opcodes.delete, body: new Uint8Array([0, 0, 0, 1, 47, 0, 0, 0, 0]) },
-      nobody,
+      noIdentities,
     );
     pipeline.proposals!.request(
       0,
@@ -323,7 +323,7 @@ describe('requests of learners at the leader', () => {
     expect(errorsOf(world)).toEqual([[5, -1, errorCodes.SessionMoved]]);
   });
 
-  test('that are half a multi leave nothing behind for the requests after them', () => {
+  test('that are a truncated multi leave no pending changes', () => {
     const { world, learner } = learning();
     const client = learner.connect();
     const whole = multiBody([['create', node('/half')]]);

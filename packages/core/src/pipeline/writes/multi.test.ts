@@ -90,7 +90,7 @@ describe('a multi', () => {
     ]);
   });
 
-  test('that failed leaves no trace for requests pipelined behind it', () => {
+  test('that failed has no effect on the requests pipelined after it', () => {
     const world = new MemoryReplica();
     const client = world.connect();
     world.isLogHeld = true;
@@ -117,7 +117,7 @@ describe('a multi', () => {
     expect(world.replica.pipeline.ctx.outstanding.size).toBe(0);
   });
 
-  test('makes what the flags say, whatever create it is', () => {
+  test('creates the kind of node that the flags name, whatever the opcode', () => {
     const client = new MemoryReplica({ extendedTypes: true }).connect();
     const kinds: [Part, number][] = [
       [create('/a', 4), opcodes.create2],
@@ -153,7 +153,7 @@ describe('a multi', () => {
   ])('with %s is undecodable as a whole', (_, body) => {
     const world = new MemoryReplica();
     const client = world.connect();
-    // A transaction that failed, for a server that follows: the next write has the next zxid.
+    // The failure is an error transaction, so it uses a zxid.
     expect(client.callRaw(opcodes.multi, body)).toMatchObject({ err: MarshallingError, zxid: 2 });
     expect(client.exists('/a').err).toBe(NoNode);
     expect(client.isClosed).toBe(false);

@@ -23,7 +23,7 @@ function setQuota(client: TestClient, path: string, limits: string): void {
 
 const newState = (): RestoredState => RestoredState.fresh(plainOptions);
 let zxid = 0;
-/** Applies one change; what cannot be done is left. */
+/** Applies one change, or skips it if it is impossible. */
 function applyTo(state: RestoredState, act: string, path: string, size: number): void {
   const { tree } = state;
   const header = { clientId: 1n as SessionId, cxid: 0, zxid: ++zxid as Zxid, time: 0 };
@@ -68,7 +68,7 @@ describe('usage', () => {
     expect(stats(client, '/q')).toBe('count=2,bytes=6');
   });
 
-  test('counts what lies below other quotas too, and only while there are limits', () => {
+  test('includes nested quotas, and is updated only while there are limits', () => {
     const client = new MemoryReplica().connect();
     client.create('/q');
     client.create('/q/r');

@@ -19,7 +19,7 @@ function settled(voters: number, disks: readonly Disk[] = [], seed = 1, observer
 
 function greeting(sid: number, port = 1): Uint8Array {
   const out = new JuteWriter();
-  writeInitialMessage(out, { form: 'v1', sid, addresses: [{ host: 'stranger', port }] });
+  writeInitialMessage(out, { form: 'v1', sid, addresses: [{ host: 'outsider', port }] });
   return out.toBytes();
 }
 
@@ -45,7 +45,7 @@ test('five servers elect one leader, whatever the network does with their bytes'
   }
 });
 
-test('servers that all speak up are elected among without waiting; a missing one is waited for', () => {
+test('the finalize wait is skipped only if all voters take part', () => {
   const all = boot(3);
   expect(all.until(() => all.isSettled)).toBeLessThan(30);
   const two = new ElectionWorld({ config: configOf(3) });
@@ -76,7 +76,7 @@ test('a restarted voter joins in one round trip', () => {
   expect(world.at(1).elections).toBe(2);
 });
 
-/** A majority that is whole, with each of the two others cut off or connected to one of it. */
+/** A fully connected majority, with each of the two other servers isolated or connected to one of its members. */
 function* bridgedMajorities(): Generator<{ core: readonly number[]; bridges: readonly (number | undefined)[] }> {
   const sids = [1, 2, 3, 4, 5];
   for (const a of sids)
@@ -87,7 +87,7 @@ function* bridgedMajorities(): Generator<{ core: readonly number[]; bridges: rea
     }
 }
 
-test('three of five that can talk to each other find a leader, whoever else can talk to one of them', () => {
+test('three connected servers of five elect a leader, whichever other links exist', () => {
   let seed = 0;
   for (const { core, bridges } of bridgedMajorities()) {
     for (const areOutsidersConnected of [true, false]) {
@@ -98,7 +98,7 @@ test('three of five that can talk to each other find a leader, whoever else can 
       const outside = [1, 2, 3, 4, 5].filter((sid) => !core.includes(sid));
       outside.forEach((sid, i) => core.forEach((other) => other === bridges[i] || world.cut(sid, other)));
       if (!areOutsidersConnected) world.cut(outside[0], outside[1]);
-      // All of it, or what has joined the others to make another majority.
+      // The leader's quorum is either this majority, or a part of it with the other servers.
       world.until(() => core.some((sid) => world.at(sid).isEstablished), 30_000);
     }
   }
@@ -160,7 +160,7 @@ test('a notification that arrives after the decision does not undo it', () => {
   expect(world.story).toBe('1 follows 4, 2 follows 4, 3 follows 4, 4 leads, 5 follows 4');
 });
 
-test('a majority elects although the best candidate is known to them by hearsay only', () => {
+test('a majority elects a leader although it cannot reach the best candidate', () => {
   const world = new ElectionWorld({ config: configOf(5) });
   for (const sid of [1, 2, 3]) world.cut(5, sid);
   for (const sid of [1, 2, 3, 4, 5]) world.start(sid, { zxid: 100, epoch: 1 });
@@ -178,21 +178,21 @@ test('a server that answers no connection attempt does not delay the others', ()
   expect(world.until(() => world.isSettled)).toBeLessThan(300);
 });
 
-test('truncated notifications and garbage leave everybody able to elect', () => {
+test('truncated notifications and garbage do not prevent an election', () => {
   const world = settled(3);
   const whole = notification(3, 1).subarray(4);
   for (let length = 0; length <= whole.length; length++) {
     const frame = new JuteWriter();
     frame.buffer(whole.subarray(0, length));
-    const stranger = world.stranger(1);
-    stranger.send(greeting(3));
-    stranger.send(frame.toBytes());
+    const outsider = world.outsider(1);
+    outsider.send(greeting(3));
+    outsider.send(frame.toBytes());
     world.run(1);
   }
   for (let i = 0; i < 200; i++) {
-    const stranger = world.stranger(1 + (i % 3));
-    if (i % 2 === 0) stranger.send(greeting(3));
-    stranger.send(Uint8Array.from({ length: 1 + world.random(60) }, () => world.random(256)));
+    const outsider = world.outsider(1 + (i % 3));
+    if (i % 2 === 0) outsider.send(greeting(3));
+    outsider.send(Uint8Array.from({ length: 1 + world.random(60) }, () => world.random(256)));
   }
   world.run(6000);
   world.kill(3);
@@ -201,13 +201,13 @@ test('truncated notifications and garbage leave everybody able to elect', () => 
   expect(world.at(1).notes.length).toBeLessThan(10);
 });
 
-test('a round near the end of all numbers does not stop later elections', () => {
+test('a huge round number does not prevent later elections', () => {
   const world = settled(3);
   for (const round of [2 ** 33, 2 ** 52, Number.MAX_SAFE_INTEGER]) {
     const leader = world.at(1).leader!;
     world.kill(leader);
     const victim = world.at(1).state === 'down' ? 2 : 1;
-    const poisoner = world.stranger(victim);
+    const poisoner = world.outsider(victim);
     world.run(5);
     poisoner.send(greeting(3));
     poisoner.send(notification(3, round));
@@ -227,7 +227,7 @@ test('three empty servers find out that they are a new ensemble', () => {
   }
 });
 
-test('a wiped server and one that is behind elect nobody; with the third they do, and nothing is lost', () => {
+test('a wiped server and a lagging one elect no leader until the third joins, and nothing is lost', () => {
   for (let seed = 1; seed <= 5; seed++) {
     const world = settled(
       3,
@@ -249,7 +249,7 @@ test('a wiped server and one that is behind elect nobody; with the third they do
   }
 });
 
-test('a wiped server and one that never had anything elect nobody either', () => {
+test('a wiped server and a new one elect no leader', () => {
   const world = new ElectionWorld({ config: configOf(3) });
   world.start(1, { zxid: undefined, epoch: 0 });
   world.start(3, { zxid: 0, epoch: 0 });
@@ -281,7 +281,7 @@ test('servers whose connections cross many times end with one between each two',
   }
 });
 
-test('servers that cannot elect talk less and less', () => {
+test('servers that cannot elect a leader back off', () => {
   const world = new ElectionWorld({ config: configOf(5, 2) });
   world.start(1, { zxid: undefined, epoch: 0 });
   world.start(2, { zxid: undefined, epoch: 4 });
@@ -300,7 +300,7 @@ test('servers that cannot elect talk less and less', () => {
   expect(inMinutes).toEqual(inMinutes.toSorted((a, b) => b - a));
 });
 
-test('after any mixture of crashes and cuts everybody finds one leader', () => {
+test('after any mix of crashes and partitions, all servers find one leader', () => {
   for (let seed = 1; seed <= 40; seed++) {
     const voters = 3 + 2 * (seed % 3);
     const world = new ElectionWorld({ config: configOf(voters, 1), seed, delayMs: [0.2, 1, 20, 80][seed % 4] });

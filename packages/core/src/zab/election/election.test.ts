@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { configOf } from '../testing/election-world.ts';
 import { looks, open, says } from '../testing/one-election.ts';
 
-test('a looking server votes for itself and tells all other voters', () => {
+test('a looking server broadcasts a vote for itself', () => {
   const { election, take, sent } = open({ config: configOf(3, 1) });
   election.look(0);
   expect(sent[0][1].config).toBe(formatEnsembleConfig(configOf(3, 1)));
@@ -11,7 +11,7 @@ test('a looking server votes for itself and tells all other voters', () => {
   expect(election.deadline).toBe(200);
 });
 
-test('a better vote is taken over and told to all; a worse one is answered', () => {
+test('a better vote is adopted and broadcast; a worse one is answered', () => {
   const { election, take } = open({ sid: 2 });
   election.look(0);
   take();
@@ -34,7 +34,7 @@ test('a candidate without weight gets a vote only when another voter backs it', 
   expect(take()).toEqual(['2: looking 3/101 1', '3: looking 3/101 1']);
 });
 
-test('a vote with a quorum waits for a better one, and only so long', () => {
+test('a vote with a quorum waits for a better one until the finalize timeout', () => {
   const { election, decided } = open({ sid: 3 });
   election.look(0);
   election.receive(1, looks(3), 10);
@@ -47,7 +47,7 @@ test('a vote with a quorum waits for a better one, and only so long', () => {
   expect([election.isLooking, election.deadline]).toEqual([false, Infinity]);
 });
 
-test('a vote of all voters is decided at once', () => {
+test('a unanimous vote ends the election at once', () => {
   const { election, decided } = open({ sid: 3 });
   election.look(0);
   election.receive(1, looks(3), 10);
@@ -68,7 +68,7 @@ test('when a leader is lost, a voter that is not connected is not waited for; th
   expect(decided).toEqual([]);
   election.receive(4, looks(4, 100, 2), 1001);
   expect(decided).toHaveLength(1);
-  // It came to nothing: from now on everybody waits.
+  // That election failed, so the finalize wait applies from now on.
   election.look(1100);
   for (const sid of [2, 3, 4]) election.receive(sid, looks(4, 100, 3), 1101);
   expect(decided).toHaveLength(1);
@@ -76,7 +76,7 @@ test('when a leader is lost, a voter that is not connected is not waited for; th
   expect(decided).toHaveLength(2);
 });
 
-test('a higher round starts the count again from the own first vote', () => {
+test('a higher round resets the tally and the vote', () => {
   const { election, take, decided } = open({ sid: 2 });
   election.look(0);
   election.receive(3, looks(3, 200), 0);
@@ -89,7 +89,7 @@ test('a higher round starts the count again from the own first vote', () => {
   expect(decided).toEqual([]);
 });
 
-test('a vote for somebody, or by somebody, whom no configuration names is ignored, with one note for each sender', () => {
+test('a vote for or from a non-member is ignored, with one warning per sender', () => {
   const { election, notes, decided } = open();
   election.look(0);
   for (const now of [1, 2, 3]) {
@@ -113,7 +113,7 @@ test('an absurd round is ignored, with one note', () => {
   expect(election.round).toBe(2 ** 32);
 });
 
-test('who has won tells the voters that did not vote for it', () => {
+test('the winner notifies the voters that did not vote for it', () => {
   const { election, take } = open({ sid: 3, config: configOf(4) });
   election.look(0);
   for (const sid of [1, 2]) election.receive(sid, looks(3), 1);
@@ -122,7 +122,7 @@ test('who has won tells the voters that did not vote for it', () => {
   expect(take()).toEqual(['4: leading 3/100 1']);
 });
 
-test('who hears a leader for the first time asks its followers soon, once', () => {
+test('the first LEADING notification of a server resets the resend backoff', () => {
   const { election, take } = open();
   election.look(0);
   while (election.deadline < 10_000) election.tick(election.deadline);
@@ -136,7 +136,7 @@ test('who hears a leader for the first time asks its followers soon, once', () =
   expect(election.deadline).toBe(now + 601);
 });
 
-test('silence repeats the vote, ever more rarely', () => {
+test('an unanswered vote is resent with exponential backoff', () => {
   const { election, take } = open();
   election.look(0);
   take();
@@ -150,7 +150,7 @@ test('silence repeats the vote, ever more rarely', () => {
   expect(asked[10] - asked[9]).toBe(60_000);
 });
 
-test('a connection that comes up gets the vote of now, and the wait is short again', () => {
+test('a new connection gets the current vote, and resets the resend backoff', () => {
   const { election, take } = open();
   election.look(0);
   for (let i = 0; i < 6; i++) election.tick(election.deadline);
@@ -249,7 +249,7 @@ test('an observer has no vote, says so, and follows whom the voters elect', () =
   expect(decided).toMatchObject([{ leader: 3 }]);
 });
 
-test('a server that would like to join says how far its history reaches, but proposes nobody', () => {
+test('a joining server reports its last zxid, but names no candidate', () => {
   const { election, take } = open({ sid: 9 });
   election.look(0);
   expect(take()[0]).toBe('1: looking -/100 1');
@@ -268,7 +268,7 @@ test('a server that may have lost what it acknowledged takes no part, and follow
   expect(decided).toMatchObject([{ leader: 3 }]);
 });
 
-test('nobody who lost its memory becomes leader because others still follow it', () => {
+test('a wiped server does not lead just because others still follow it', () => {
   const { election, decided } = open({ sid: 3, zxid: undefined });
   election.look(0);
   for (const sid of [1, 2]) election.receive(sid, looks(3, 100), 1);
@@ -277,7 +277,7 @@ test('nobody who lost its memory becomes leader because others still follow it',
   expect(decided).toEqual([]);
 });
 
-test('a server without a memory is passed over by the others, who tell it their vote', () => {
+test('a wiped server gets no votes, but is sent those of the others', () => {
   const { election, take, decided } = open({ sid: 1, config: configOf(2) });
   election.look(0);
   take();
@@ -298,7 +298,7 @@ test('a voter with damaged data is not empty', () => {
   expect(state.newEnsembles).toBe(0);
 });
 
-test('candidates known by hearsay are ignored after two winners that could not be reached', () => {
+test('indirectly known candidates are ignored after two unreachable winners', () => {
   const { election, take } = open({ sid: 1, config: configOf(5) });
   election.didNotLead(5, false, 0, 0);
   election.look(4000);
@@ -320,7 +320,7 @@ test('candidates known by hearsay are ignored after two winners that could not b
   expect(take()[0]).toBe('2: looking 5/100 3');
 });
 
-test('a winner that is heard and could not be reached gets no vote for a while', () => {
+test('a winner that sends votes but is unreachable gets no vote during its backoff', () => {
   const { election, take, decided } = open({ sid: 1 });
   election.didNotLead(3, false, 0, 0);
   election.look(0);
@@ -331,7 +331,7 @@ test('a winner that is heard and could not be reached gets no vote for a while',
   expect(take()).toEqual(['2: looking 2/100 1', '3: looking 2/100 1']);
   election.tick(220);
   expect(decided).toMatchObject([{ leader: 2 }]);
-  // It may be the only one that can lead: then the others wait no longer than this.
+  // The backoff is bounded, because it may be the only server that can lead.
   election.look(1000);
   take();
   election.receive(3, looks(3, 900, 2), 3000);
@@ -366,7 +366,7 @@ test('a server that leads again and again without this one is passed over too', 
   expect(take().filter((line) => line.includes('looking 5/'))).toEqual([]);
 });
 
-test('a reconfiguration that names a leader is told without an election', () => {
+test('a leader designated by a reconfiguration is advertised without an election', () => {
   const { election, take } = open({ sid: 1 });
   election.settled('following', 2);
   election.receive(3, looks(3), 0);

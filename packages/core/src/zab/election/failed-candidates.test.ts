@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { FailedCandidates } from './failed-candidates.ts';
 
-test('a candidate that cannot be reached rests twice as long each time, up to half a minute', () => {
+test('the backoff of an unreachable candidate doubles, up to 30 seconds', () => {
   const failed = new FailedCandidates();
   const rests: number[] = [];
   for (let i = 0; i < 6; i++) {
@@ -14,7 +14,7 @@ test('a candidate that cannot be reached rests twice as long each time, up to ha
   expect(failed.isInBackoff(4, 0)).toBe(false);
 });
 
-test('it rests at least as long as it has cost', () => {
+test('the backoff is at least as long as the failed attempt took', () => {
   const failed = new FailedCandidates();
   failed.unreachable(5, 8000, 0);
   expect([failed.isInBackoff(5, 7999), failed.isInBackoff(5, 8000)]).toEqual([true, false]);
@@ -44,7 +44,7 @@ test('more votes bring back a candidate that found no quorum, and not one that c
   expect(failed.isInBackoff(4, 6000)).toBe(true);
 });
 
-test('hearsay elects until two winners were out of reach or a vote was split, and again under a new leader', () => {
+test('indirect votes count until two winners were unreachable or a vote was split, and again under a new leader', () => {
   const failed = new FailedCandidates();
   failed.unreachable(5, 0, 0);
   expect(failed.allowsIndirectVotes).toBe(true);

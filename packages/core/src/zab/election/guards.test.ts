@@ -46,7 +46,7 @@ test('an empty majority names the command once a minute, and serves after it', (
   expect([...cluster.nodes.values()].flatMap(kinds)).toEqual([]);
 });
 
-test('initialize is refused beside a voter with data, also after that has gone down', () => {
+test('initialize is refused if a voter has data, even after that voter has gone down', () => {
   const cluster = used();
   for (const sid of [1, 2]) cluster.node(sid).files.content.clear();
   waiting(cluster);
@@ -57,7 +57,7 @@ test('initialize is refused beside a voter with data, also after that has gone d
   expect(cluster.leader).toBeUndefined();
 });
 
-test('initialize is refused for a minority, for different lists, and beside an observer that was not asked', () => {
+test('initialize is refused for a minority, for different voter lists, and with an unchecked observer', () => {
   const why = (cluster: MemoryCluster, ...empty: number[]): string | undefined =>
     cluster.node(1).zab.guards.whyNotInitialize(empty);
   expect(why(waiting(new MemoryCluster(5), 1, 2))).toContain('no quorum (missing: servers 3, 4, 5)');
@@ -69,7 +69,7 @@ test('initialize is refused for a minority, for different lists, and beside an o
   expect(why(observed, 4)).toBeUndefined();
 });
 
-test('a server that has lost an epoch file is not told to start a new ensemble', () => {
+test('a server that lost an epoch file does not advise starting a new ensemble', () => {
   const cluster = used();
   const node = cluster.node(1);
   node.files.remove('/data/currentEpoch');

@@ -39,7 +39,7 @@ class FakeLink implements PeerLink {
   }
 }
 
-/** The mesh of server 2 in an ensemble of three voters, with whatever happens around it. */
+/** The mesh of one server, by default 2 of three voters, with a fake host. */
 function open(sid = 2, config: EnsembleConfig = configOf(3)) {
   const dials: { number: number; addresses: readonly PeerAddress[] }[] = [];
   const messages: [number, Notification][] = [];
@@ -84,7 +84,7 @@ const frame = (): Uint8Array => {
   return out.toBytes();
 };
 
-test('at the start all voters are dialled, and told who calls', () => {
+test('at startup, all voters are dialed and sent the handshake', () => {
   const { mesh, hosts, answerDial, connected } = open();
   mesh.configured(0);
   expect(hosts()).toEqual(['h1:3001', 'h3:3003']);
@@ -117,7 +117,7 @@ test('a server with a smaller id is called back, at the address the configuratio
   expect([connected, mesh.isConnected(1)]).toEqual([[1], true]);
 });
 
-test('who asks to be called has lost the connection there was', () => {
+test('a callback request replaces the existing connection', () => {
   const { mesh, accept, answerDial, hosts } = open();
   mesh.configured(0);
   const former = answerDial(0);
@@ -126,7 +126,7 @@ test('who asks to be called has lost the connection there was', () => {
   expect([former.link.isOpen, hosts()]).toEqual([false, ['h3:3003', 'h1:3001']]);
 });
 
-test('a request to call that crosses the call changes nothing', () => {
+test('a callback request that crosses a new connection is ignored', () => {
   const { mesh, accept, answerDial, hosts } = open();
   mesh.configured(0);
   const former = answerDial(0);
@@ -150,7 +150,7 @@ test('a newer call replaces the older one, with a note when it comes from elsewh
   expect(notes[0]).toContain('two servers may have this id');
 });
 
-test('a member that greets with another port than the configuration has is told of, and called where it should be', () => {
+test('a handshake with an unexpected port is logged, and the configured address is dialed', () => {
   const { accept, notes, hosts } = open();
   accept(0).receive(greeting(1, 'h1', 9));
   accept(1).receive(greeting(1, 'elsewhere', 9));
@@ -162,7 +162,7 @@ test('a member that greets with another port than the configuration has is told 
   expect(hosts()).toEqual(['h1:3001']);
 });
 
-test('two servers with one id are told of, once', () => {
+test('a duplicate server id is logged once', () => {
   const { accept, notes, mesh } = open();
   for (let i = 0; i < 3; i++) {
     const { link, receive } = accept(i, `a:${i}`);
@@ -174,7 +174,7 @@ test('two servers with one id are told of, once', () => {
   expect(mesh.connectedTo).toEqual([]);
 });
 
-test('voters are dialled again for ever, ever more rarely; an election begins at once', () => {
+test('voters are redialed indefinitely with backoff, and at once when an election starts', () => {
   const { mesh, dials } = open(2, configOf(2));
   mesh.configured(0);
   const waits: number[] = [];
@@ -192,13 +192,13 @@ test('voters are dialled again for ever, ever more rarely; an election begins at
   expect(mesh.deadline).toBe(100_052);
 });
 
-test('a lost connection is dialled again soon, and only what was heard on it makes the wait short', () => {
+test('a lost connection is redialed, and only a received message resets the backoff', () => {
   const { mesh, dials, answerDial } = open(2, configOf(2));
   mesh.configured(0);
   const waits: number[] = [];
-  for (const hears of [false, false, true]) {
+  for (const receives of [false, false, true]) {
     const { number, receive } = answerDial(0);
-    if (hears) receive(frame());
+    if (receives) receive(frame());
     mesh.closed(number, 0);
     waits.push(mesh.deadline);
     mesh.tick(mesh.deadline);
@@ -232,7 +232,7 @@ test('what is sent can be read; to a server that is not connected nothing is sen
   expect(readNotification(bytes.subarray(4, end))).toEqual({ ...own, version: 2 });
 });
 
-test('a message that cannot be read is dropped; a frame that cannot be one costs the connection', () => {
+test('a malformed message is dropped, and an invalid frame closes the connection', () => {
   const { accept, messages, notes, mesh } = open();
   const { link, receive } = accept();
   receive(greeting(3));
@@ -252,13 +252,13 @@ test('a message that cannot be read is dropped; a frame that cannot be one costs
   expect(notes).toHaveLength(2);
 });
 
-test('after a minute the same complaint is made again', () => {
+test('a warning is repeated after a minute', () => {
   const { accept, notes } = open();
   for (const now of [0, 59_999, 60_000]) accept(now).receive(new Uint8Array(8).fill(0x99), now);
   expect(notes).toHaveLength(2);
 });
 
-test('whoever does not greet is closed after a while; of too many, the oldest', () => {
+test('connections without a handshake time out, and the oldest is evicted at the limit', () => {
   const { accept, mesh } = open();
   const { link } = accept(0);
   expect(mesh.deadline).toBe(meshLimits.handshakeTimeoutMs);
@@ -268,7 +268,7 @@ test('whoever does not greet is closed after a while; of too many, the oldest', 
   expect(all.map(({ isOpen }) => isOpen)).toEqual([false, ...all.slice(1).map(() => true)]);
 });
 
-test('servers that no configuration names are heard, called back once, and few', () => {
+test('non-members are accepted up to a limit, and called back once', () => {
   const { accept, messages, hosts, dials, mesh, state } = open(5, configOf(6));
   const joiner = accept();
   joiner.receive(greeting(9));
@@ -284,14 +284,14 @@ test('servers that no configuration names are heard, called back once, and few',
   accept().receive(greeting(2, 'joiner', 0));
   expect(dials).toHaveLength(1);
   const all = Array.from({ length: meshLimits.nonMembersMax + 1 }, (_, i) => {
-    const stranger = accept();
-    stranger.receive(greeting(100 + i));
-    return stranger.link.isOpen;
+    const outsider = accept();
+    outsider.receive(greeting(100 + i));
+    return outsider.link.isOpen;
   });
   expect(all).toEqual([...all.slice(1).map(() => true), false]);
 });
 
-test('a server that does not read is disconnected and dialled again', () => {
+test('a server that does not read is disconnected and redialed', () => {
   const { mesh, answerDial } = open();
   mesh.configured(0);
   const { link } = answerDial();
@@ -300,7 +300,7 @@ test('a server that does not read is disconnected and dialled again', () => {
   expect([link.isOpen, link.sent.length, mesh.isConnected(1), mesh.deadline]).toEqual([false, 1, false, 50]);
 });
 
-test('whoever votes without end is heard in portions, and in order', () => {
+test('a flood of votes is rate-limited, and stays in order', () => {
   const { accept, mesh, messages } = open();
   const { link, receive } = accept();
   receive(greeting(3));
@@ -316,7 +316,7 @@ test('whoever votes without end is heard in portions, and in order', () => {
   expect(messages.map(([, { round }]) => round)).toEqual(Array.from({ length: 2.5 * messagesMax }, (_, i) => i));
 });
 
-test('a connection without an answer to a vote is replaced: the network may have lost it without a word', () => {
+test('a connection is replaced if a vote gets no reply, because it may be dead', () => {
   const { mesh, dials, answerDial } = open();
   mesh.configured(0);
   const { link } = answerDial();
@@ -330,7 +330,7 @@ test('a connection without an answer to a vote is replaced: the network may have
   expect(dials).toHaveLength(1);
 });
 
-test('a connection stays when anything is heard on it, when nothing was asked, and when there is a leader', () => {
+test('a connection stays if it receives anything, if no reply is due, or if there is a leader', () => {
   const { mesh, accept, state } = open();
   const { link, receive } = accept();
   receive(greeting(3));
@@ -345,7 +345,7 @@ test('a connection stays when anything is heard on it, when nothing was asked, a
   expect([link.isOpen, mesh.deadline]).toEqual([true, Infinity]);
 });
 
-test('a dial that succeeds too late is not needed, and one nobody asked for is closed', () => {
+test('a late or unknown dial is closed', () => {
   const { mesh, answerDial, accept, connected } = open();
   mesh.configured(0);
   accept().receive(greeting(3));
@@ -356,7 +356,7 @@ test('a dial that succeeds too late is not needed, and one nobody asked for is c
   expect(unknown.isOpen).toBe(false);
 });
 
-test('a voter that leaves the configuration is not dialled any more', () => {
+test('a removed voter is no longer dialed', () => {
   const { mesh, dials, state } = open();
   mesh.configured(0);
   state.quorums = new Quorums(configOf(2));
@@ -365,7 +365,7 @@ test('a voter that leaves the configuration is not dialled any more', () => {
   expect(dials).toHaveLength(1);
 });
 
-test('a voter that cannot be reached is named with its address and the reason once a minute, and when it is there again', () => {
+test('an unreachable voter is logged once a minute with address and reason, and again when it is back', () => {
   const { mesh, dials, notes, answerDial } = open(2, configOf(2));
   mesh.configured(0);
   for (let now = 0; now < 100_000; now = mesh.deadline) {
@@ -379,7 +379,7 @@ test('a voter that cannot be reached is named with its address and the reason on
   expect(notes.at(-1)).toBe('server 1 is reachable again');
 });
 
-test('what a server says is proven by a connection that was opened from here; a larger id has to be reached at least', () => {
+test('a sender is verified by an outgoing connection or, for a larger id, by reaching its address', () => {
   const { mesh, dials, accept, answerDial } = open(2);
   mesh.configured(0);
   answerDial(

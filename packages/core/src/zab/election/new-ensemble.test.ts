@@ -13,7 +13,7 @@ test('a new ensemble begins when all voters are empty, however each of them says
   expect([state.newEnsembles, take()]).toEqual([1, ['2: looking 3/0 1', '3: looking 3/0 1']]);
 });
 
-test('a voter that has only what it wrote alone is as good as empty, and its data is better than none', () => {
+test('a voter with only standalone data counts as empty, and wins over empty ones', () => {
   const { election, take, state } = open({ sid: 1, zxid: undefined });
   election.look(0);
   take();
@@ -50,19 +50,19 @@ test('what may be a repeated old message is no proof that a voter is empty', () 
 
 test('empty voters begin no ensemble while their lists differ, because each list may have a quorum of its own', () => {
   const { election, state } = open({ sid: 3, zxid: undefined, config: configOf(5) });
-  const hear = (sids: readonly number[], config: string): void => {
+  const receiveFrom = (sids: readonly number[], config: string): void => {
     for (const sid of sids) election.receive(sid, { ...looks(sid, zxidNone, 1, 0), config }, 1);
   };
   election.look(0);
-  hear([4, 5], formatEnsembleConfig(configOf(5)));
-  hear([1, 2], formatEnsembleConfig(configOf(3)));
-  hear([1, 2], 'no configuration');
+  receiveFrom([4, 5], formatEnsembleConfig(configOf(5)));
+  receiveFrom([1, 2], formatEnsembleConfig(configOf(3)));
+  receiveFrom([1, 2], 'no configuration');
   expect(state.newEnsembles).toBe(0);
-  hear([1, 2], formatEnsembleConfig(configOf(5)));
+  receiveFrom([1, 2], formatEnsembleConfig(configOf(5)));
   expect(state.newEnsembles).toBe(1);
 });
 
-test('an empty server that hears that it was the only voter does not begin anew beside those that have the data', () => {
+test('an empty server starts no new ensemble on a received configuration that makes it the only voter', () => {
   const { election, state } = open({ sid: 1, zxid: undefined });
   state.proofs.set(2, 'dialed');
   election.look(0);

@@ -1,4 +1,4 @@
-// Configurations that a looking server hears of.
+// Configurations that a looking server receives in notifications.
 
 import { formatEnsembleConfig, parseEnsembleConfig } from '@corral/protocol';
 import type { EnsembleConfig, Notification } from '@corral/protocol';
@@ -27,7 +27,7 @@ test('a looking server takes a newer configuration from a member and starts agai
   expect(state.quorums.committed.version).toBe(7);
 });
 
-test('a voter to come, whose round is ahead because it names nobody, comes back to that of the others', () => {
+test('a joining voter without a candidate adopts the lower round of the others', () => {
   const { election, state, decided, take } = open({ sid: 4, config: configOf(2) });
   state.quorums = new Quorums(configOf(2), configOf(4, 0, 9));
   for (let round = 1; round <= 3; round++) election.look(round);
@@ -41,7 +41,7 @@ test('a voter to come, whose round is ahead because it names nobody, comes back 
   expect(decided).toEqual([{ leader: 2, zxid: 100, round: 2, peerEpoch: 1 }]);
 });
 
-test('who is to vote and has not heard of it comes back to the round of the others as well, and follows whom they elect', () => {
+test('a server that does not know of its promotion also adopts the lower round, and follows the winner', () => {
   const { election, decided } = open({ sid: 4, config: configOf(2), peerType: 'participant' });
   for (let round = 1; round <= 3; round++) election.look(round);
   for (const sid of [1, 2]) election.receive(sid, looks(2, 100, 2), 5);
@@ -49,7 +49,7 @@ test('who is to vote and has not heard of it comes back to the round of the othe
   expect(decided).toEqual([{ leader: 2, zxid: 100, round: 2, peerEpoch: 1 }]);
 });
 
-test('strangers change no configuration, nor does whoever only says that it is a member', () => {
+test('neither non-members nor unverified members can change the configuration', () => {
   const { election, state } = open({ sid: 1, config: configOf(3, 0, 5) });
   const moved = parseEnsembleConfig([1, 7, 8].map((sid) => memberLine(sid)).join('\n') + '\nversion=6');
   election.look(0);
@@ -58,7 +58,7 @@ test('strangers change no configuration, nor does whoever only says that it is a
   expect(state.quorums.committed.version).toBe(5);
 });
 
-test('a quorum of the old configuration, or of the new one with this server, is believed when the members among it are there', () => {
+test('a quorum of the old configuration, or of the new one with this server, is trusted if its members are reachable', () => {
   for (const says of [
     [2, 3],
     [2, 7],
@@ -87,7 +87,7 @@ test('one caller cannot make this server the only voter, unless a leader has pro
   expect(state.quorums.committed.version).toBe(6);
 });
 
-test('whoever has heard what is newer and then what is not is counted no more', () => {
+test('a sender that reverts to the old configuration no longer counts for the new one', () => {
   const { election, state } = open({ sid: 1, config: configOf(3, 0, 5) });
   for (const sid of [2, 3]) state.proofs.set(sid, 'reached');
   election.look(0);

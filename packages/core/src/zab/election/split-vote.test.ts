@@ -4,7 +4,9 @@ import { configOf } from '../testing/election-world.ts';
 import { looks, open } from '../testing/one-election.ts';
 import type { Setting } from '../testing/one-election.ts';
 
-/** A server of five has heard these votes at 1 ms; from 2001 ms on they are a split vote for server 1, a little later for others. */
+/**
+ * One of five servers receives these votes at 1 ms. Server 1 sees a split vote at 2001 ms, the others a little later.
+ */
 function split(setting: Setting, votes: readonly [from: number, vote: Notification][]) {
   const opened = open({ sid: 1, config: configOf(5), ...setting });
   const { election, take } = opened;
@@ -20,7 +22,7 @@ function split(setting: Setting, votes: readonly [from: number, vote: Notificati
   return { ...opened, attempt };
 }
 
-test('whose vote alone is missing to another candidate gives up its own, in a new round', () => {
+test('a server whose vote completes another quorum drops its candidate in a new round', () => {
   const { election, attempt, take } = split({}, [
     [2, looks(3)],
     [3, looks(3)],
@@ -35,7 +37,7 @@ test('whose vote alone is missing to another candidate gives up its own, in a ne
   expect(take()[0]).toBe('2: looking 3/100 2');
 });
 
-test('so does one that votes for itself, unless it has the longer history', () => {
+test('a server also drops itself as candidate, unless its history is more recent', () => {
   const votes: [number, Notification][] = [
     [2, looks(3)],
     [3, looks(3)],
@@ -68,7 +70,7 @@ test('a candidate that could not be reached is not helped, however many vote for
   expect(election.round).toBe(1);
 });
 
-test('when nobody alone can end a split vote, one server after the other gives up its candidate', () => {
+test('if no single server can resolve a split vote, they drop their candidates in turn', () => {
   const votes: [number, Notification][] = [
     [2, looks(2)],
     [3, looks(4)],

@@ -4,7 +4,7 @@ import { Discovery, epochStepMax, isAhead } from './discovery.ts';
 
 const twoOfThree = (has: (sid: number) => boolean): boolean => [1, 2, 3].filter((sid) => has(sid)).length >= 2;
 
-test('the new epoch is beyond every promise of a quorum', () => {
+test('the new epoch is above every accepted epoch of a quorum', () => {
   const discovery = new Discovery(1, 4, twoOfThree);
   expect(discovery.followerInfo(1, 4)).toBe(false);
   expect(discovery.followerInfo(3, 9)).toBe(true);
@@ -21,14 +21,14 @@ test('a server that has gone before the epoch was fixed does not count', () => {
   expect(discovery.followerInfo(2, 0)).toBe(true);
 });
 
-test('the phase is over once, when a quorum has promised', () => {
+test('discovery ends once, when a quorum has sent ACKEPOCH', () => {
   const discovery = new Discovery(1, 0, twoOfThree);
   discovery.followerInfo(2, 0);
   expect(discovery.isPromised).toBe(false);
   expect([discovery.ackEpoch(2), discovery.ackEpoch(3), discovery.isPromised]).toEqual([true, false, true]);
 });
 
-test('an absurd epoch is not believed: the ensemble would use up its epochs', () => {
+test('an implausible epoch is rejected, so that the epochs cannot be exhausted', () => {
   const discovery = new Discovery(1, 7, twoOfThree);
   expect(discovery.isPlausible(7 + epochStepMax)).toBe(true);
   expect(discovery.isPlausible(8 + epochStepMax)).toBe(false);

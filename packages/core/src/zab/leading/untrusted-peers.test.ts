@@ -1,5 +1,5 @@
-// Anybody who reaches the ports between members can say anything there. Whatever they say, a leader that has its quorum goes
-// on leading, followers go on following, elections come to an end, epochs stay few, and nothing a stranger says is written.
+// Any host that reaches the peer ports can send anything. Regardless, an established leader keeps leading, followers
+// keep following, elections finish, the epoch grows slowly, and no forged data is stored.
 
 import { JuteWriter, beginPacket, endPacket, packetTypes, zxidZero } from '@corral/protocol';
 import { describe, expect, test } from 'vitest';
@@ -8,7 +8,7 @@ import type { ClusterNode } from '../../testing/memory-cluster.ts';
 import { admissionLimits } from './admission.ts';
 import { EpochClaims } from './epoch-claims.ts';
 import type { Leader } from './leader.ts';
-import { Stranger } from '../testing/fake-peer.ts';
+import { FakePeer } from '../testing/fake-peer.ts';
 
 const initLimitMs = 10 * tickMs;
 
@@ -36,47 +36,50 @@ const isUndisturbed = ({ cluster, leader }: World): void => {
 };
 
 describe('an established leader', () => {
-  test.each([2, 50, 70_000, 2 ** 21 - 1])('stays when a voter is said to have promised epoch %i', (epoch) => {
-    const world = established();
-    for (let i = 0; i < 30; i++) {
-      for (const sid of [1, 2, 3, 77]) new Stranger(world.leader, 'quorum').claim(sid, epoch);
-      world.cluster.pass(tickMs);
-    }
-    isUndisturbed(world);
-  });
+  test.each([2, 50, 70_000, 2 ** 21 - 1])(
+    'keeps leading when a peer claims to be a voter with accepted epoch %i',
+    (epoch) => {
+      const world = established();
+      for (let i = 0; i < 30; i++) {
+        for (const sid of [1, 2, 3, 77]) new FakePeer(world.leader, 'quorum').claim(sid, epoch);
+        world.cluster.pass(tickMs);
+      }
+      isUndisturbed(world);
+    },
+  );
 
-  test('tells who claims a later epoch which one it leads, as Apache does', () => {
+  test('sends LEADERINFO to a peer that claims a higher epoch, as Apache does', () => {
     const { cluster, leader, followers } = established();
     followers[0].stop();
-    const stranger = new Stranger(leader, 'quorum');
-    stranger.claim(followers[0].sid, 9);
+    const outsider = new FakePeer(leader, 'quorum');
+    outsider.claim(followers[0].sid, 9);
     cluster.settle();
-    expect(stranger.heard).toEqual([{ type: packetTypes.leaderInfo, epoch: 1 }]);
+    expect(outsider.received).toEqual([{ type: packetTypes.leaderInfo, epoch: 1 }]);
     expect(cluster.leader).toBe(leader);
   });
 
-  test('keeps the connection of a follower that answers, whoever greets in its name', () => {
+  test('keeps the connection of a live follower when another peer uses its id', () => {
     const world = established();
-    const strangers = world.followers.map(({ sid }) => {
-      const stranger = new Stranger(world.leader, 'quorum');
-      stranger.claim(sid, 0);
-      return stranger;
+    const outsiders = world.followers.map(({ sid }) => {
+      const outsider = new FakePeer(world.leader, 'quorum');
+      outsider.claim(sid, 0);
+      return outsider;
     });
     world.cluster.pass(4 * tickMs);
-    expect(strangers.map(({ isClosed }) => isClosed)).toEqual([true, true]);
+    expect(outsiders.map(({ isClosed }) => isClosed)).toEqual([true, true]);
     isUndisturbed(world);
   });
 
-  test('lets a follower in again whose former connection is dead without a word', () => {
+  test('readmits a follower whose old connection died silently', () => {
     const { cluster, leader, followers } = established();
     const [follower] = followers;
-    follower.isUp = false; // no power: nobody says goodbye
+    follower.isUp = false; // a power failure closes no connection
     cluster.pass(tickMs / 4);
-    const again = new Stranger(leader, 'quorum');
+    const again = new FakePeer(leader, 'quorum');
     again.claim(follower.sid, 1);
     cluster.pass(3 * tickMs);
     expect(again.isClosed).toBe(false);
-    expect(again.heard.map(({ type }) => type)).toEqual([packetTypes.leaderInfo]);
+    expect(again.received.map(({ type }) => type)).toEqual([packetTypes.leaderInfo]);
   });
 
   test('begins a new epoch for a voter that has waited long', () => {
@@ -92,12 +95,12 @@ describe('an established leader', () => {
     expect([...cluster.nodes.values()].map(({ zab }) => [zab.isServing, zab.known.epochs.accepted])).toEqual([[true, 8], [true, 8], [true, 8]]); // prettier-ignore
   });
 
-  test('does not do so for a voter that nobody hears on the election port', () => {
+  test('starts no new epoch for a voter that sends nothing on the election port', () => {
     const { cluster, leader, followers } = established();
     followers[0].stop();
     for (let passed = 0; passed < 5 * initLimitMs; passed += tickMs) {
-      new Stranger(leader, 'quorum').claim(followers[0].sid, 7);
-      new Stranger(leader, 'election').greet(followers[0].sid);
+      new FakePeer(leader, 'quorum').claim(followers[0].sid, 7);
+      new FakePeer(leader, 'election').greet(followers[0].sid);
       cluster.pass(tickMs);
     }
     expect([cluster.leader, leader.zab.known.epochs.accepted]).toEqual([leader, 1]);
@@ -107,9 +110,9 @@ describe('an established leader', () => {
 describe('silent connections', () => {
   test('keep no follower out, however many there are and whenever they come', () => {
     const { cluster, leader, followers } = established();
-    const silent: Stranger[] = [];
+    const silent: FakePeer[] = [];
     const flood = (node: ClusterNode): void => {
-      for (let i = 0; i < 3 * admissionLimits.handshakesMax; i++) silent.push(new Stranger(node, 'quorum'));
+      for (let i = 0; i < 3 * admissionLimits.handshakesMax; i++) silent.push(new FakePeer(node, 'quorum'));
     };
     flood(leader);
     expect(silent.filter(({ isClosed }) => !isClosed).length).toBe(admissionLimits.handshakesMax);
@@ -129,20 +132,20 @@ describe('silent connections', () => {
 
   test('end soon, at a leader and at a server that looks for one', () => {
     for (const node of [established().leader, alone()]) {
-      const silent = new Stranger(node, 'quorum');
+      const silent = new FakePeer(node, 'quorum');
       node.cluster.pass(Math.min(admissionLimits.handshakeTimeoutMs, initLimitMs) + 3 * tickMs);
       expect(silent.isClosed).toBe(true);
     }
   });
 
-  test('may not send much before they have said who they are', () => {
+  test('may send only a few bytes before the handshake', () => {
     for (const node of [established().leader, alone()]) {
-      const stranger = new Stranger(node, 'quorum');
+      const outsider = new FakePeer(node, 'quorum');
       const head = new Uint8Array(16);
       new DataView(head.buffer).setInt32(12, 1_000_000);
-      stranger.say(head);
-      for (let i = 0; i < 5; i++) stranger.say(new Uint8Array(1000));
-      expect(stranger.isClosed).toBe(true);
+      outsider.say(head);
+      for (let i = 0; i < 5; i++) outsider.say(new Uint8Array(1000));
+      expect(outsider.isClosed).toBe(true);
     }
   });
 });
@@ -154,7 +157,7 @@ function alone(): ClusterNode {
   return cluster.node(1);
 }
 
-describe('a learner that says too much', () => {
+describe('a learner that floods the leader', () => {
   const touches = (count: number): Uint8Array => {
     const out = new JuteWriter(12 * count + 64);
     const frame = beginPacket(out, packetTypes.ping, zxidZero);
@@ -165,54 +168,54 @@ describe('a learner that says too much', () => {
     endPacket(out, frame);
     return out.toBytes();
   };
-  const joined = (node: ClusterNode, sid: number): Stranger => {
-    const stranger = new Stranger(node, 'quorum');
-    stranger.claim(sid, 0, 'observerInfo');
-    stranger.promise();
-    return stranger;
+  const joined = (node: ClusterNode, sid: number): FakePeer => {
+    const outsider = new FakePeer(node, 'quorum');
+    outsider.claim(sid, 0, 'observerInfo');
+    outsider.promise();
+    return outsider;
   };
 
-  test('waits for the next turn, and says all of it', () => {
+  test('is paused until the next turn, and loses no packet', () => {
     const { cluster, leader } = established();
-    const stranger = joined(leader, 77);
+    const outsider = joined(leader, 77);
     cluster.settle();
     const { pongs } = [...leaderOf(leader).learners.values()].at(-1)!;
     const ping = touches(1);
     const many = new Uint8Array(20_000 * ping.length);
     for (let at = 0; at < many.length; at += ping.length) many.set(ping, at);
-    stranger.say(many);
+    outsider.say(many);
     const [learner] = [...leaderOf(leader).learners.values()].slice(-1);
-    expect(stranger.isPaused).toBe(true);
+    expect(outsider.isPaused).toBe(true);
     expect(learner.pongs - pongs).toBeLessThan(10_000);
     cluster.settle();
-    expect([learner.pongs - pongs, stranger.isPaused]).toEqual([20_000, false]);
+    expect([learner.pongs - pongs, outsider.isPaused]).toEqual([20_000, false]);
   });
 
-  test('names no more sessions than there are', () => {
+  test('is dropped if a ping lists too many sessions', () => {
     const { leader } = established();
-    const stranger = joined(leader, 77);
-    stranger.say(touches(9000));
-    expect(stranger.isClosed).toBe(false);
-    stranger.say(touches(100_000));
-    expect(stranger.isClosed).toBe(true);
+    const outsider = joined(leader, 77);
+    outsider.say(touches(9000));
+    expect(outsider.isClosed).toBe(false);
+    outsider.say(touches(100_000));
+    expect(outsider.isClosed).toBe(true);
   });
 
-  test('keeps no more than a bounded amount of memory with packets that do not come to an end', () => {
+  test('holds bounded memory with incomplete packets', () => {
     const { cluster, leader } = established();
     const part = new Uint8Array(10 << 20);
     const head = new JuteWriter(16);
     head.int(packetTypes.request);
     head.longNumber(zxidZero);
     head.int(60 << 20);
-    const strangers = Array.from({ length: 8 }, (_, at) => joined(leader, 100 + at));
-    for (const stranger of strangers) {
-      stranger.say(head.toBytes());
+    const outsiders = Array.from({ length: 8 }, (_, at) => joined(leader, 100 + at));
+    for (const outsider of outsiders) {
+      outsider.say(head.toBytes());
       for (let i = 0; i < 2; i++) {
-        stranger.say(part);
+        outsider.say(part);
         cluster.settle();
       }
     }
-    const open = strangers.filter(({ isClosed }) => !isClosed).length;
+    const open = outsiders.filter(({ isClosed }) => !isClosed).length;
     expect(open * 2 * part.length).toBeLessThanOrEqual(admissionLimits.unfinishedBytesMax);
     expect(open).toBeGreaterThan(2);
   });
@@ -221,10 +224,10 @@ describe('a learner that says too much', () => {
     const { cluster, leader } = established();
     const before = leader.notes.length;
     for (let i = 0; i < 200; i++) {
-      const stranger = new Stranger(leader, 'quorum');
-      stranger.claim(1000 + i, 0, type);
-      stranger.promise();
-      stranger.leave();
+      const outsider = new FakePeer(leader, 'quorum');
+      outsider.claim(1000 + i, 0, type);
+      outsider.promise();
+      outsider.leave();
       cluster.settle();
     }
     expect(leader.notes.length - before).toBeLessThan(10);
@@ -242,7 +245,7 @@ describe('epochs', () => {
         const accepted = Math.max(...[...cluster.nodes.values()].map(({ zab }) => zab.known.epochs.accepted));
         for (const node of cluster.nodes.values()) {
           if (!node.isUp || node.zab.isServing) continue;
-          for (const sid of [1, 2, 3]) new Stranger(node, 'quorum').claim(sid, accepted + 60_000);
+          for (const sid of [1, 2, 3]) new FakePeer(node, 'quorum').claim(sid, accepted + 60_000);
         }
         cluster.pass(tickMs / 4);
       }
@@ -253,7 +256,7 @@ describe('epochs', () => {
     for (const { zab } of cluster.nodes.values()) expect(zab.known.epochs.accepted).toBeLessThan(1000);
   });
 
-  test('move little while a stranger claims to be each voter, however often candidates give up', () => {
+  test('grow slowly under forged claims for every voter, however many elections fail', () => {
     const claims = new EpochClaims(1000);
     let accepted = 1;
     for (let election = 0; election < 3; election++) {
@@ -265,7 +268,7 @@ describe('epochs', () => {
     expect(accepted).toBeLessThan(1000);
   });
 
-  test('go to a voter that is far ahead and needed, in as many steps as it takes', () => {
+  test('catch up in bounded steps with a needed voter that is far ahead', () => {
     const cluster = new MemoryCluster(3);
     cluster.start();
     cluster.elect();
@@ -280,11 +283,11 @@ describe('epochs', () => {
 });
 
 describe('claims of epochs', () => {
-  const heard = (sid: number, claims: EpochClaims, from: number, to: number): void => {
+  const received = (sid: number, claims: EpochClaims, from: number, to: number): void => {
     for (let now = from; now <= to; now += 500) claims.received(sid, 9, now);
   };
 
-  test('are granted rarely, and ever more rarely', () => {
+  test('are granted with exponential backoff', () => {
     const claims = new EpochClaims(1000);
     const granted: number[] = [];
     for (let now = 0; now < 1_000_000; now += 500) {
@@ -296,13 +299,13 @@ describe('claims of epochs', () => {
     expect(granted).toEqual([3000, 33_000, 93_000, 213_000, 453_000, 933_000]);
   });
 
-  test('of a voter that has come in, or has not claimed for long, count no more', () => {
+  test('are dropped when the voter joins, or stops claiming', () => {
     const claims = new EpochClaims(1000);
-    heard(3, claims, 0, 5000);
+    received(3, claims, 0, 5000);
     expect(claims.due(5000, () => 5000)).toBe(3);
     expect(claims.due(5000, () => -Infinity)).toBeUndefined();
     expect(claims.due(20_000, () => 20_000)).toBeUndefined();
-    heard(3, claims, 20_000, 25_000);
+    received(3, claims, 20_000, 25_000);
     claims.isIn(3);
     expect(claims.due(25_000, () => 25_000)).toBeUndefined();
   });

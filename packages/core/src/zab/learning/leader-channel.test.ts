@@ -3,7 +3,7 @@ import type { SessionId, Zxid } from '@corral/protocol';
 import { expect, test } from 'vitest';
 import { LeaderChannel } from './leader-channel.ts';
 
-test('a learner with more sessions than one packet may name tells of all of them, in packets that every leader reads', () => {
+test('a long session list is split into ping packets that every leader can read', () => {
   const sent: Uint8Array[] = [];
   const link = new LeaderChannel();
   const nothing = (): void => undefined;
@@ -14,16 +14,16 @@ test('a learner with more sessions than one packet may name tells of all of them
   link.pong(2 as Zxid, []);
   link.flush(0);
   const reader = new PacketReader(limits.frameBytesMax);
-  const heard: bigint[] = [];
+  const received: bigint[] = [];
   let packets = 0;
   for (const bytes of sent) {
     reader.push(bytes);
     for (let packet = reader.next(); packet !== undefined; packet = reader.next()) {
       expect(packet.type).toBe(packetTypes.ping);
-      for (const { session } of readTouches(packet.data)) heard.push(session);
+      for (const { session } of readTouches(packet.data)) received.push(session);
       packets++;
     }
   }
-  expect(heard).toEqual(touched.map(([session]) => session));
+  expect(received).toEqual(touched.map(([session]) => session));
   expect(packets).toBe(4);
 });

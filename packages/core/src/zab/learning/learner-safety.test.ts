@@ -31,20 +31,20 @@ describe('an announced epoch', () => {
   });
 });
 
-test('what is known to be decided is kept, and the server lives on', () => {
-  const told: string[] = [];
-  const repeated = { tell: (_: number, kind: string) => void told.push(kind) };
+test('a leader that lacks committed transactions is rejected, and the server keeps running', () => {
+  const reported: string[] = [];
+  const repeated = { tell: (_: number, kind: string) => void reported.push(kind) };
   const parts = { known: { history: { committed: 7, committedTxn: 7 }, repeated, now: 0 } } as unknown as RoleParts;
   checkKeepsCommitted(parts, 3, 7 as Zxid);
-  expect(told).toEqual([]);
+  expect(reported).toEqual([]);
   expect(() => checkKeepsCommitted(parts, 3, 6 as Zxid)).toThrow(ProtocolError);
-  expect(told).toEqual([expect.stringContaining('the leader lacks committed transactions')]);
+  expect(reported).toEqual([expect.stringContaining('the leader lacks committed transactions')]);
 });
 
 test.each([
   [undefined, undefined],
   ['wrong', 'wrong'],
-] as const)('a request for a snapshot ends with the next service, unless the state is wrong (%s)', (before, after) => {
+] as const)('a snapshot request ends when the server serves again, unless its state is wrong (%s)', (before, after) => {
   const replacement = Object.assign(new Replacement(), { cause: before });
   expect(replacement.ask(0)).toBeGreaterThan(0);
   expect(replacement.cause).toBeDefined();
@@ -60,6 +60,6 @@ test.each([
   expect(isOnlyProposed(version, 3 as Epoch, zxidOf(3, 7))).toBe(isOpen);
 });
 
-test('the first configuration of an ensemble is in no log, and waits for no decision', () => {
+test('the first configuration of an ensemble is in no log, and needs no commit', () => {
   expect(isOnlyProposed(zxidOf(1, 0), 1 as Epoch, zxidOf(0, 0))).toBe(false);
 });

@@ -15,20 +15,20 @@ export interface End {
 /** A server as the network sees it. */
 export interface Place {
   readonly sid: number;
-  /** Counts its starts: nothing of an earlier one arrives. */
+  /** Incremented at each start, so that packets for an earlier process are dropped. */
   readonly life: number;
   readonly isUp: boolean;
   readonly mesh: ElectionMesh;
   readonly ends: Map<number, End>;
 }
 
-/** The time and the chances of the world around it. */
+/** The clock and randomness that the network uses. */
 export interface Surroundings {
   readonly now: number;
   readonly delay: () => number;
   readonly random: (below: number) => number;
   after(ms: number, run: () => void): void;
-  /** Something has reached this server: it may want to be woken at another time. */
+  /** Called after a delivery, which may have changed the server's deadline. */
   reached(sid: number): void;
 }
 
@@ -79,8 +79,8 @@ export class ElectionNetwork {
 
   // Connections.
 
-  /** A connection of somebody who is no server: what it writes arrives. */
-  stranger(to: Place): { send(bytes: Uint8Array): void; isOpen(): boolean } {
+  /** Opens a connection from a non-member, which can send arbitrary bytes. */
+  outsider(to: Place): { send(bytes: Uint8Array): void; isOpen(): boolean } {
     const end = this.#end(to);
     to.mesh.opened(end.connection, this.#link(end), undefined, this.#world.now);
     return {
@@ -153,7 +153,7 @@ export class ElectionNetwork {
     });
   }
 
-  /** In order, some time later, to the other end. */
+  /** Delivers to the other end, in order and with a delay. */
   #deliver(end: End, act: (mesh: ElectionMesh, to: End) => void): void {
     const to = end.other;
     if (to === undefined) return;

@@ -81,9 +81,9 @@ export class ElectionWorld implements Surroundings {
     this.network = new ElectionNetwork(this, this.servers);
   }
 
-  // Faults and life.
+  // Starts, crashes and faults.
 
-  /** Starts a server, anew or with what its disk has. */
+  /** Starts a server with the given disk, or with its previous one. */
   start(sid: number, disk?: Disk, config = this.#options.config): Server {
     const server = this.servers.get(sid) ?? new Server(sid, { zxid: 0, epoch: 0 }, config);
     if (disk !== undefined) Object.assign(server.disk, disk);
@@ -111,7 +111,7 @@ export class ElectionWorld implements Surroundings {
     this.#roleLost(b, a);
   }
 
-  // Looking at it.
+  // Inspection.
 
   at(sid: number): Server {
     return this.servers.get(sid)!;
@@ -136,7 +136,7 @@ export class ElectionWorld implements Surroundings {
     return leader?.state === 'leading' && up.every((server) => server.isEstablished && server.leader === leader.sid);
   }
 
-  /** Runs until it is true; answers how long it took. */
+  /** Runs until the condition holds, and returns the elapsed time. */
   until(isTrue: () => boolean, limitMs = 10_000): number {
     const start = this.now;
     while (!isTrue()) {
@@ -151,9 +151,9 @@ export class ElectionWorld implements Surroundings {
     this.now = end;
   }
 
-  /** A connection of somebody who is no server: what it writes arrives. */
-  stranger(to: number): { send(bytes: Uint8Array): void; isOpen(): boolean } {
-    return this.network.stranger(this.at(to));
+  /** Opens a connection from a non-member, which can send arbitrary bytes. */
+  outsider(to: number): { send(bytes: Uint8Array): void; isOpen(): boolean } {
+    return this.network.outsider(this.at(to));
   }
 
   // Time.
@@ -303,7 +303,7 @@ export class ElectionWorld implements Surroundings {
     }
   }
 
-  /** Silence reveals a loss that no broken connection tells. */
+  /** Models the timeout by which a follower detects a lost leader without a closed connection. */
   #watch(follower: Server, leader: Server): void {
     const { term } = follower;
     const leaderTerm = leader.term;

@@ -1,4 +1,4 @@
-// Somebody on the network who is no server: connects to a member's ports and says what it likes.
+// A fake peer that connects to a member's ports and sends arbitrary packets.
 
 import {
   JuteWriter,
@@ -20,15 +20,15 @@ import type { ClusterNode } from '../../testing/memory-cluster.ts';
 
 const twoTo32 = 2 ** 32;
 
-export class Stranger {
+export class FakePeer {
   readonly #node: ClusterNode;
   readonly #connection: number;
   readonly #reader = new PacketReader();
   /** Packets from the quorum port: type and epoch. */
-  readonly heard: { readonly type: number; readonly epoch: number }[] = [];
-  bytesHeard = 0;
+  readonly received: { readonly type: number; readonly epoch: number }[] = [];
+  bytesReceived = 0;
   isClosed = false;
-  /** The node does not want to hear more for now. */
+  /** True while the member has paused reading. */
   isPaused = false;
 
   constructor(node: ClusterNode, port: PeerPort, address = '10.0.0.66:4000') {
@@ -38,8 +38,8 @@ export class Stranger {
       address,
       backlog: 0,
       send: (bytes: Uint8Array) => {
-        this.bytesHeard += bytes.length;
-        if (port === 'quorum') this.#hear(bytes);
+        this.bytesReceived += bytes.length;
+        if (port === 'quorum') this.#receive(bytes);
       },
       close: () => {
         if (this.isClosed) return;
@@ -52,12 +52,12 @@ export class Stranger {
     node.now({ kind: 'peerOpened', connection: this.#connection, link, port, dial: undefined });
   }
 
-  #hear(bytes: Uint8Array): void {
-    // A snapshot is no packet.
-    if (this.heard.at(-1)?.type === packetTypes.snap) return;
+  #receive(bytes: Uint8Array): void {
+    // The stream after SNAP is a raw snapshot.
+    if (this.received.at(-1)?.type === packetTypes.snap) return;
     this.#reader.push(bytes.slice());
     for (let packet = this.#reader.next(); packet !== undefined; packet = this.#reader.next())
-      this.heard.push({ type: packet.type, epoch: epochOf(packet.zxid) });
+      this.received.push({ type: packet.type, epoch: epochOf(packet.zxid) });
   }
 
   say(bytes: Uint8Array): void {
@@ -65,7 +65,7 @@ export class Stranger {
       this.#node.now({ kind: 'peerReceived', connection: this.#connection, bytes, start: 0, end: bytes.length });
   }
 
-  /** Greets as a learner. */
+  /** Sends FOLLOWERINFO or OBSERVERINFO. */
   claim(sid: number, epoch: number, type: 'followerInfo' | 'observerInfo' = 'followerInfo'): void {
     const out = new JuteWriter(64);
     const frame = beginPacket(out, packetTypes[type], (epoch * twoTo32) as Zxid);
@@ -74,7 +74,7 @@ export class Stranger {
     this.say(out.toBytes());
   }
 
-  /** Promises the epoch that it was told, as a server with nothing. */
+  /** Sends ACKEPOCH as an empty server. */
   promise(): void {
     const out = new JuteWriter(64);
     const frame = beginPacket(out, packetTypes.ackEpoch, zxidZero);
@@ -83,14 +83,14 @@ export class Stranger {
     this.say(out.toBytes());
   }
 
-  /** Hangs up. */
+  /** Closes the connection. */
   leave(): void {
     if (this.isClosed) return;
     this.isClosed = true;
     this.#node.now({ kind: 'peerClosed', connection: this.#connection });
   }
 
-  /** Greets on the election port as server `sid`. */
+  /** Sends the election handshake as server `sid`. */
   greet(sid: number): void {
     const out = new JuteWriter(64);
     writeInitialMessage(out, { form: 'v1', sid, addresses: [{ host: `node${sid}`, port: 3888 }] });

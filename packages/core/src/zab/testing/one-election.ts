@@ -1,4 +1,4 @@
-// One election by itself: the test says what it hears, and reads in words what it sends.
+// A single election under test: the test feeds it notifications, and reads what it sends as text.
 
 import type { ElectionState, EnsembleConfig, Notification, Zxid } from '@corral/protocol';
 import { Election } from '../election/election.ts';
@@ -11,7 +11,7 @@ import { configOf } from './election-world.ts';
 export interface Setting {
   readonly sid?: number;
   readonly config?: EnsembleConfig;
-  /** Undefined: unknown. */
+  /** Undefined for a server that may have lost its data. */
   readonly zxid?: number | undefined;
   readonly connected?: readonly number[];
   readonly peerType?: 'participant' | 'observer';
