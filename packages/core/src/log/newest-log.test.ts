@@ -33,7 +33,7 @@ function refusal(logDir?: string): RecoveryRefused {
     if (error instanceof RecoveryRefused) return error;
     throw error;
   }
-  throw new Error('it was not refused');
+  throw new Error('the start was not refused');
 }
 
 test('a start without the newest log is refused, and one with it is not', () => {

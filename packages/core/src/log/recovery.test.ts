@@ -54,7 +54,7 @@ function refusal(options: object = {}): RecoveryRefused {
     if (error instanceof RecoveryRefused) return error;
     throw error;
   }
-  throw new Error('it was not refused');
+  throw new Error('the start was not refused');
 }
 
 describe('a healthy directory', () => {

@@ -90,7 +90,7 @@ function refusalOf(options: Partial<MemberRecovery> = {}): RecoveryRefused {
     if (error instanceof RecoveryRefused) return error;
     throw error;
   }
-  throw new Error('it was not refused');
+  throw new Error('the start was not refused');
 }
 const contents = (): string[] => [...files.content.values()].map((bytes) => bytes.join());
 

@@ -153,7 +153,7 @@ export class MemoryCluster {
 
   /** Runs events until the condition holds. */
   settleUntil(isSo: () => boolean): void {
-    while (!isSo()) if (!this.advance()) throw new Error('it did not happen');
+    while (!isSo()) if (!this.advance()) throw new Error('the condition was never met');
   }
 
   /** Breaks all connections of a server. */

@@ -234,7 +234,7 @@ export class MemoryPipelines {
   }
 
   settle(): void {
-    for (let steps = 0; this.advance(); steps++) if (steps > 100_000) throw new Error('it does not settle');
+    for (let steps = 0; this.advance(); steps++) if (steps > 100_000) throw new Error('the pipelines do not settle');
   }
 
   /** Reports each learner's active sessions to the leader. */
