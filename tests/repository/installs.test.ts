@@ -4,7 +4,7 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { commands } from '../../packages/cli/src/commands.ts';
+import { commands } from '../../packages/cli/src/commands/index.ts';
 import { root } from '../harness/places.ts';
 
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');

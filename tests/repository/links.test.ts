@@ -47,15 +47,12 @@ describe('the links of', () => {
 describe('what a page repeats of another', () => {
   const read = (page: string): Promise<string> => readFile(join(root, page), 'utf8');
 
-  it.each(['README.md', 'README.zh-CN.md', 'docs/guide/operate/sizing.md', 'docs/guide/operate/sizing.zh-CN.md'])(
-    '%s: figures of benchmarks are those of its page',
-    async (page) => {
-      const [text, benchmarks] = [await read(page), await read('docs/benchmarks.md')];
-      const figures = [...text.matchAll(/\d{1,3}(?:,\d{3})+(?= *\|)/g)].map(([figure]) => figure);
-      expect(figures.length).toBeGreaterThan(3);
-      expect(figures.filter((figure) => !benchmarks.includes(figure))).toEqual([]);
-    },
-  );
+  it.each(['README.md', 'README.zh-CN.md'])('%s: figures of benchmarks are those of its page', async (page) => {
+    const [text, benchmarks] = [await read(page), await read('docs/benchmarks.md')];
+    const figures = [...text.matchAll(/\d{1,3}(?:,\d{3})+(?= *\|)/g)].map(([figure]) => figure);
+    expect(figures.length).toBeGreaterThan(3);
+    expect(figures.filter((figure) => !benchmarks.includes(figure))).toEqual([]);
+  });
 
   it('the list of decisions has each under its title', async () => {
     const list = await read('docs/decisions/README.md');

@@ -110,7 +110,7 @@ it('a write that a leader has logged but not committed is never shipped', async 
   await until(async () => (await leader.mode()) === 'read-only');
   expect(await (await clientAt(leader, { readOnly: true })).text('/value')).toBe('a ghost');
   const alone = await backup('run', '--admin', adminOf(leader), '--snapshot-every', '1ms');
-  expect(alone.err).toContain('cannot tell now what is decided');
+  expect(alone.err).toContain('the committed log is unavailable');
   await leader.stop('SIGKILL');
 
   await (await clientAt(await start(followers))).create('/next', 'epoch');

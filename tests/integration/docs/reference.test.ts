@@ -5,7 +5,11 @@ import { describe, expect, it } from 'vitest';
 import * as httpApi from '@corral/api';
 import { errorTable, ops } from '@corral/protocol';
 import { cliReference } from '../../../packages/cli/src/reference.ts';
-import { adminReference, metricsReference, settingsReference } from '../../../packages/server/src/config/reference.ts';
+import {
+  adminReference,
+  metricsReference,
+  settingsReference,
+} from '../../../packages/server/src/config-tools/reference.ts';
 
 interface Generator {
   readonly referencePages: (tables: Record<string, unknown>) => Record<string, string>;
