@@ -9,7 +9,7 @@ export function truthy(value: unknown, what: string): asserts value {
   if (!value) throw new Error(what);
 }
 
-/** As JSON, also what JSON has no words for; undefined shows as 'undefined'. */
+/** JSON with support for bigints, buffers and undefined. */
 export function show(value: unknown): string {
   const text = JSON.stringify(value, (_key, part: unknown) => {
     if (typeof part === 'bigint') return `0x${BigInt.asUintN(64, part).toString(16)}`;
@@ -19,6 +19,6 @@ export function show(value: unknown): string {
   return text ?? 'undefined';
 }
 
-/** A buffer as it writes itself into JSON. */
+/** Matches the result of Buffer's toJSON. */
 const isBuffer = (part: unknown): part is { readonly data: number[] } =>
   typeof part === 'object' && part !== null && 'type' in part && part.type === 'Buffer';

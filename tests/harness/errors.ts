@@ -1,4 +1,4 @@
-// Caught errors in words.
+// Helpers for caught errors.
 
 /** Whether the system or a client gave this code to an error, for example 'ENOENT'. */
 export const hasCode = (error: unknown, code: string): boolean =>

@@ -1,4 +1,4 @@
-// Options of the programs here. The comment at the top of a program is its help: what it does, and how it is called.
+// Command-line options of the test programs. A program's leading comment is its help text.
 
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -7,8 +7,8 @@ import type { ParseArgsConfig } from 'node:util';
 import { messageOf } from './errors.ts';
 
 /**
- * `parseArgs` for a person: --help prints the comment at the top of the program at `url`, and so does a mistake, with what
- * is wrong. An option whose default is a number takes numbers only. `check` throws for any other mistake.
+ * `parseArgs` with help: --help, or an invalid option, prints the leading comment of the program at `url`. An option
+ * with a numeric default accepts only numbers. `check` may throw for other invalid values.
  */
 export function readOptions<const O extends Options>(
   url: string,

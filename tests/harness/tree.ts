@@ -52,7 +52,7 @@ export interface TreeNode {
   readonly stat: Stat;
 }
 
-/** Facts in the text of a node in a tree. */
+/** Parses a value of a `Tree`. */
 export function parsedNode(text: string): TreeNode {
   const [, data, acls, shown] = JSON.parse(text) as [string, string | null, Acl[], Record<keyof Stat, string | number>];
   // 64-bit numbers are shown as hexadecimal texts.
@@ -93,7 +93,7 @@ async function sameDigests(members: readonly Server[]) {
       else equal(digest, other.digest, `digest at ${zxid} of server ${member.sid} against ${other.sid}`);
     }
     if (member.kind === 'corral') continue;
-    // Not asked of 'mntr': Apache's gives no answer once there is a quota whose limits are no numbers.
+    // Read the log, because Apache's mntr stops replying once a quota has non-numeric limits.
     const mismatches = member.logText().match(/^.*digests are not matching.*$/gim) ?? [];
     equal(mismatches, [], `digest mismatches in the log of server ${member.sid}`);
   }

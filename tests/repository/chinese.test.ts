@@ -12,7 +12,7 @@ const glossaryPage = 'docs/glossary.zh-CN.md';
 const pages = ['README.zh-CN.md', glossaryPage, ...guide.filter((name) => name.endsWith('.zh-CN.md'))];
 const read = (page: string): Promise<string> => readFile(join(root, page), 'utf8');
 
-/** Blocks of code are no prose; what stands in code marks is left out as well. */
+/** Code blocks and inline code are not checked as prose. */
 const withoutBlocks = (page: string): string => page.replaceAll(/^ *```[\s\S]*?^ *```/gm, '');
 const prose = (page: string): string => withoutBlocks(page).replaceAll(/`[^`]*`/g, '`');
 
@@ -25,7 +25,7 @@ async function ruledOut(): Promise<string[]> {
     .filter((word) => word !== '');
 }
 
-/** Whether marks of bold text stand where Markdown takes them for such: what flanks them decides, not the eye. */
+/** Finds `**` delimiters that CommonMark's flanking rules would not render as bold. */
 function brokenMarks(line: string): string[] {
   const broken: string[] = [];
   let isOpen = false;
@@ -53,7 +53,7 @@ describe('the Chinese page', () => {
     expect(found).toEqual([]);
   });
 
-  it.each(pages)('%s has marks that are rendered', async (page) => {
+  it.each(pages)('%s has only bold markup that renders', async (page) => {
     const lines = withoutBlocks(await read(page)).split('\n');
     expect(lines.flatMap((line) => brokenMarks(line.replaceAll(/`[^`]*`/g, 'x')))).toEqual([]);
   });

@@ -1,4 +1,4 @@
-// Every command that a page names exists, and none of them can fetch a stranger's package: the names `corral` and `@corral/*`
+// Every command that a page names exists, and none of them can fetch an unrelated package: the names `corral` and `@corral/*`
 // do not belong to this project in any public registry yet, and npx downloads every name that it does not find.
 
 import { readFileSync, readdirSync } from 'node:fs';
@@ -13,9 +13,9 @@ const { published } = (await import(new URL('../../tools/release/packages.mjs', 
   published: readonly { name: string; sharesClient?: boolean }[];
 };
 
-function pagesIn(folder: string): string[] {
-  return readdirSync(join(root, folder), { withFileTypes: true }).flatMap((entry) => {
-    const path = join(folder, entry.name);
+function pagesIn(directory: string): string[] {
+  return readdirSync(join(root, directory), { withFileTypes: true }).flatMap((entry) => {
+    const path = join(directory, entry.name);
     if (entry.isDirectory()) return /^(\.(?!github)|(node_modules|dist|data)$)/.test(entry.name) ? [] : pagesIn(path);
     return path.endsWith('.md') ? [path] : [];
   });
@@ -69,7 +69,7 @@ const problemsOf = (page: string): string[] =>
   });
 
 describe('the commands of the pages', () => {
-  it('exist, and fetch no package of a stranger', () => {
+  it('exist, and fetch no unrelated package', () => {
     const pages = pagesIn('');
     expect(pages).toContain(join('docs', 'guide', 'operate', 'install.md'));
     expect(pages.flatMap((page) => problemsOf(read(page)).map((problem) => `${page}: ${problem}`))).toEqual([]);

@@ -6,8 +6,8 @@ import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { root } from '../harness/places.ts';
 
-const below = async (folder: string): Promise<string[]> =>
-  (await readdir(join(root, folder), { recursive: true })).map((name) => join(folder, name));
+const below = async (directory: string): Promise<string[]> =>
+  (await readdir(join(root, directory), { recursive: true })).map((name) => join(directory, name));
 const top = await readdir(root);
 const pages = [...top, ...(await below('docs')), ...(await below('examples'))].filter((name) => name.endsWith('.md'));
 
@@ -44,7 +44,7 @@ describe('the links of', () => {
   });
 });
 
-describe('what a page repeats of another', () => {
+describe('facts that one page repeats from another', () => {
   const read = (page: string): Promise<string> => readFile(join(root, page), 'utf8');
 
   it.each(['README.md', 'README.zh-CN.md'])('%s: figures of benchmarks are those of its page', async (page) => {

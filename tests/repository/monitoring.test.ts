@@ -11,7 +11,7 @@ const { summaries, summarySets, advancedSummaries, advancedSummarySets, histogra
 const summaryNames = Object.keys({ ...summaries, ...summarySets, ...advancedSummaries, ...advancedSummarySets });
 const known = new Set([
   'up', // Prometheus makes it for every target.
-  ...Object.values(plain).flatMap((table) => Object.keys(table)), // of the one function there: none
+  ...Object.values(plain).flatMap((table) => Object.keys(table)), // the one function among the tables has no keys
   ...summaryNames.flatMap((name) => [name, `${name}_sum`, `${name}_count`]),
   ...Object.keys(histogramSets).flatMap((name) => [name, `${name}_bucket`, `${name}_sum`, `${name}_count`]),
 ]);
@@ -19,7 +19,7 @@ const known = new Set([
 /** The metric in front of a selector of labels. */
 const metricsIn = (text: string): string[] => [...text.matchAll(/(\w+)\{job=/g)].map(([, name]) => name);
 
-describe('every metric exists that is asked for by', () => {
+describe('servers export every metric in', () => {
   it.each(['prometheus.rules.yml', 'grafana-dashboard.json'])('%s', async (name) => {
     const text = (await read(name)).replaceAll('\\"', '"');
     const asked = metricsIn(text);

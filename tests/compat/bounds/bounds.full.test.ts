@@ -12,7 +12,7 @@ import { agree, allServe } from '../mixed-ensemble/steps.ts';
 import { noAdmin } from '../suite.ts';
 import { BoundWire, boundsOf } from './table.ts';
 
-/** jute.maxbuffer by the kind of the foreign member: the usual one, and a raised one. */
+/** jute.maxbuffer for each Apache release under test: the default, and a raised value. */
 const usual = 0xfffff;
 const frames = { apache: usual, apache38: 4 * usual };
 
@@ -28,11 +28,11 @@ test.each(Object.entries(frames))('bounds with %s and frames of %d bytes', async
   for (const [at, row] of boundsOf(frameMax).entries()) {
     for (const [role, member] of Object.entries({ leader, follower })) {
       await step(`${row.what}, through the ${role}`, async () => {
-        const folder = `/b${at}-${member.sid}`;
+        const parent = `/b${at}-${member.sid}`;
         const honest = await BoundWire.to(member.port);
-        await honest.call(op.create, body.create(folder, null));
-        expect(await answer(member, (wire) => row.below(wire, folder))).toEqual(0);
-        expect(await answer(member, (wire) => row.over(wire, folder))).toEqual(row.code);
+        await honest.call(op.create, body.create(parent, null));
+        expect(await answer(member, (wire) => row.below(wire, parent))).toEqual(0);
+        expect(await answer(member, (wire) => row.over(wire, parent))).toEqual(row.code);
         await honest.close();
         expect((await ensemble.leader()).sid).toEqual(leader.sid);
         await allServe(ensemble.running);

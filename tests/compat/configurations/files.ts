@@ -54,7 +54,7 @@ const commands: Readonly<Record<string, string>> = {
   'middle-ca.pem': certificates('middle.pem'),
   'pinned.pem': certificates('alice.pem'),
   'alice.pem': issued('alice é/emailAddress=a@b', `${local} extendedKeyUsage=clientAuth`),
-  'stranger.pem': issued('the root', local, { by: 'self' }),
+  'untrusted.pem': issued('the root', local, { by: 'self' }),
   'server.pem': issued('a server', local),
   'chain.pem': `${issued('a leaf', local, { by: 'middle.pem' })}; ${certificates('middle.pem', 'root.pem')}`,
   'rsa.pem': issued('an RSA key', local, { key: 'openssl genrsa 2048', flags: '-days 100' }),

@@ -13,7 +13,7 @@ export interface Configuration extends Variation {
 const keyOf = (line: string): string => line.replace(/^!|=.*/g, '');
 const keysOf = (text: string): string[] => text.split(' & ').map(keyOf);
 
-/** Two variations of one topic may add up to a refusal, or to a port that nobody can use. */
+/** The settings groups that a variation touches. Two variations of one group may combine into an unusable configuration. */
 const topicsOf = (text: string): string[] =>
   keysOf(text).map((key) => {
     if (/^(server\.|group|weight|standalone|init|clientPort|sslQ|portU|quorum|peerT|ssl\.quorum|observer)/.test(key))

@@ -10,9 +10,9 @@ import type { Command } from '../../harness/server.ts';
 import { until } from '../../harness/wait.ts';
 import { withFiles } from './files.ts';
 import type { Configuration } from './generate.ts';
-import { visit, visitorsFor } from './visitors.ts';
+import { visit, probeClientsFor } from './probe-clients.ts';
 
-/** By visitor. Null if the servers exit or form no ensemble. */
+/** The result of each probe client. Null if the servers exit or form no ensemble. */
 export type Verdicts = Readonly<Record<string, string>> | null;
 
 const cfgOf = ({ dir }: Server): string => join(dir, 'zoo.cfg');
@@ -72,10 +72,10 @@ export class Installation {
     return withFiles(text, this.#files);
   }
 
-  /** Starts the servers, and sends every visitor to the first. */
+  /** Starts the servers, and connects every probe client to the first. */
   async verdicts(timeoutMs: number): Promise<Verdicts> {
     const { cfg, properties } = this.#configuration;
-    const visitors = Object.entries(visitorsFor(cfg + properties.join(), this.#files));
+    const probeClients = Object.entries(probeClientsFor(cfg + properties.join(), this.#files));
     for (const server of this.#servers) await server.launch(cfgOf(server));
     const hasExited = (): boolean => this.#servers.some(({ running }) => !running);
     const isSettled = await until(async () => hasExited() || (await this.#serves()), {
@@ -84,13 +84,14 @@ export class Installation {
     }).catch(() => false);
     if (!isSettled) return null;
     const verdicts: Record<string, string> = {};
-    for (const [name, visitor] of visitors) verdicts[name] = await visit(await this.#port(`${visitor.port}1`), visitor);
+    for (const [name, probeClient] of probeClients)
+      verdicts[name] = await visit(await this.#port(`${probeClient.port}1`), probeClient);
     return hasExited() || Object.values(verdicts).every((verdict) => verdict === 'refused') ? null : verdicts;
   }
 
   async #serves(): Promise<boolean> {
     const [first] = this.#servers;
-    // A TLS port may refuse everybody. The servers log these words once both ports are open.
+    // A TLS port may refuse every client. The servers log these words once both ports are open.
     if (this.#configuration.servers === 1 && !this.#configuration.cfg.includes('standaloneEnabled'))
       return /Using checkIntervalMs|"config":/.test(first.logText());
     return (await Promise.all(this.#servers.map((server) => server.mode()))).every(Boolean);

@@ -197,7 +197,7 @@ const table: Record<Variation['base'], Partial<Record<Variation['expected'], str
       `${store('ssl.quorum.client.keyStore', 'alice.p12')} & ${store('ssl.quorum.server.trustStore', 'trust.p12')}`,
     ],
     neither: [
-      ...words('stranger.pem server-only.pem').map(memberKeys),
+      ...words('untrusted.pem server-only.pem').map(memberKeys),
       `${memberKeys('elsewhere.pem')} & fips-mode=false`,
     ],
     revocation: ['!ssl.quorum.trustStore.location & -Djavax.net.ssl.trustStore={trust.jks}'],

@@ -1,21 +1,20 @@
-// The comparer sees what it is there to see, and nothing that legitimately differs: a run without differences means nothing
-// otherwise. Transcripts are those of two imaginary servers.
+// The comparison must detect every real difference and ignore legitimate ones. The transcripts here are synthetic.
 
 import { describe, expect, it } from 'vitest';
 import { differ } from './compare.ts';
 import { forApacheLeaders } from './foreign-leader.ts';
 import { generate } from './generate.ts';
-import { normalise } from './normal.ts';
+import { normalize } from './normal.ts';
 import { operations } from './operations.ts';
 import { shrink } from './shrink.ts';
 import type { Step } from './steps.ts';
-import type { Body, Happening, ShownStat, Transcript } from './transcript.ts';
+import type { Body, TranscriptEntry, ShownStat, Transcript } from './transcript.ts';
 
 const open = [{ perms: 31, scheme: 'world', id: 'anyone' }];
 
 /** A transcript that a test may change anywhere. */
 interface Changeable extends Transcript {
-  readonly tree: Happening[];
+  readonly tree: TranscriptEntry[];
 }
 
 /** Answers of a server whose transactions start at `first`, with its own clock and session ids. */
@@ -25,7 +24,7 @@ function transcript({ first, time, session }: Record<'first' | 'time' | 'session
     ...{ ephemeralOwner: 0n, dataLength: 1, numChildren: 0, pzxid: first },
     ...more,
   });
-  const entry = (at: number, op: string, zxid: bigint, body: Body, err = 0): Happening => ({
+  const entry = (at: number, op: string, zxid: bigint, body: Body, err = 0): TranscriptEntry => ({
     at,
     op,
     step: { op, path: '~/a' },
@@ -56,7 +55,7 @@ function transcript({ first, time, session }: Record<'first' | 'time' | 'session
 
 const apache = () => transcript({ first: 17n, time: 1_700_000_000_000n, session: 0x100n });
 const corral = () => transcript({ first: 0x100000005n, time: 1_700_000_009_999n, session: 0x2ff00n });
-const difference = (one: Transcript, other: Transcript) => differ(normalise(one), normalise(other), {});
+const difference = (one: Transcript, other: Transcript) => differ(normalize(one), normalize(other), {});
 
 const entries = ({ lines }: Transcript) => lines[0].entries;
 const bodyOf = (run: Transcript, at: number) => entries(run)[at].body!;
@@ -70,7 +69,7 @@ const changes: [string, (run: Changeable) => unknown][] = [
   ['a path', (run) => (bodyOf(run, 1).path = '/d1/b')],
   ['the kind of an event', (run) => (entries(run)[3].event = 2)],
   ['an event that is missing', (run) => entries(run).splice(3, 1)],
-  ['an event behind the answer', (run) => entries(run).splice(3, 2, entries(run)[4], entries(run)[3])],
+  ['an event after the reply', (run) => entries(run).splice(3, 2, entries(run)[4], entries(run)[3])],
   ['an answer of another request', (run) => (entries(run)[5].xid = 9)],
   ['a read that goes back in time', (run) => (entries(run)[5].zxid = 0x100000005n)],
   ['an answer that is missing', (run) => entries(run).pop()],
@@ -81,18 +80,18 @@ const changes: [string, (run: Changeable) => unknown][] = [
 ];
 
 describe('two transcripts', () => {
-  it('are alike when only zxids, times and session ids are their own', () => {
+  it('are equal if only zxids, times and session ids differ', () => {
     expect(difference(apache(), corral())).toBeNull();
   });
 });
 
-it('counts what is accepted under its reason', () => {
+it('counts accepted differences by reason', () => {
   const other = { perms: 31, scheme: 'digest', id: 'ann:x' };
   const [one, two] = [apache(), corral()];
   one.tree[0].acl = [...open, other];
   two.tree[0].acl = [other, ...open];
   const counts: Record<string, number> = {};
-  expect(differ(normalise(one), normalise(two), counts)).toBeNull();
+  expect(differ(normalize(one), normalize(two), counts)).toBeNull();
   expect(Object.keys(counts)).toContainEqual(expect.stringMatching(/^an `auth` entry/));
 });
 
@@ -106,7 +105,7 @@ describe('two transcripts differ', () => {
 });
 
 describe('a sequence', () => {
-  it('is the same for the same number, and another for another', () => {
+  it('is determined by its seed and index', () => {
     expect(generate(7, 3)).toEqual(generate(7, 3));
     expect(generate(7, 3)).not.toEqual(generate(7, 4));
     expect(generate(8, 3)).not.toEqual(generate(7, 3));

@@ -1,49 +1,49 @@
-// Plays a sequence against every target at the same time and says where their transcripts first part.
+// Runs a sequence against all targets concurrently, and finds the first difference between their transcripts.
 
 import { show } from '../../harness/checks.ts';
 import { stackOf } from '../../harness/errors.ts';
-import { accepted, normalise } from './normal.ts';
+import { accepted, normalize } from './normal.ts';
 import type { Normal } from './normal.ts';
 import { Player } from './player.ts';
 import type { Step } from './steps.ts';
 import type { Target } from './targets.ts';
-import type { Happening } from './transcript.ts';
+import type { TranscriptEntry } from './transcript.ts';
 
 /** The first difference between two transcripts. */
-interface Parting {
-  /** The step at which they do. */
+interface Mismatch {
+  /** Index of the step that differs. */
   readonly at?: number | undefined;
   readonly first: string;
   readonly second: string;
 }
 
-export interface Difference extends Parting {
+export interface Difference extends Mismatch {
   readonly what: string;
-  /** The servers, and the folder of the sequence. */
+  /** Names of the two servers, and the root path of the sequence. */
   readonly one: string;
   readonly other: string;
   readonly base: string;
 }
 
-/** How much was compared, and how often each accepted difference came. */
+/** Counts of compared entries and of each accepted difference. */
 export type Counts = Record<string, number>;
 
-let folders = 0;
+let rootCount = 0;
 
-/** Folders sort and measure alike, so that they are the same text for all targets and all runs of a sequence. */
-const folder = () => `/d${String(++folders).padStart(7, '0')}`;
+/** A new root path. All have the same length, so that repeated runs of a sequence send requests of equal size. */
+const newRoot = () => `/d${String(++rootCount).padStart(7, '0')}`;
 
-/** Plays these steps in a fresh folder everywhere; null, or the first difference. */
+/** Runs the steps under a new root on every target. Returns the first difference, or null. */
 export async function compare(
   targets: readonly Target[],
   steps: readonly Step[],
   counts: Counts = {},
 ): Promise<Difference | null> {
-  const base = folder();
+  const base = newRoot();
   const runs = await Promise.all(
     targets.map(async (target) => {
       try {
-        return normalise(await new Player(target, base).play(steps));
+        return normalize(await new Player(target, base).play(steps));
       } catch (error) {
         return stackOf(error);
       }
@@ -61,16 +61,20 @@ export async function compare(
 }
 
 /** The first difference of two normalised transcripts, null when there is none that is not accepted. */
-export function differ(one: Normal, other: Normal, counts: Counts): (Parting & { what: string }) | null {
+export function differ(one: Normal, other: Normal, counts: Counts): (Mismatch & { what: string }) | null {
   for (const [at, line] of one.lines.entries()) {
-    const found = parted(line.entries, other.lines[at]?.entries ?? [], counts);
+    const found = firstMismatch(line.entries, other.lines[at]?.entries ?? [], counts);
     if (found) return { what: `what connection ${line.name} received`, ...found };
   }
-  const found = parted(one.tree, other.tree, counts);
+  const found = firstMismatch(one.tree, other.tree, counts);
   return found && { what: 'the tree afterwards', ...found };
 }
 
-function parted(one: readonly Happening[], other: readonly Happening[], counts: Counts): Parting | null {
+function firstMismatch(
+  one: readonly TranscriptEntry[],
+  other: readonly TranscriptEntry[],
+  counts: Counts,
+): Mismatch | null {
   for (let at = 0; at < Math.max(one.length, other.length); at += 1) {
     const [first, second] = [show(one[at]), show(other[at])];
     counts.entries = (counts.entries ?? 0) + 1;

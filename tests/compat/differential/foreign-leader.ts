@@ -1,11 +1,11 @@
 // Requests that are never sent to an ensemble that an Apache server may lead, because Apache's leader then misinforms
-// its followers. Standalone servers get them, and so does an ensemble that Corral leads for good.
+// its followers. Standalone servers get them, and so does an ensemble that Corral always leads.
 
 import { operations } from './operations.ts';
 import type { Data, Entry, Step } from './steps.ts';
 
 const damage = ['cut', 'raw', 'patch', 'tail', 'open'];
-/** The flags that say the same as the operation. */
+/** The create flags that are consistent with each operation. */
 const agreeing: Readonly<Record<string, readonly number[]>> = {
   create: [0, 1, 2, 3],
   create2: [0, 1, 2, 3],
@@ -14,7 +14,7 @@ const agreeing: Readonly<Record<string, readonly number[]>> = {
 };
 const known = new Set([0, 1, 2, 3, 4, 5, 6]);
 
-/** Not of what is no request: 'connect' and 'burst'. */
+/** False for 'connect' and 'burst', which are not operations. */
 const writes = ({ op }: Pick<Step, 'op'>) => op in operations && operations[op].write === true;
 
 const isSenseless = ([, scheme, id]: Entry) => id === null && scheme !== null && scheme !== 'auth';
@@ -31,7 +31,7 @@ const withheldFromApacheLeaders: readonly (readonly [what: string, why: string, 
   [
     'a write that cannot be decoded, and a multi that is not whole or has parts that make no sense',
     "Apache's leader logs an error under the zxid of the transaction before it, after which all writes of Apache's servers " +
-      'hang; or it keeps what earlier parts would have changed, and tells a digest of that',
+      'hang; or it keeps what earlier parts would have changed, and sends a digest of that',
     (step) => {
       if (!writes(step)) return step;
       const whole = Object.fromEntries(
@@ -42,17 +42,17 @@ const withheldFromApacheLeaders: readonly (readonly [what: string, why: string, 
   ],
   [
     'limits of a quota that are no numbers',
-    "Apache's leader fails the writes below after it has counted them into the digest that it tells",
+    "Apache's leader fails the writes below after it has counted them into the digest that it sends",
     (step) => (isLimits(step) && !areLimits(step.data) ? { ...step, data: 'count=-1,bytes=-1' } : step),
   ],
   [
     'a write to the root',
-    "Apache's leader knows the root by two names, and tells a digest without what is under way below the other one",
+    "Apache's leader knows the root by two names, and sends a digest without what is under way below the other one",
     (step) => (step.path === '/' && writes(step) ? { ...step, path: '~' } : step),
   ],
   [
     'a create whose flags name another kind of node than its operation',
-    "Apache's leader tells a digest of another node than the one it makes, and finds its own tree wrong itself",
+    "Apache's leader sends a digest of another node than the one it makes, and finds its own tree wrong itself",
     (step) => {
       const flags = agreeing[step.op] as readonly number[] | undefined;
       if (flags === undefined || flags.includes(step.flags!) || !known.has(step.flags!)) return step;

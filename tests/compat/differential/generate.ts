@@ -1,5 +1,5 @@
-// Makes sequences: a number gives the same steps for ever. A small picture of what the steps so far should have left
-// behind guides the choice, so that most steps meet nodes, versions and watches that are there.
+// Generates request sequences deterministically from a seed. A small model of the tree guides the choices, so that most
+// steps hit existing nodes, versions and watches.
 
 import { Random } from '../../harness/random.ts';
 import * as pool from './pools.ts';
@@ -16,17 +16,17 @@ export function generate(seed: number, index: number): Sequence {
   return { seed, index, steps: writer.steps };
 }
 
-/** A node as the steps so far should have left it; `born` counts its children. */
-interface Picture {
+/** The expected state of a node. `created` counts the children created so far. */
+interface ModelNode {
   version: number;
   aversion: number;
-  born: number;
+  created: number;
 }
 
 class Generator {
   readonly random: Random;
   readonly steps: Step[] = [];
-  readonly nodes = new Map<string, Picture>([['~', { version: 0, aversion: 0, born: 0 }]]);
+  readonly nodes = new Map<string, ModelNode>([['~', { version: 0, aversion: 0, created: 0 }]]);
   readonly watched: Text[] = [];
   #quota: string | undefined;
 
@@ -80,7 +80,7 @@ class Generator {
     return this.fresh();
   }
 
-  /** A path that may not be there yet, below one that is. */
+  /** A path that may not exist yet, below one that does. */
   fresh(): Text {
     const { random } = this;
     if (random.chance(0.04)) return random.pick(pool.edgePaths);
@@ -97,7 +97,7 @@ class Generator {
     return wanted === 'current' ? current : current + 1;
   }
 
-  #node(path: Text): Picture | undefined {
+  #node(path: Text): ModelNode | undefined {
     return typeof path === 'string' ? this.nodes.get(path) : undefined;
   }
 
@@ -116,19 +116,19 @@ class Generator {
   create(op: string, flags: number, more: Partial<Step> = {}): Step {
     const path = this.fresh();
     const kept = op === 'createContainer' ? (flags === 1 || flags === 3 ? flags - 1 : flags) : flags;
-    this.born(path, kept);
+    this.created(path, kept);
     return { op, path, data: this.data(), acl: this.acl(), flags: kept, ...more };
   }
 
-  /** Notes what a create should leave behind; a sequential one gets the number of its parent. */
-  born(path: Text, flags: number): void {
+  /** Records a create in the model. A sequential node gets its parent's counter. */
+  created(path: Text, flags: number): void {
     if (typeof path !== 'string') return;
     const parent = this.nodes.get(path.slice(0, path.lastIndexOf('/')));
     if (parent === undefined) return;
-    const name = [2, 3, 6].includes(flags) ? `${path}${String(parent.born).padStart(10, '0')}` : path;
+    const name = [2, 3, 6].includes(flags) ? `${path}${String(parent.created).padStart(10, '0')}` : path;
     if (this.nodes.has(name)) return;
-    parent.born += 1;
-    this.nodes.set(name, { version: 0, aversion: 0, born: 0 });
+    parent.created += 1;
+    this.nodes.set(name, { version: 0, aversion: 0, created: 0 });
   }
 
   bump(path: Text, field: 'version' | 'aversion'): void {
@@ -159,10 +159,10 @@ class Generator {
 }
 
 const connections = ['new', 'again', 'again', 'move', 'wrong password'];
-/** Damage to these kills Apache's server, or is what they are made of already. */
+/** Operations that are never corrupted: that would crash Apache, or they have no valid body to corrupt. */
 const undamaged = new Set(['createTtl', 'unknown', 'close']);
 
-/** A path that only this sequence changes, so that a watch on it is set off by nobody else. */
+/** Replaces a shared path by the sequence's root, so that other sequences cannot trigger its watches. */
 const own = (path: Text): Text =>
   typeof path === 'string' && !path.includes('~') && /^(\/?$|\/zookeeper)/.test(path) ? '~' : path;
 
@@ -201,7 +201,7 @@ function setAcl(g: Generator): Step {
   const path = g.path();
   const version = g.version(path, 'aversion');
   g.bump(path, 'aversion');
-  // Closing a node above the folders would lock out the other sequences.
+  // Restricting the ACL of a shared node would lock out the other sequences.
   const acl = typeof path === 'string' && !path.startsWith('~') ? pool.open : g.acl();
   return { op: 'setAcl', path, acl, version };
 }
@@ -248,8 +248,8 @@ function multiRead(g: Generator): Step {
 function quota(g: Generator): Step {
   const { random } = g;
   const target = g.limited();
-  const folder = `/zookeeper/quota${target}`;
-  const path = random.pick([folder, folder, `${folder}/zookeeper_limits`, `${folder}/zookeeper_stats`]);
+  const quotaPath = `/zookeeper/quota${target}`;
+  const path = random.pick([quotaPath, quotaPath, `${quotaPath}/zookeeper_limits`, `${quotaPath}/zookeeper_stats`]);
   const text = path.endsWith('stats') ? 'count=0,bytes=0' : random.pick(pool.limits);
   const picked = random.pick(['create', 'create', 'create', 'setData', 'getData', 'delete']);
   const op = picked === 'setData' && path.endsWith('stats') ? 'getData' : picked;
@@ -264,14 +264,14 @@ function wholeQuota(g: Generator): Step {
   const target = g.limited();
   const names = target.split('/').map((_, at, list) => list.slice(0, at + 1).join('/'));
   const make = (path: string, data: string | null): Step => ({ op: 'create', path, data, acl: pool.open, flags: 0 });
-  const folder = `/zookeeper/quota${target}`;
+  const quotaPath = `/zookeeper/quota${target}`;
   const list = g.random.chance(0.5) ? names.slice(-1) : names;
   return {
     op: 'multi',
     parts: [
       ...list.map((name) => make(`/zookeeper/quota${name}`, '')),
-      make(`${folder}/zookeeper_limits`, g.random.pick(pool.limits)),
-      make(`${folder}/zookeeper_stats`, 'count=0,bytes=0'),
+      make(`${quotaPath}/zookeeper_limits`, g.random.pick(pool.limits)),
+      make(`${quotaPath}/zookeeper_stats`, 'count=0,bytes=0'),
     ],
   };
 }
@@ -314,7 +314,7 @@ function reconfig(g: Generator): Step {
 
 type Choice = readonly [share: number, make: Make];
 
-/** Steps that may stand between other requests of one connection without waiting for the answer. */
+/** Steps that can be pipelined. */
 const ordinary: readonly Choice[] = [
   [8, createOne('create')],
   [8, createOne('create2')],

@@ -4,26 +4,26 @@
 import { show } from '../../harness/checks.ts';
 import { operations } from './operations.ts';
 import type { Text } from './steps.ts';
-import type { Body, Happening, ShownStat, Told, Transcript } from './transcript.ts';
+import type { Body, TranscriptEntry, ShownStat, ServerValue, Transcript } from './transcript.ts';
 
-/** Nodes above the sequences' folders: other sequences write there at the same time. */
+/** Nodes that concurrent sequences all write to. */
 const shared = new Set(['', '/', '/zookeeper', '/zookeeper/', '/zookeeper/config', '/zookeeper/quota']);
 
 /** Placeholders for the numbers of one server. */
 interface Context {
   /** The last zxid that this connection has seen. */
   seen: bigint;
-  readonly rank: (zxid: Told) => string;
-  readonly session: (id: Told) => string;
-  readonly floor: (zxid: Told) => string;
+  readonly rank: (zxid: ServerValue) => string;
+  readonly session: (id: ServerValue) => string;
+  readonly floor: (zxid: ServerValue) => string;
 }
 
-type Rewrite = (entry: Happening, context: Context) => void;
+type Rewrite = (entry: TranscriptEntry, context: Context) => void;
 
-/** The first row comes first. */
+/** Normalization rules, applied in order. */
 const normal: readonly (readonly [what: string, why: string, rewrite: Rewrite])[] = [
   [
-    'Stat, children and numbers of new children of the nodes above the folders',
+    'Stat, children and numbers of new children of the shared nodes',
     'other sequences write there at the same time',
     (entry) => {
       const parts = entry.step?.parts ?? [];
@@ -70,23 +70,26 @@ function hideShared(path: Text | undefined, body: Body): void {
   if (body.stat) body.stat = 'shared';
 }
 
-/** A request that cannot be decoded becomes none, unless it is a multi. */
-const isTransaction = ({ op, err }: Happening) =>
+/** Whether a request became a transaction. An undecodable one does not, unless it is a multi. */
+const isTransaction = ({ op, err }: TranscriptEntry) =>
   op !== undefined && operations[op].write === true && (err !== -5 || op === 'multi');
 
-function statsOf(entry: Happening): ShownStat[] {
+function statsOf(entry: TranscriptEntry): ShownStat[] {
   const bodies: Body[] = [entry, entry.body ?? {}, ...(entry.body?.results ?? [])];
   return bodies.map(({ stat }) => stat).filter((stat) => typeof stat === 'object');
 }
 
 /** An answer to getAcl or a node of the tree with the entries of its ACL sorted. */
-function sortedAcl(entry: Happening): unknown {
+function sortedAcl(entry: TranscriptEntry): unknown {
   const sorted = ({ acl }: Body) => acl?.map(show).sort();
   return { ...entry, acl: sorted(entry), body: entry.body && { ...entry.body, acl: sorted(entry.body) } };
 }
 
 /** Deliberate differences of Corral. docs/guide/replace-zookeeper.md has the reasons, too. */
-export const accepted: readonly (readonly [reason: string, shows: (one: Happening, other: Happening) => boolean])[] = [
+export const accepted: readonly (readonly [
+  reason: string,
+  shows: (one: TranscriptEntry, other: TranscriptEntry) => boolean,
+])[] = [
   [
     'characters beyond U+FFFF in a path come back as UTF-8; Apache writes each half as three bytes of its own',
     (one, other) => show(one).replaceAll('\ufffd'.repeat(6), '😀') === show(other),
@@ -112,12 +115,12 @@ export const accepted: readonly (readonly [reason: string, shows: (one: Happenin
 ];
 
 // Steps that the generator never makes, because Apache's server does not survive them or the two cannot agree afterwards:
-// - createTTL with other flags than 5 and 6 and a negative TTL, or damaged: it ends Apache's server for good.
+// - createTTL with other flags than 5 and 6 and a negative TTL, or damaged: it crashes Apache's server.
 // - A plain create without a list of ACLs in a multi: Apache fails the multi under the zxid of the transaction before.
 // - deleteContainer from a client: Apache deletes the node without asking its ACL, Corral refuses.
 // - More than one quota in a sequence: a quota counts what is below deeper quotas too, in Apache only after a start.
 // - A burst of requests once there is a quota: quotas are checked against what is applied already, a matter of time.
-// - setAcl in a burst: in Apache the requests behind it meet the old ACL until the new one is applied, a matter of time.
+// - setAcl in a burst: in Apache the later requests see the old ACL until the new one is applied, a matter of time.
 // - Versions of /zookeeper/config: the members of an ensemble write it, a server alone does not.
 // - setData on zookeeper_stats: Corral writes its own count again, Apache counts on from what a client wrote.
 // - createContainer with ephemeral flags: Apache takes the node for an ephemeral until the transaction is applied.
@@ -128,14 +131,14 @@ export const accepted: readonly (readonly [reason: string, shows: (one: Happenin
 export type Normal = Omit<Transcript, 'sessions'>;
 
 /** A transcript with everything from `normal` rewritten. */
-export function normalise({ lines, tree, sessions }: Transcript): Normal {
+export function normalize({ lines, tree, sessions }: Transcript): Normal {
   const copy = structuredClone({ lines, tree });
   const entries = copy.lines.flatMap((line) => line.entries);
   const [[, , hide], ...rows] = normal;
   // Hidden Stats do not take part in the order of zxids.
   const none = contextOf([], []);
   for (const entry of entries) hide(entry, none);
-  for (const line of copy.lines) line.entries = line.entries.filter(mayBeTold(line.entries));
+  for (const line of copy.lines) line.entries = line.entries.filter(isComparable(line.entries));
   const context = contextOf([...copy.lines.flatMap((line) => line.entries), ...copy.tree], sessions);
   for (const line of copy.lines) {
     context.seen = 0n;
@@ -147,8 +150,8 @@ export function normalise({ lines, tree, sessions }: Transcript): Normal {
   return copy;
 }
 
-/** Not events by which Apache's setWatches tells of nodes that the connection may not read; those of deleted ones stay. */
-function mayBeTold(entries: readonly Happening[]): (entry: Happening) => boolean {
+/** Filters out the events that Apache's setWatches sends for unreadable nodes, except deletions. */
+function isComparable(entries: readonly TranscriptEntry[]): (entry: TranscriptEntry) => boolean {
   const unreadable = new Set<string>();
   const place = (at: number | undefined, path: Text | undefined) =>
     `${at} ${typeof path === 'string' ? path.replace(/\/d\d{7}(?=\/|$)/, '~') : ''}`;
@@ -157,16 +160,16 @@ function mayBeTold(entries: readonly Happening[]): (entry: Happening) => boolean
   return ({ at, event, path }) => event === undefined || event === 2 || !unreadable.has(place(at, path));
 }
 
-function contextOf(entries: readonly Happening[], sessions: readonly bigint[]): Context {
-  const zxids = new Set<Told | undefined>();
+function contextOf(entries: readonly TranscriptEntry[], sessions: readonly bigint[]): Context {
+  const zxids = new Set<ServerValue | undefined>();
   for (const entry of entries) {
     if (entry.op === undefined || isTransaction(entry)) zxids.add(entry.zxid);
     for (const { czxid, mzxid, pzxid } of statsOf(entry)) for (const zxid of [czxid, mzxid, pzxid]) zxids.add(zxid);
   }
   const numbers = [...zxids].filter((zxid) => typeof zxid === 'bigint');
   const order = numbers.filter((zxid) => zxid > 0n).sort((one, other) => (one < other ? -1 : 1));
-  const ranks = new Map<Told, string>(order.map((zxid, at) => [zxid, `zxid ${at}`]));
-  const owners = new Map<Told, string>(sessions.map((id, at) => [id, `session ${at}`]));
+  const ranks = new Map<ServerValue, string>(order.map((zxid, at) => [zxid, `zxid ${at}`]));
+  const owners = new Map<ServerValue, string>(sessions.map((id, at) => [id, `session ${at}`]));
   const context: Context = {
     seen: 0n,
     rank: (zxid) => {
@@ -180,16 +183,19 @@ function contextOf(entries: readonly Happening[], sessions: readonly bigint[]): 
   return context;
 }
 
-/** The end of a session deletes its nodes in no order: events of a zxid that no write of the sequence has are sorted. */
-function sortedEnds(entries: readonly Happening[], written: ReadonlySet<Told | undefined>): Happening[] {
-  const out: Happening[][] = [];
+/** Sorts the events of a closeSession, which deletes its nodes in no defined order. */
+function sortedEnds(
+  entries: readonly TranscriptEntry[],
+  written: ReadonlySet<ServerValue | undefined>,
+): TranscriptEntry[] {
+  const out: TranscriptEntry[][] = [];
   for (const entry of entries) {
     const last = out.at(-1);
     if (entry.event !== undefined && last?.[0].event !== undefined && last[0].zxid === entry.zxid) last.push(entry);
     else out.push([entry]);
   }
-  const key = ({ path, event }: Happening) => `${String(path)} ${event}`;
-  const ends = ([first]: readonly Happening[]) =>
+  const key = ({ path, event }: TranscriptEntry) => `${String(path)} ${event}`;
+  const ends = ([first]: readonly TranscriptEntry[]) =>
     first.event !== undefined && String(first.zxid).startsWith('zxid') && !written.has(first.zxid);
   return out.flatMap((group) => (ends(group) ? group.sort((a, b) => (key(a) < key(b) ? -1 : 1)) : group));
 }

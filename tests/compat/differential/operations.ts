@@ -1,7 +1,6 @@
-// The table of operations: how the fields of a step become a request, and how a reply is read. Written with the wire
-// primitives of lib/wire alone; Corral's own codec has no part in it.
+// Encodes each kind of step as a request, and decodes its reply. It uses only harness/wire, not Corral's codec.
 //
-// A `~` in a text stands for the folder that the sequence has for itself; { hex } is a text of any bytes.
+// `~` in a text stands for the root path of the sequence; { hex } gives raw bytes.
 
 import { acl, bool, bytes, int, long, vector } from '../../harness/wire/jute.ts';
 import type { Reader } from '../../harness/wire/jute.ts';
@@ -11,7 +10,7 @@ import type { Body } from './transcript.ts';
 
 /** A step has the fields that its operation needs. */
 type Full = Required<Step>;
-/** The number of a step's `since`. */
+/** Converts a step's `since` to a zxid. */
 type ZxidOf = (since: string) => bigint;
 type Encode = (step: Full, base: string, zxid: ZxidOf) => Buffer;
 type Decode = (reader: Reader) => Body;
@@ -29,7 +28,7 @@ interface Operation extends Marks {
   readonly decode: Decode;
 }
 
-/** A text field; the folder takes the place of `~`. */
+/** Encodes a text field, with `~` replaced by the root path. */
 function text(value: Text | undefined, base: string): Buffer {
   if (value === null || value === undefined) return int(-1);
   if (typeof value === 'object') return bytes(Buffer.from(value.hex, 'hex'));
@@ -123,7 +122,7 @@ export const operations: Readonly<Record<string, Operation>> = {
     closing,
   ),
   close: row(op.close, nothing, empty, closing),
-  /** Its steps bring their code. */
+  /** The opcode comes from the step's `code`. */
   unknown: row(-1, nothing, empty, closing),
 };
 

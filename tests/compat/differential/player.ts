@@ -1,7 +1,7 @@
-// Plays a sequence against one target and writes down everything each connection received, in its order.
+// Runs a sequence against one target, and records everything that each connection receives.
 //
-// One step at a time: the next is sent when a ping behind the step has been answered (several requests of one connection
-// go out together in a burst). So what a connection has received when its next step begins is the same on every server.
+// Each step is followed by a ping, and the next step waits for its reply. So every server has sent the same frames when
+// a step begins. Only a burst pipelines several requests.
 
 import { Socket } from 'node:net';
 import { Reader, int } from '../../harness/wire/jute.ts';
@@ -11,10 +11,10 @@ import { codeOf, decode, encode, operations } from './operations.ts';
 import { open, superCredential } from './pools.ts';
 import type { Step } from './steps.ts';
 import type { Target } from './targets.ts';
-import type { Body, Happening, Transcript } from './transcript.ts';
+import type { Body, TranscriptEntry, Transcript } from './transcript.ts';
 
 /** Timeout for an answer. It is long, because a busy machine is not a difference. */
-const patience = 120_000;
+const replyTimeoutMs = 120_000;
 
 /** A connection that keeps replies and events in one list, as they came. */
 class Line extends Wire {
@@ -38,7 +38,7 @@ class Line extends Wire {
 
   /** Waits until this many replies have arrived or the connection is closed; false when neither happens. */
   async until(count: number): Promise<boolean> {
-    const deadline = Date.now() + patience;
+    const deadline = Date.now() + replyTimeoutMs;
     while (!this.dead && this.replies().length < count) {
       const left = deadline - Date.now();
       if (left <= 0) return false;
@@ -54,10 +54,10 @@ class Line extends Wire {
   }
 }
 
-/** One connection of the sequence after the other. */
+/** One logical client of the sequence, across its reconnects. */
 interface Slot {
   line: Line | null;
-  readonly entries: Happening[];
+  readonly entries: TranscriptEntry[];
   /** Index of the member that it is connected to. */
   member: number;
 }
@@ -70,7 +70,7 @@ interface Request {
 
 export class Player {
   readonly ports: readonly number[];
-  readonly level: boolean;
+  readonly needsSync: boolean;
   readonly base: string;
   readonly slots = new Map<number, Slot>();
   /** Session id -> password, in the order they were opened. */
@@ -78,9 +78,9 @@ export class Player {
   lastZxid = 0n;
   xid = 0;
 
-  constructor({ ports, level = false }: Target, base: string) {
+  constructor({ ports, needsSync = false }: Target, base: string) {
     this.ports = ports;
-    this.level = level;
+    this.needsSync = needsSync;
     this.base = base;
   }
 
@@ -101,7 +101,7 @@ export class Player {
     await wire.close();
   }
 
-  /** Ends every session, also those whose connection is gone: nothing is left to expire at a time of its own. */
+  /** Closes every session, also disconnected ones, so that none expires during a later sequence. */
   async leave() {
     for (const { line } of this.slots.values()) {
       if (line === null || line.dead) continue;
@@ -125,7 +125,7 @@ export class Player {
     if (step.op === 'connect') return this.connect(at, slot, step);
     const line = slot.line === null || slot.line.dead ? await this.open(at, slot, {}) : slot.line;
     if (line.dead) return;
-    if (this.level) await this.catchUp(slot);
+    if (this.needsSync) await this.catchUp(slot);
     if (step.op === 'burst') return this.send(at, slot, step.steps!);
     if (operations[step.op].closing) return this.sendClosing(at, slot, step);
     await this.send(at, slot, [step]);
@@ -133,7 +133,7 @@ export class Player {
     if (step.op.startsWith('setWatches')) await this.send(at, slot, lookedAt(step));
   }
 
-  /** Requests with a ping behind them, in one write; done when the ping is answered. */
+  /** Sends the requests and a ping in one write, and waits for the ping's reply. */
   async send(at: number, slot: Slot, steps: readonly Step[]): Promise<void> {
     const line = slot.line!;
     const requests = steps.map((step) => this.request(step));
@@ -142,7 +142,7 @@ export class Player {
     this.note(at, slot, requests, answered);
   }
 
-  /** A request after which the connection may end: nothing is sent behind it. */
+  /** Sends a request that may close the connection, without a ping after it. */
   async sendClosing(at: number, slot: Slot, step: Step): Promise<void> {
     const line = slot.line!;
     const request = this.request(step);
@@ -166,7 +166,7 @@ export class Player {
     return numbers[name] ?? 0n;
   }
 
-  /** Moves what has come in into the slot's record; replies belong to requests by their order. */
+  /** Moves received frames to the slot's transcript, matching replies to requests by order. */
   note(at: number, slot: Slot, requests: readonly Request[], answered: boolean): void {
     const line = slot.line!;
     const { entries } = slot;
@@ -226,21 +226,21 @@ export class Player {
   async #line(at: number, slot: Slot, session: SessionRef): Promise<Line> {
     try {
       const lastZxid = this.ports.length > 1 ? 0n : this.lastZxid;
-      const options = { timeout: 30_000, lastZxid, openMs: patience, ...session };
+      const options = { timeout: 30_000, lastZxid, openMs: replyTimeoutMs, ...session };
       const line = await Line.open(this.ports[slot.member], options);
       this.sessions.set(line.sessionId, line.password);
       slot.entries.push({ at, opened: line.timeout, session: line.sessionId });
       return line;
     } catch (error) {
       slot.entries.push({ at, refused: error instanceof WireError ? error.code : 'closed' });
-      // One that was never connected remembers the session.
+      // A dead placeholder connection keeps the session id for later steps.
       const line = new Line(new Socket());
       const { sessionId = 0n, password = Buffer.alloc(16) } = session;
       return Object.assign(line, { dead: true, sessionId, password });
     }
   }
 
-  /** The member has applied all that was decided before, and its events for this connection are here. */
+  /** Syncs, so that the member has applied all earlier commits and has sent their events. */
   async catchUp(slot: Slot): Promise<void> {
     const line = slot.line!;
     const before = line.replies().length;
@@ -253,17 +253,17 @@ export class Player {
   /** Brings in the events that are still on their way. */
   async settle(slot: Slot, at: number): Promise<void> {
     if (!slot.line || slot.line.dead) return;
-    if (this.level) await this.catchUp(slot);
+    if (this.needsSync) await this.catchUp(slot);
     await this.send(at, slot, []);
   }
 
-  /** The folder of the sequence and its quotas, as the super user sees them. */
-  async tree(): Promise<Happening[]> {
+  /** The subtree of the sequence and its quotas, as the super user sees them. */
+  async tree(): Promise<TranscriptEntry[]> {
     const wire = await Wire.open(this.ports[0], { timeout: 30_000 });
     try {
       await wire.call(op.auth, encode({ op: 'auth', scheme: 'digest', credential: superCredential }, ''));
       await wire.call(op.sync, encode({ op: 'sync', path: '/' }, ''));
-      const nodes: (Happening & { path: string })[] = [];
+      const nodes: (TranscriptEntry & { path: string })[] = [];
       const queue = [this.base, `/zookeeper/quota${this.base}`];
       while (queue.length > 0) await this.look(wire, queue, nodes);
       return nodes.sort((one, other) => (one.path < other.path ? -1 : 1));
@@ -272,7 +272,7 @@ export class Player {
     }
   }
 
-  async look(wire: Wire, queue: string[], nodes: Happening[]): Promise<void> {
+  async look(wire: Wire, queue: string[], nodes: TranscriptEntry[]): Promise<void> {
     await Promise.all(
       queue.splice(0).map(async (path) => {
         const ask = async (name: string): Promise<Body> => {

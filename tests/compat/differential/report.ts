@@ -21,12 +21,12 @@ function script(steps: readonly Step[]): string {
 
 /** Writes the sequence to a file for `REPLAY`, and returns the failure message. */
 export function report({ seed, index, steps }: Sequence, difference: Difference): string {
-  const folder = join(tmpdir(), 'corral-differential');
-  mkdirSync(folder, { recursive: true });
-  const file = join(folder, `${seed}-${index}.json`);
+  const directory = join(tmpdir(), 'corral-differential');
+  mkdirSync(directory, { recursive: true });
+  const file = join(directory, `${seed}-${index}.json`);
   writeFileSync(file, `${JSON.stringify({ found: difference.what, steps }, null, 2)}\n`);
   return [
-    `${difference.what} differs at step ${difference.at ?? '?'} (folder ${difference.base})`,
+    `${difference.what} differs at step ${difference.at ?? '?'} (root ${difference.base})`,
     `    ${difference.one}: ${difference.first.slice(0, longest)}`,
     `    ${difference.other}: ${difference.second.slice(0, longest)}`,
     script(steps),

@@ -3,7 +3,7 @@
 import type { Step } from './steps.ts';
 
 type Steps = readonly Step[];
-/** Plays the steps in a fresh folder and tells whether servers still differ. */
+/** Runs the steps under a new root, and returns whether the servers still differ. */
 type Fails = (steps: Steps) => Promise<boolean>;
 
 const tries = 250;

@@ -1,15 +1,15 @@
-// The words of a sequence: plain JSON, so that one can be printed, kept in a file and played again.
+// The steps of a sequence. They are plain JSON, so that a sequence can be printed, stored and replayed.
 
-/** A path or another text; `~` stands for the folder that the sequence has for itself, `hex` for any bytes. */
+/** A path or other text. `~` stands for the root path of the sequence; `hex` gives raw bytes. */
 export type Text = string | null | { readonly hex: string };
-/** Data may also be so many bytes. */
+/** `size` stands for that number of filler bytes. */
 export type Data = Text | { readonly size: number };
 export type Entry = readonly [perms: number, scheme: string | null, id: string | null];
 
 /** One request, or what is done to a connection. Each operation has fields of its own. */
 export interface Step {
   readonly op: string;
-  /** The connection. */
+  /** Index of the connection. */
   readonly s?: number;
   readonly path?: Text;
   readonly data?: Data;
@@ -20,7 +20,7 @@ export interface Step {
   readonly watch?: boolean;
   readonly mode?: number;
   readonly type?: number;
-  /** The zxid that a client says it has seen. */
+  /** Symbolic relativeZxid of setWatches, such as `zero` or `last`. */
   readonly since?: string;
   readonly dataPaths?: readonly Text[] | null;
   readonly existPaths?: readonly Text[] | null;
@@ -34,17 +34,17 @@ export interface Step {
   readonly leaving?: Text;
   readonly members?: Text;
   readonly config?: number;
-  /** Of an operation that nobody knows. */
+  /** Opcode, for the operation `unknown`. */
   readonly code?: number;
   /** The parts of a multi, and whether its end is left out. */
   readonly parts?: readonly Step[];
   open?: boolean;
   /** Requests that go out together. */
   readonly steps?: readonly Step[];
-  /** How a connection begins anew, and how many members further. */
+  /** For `connect`: the kind of reconnect, and the offset to the member that it moves to. */
   readonly how?: string;
   readonly turn?: number;
-  /** Damage: other bytes, bytes cut off, a number at the beginning, bytes behind the end. */
+  /** Corruption of the body: replace it, truncate it, overwrite its first integer, or append bytes. */
   readonly raw?: string;
   readonly cut?: number;
   readonly patch?: number;

@@ -7,7 +7,7 @@ import type { Server } from '../../harness/server.ts';
 import { noAdmin } from '../suite.ts';
 import { superCredential, superDigest } from './pools.ts';
 
-/** Alike everywhere. Nothing is reaped during a run, and nothing waits for a disk: this tier does not ask about either. */
+/** Common settings. Container cleanup and fsync are off, because these tests compare neither. */
 const settings = {
   ...noAdmin,
   'DigestAuthenticationProvider.superDigest': superDigest,
@@ -24,14 +24,14 @@ const settings = {
 export interface Target {
   readonly name: string;
   readonly ports: readonly number[];
-  /** Whether a member has to catch up before the step of another connection. */
-  readonly level?: boolean;
+  /** Whether each step must sync first, because the connections go to different members. */
+  readonly needsSync?: boolean;
 }
 
 export const targetOf = (servers: readonly Server[]): Target => ({
   name: servers.map(({ kind }) => kind).join(' + '),
   ports: servers.map(({ port }) => port),
-  level: servers.length > 1,
+  needsSync: servers.length > 1,
 });
 
 export async function startAlone(kind: string): Promise<Server> {

@@ -3,8 +3,8 @@
 import type { Acl, Stat } from '../../harness/wire/jute.ts';
 import type { Step } from './steps.ts';
 
-/** A number of one server, or the words that stand for it when two servers are compared. */
-export type Told = bigint | string;
+/** A zxid or session id, or its placeholder after normalization. */
+export type ServerValue = bigint | string;
 export type ShownStat = { [Key in keyof Stat]: Stat[Key] | string };
 
 /** The fields of an answer. */
@@ -20,27 +20,27 @@ export interface Body {
   who?: readonly string[];
   code?: number;
   token?: Buffer | null;
-  /** Of a multi: its results, and the type and error of its end. */
+  /** For a multi: its results, and the type and error of its end marker. */
   results?: readonly Body[];
   end?: readonly number[];
-  /** Bytes behind the last field, or all of them when they cannot be read. */
+  /** Trailing bytes after the last field, or the whole body if it cannot be decoded. */
   rest?: string;
   unreadable?: string;
 }
 
 /** An answer, an event, or something else that happened to a connection; also a node of the tree. */
-export interface Happening extends Body {
+export interface TranscriptEntry extends Body {
   /** The step during which it came. */
   at?: number;
   op?: string;
   step?: Step;
-  zxid?: Told;
+  zxid?: ServerValue;
   xid?: number | string;
   body?: Body;
   event?: number;
   state?: number;
   opened?: number;
-  session?: Told;
+  session?: ServerValue;
   refused?: number | string;
   unanswered?: readonly string[];
   silent?: boolean;
@@ -49,12 +49,12 @@ export interface Happening extends Body {
 
 export interface Line {
   readonly name: number;
-  entries: Happening[];
+  entries: TranscriptEntry[];
 }
 
 export interface Transcript {
   readonly lines: readonly Line[];
-  readonly tree: readonly Happening[];
+  readonly tree: readonly TranscriptEntry[];
   /** In the order in which they were opened. */
   readonly sessions: readonly bigint[];
 }

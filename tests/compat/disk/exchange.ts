@@ -24,24 +24,24 @@ export async function fill(port: number): Promise<Session> {
   const wire = await Wire.open(port, { timeout: 40_000 });
   const make = (path: string, data: Buffer | null, flags = 0, acls?: Acl[]) =>
     wire.call(op.create, body.create(path, data, flags, acls), path);
-  const say = (word: string) => Buffer.from(word);
+  const utf8 = (word: string) => Buffer.from(word);
   await wire.call(op.auth, body.auth('digest', 'ann:secret'));
-  for (const path of ['/eph', '/seq', '/many', '/deep', '/acl', '/kinds']) await make(path, say(path));
+  for (const path of ['/eph', '/seq', '/many', '/deep', '/acl', '/kinds']) await make(path, utf8(path));
   await make('/kinds/null', null);
   await make('/kinds/empty', Buffer.alloc(0));
   await make('/kinds/binary', Buffer.from(Array.from({ length: 256 }, (_, at) => at)));
   await make('/kinds/large', Buffer.alloc(900_000, 0xa5));
-  await make('/kinds/日本-ü-€', say('データ'));
-  await wire.call(op.createContainer, body.create('/kinds/container', say('c'), 4));
-  await wire.call(op.createTtl, body.createTtl('/kinds/ttl', say('t'), 5, 86_400_000));
+  await make('/kinds/日本-ü-€', utf8('データ'));
+  await wire.call(op.createContainer, body.create('/kinds/container', utf8('c'), 4));
+  await wire.call(op.createTtl, body.createTtl('/kinds/ttl', utf8('t'), 5, 86_400_000));
   await wire.call(op.createTtl, body.createTtl('/kinds/ttl-', null, 6, 0xffffffffffn));
-  await make('/kinds/container/child', say('x'));
-  await make('/acl/digest', say('d'), 0, digestAcl);
-  await make('/acl/mixed', say('m'), 0, mixedAcl);
-  await make('/acl/changed', say('m'));
+  await make('/kinds/container/child', utf8('x'));
+  await make('/acl/digest', utf8('d'), 0, digestAcl);
+  await make('/acl/mixed', utf8('m'), 0, mixedAcl);
+  await make('/acl/changed', utf8('m'));
   await wire.call(op.setAcl, body.setAcl('/acl/changed', mixedAcl, 0));
-  for (let at = 0; at < 5; at += 1) await make('/eph/e-', say(`${at}`), 3);
-  for (let at = 0; at < 40; at += 1) await make('/seq/s-', say(`${at}`), 2);
+  for (let at = 0; at < 5; at += 1) await make('/eph/e-', utf8(`${at}`), 3);
+  for (let at = 0; at < 40; at += 1) await make('/seq/s-', utf8(`${at}`), 2);
   await wire.call(op.delete, body.pathVersion('/seq/s-0000000039'));
   await quota(wire, '/many');
   await bulk(wire);
@@ -52,10 +52,10 @@ export async function fill(port: number): Promise<Session> {
 }
 
 async function quota(wire: Wire, path: string) {
-  const folder = `/zookeeper/quota${path}`;
-  await wire.call(op.create, body.create(folder, null));
-  await wire.call(op.create, body.create(`${folder}/zookeeper_limits`, Buffer.from('count=100000,bytes=-1')));
-  await wire.call(op.create, body.create(`${folder}/zookeeper_stats`, Buffer.from('count=0,bytes=0')));
+  const quotaPath = `/zookeeper/quota${path}`;
+  await wire.call(op.create, body.create(quotaPath, null));
+  await wire.call(op.create, body.create(`${quotaPath}/zookeeper_limits`, Buffer.from('count=100000,bytes=-1')));
+  await wire.call(op.create, body.create(`${quotaPath}/zookeeper_stats`, Buffer.from('count=0,bytes=0')));
 }
 
 /** Enough transactions of every kind to pass several snapshots, failed ones among them. */

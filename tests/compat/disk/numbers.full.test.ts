@@ -24,9 +24,9 @@ type Answer = string | number;
 
 async function ask(kind: string): Promise<Answer[]> {
   const server = await prepareServer({ kind, settings });
-  const folder = join(server.dataDir, 'version-2');
-  mkdirSync(folder);
-  writeFileSync(join(folder, 'snapshot.0'), snapshot());
+  const directory = join(server.dataDir, 'version-2');
+  mkdirSync(directory);
+  writeFileSync(join(directory, 'snapshot.0'), snapshot());
   await server.start();
   const first = await questions(server.port, 'a');
   await server.restart('SIGKILL');

@@ -1,4 +1,4 @@
-// The Java client as one that goes on writing while servers come and go; what it is told and what it says is in writer.py.
+// A Java client that keeps writing while servers restart. writer.py describes its input and output.
 
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
@@ -81,7 +81,7 @@ public class Writer {
     }
   }
 
-  /** A node that is there already was made by an attempt whose answer got lost. */
+  /** Creates a node. NodeExists means that an attempt whose reply was lost has succeeded. */
   static void create(String path, String data, CreateMode mode) throws Exception {
     try {
       again(() -> zk.create(path, data.getBytes(), Ids.OPEN_ACL_UNSAFE, mode));
@@ -91,7 +91,7 @@ public class Writer {
     }
   }
 
-  /** Sets on top of exactly this version; an attempt whose answer got lost may have done it. */
+  /** Conditional setData. BadVersion is fine if an attempt whose reply was lost has succeeded. */
   static void set(String path, String data, int version) throws Exception {
     try {
       again(() -> zk.setData(path, data.getBytes(), version));

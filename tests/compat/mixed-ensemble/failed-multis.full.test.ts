@@ -50,12 +50,12 @@ test.each(peers)('failed multis in an ensemble with %s', async (peer) => {
   });
 });
 
-let folders = 0;
+let parentCount = 0;
 
 /** Sends multis that fail at each of their parts in turn, and other writes that fail; the codes of all answers as text. */
 async function fail(member: Server, count: number) {
   const wire = await Wire.open(member.port);
-  const top = `/failing${++folders}`;
+  const top = `/failing${++parentCount}`;
   await wire.call(op.create, body.create(top, null));
   const codes: number[] = [];
   for (let at = 0; at < count; at += 1) {

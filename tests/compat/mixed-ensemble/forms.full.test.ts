@@ -16,7 +16,7 @@ interface Form {
   readonly count?: number;
   /** Expected output of `cluster status`. */
   readonly settled: RegExp;
-  /** Servers that go then, and what must be said afterwards. */
+  /** Servers to kill next, and the expected status afterwards. */
   readonly killed?: readonly number[];
   readonly still?: RegExp;
 }

@@ -18,7 +18,7 @@ test.each(peers)('a leader hands over while %s follows', async (peer) => {
     await transfer(leader);
     const next = await leads(ensemble);
     expect(next.sid).toEqual(leader.sid === 2 ? 3 : 2);
-    // The same connections, which answer in the same sessions.
+    // The connections and their sessions have survived the handover.
     for (const [at, wire] of wires.entries())
       await wire.call(op.create, body.create(`/after-${round}-${at}`, Buffer.from('x'), 1));
     for (const member of ensemble.members) await member.ready();
@@ -27,7 +27,7 @@ test.each(peers)('a leader hands over while %s follows', async (peer) => {
   await agree(ensemble);
 });
 
-/** The Corral server that leads; an Apache one is made to follow by starting it again. */
+/** Returns the leader. An Apache leader is restarted first, so that a Corral server leads. */
 async function leads(ensemble: Ensemble) {
   const leader = await ensemble.leader();
   if (leader.kind === 'corral') return leader;

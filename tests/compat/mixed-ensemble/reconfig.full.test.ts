@@ -11,14 +11,14 @@ import { Wire, body, op } from '../../harness/wire/wire.ts';
 import { kazooProgram, withArgs } from '../clients/install.ts';
 import { openZkCli, prompt } from '../clients/zkcli.ts';
 
-/** Of super:secret. */
+/** The digest of super:secret. */
 const superDigest = 'super:lK75jTNcA+U9vtVEw5vB51mj/w4=';
 const sessionMs = 300_000;
 const settings = {
   standaloneEnabled: false,
   reconfigEnabled: true,
   'DigestAuthenticationProvider.superDigest': superDigest,
-  // The steps may take any time, and the witness says nothing in between.
+  // The steps may take any time, and the witness sends no pings in between.
   maxSessionTimeout: sessionMs,
 };
 

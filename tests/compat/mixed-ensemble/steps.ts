@@ -19,11 +19,11 @@ let written = 0;
 /** Writes this many transactions of several kinds through a member, in a session that is closed again. */
 export async function write(member: Server, count: number) {
   const wire = await Wire.open(member.port);
-  const folder = `/w${++written}`;
-  await wire.call(op.create, body.create(folder, Buffer.from(`${count}`)));
+  const parent = `/w${++written}`;
+  await wire.call(op.create, body.create(parent, Buffer.from(`${count}`)));
   const jobs: Promise<unknown>[] = [];
   for (let at = 0; at < count; at += 1) {
-    const path = `${folder}/n${at - (at % 4)}`;
+    const path = `${parent}/n${at - (at % 4)}`;
     if (at % 4 === 0) jobs.push(wire.call(op.create, body.create(path, Buffer.from(`${at}`))));
     else if (at % 4 === 1) jobs.push(wire.call(op.setData, body.setData(path, Buffer.from('changed'), 0)));
     else if (at % 4 === 2) jobs.push(wire.call(op.multi, body.multi(batch(path))));
@@ -67,22 +67,22 @@ export async function writeKinds(member: Server) {
 
 /** A session at every member writes its own node and, after a sync, reads what all the others wrote. */
 export async function allServe(members: readonly Server[]) {
-  const folder = `/all${++written}`;
+  const parent = `/all${++written}`;
   const wires: Wire[] = [];
   try {
     for (const member of members) wires.push(await Wire.open(member.port));
-    await wires[0].call(op.create, body.create(folder, null));
+    await wires[0].call(op.create, body.create(parent, null));
     await Promise.all(
       wires.map(async (wire, at) => {
         await wire.call(op.sync, body.path('/'));
-        await wire.call(op.create, body.create(`${folder}/${at}`, Buffer.from(`${at}`)));
-        await wire.call(op.create, body.create(`${folder}/e${at}`, null, 1));
+        await wire.call(op.create, body.create(`${parent}/${at}`, Buffer.from(`${at}`)));
+        await wire.call(op.create, body.create(`${parent}/e${at}`, null, 1));
       }),
     );
     for (const wire of wires) {
       await wire.call(op.sync, body.path('/'));
-      const kids = (await wire.call(op.getChildren, body.pathWatch(folder))).names();
-      equal(kids.length, 2 * members.length, `children of ${folder}`);
+      const kids = (await wire.call(op.getChildren, body.pathWatch(parent))).names();
+      equal(kids.length, 2 * members.length, `children of ${parent}`);
     }
   } finally {
     for (const wire of wires) await wire.close();
@@ -90,8 +90,8 @@ export async function allServe(members: readonly Server[]) {
 }
 
 /**
- * Leaves a proposal in the log of the leader alone: everybody else is frozen before it is made and killed before they
- * can read it. All members that run are killed; the leader's session outlives this by its long timeout.
+ * Leaves an uncommitted proposal in the leader's log only: the other members are frozen before it is sent, and then all
+ * are killed. The writer's session survives through its long timeout.
  */
 export async function leaveProposal(leader: Server, others: readonly Server[]) {
   const marker = `only-on-${leader.sid}-${++written}`;
@@ -128,7 +128,7 @@ export async function agree({ running }: Ensemble): Promise<Tree> {
 
 const kinds: Readonly<Record<string, string>> = { diff: 'DIFF', snapshot: 'SNAP' };
 
-/** How the learner was first brought up to date since it started: what an Apache server on either side says about it. */
+/** The learner's first sync mode since its start (DIFF, SNAP or TRUNC), read from the log of the Apache side. */
 function syncedBy(learner: Server, leader: Server, leaderLogMark: number) {
   const [text, pattern] =
     learner.kind === 'corral'

@@ -30,7 +30,7 @@ def say(text):
 
 
 def create(path, data, **options):
-    """Creates; a node that is there already was made by an attempt whose answer got lost."""
+    """Creates a node. NodeExists means that an attempt whose reply was lost has succeeded."""
     while True:
         try:
             return zk.create(path, data, **options)
@@ -52,7 +52,7 @@ def again(call, *args):
 
 
 def put(path, data, version):
-    """Sets on top of exactly this version; an attempt whose answer got lost may have done it."""
+    """Conditional setData. BadVersion is fine if an attempt whose reply was lost has succeeded."""
     while True:
         try:
             return zk.set(path, data, version=version)
@@ -102,6 +102,6 @@ try:
         number += 1
         say(f"ack {number}")
         time.sleep(DELAY)
-except Exception as error:  # whatever it was, the referee must hear of it
+except Exception as error:  # whatever it was, report it to the test
     say(f"failed after {number}: {type(error).__name__} {error}".replace("\n", " "))
 say(f"done {number}")

@@ -38,7 +38,7 @@ export class Writer {
     expect(this.acked, `${this.name}: ${this.dialogue.tail}`).toBeGreaterThanOrEqual(goal);
   }
 
-  /** Everything acknowledged stands in this tree, at most the write in flight beside it, and the session is the first. */
+  /** Checks that the tree has every acknowledged write and at most one more, and that the session has survived. */
   verify(tree: Tree): void {
     equal(this.trouble, [], `${this.name} said`);
     const read = (node: string) => {

@@ -1,5 +1,5 @@
-// Curator's side of the recipes across languages: carries out what it reads, one JSON object a line, each in a thread of its
-// own, and answers with the number of the request. partner.ts and partner.py understand the same words.
+// Curator's side of the cross-language recipe tests. It reads one JSON request per line, runs each in its own thread,
+// and replies with the request's id. partner.ts and partner.py use the same protocol.
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -42,7 +42,7 @@ import org.apache.curator.x.discovery.ServiceInstance;
 import org.apache.curator.x.discovery.details.JsonInstanceSerializer;
 
 public class Partner {
-  /** The work done while holding something; `node` stands for the hold, null where Curator does not say. */
+  /** A critical section. `node` is the lock's node, or null if Curator does not expose it. */
   interface Section {
     void enter(String node) throws Exception;
   }
@@ -156,7 +156,7 @@ public class Partner {
     mutex(mutex, section);
   }
 
-  /** Tells its node, which the class keeps to its heirs. */
+  /** Exposes the protected getLockPath. */
   static class OpenMutex extends InterProcessMutex {
     OpenMutex(String path) {
       super(zk, path);
@@ -222,7 +222,7 @@ public class Partner {
     return null;
   }
 
-  /** Answers when it is held; it is until `give`. */
+  /** Acquires, and returns while still holding. `give` releases. */
   Object take(Recipe recipe, String path) throws Exception {
     CountDownLatch taken = new CountDownLatch(1);
     CountDownLatch given = new CountDownLatch(1);
@@ -394,7 +394,7 @@ public class Partner {
     return cache;
   }
 
-  /** Proof that nobody else is inside, in files that nothing protects but the recipe; see ledger.ts. */
+  /** Checks mutual exclusion with files that only the recipe protects; see ledger.ts. */
   static class Ledger {
     final Path dir;
     final String recipe;

@@ -38,7 +38,7 @@ export function discovery(): void {
       await step('update', async () => {
         await partners[from].do('update', instance('i0', { port: 9000, payload: 'new' }));
         await sees(partners[to], service, ['127.0.0.1:9000', 'new', true, true], 'the new address', ({ i0 }) => i0);
-        // One that takes no work: Corral leaves it out of its list, Curator out of its choice.
+        // A disabled instance: Corral omits it from the list, while Curator lists it but never picks it.
         await partners[from].do('update', instance('i0', { port: 9000, payload: 'new', enabled: false }));
         await sees(partners[to], service, false, 'that it is not enabled', ({ i0 }) => i0?.[2] ?? false);
       });
@@ -49,10 +49,10 @@ export function discovery(): void {
     });
 }
 
-/** Address, payload, whether it takes work and whether it is new, by the id of the instance. */
+/** Address, payload, `enabled` and whether it was registered recently, by instance id. */
 type Instances = Readonly<Record<string, readonly unknown[] | undefined>>;
 
-/** Lists follow events, a moment later. */
+/** Polls until a partner's cached list of instances matches. */
 export const sees = (
   partner: Partner,
   service: string,

@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest';
 import { tempDir } from '../../harness/fixtures.ts';
 import { Ledger } from './ledger.ts';
-import { inLine, languages } from './partners.ts';
+import { waitForContenders, languages } from './partners.ts';
 import type { Language, Mixed } from './partners.ts';
 
 const rounds = 10;
@@ -14,7 +14,7 @@ interface Line {
   readonly contenders: Readonly<Partial<Record<Language, readonly string[]>>>;
 }
 
-/** Each contender comes two times. Curator's selector is a lock that calls back. */
+/** Each contender runs twice. Curator's LeaderSelector is a lock with a callback. */
 const lines: Readonly<Record<string, Line>> = {
   'a lock with the names of Curator': {
     path: '/mixed/lock',
@@ -65,18 +65,18 @@ interface Contest {
   readonly path: string;
   readonly all: readonly { readonly who: Language; readonly recipe: string }[];
   readonly ledger: Ledger;
-  /** The recipe that keeps the gate shut. */
+  /** The recipe that blocks all contenders until they are queued. */
   readonly gate: string | undefined;
 }
 
-/** All at once; one that holds first keeps the gate shut until everybody stands in line. */
+/** Runs all contenders concurrently. An initial holder blocks them until all are queued. */
 async function contend({ path, all, ledger, gate }: Contest, { partners, zk }: Mixed): Promise<void> {
   if (gate) await partners.corral.do('take', { recipe: gate, path });
   const task = ({ who, recipe }: Contest['all'][number]) =>
     partners[who].do('contend', { recipe, path, rounds, ledger: ledger.dir });
   const settled = Promise.allSettled(all.map(task));
   try {
-    if (gate) await inLine(zk, path, 1 + all.length);
+    if (gate) await waitForContenders(zk, path, 1 + all.length);
   } finally {
     if (gate) await partners.corral.do('give', { path });
     await settled;
@@ -85,15 +85,15 @@ async function contend({ path, all, ledger, gate }: Contest, { partners, zk }: M
   if (failed) throw failed.reason;
 }
 
-/** Each holder's node was made after that of the one before, and the languages take turns. */
+/** Checks that holders acquired in the order of their czxids, and that the languages interleaved. */
 function inOrder({ entries }: Ledger, contenders: Line['contenders']): void {
   const known = entries.filter(({ czxid }) => czxid > 0n);
-  expect(known.length > 0, 'nobody told the zxid of its node').toBe(true);
+  expect(known.length > 0, 'no holder reported its czxid').toBe(true);
   known.forEach(({ who, czxid }, at) => {
     if (at > 0)
       expect(czxid > known[at - 1].czxid, `${who} was let in after ${known[at - 1].who}, who came later`).toBe(true);
   });
-  // Everybody stood in line when it began: nobody is done while another one has not been inside.
+  // All were queued at the start, so no language can finish before every other has acquired once.
   const firsts = Object.keys(contenders).map((who) => entries.findIndex((entry) => entry.who === who));
   const lasts = Object.keys(contenders).map((who) => entries.findLastIndex((entry) => entry.who === who));
   expect(Math.max(...firsts) < Math.min(...lasts), 'one language was done before another one was let in').toBe(true);

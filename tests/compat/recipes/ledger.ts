@@ -1,4 +1,4 @@
-// Proves mutual exclusion with unprotected files. A holder creates the folder `inside`, which fails for a second one,
+// Proves mutual exclusion with unprotected files. A holder creates the directory `inside`, which fails for a second one,
 // increments `number` in two steps, and logs its name and the zxid of its node. Readers check for a writer; shared
 // holders count each other. Partner.java and partner.py do the same.
 
@@ -11,7 +11,7 @@ export const permits = 2;
 
 export interface Holder {
   readonly who: string;
-  /** Of its node; 0 when it does not know. */
+  /** The czxid of the holder's node; 0 if unknown. */
   readonly czxid: bigint;
 }
 

@@ -1,17 +1,17 @@
-// Holders that vanish: one process of each language holds a lock, leads and is registered, and is killed. Those of the other
-// languages stand in line and get both, one after the other, and see the instance go.
+// Crashed holders. One process of each language holds a lock, leads and is registered, and is then killed. The waiters
+// of the other languages must acquire in order, and see the instance disappear.
 
 import { expect, onTestFinished, test } from 'vitest';
 import { step } from '../../harness/fixtures.ts';
 import { directions, sees, services } from './discovery.ts';
-import { inLine, killPartners, languages, startPartners } from './partners.ts';
+import { waitForContenders, killPartners, languages, startPartners } from './partners.ts';
 import type { Language, Mixed, Partner, Partners } from './partners.ts';
 
 const victimTimeoutMs = 10_000;
 
 type Kind = 'lock' | 'election';
 
-/** All with Curator's names: that is the line that all three can stand in. */
+/** Curator's node names, which all three libraries support. */
 const recipes: Readonly<Record<Kind, Readonly<Record<Language, string>>>> = {
   lock: { curator: 'lock', kazoo: 'curator lock', corral: 'lock' },
   election: { curator: 'election', kazoo: 'curator election', corral: 'election' },
@@ -24,7 +24,7 @@ export function loss(): void {
     const killed = languages.flatMap((who) =>
       (['lock', 'election'] as const).map((kind) => ({ who, kind, path: `/mixed/loss/${kind}-${who}` })),
     );
-    const lines = await Promise.all(killed.map((each) => standInLine(each, { victims, partners, zk })));
+    const lines = await Promise.all(killed.map((each) => enqueue(each, { victims, partners, zk })));
     for (const { name, waiting } of lines) for (const { isIn } of waiting) expect(isIn, `${name} is alive`).toBe(false);
     await Promise.all(directions.map(({ from, to }) => register(victims[from], partners[to])));
     await killPartners(victims);
@@ -40,7 +40,7 @@ async function register(victim: Partner, other: Partner): Promise<void> {
 }
 
 interface Taken {
-  /** Of its node; 0 when it does not know. */
+  /** The czxid of the holder's node; 0 if unknown. */
   readonly czxid: number;
 }
 
@@ -58,7 +58,7 @@ interface Line {
 }
 
 /** The victim holds, the others wait behind it, in a known order. */
-async function standInLine(
+async function enqueue(
   { who, kind, path }: { who: Language; kind: Kind; path: string },
   { victims, partners, zk }: Pick<Mixed, 'partners' | 'zk'> & { victims: Partners },
 ): Promise<Line> {
@@ -70,7 +70,7 @@ async function standInLine(
     const one: Contender = { who: other, taken, isIn: false };
     taken.then(() => (one.isIn = true)).catch(() => {});
     waiting.push(one);
-    await inLine(zk, path, 1 + waiting.length);
+    await waitForContenders(zk, path, 1 + waiting.length);
   }
   const name = `${kind === 'lock' ? 'a holder' : 'a leader'} of ${who}`;
   return { name, path, held, waiting };

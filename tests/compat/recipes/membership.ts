@@ -1,4 +1,4 @@
-// Groups, barriers, nodes with a time to live, and a lock that is asked for.
+// Groups, barriers, TTL nodes and lock revocation across languages.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
@@ -48,7 +48,7 @@ function barriers(): void {
       await partners[raiser].do('raise', { path });
       let passed = 0;
       const waiting = others.map((each) => partners[each].do('wait', { path }).then(() => passed++));
-      // Long enough for each of them to have looked.
+      // Give both waiters time to read the barrier.
       await sleep(200);
       expect(passed).toEqual(0);
       await partners[others[0]].do('lift', { path });

@@ -9,7 +9,7 @@ const times = 25;
 interface Counted {
   readonly is: string;
   readonly who: readonly Language[];
-  /** The number as it stands in the node. */
+  /** The encoding of the number in its node. */
   readonly bytes: (number: number) => Buffer;
 }
 
@@ -24,7 +24,7 @@ export function numbers(): void {
     const path = `/mixed/counter-${recipe}`;
     test<Mixed>(`a counter in ${recipe} is ${is}, and loses no update`, async ({ partners, zk }) => {
       const add = (each: Language, howOften: number) => partners[each].do('count', { recipe, path, times: howOften });
-      // Somebody begins: kazoo makes an empty node first, which a SharedCount that meets it does not read.
+      // Initialize it first: kazoo would create an empty node, which SharedCount cannot read.
       await add('corral', 1);
       await Promise.all([...who, ...who].map((each) => add(each, times)));
       for (const each of who) expect(await add(each, 0)).toEqual(1 + 2 * times * who.length);

@@ -1,4 +1,4 @@
-"""kazoo's side of the recipes across languages: the same words as Partner.java and partner.ts, as far as kazoo has them.
+"""kazoo's side of the recipes across languages: the same protocol as Partner.java and partner.ts, as far as kazoo has them.
 
 `lock`, `election`, `reader` and `writer` are kazoo's own classes as they are. kazoo sorts by what stands behind its own
 name, so a class of one line takes part in a line that has Curator's names: `curator lock` and `curator election`.
@@ -83,7 +83,7 @@ recipes = {
 
 
 class Ledger:
-    """Proof that nobody else is inside, in files that nothing protects but the recipe; see ledger.ts."""
+    """Checks mutual exclusion with files that only the recipe protects; see ledger.ts."""
 
     def __init__(self, folder, recipe):
         self.folder = folder
@@ -123,7 +123,7 @@ def contend(path, recipe, rounds, ledger, **_):
 
 
 def take(path, recipe, **_):
-    """Answers when it is held; it is until `give`."""
+    """Acquires, and returns while still holding. `give` releases."""
     taken, given, over = threading.Event(), threading.Event(), threading.Event()
     answer = {}
 

@@ -1,4 +1,4 @@
-// Corral's side of the recipes across languages: the same words as Partner.java and partner.py. Recipes whose name begins
+// Corral's side of the recipes across languages: the same protocol as Partner.java and partner.py. Recipes whose name begins
 // with `kazoo` use kazoo's names.
 
 import { createInterface } from 'node:readline';
@@ -93,13 +93,13 @@ const verbs: Readonly<Record<string, (request: Request) => unknown>> = {
     await giveBack(held.get(path)!);
     held.delete(path);
   },
-  /** Answers when somebody has asked for what is held. */
+  /** Returns when another client has requested revocation. */
   async revoked({ path }) {
     const { revokeRequested } = held.get(path) as HeldLock;
     if (!revokeRequested.aborted) await new Promise((resolve) => revokeRequested.addEventListener('abort', resolve));
   },
   async revoke({ path }) {
-    if (!(await lock(zk, path).requestRevoke())) throw new Error('nobody holds it');
+    if (!(await lock(zk, path).requestRevoke())) throw new Error('the lock is free');
   },
   async count({ recipe, path, times }) {
     const number = counter(zk, path, { format: recipe as CounterFormat });

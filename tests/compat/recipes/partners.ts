@@ -86,6 +86,6 @@ export async function killPartners(partners: Partners): Promise<void> {
 export const becomes = (read: () => unknown, expected: unknown, what?: string): Promise<void> =>
   eventually(async () => expect(await read(), what).toEqual(expected));
 
-/** Waits until this many contenders are in a line. */
-export const inLine = (zk: Client, path: string, count: number): Promise<void> =>
-  becomes(async () => (await zk.children(path)).children.length, count, `how many stand in ${path}`);
+/** Waits until the path has `count` contenders. */
+export const waitForContenders = (zk: Client, path: string, count: number): Promise<void> =>
+  becomes(async () => (await zk.children(path)).children.length, count, `contenders in ${path}`);

@@ -1,4 +1,4 @@
-// The gate tells an addition to a declaration from a break.
+// The gate distinguishes an addition to a declaration from a break.
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

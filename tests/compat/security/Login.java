@@ -1,4 +1,4 @@
-// The Java client's part of logins.ts, which describes input and output.
+// The Java client's part of logins.full.test.ts, which describes input and output.
 
 import java.util.Map;
 import java.util.Scanner;

@@ -1,4 +1,4 @@
-"""kazoo's part of logins.ts, which describes input and output."""
+"""kazoo's part of logins.full.test.ts, which describes input and output."""
 
 import ssl
 import sys

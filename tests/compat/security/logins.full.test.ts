@@ -65,11 +65,11 @@ function attemptsAt(port: number, securePort: number, dir: string): Attempt[] {
   const certificates = [
     ['a good certificate', 'ca', 'alice', alice],
     ['no certificate', 'ca', '-'],
-    ['a certificate of another authority', 'ca', 'stranger'],
+    ['a certificate of another authority', 'ca', 'untrusted'],
     ['an expired certificate', 'ca', 'expired'],
     ['a certificate of another host', 'ca', 'elsewhere'],
     ['a revoked certificate', 'ca', 'revoked'],
-    ['trust in another authority', 'stranger', 'alice'],
+    ['trust in another authority', 'untrusted', 'alice'],
   ];
   return [
     ...(['TLSv1.2', 'TLSv1.3'] as const).flatMap((version) =>

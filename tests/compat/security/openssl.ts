@@ -32,7 +32,7 @@ crlDistributionPoints = URI:file://${dir}/crl.pem
 /** The identity of alice.pem. */
 export const alice = 'x509:1.2.840.113549.1.9.1=#1603614062,CN=alice,O=Acme\\, Inc.,C=DE';
 
-/** Writes ca.pem, crl.pem, and the key stores server, alice, expired, elsewhere, revoked and stranger as *.pem. */
+/** Writes ca.pem, crl.pem, and the key stores server, alice, expired, elsewhere, revoked and untrusted as *.pem. */
 export async function makeCertificates(dir: string): Promise<void> {
   const openssl = (words: string, ...more: string[]) => run('openssl', [...words.split(' '), ...more], { cwd: dir });
   const addKey = (name: string): void => appendFileSync(join(dir, `${name}.pem`), readFileSync(join(dir, 'key')));
@@ -41,9 +41,9 @@ export async function makeCertificates(dir: string): Promise<void> {
   await openssl('req -x509 -newkey rsa:2048 -nodes -keyout ca.key -out ca.pem -subj /CN=ca');
   // It names the authority as its issuer, or clients would not even show it.
   await openssl(
-    'req -x509 -newkey rsa:2048 -nodes -keyout key -out stranger.pem -subj /CN=ca -addext subjectAltName=IP:127.0.0.1',
+    'req -x509 -newkey rsa:2048 -nodes -keyout key -out untrusted.pem -subj /CN=ca -addext subjectAltName=IP:127.0.0.1',
   );
-  addKey('stranger');
+  addKey('untrusted');
   for (const name of ['server', 'alice', 'expired', 'elsewhere', 'revoked']) {
     const host = `subjectAltName=IP:${name === 'elsewhere' ? '192.0.2.1' : '127.0.0.1'}`;
     await openssl(

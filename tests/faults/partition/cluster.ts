@@ -50,7 +50,7 @@ export class Cluster extends Ensemble {
     await run('mount', ['-o', `remount,${diskSize}`, this.last.dataDir]);
   }
 
-  /** Also fails if a member has exited by itself. */
+  /** Also fails if a member has exited unexpectedly. */
   override async whole(): Promise<Server> {
     const leader = await super.whole();
     for (const member of this.members) truthy(member.running, `server ${member.sid} has exited:\n${member.logTail()}`);

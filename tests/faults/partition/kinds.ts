@@ -1,5 +1,4 @@
-// The faults, by name. Each is done to a whole cluster and returns how it is undone; `outage` says that no majority is
-// left meanwhile, so that nothing can be accepted before it is undone.
+// The faults by name. Each is injected into a healthy ensemble, and returns a function that undoes it.
 
 import type { Random } from '../../harness/random.ts';
 import type { Server } from '../../harness/server.ts';
@@ -14,9 +13,9 @@ interface Strike {
 }
 
 interface Kind {
-  /** Whether no majority is left meanwhile. */
+  /** Whether the fault breaks the quorum, so that nothing commits until it is undone. */
   readonly outage?: boolean;
-  /** How long it lasts; as the run says unless given. */
+  /** Duration of the fault; random by default. */
   readonly holdMs?: number;
   readonly strike: (cluster: Cluster, random: Random) => Promise<Strike>;
 }
@@ -74,7 +73,7 @@ const alone =
   (who: Choose): ChooseSome =>
   async (cluster, random) => [await who(cluster, random)];
 
-/** The leader and as many others as still make no majority. */
+/** The largest minority that includes the leader. */
 const leaderSide: ChooseSome = async (cluster, random) => {
   const leader = await cluster.leader();
   return [leader, ...shuffle(random, cluster.others(leader)).slice(0, minority(cluster) - 1)];
@@ -104,11 +103,11 @@ export const kinds: Readonly<Record<string, Kind>> = {
   'stop and continue a follower': frozen(followerOf),
   'leader cut off': parted(leaderSide, both),
   'follower cut off': parted(alone(followerOf), both),
-  'leader not heard': parted(leaderSide, mute),
-  'leader hears nobody': parted(leaderSide, deaf),
-  'follower not heard': parted(alone(followerOf), mute),
-  'follower hears nobody': parted(alone(followerOf), deaf),
-  'everybody cut off': {
+  'leader cannot send': parted(leaderSide, mute),
+  'leader cannot receive': parted(leaderSide, deaf),
+  'follower cannot send': parted(alone(followerOf), mute),
+  'follower cannot receive': parted(alone(followerOf), deaf),
+  'all cut off': {
     outage: true,
     async strike({ members, network }) {
       for (const [at, { sid }] of members.entries()) await network.part([sid], ids(members.slice(at + 1)));

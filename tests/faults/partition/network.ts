@@ -1,8 +1,8 @@
-// The network of the fault test: every server in a network namespace of its own, joined by a bridge, everything inside a
-// namespace that nobody else sees and that ends with the test.
+// The network of the fault test: one network namespace per server, joined by a bridge, all inside a private namespace
+// that ends with the test.
 //
-// A link is cut in one direction by telling the sender a wrong hardware address: what it sends disappears without a
-// word, as in a real partition, and what the other side sends still arrives.
+// A link is cut in one direction by giving the sender a wrong MAC address. Its packets are dropped silently, as in a
+// real partition, while the other direction still works.
 
 import { existsSync, readlinkSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
@@ -26,10 +26,10 @@ export async function unshare(): Promise<string[]> {
 }
 
 const isInstalled = (command: string) =>
-  (process.env.PATH ?? '').split(delimiter).some((folder) => existsSync(join(folder, command)));
+  (process.env.PATH ?? '').split(delimiter).some((directory) => existsSync(join(directory, command)));
 
 export class Network {
-  /** Those of the servers, from 1 on. */
+  /** Server ids, from 1. */
   readonly ids: readonly number[];
 
   constructor(count: number) {
@@ -49,7 +49,7 @@ export class Network {
   async up(outer: readonly string[]): Promise<void> {
     const isPrivate = namespaces().every((own, at) => outer.at(at)?.startsWith(own.slice(0, 5)) && outer[at] !== own);
     if (!isPrivate) throw new Error('refusing to change the network outside of private namespaces');
-    // Names of namespaces live below /run; the mount hides them from everybody else.
+    // Named namespaces live below /run; this mount keeps them private.
     await run('mount', ['-t', 'tmpfs', 'tmpfs', '/run']);
     await ip('link add br0 type bridge', `link set br0 address ${goodMac(clientsId)} up`, 'link set lo up');
     await ip(`addr add ${this.address(clientsId)}/24 dev br0`);
@@ -61,7 +61,7 @@ export class Network {
     await this.heal();
   }
 
-  /** Nothing that `from` sends reaches `to` any more; the other way stays. */
+  /** Drops all packets from `from` to `to`, but not the reverse. */
   async cutOneWay(from: number, to: number): Promise<void> {
     await this.route(from, to, badMac);
   }

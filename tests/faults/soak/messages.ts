@@ -1,4 +1,4 @@
-// Reports of contenders about their actions; the books are kept from them.
+// The reports that contenders send to the checker.
 
 /** A configuration that a contender saw. */
 export interface Seen {
@@ -7,17 +7,17 @@ export interface Seen {
   readonly version: number;
 }
 
-/** A part of a double barrier was there from `arrived` to `left`, and proved it in between. */
+/** A party's visit to a double barrier. `proofs` are the time spans of its guarded writes. */
 export interface BarrierStay {
   readonly party: number;
   readonly arrived: number;
   readonly proofs: { readonly from: number; readonly to: number }[];
-  /** null when it did not leave by itself. */
+  /** Null if `leave` did not succeed. */
   left: number | null;
 }
 
 /** Something was certainly held between two transactions. */
-export interface Stay<Weight> {
+export interface HoldInterval<Weight> {
   readonly weight: Weight;
   readonly from: bigint;
   readonly to: bigint;
@@ -29,14 +29,14 @@ export type Message =
   | { readonly kind: 'put'; readonly job: string; readonly isSure: boolean }
   | { readonly kind: 'acked' | 'ack in doubt'; readonly job: string }
   | ({ readonly kind: 'barrier'; readonly group: number } & BarrierStay)
-  | ({ readonly kind: 'stay'; readonly of: 'semaphore' } & Stay<number>)
-  | ({ readonly kind: 'stay'; readonly of: 'rwLock' } & Stay<'reader' | 'writer'>)
+  | ({ readonly kind: 'stay'; readonly of: 'semaphore' } & HoldInterval<number>)
+  | ({ readonly kind: 'stay'; readonly of: 'rwLock' } & HoldInterval<'reader' | 'writer'>)
   | { readonly kind: 'counted'; readonly after: bigint }
   | { readonly kind: 'count in doubt' | 'config changed' | 'end' }
   | { readonly kind: 'config seen'; readonly id: number; readonly seen: readonly Seen[] }
   | { readonly kind: 'complaint'; readonly text: string };
 
-export type Tell = (message: Message) => void;
+export type Report = (message: Message) => void;
 
 /** First message to a process. */
 export interface Work {

@@ -12,7 +12,7 @@ import { start, stop } from '../../harness/process.ts';
 import { Random } from '../../harness/random.ts';
 import { seed, sized } from '../../harness/tier.ts';
 import { eventually, until } from '../../harness/wait.ts';
-import { Books } from './books.ts';
+import { SoakChecker } from './checker.ts';
 import type { Message, Work } from './messages.ts';
 import { paths, proofs, settings } from './sharing.ts';
 
@@ -23,7 +23,7 @@ const parties = 5;
 const sessionTimeout = 4000;
 const emptied = 'lock election queue/taken queue/items semaphore/locks semaphore/leases rw counter/lock'.split(' ');
 
-function startWorker(index: number, servers: string, books: Books) {
+function startWorker(index: number, servers: string, checker: SoakChecker) {
   const ids = Array.from({ length: parties }, (_, at) => at * processes + index);
   const contenders = ids.map((id) => ({ id, group: Math.floor(id / parties) }));
   const child = start(process.execPath, [program('tests/faults/soak/worker.ts')], {
@@ -31,18 +31,18 @@ function startWorker(index: number, servers: string, books: Books) {
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
   });
   onTestFinished(() => stop(child, 'SIGKILL'));
-  child.on('message', (message) => books.enter(message as Message));
+  child.on('message', (message) => checker.enter(message as Message));
   child.send({ servers, sessionTimeout, parties, contenders } satisfies Work);
   return child;
 }
 
-async function audit(zk: Client, books: Books): Promise<void> {
-  for (const [name, check] of Object.entries(books.checks())) await step(name, check);
+async function audit(zk: Client, checker: SoakChecker): Promise<void> {
+  for (const [name, check] of Object.entries(checker.checks())) await step(name, check);
   expect(await queue(zk, '/soak/queue').size()).toBe(0);
   expect(await queue(zk, '/soak/queue').deadLetters()).toEqual([]);
-  books.checkNothingIsLost();
-  books.checkCounter(await counter(zk, paths.counter).value());
-  expect(books.configSeen.size).toBe(processes * parties);
+  checker.checkNothingIsLost();
+  checker.checkCounter(await counter(zk, paths.counter).value());
+  expect(checker.configSeen.size).toBe(processes * parties);
   const { data, stat } = await zk.get(paths.config, { codec: settings });
   expect(data.n, 'updates of the configuration').toBe(stat.version);
   for (const name of emptied) {
@@ -56,9 +56,9 @@ test(`the recipes keep their guarantees through ${faults} faults`, async () => {
   const zk = await connect(ensemble.connectString, { sessionTimeout: 40_000 });
   onTestFinished(() => zk.close());
   for (const path of proofs) await zk.ensurePath(path);
-  const books = new Books(parties);
-  const workers = Array.from({ length: processes }, (_, index) => startWorker(index, ensemble.connectString, books));
-  await until(() => books.put.size >= processes * parties);
+  const checker = new SoakChecker(parties);
+  const workers = Array.from({ length: processes }, (_, index) => startWorker(index, ensemble.connectString, checker));
+  await until(() => checker.put.size >= processes * parties);
 
   const random = new Random(seed);
   for (let count = 0; count < faults; count += 1) {
@@ -75,7 +75,9 @@ test(`the recipes keep their guarantees through ${faults} faults`, async () => {
     }
   }
   // The run lasts until every situation has occurred.
-  await eventually(() => expect(Object.entries(books.summary().counts).filter(([, count]) => count === 0)).toEqual([]));
+  await eventually(() =>
+    expect(Object.entries(checker.summary().counts).filter(([, count]) => count === 0)).toEqual([]),
+  );
 
   for (const worker of workers) worker.send('stop');
   // Every contender must see this update, which follows their own last ones.
@@ -84,10 +86,10 @@ test(`the recipes keep their guarantees through ${faults} faults`, async () => {
   await config.update(({ n }) => ({ n: n + 1, isLast: true }));
   // The channel closes after the last message.
   await until(() => workers.every(({ connected, exitCode }) => !connected && exitCode === 0));
-  console.log(books.summary().text);
-  expect(books.complaints).toEqual([]);
+  console.log(checker.summary().text);
+  expect(checker.errors).toEqual([]);
   await zk.sync();
-  await audit(zk, books);
+  await audit(zk, checker);
   await zk.close();
   for (const member of ensemble.members) {
     await eventually(async () => expect(await member.word('mntr')).toMatch(/^zk_watch_count\s+0$/m));

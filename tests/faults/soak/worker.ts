@@ -1,4 +1,4 @@
-// A process of the soak: some contenders, each with a session of its own, each in every line at once.
+// A worker process of the soak test. Each of its contenders has its own session and uses all recipes concurrently.
 
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -8,28 +8,28 @@ import type { Client } from '@corral/client';
 import { LostError, doubleBarrier, election, lock, queue } from '@corral/recipes';
 import type { DoubleBarrier, Entered, Queue } from '@corral/recipes';
 import { stackOf } from '../../harness/errors.ts';
-import type { Message, Tell, Work } from './messages.ts';
+import type { Message, Report, Work } from './messages.ts';
 import { count, followConfig, readOrWrite, shareConfig, takePermits, write } from './sharing.ts';
 import type { Held } from './sharing.ts';
 
 const over = new AbortController();
-// Every contender of this process listens, in everything it does.
+// Every operation of every contender adds an abort listener.
 setMaxListeners(0, over.signal);
 const now = () => performance.timeOrigin + performance.now();
-const tell: Tell = (message) => process.send!(message);
+const report: Report = (message) => process.send!(message);
 
 process.on('message', (message: Work | 'stop') => {
   if (message === 'stop') over.abort(new Error('the soak is over'));
-  else run(message).then(finish, complain);
+  else run(message).then(finish, reportError);
 });
 
-/** The channel drops what it has not written when it is closed: the last message says when it has written everything. */
+/** Disconnects only after a last message is flushed, because closing the channel drops unsent ones. */
 function finish() {
   process.send!({ kind: 'end' }, () => process.disconnect());
 }
 
-function complain(error: unknown): void {
-  tell({ kind: 'complaint', text: stackOf(error) });
+function reportError(error: unknown): void {
+  report({ kind: 'complaint', text: stackOf(error) });
 }
 
 async function run({ contenders, ...rest }: Work): Promise<void> {
@@ -49,30 +49,30 @@ async function contend({ id, group, servers, sessionTimeout, parties }: Contende
     produce(jobs, id),
     again(() => consume(jobs)),
     again(() => meet(zk, members, group, id)),
-    again(() => takePermits(zk, tell, over.signal)),
-    again(() => readOrWrite(zk, tell, over.signal)),
-    again(() => count(zk, tell, over.signal)),
-    again(() => shareConfig(zk, tell, over.signal)),
-    followConfig(zk, id, tell, over.signal).catch(complain),
+    again(() => takePermits(zk, report, over.signal)),
+    again(() => readOrWrite(zk, report, over.signal)),
+    again(() => count(zk, report, over.signal)),
+    again(() => shareConfig(zk, report, over.signal)),
+    followConfig(zk, id, report, over.signal).catch(reportError),
   ]);
   await zk.close();
 }
 
-/** Until the end; what a fault brings about is no reason to stop. */
+/** Repeats the work until the soak ends, ignoring the errors that faults cause. */
 async function again(work: () => Promise<void>): Promise<void> {
   while (!over.signal.aborted) {
     try {
       await work();
     } catch (error) {
       const isExpected = over.signal.aborted || ZkError.is(error) || error instanceof LostError;
-      if (!isExpected) complain(error);
+      if (!isExpected) reportError(error);
       // A loop that fails at once must not keep the process from doing anything else.
       await sleep(20);
     }
   }
 }
 
-/** Tells of every deletion of a node that woke us up, other than of our own. Recipes wait with a scope of their client. */
+/** Reports every deletion that wakes a waiter. Scopes are patched too, because recipes wait through one. */
 function reportWakeUps(zk: Client): void {
   const scope = zk.scope.bind(zk);
   zk.scope = (...args) => {
@@ -83,11 +83,11 @@ function reportWakeUps(zk: Client): void {
   const get = zk.get.bind(zk) as (path: string, options?: { watch?: WatchListener }) => Promise<never>;
   const reporting = (path: string, options?: { watch?: WatchListener }) => {
     if (options?.watch === undefined || !/^\/soak\/(lock|election)\//.test(path)) return get(path, options);
-    // A watch of an old session is set again under the new one; whoever waited stands in line anew by then.
+    // Ignore a watch restored from an expired session: its waiter has rejoined the queue by then.
     const session = zk.session?.id;
     const { watch: inner } = options;
     const watch: WatchListener = (event) => {
-      if (event.type === 'deleted' && zk.session?.id === session) tell({ kind: 'woken', path });
+      if (event.type === 'deleted' && zk.session?.id === session) report({ kind: 'woken', path });
       inner(event);
     };
     return get(path, { ...options, watch });
@@ -103,7 +103,7 @@ async function writeTwice(
 ): Promise<void> {
   for (const ms of [pauseMs, 0]) {
     const zxid = await write(zk, `/soak/${of}-value`, held, held.token);
-    tell({ kind: 'write', of, token: held.token, zxid });
+    report({ kind: 'write', of, token: held.token, zxid });
     await sleep(ms);
   }
 }
@@ -126,16 +126,16 @@ async function produce(jobs: Queue<string>, id: number): Promise<void> {
     const job = `${id}-${n}`;
     try {
       await jobs.put(job);
-      tell({ kind: 'put', job, isSure: true });
+      report({ kind: 'put', job, isSure: true });
     } catch (error) {
-      if (!ZkError.is(error)) complain(error);
-      tell({ kind: 'put', job, isSure: false });
+      if (!ZkError.is(error)) reportError(error);
+      report({ kind: 'put', job, isSure: false });
     }
     await sleep(1000 + Math.random() * 2000);
   }
 }
 
-/** To the end and beyond, until everything that was put is taken. */
+/** Keeps consuming after the stop signal, until the queue is empty. */
 async function consume(jobs: Queue<string>): Promise<void> {
   const end = new AbortController();
   const untilEmpty = async () => {
@@ -143,20 +143,20 @@ async function consume(jobs: Queue<string>): Promise<void> {
     while ((await jobs.size()) > 0) await sleep(500);
     end.abort();
   };
-  over.signal.addEventListener('abort', () => void untilEmpty().catch(complain), { once: true });
+  over.signal.addEventListener('abort', () => void untilEmpty().catch(reportError), { once: true });
   for await (const message of jobs.consume({ signal: end.signal })) {
     await sleep(Math.random() * 20);
     try {
       await message.ack();
-      tell({ kind: 'acked', job: message.value });
+      report({ kind: 'acked', job: message.value });
     } catch (error) {
-      if (!(error instanceof LostError) && !ZkError.is(error)) complain(error);
-      tell({ kind: 'ack in doubt', job: message.value });
+      if (!(error instanceof LostError) && !ZkError.is(error)) reportError(error);
+      report({ kind: 'ack in doubt', job: message.value });
     }
   }
 }
 
-/** Proves that it is inside by a guarded write, and again as the last thing before it says that it is done. */
+/** Passes the barrier once, with a guarded write after `enter` and another before `leave`. */
 async function meet(zk: Client, members: DoubleBarrier, group: number, party: number): Promise<void> {
   const stay: Extract<Message, { kind: 'barrier' }> = {
     kind: 'barrier',
@@ -179,7 +179,7 @@ async function meet(zk: Client, members: DoubleBarrier, group: number, party: nu
     await inside.leave({ signal: over.signal });
     stay.left = now();
   } finally {
-    tell(stay);
+    report(stay);
   }
   await sleep(Math.random() * 100);
 }

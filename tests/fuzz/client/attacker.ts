@@ -10,7 +10,7 @@ import { damagedBody, damagedFraming, damagedHandshake } from './mutate.ts';
 
 const batch = 40;
 
-/** The last frame of a batch, under a request number no damaged frame uses: its answer says that all were read. */
+/** A sentinel request with a unique xid. Its reply shows that the server has read the whole batch. */
 const lastXid = 0x5eed0001;
 const last = frame(int(lastXid), int(op.sync), body.path('/'));
 
@@ -18,7 +18,7 @@ interface AttackerOptions {
   readonly port: number;
   readonly random: Random;
   readonly seeds: Seeds;
-  /** A session that the attacker keeps its hands off. */
+  /** The bystander's session, which the fuzzer must not use. */
   readonly protectedSession: bigint;
 }
 
@@ -78,7 +78,7 @@ export class Attacker {
     if (result.expired) this.session = null;
   }
 
-  /** Sends everything, reads until the last answer, the close or the end of patience; then drops the connection hard. */
+  /** Sends the bytes and reads until the sentinel's reply, a close or the timeout. Then resets the connection. */
   exchange(bytes: Buffer, { waitMs, session = false }: { waitMs: number; session?: boolean }): Promise<Exchange> {
     return new Promise((resolve) => {
       const socket = connect({ port: this.port, host: '127.0.0.1' });

@@ -1,4 +1,4 @@
-// Bad input by name: for each, what the protocol says must come back, or that the connection ends and nothing else.
+// Specific invalid inputs. Each must get the protocol's error or a disconnect, and affect no other client.
 
 import { connect } from 'node:net';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
@@ -214,7 +214,7 @@ describe.each(isFull ? [{}, { threads: 2 }] : [{}])('with the settings %j', (set
     });
   });
 
-  test('what is sent right behind a handshake is answered after it', async () => {
+  test('a request pipelined after the handshake is answered after it', async () => {
     const requests = {
       auth: frame(int(-4), int(op.auth), body.auth('digest', 'a:b')),
       'refused auth': frame(int(-4), int(op.auth), body.auth('nosuch', 'a:b')),
@@ -239,9 +239,9 @@ describe.each(isFull ? [{}, { threads: 2 }] : [{}])('with the settings %j', (set
     }
     const early = await exchange(port, connectRequest({ lastZxid: 0x7ffffffffffffff0n }));
     truthy(early.closed && early.bytes.length === 0, 'a client from the future was let in');
-    const stranger = await exchange(port, connectRequest({ sessionId: 0x1234567812345678n }));
-    truthy(stranger.closed, 'an unknown session was left open');
-    equal(new Reader(stranger.bytes, 8).int(), 0, 'timeout for an unknown session');
+    const unknownSession = await exchange(port, connectRequest({ sessionId: 0x1234567812345678n }));
+    truthy(unknownSession.closed, 'an unknown session was left open');
+    equal(new Reader(unknownSession.bytes, 8).int(), 0, 'timeout for an unknown session');
   });
 
   test('a request that follows a close is not executed', async () => {

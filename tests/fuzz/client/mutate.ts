@@ -43,7 +43,7 @@ const bodyMutations: readonly Mutation[] = [
   (r, b) => Buffer.concat([b.subarray(0, 8), r.bytes(r.below(80))]),
 ];
 
-/** A whole frame, its length telling the truth, its contents damaged. */
+/** A frame with a correct length and a corrupted body. */
 export function damagedBody(random: Random, seeds: Seeds): Buffer {
   let payload = seeds.request();
   for (let count = random.chance(0.2) ? 2 : 1; count > 0; count -= 1) {

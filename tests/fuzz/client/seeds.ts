@@ -1,4 +1,4 @@
-// Sources of fuzzed frames: for every opcode a well-formed request, with now and then a value nobody expects.
+// Sources of fuzzed frames: for every opcode a well-formed request, sometimes with an edge value.
 
 import type { Random } from '../../harness/random.ts';
 import { bool, bytes, int, long, text, vector } from '../../harness/wire/jute.ts';
@@ -172,7 +172,7 @@ const makers: Readonly<Record<number, Maker>> = {
 const ending = new Set<number>([op.close, op.createSession, op.sasl, op.auth, op.check]);
 const opcodes = Object.values(op).flatMap((type) => (ending.has(type) ? [type] : new Array<number>(12).fill(type)));
 
-/** A tree for the requests to meet something in. */
+/** Creates the nodes that the fuzzed requests refer to. */
 export async function plant(wire: Wire) {
   await wire.request(op.create, body.create('/fuzz', Buffer.from('root')));
   for (let at = 0; at < 8; at += 1) {

@@ -52,7 +52,7 @@ async function fuzz(server: Server, group: readonly Route[]): Promise<void> {
     warnings: 'off',
   };
   const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
-  // Schemathesis reads this file from its directory. Node answers 431 by itself, which is a refusal too.
+  // Schemathesis reads this file from its directory. Node's HTTP parser answers 431, which is a refusal too.
   const refusals = '[checks.negative_data_rejection]\nexpected-statuses = ["4xx"]\n';
   writeFileSync(join(server.dir, 'schemathesis.toml'), refusals);
   const bin = await pipInstall('schemathesis', asset('tests/fuzz/http/requirements.txt'));

@@ -1,4 +1,4 @@
-// One greedy client: many requests with one write, answers counted and thrown away, or not read at all.
+// A client for the resource limit tests. It pipelines many requests, and discards the replies or never reads them.
 
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
@@ -62,11 +62,11 @@ export class Attacker extends Wire {
   }
 }
 
-/** An ACL with this many entries that match nobody. */
-export const strangers = (count: number): Acl[] =>
+/** An ACL with `count` entries that match no client. */
+export const unmatchedAcl = (count: number): Acl[] =>
   Array.from({ length: count }, (_, at) => ({ perms: 31, scheme: 'digest', id: `u${at}:hhhhhh` }));
 
-export const everybody: Acl = { perms: 31, scheme: 'world', id: 'anyone' };
+export const worldAcl: Acl = { perms: 31, scheme: 'world', id: 'anyone' };
 
 const largeRead = frame(int(1), int(op.getData), body.pathWatch('/megabyte'));
 export const unreadRequests = Buffer.alloc(500 * largeRead.length, largeRead);

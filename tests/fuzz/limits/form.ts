@@ -1,4 +1,4 @@
-// A greedy form: what a client does that wants too much, and what it may cost.
+// A form is an expensive use of an operation, with its bounds on stall time and memory.
 
 import type { Server } from '../../harness/server.ts';
 import type { OpenOptions } from '../../harness/wire/wire.ts';
@@ -8,12 +8,12 @@ import type { Attacker } from './attacker.ts';
 export interface Context {
   readonly server: Server;
   readonly port: number;
-  /** The greedy client. */
+  /** The client that sends the expensive requests. */
   readonly a: Attacker;
   readonly open: (options?: OpenOptions) => Promise<Attacker>;
-  /** A number that no other run of a form has. */
+  /** A number that is constant within this run of the form, and unique across runs. */
   readonly next: () => number;
-  /** A number that nobody else has. */
+  /** Returns a new unique number on every call. */
   readonly fresh: () => number;
   watcher?: Attacker;
 }

@@ -1,12 +1,12 @@
-// Every operation, word and command with its greedy forms: a thousand times more than anybody needs, and the largest
-// accepted one. `run` is measured, `before` is not. All forms have the same bounds unless their row gives a reason. The
-// test fails for an operation without a row.
+// The expensive forms of every operation, four-letter word and admin command: extreme counts, and the largest accepted
+// sizes. Only `run` is measured. All forms have the same bounds unless their row overrides them. An operation without a
+// row fails the test.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { bytes, int, long, text } from '../../harness/wire/jute.ts';
 import type { Acl } from '../../harness/wire/jute.ts';
 import { body, fourLetter, op } from '../../harness/wire/wire.ts';
-import { everybody, frameBytes, hold, strangers, unreadRequests } from './attacker.ts';
+import { worldAcl, frameBytes, hold, unmatchedAcl, unreadRequests } from './attacker.ts';
 import { numbered } from './form.ts';
 import type { Context, Form } from './form.ts';
 import { multis } from './multi-forms.ts';
@@ -37,7 +37,7 @@ const creates = (type: number, record: CreateRecord): Form[] => [
   },
   {
     what: '10 with an ACL of 25,000 entries',
-    run: ({ a, next }) => a.burst(10, type, (at) => record(`/many/${next()}a${at}`, null, strangers(25_000 + at))),
+    run: ({ a, next }) => a.burst(10, type, (at) => record(`/many/${next()}a${at}`, null, unmatchedAcl(25_000 + at))),
   },
 ];
 
@@ -96,7 +96,7 @@ export const operations: Readonly<Record<string, readonly Form[]>> = {
       what: '1,000 identities and an ACL of 25,000 entries, 1,000 times',
       before: async ({ a }) => {
         await a.prove(1000);
-        await a.request(op.create, body.create('/guarded', null, 0, strangers(25_000)));
+        await a.request(op.create, body.create('/guarded', null, 0, unmatchedAcl(25_000)));
       },
       run: ({ a }) => a.burst(1000, op.getData, body.pathWatch('/guarded')),
     },
@@ -125,20 +125,20 @@ export const operations: Readonly<Record<string, readonly Form[]>> = {
   getACL: [
     {
       what: '25,000 entries 100 times in one write',
-      before: ({ a }) => a.request(op.setAcl, body.setAcl('/mine', [everybody, ...strangers(25_000)])),
+      before: ({ a }) => a.request(op.setAcl, body.setAcl('/mine', [worldAcl, ...unmatchedAcl(25_000)])),
       run: ({ a }) => a.burst(100, op.getAcl, body.path('/mine')),
     },
     {
       what: '25,000 entries 100 times without ADMIN: every hash is masked',
       before: ({ a }) =>
-        a.request(op.create, body.create('/masked', null, 0, [{ ...everybody, perms: 1 }, ...strangers(25_000)])),
+        a.request(op.create, body.create('/masked', null, 0, [{ ...worldAcl, perms: 1 }, ...unmatchedAcl(25_000)])),
       run: ({ a }) => a.burst(100, op.getAcl, body.path('/masked')),
     },
   ],
   setACL: [
     {
       what: '10 lists of 25,000 entries in one write',
-      run: ({ a }) => a.burst(10, op.setAcl, (at) => body.setAcl('/mine', [everybody, ...strangers(25_000 + at)])),
+      run: ({ a }) => a.burst(10, op.setAcl, (at) => body.setAcl('/mine', [worldAcl, ...unmatchedAcl(25_000 + at)])),
     },
   ],
   getChildren: flatChildren(op.getChildren),
@@ -155,7 +155,7 @@ export const operations: Readonly<Record<string, readonly Form[]>> = {
       before: async ({ a }) => {
         await a.prove(1000);
         const last = await a.request(op.whoAmI);
-        const acls = [...strangers(7), { perms: 31, scheme: 'auth', id: '' }];
+        const acls = [...unmatchedAcl(7), { perms: 31, scheme: 'auth', id: '' }];
         await a.request(op.create, body.create('/late', null, 0, acls));
         return last;
       },
@@ -202,7 +202,7 @@ export const operations: Readonly<Record<string, readonly Form[]>> = {
         await a.prove(1000);
         await a.request(
           op.create,
-          body.create('/shared', null, 0, [...strangers(7), { perms: 31, scheme: 'auth', id: '' }]),
+          body.create('/shared', null, 0, [...unmatchedAcl(7), { perms: 31, scheme: 'auth', id: '' }]),
         );
       },
       run: ({ a }) => a.multiRead(25_000, op.getData, '/shared'),
@@ -319,13 +319,13 @@ export const operations: Readonly<Record<string, readonly Form[]>> = {
   ],
 };
 
-/** 160,000 watches that another client holds. */
+/** Sets 165,000 watches. */
 const watched = async ({ a }: Context) => {
   for (const kind of ['x', 'y', 'z'])
     await a.restore([[], Array.from({ length: 55_000 }, (_, at) => `/${kind}${at}`), []]);
 };
 const ephemerals = ({ a }: Context) => a.plant(many, numbered('/eph/w'), 1);
-/** Quotas of 20,000 nodes that are not there: they stay. */
+/** Creates quotas for 20,000 nonexistent nodes, and does not remove them. */
 const quotas = async ({ a }: Context) => {
   const limits = (at: number) => `${numbered('/zookeeper/quota/n')(at)}/zookeeper_limits`;
   for (let from = 0; from < 20_000; from += 5000) {

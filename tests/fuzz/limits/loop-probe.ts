@@ -1,4 +1,4 @@
-// Loaded into a server under test with --import: measures how long the event loop was blocked, as processor time of its
+// Loaded into a server under test with --import: measures how long the event loop was blocked, as CPU time of its
 // main thread between two turns. The thread's waits on a busy machine do not count, so the result is the server's own
 // doing. A connection to the socket in the query returns the longest block since the last one.
 
@@ -9,9 +9,9 @@ import { isMainThread } from 'node:worker_threads';
 const path = new URL(import.meta.url).searchParams.get('socket')!;
 const buffer = Buffer.alloc(128);
 
-/** Milliseconds that the main thread has run so far, from the kernel's books. */
-function processorTime(file: number): number {
-  process.cpuUsage(); // makes the kernel bring them up to date, which it otherwise does every few milliseconds
+/** CPU time of the main thread in milliseconds, from schedstat. */
+function cpuTime(file: number): number {
+  process.cpuUsage(); // forces an update of schedstat, which otherwise lags by a few milliseconds
   const length = readSync(file, buffer, 0, buffer.length, 0);
   return Number(buffer.toString('latin1', 0, length).split(' ')[0]) / 1e6;
 }
@@ -26,9 +26,9 @@ function referenceWork(): number {
 if (isMainThread) {
   const file = openSync(`/proc/self/task/${process.pid}/schedstat`, 'r');
   let longest = 0;
-  let before = processorTime(file);
+  let before = cpuTime(file);
   setInterval(() => {
-    const now = processorTime(file);
+    const now = cpuTime(file);
     longest = Math.max(longest, now - before);
     before = now;
   }, 1).unref();
@@ -37,12 +37,12 @@ if (isMainThread) {
     socket.once('data', (command: Buffer) => {
       if (command.toString().startsWith('calibrate')) {
         for (let round = 0; round < 3; round++) referenceWork();
-        const began = processorTime(file);
+        const began = cpuTime(file);
         referenceWork();
-        socket.end(JSON.stringify({ referenceMs: processorTime(file) - began }));
+        socket.end(JSON.stringify({ referenceMs: cpuTime(file) - began }));
         return;
       }
-      socket.end(JSON.stringify({ longestMs: longest, processorMs: processorTime(file) }));
+      socket.end(JSON.stringify({ longestMs: longest, processorMs: cpuTime(file) }));
       longest = 0;
     });
   });

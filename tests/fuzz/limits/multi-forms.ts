@@ -7,7 +7,7 @@ import type { Attacker } from './attacker.ts';
 import { numbered } from './form.ts';
 import type { Form } from './form.ts';
 
-/** A thousand nodes, each in the one before; those that are there stay. */
+/** Creates a chain of 1,000 nested nodes, unless it exists. */
 async function ladder(a: Attacker, top: string, step: string): Promise<void> {
   for (let from = 1; from < 1000; from += 250)
     await a.multi(250, op.create, (at) => body.create(`${top}${step.repeat(from + at)}`, null));

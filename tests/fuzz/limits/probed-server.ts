@@ -1,5 +1,4 @@
-// A server with the loop probe inside, and what can be asked about it from outside: how long its loop stood still, and how
-// far its memory rose.
+// Measures a server's event loop stalls, through loop-probe.ts, and its memory growth.
 
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -12,9 +11,9 @@ import type { Command, Server } from '../../harness/server.ts';
 const referenceMs = 25;
 
 export interface Seen {
-  /** How long the loop stood still, at most. */
+  /** Longest event loop stall. */
   readonly stallMs: number;
-  /** How far memory rose. */
+  /** Peak growth of resident memory. */
   readonly grownMb: number;
 }
 
@@ -38,7 +37,7 @@ export function watchMemory({ pid }: Server): () => number {
 
 export class Probe {
   readonly server: Server;
-  /** How much slower this machine is than the one the bounds were found on; at least 1. */
+  /** Slowdown of this machine relative to the reference machine; at least 1. */
   slowness = 1;
 
   constructor(server: Server) {

@@ -10,7 +10,7 @@ import { readTree } from '../../harness/tree.ts';
 import { Workload, endpointsOf } from '../../harness/workload/workload.ts';
 import { hostileLeaders } from './hostile-leaders.ts';
 import { hostileVoters } from './hostile-voters.ts';
-import { Pretender } from './pretender.ts';
+import { FakeLeader } from './fake-leader.ts';
 import { act, serving, startTarget } from './target.ts';
 
 const canvassMs = 300;
@@ -25,7 +25,7 @@ async function survive(ensemble: Ensemble, failover: (leader: Server, rest: Serv
   await leader.start();
   await serving(ensemble);
   await workload.verify();
-  for (const member of ensemble.members) expect([...(await readTree(member)).keys()].join()).not.toContain('/stranger');
+  for (const member of ensemble.members) expect([...(await readTree(member)).keys()].join()).not.toContain('/forged');
 }
 
 test.each(named(isFull ? hostileVoters : []))('an election while a peer %s', async (_, row) => {
@@ -46,17 +46,17 @@ test.each(named(isFull ? hostileLeaders : hostileLeaders.slice(0, 1)))('a leader
     await survive(ensemble, async (leader, rest) => {
       const marks = rest.map((member) => member.logText(0).length);
       const others = rest.map(({ sid, ports }) => ({ sid, port: ports.election }));
-      const pretender = new Pretender({ sid: leader.sid, ports: leader.ports, others, lead });
+      const fakeLeader = new FakeLeader({ sid: leader.sid, ports: leader.ports, others, lead });
       try {
-        pretender.canvass();
+        fakeLeader.canvass();
         await sleep(canvassMs);
         await leader.stop('SIGKILL');
-        await pretender.takeOver();
+        await fakeLeader.takeOver();
         await serving(ensemble, rest);
       } finally {
-        await pretender.leave();
+        await fakeLeader.leave();
       }
-      led = pretender.led;
+      led = fakeLeader.led;
       if (leader.kind !== 'corral') return;
       for (const log of rest.map((member, at) => member.logText(marks[at]))) {
         expect(log.split('\n').length, log).toBeLessThanOrEqual(60);

@@ -1,95 +1,93 @@
-// Learners that speak the protocol well and mean harm: each row is one behaviour at the leader's quorum port. A row runs until
-// `place.isOver()`; what must hold meanwhile and afterwards is in hostile.test.ts.
+// Misbehaving learners that send well-formed packets to the leader's quorum port. Each row runs until `place.isOver()`.
+// hostile.test.ts has the assertions.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { int, long } from '../../harness/wire/jute.ts';
 import { body, op } from '../../harness/wire/wire.ts';
-import type { ActPlace, Behaviour, Place } from './behaviour.ts';
+import type { ActPlace, Behavior, Place } from './behavior.ts';
 import type { Ids } from './wire.ts';
 import { PeerWire, learnerInfo, packet, packetOf, requestOf, session, zxidOf } from './wire.ts';
 
 const megabyte = 1 << 20;
 /** Ids that no configuration names. */
-const strangers = [50, 51, 52, 53, 254, 100_000];
+const unknownIds = [50, 51, 52, 53, 254, 100_000];
 
-/** The last packet that a learner hears before it stops on its way in. */
-const wayIn = [packet.leaderInfo, packet.newLeader, packet.upToDate];
+/** The leader's packets during a join, in order. */
+const joinPackets = [packet.leaderInfo, packet.newLeader, packet.upToDate];
 
 interface Greeting {
   readonly sid: number | bigint;
   /** Follower or observer. */
   readonly type?: number;
-  /** The end of its history. */
+  /** The learner's last zxid. */
   readonly last?: bigint;
   readonly upTo?: number;
 }
 
-/**
- * Joins as a learner ought to, up to the packet `upTo`, which it does not answer any more; undefined when it was sent away.
- */
+/** Joins like a correct learner, and stops on receiving `upTo`. Returns undefined if the leader disconnects. */
 async function join({ port }: Place, greeting: Greeting): Promise<PeerWire | undefined> {
   const { sid, type = packet.observerInfo, last = 0n, upTo = packet.upToDate } = greeting;
   const wire = await PeerWire.dial(port);
   if (wire === undefined) return undefined;
-  await wire.say(packetOf(type, zxidOf(0), learnerInfo(sid)));
-  for (const awaited of wayIn) {
-    const heard = await wire.until(awaited);
-    if (heard === undefined) return undefined;
-    wire.epoch = heard.zxid === -1n ? wire.epoch : heard.zxid >> 32n;
+  await wire.send(packetOf(type, zxidOf(0), learnerInfo(sid)));
+  for (const awaited of joinPackets) {
+    const received = await wire.until(awaited);
+    if (received === undefined) return undefined;
+    wire.epoch = received.zxid === -1n ? wire.epoch : received.zxid >> 32n;
     if (awaited === upTo) return wire;
-    if (awaited === packet.leaderInfo) await wire.say(packetOf(packet.ackEpoch, last, int(0)));
-    else await wire.say(packetOf(packet.ack, heard.zxid));
+    if (awaited === packet.leaderInfo) await wire.send(packetOf(packet.ackEpoch, last, int(0)));
+    else await wire.send(packetOf(packet.ack, received.zxid));
   }
   return wire;
 }
 
-/** Hears what comes and answers pings, as long as the connection lasts. */
+/** Replies to pings and discards other packets, until the connection closes. */
 async function behave(wire: PeerWire): Promise<void> {
-  for (let heard = await wire.hear(); heard !== undefined; heard = await wire.hear()) {
-    if (heard.type === packet.ping) await wire.say(packetOf(packet.ping, heard.zxid, Buffer.alloc(0)));
+  for (let received = await wire.receive(); received !== undefined; received = await wire.receive()) {
+    if (received.type === packet.ping) await wire.send(packetOf(packet.ping, received.zxid, Buffer.alloc(0)));
   }
 }
 
-/** Again and again, by `hands` at once, until the time is over. */
+/** Repeats `once` in `concurrency` parallel loops until the test ends. */
 async function repeat(
   place: ActPlace,
-  hands: number,
+  concurrency: number,
   once: (at: number, count: number) => Promise<unknown>,
 ): Promise<void> {
-  const hand = async (at: number) => {
+  const loop = async (at: number) => {
     for (let count = 0; !place.isOver(); count += 1) {
       await once(at, count);
       await sleep(1);
     }
   };
-  await Promise.all(Array.from({ length: hands }, (_, at) => hand(at)));
+  await Promise.all(Array.from({ length: concurrency }, (_, at) => loop(at)));
 }
 
 type Names = (place: Place, at: number) => Greeting;
-type Say = (wire: PeerWire, turn: number, place: Place) => Promise<unknown>;
+type Send = (wire: PeerWire, turn: number, place: Place) => Promise<unknown>;
 
-/** Joins under this name and says it again and again, also after it was sent away. */
-const insists = (names: Names, say: Say) => (place: ActPlace) =>
+/** Joins and sends repeatedly, and rejoins after each disconnect. */
+const keepsSending = (names: Names, send: Send) => (place: ActPlace) =>
   repeat(place, 2, async (at, count) => {
     const wire = await join(place, names(place, at + 2 * count));
     if (wire === undefined) return void (await sleep(20));
-    await wire.say(packetOf(packet.ack, zxidOf(wire.epoch)));
+    await wire.send(packetOf(packet.ack, zxidOf(wire.epoch)));
     void behave(wire);
     for (let turn = 0; !place.isOver() && !wire.isClosed; turn += 1) {
-      await say(wire, turn, place);
+      await send(wire, turn, place);
       await sleep(1);
     }
     wire.end();
   });
 
-const asObserver: Names = (_place, at) => ({ sid: strangers[at % strangers.length] });
-const asFollower: Names = (_place, at) => ({ sid: strangers[at % strangers.length], type: packet.followerInfo });
+const asObserver: Names = (_place, at) => ({ sid: unknownIds[at % unknownIds.length] });
+const asFollower: Names = (_place, at) => ({ sid: unknownIds[at % unknownIds.length], type: packet.followerInfo });
 
-/** Stands still behind this packet, on as many connections as it gets. */
-const standsStill = (upTo: number) => (place: ActPlace) =>
+/** Stalls after receiving this packet, on many connections. */
+const stalls = (upTo: number) => (place: ActPlace) =>
   repeat(place, 40, async (at, count) => {
     const type = at % 2 === 0 ? packet.observerInfo : packet.followerInfo;
-    const wire = await join(place, { sid: strangers[(at + count) % strangers.length], type, upTo });
+    const wire = await join(place, { sid: unknownIds[(at + count) % unknownIds.length], type, upTo });
     while (wire !== undefined && !wire.isClosed && !place.isOver()) await sleep(50);
     wire?.end();
   });
@@ -126,10 +124,10 @@ const bodies = [
   int(0x7fffffff),
 ];
 
-export const hostileLearners: readonly Behaviour[] = [
+export const hostileLearners: readonly Behavior[] = [
   {
-    name: 'greets under impossible names, and under the name of the leader',
-    says: /impossible server id|two servers have this id/,
+    name: 'joins with invalid server ids, and with the id of the leader',
+    expectedLog: /impossible server id|two servers have this id/,
     act: (place) =>
       repeat(place, 4, async (at, count) => {
         const sid = [...names, place.leader][(at + count) % (names.length + 1)];
@@ -142,74 +140,76 @@ export const hostileLearners: readonly Behaviour[] = [
     act: (place) =>
       repeat(place, 4, async (at, count) => {
         const wire = await PeerWire.dial(place.port);
-        const sid = [...place.followers, ...strangers][count % 5];
+        const sid = [...place.followers, ...unknownIds][count % 5];
         const type = count % 2 === 0 ? packet.followerInfo : packet.observerInfo;
         if (wire === undefined) return void (await sleep(20));
-        await wire.say(packetOf(type, zxids[(at + count) % 7], learnerInfo(sid, zxids[count % 7])));
+        await wire.send(packetOf(type, zxids[(at + count) % 7], learnerInfo(sid, zxids[count % 7])));
         if (await wire.until(packet.leaderInfo))
-          await wire.say(packetOf(packet.ackEpoch, zxids[(count >> 1) % 7], int([0, -1, 0x1fffff, 0x7fffffff][at])));
+          await wire.send(packetOf(packet.ackEpoch, zxids[(count >> 1) % 7], int([0, -1, 0x1fffff, 0x7fffffff][at])));
         await Promise.race([wire.until(packet.newLeader), sleep(20)]);
         wire.end();
       }),
   },
   {
-    name: 'greets in the name of a follower that is there',
-    says: /two servers may have this id/,
-    act: insists(
+    name: 'joins with the id of a connected follower',
+    expectedLog: /two servers may have this id/,
+    act: keepsSending(
       (place, at) => ({ sid: place.followers[at % 2], type: packet.followerInfo }),
       () => sleep(10),
     ),
   },
-  { name: 'stands still once it was told the epoch', act: standsStill(packet.leaderInfo) },
-  { name: 'stands still before it acknowledges the history', act: standsStill(packet.newLeader) },
-  { name: 'stands still once it is up to date', act: standsStill(packet.upToDate) },
+  { name: 'stalls after LEADERINFO', act: stalls(packet.leaderInfo) },
+  { name: 'stalls before it acknowledges NEWLEADER', act: stalls(packet.newLeader) },
+  { name: 'stalls after UPTODATE', act: stalls(packet.upToDate) },
   {
     name: 'acknowledges what was never proposed, other epochs, everything twice and backwards',
-    act: insists(asFollower, (wire, turn) => {
+    act: keepsSending(asFollower, (wire, turn) => {
       const counter = [1_000_000, 0xffffffff, 5, 4, 4, 3, 1, 0][turn % 8];
       const epoch = [wire.epoch, wire.epoch + 1n, 0n, 0x1fffffn][(turn >> 3) % 4];
-      return wire.say(packetOf(packet.ack, zxidOf(epoch, counter)));
+      return wire.send(packetOf(packet.ack, zxidOf(epoch, counter)));
     }),
   },
   {
-    name: 'pings with a million sessions that nobody has',
-    act: insists(asObserver, (wire, turn) => wire.say(packetOf(packet.ping, 0n, touches(1_000_000, BigInt(turn))))),
-  },
-  {
-    name: 'pings without end',
-    act: insists(asObserver, (wire) =>
-      wire.say(...new Array<Buffer>(1000).fill(packetOf(packet.ping, 0n, touches(3)))),
+    name: 'pings with a million unknown sessions',
+    act: keepsSending(asObserver, (wire, turn) =>
+      wire.send(packetOf(packet.ping, 0n, touches(1_000_000, BigInt(turn)))),
     ),
   },
   {
-    name: 'asks for sessions that nobody has, with any time limit',
-    act: insists(asObserver, (wire, turn) => {
+    name: 'pings without end',
+    act: keepsSending(asObserver, (wire) =>
+      wire.send(...new Array<Buffer>(1000).fill(packetOf(packet.ping, 0n, touches(3)))),
+    ),
+  },
+  {
+    name: 'revalidates unknown sessions with extreme timeouts',
+    act: keepsSending(asObserver, (wire, turn) => {
       const ask = (_: unknown, at: number) =>
         packetOf(packet.revalidate, -1n, session(BigInt(turn * 500 + at), [-1, 0x7fffffff][at % 2]));
-      return wire.say(...Array.from({ length: 500 }, ask));
+      return wire.send(...Array.from({ length: 500 }, ask));
     }),
   },
   {
     name: 'sends requests of every kind with absurd content',
-    act: insists(asObserver, (wire, turn) => {
+    act: keepsSending(asObserver, (wire, turn) => {
       const opcode = opcodes[turn % opcodes.length];
       const at = Math.floor(turn / opcodes.length);
       const ids = identities[at % 4];
-      return wire.say(requestOf({ session: 0x7700n + BigInt(at % 3), opcode, body: bodies[at % bodies.length], ids }));
+      return wire.send(requestOf({ session: 0x7700n + BigInt(at % 3), opcode, body: bodies[at % bodies.length], ids }));
     }),
   },
   {
     name: 'sends large requests faster than they are written, and does not wait for them',
-    act: insists(asObserver, async (wire, turn) => {
+    act: keepsSending(asObserver, async (wire, turn) => {
       const data = Buffer.alloc(megabyte - 1000, turn);
-      await wire.say(requestOf({ session: 1n, opcode: op.setData, body: body.setData('/nowhere', data) }));
+      await wire.send(requestOf({ session: 1n, opcode: op.setData, body: body.setData('/nowhere', data) }));
     }),
   },
   {
     name: 'asks for a sync without end',
-    act: insists(asObserver, (wire) => {
+    act: keepsSending(asObserver, (wire) => {
       const ask = requestOf({ session: 1n, opcode: op.sync, body: body.path('/') });
-      return wire.say(...new Array<Buffer>(200).fill(ask));
+      return wire.send(...new Array<Buffer>(200).fill(ask));
     }),
   },
   {
@@ -217,22 +217,22 @@ export const hostileLearners: readonly Behaviour[] = [
     act: (place) =>
       repeat(place, 24, async (at) => {
         const wire = await join(place, { sid: 1000 + at, upTo: packet.leaderInfo });
-        await wire?.say(int(packet.request), long(-1n), int(60 * megabyte));
+        await wire?.send(int(packet.request), long(-1n), int(60 * megabyte));
         for (let sent = 0; sent < 59 && !place.isOver(); sent += 1)
-          if (!(await wire?.say(Buffer.alloc(megabyte)))) break;
+          if (!(await wire?.send(Buffer.alloc(megabyte)))) break;
         while (wire !== undefined && !wire.isClosed && !place.isOver()) await sleep(50);
         wire?.end();
       }),
   },
   {
-    name: 'never reads, and says that it is there',
+    name: 'pings but never reads',
     isLoaded: true,
     act: (place) =>
       repeat(place, 8, async (at) => {
         const wire = await join(place, { sid: 1000 + at });
         wire?.socket.pause();
         while (wire !== undefined && !wire.isClosed && !place.isOver()) {
-          await Promise.race([wire.say(packetOf(packet.ping, 0n, touches(1))), sleep(100)]);
+          await Promise.race([wire.send(packetOf(packet.ping, 0n, touches(1))), sleep(100)]);
           await sleep(50);
         }
         wire?.end();
@@ -248,7 +248,7 @@ export const hostileLearners: readonly Behaviour[] = [
           wire.socket.pause();
           await sleep(200);
           wire.socket.resume();
-          await wire.say(packetOf(packet.ping, 0n, touches(1)));
+          await wire.send(packetOf(packet.ping, 0n, touches(1)));
           await sleep(1);
         }
         wire?.end();
@@ -265,13 +265,13 @@ export const hostileLearners: readonly Behaviour[] = [
   },
   {
     name: 'says that its data differs',
-    act: insists(asFollower, (wire, turn) => wire.say(packetOf(packet.differs, zxidOf(wire.epoch, turn)))),
+    act: keepsSending(asFollower, (wire, turn) => wire.send(packetOf(packet.differs, zxidOf(wire.epoch, turn)))),
   },
   {
-    name: 'answers a hand-over that nobody has begun, and says what only a leader says',
-    act: insists(asFollower, (wire, turn) => {
+    name: 'sends unsolicited handover replies and leader-only packets',
+    act: keepsSending(asFollower, (wire, turn) => {
       const types = Object.values(packet).filter((type) => type !== packet.differs);
-      return wire.say(packetOf(types[turn % types.length], zxids[turn % 7], turn % 2 === 0 ? null : Buffer.alloc(40)));
+      return wire.send(packetOf(types[turn % types.length], zxids[turn % 7], turn % 2 === 0 ? null : Buffer.alloc(40)));
     }),
   },
 ];

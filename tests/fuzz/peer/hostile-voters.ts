@@ -1,7 +1,7 @@
-// Voters that speak the protocol well and mean harm: each row is one behaviour at the election ports of all members.
+// Misbehaving voters that send well-formed messages to the election ports of all members.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ActPlace, Behaviour, Place } from './behaviour.ts';
+import type { ActPlace, Behavior, Place } from './behavior.ts';
 import type { Vote } from './wire.ts';
 import { PeerWire, greetingOf, state, voteOf, zxidOf } from './wire.ts';
 
@@ -9,13 +9,13 @@ const idleConnections = 100;
 const rounds = [0n, 1n, 50n, 2n ** 40n, 2n ** 53n, 2n ** 63n - 1n, -1n];
 const reaches = [zxidOf(0x1fffff, 0xffffffff), zxidOf(0x7fffffff), -1n, 0n, zxidOf(2, 1)];
 
-/** By several hands at each member, until the time is over; `once` is given an open connection. */
+/** Repeats `once` on new connections, `concurrency` at a time for each member, until the test ends. */
 async function atEach(
   place: ActPlace,
-  hands: number,
+  concurrency: number,
   once: (wire: PeerWire, at: number, count: number) => Promise<unknown>,
 ): Promise<void> {
-  const hand = async (port: number, at: number) => {
+  const loop = async (port: number, at: number) => {
     for (let count = 0; !place.isOver(); count += 1) {
       const wire = await PeerWire.dial(port);
       if (wire !== undefined) await once(wire, at, count);
@@ -23,8 +23,10 @@ async function atEach(
       await sleep(2);
     }
   };
-  const places = place.electionPorts.flatMap((port) => Array.from({ length: hands }, (_, at) => [port, at] as const));
-  await Promise.all(places.map(([port, at]) => hand(port, at)));
+  const places = place.electionPorts.flatMap((port) =>
+    Array.from({ length: concurrency }, (_, at) => [port, at] as const),
+  );
+  await Promise.all(places.map(([port, at]) => loop(port, at)));
 }
 
 const configOf = (place: Place, version: string) =>
@@ -32,18 +34,18 @@ const configOf = (place: Place, version: string) =>
 
 type Ballot = (place: Place, turn: number) => Vote;
 
-/** Greets under one of these names and votes, as often as the connection takes it. */
+/** Connects with one of these server ids and sends votes repeatedly. */
 const votes = (names: (place: Place) => readonly number[], ballot: Ballot) => (place: ActPlace) =>
   atEach(place, 2, async (wire, at, count) => {
     const sids = names(place);
-    await wire.say(greetingOf(sids[(at + count) % sids.length]));
+    await wire.send(greetingOf(sids[(at + count) % sids.length]));
     for (let turn = 0; turn < 50 && !wire.isClosed && !place.isOver(); turn += 1) {
-      await wire.say(voteOf(ballot(place, turn + count)));
+      await wire.send(voteOf(ballot(place, turn + count)));
       await sleep(2);
     }
   });
 
-const strangers = () => [50, 51, 1000];
+const unknownIds = () => [50, 51, 1000];
 const members = ({ sids }: Place) => sids;
 
 const absurd: Ballot = (place, turn) => ({
@@ -54,23 +56,23 @@ const absurd: Ballot = (place, turn) => ({
   epoch: [0x1fffffn, 0x7fffffffn, 0n, -1n][turn % 4],
 });
 
-export const hostileVoters: readonly Behaviour[] = [
+export const hostileVoters: readonly Behavior[] = [
   {
-    name: 'greets under any name and any address',
+    name: 'connects with arbitrary server ids and addresses',
     act: (place) =>
       atEach(place, 3, async (wire, at, count) => {
         const name = [...place.sids, 0, -1, 2n ** 62n, 77][count % (place.sids.length + 4)];
         const address = ['127.0.0.1:1', '[::1]:99999', 'nowhere.invalid:1', `127.0.0.1:${place.port}`][
           at + (count % 2)
         ];
-        await wire.say(greetingOf(name, address));
+        await wire.send(greetingOf(name, address));
         await Promise.race([wire.closed, sleep(20)]);
       }),
   },
-  { name: 'votes with absurd epochs and rounds under names that nobody has', act: votes(strangers, absurd) },
+  { name: 'votes with absurd epochs and rounds under unknown server ids', act: votes(unknownIds, absurd) },
   { name: 'votes with absurd epochs and rounds in the name of members', act: votes(members, absurd) },
   {
-    name: 'tells of a newer configuration with its own addresses',
+    name: 'announces a newer configuration with its own addresses',
     act: votes(members, (place, turn) => ({
       leader: place.sids[turn % 3],
       zxid: zxidOf(1, 1),
@@ -82,7 +84,7 @@ export const hostileVoters: readonly Behaviour[] = [
     act: (place) =>
       atEach(place, 4, async (wire, at) => {
         wire.socket.pause();
-        await wire.say(greetingOf(60 + at));
+        await wire.send(greetingOf(60 + at));
         const vote = voteOf({ state: state.looking, leader: 60 + at, config: configOf(place, '0') });
         const many = Buffer.concat(new Array<Buffer>(500).fill(vote));
         while (!place.isOver() && !wire.isClosed && wire.socket.writable) {

@@ -1,7 +1,7 @@
-// A behaviour runs on a thread of its own, or the clients beside it would wait for it instead of for their server.
+// Runs a behavior in a worker thread, so that it does not delay the test's own clients.
 
 import { parentPort, workerData } from 'node:worker_threads';
-import type { Place } from './behaviour.ts';
+import type { Place } from './behavior.ts';
 import { hostileLearners } from './hostile-learners.ts';
 import { hostileVoters } from './hostile-voters.ts';
 

@@ -38,7 +38,7 @@ test.each(rows.map((row) => [row.name, row] as const))('a peer %s', async (_, ro
   expect(members.map(epochsAndConfig)).toEqual(stored);
   for (const grownMb of growths) expect(grownMb()).toBeLessThan(row.isLoaded ? 700 : 350);
   if (leader.kind !== 'corral') return;
-  if (row.says) expect(leader.logText()).toMatch(row.says);
+  if (row.expectedLog) expect(leader.logText()).toMatch(row.expectedLog);
   for (const log of members.map((member, at) => member.logText(marks[at]))) {
     expect(log).not.toMatch(/\b(leading|following) ends: /);
     expect(log.split('\n').length, log).toBeLessThanOrEqual(40);

@@ -69,6 +69,6 @@ test.each(isFull ? variants : variants.slice(0, 1))('$count messages: $name', as
   if (isFull) await step('a stalled follower costs the leader bounded memory', () => stallFollower(ensemble));
   await serving(ensemble);
   await workload.verify();
-  // Elsewhere, the recorded requests may have created nodes that nobody can read.
+  // Elsewhere, the recorded requests may have created unreadable nodes.
   await sameTree(members, workload.checker.root);
 });

@@ -7,7 +7,7 @@ import { root } from '../../harness/places.ts';
 import type { Random } from '../../harness/random.ts';
 import { integers } from '../client/mutate.ts';
 
-const folder = join(root, 'packages', 'protocol', 'test-data', 'transcripts');
+const directory = join(root, 'packages', 'protocol', 'test-data', 'transcripts');
 
 /** The ports of a member. */
 type Port = 'election' | 'leader';
@@ -19,15 +19,15 @@ interface Row {
   readonly hex: string;
 }
 type Conversation = readonly Buffer[];
-/** Where a greeting has the sender's id, and the least it takes. */
+/** Offset of the sender's id in the first message. */
 const idAt = { election: 8, leader: 16 };
 /** Ids that no configuration names. */
-const strangers = [50, 51, 52, 253];
+const unknownIds = [50, 51, 52, 253];
 
 function conversations(): Record<Port, Conversation[]> {
   const found: Record<Port, Conversation[]> = { election: [], leader: [] };
-  for (const name of readdirSync(folder).filter((each) => each.endsWith('.jsonl'))) {
-    const lines = readFileSync(join(folder, name), 'utf8').split('\n').filter(Boolean);
+  for (const name of readdirSync(directory).filter((each) => each.endsWith('.jsonl'))) {
+    const lines = readFileSync(join(directory, name), 'utf8').split('\n').filter(Boolean);
     const connections = new Map<string, { port: Port; messages: Buffer[] }>();
     for (const line of lines) {
       const { conn, port, dir, hex } = JSON.parse(line) as Row;
@@ -51,12 +51,12 @@ export class PeerSeeds {
     this.recorded = conversations();
   }
 
-  /** A conversation for this port, as it was or damaged here and there. Mostly nobody's id stands in its greeting. */
+  /** A recorded conversation for this port, with random corruption. Most get a server id that is not configured. */
   conversation(port: Port): Buffer[] {
     const { random } = this;
     const messages = random.pick(this.recorded[port]).map((message) => Buffer.from(message));
     if (random.chance(0.9) && messages[0].length >= idAt[port] + 8)
-      messages[0].writeBigInt64BE(BigInt(random.pick(strangers)), idAt[port]);
+      messages[0].writeBigInt64BE(BigInt(random.pick(unknownIds)), idAt[port]);
     const kept = messages.slice(0, 1 + random.below(40));
     const at = random.below(kept.length);
     return kept.map((message, index) => (index < at || random.chance(0.6) ? message : this.damaged(message, port)));

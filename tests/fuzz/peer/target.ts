@@ -9,7 +9,7 @@ import { startEnsemble } from '../../harness/fixtures.ts';
 import { program } from '../../harness/places.ts';
 import type { Server, Settings } from '../../harness/server.ts';
 import { kindUnderTest as kind } from '../../harness/tier.ts';
-import type { Behaviour, Place } from './behaviour.ts';
+import type { Behavior, Place } from './behavior.ts';
 
 export function startTarget(settings?: Settings): Promise<Ensemble> {
   expect(Object.keys(networkInterfaces()), 'needs a network namespace: npm test -- tests/fuzz/peer').toEqual(['lo']);
@@ -26,8 +26,8 @@ export async function serving(ensemble: Ensemble, members = ensemble.members): P
   return leader;
 }
 
-/** Starts a behaviour in a worker. Resolves when it has begun, with the promise of its end. */
-export async function act({ name }: Behaviour, ensemble: Ensemble, actMs: number): Promise<{ end: Promise<void> }> {
+/** Starts a behavior in a worker. Resolves when it has begun, with the promise of its end. */
+export async function act({ name }: Behavior, ensemble: Ensemble, actMs: number): Promise<{ end: Promise<void> }> {
   const { members } = ensemble;
   const leader = await ensemble.leader();
   const place: Place = {

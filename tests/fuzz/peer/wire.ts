@@ -1,5 +1,4 @@
-// The protocols of both ports between members, written by hand: packets of the quorum port, greetings and votes of the
-// election port. Independent of Corral's codec, like lib/wire.
+// An independent codec for the quorum and election ports. Like harness/wire, it shares no code with Corral.
 
 import { connect, createServer } from 'node:net';
 import type { Socket } from 'node:net';
@@ -62,7 +61,7 @@ export const requestOf = ({ session, opcode, body, ids = [['super', '']] }: Forw
 
 export const session = (id: bigint, timeoutMs: number): Buffer => Buffer.concat([long(id), int(timeoutMs)]);
 
-/** Greeting of the election port. */
+/** The initial message of an election connection. */
 export function greetingOf(sid: number | bigint, address = '127.0.0.1:1'): Buffer {
   return Buffer.concat([long(-65536n), long(sid), bytes(Buffer.from(address))]);
 }
@@ -89,10 +88,10 @@ export interface Packet {
   readonly data: Buffer | null;
 }
 
-/** One end of a connection of the quorum port: says anything, and hears packets one by one. */
+/** One end of a peer connection. It sends raw bytes, and receives packets one at a time. */
 export class PeerWire {
   readonly socket: Socket;
-  /** The epoch that a leader has told. */
+  /** The epoch that the leader has announced. */
   epoch = 0n;
   readonly closed: Promise<unknown>;
   chunks: Buffer[] = [];
@@ -112,7 +111,7 @@ export class PeerWire {
     });
   }
 
-  /** Resolves with undefined when nobody answers. */
+  /** Resolves with undefined if the connection fails. */
   static async dial(port: number): Promise<PeerWire | undefined> {
     const socket = connect({ port, host: '127.0.0.1' });
     const isOpen = await new Promise<boolean>((resolve) => {
@@ -122,8 +121,8 @@ export class PeerWire {
     return isOpen ? new PeerWire(socket) : undefined;
   }
 
-  /** Whether the other end still takes it; resolves when the system has taken it. */
-  say(...parts: readonly Buffer[]): Promise<boolean> {
+  /** Resolves once the bytes are written; false if the connection is closed. */
+  send(...parts: readonly Buffer[]): Promise<boolean> {
     if (this.isClosed || !this.socket.writable) return Promise.resolve(false);
     return new Promise((resolve) => this.socket.write(Buffer.concat(parts), (error) => resolve(!error)));
   }
@@ -153,8 +152,8 @@ export class PeerWire {
     return new Promise((resolve) => this.waiting.push(resolve));
   }
 
-  /** The next packet; undefined when the other end has closed. The stream behind a snap packet is skipped. */
-  async hear(): Promise<Packet | undefined> {
+  /** The next packet; undefined when the other end has closed. The stream after a SNAP packet is skipped. */
+  async receive(): Promise<Packet | undefined> {
     for (;;) {
       const found = this.#packet();
       if (found !== undefined) {
@@ -172,9 +171,9 @@ export class PeerWire {
       const [type, zxid, data] = [reader.int(), reader.long(), reader.bytes()];
       reader.vector((r) => [r.text(), r.text()]);
       if (reader.at > this.size) return undefined;
-      const heard = { type, zxid, data: data === null ? null : Buffer.from(data) };
+      const received = { type, zxid, data: data === null ? null : Buffer.from(data) };
       this.#drop(reader.at);
-      return heard;
+      return received;
     } catch (error) {
       if (error instanceof RangeError) return undefined; // not all of it is here
       throw error;
@@ -199,24 +198,24 @@ export class PeerWire {
     return taken;
   }
 
-  /** Greeting of whoever has called at an election port. */
-  async hearGreeting(): Promise<Buffer | undefined> {
+  /** Reads the initial message of an election connection. */
+  async receiveInitialMessage(): Promise<Buffer | undefined> {
     const head = await this.take(20);
     return head && (await this.take(head.readInt32BE(16)));
   }
 
   /** The next vote that comes on a connection of an election port. */
-  async hearVote(): Promise<{ state: number; round: bigint } | undefined> {
+  async receiveVote(): Promise<{ state: number; round: bigint } | undefined> {
     const length = await this.take(4);
     const vote = length && (await this.take(length.readInt32BE(0)));
     return vote && { state: vote.readInt32BE(0), round: vote.readBigInt64BE(20) };
   }
 
-  /** Hears until a packet of this type; undefined when there will be none. */
+  /** Skips packets until one has this type; undefined if the connection closes first. */
   async until(type: number): Promise<Packet | undefined> {
     for (;;) {
-      const heard = await this.hear();
-      if (heard === undefined || heard.type === type) return heard;
+      const received = await this.receive();
+      if (received === undefined || received.type === type) return received;
     }
   }
 

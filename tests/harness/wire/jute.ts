@@ -104,7 +104,7 @@ export class Reader {
     return this.vector((r) => ({ perms: r.int(), scheme: r.text(), id: r.text() }));
   }
 
-  /** Evaluated from top to bottom, as the fields come. */
+  /** The properties are in wire order. */
   stat(): Stat {
     return {
       czxid: this.long(),

@@ -48,13 +48,13 @@ export interface SessionRef {
 
 export interface Greeting extends SessionRef {
   readonly lastZxid?: bigint | undefined;
-  /** Of the session, in milliseconds. */
+  /** Session timeout in milliseconds. */
   readonly timeout?: number | undefined;
 }
 
 export interface OpenOptions extends Greeting {
   readonly host?: string | undefined;
-  /** How long the answer to the handshake may take, in milliseconds. */
+  /** Handshake timeout in milliseconds. */
   readonly openMs?: number;
   /** Replaces the TCP connection, for example by one with TLS. */
   readonly socket?: Socket | undefined;

@@ -8,7 +8,7 @@ import type { Part } from '../wire/wire.ts';
 export const frameMax = 0xfffff;
 export const headerBytes = 8;
 
-/** The trace that a write leaves on a server: its number, and how often the node has changed. */
+/** The number of the last write that a node shows, and the node's version. */
 export interface Shown {
   readonly step: number;
   readonly version: number;
@@ -26,9 +26,9 @@ export interface Form {
   readonly paths: readonly string[];
   readonly shown: (seen: Seen) => Shown;
   readonly write: (step: number) => Part;
-  /** A write beside each that must be refused. */
+  /** An oversized write that follows each valid one, and must be rejected. */
   readonly refused?: (step: number) => Part;
-  /** How often a write changes each node, if not once. */
+  /** Number of times that one write changes each node. Default: 1. */
   readonly repeats?: number;
   readonly credentials?: readonly string[];
 }
@@ -37,7 +37,7 @@ export const label = (step: number) => `${step}`.padStart(12, '0');
 const filled = (step: number, length: number) => Buffer.alloc(length, label(step));
 const ofData = ({ text, stat }: Seen): Shown => ({ step: Number(text.slice(0, 12)), version: stat.version });
 const inRoot = (name: string, count: number) => Array.from({ length: count }, (_, at) => `/heavy-${name}${at}`);
-/** The data that makes a request of these other bytes exactly as long as it may be. */
+/** The number of data bytes that bring this request exactly to the frame limit. */
 const room = (emptyRecord: Buffer) => frameMax - headerBytes - emptyRecord.length;
 
 /** One node as large as a node can be. */
@@ -80,7 +80,7 @@ function manyParts(): Form {
   };
 }
 
-/** An access list as long as a request can say. */
+/** The longest ACL that fits in a request. */
 function longAcl(): Form {
   const [path] = inRoot('acl', 1);
   const entry = (step: number, at: number) => ({

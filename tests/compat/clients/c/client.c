@@ -225,7 +225,7 @@ static int restarts(void) {
     event_count = 0;
     CODE(zoo_wget(zk, "/c/watched", on_event, NULL, data, &length, NULL), ZOK);
     printf("@restart %s\n", signals[round]);
-    EXPECT(fgets(line, sizeof line, stdin) != NULL, "nobody restarted the server");
+    EXPECT(fgets(line, sizeof line, stdin) != NULL, "the server was not restarted");
     int code = ZCONNECTIONLOSS;
     for (int tries = 0; code == ZCONNECTIONLOSS && tries < 200; tries++) {
       EXPECT(connected(zk), "not connected again, state %d", zoo_state(zk));

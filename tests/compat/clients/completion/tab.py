@@ -101,7 +101,7 @@ class Shell:
         return False
 
     def quiet(self, seconds):
-        """Reads until nothing comes for so long."""
+        """Reads until there is no output for `seconds`."""
         while select.select([self.fd], [], [], seconds)[0]:
             try:
                 self.seen += os.read(self.fd, 65536).decode("utf-8", "replace")

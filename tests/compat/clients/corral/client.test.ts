@@ -151,13 +151,13 @@ describe.each(isFull ? ['corral', 'apache', 'apache38', 'apache34'] : ['apache']
     await until(() => zk.stats().watches === 0);
   });
 
-  test('a protected create carries its mark, and cleans up when given up', async () => {
+  test("a protected create has Curator's prefix", async () => {
     const { path } = await zk.create('/p/lock-', '', { mode: 'ephemeralSequential', protected: true });
     expect(path).toMatch(/^\/p\/_c_[0-9a-f-]{36}-lock-\d{10}$/);
     await zk.delete(path, { idempotent: true });
   });
 
-  test('calls end with their signal and their time', async () => {
+  test('calls end on abort and on timeout', async () => {
     await refused(zk.changed('/never', { timeout: 50 }), 'OperationTimeout');
     await expect(zk.changed('/never', { signal: AbortSignal.timeout(20) })).rejects.toHaveProperty(
       'name',
@@ -202,7 +202,7 @@ describe.each(isFull ? ['corral', 'apache', 'apache38', 'apache34'] : ['apache']
     expect(await zk.getText('/sum')).toEqual(String(sum));
   });
 
-  test('the next session follows one that is over', async () => {
+  test('a new session follows an expired one', async () => {
     const lost = zk.session!.id;
     const next = new Promise<SessionChange>((resolve) => zk.on('session', resolve));
     await zk.create('/lost', '', { mode: 'ephemeral' });
@@ -220,7 +220,7 @@ describe.each(isFull ? ['corral', 'apache', 'apache38', 'apache34'] : ['apache']
     expect(await zk.exists('/lost')).toEqual(null);
   });
 
-  test('close ends the session, drains what is under way, and may be said twice', async () => {
+  test('close drains pending calls, ends the session and is idempotent', async () => {
     await zk.create('/last', '', { mode: 'ephemeral' });
     const write = zk.set('/n', 'end');
     await Promise.all([zk.close({ drain: true }), zk.close({ drain: true })]);

@@ -254,7 +254,7 @@ public class JavaClient {
   }
 
   static void acls() throws Exception {
-    // Not connected yet: the credential travels right behind the handshake.
+    // Not connected yet: the credential is sent right after the handshake.
     ZooKeeper owner = new ZooKeeper(hosts, 10000, event -> {});
     owner.addAuthInfo("digest", "eve:secret".getBytes());
     owner.create("/java/private", "mine".getBytes(), Ids.CREATOR_ALL_ACL, CreateMode.PERSISTENT);

@@ -225,7 +225,7 @@ async function multi() {
   expect(await zk.exists('/node/t2')).toEqual(null);
 }
 
-/** Apache, while starting, may take a handshake and never answer it, and this client would wait for ever. */
+/** Apache, while starting, may take a handshake and never answer it, and this client would wait forever. */
 function nudge() {
   zk.client.connectionManager.socket.destroy();
 }

@@ -1,4 +1,4 @@
-"""kazoo's Lock, Queue and LockingQueue used by several processes at once, with proof that nobody overlapped or lost.
+"""kazoo's Lock, Queue and LockingQueue used by several processes at once, with checks for overlapping holders and lost items.
 
 Without a role it is the referee, which starts the other processes; with one it is a contender.
 """

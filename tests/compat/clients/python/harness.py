@@ -1,4 +1,4 @@
-"""What every Python program here shares: one line per check, and the wish to have the server restarted."""
+"""Helpers of the Python tests: report each check on one line, and request server restarts."""
 
 import sys
 import time

@@ -22,8 +22,7 @@ export interface Normal extends Printed {
 
 export function normal({ out, err, code }: Printed, server: string): Normal {
   const events: string[] = [];
-  // Events come on a thread of their own: their order among themselves counts, their place in the output does not. Their
-  // empty lines may be anywhere, so empty lines do not count.
+  // zkCli prints events on another thread, so only their relative order is compared. Empty lines are ignored.
   const rest = withoutLibraries(out).replace(eventLine, (_, event: string | undefined) => {
     if (event !== undefined) events.push(event);
     return '';
@@ -33,7 +32,7 @@ export function normal({ out, err, code }: Printed, server: string): Normal {
 
 const withoutLibraries = (text: string) => libraryLines.reduce((left, pattern) => left.replace(pattern, ''), text);
 
-/** Times, session ids and ports differ from run to run, and a prompt may come before the connection it speaks of. */
+/** Masks times, session ids, ports, and the connection state in the prompt, which all vary between runs. */
 const stable = (text: string, server: string) =>
   text
     .replaceAll(server, 'SERVER')

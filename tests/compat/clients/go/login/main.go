@@ -1,4 +1,4 @@
-// go-zookeeper's part of secure/logins.ts, which describes input and output. It has no SASL.
+// go-zookeeper's part of security/logins.full.test.ts, which describes input and output. It has no SASL.
 package main
 
 import (

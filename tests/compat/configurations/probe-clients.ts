@@ -1,4 +1,4 @@
-// Clients with and without credentials, and what a server makes of each.
+// Probe clients with and without credentials, and the access that a server grants each.
 
 import { readFileSync } from 'node:fs';
 import { connect } from 'node:tls';
@@ -8,13 +8,13 @@ import { bytes } from '../../harness/wire/jute.ts';
 import { Wire, body, op } from '../../harness/wire/wire.ts';
 import { fileOf } from './files.ts';
 
-interface Visitor {
+interface ProbeClient {
   readonly port: 'client' | 'secure';
   readonly tls?: ConnectionOptions;
   readonly logIn?: (wire: Wire) => Promise<unknown>;
 }
 
-const sasl = (username: string, password: string): Visitor => ({
+const sasl = (username: string, password: string): ProbeClient => ({
   port: 'client',
   async logIn(wire) {
     const answer = digestInitiator({ username, password }, saslServices.clients.uri, 'nonce');
@@ -26,20 +26,20 @@ const sasl = (username: string, password: string): Visitor => ({
   },
 });
 
-/** Those that a configuration with this text can tell apart. */
-export function visitorsFor(text: string, dir: string): Record<string, Visitor> {
+/** The probe clients that are relevant to a configuration. */
+export function probeClientsFor(text: string, dir: string): Record<string, ProbeClient> {
   const holder = (name: string): ConnectionOptions => {
     const pem = readFileSync(fileOf(`${name}.pem`, dir));
     return { key: pem, cert: pem };
   };
-  const all: Record<string, Visitor> = {
+  const all: Record<string, ProbeClient> = {
     anonymous: { port: 'client' },
     digest: { port: 'client', logIn: (wire) => wire.request(op.auth, body.auth('digest', 'bob:secret'), -4) },
   };
   if (text.includes('login.config'))
     Object.assign(all, { bob: sasl('bob', 'secret'), guesser: sasl('bob', 'wrong'), super: sasl('super', 'root') });
   if (!text.includes('secureClientPort')) return all;
-  for (const name of ['alice', 'chain', 'stranger', 'expired', 'server-only'])
+  for (const name of ['alice', 'chain', 'untrusted', 'expired', 'server-only'])
     all[name] = { port: 'secure', tls: holder(name) };
   all['no certificate'] = { port: 'secure', tls: {} };
   all['no TLS'] = { port: 'secure' };
@@ -51,16 +51,16 @@ export function visitorsFor(text: string, dir: string): Record<string, Visitor> 
 }
 
 const ephemeralSequential = 3;
-const nobody = [{ perms: 31, scheme: 'ip', id: '192.0.2.1' }];
+const denyingAcl = [{ perms: 31, scheme: 'ip', id: '192.0.2.1' }];
 
 /** `refused`, or the identities, the session timeout, whether ACLs bind it, and the certificate of the server. */
-export async function visit(port: number, { tls, logIn }: Omit<Visitor, 'port'>): Promise<string> {
+export async function visit(port: number, { tls, logIn }: Omit<ProbeClient, 'port'>): Promise<string> {
   const socket = tls && connect({ host: '127.0.0.1', port, rejectUnauthorized: false, ...tls });
   let wire: Wire | undefined;
   try {
     wire = await Wire.open(port, { socket, openMs: 60_000 });
     await logIn?.(wire);
-    const path = (await wire.call(op.create, body.create('/n', null, ephemeralSequential, nobody))).text()!;
+    const path = (await wire.call(op.create, body.create('/n', null, ephemeralSequential, denyingAcl))).text()!;
     const { err } = await wire.request(op.getData, body.pathWatch(path));
     const reader = await wire.call(op.whoAmI);
     const ids = Array.from({ length: reader.int() }, () => `${reader.text()}:${reader.text()}`);

@@ -1,17 +1,17 @@
-// A behaviour of a peer that means harm, and where it acts.
+// The types of the hostile peer tests.
 
-/** A behaviour of a peer. */
-export interface Behaviour {
+/** One kind of misbehavior of a peer. */
+export interface Behavior {
   readonly name: string;
   /** Runs until `place.isOver()`. */
   readonly act: (place: ActPlace) => Promise<unknown>;
   /** Expected line in the leader's log. */
-  readonly says?: RegExp;
+  readonly expectedLog?: RegExp;
   /** Whether clients write large values meanwhile. */
   readonly isLoaded?: boolean;
 }
 
-/** Where a behaviour can reach an ensemble. */
+/** Server ids and ports of the ensemble under test. */
 export interface Place {
   readonly leader: number;
   readonly followers: readonly number[];

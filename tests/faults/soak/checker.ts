@@ -1,7 +1,7 @@
 // The reports of the contenders, and the rules that they must satisfy.
 
 import { equal, truthy } from '../../harness/checks.ts';
-import type { BarrierStay, Message, Seen, Stay } from './messages.ts';
+import type { BarrierStay, Message, Seen, HoldInterval } from './messages.ts';
 import { permits } from './sharing.ts';
 
 interface Write {
@@ -14,10 +14,10 @@ const byZxid = (a: Write, b: Write) => (a.zxid < b.zxid ? -1 : a.zxid > b.zxid ?
 /** Weight of a writer: more than all readers together. */
 const alone = 1e6;
 
-/** The most stays at one moment; each goes from one transaction to another, both included. */
+/** The highest total weight of overlapping holds. Each hold spans two zxids, inclusive. */
 function mostAtOnce<Weight>(
-  stays: readonly Stay<Weight>[],
-  weightOf: (stay: Stay<Weight>) => number,
+  stays: readonly HoldInterval<Weight>[],
+  weightOf: (stay: HoldInterval<Weight>) => number,
 ): { most: number; at: bigint | null } {
   const steps = stays.flatMap((stay) => [
     { at: stay.from, isEnd: false, weight: weightOf(stay) },
@@ -33,10 +33,10 @@ function mostAtOnce<Weight>(
   return { most, at };
 }
 
-// Times at double barriers are of one clock, as all processes are on this machine; a guarded write happened somewhere
-// between its two. Messages of two processes may arrive in either order.
+// Barrier times are comparable, because all processes run on this machine. A guarded write was committed between its
+// two timestamps. Reports of different processes may arrive in any order.
 
-/** Until when the node of this stay may have been there: after a failure, until the party certainly has another one. */
+/** The latest time at which the party's node may have existed. After a failure, that is its next guarded write. */
 function endOf({ party, arrived, left }: BarrierStay, stays: readonly BarrierStay[]): number {
   if (left !== null) return left;
   const later = stays.filter((stay) => stay.party === party && stay.arrived > arrived && stay.proofs.length > 0);
@@ -65,22 +65,22 @@ function checkLeaving(stays: readonly BarrierStay[], _parties: number, group: nu
   }
 }
 
-export class Books {
+export class SoakChecker {
   readonly parties: number;
-  readonly complaints: string[] = [];
+  readonly errors: string[] = [];
   /** Guarded writes of holders and leaders: token, transaction. */
   readonly writes: Record<'lock' | 'election', Write[]> = { lock: [], election: [] };
-  /** How often the deletion of a node woke somebody up. */
+  /** Number of waiters that the deletion of each node woke. */
   readonly wakeUps = new Map<string, number>();
   readonly put = new Set<string>();
   readonly putInDoubt = new Set<string>();
   readonly acknowledged = new Map<string, number>();
   readonly ackInDoubt = new Set<string>();
-  /** Double barriers: for each group, from when to when each party was there, and when it proved that. */
+  /** The visits to each group's double barrier. */
   readonly inside = new Map<number, BarrierStay[]>();
-  /** Of what several may hold: the transactions between which a holder certainly had it. */
-  readonly permits: Stay<number>[] = [];
-  readonly rwLock: Stay<'reader' | 'writer'>[] = [];
+  /** Zxid intervals during which permits and read/write locks were provably held. */
+  readonly permits: HoldInterval<number>[] = [];
+  readonly rwLock: HoldInterval<'reader' | 'writer'>[] = [];
   /** Value of the counter after each addition. */
   readonly counted: bigint[] = [];
   countsInDoubt = 0;
@@ -92,8 +92,8 @@ export class Books {
     this.parties = parties;
   }
 
-  complain(text: string): void {
-    this.complaints.push(text);
+  reportError(text: string): void {
+    this.errors.push(text);
   }
 
   enter(message: Message): void {
@@ -123,7 +123,7 @@ export class Books {
       case 'config seen':
         return void this.configSeen.set(message.id, message.seen);
       case 'complaint':
-        return this.complain(message.text);
+        return this.reportError(message.text);
     }
   }
 
@@ -171,8 +171,8 @@ export class Books {
         const twice = [...this.acknowledged].filter(([, count]) => count > 1);
         equal(twice, [], 'jobs that were acknowledged twice');
       },
-      'double barrier: nobody passes before everybody has come': () => this.#eachBarrier(checkPassing),
-      'double barrier: nobody leaves before everybody is done': () => this.#eachBarrier(checkLeaving),
+      'double barrier: no party enters before all have arrived': () => this.#eachBarrier(checkPassing),
+      'double barrier: no party leaves before all are done': () => this.#eachBarrier(checkLeaving),
       'semaphore: never more permits are out than there are': () => {
         const { most, at } = mostAtOnce(this.permits, ({ weight }) => weight);
         truthy(most <= permits, `${most} permits of ${permits} are out at ${at}`);
@@ -181,7 +181,7 @@ export class Books {
         const { most, at } = mostAtOnce(this.rwLock, ({ weight }) => (weight === 'writer' ? alone : 1));
         truthy(most <= alone, `a writer is not alone at ${at}`);
       },
-      'configuration: versions only go up, no change is lost, and the last word reaches everybody': () => {
+      'configuration: versions only go up, no change is lost, and every contender sees the final value': () => {
         for (const [id, seen] of this.configSeen) this.#checkConfig(id, seen);
       },
     };
@@ -189,7 +189,7 @@ export class Books {
 
   /** Every change adds one to the value, as it does to the version. */
   #checkConfig(id: number, seen: readonly Seen[]): void {
-    truthy(seen.at(-1)?.isLast === true, `contender ${id} did not hear the last word`);
+    truthy(seen.at(-1)?.isLast === true, `contender ${id} did not see the final configuration`);
     for (const [at, { n, version }] of seen.entries()) {
       truthy(version >= n, `contender ${id} saw ${n} at version ${version}`);
       truthy(at === 0 || n > seen[at - 1].n, `contender ${id} saw ${n} after ${seen[at - 1]?.n}`);
