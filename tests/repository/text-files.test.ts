@@ -7,16 +7,16 @@ const packages = new URL('../../packages/', import.meta.url);
 
 /** Reads that are not passed straight to the decoder, and why. */
 const exceptions: Record<string, readonly string[]> = {
-  'cli/src/backup/store.ts': ['objects of a backup'],
-  'cli/src/commands/edit.ts': ['the data of a node'],
+  'cli/src/commands/backup/store.ts': ['objects of a backup'],
+  'cli/src/commands/data/edit.ts': ['the data of a node'],
   'cli/src/main.ts': ['implements Context.readFile'],
-  'cli/src/service/background.ts': ['our log', 'our pid file'],
-  'cli/src/shell/repl.ts': ['our history'],
-  'cli/src/takeover/host.ts': ['a table in /proc'],
-  'cli/src/values.ts': ['the data of a node', 'decoded on the next line'],
-  'server/src/api/web/ui.ts': ['files of the console'],
+  'cli/src/commands/server/background.ts': ['our log', 'our pid file'],
+  'cli/src/commands/zkcli/repl.ts': ['our history'],
+  'cli/src/commands/init/zookeeper-host.ts': ['a table in /proc'],
+  'cli/src/lib/values.ts': ['the data of a node', 'decoded on the next line'],
+  'server/src/http/api/web/ui.ts': ['files of the console'],
   'server/src/config/load.ts': ['decoded on the next line'],
-  'server/src/security/watched.ts': ['key stores may be binary; text is decoded below'],
+  'server/src/security/watched-files.ts': ['key stores may be binary; text is decoded below'],
   'server/src/storage/last-restore.ts': ['our own file'],
 };
 

@@ -44,7 +44,7 @@ export function probeClientsFor(text: string, dir: string): Record<string, Probe
   all['no certificate'] = { port: 'secure', tls: {} };
   all['no TLS'] = { port: 'secure' };
   all['TLS on the plain port'] = { port: 'client', tls: holder('alice') };
-  // By default Apache 3.9.5 takes only TLS 1.3 from clients; see docs/guide/secure.md.
+  // By default Apache 3.9.5 takes only TLS 1.3 from clients; see docs/guide/operate/secure.md.
   if (text.includes('ssl.enabledProtocols'))
     all['TLS 1.2'] = { port: 'secure', tls: { ...holder('alice'), maxVersion: 'TLSv1.2' } };
   return all;

@@ -67,7 +67,7 @@ it('an ensemble in memory loads neither the simulator nor the sockets and files 
     console.log(scripts.join(' '));`;
   const { stdout } = await run(process.execPath, ['--input-type=module', '--eval', program], { cwd: here });
   const loaded = stdout.trim().split(' ');
-  expect(loaded.filter((url) => url.endsWith('/core/dist/member.js'))).toHaveLength(1);
-  const unwanted = /\/(sim|server)\/dist\/(index|host)\.js$|\/server\/dist\/(storage|admin|api)\//;
+  expect(loaded.filter((url) => url.endsWith('/core/dist/engine/member.js'))).toHaveLength(1);
+  const unwanted = /\/(sim|server)\/dist\/(index|host\/host)\.js$|\/server\/dist\/(storage|http|four-letter|metrics)\//;
   expect(loaded.filter((url) => unwanted.test(url))).toEqual([]);
 });

@@ -17,6 +17,6 @@ def runs(code, expected):
     equal((done.stdout, done.stderr), (expected, ""))
 
 
-for page in ("python.md", "python.zh-CN.md", "python-tutorial.md", "python-tutorial.zh-CN.md"):
+for page in ("develop/python.md", "develop/python.zh-CN.md"):
     for number, found in enumerate(example.finditer((guide / page).read_text()), 1):
         check(f"{page}, example {number}", lambda: runs(*found.groups()))
