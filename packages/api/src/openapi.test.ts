@@ -6,7 +6,7 @@ import { routes } from './routes.ts';
 const text = openApiText('1.2.3');
 const document = JSON.parse(text);
 
-it('has every route once, under an id of its own', () => {
+it('has every route once, with a unique id', () => {
   const operations = Object.values<object>(document.paths).flatMap((item) => Object.values(item));
   const ids = Object.values<Route>(routes).map(({ id }) => id);
   expect(operations.map(({ operationId }) => operationId).sort()).toEqual([...new Set(ids)].sort());

@@ -1,5 +1,5 @@
-// `corral session why` and `corral config` on three server processes, with clients in processes of their own. Processes are
-// stopped and killed, and the verdict has to name what was done to them.
+// `corral session why` and `corral config` with real server and client processes. The verdict must identify which
+// process was suspended or killed.
 
 import { execFile, spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
@@ -23,7 +23,7 @@ let leader: Server;
 const clients: ChildProcess[] = [];
 
 beforeAll(async () => {
-  // A follower that is stopped keeps its place, and a busy machine causes no election.
+  // Long limits keep a suspended follower in the ensemble, and avoid elections on a busy machine.
   const settings = { 'admin.enableServer': true, 'admin.serverPort': 0, syncLimit: 240, initLimit: 240 };
   ensemble = await Ensemble.prepare(3, quick(settings));
   await ensemble.start();
@@ -74,7 +74,7 @@ async function untilEnded(id: string, members: readonly Server[]): Promise<void>
     });
 }
 
-it('tells a stopped client from a stopped server', async () => {
+it('distinguishes a suspended client from a suspended server', async () => {
   const [healthy, stopped] = ensemble.others(leader);
   const [paused, deserted] = await Promise.all([clientOf(healthy, '/paused'), clientOf(stopped, '/deserted')]);
   paused.child.kill('SIGSTOP');
@@ -95,9 +95,7 @@ it('tells a stopped client from a stopped server', async () => {
   });
   expect(ofPaused.end.silenceMs).toBeGreaterThanOrEqual(timeoutMs);
   expect(ofDeserted.verdict).toMatchObject({ cause: 'server', reason: 'stalled', server: stopped.sid });
-  expect(text).toMatch(
-    new RegExp(`server ${stopped.sid} stood still for .*expired by leader ${leader.sid} after`, 's'),
-  );
+  expect(text).toMatch(new RegExp(`server ${stopped.sid} stalled for .*expired by leader ${leader.sid} after`, 's'));
   expect(text).toMatch(/\nverdict: The server stalled: .*\n$/);
 });
 

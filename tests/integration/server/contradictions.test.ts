@@ -1,6 +1,5 @@
-// Starts with contradictory files, judged by rules instead of expected texts: every combination of zoo.cfg, the list of
-// members, myid, the epochs, the data, the number of the history and `initialize`, as it occurs after a lost, cut or
-// copied file. Files, decision and restoration are real. No port is opened.
+// Checks startup invariants over combinations of lost, truncated or copied files: zoo.cfg, the member list, myid,
+// epochs, data, history id and `initialize`. Uses real files and recovery, but opens no port.
 
 import { createHash } from 'node:crypto';
 import {
@@ -68,7 +67,7 @@ const parts = {
 type Part = keyof typeof parts;
 type Case = { readonly [P in Part]: keyof (typeof parts)[P] & string };
 
-/** By which files of the data directory each kind of data is known. */
+/** The files that make up each kind of data. */
 const kept: Readonly<Record<Case['data'], RegExp>> = {
   own: /^(log|snapshot)\./,
   none: /^$/,
@@ -80,7 +79,7 @@ const kept: Readonly<Record<Case['data'], RegExp>> = {
 let dir: string;
 
 beforeAll(async () => {
-  // Thousands of starts, of which each makes its files durable: in memory, where there is a place for that.
+  // Use tmpfs if available, because each of the thousands of startups calls fsync.
   dir = mkdtempSync(join(existsSync('/dev/shm') ? '/dev/shm' : tmpdir(), 'corral-contradictions-'));
   const ensemble = await TestEnsemble.start({ snapCount: 10, preAllocSize: 1 });
   await write(ensemble.one('leader').port);
@@ -128,8 +127,8 @@ function lay(what: Case): string {
 interface Outcome {
   readonly kind: 'standalone' | 'member' | 'refused';
   readonly text: string;
-  /** No other server is needed to decide, and this one votes. */
-  readonly decidesAlone: boolean;
+  /** This server is a quorum on its own. */
+  readonly commitsAlone: boolean;
   readonly votes: boolean;
 }
 
@@ -145,17 +144,17 @@ function start(home: string): Outcome {
     const options = replicaOptions(config, 0, ensemble !== undefined);
     if (ensemble === undefined) {
       restore(config, options, logger);
-      return { kind: 'standalone', text: '', decidesAlone: true, votes: true };
+      return { kind: 'standalone', text: '', commitsAlone: true, votes: true };
     }
     const member = restoreAsMember(config, ensemble, options, logger);
     const place = reconcileMembership(ensemble, config, member.result.target, logger);
     const configs = [place.config, place.nextConfig ?? place.config];
     const votes = !member.isUnknown && !member.isEmpty;
     const isEnough = configs.every((one) => new QuorumVerifier(one).isQuorum((sid) => sid === place.sid));
-    return { kind: 'member', text: '', decidesAlone: votes && isEnough, votes };
+    return { kind: 'member', text: '', commitsAlone: votes && isEnough, votes };
   } catch (error) {
     if (!(error instanceof ConfigError) && !(error instanceof RecoveryRefused)) throw error;
-    return { kind: 'refused', text: error.message, decidesAlone: false, votes: false };
+    return { kind: 'refused', text: error.message, commitsAlone: false, votes: false };
   }
 }
 
@@ -174,7 +173,7 @@ function contents(home: string): Map<string, string> {
 }
 
 /** Evidence that there are, or were, other servers. */
-function speaksOfOthers(what: Case): boolean {
+function indicatesEnsemble(what: Case): boolean {
   const { cfg, ...members } = parts.members[what.members];
   const lists = [cfg, 'list' in members ? members.list : '', parts.next[what.next] ?? ''];
   const isNamed = cfg === named && what.members !== 'itself in a file';
@@ -190,7 +189,7 @@ function speaksOfOthers(what: Case): boolean {
 function brokenRule(what: Case): string | undefined {
   const home = lay(what);
   const before = contents(home);
-  const { kind, text, decidesAlone, votes } = start(home);
+  const { kind, text, commitsAlone, votes } = start(home);
   const after = contents(home);
   if (kind === 'refused') {
     if (!/^[^\n]{40,700}$/.test(text)) return `not one sentence: ${text}`;
@@ -201,17 +200,17 @@ function brokenRule(what: Case): string | undefined {
       )
     )
       return `it does not say what to do: ${text}`;
-    // Data that was never a member's may have got its epochs by then, and any data its copies and its list.
+    // Before refusing, startup may already have added epoch files, their copies and the log marker.
     const isAdded = (name: string) => !before.has(name) && /(Epoch\.copy|newestLog)$/.test(name);
     const changed = [...after].filter(
       ([name, hash]) => before.get(name) !== hash && !name.endsWith('Epoch') && !isAdded(name),
     );
     return changed.length === 0 && after.size >= before.size ? undefined : `it was refused and changed files: ${text}`;
   }
-  if (kind === 'standalone' && speaksOfOthers(what)) return 'it serves alone, and something speaks of others';
+  if (kind === 'standalone' && indicatesEnsemble(what)) return 'it serves alone, and something speaks of others';
   const isFromEnsemble =
     what.data !== 'none' && what.data !== 'standalone' && what.epochs !== 'missing' && what.initialize === 'none';
-  if (decidesAlone && isFromEnsemble) return 'it decides alone on the data of three';
+  if (commitsAlone && isFromEnsemble) return 'it decides alone on the data of three';
   const isNothing = what.data === 'none' && what.initialize === 'none';
   if (kind === 'member' && votes && (isNothing || what.epochs === 'accepted only'))
     return 'it votes, and may have lost what it promised';
@@ -227,7 +226,7 @@ function brokenRule(what: Case): string | undefined {
 const member = Object.fromEntries(
   Object.entries(parts).map(([part, values]) => [part, Object.keys(values)[0]]),
 ) as Case;
-/** Starts on which nothing is wrong. */
+/** Valid combinations. */
 const sound: readonly Case[] = [
   member,
   { ...member, members: 'three in a file', alone: 'not allowed' },
@@ -235,7 +234,7 @@ const sound: readonly Case[] = [
   { ...member, members: 'none', epochs: 'missing', data: 'none', history: 'missing' },
 ];
 
-/** Every case in which at most `count` parts are others than in a sound start. */
+/** All cases that differ from a valid one in at most `count` parts. */
 function* cases(count: number, from: Case, names = Object.keys(parts) as Part[]): Generator<Case> {
   yield from;
   if (count === 0) return;
@@ -244,7 +243,7 @@ function* cases(count: number, from: Case, names = Object.keys(parts) as Part[])
       yield* cases(count - 1, { ...from, [part]: value }, names.slice(at + 1));
 }
 
-it('a server on files that contradict each other never serves alone, loses nothing, and says what to do', () => {
+it('with conflicting files, a server never serves alone, loses no data, and gives advice', () => {
   const broken = new Map<string, string[]>();
   const all = new Map(
     sound.flatMap((from) => [...cases(2, from)]).map((what) => [Object.values(what).join(', '), what]),

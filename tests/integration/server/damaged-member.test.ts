@@ -1,5 +1,5 @@
-// A member whose history is damaged on its disk, as a process: it keeps the damaged files, takes no part in any decision,
-// and gets everything from the others. Where those are not enough, it refuses to start.
+// A member with a corrupt log moves its files aside and cannot vote until it has resynced. If the other members are not
+// a quorum, it refuses to start.
 
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -54,13 +54,13 @@ it('sets the damaged files aside, has no vote, and gets everything from the othe
     .split('\n')
     .find((each) => each.includes('IS DAMAGED'))!;
   expect(line).toContain(file);
-  // It says what it is going to do before it does it; this is what it logs when it is done.
+  // Wait for the line that is logged after the files have been moved.
   await until(() => damaged.logText().includes('has no vote and waits for a leader'));
   const aside = readdirSync(historyOf(damaged)).filter((name) => name.startsWith('damaged-'));
   expect(aside).toHaveLength(1);
   const kept = join(historyOf(damaged), aside[0], file.slice(file.lastIndexOf('/') + 1));
   expect(readFileSync(kept).subarray(offset).toString()).toMatch(/^walue 25/);
-  // These two are a majority in numbers, and do not know what was decided.
+  // These two are a majority, but neither has all committed transactions.
   expect([await damaged.mode(), await away.mode()]).toEqual([null, null]);
 
   await leader.launch();

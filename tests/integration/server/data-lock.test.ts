@@ -19,7 +19,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(dir, { recursive: true, force: true }));
 
-it('is held by one, told to others, and leaves nothing behind', async () => {
+it('is exclusive, reports its holder, and leaves no files', async () => {
   const release = await lockDataDir(dir);
   expect(await dataDirHolder(dir)).toEqual({ pid: process.pid });
   await expect(lockDataDir(dir)).rejects.toThrow(DataDirInUse);
@@ -38,7 +38,7 @@ it('has at most one holder of many that start at once, and one in the end', asyn
   (await lockDataDir(dir))?.();
 });
 
-it('a process that was killed holds it no more; one that stands still does', async () => {
+it('a killed process releases the lock, and a suspended one keeps it', async () => {
   const script = join(dir, 'hold.mjs');
   const lock = fileURLToPath(new URL('../../../packages/server/dist/storage/data-lock.js', import.meta.url));
   const data = join(dir, 'data');
@@ -76,7 +76,7 @@ it('all directories are locked or none', async () => {
   release?.();
 });
 
-it('takes no number for a process that is not the holder: not from another container, nor from a stranger', async () => {
+it('ignores a pid from another container or an unrelated process', async () => {
   for (const said of [`${process.pid} 1\n`, `${process.ppid} \n`, '1\n', 'x', '', `${process.pid} 1 2\n`]) {
     const name = join(dir, 'corral-lock.0123456789abcdef');
     const socket = createServer((caller) => caller.end(said)).listen(name);

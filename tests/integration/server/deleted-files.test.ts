@@ -1,5 +1,4 @@
-// Files of a running server, or of a stopped one, that somebody deletes: what was acknowledged is there afterwards, or the
-// server says that it is not.
+// When data files are deleted, acknowledged writes must survive, or the server must report the loss.
 
 import { readFileSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,7 +11,7 @@ import { create, failedStart, historyOf, quick, textAt } from './members.ts';
 const restored = 'the data files were rewritten';
 const count = (text: string): number => text.split(restored).length - 1;
 
-/** In one step, because a server that notices the loss halfway writes into the folder that is being emptied. */
+/** Atomic, because a server that notices a partial deletion would write into the directory being emptied. */
 function deleteHistory(member: Server): void {
   const aside = join(member.dir, 'deleted');
   renameSync(historyOf(member), aside);
@@ -34,7 +33,7 @@ it('a server whose data is deleted while it runs has everything after a crash', 
   expect([await textAt(member, '/a'), await textAt(member, '/b')]).toEqual(['/a', '/b']);
 });
 
-it('members keep their promises too, when all of them lose their data', async () => {
+it('members also rewrite their epochs when all of them lose their files', async () => {
   const ensemble = await startEnsemble(3, quick());
   const { members } = ensemble;
   const leader = await ensemble.whole();

@@ -1,5 +1,5 @@
-// A member whose data was made to differ while it was away, with the zxid that the others have: as processes, because the
-// difference lies in files. It has to notice, to stop serving, and to take its leader's data.
+// A member whose data diverged while it was down, but has the same zxid as the others, must detect that, stop serving
+// and resync from the leader.
 
 import { readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,7 +11,7 @@ import { create, quick, textAt } from './members.ts';
 
 const settings = { 'fastleader.minNotificationInterval': 50 };
 
-/** Starts a member by itself on its own data and writes to it. Its files still say that it belongs to the ensemble. */
+/** Writes to a member while it runs standalone, leaving its membership files intact. */
 async function strayAlone(member: Server, path: string): Promise<void> {
   const dataDir = join(member.dir, 'data');
   const files = ['acceptedEpoch', 'currentEpoch', 'historyId'].map((name) => join(dataDir, 'version-2', name));
@@ -23,7 +23,7 @@ async function strayAlone(member: Server, path: string): Promise<void> {
   for (const [at, file] of files.entries()) writeFileSync(file, kept[at]);
 }
 
-it('a follower that differs does not serve, says why, keeps what it had aside and takes the data of its leader', async () => {
+it('a diverged follower stops serving, logs why, sets its data aside and resyncs', async () => {
   const ensemble = await startEnsemble(3, quick(settings));
   const leader = await ensemble.whole();
   const [odd] = ensemble.others(leader);

@@ -17,7 +17,7 @@ const zxidOf = async (member: Server): Promise<string | undefined> =>
 /** Members come and go meanwhile, on a machine that may be busy. */
 const patient = { timeoutMs: 300_000 };
 
-it('what is written through any member is read from every other, and survives the leader and all of them', async () => {
+it('writes through any member are readable on all, and survive a leader crash and a full restart', async () => {
   const three = await startEnsemble(3, quick());
   for (const member of three.members) {
     const client = await clientAt(member);
@@ -71,7 +71,7 @@ it('a member that has lost its leader serves read-only clients and no others', a
   expect(await textAt(left, '/kept')).toBe('value');
 });
 
-it("an observer serves reads, writes and watches, and its loss is nobody else's", async () => {
+it('an observer serves reads, writes and watches, and its failure affects no other member', async () => {
   const three = await startEnsemble(3, quick({}, { observersFrom: 3 }));
   const observer = three.members[2];
   expect(await observer.mode()).toBe('observer');
@@ -108,13 +108,13 @@ it('a local session costs no transaction, and becomes global with its first ephe
   client.socket.destroy();
   const again = await WireClient.open(other.port, client);
   expect(again.sessionId).toBe(client.sessionId);
-  await again.sync(); // this server may not have heard of the node yet
+  await again.sync(); // this server may not have applied the create yet
   const { response } = await again.call('exists', { path: '/owned', watch: false });
   expect(response?.stat.ephemeralOwner).toBe(client.sessionId);
   again.socket.destroy();
 });
 
-it('members stopped and started one by one lose nothing, and what is served goes on', async () => {
+it('a rolling restart loses no data and keeps the service available', async () => {
   const three = await startEnsemble(3, quick());
   const first = await clientAt(three.members[0], { timeoutMs: 5000 });
   expect(await first.create('/n', '')).toMatchObject({ err: 0 });

@@ -1,5 +1,5 @@
-// Members whose data is not that of their ensemble, as processes: an ensemble that was begun anew while one was away, one that
-// was run alone by mistake, one that lost the list of members. Never merged, never two answers for one question.
+// Members with a different history must never be merged into an ensemble: after the ensemble was reinitialized, after a
+// member ran standalone, or after it lost its member list.
 
 import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,7 +11,7 @@ import { create, failedStart, quick, textsAt } from './members.ts';
 
 const settings = { 'fastleader.minNotificationInterval': 50 };
 
-/** It says whose data it has, and serves nobody; as its log advises, the data is moved away, and it gets that of the others. */
+/** Expects the member to be rejected, then moves its data away as the log advises and waits for it to resync. */
 async function isKeptOut(member: Server): Promise<void> {
   await member.launch();
   await until(() => member.logText().includes('THE HISTORY OF THIS SERVER IS NOT THE ONE OF ITS ENSEMBLE'));
@@ -24,7 +24,7 @@ async function joinsWithNothing(member: Server): Promise<void> {
   await member.start();
 }
 
-it('a member of the ensemble that was before is kept out of the one that was begun anew', async () => {
+it('a reinitialized ensemble rejects a member with the old history', async () => {
   const ensemble = await startEnsemble(3, quick(settings));
   const [one, two, old] = ensemble.members;
   await create(one, '/before', '/before/more', '/before/most');
@@ -51,14 +51,14 @@ const waysAlone: Readonly<Record<string, (member: Server) => Promise<Server> | S
     expect(await failedStart(member)).toMatch(
       /currentEpoch: was written by a member of an ensemble, but .* lists no members/,
     );
-    // As that message advises whoever means it.
+    // Follow the advice in the error message.
     for (const name of ['currentEpoch', 'acceptedEpoch']) rmSync(join(member.dataDir, 'version-2', name));
     return member;
   },
   'another configuration file has its data': ({ dataDir }) => prepareServer(quick({ dataDir })),
 };
 
-it.each(Object.entries(waysAlone))('a member is not taken back with what it wrote alone: %s', async (_, runAlone) => {
+it.each(Object.entries(waysAlone))('a member that accepted writes alone cannot rejoin: %s', async (_, runAlone) => {
   const ensemble = await startEnsemble(3, quick(settings));
   const leader = await ensemble.whole();
   const [astray, other] = ensemble.others(leader);
@@ -103,7 +103,7 @@ it.each([
   await create(one, '/goes-on');
 });
 
-it('a member whose list has lost the others goes on alone only when told that they are gone, and keeps its data', async () => {
+it('a member whose list lost the others serves alone only with the initialize file, and keeps its data', async () => {
   const ensemble = await startEnsemble(3, quick(settings));
   const [one] = ensemble.members;
   await create(one, '/shared');

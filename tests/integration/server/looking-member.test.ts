@@ -60,7 +60,7 @@ async function ask(word: string): Promise<string> {
 
 const notServing = 'This ZooKeeper instance is not currently serving requests';
 
-/** As by a ZooKeeper server without a leader. */
+/** Expects the responses of a ZooKeeper server without a leader. */
 async function answersAsWithoutLeader(): Promise<void> {
   const words = 'conf cons crst dirs dump hash mntr srst srvr stat wchc wchp wchs'.split(' ');
   for (const word of words) expect(await ask(word), word).toBe(`${notServing}\n`);
@@ -86,7 +86,7 @@ async function answersAsWithoutLeader(): Promise<void> {
 
 it('every word and every command is answered while a member looks for a leader', answersAsWithoutLeader);
 
-it('and again when the majority is gone that it had', async () => {
+it('the same holds after the member loses its quorum', async () => {
   const { facts } = member.server;
   other = await start(2);
   while (!facts.serving().serving) await sleep(20);
@@ -96,6 +96,6 @@ it('and again when the majority is gone that it had', async () => {
   await answersAsWithoutLeader();
 });
 
-it('a client is turned away as soon as it speaks', async () => {
+it('a client is disconnected on its first packet', async () => {
   await expect(WireClient.open(member.port)).rejects.toThrow(/closed/);
 });

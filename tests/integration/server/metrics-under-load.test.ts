@@ -1,5 +1,4 @@
-// Metrics that move in an ensemble: every one that the table explains does, but for those it says stay at zero, and those
-// about something that this load does not contain.
+// Under load, every metric must change, except those documented as always 0 and those for events that this load lacks.
 
 import { errorCodes } from '@corral/protocol';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -43,7 +42,7 @@ async function load(port: number, role: string): Promise<void> {
   await expect(tooMuch.set(top, 'x'.repeat(5000))).rejects.toThrow(/closed/);
 }
 
-/** A session is left to itself until it is over. */
+/** Lets a session expire. */
 async function expire(port: number, role: string): Promise<void> {
   const path = `/${role}/ephemeral`;
   const left = await WireClient.open(port, undefined, { timeoutMs: 200 });
@@ -54,7 +53,7 @@ async function expire(port: number, role: string): Promise<void> {
   witness.socket.destroy();
 }
 
-/** Below this node there may be one child. */
+/** Sets a quota of one child. */
 async function limit(client: WireClient, role: string): Promise<void> {
   const quota = `/zookeeper/quota/${role}`;
   await client.create('/zookeeper/quota', '');
@@ -86,7 +85,7 @@ beforeAll(async () => {
     maxSessionTimeout: 60_000,
     extendedTypesEnabled: true,
     enforceQuota: true,
-    'slow.thresholdMs': 0, // a busy machine must not decide
+    'slow.thresholdMs': 0, // keeps the result independent of machine load
     'znode.container.checkIntervalMs': 100,
     snapCount: 40,
     'jute.maxbuffer': 4000,
@@ -126,7 +125,7 @@ const notInThisLoad = [
   'unsuccessful_handshake',
 ];
 
-it('every metric moves on some server, but for those about what the load does not contain or Corral does not have', () => {
+it('every applicable metric changes on some server', () => {
   const [leader, follower, observer] = roles.map(idleOf);
   const idle = [...leader].filter((name) => follower.has(name) && observer.has(name) && !name.startsWith('op_count_'));
   const all: Record<string, string> = { ...table.counters, ...table.counterSets, ...table.summaries };
@@ -145,7 +144,7 @@ it('each operation is counted where its client is', () => {
   }
 });
 
-it('a leader tells of each of its learners', () => {
+it('a leader has metrics for each learner', () => {
   const { metrics } = ensemble.one('leader').server.facts;
   const followers = ensemble.members.filter(({ server }) => server.facts.mode() === 'follower');
   const sids = followers.map(({ server }) => String(server.facts.ensemble()?.sid)).sort();
@@ -154,7 +153,7 @@ it('a leader tells of each of its learners', () => {
   expect(keysOf(metrics.advancedSet('learner_handler_qp_time_ms')).sort()).toEqual([...sids, '4'].sort());
 });
 
-it('the quotas of one namespace are one figure, as scrapers refuse a name that comes twice', () => {
+it('quotas are summed per namespace, because scrapers reject duplicate names', () => {
   const { facts } = ensemble.one('leader').server;
   const quotas = facts.quotas().filter(({ namespace }) => namespace === 'leader');
   expect(quotas.map(({ countLimit, bytesLimit }) => [countLimit, bytesLimit])).toEqual([[2 + 5, -1 + 7]]);

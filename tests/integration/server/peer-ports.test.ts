@@ -39,8 +39,8 @@ const bytesOf = (write: (out: JuteWriter) => void): Uint8Array => {
   return out.toBytes();
 };
 
-/** A connection by a stranger. Incoming data is discarded by default. */
-async function stranger(port: number): Promise<Socket> {
+/** A raw connection from a non-member. Incoming data is discarded by default. */
+async function rawPeer(port: number): Promise<Socket> {
   const socket = connect(port, '127.0.0.1');
   socket.on('error', () => socket.destroy());
   strangers.push(socket);
@@ -85,8 +85,8 @@ const ackEpoch = (last: number): Uint8Array =>
 
 let writes = 0;
 
-/** Every member takes a write and shows all that came before; the leader is the one of before. */
-async function servesOn(): Promise<void> {
+/** Expects that every member accepts writes and has all earlier ones, and that the leader is unchanged. */
+async function expectStillServing(): Promise<void> {
   for (const member of ensemble.running) {
     const client = await clientAt(member);
     expect(await client.create(`/w${writes}`, String(writes))).toMatchObject({ err: 0 });
@@ -117,48 +117,48 @@ afterAll(async () => {
 });
 
 describe('the election port', () => {
-  it('closes what is not a greeting and says what was wrong', async () => {
-    const http = await stranger(leader.ports.election);
+  it('closes a connection with an invalid initial message, and logs why', async () => {
+    const http = await rawPeer(leader.ports.election);
     http.write('GET / HTTP/1.1\r\nHost: x\r\n\r\n');
     await isHungUp(http);
     await hasLogged(leader, /election connection with 127\.0\.0\.1:\d+ is closed/);
     for (const bytes of [Buffer.alloc(64, 0xff), Buffer.from('ffffffffffff00000000000000000002ffffffff', 'hex')]) {
-      const socket = await stranger(leader.ports.election);
+      const socket = await rawPeer(leader.ports.election);
       socket.write(bytes);
       await isHungUp(socket);
     }
-    await servesOn();
+    await expectStillServing();
   });
 
-  it('says that two servers have one id when somebody greets with its own', async () => {
+  it('logs a duplicate id if a peer claims the id of this server', async () => {
     const member = ensemble.others(leader)[0];
-    const socket = await stranger(member.ports.election);
+    const socket = await rawPeer(member.ports.election);
     socket.write(greeting(member.sid));
     await isHungUp(socket);
     await hasLogged(member, /two servers have one id \(file myid\)/);
-    await servesOn();
+    await expectStillServing();
   });
 
   it('lets no forged vote and no absurd round start an election', async () => {
     for (const { ports } of ensemble.members) {
       for (const sid of [1, 2, 3, 77]) {
-        const socket = await stranger(ports.election);
+        const socket = await rawPeer(ports.election);
         socket.write(greeting(sid));
         for (const state of ['looking', 'leading', 'following', 'observing'] as const)
           for (const round of [-1, 1, 2 ** 52])
             socket.write(vote({ state, round, leader: sid, zxid: (200 * 2 ** 32) as Zxid, peerEpoch: 200 }));
-        // The length of the next notification, and nothing behind it.
+        // A length prefix without its notification.
         socket.write(Buffer.from('7fffffff', 'hex'));
       }
     }
     await sleep(500);
     await ensemble.whole();
-    await servesOn();
+    await expectStillServing();
   });
 });
 
 describe("the leader's port", () => {
-  it('closes what is not a packet, a packet out of turn, a greeting too old or by the leader itself', async () => {
+  it("rejects malformed or out-of-order packets, an old protocol version and the leader's own id", async () => {
     const cases: [Uint8Array, RegExp][] = [
       [Buffer.from('GET / HTTP/1.1\r\nHost: x\r\n\r\n'), /connection to a learner closed/],
       [ackEpoch(1), /unexpected ackEpoch/],
@@ -167,29 +167,29 @@ describe("the leader's port", () => {
       [bytesOf((out) => writePacket(out, packetTypes.followerInfo, 0 as Zxid)), /greeting of a learner needs/],
     ];
     for (const [bytes, line] of cases) {
-      const socket = await stranger(leader.ports.leader);
+      const socket = await rawPeer(leader.ports.leader);
       socket.write(bytes);
       await isHungUp(socket);
       await hasLogged(leader, line);
     }
-    await servesOn();
+    await expectStillServing();
   });
 
   it('does not follow a learner that claims an epoch far ahead, or a longer history', async () => {
     for (const epoch of [3000, 2 ** 20]) {
-      const socket = await stranger(leader.ports.leader);
+      const socket = await rawPeer(leader.ports.leader);
       socket.write(learnerInfo(packetTypes.followerInfo, 78, { epoch }));
       socket.write(ackEpoch(2 ** 50));
     }
     await sleep(300);
-    await servesOn();
+    await expectStillServing();
   });
 
-  it('turns away whoever greets in the name of a follower that answers', async () => {
+  it('rejects a peer that claims the id of a live follower', async () => {
     const member = ensemble.others(leader)[0];
     const from = leader.logText().length;
     const ends = member.logText().length;
-    const socket = await stranger(leader.ports.leader);
+    const socket = await rawPeer(leader.ports.leader);
     const closed = once(socket, 'close');
     socket.write(learnerInfo(packetTypes.followerInfo, member.sid));
     socket.resume();
@@ -197,11 +197,11 @@ describe("the leader's port", () => {
     await closed;
     expect(await member.mode()).toBe('follower');
     expect(member.logText().slice(ends)).not.toMatch(/following ends/);
-    await servesOn();
+    await expectStillServing();
   });
 
-  it('cuts off a learner that stops reading, and nobody waits for it', async () => {
-    const socket = await stranger(leader.ports.leader);
+  it('disconnects a learner that stops reading, without delaying commits', async () => {
+    const socket = await rawPeer(leader.ports.leader);
     socket.write(learnerInfo(packetTypes.observerInfo, 79));
     await once(socket, 'data');
     socket.pause();
@@ -212,10 +212,10 @@ describe("the leader's port", () => {
     for (let at = 0; at < 20; at++) expect(await client.set('/large', 'x'.repeat(500_000))).toMatchObject({ err: 0 });
     await hasLogged(leader, /"sid":79,"address":"[^"]*","reason":"(silent for too long|it does not)/);
     client.socket.destroy();
-    await servesOn();
+    await expectStillServing();
   });
 
-  it('takes a member that stands still for a while out of the count and takes it back', async () => {
+  it('drops a suspended member and lets it rejoin', async () => {
     leader = await ensemble.whole();
     const [still, other] = ensemble.others(leader);
     still.child!.kill('SIGSTOP');
@@ -225,11 +225,11 @@ describe("the leader's port", () => {
     expect(await client.set('/large', 'z')).toMatchObject({ err: 0 });
     const from = still.logText().length;
     still.child!.kill('SIGCONT');
-    // It first answers as the follower that it was.
+    // Right after resuming, it still reports its old role.
     await hasLogged(still, /following: established/, from);
     await ensemble.whole();
     client.socket.destroy();
-    await servesOn();
+    await expectStillServing();
   });
 });
 
@@ -244,10 +244,10 @@ describe('members that do not agree', () => {
     await twin.stop('SIGKILL');
     await ensemble.whole();
     leader = await ensemble.whole();
-    await servesOn();
+    await expectStillServing();
   });
 
-  it('a server with another list of members is heard of, and the others serve on', async () => {
+  it('a server with a different member list is logged, and the others keep serving', async () => {
     const odd = ensemble.others(leader)[0];
     const [port, otherPort] = await freePorts(2);
     await odd.stop('SIGTERM');
@@ -259,11 +259,11 @@ describe('members that do not agree', () => {
     );
     expect(await odd.mode()).toBeNull();
     await odd.stop('SIGKILL');
-    await servesOn();
+    await expectStillServing();
     odd.lines = leader.lines;
     await odd.launch();
     await ensemble.whole();
-    await servesOn();
+    await expectStillServing();
   });
 
   it('a dynamic configuration with an error is refused at the start, with file, line and reason', async () => {
@@ -305,7 +305,7 @@ it('a leader that stops in the middle of a snapshot leaves its learner as it was
   }).listen(played.ports.leader, '127.0.0.1');
   await member.launch();
   await hasLogged(member, /clients are served when/);
-  const election = await stranger(member.ports.election);
+  const election = await rawPeer(member.ports.election);
   election.resume();
   election.write(greeting(2));
   for (let round = 1; round < 4; round++)

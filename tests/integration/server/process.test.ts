@@ -54,7 +54,7 @@ it.each([
   expect(output).toMatch(/"level":60|"level":"fatal"/);
 });
 
-it('keeps data for its own user, whatever the shell allows', async () => {
+it('creates private data files regardless of the umask', async () => {
   const { dir } = await startServer(quick({ dataDir: 'new' }));
   const names = readdirSync(dir, { recursive: true, encoding: 'utf8' }).filter((name) =>
     /^new(?!.*corral-lock)/.test(name),

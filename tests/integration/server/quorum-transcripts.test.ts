@@ -89,12 +89,12 @@ function saslBytes(bytes: Uint8Array, start: number): number {
   return r.at - start;
 }
 
-/** The compared facts, spelled as in the record. */
+/** The fields to compare, as named in the recording. */
 type Found = Record<string, unknown>;
 
 const noTree: SnapshotSink = { session: () => undefined, acl: () => undefined, node: () => undefined };
 
-/** Reads and writes the data of a packet; answers what the record shows of it. */
+/** Decodes and re-encodes the body of a packet, and returns the fields to compare. */
 type BodyCheck = (data: Uint8Array | null, out: JuteWriter, fromLearner: boolean) => Found;
 
 const checkLearnerInfo: BodyCheck = (data, out) => {
@@ -159,7 +159,7 @@ const bodyChecks: Partial<Record<PacketName, BodyCheck>> = {
   },
 };
 
-/** Writes a packet again, by way of its parts where it has some. */
+/** Re-encodes a packet from its decoded fields. */
 function copyPacket(packet: QuorumPacket, out: JuteWriter, fromLearner: boolean): Found {
   const { type, zxid, data, authinfo } = packet;
   const name = packetNames.get(type);
@@ -175,7 +175,7 @@ function copyPacket(packet: QuorumPacket, out: JuteWriter, fromLearner: boolean)
   return { ...common, ...shown };
 }
 
-/** Reads a stream of the leader port that comes in chunks; writes what it says again. */
+/** Decodes a chunked stream of the quorum port and re-encodes it. */
 function copyLeaderStream(
   stream: Uint8Array,
   chunkBytes: number,
@@ -252,7 +252,7 @@ function copyElectionStream(stream: Uint8Array, dialler: boolean): { found: Foun
 describe.each(transcripts)('the recording %s', (transcript) => {
   const streams = streamsOf(transcript);
 
-  it.each(streams)('connection $name is understood to the last byte and written again the same', ({ rows, bytes }) => {
+  it.each(streams)('connection $name round-trips byte for byte', ({ rows, bytes }) => {
     const [{ port, dir }] = rows;
     const recorded = rows.map(({ decoded }) => decoded).filter(({ kind }) => kind !== 'auth');
     const copies =

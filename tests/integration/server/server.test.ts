@@ -49,7 +49,7 @@ describe('a server', () => {
     again.socket.destroy();
   });
 
-  it('takes no time from the sessions while it starts', async () => {
+  it('does not count startup time toward session timeouts', async () => {
     const settings = { clientPort: 0, dataDir, tickTime: 100, maxSessionTimeout: 1000 };
     const first = await start(settings);
     const client = await WireClient.open(first.port);
@@ -63,7 +63,7 @@ describe('a server', () => {
     again.socket.destroy();
   });
 
-  it('takes snapshots by count, and starts from the newest with the log behind it', async () => {
+  it('takes snapshots by count, and restarts from the newest plus the later log', async () => {
     const first = await start({ snapCount: 40 });
     const client = await WireClient.open(first.port);
     for (let i = 0; i < 200; i++) await client.create(`/n${i}`, String(i));
@@ -143,7 +143,7 @@ describe('a server', () => {
     client.socket.destroy();
   });
 
-  it('keeps nodes with a time to live when it is started without such nodes', async () => {
+  it('keeps TTL nodes when started without extendedTypesEnabled', async () => {
     const first = await start({ extendedTypesEnabled: true });
     const client = await WireClient.open(first.port);
     const request = { path: '/ttl', data: null, acl: openAcl, flags: 5, ttl: 60_000 };
@@ -155,7 +155,7 @@ describe('a server', () => {
     again.socket.destroy();
   });
 
-  it('gives out a snapshot over HTTP and takes it back, also over a restart', async () => {
+  it('downloads and restores a snapshot over HTTP, and the restore survives a restart', async () => {
     const settings = { 'admin.enableServer': true, 'admin.serverPort': 0 };
     const first = await start(settings);
     const client = await WireClient.open(first.port);

@@ -1,4 +1,4 @@
-// Several members of one ensemble in this process, on ports and in directories of their own.
+// An in-process ensemble with real ports and directories.
 
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -66,7 +66,7 @@ it('threads check certificates, and take up a new one of the server', async () =
   ]);
 });
 
-it('a handshake in a thread has to make room like any other', async () => {
+it('a handshake on a client thread is evicted like any other', async () => {
   await using running = await f.started({ ...threaded, ...f.securePort, 'netty.server.outstandingHandshake.limit': 1 });
   const idle = await f.idle(running.server.securePort!);
   const closed = once(idle, 'close');
@@ -74,7 +74,7 @@ it('a handshake in a thread has to make room like any other', async () => {
   await closed;
 });
 
-it('connections that come and go close no file that has taken their number', async () => {
+it('connection churn never closes a file that reuses a descriptor', async () => {
   const files: number[] = [];
   {
     await using running = await f.started({ ...threaded, maxClientCnxns: 0 });

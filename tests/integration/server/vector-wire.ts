@@ -1,11 +1,11 @@
-// A connection to a server under test, whose bytes are collected until somebody asks for them.
+// A buffered connection to a server under test.
 
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 
 const frameBytesMax = 64 << 20;
 
-/** The server has sent something else than it should. */
+/** The server sent unexpected bytes. */
 export class Mismatch extends Error {}
 
 /** Ends of a read other than data. */

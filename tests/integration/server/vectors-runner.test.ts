@@ -46,7 +46,7 @@ describe('the vector runner', () => {
       'unexpected bytes at the end',
     );
   });
-  it('tells a close from silence', async () => {
+  it('distinguishes a close from a timeout', async () => {
     const closing = await answering(frame, 'close');
     expect(await errorOf(closing, { expectHex: frame, closes: true })).toBeUndefined();
     expect(await errorOf(closing, { expectHex: frame, silentMs: 100 })).toContain('silence');

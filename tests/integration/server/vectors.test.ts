@@ -1,5 +1,5 @@
 // Corral answers the recorded conversations with Apache ZooKeeper 3.9 byte for byte, alone and as any member of an
-// ensemble. The scenarios share one server and run in file order: the first looks at a tree that nobody has touched.
+// ensemble. The scenarios share one server and run in file order: the first needs a fresh tree.
 
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -13,7 +13,7 @@ import { replay } from './vectors.ts';
 import type { Vectors } from './vectors.ts';
 
 const recorded = new URL('../../../packages/server/test-data/client-vectors.json', import.meta.url);
-/** Without the limits of the recording: how busy this machine is must not decide. */
+/** Drops the recorded time limits, so that machine load cannot fail the test. */
 const withoutLimits = (key: string, value: unknown): unknown => (key === 'timeoutMs' ? undefined : value);
 /** Deliberate difference: a wrong password does not disconnect the client. */
 const differs = '... but the attempt has already closed the connection that held the session';
@@ -37,7 +37,7 @@ function settingsOf(server: Vectors['server']): FlatSettings {
     const name = key.replace(/^zookeeper\./, '');
     if (typeof value === 'number') settings[name] = value;
     else if (typeof value === 'boolean') settings[name] = name === 'skipACL' ? (value ? 'yes' : 'no') : value;
-    // Behind two spaces stands a remark.
+    // Text after two spaces is a comment.
     else settings[name] = String(value).split('  ')[0]!;
   }
   return settings;
@@ -66,7 +66,7 @@ describe('the recorded client protocol', () => {
   }
 });
 
-/** Bytes of an answer that are others where there is a configuration: the stat of its node. */
+/** Reply bytes that differ in an ensemble: the Stat of /zookeeper/config. */
 const ofConfiguration: Readonly<Record<string, readonly (readonly [number, number, string])[]>> = {
   'config node: world:anyone read only; aversion -1': [
     [71, 8, 'mtime'],

@@ -47,9 +47,9 @@ export interface ReplayResult {
   readonly error?: string;
 }
 
-/** Longer than any recording gave its server: how busy this machine is must not decide. */
+/** Far above the recorded limits, so that machine load cannot fail the test. */
 const patienceMs = 300_000;
-/** How long to wait for one more frame when a shorter variant is satisfied already. */
+/** The wait for another frame after a shorter variant has already matched. */
 const extraFrameMs = 700;
 
 /** Runs the scenarios in file order and says for each what went wrong, if anything did. */

@@ -16,7 +16,7 @@ export const openAcl = [{ perms: 31, id: { scheme: 'world', id: 'anyone' } }];
 export interface OpenOptions {
   readonly tls?: ConnectionOptions | undefined;
   readonly timeoutMs?: number;
-  /** The client can do with a server that has no leader. */
+  /** The client accepts a read-only server. */
   readonly readOnly?: boolean;
 }
 
@@ -41,7 +41,7 @@ export class WireClient {
     });
   }
 
-  /** Opens a session, or takes up an earlier one. */
+  /** Creates or resumes a session. */
   static async open(
     port: number,
     earlier?: { sessionId: bigint; password: Uint8Array },
@@ -104,7 +104,7 @@ export class WireClient {
     return this.call('setData', { path, data: Buffer.from(data), version: -1 });
   }
 
-  /** Everything decided before this was asked is there when it is answered. */
+  /** Resolves once the server has applied all earlier commits. */
   sync(): Promise<{ err: number }> {
     return this.call('sync', { path: '/' });
   }

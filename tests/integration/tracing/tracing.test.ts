@@ -41,7 +41,7 @@ describe('an ensemble of three', () => {
     await ensemble.close();
   });
 
-  it('reports its election, discovery and synchronisation in one trace', async () => {
+  it('reports its election, discovery and synchronization in one trace', async () => {
     const trace = await receiver.trace(({ name, server }) => name === 'lead' && server === leader.sid, 3);
     expect(namesAt(trace, leader)).toEqual(['discovery', 'election', 'lead', 'synchronisation']);
     expect(namesAt(trace, origin)).toEqual(['discovery', 'election', 'follow', 'synchronisation']);

@@ -23,7 +23,7 @@ describe('the quorum', () => {
     expect(quorumFacts(ensemble(3, 'server.9=h9:2888:3888:observer'))).toMatchObject({ voters: [1, 2, 3], size: 2 });
   });
 
-  it('survives less while voters are down, and says when it is gone', () => {
+  it('tolerates fewer failures while voters are down, and reports its loss', () => {
     expect(quorumFacts(ensemble(5), [1, 2, 3, 4]).survives).toBe(1);
     expect(quorumFacts(ensemble(5), [1, 2, 3]).survives).toBe(0);
     expect(quorumFacts(ensemble(5), [1, 2]).survives).toBe(-1);
@@ -33,11 +33,11 @@ describe('the quorum', () => {
     const grouped = ensemble(9, 'group.1=1:2:3\ngroup.2=4:5:6\ngroup.3=7:8:9');
     expect(isQuorum(grouped, new Set([1, 2, 4, 5]))).toBe(true);
     expect(isQuorum(grouped, new Set([1, 2, 3, 4, 7]))).toBe(false);
-    // Two failures in each of two groups take it away, wherever the other servers are.
+    // Two failures in each of two groups break the quorum.
     expect(quorumFacts(grouped)).toMatchObject({ size: 4, survives: 3 });
   });
 
-  it('counts weights, and servers without weight not at all', () => {
+  it('uses weights, and ignores servers with weight 0', () => {
     const weighted = ensemble(3, 'group.1=1:2:3\nweight.1=3\nweight.2=1\nweight.3=0');
     expect(isQuorum(weighted, new Set([1]))).toBe(true);
     expect(isQuorum(weighted, new Set([2, 3]))).toBe(false);

@@ -33,7 +33,7 @@ describe('variables of the official image', () => {
     expect(id({ ZOO_SERVERS: three, ZOO_MY_ID: '2' }, { '/srv/data/myid': '3' })).toBe(3);
   });
 
-  it('give a number that stays with the data, whatever they say later', () => {
+  it('set an id that later variables cannot change', () => {
     const first = load({ ZOO_SERVERS: three, ZOO_MY_ID: '2' });
     expect([first.config.myId, first.isNewId]).toEqual([2, true]);
     const later = load({ ZOO_SERVERS: three, ZOO_MY_ID: '3' }, { '/srv/data/myid': '2\n' });
@@ -44,7 +44,7 @@ describe('variables of the official image', () => {
     expect(load({ ZOO_SERVERS: three, ZOO_MY_ID: '2' }, { '/srv/data/myid': '2\n' }).notices).toEqual([]);
   });
 
-  it('give way to a file in ZOO_CONF_DIR, all but the number of the server', () => {
+  it('are overridden by a file in ZOO_CONF_DIR, except for the server id', () => {
     const file = `dataDir=/kept\n${three.replaceAll(' ', '\n')}\ninitLimit=5\nsyncLimit=2\n`;
     const { config, ensemble, ignored } = load(
       { ZOO_CONF_DIR: '/conf', ZOO_DATA_DIR: '/data', ZOO_MY_ID: '2' },
@@ -60,7 +60,7 @@ describe('variables of the official image', () => {
     expect(loaded('admin.serverAddress=127.0.0.1').config.adminAddress).toBe('127.0.0.1');
   });
 
-  it('make an ensemble of one where the server is not to stand alone', () => {
+  it('create an ensemble of one if standalone mode is disabled', () => {
     const { ensemble, config } = load({ ZOO_STANDALONE_ENABLED: 'false', ZOO_CONF_DIR: '/conf' });
     expect([ensemble?.sid, ensemble?.config.members.size, config.clientPort]).toEqual([1, 1, 2181]);
   });
@@ -73,7 +73,7 @@ describe('variables of the official image', () => {
     expect([named.ensemble?.sid, named.ensemble?.config.members.size, named.ignored]).toEqual([2, 3, []]);
   });
 
-  it('that nobody knows are told', () => {
+  it('are reported if unknown', () => {
     expect(load({ ZOO_TICKTIME: '1' }).ignored.map(({ key }) => key)).toEqual(['ZOO_TICKTIME']);
   });
 });
@@ -93,7 +93,7 @@ describe('variables of Bitnami’s image', () => {
     expect(config.metricsProvider).toMatch(/PrometheusMetricsProvider$/);
   });
 
-  it('list members by place or by number; one alone is a server of its own', () => {
+  it('list members by position or by id; a single one is standalone', () => {
     const sids = (servers: string, id = '1'): number[] => [
       ...(load({ ZOO_SERVERS: servers, ZOO_SERVER_ID: id }).ensemble?.config.members.keys() ?? []),
     ];
@@ -103,7 +103,7 @@ describe('variables of Bitnami’s image', () => {
     expect(sids('[fd00::1]:2888:3888,[fd00::2]:2888:3888')).toEqual([1, 2]);
   });
 
-  it('that ask for security stop the start without its files', () => {
+  it('that enable security fail startup without its files', () => {
     for (const name of [
       'ZOO_TLS_CLIENT_ENABLE',
       'ZOO_TLS_QUORUM_ENABLE',
@@ -117,7 +117,7 @@ describe('variables of Bitnami’s image', () => {
     }
   });
 
-  it('open a port for TLS beside the plain one', () => {
+  it('open a TLS port in addition to the plaintext one', () => {
     const { config, ignored } = load({
       ZOO_TLS_CLIENT_ENABLE: 'yes',
       ZOO_TLS_CLIENT_AUTH: 'none',
@@ -153,7 +153,7 @@ describe('variables of Bitnami’s image', () => {
     expect(inspect(loaded, { depth: null })).not.toContain('hush');
   });
 
-  it('follow a volume in Bitnami’s place, unless the other place has data too', () => {
+  it('use a volume at Bitnami’s path, unless /data has data too', () => {
     const env = { ZOO_DATA_DIR: '/data', ZOO_DATA_LOG_DIR: '/datalog' };
     const mounted = (path: string) => ({ '/proc/self/mountinfo': `1 0 0:1 / / ro\n2 1 8:1 /volume ${path} rw\n` });
     const dir = '/bitnami/zookeeper/data';
@@ -167,7 +167,7 @@ describe('variables of Bitnami’s image', () => {
   });
 });
 
-describe('variables that cannot be meant', () => {
+describe('invalid variables', () => {
   it.each([
     [{ ZOO_MY_ID: '1', ZOO_SERVER_ID: '2' }, 'ZOO_MY_ID=1 contradicts ZOO_SERVER_ID=2'],
     [{ ZOO_ADMINSERVER_ENABLED: 'true', ZOO_ENABLE_ADMIN_SERVER: 'no' }, 'contradicts ZOO_ENABLE_ADMIN_SERVER=no'],
@@ -179,14 +179,14 @@ describe('variables that cannot be meant', () => {
     [{ ZOO_SERVERS: 'a:2888:3888::2,b:2888:3888' }, 'have different forms'],
     [{ ZOO_SERVER_USERS: 'a,b', ZOO_SERVER_PASSWORDS: 'c' }, 'each user needs one password'],
     [{ ZOO_SERVER_PASSWORDS_FILE: '/none' }, 'ZOO_SERVER_PASSWORDS_FILE=/none: there is no such file'],
-  ])('%j stop the start', (env, problem) => expect(() => load(env)).toThrow(problem));
+  ])('%j fail startup', (env, problem) => expect(() => load(env)).toThrow(problem));
 
   it('do not include two names that agree', () => {
     const env = { ZOO_ADMINSERVER_ENABLED: 'false', ZOO_ENABLE_ADMIN_SERVER: 'no', ALLOW_ANONYMOUS_LOGIN: 'yes' };
     expect(load(env).config.adminEnabled).toBe(false);
   });
 
-  it('do not matter beside a file, but for the number of the server', () => {
+  it('are ignored with a configuration file, except for the server id', () => {
     const files = { '/conf/zoo.cfg': 'dataDir=/data\nclientPort=2181\n' };
     expect(load({ ZOO_CONF_DIR: '/conf', ZOO_RECONFIG_ENABLED: 'maybe' }, files).ignored).toHaveLength(1);
     expect(() => load({ ZOO_CONF_DIR: '/conf', ZOO_MY_ID_FILE: '/none' }, files)).toThrow('no such file');

@@ -6,7 +6,7 @@ import { LiveSettings } from './live.ts';
 const live = (more = {}): LiveSettings =>
   new LiveSettings(loadSettings({ dataDir: '/d', clientPort: 2181, tickTime: 1000, ...more }, () => undefined));
 
-it('says what changed and how to keep it, and corrects values as a start would', () => {
+it('reports the change and how to persist it, and adjusts values as at startup', () => {
   const settings = live();
   expect(settings.change({ logLevel: 'DEBUG', snapCount: ' 1 ', maxSessionTimeout: '-1' })).toEqual({
     changes: [
@@ -52,7 +52,7 @@ it.each([
   [{ maxCnxns: '' }, 'maxCnxns=: expected a whole number'],
   [{ globalOutstandingLimit: '0' }, 'at least 1'],
   [{ minSessionTimeout: '20001' }, 'expected at most maxSessionTimeout=20000'],
-])('%j is refused, and the good value beside it is not applied', (bad, message) => {
+])('%j is refused, and a valid value in the same request is not applied', (bad, message) => {
   const settings = live();
   const { config } = settings;
   const follower = vi.fn();
@@ -70,7 +70,7 @@ it('never shows a secret, neither its own nor one that it is sent', () => {
     expect(() => settings.change({ [key]: 'hidden' })).toThrow(/^(?!.*hidden)/);
 });
 
-it('tells a follower only of the settings that it follows', () => {
+it('notifies a subscriber only of its settings', () => {
   const settings = live();
   const follower = vi.fn();
   settings.follow(['snapCount'], follower);

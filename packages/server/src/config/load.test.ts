@@ -35,7 +35,7 @@ describe('a wrong value', () => {
     ],
   ];
   for (const [line, message] of cases) {
-    it(`is refused with its place: ${line}`, () => {
+    it(`is refused with its location: ${line}`, () => {
       expect(problemsOf(() => loadFile(line))).toEqual([`/srv/zoo.cfg:3: ${message}`]);
     });
   }
@@ -121,7 +121,7 @@ describe('without a file', () => {
     expect(sources.tickTimeMs).toBe('ZOO_TICK_TIME (environment)');
   });
 
-  it('image variables do not count beside a file, which is said', () => {
+  it('image variables are ignored with a configuration file, with a warning', () => {
     const files = { '/conf/zoo.cfg': minimal };
     const { config, ignored, configFile } = load([], files, { ZOO_CONF_DIR: '/conf', ZOO_TICK_TIME: '2000' });
     expect([config.tickTimeMs, configFile]).toEqual([3000, '/conf/zoo.cfg']);
@@ -129,8 +129,8 @@ describe('without a file', () => {
   });
 });
 
-describe('where settings come from', () => {
-  it('flags count more than -D, -D more than the file, and the file more than JVMFLAGS, as in Apache', () => {
+describe('sources of settings', () => {
+  it('precedence is flags, -D, the file, JVMFLAGS, as in Apache', () => {
     const files = { '/srv/zoo.cfg': `${minimal}snapCount=10\nmaxCnxns=1\nadmin.serverPort=1\n` };
     const env = {
       SERVER_JVMFLAGS: '-Xmx1g -Dzookeeper.snapCount=20 -Dzookeeper.maxCnxns=2 -Dzookeeper.commitLogCount=600',
@@ -149,13 +149,13 @@ describe('where settings come from', () => {
     expect(ignored).toEqual([{ key: 'SERVER_JVMFLAGS', reason: 'JVM arguments other than -D have no effect' }]);
   });
 
-  it('the last of equal keys counts, with a notice', () => {
+  it('the last duplicate key wins, with a warning', () => {
     const { config, notices } = loadFile('tickTime=1000\ntickTime=2000\n');
     expect(config.tickTimeMs).toBe(2000);
     expect(notices).toEqual(['/srv/zoo.cfg:4: tickTime was set before by /srv/zoo.cfg:3; this one counts']);
   });
 
-  it('properties without the prefix zookeeper. are no keys of the file, as in Apache', () => {
+  it('unprefixed system properties cannot be set in the file, as in Apache', () => {
     const { config, ignored } = loadFile('jute.maxbuffer=4194304\nzookeeper.snapCount=5\n');
     expect([config.juteMaxBuffer, config.snapCount]).toEqual([0xfffff, undefined]);
     expect(ignored).toEqual([
@@ -166,7 +166,7 @@ describe('where settings come from', () => {
     expect(load(['-Dzookeeper.jute.maxbuffer=4194304']).config.juteMaxBuffer).toBe(0xfffff);
   });
 
-  it('a system property counts under its full name alone, as in Apache', () => {
+  it('a system property needs its full name, as in Apache', () => {
     const { config, ignored } = load(
       [],
       {},
@@ -201,7 +201,7 @@ describe('where settings come from', () => {
     ]);
   });
 
-  it('keys without effect are listed with the reason, misspelt ones with a guess', () => {
+  it('ignored keys are listed with the reason, misspelled ones with a suggestion', () => {
     const { ignored } = loadFile(
       'ticktime=2000\nnio.numWorkerThreads=4\nfoo=bar\nauthProvider.1=org.apache.zookeeper.server.auth.DigestAuthenticationProvider\nconnection_throttle_fill_time=5\n',
     );
@@ -235,7 +235,7 @@ describe('a setting that asks for security', () => {
     ['quorum.auth.serverRequireSasl=true', 'needs quorum.auth.learnerRequireSasl=true'],
     ['admin.needClientAuth=true\nssl.quorum.trustStore.location=t', 'needs admin.forceHttps=true'],
     ['enforce.auth.schemes=x509\nenforce.auth.enabled=true', 'x509 needs a TLS port'],
-  ])('stops the start when it cannot get it: %s', (lines, problem) => {
+  ])('fails startup if it cannot be satisfied: %s', (lines, problem) => {
     expect(problemsOf(() => loadFile(lines, { '/data/myid': '1' }))).toEqual([
       expect.stringMatching(`^/srv/zoo.cfg:3: .*${problem}`),
     ]);
@@ -272,7 +272,7 @@ describe('digests', () => {
 });
 
 describe('the result', () => {
-  it('is frozen to its depth', () => {
+  it('is deeply frozen', () => {
     const { config } = loadFile('enforce.auth.schemes=digest');
     expect(Object.isFrozen(config) && Object.isFrozen(config.enforceAuthSchemes)).toBe(true);
   });
@@ -305,7 +305,7 @@ describe('the table', () => {
       expect(row.kind.parse(text)?.value, row.key).toEqual(row.fallback);
     }
   });
-  it('is what help and reference are made of', () => {
+  it('generates the help and the reference', () => {
     expect(serverHelp()).toContain('--client-port <port>');
     expect(
       serverHelp()

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { LoadedConfig } from './load.ts';
 import { load, loadFile, problemsOf } from './testing/loading.ts';
 
-describe('lines of members', () => {
+describe('server.N lines', () => {
   it('one server runs standalone and may name the client port', () => {
     const { config } = load(['zoo.cfg'], {
       '/srv/zoo.cfg': 'dataDir=d\nserver.3=[2001:db8::1]:2888:3888;[::1]:2185',
@@ -13,7 +13,7 @@ describe('lines of members', () => {
 
   const three = 'server.1=a:1:2;2181\nserver.2=b:1:2;2181\nserver.3=c:1:2:observer;2181\n';
 
-  it('several make an ensemble, in which this server has a place', () => {
+  it('several form an ensemble that includes this server', () => {
     const { ensemble, config, notices } = loadFile(three, { '/data/myid': '2' });
     expect([ensemble?.sid, config.serverId, config.clientPort]).toEqual([2, 2, 2181]);
     expect([...(ensemble?.config.members.values() ?? [])].map(({ sid, role }) => `${sid} ${role}`)).toEqual([
@@ -58,14 +58,14 @@ describe('lines of members', () => {
     ]);
   });
 
-  it('may stand in a file of their own, with nothing else', () => {
+  it('may be in a dynamic file that contains nothing else', () => {
     const dynamic = { '/srv/zoo.cfg.dynamic': 'server.1=a:1:2|b:1:2;2181\nversion=100\ntickTime=1\n' };
     expect(problemsOf(() => loadFile('dynamicConfigFile=zoo.cfg.dynamic', dynamic))).toEqual([
       '/srv/zoo.cfg.dynamic:3: tickTime: expected only server.N, group.N, weight.N and version here',
     ]);
   });
 
-  it('in a file of their own have the version of its name, and what was proposed later is known', () => {
+  it('in a dynamic file take the version from its name, and a pending proposal is loaded', () => {
     const files = {
       '/srv/zoo.cfg.dynamic.100000002': 'server.1=a:1:2;2181\nserver.2=b:1:2;2181\n',
       '/srv/zoo.cfg.dynamic.next': 'server.1=a:1:2;2181\nversion=200000001',
@@ -91,7 +91,7 @@ describe('lines of members', () => {
     ]);
   });
 
-  it('need time to connect and to answer', () => {
+  it('need a positive initLimit and syncLimit', () => {
     const lines = 'initLimit=0\nsyncLimit=0\nserver.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2';
     expect(problemsOf(() => loadFile(lines, { '/data/myid': '1' }))).toEqual([
       '/srv/zoo.cfg:3: initLimit=0: expected at least 1 in an ensemble',
@@ -117,7 +117,7 @@ describe('lines of members', () => {
     ]);
   });
 
-  it('that are wrong are not followed by the complaint that clientPort is missing', () => {
+  it('that are invalid cause no extra error about clientPort', () => {
     const files = { '/srv/zoo.cfg': 'dataDir=/data\nserver.1=a:1;2181\n' };
     expect(problemsOf(() => load(['zoo.cfg'], files))).toEqual([expect.stringContaining('server.1: "a:1" is not')]);
   });

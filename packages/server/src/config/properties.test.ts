@@ -6,7 +6,7 @@ import { PropertySyntaxError, parseProperties } from './properties.ts';
 
 const pairs = (source: string): [string, string][] => parseProperties(source).map(({ key, value }) => [key, value]);
 
-/** Java makes nothing of some empty lines, and of others an empty key without a value, which means as little. */
+/** Java parses some blank lines as an empty key with an empty value. Ignore those entries. */
 const withoutNothing = (entries: Record<string, string>): Record<string, string> =>
   Object.fromEntries(Object.entries(entries).filter(([key, value]) => key !== '' || value !== ''));
 

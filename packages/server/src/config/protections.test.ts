@@ -14,7 +14,7 @@ it('a misplaced key of a running ZooKeeper is only a note if no protection is lo
   ]);
 });
 
-describe('a protection that would be lost stops the start', () => {
+describe('startup fails if a security setting would be ignored', () => {
   it.each([
     'sslQuorum=true',
     'sessionRequireClientSASLAuth=True',

@@ -10,7 +10,7 @@ const lines = (...sids: number[]): string => sids.map(line).join('');
 const list = (...sids: number[]): EnsembleConfig => parseEnsembleConfig(lines(...sids));
 const at = (version: number, ...sids: number[]): EnsembleConfig => ({ ...list(...sids), version: version as Zxid });
 
-/** How the server starts with these files; the text of the refusal, if it does not. */
+/** The startup mode for these files, or the error message. */
 function startWith(files: Record<string, string>, cfg: string): string {
   const all: Record<string, string> = { '/srv/zoo.cfg': `dataDir=/data\nclientPort=2181\n${cfg}`, ...files };
   try {
@@ -119,7 +119,7 @@ describe('a server starts', () => {
     });
   }
 
-  it('alone on no combination of files of which one speaks of an ensemble that may be larger', () => {
+  it('standalone only if no file indicates a larger ensemble', () => {
     const each = <T>(...values: T[]): readonly T[] => values;
     const seen = new Set<string>();
     for (const standaloneEnabled of each(true, false))
@@ -193,7 +193,7 @@ describe('the members in the files and those in the data', () => {
     expect(check(at(5, 1, 2), at(5, 1, 2, 3), inFile)).toMatch('it lists servers 1, 2');
   });
 
-  it('count both when the data has a later list, as if that were proposed', () => {
+  it('both apply if the data has a later version, which is treated as pending', () => {
     expect(check(at(0, 1), at(5, 1, 2, 3), inFile)).toMatch(/^fine and 1,2,3, but .* taken from the data$/);
     expect(check(at(2, 1), at(5, 1, 2, 3))).toMatch(/^fine and 1,2,3, but .* taken from the data$/);
     expect(check(at(2, 1), at(5, 1, 2, 3), { next: at(7, 1, 2) })).toBe('fine and 1,2');
@@ -202,7 +202,7 @@ describe('the members in the files and those in the data', () => {
     );
   });
 
-  it('without versions contradict each other only where both could decide on their own', () => {
+  it('without versions conflict only if their quorums can be disjoint', () => {
     const fixed = { reconfigEnabled: false };
     expect(check(at(0, 1), at(0, 1, 2, 3), { ...fixed, ...inFile })).toMatch('it lists server 1, but');
     expect(check(at(0, 1, 2), at(0, 1, 2, 3), { ...fixed, ...inFile })).toBe('fine');
@@ -210,7 +210,7 @@ describe('the members in the files and those in the data', () => {
     expect(check(at(0, 1, 2, 3, 4, 5), at(0, 1, 2, 3), { ...fixed, ...inFile })).toMatch(/^fine, but/);
   });
 
-  it('in zoo.cfg are what the operator wants, who is told of the danger', () => {
+  it('may differ if zoo.cfg lists them, with a warning', () => {
     const fixed = { reconfigEnabled: false };
     expect(check(at(0, 1, 2), at(0, 1, 2, 3, 4, 5), fixed)).toMatch(
       /^fine, but the members are servers 1, 2 now, they were servers 1, 2, 3, 4, 5/,
@@ -218,7 +218,7 @@ describe('the members in the files and those in the data', () => {
     expect(check(at(0, 4, 5, 6), at(7, 1, 2, 3), fixed)).toMatch(/^fine, but/);
   });
 
-  it('leave a server alone only when the file initialize says that the others are gone', () => {
+  it('shrink to one server only with the initialize file', () => {
     for (const listed of [{}, inFile, { reconfigEnabled: false }])
       for (const version of [0, 5, 9]) {
         expect(check(at(version, 1), at(version, 1, 2, 3), listed)).toMatch(/^it lists server 1, but the data/);
@@ -226,12 +226,12 @@ describe('the members in the files and those in the data', () => {
       }
   });
 
-  it('agree when a learner has heard that another server is the only voter, and its data is not there yet', () => {
+  it('agree if a learner has received a single-voter configuration but not logged it yet', () => {
     expect(check(at(9, 2), at(5, 1, 2, 3), inFile)).toBe('fine');
     expect(check(at(9, 1), at(5, 1, 2, 3), inFile)).toMatch(/^it lists server 1, but the data/);
   });
 
-  it('can decide apart exactly when two majorities need not meet', () => {
+  it('are flagged exactly when two quorums can be disjoint', () => {
     const bits = (set: number): number[] => [1, 2, 3, 4, 5].filter((sid) => (set >> (sid - 1)) & 1);
     const majorities = (set: number): number[] =>
       [...Array(32).keys()].filter((part) => (part & ~set) === 0 && bits(part).length * 2 > bits(set).length);

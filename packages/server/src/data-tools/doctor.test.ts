@@ -48,7 +48,7 @@ describe('diagnosing', () => {
     expect(everyByte()).toEqual(before);
   });
 
-  test('damage is a problem with its place, and nothing is changed', () => {
+  test('corruption is reported with its location, and nothing is changed', () => {
     use('damaged/flipped-payload-byte');
     const before = everyByte();
     const diagnosis = diagnose({ dataDir });
@@ -102,7 +102,7 @@ describe('repairing', () => {
     expect(tree.digestMismatches).toEqual([]);
   });
 
-  test('log files behind the damaged one move aside with it', async () => {
+  test('logs after the corrupt one are quarantined too', async () => {
     use('apache-3.8.0-standalone');
     for (const name of ['snapshot.215', 'snapshot.43e', 'snapshot.452']) fs.rmSync(at(name));
     flip('log.217', 3000);
@@ -122,7 +122,7 @@ describe('repairing', () => {
     expect(diagnosis).toMatchObject({ starts: true, lastZxid: 0x216 });
   });
 
-  test('the loss of the newest log is accepted, and said', async () => {
+  test('the loss of the newest log is accepted and reported', async () => {
     use('apache-3.8.0-standalone');
     const newest = fs
       .readdirSync(at(''))
@@ -147,7 +147,7 @@ describe('repairing', () => {
         return `${dir}-copy`;
       },
     ],
-  ])('logs are given up behind a missing one, in a directory %s', async (_, place) => {
+  ])('logs after a missing one are dropped, in a directory %s', async (_, place) => {
     use('apache-3.8.0-standalone');
     for (const name of ['snapshot.215', 'snapshot.43e', 'snapshot.452', 'log.217']) fs.rmSync(at(name));
     fs.writeFileSync(at('newestLog'), at('log.453'));
@@ -176,7 +176,7 @@ describe('repairing', () => {
   test('nothing is moved when the server would not start afterwards', async () => {
     use('apache-3.8.0-standalone');
     for (const name of ['snapshot.215', 'snapshot.43e', 'snapshot.452', 'log.217']) fs.rmSync(at(name));
-    // The newest log is in another place: whoever started the server has to say where.
+    // The newest log is in another directory, which the operator must specify.
     const elsewhere = fs.mkdtempSync(path.join(tmpdir(), 'corral-elsewhere-'));
     fs.copyFileSync(at('log.453'), path.join(elsewhere, 'log.453'));
     fs.writeFileSync(at('newestLog'), path.join(elsewhere, 'log.453'));
@@ -196,7 +196,7 @@ describe('repairing', () => {
     expect(losses).toEqual(['transactions from 0x43f, which only the damaged snapshot held']);
   });
 
-  test('nothing is done to a healthy directory, or where moving files is no cure', async () => {
+  test('nothing changes in a healthy directory, or if moving files cannot help', async () => {
     use('apache-3.9.5-standalone');
     expect(await repair({ dataDir }, 'x')).toMatchObject({ actions: [], losses: [], diagnosis: { starts: true } });
     flip('snapshot.461', 5000);
@@ -206,7 +206,7 @@ describe('repairing', () => {
   test.each([
     ['apache-3.9.5-failed-multis', 0x10000000e],
     ['apache-3.9.5-repeated-zxids', 0x3c],
-  ])('%s: what only Apache writes is no damage', async (folder, lastZxid) => {
+  ])("%s: quirks of Apache's logs are not corruption", async (folder, lastZxid) => {
     use(folder);
     const before = everyByte();
     expect(diagnose({ dataDir })).toMatchObject({ starts: true, lastZxid });
@@ -215,7 +215,7 @@ describe('repairing', () => {
     expect(everyByte()).toEqual(before);
   });
 
-  test('a zxid that Apache left out is told, and nothing is cut', async () => {
+  test('a zxid that Apache skipped is reported, and nothing is truncated', async () => {
     use('apache-3.8.0-skipped-zxid');
     const before = everyByte();
     expect(diagnose({ dataDir }).refused?.problem).toContain('0x33 comes right after 0x31 in the same file');
@@ -223,7 +223,7 @@ describe('repairing', () => {
     expect(everyByte()).toEqual(before);
   });
 
-  test('an intact transaction of an unknown kind is no damage: nothing is cut, and the start says what to do', async () => {
+  test('an unknown transaction type is not truncated, and the startup error has advice', async () => {
     use('apache-3.9.5-failed-multis');
     const log = new LogScanner({
       size: fs.statSync(at('log.100000003')).size,

@@ -12,7 +12,7 @@ import { restoreVote } from './restore-vote.ts';
 
 const last = zxidOf(3, 1);
 
-/** A member with one transaction, and a directory of its own for logs. */
+/** A member with one transaction and a separate dataLogDir. */
 function member(digestError = 0) {
   const root = fs.mkdtempSync(path.join(tmpdir(), 'corral-vote-'));
   onTestFinished(() => fs.rmSync(root, { recursive: true }));

@@ -104,7 +104,7 @@ describe('the words of ZooKeeper', () => {
     expect(ask('mntr', facts)).toContain('zk_max_fsynctime\t0\n');
   });
 
-  it('say read-only where a server is', () => {
+  it('report read-only mode', () => {
     const facts = fakeStatus([], { mode: () => 'read-only' });
     expect(ask('isro', facts)).toBe('ro');
     expect(ask('srvr', facts)).toMatch(/^Zookeeper version: .*\nREAD-ONLY mode; serving only read-only clients\n/);
@@ -131,7 +131,7 @@ describe('the first bytes of a connection', () => {
     expect(matchFourLetterWord(bytesOf('ruo'), 0)).toBeUndefined();
     expect(matchFourLetterWord(new Uint8Array([0, 0, 0, 45]), 0)).toBeUndefined();
   });
-  it('may be what telnet sends at its end, which is answered by nothing', () => {
+  it("may be telnet's close sequence, which gets no response", () => {
     expect(matchFourLetterWord(new Uint8Array([0xff, 0xf4, 0xff, 0xfd]), 0)).toBe('telnetClose');
     expect(ask('telnetClose', fakeStatus(), elsewhere)).toBe('');
   });
@@ -163,7 +163,7 @@ describe('without a whitelist (CVE-2017-5637)', () => {
 
 describe('a whitelist', () => {
   const only = (words: string): ServerStatus => fakeStatus([`-Dzookeeper.4lw.commands.whitelist=${words}`]);
-  it('is followed to the letter, for callers here and elsewhere', () => {
+  it('applies equally to local and remote callers', () => {
     expect(ask('cons', only('cons, mntr'), elsewhere)).toContain('sid=');
     expect(ask('stat', only('stat'), elsewhere)).toContain('/127.0.0.1:53852');
     expect(ask('ruok', only('cons'), here)).toContain('whitelist');
@@ -177,7 +177,7 @@ describe('a whitelist', () => {
   });
 });
 
-it('long answers come in pieces', () => {
+it('long responses are chunked', () => {
   const paths = Array.from({ length: 5000 }, (_, at) => [`/watched/path-${at}`, [1n]] as const);
   const facts = fakeStatus([], { watchesByPath: () => paths });
   const pieces = [...answerFourLetterWord('wchp', facts, { callerAddress: here })];

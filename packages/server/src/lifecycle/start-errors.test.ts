@@ -16,11 +16,11 @@ const loaded = loadSettings(
 );
 const failure = (facts: Readonly<Record<string, string | number>>): Error =>
   Object.assign(new Error('it failed'), facts);
-/** One sentence with a place in it, that says what to do. */
+/** One sentence with a location and advice. */
 const sentence =
   /^(?!.*\n)(?=.*(\/|port |zk1|10\.0\.0\.9)).*\b(choose|change|correct|stop|give|make|create|move|check|name)\b/;
 
-describe('a start that fails says in one sentence what to do', () => {
+describe('a startup error gives advice in one sentence', () => {
   const files = 'EACCES EPERM EROFS ENOSPC EDQUOT ENOTDIR EEXIST ELOOP ENAMETOOLONG EISDIR ENOENT EIO'.split(' ');
   it.each(files)('about a file: %s', (code) => {
     for (const syscall of ['open', 'mkdir', 'rename']) {

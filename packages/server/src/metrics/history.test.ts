@@ -37,7 +37,7 @@ describe('the history of metrics', () => {
     expect(history.samples('24h')).toMatchObject({ opsPerSecond: [1.8], p50Ms: [1], p99Ms: [20], outstanding: [7] });
   });
 
-  it('goes on when the counters start again', () => {
+  it('continues after a counter reset', () => {
     const { metrics, reading, history, pass } = sampled();
     for (const [requests, ms] of [
       [50, 9],

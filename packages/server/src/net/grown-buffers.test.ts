@@ -12,7 +12,7 @@ function sent(bytes: number): JuteWriter {
   return out;
 }
 
-it('keeps a grown buffer for a moment, and a small one for good', () => {
+it('keeps a large buffer briefly, and a small one permanently', () => {
   const outs = [sent(60_000), sent(grown.capacityMax), sent(grown.capacityMax + 1)];
   expect(outs.map(({ length }) => length)).toEqual([0, 0, 0]);
   expect(outs.map(({ bytes }) => bytes.length)).toEqual([60_000, grown.capacityMax, firstCapacity]);
@@ -20,7 +20,7 @@ it('keeps a grown buffer for a moment, and a small one for good', () => {
   expect(outs.map(({ bytes }) => bytes.length)).toEqual([60_000, firstCapacity, firstCapacity]);
 });
 
-it('keeps only so many, however many clients read large values', () => {
+it('limits the number of large buffers', () => {
   const outs = Array.from({ length: 3 * grown.countMax }, () => sent(100_000));
   expect(outs.filter(({ bytes }) => bytes.length > firstCapacity)).toHaveLength(grown.countMax);
 });

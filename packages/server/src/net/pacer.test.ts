@@ -2,7 +2,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { Pacer } from './pacer.ts';
 
-it('lets one caller go on in each quick turn, and more after a slow one, in the order in which they came', async () => {
+it('releases one waiter per fast turn and more after a slow one, in FIFO order', async () => {
   let now = 0;
   const pacer = new Pacer(() => now);
   const gone: number[] = [];

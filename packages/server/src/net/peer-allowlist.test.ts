@@ -3,7 +3,7 @@ import { NameResolver } from '@corral/protocol';
 import { isAddressOrSubnet } from '../util/addresses.ts';
 import { PeerAllowlist, isAddressOf } from './peer-allowlist.ts';
 
-/** A name service that can change and fail, and counts what it is asked. */
+/** A fake DNS that can change and fail, and counts lookups. */
 class Names {
   readonly known = new Map<string, readonly string[]>();
   asked = 0;
@@ -27,7 +27,7 @@ class Names {
 const admitted = async (peers: PeerAllowlist, address: string): Promise<boolean> =>
   peers.admits(address) ?? (await peers.resolved(address));
 
-describe('addresses from which members may call', () => {
+describe('allowed peer addresses', () => {
   it('are those of the members, by number and by name', async () => {
     const names = new Names();
     names.known.set('zk2', ['10.0.0.2', 'fd00::2']);
@@ -49,7 +49,7 @@ describe('addresses from which members may call', () => {
     }
   });
 
-  it('are what the operator adds besides, or all', async () => {
+  it('include the configured extra addresses, or all', async () => {
     const peers = new Names().peers(['10.1.0.0/16', '192.0.2.7', 'fd01::/16'], '10.0.0.1');
     for (const address of ['10.0.0.1', '10.1.255.1', '192.0.2.7', 'fd01:ffff::1', '::ffff:10.1.0.1'])
       expect([address, await admitted(peers, address)]).toEqual([address, true]);
@@ -58,7 +58,7 @@ describe('addresses from which members may call', () => {
     expect(new Names().peers('any').admits('198.51.100.1')).toBe(true);
   });
 
-  it('move with the name of a member, and stay while no name service answers', async () => {
+  it('follow DNS changes, and survive a DNS outage', async () => {
     const names = new Names();
     names.known.set('pod-1', ['10.0.0.1']);
     const peers = names.peers([], 'pod-1');
@@ -117,7 +117,7 @@ describe('addresses from which members may call', () => {
     expect(await admitted(peers, '10.0.0.2')).toBe(false);
   });
 
-  it('are not looked up for every stranger', async () => {
+  it('are not resolved again for every unknown peer', async () => {
     const names = new Names();
     names.known.set('zk1', ['10.0.0.1']);
     const peers = names.peers([], 'zk1');
@@ -128,7 +128,7 @@ describe('addresses from which members may call', () => {
   });
 });
 
-it('an address or a subnet is told from everything else', () => {
+it('only addresses and subnets are valid entries', () => {
   for (const text of ['10.0.0.1', '10.0.0.0/8', '0.0.0.0/0', '::1', 'fd00::/8', '::/0', '10.0.0.1/32'])
     expect([text, isAddressOrSubnet(text)]).toEqual([text, true]);
   for (const text of [

@@ -1,5 +1,4 @@
-// From what happens to a session in an ensemble in memory, to the views of its members and the verdict.
-// test/autopsy.test.ts does the same with processes that are stopped and killed.
+// Session verdicts in an in-memory ensemble. tests/integration/server/autopsy.test.ts uses real processes.
 
 import { sessionView, verdictOf } from '@corral/api';
 import { opcodes } from '@corral/protocol';
@@ -53,7 +52,7 @@ describe('an ensemble', () => {
     expect(verdictOf(views(first.session, one.sid)).cause).toBe('unknown');
   });
 
-  it('tells a client that went away from one that came back too late', () => {
+  it('distinguishes a client that vanished from one that reconnected too late', () => {
     const { cluster, one, other, views } = recordedCluster();
     const client = one.connect({ timeoutMs });
     client.drop();

@@ -28,13 +28,13 @@ interface Expected {
   readonly sessions: readonly { id: string; timeout: number }[];
 }
 
-const expectedOf = (folder: string): Expected =>
-  JSON.parse(readFileSync(path.join(golden, folder, 'expected.json'), 'utf8')) as Expected;
+const expectedOf = (directory: string): Expected =>
+  JSON.parse(readFileSync(path.join(golden, directory, 'expected.json'), 'utf8')) as Expected;
 
-/** Recovers a copy of a folder, without the snapshots that `without` names. */
-function load(folder: string, without: readonly string[] = []): RestoredState {
+/** Recovers a copy of a directory, without the snapshots that `without` names. */
+function load(directory: string, without: readonly string[] = []): RestoredState {
   const dir = mkdtempSync(path.join(scratch, 'data-'));
-  cpSync(path.join(golden, folder, 'version-2'), dir, { recursive: true });
+  cpSync(path.join(golden, directory, 'version-2'), dir, { recursive: true });
   for (const name of without) rmSync(path.join(dir, name));
   const options = { tickMs: 1000, extendedTypes: true, emulate353: false, seed: 42 };
   const { target } = recover(new NodeFiles(), { snapDir: dir, logDir: dir }, () => new RestoredState(options));
@@ -80,15 +80,15 @@ describe('the data of a real server', () => {
 
   test.each(folders)(
     '%s becomes the tree that it served, to the last field, and every recorded digest matches',
-    (folder) => {
-      expectSame(load(folder), expectedOf(folder));
+    (directory) => {
+      expectSame(load(directory), expectedOf(directory));
     },
   );
 
   test('becomes the same tree from each of its snapshots', () => {
-    const folder = 'apache-3.8.0-standalone';
-    const names = snapshotsIn(new NodeFiles().list(path.join(golden, folder, 'version-2'))).map(({ name }) => name);
+    const directory = 'apache-3.8.0-standalone';
+    const names = snapshotsIn(new NodeFiles().list(path.join(golden, directory, 'version-2'))).map(({ name }) => name);
     expect(names).toHaveLength(4);
-    for (const [i] of names.entries()) expectSame(load(folder, names.slice(i + 1)), expectedOf(folder));
+    for (const [i] of names.entries()) expectSame(load(directory, names.slice(i + 1)), expectedOf(directory));
   });
 });

@@ -63,7 +63,7 @@ function dump(tree: ReferenceTree): Map<string, ExpectedNode> {
 
 function expectTree(tree: ReferenceTree, expected: Expected): void {
   const got = dump(tree);
-  // Every server writes it anew when it starts.
+  // Every server rewrites this znode at startup.
   got.delete('/zookeeper/config');
   const wanted = new Map(expected.nodes.map((node) => [node.path, node]));
   wanted.delete('/zookeeper/config');
@@ -113,7 +113,7 @@ describe('a data directory of a real server', () => {
     expect(checked).toBeGreaterThan(1500);
   });
 
-  test('a member with an uncommitted tail loads it, and after being told to truncate it is gone', () => {
+  test('a member loads an uncommitted tail, and TRUNC removes it', () => {
     expect(load('apache-3.8.0-trunc/before').lastZxid).toBe(0x100000003);
     expect(load('apache-3.8.0-trunc/after').lastZxid).toBe(0x100000002);
   });
@@ -144,7 +144,7 @@ describe('a damaged data directory', () => {
     'flipped-length-byte',
     'flipped-length-high-bit',
     'flipped-payload-byte',
-  ])('%s is refused with the place and the transactions at stake, and nothing is changed', (folder) => {
+  ])('%s is refused with the location and the affected transactions, and nothing is changed', (folder) => {
     const file = path.join(scratch, 'damaged', folder, 'version-2', 'log.1');
     const before = readFileSync(file);
     const refusal = refused(() => load(`damaged/${folder}`));

@@ -6,7 +6,7 @@ import { GzipWriter } from './gzip-writer.ts';
 test.each([
   ['no chunk', []],
   ['one chunk', [Buffer.from('abc')]],
-  // The small ones are packed first, and must not overtake.
+  // Small chunks finish compressing first, but must stay in order.
   [
     'chunks of any kind',
     [randomBytes(300_000), Buffer.from('a'), Buffer.alloc(0), Buffer.alloc(300_000), randomBytes(9)],

@@ -2,12 +2,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { LoopStalls } from './loop-stalls.ts';
 
-/** Holds the event loop, as code that is being loaded does. */
+/** Blocks the event loop. */
 function hold(ms: number): void {
   for (const until = performance.now() + ms; performance.now() < until;);
 }
 
-test('time in which the loop stood still is counted, and waiting is not', async () => {
+test('counts stalls, but not idle time', async () => {
   const stalls = new LoopStalls();
   stalls.begin();
   await sleep(100);
@@ -19,7 +19,7 @@ test('time in which the loop stood still is counted, and waiting is not', async 
   expect(counted).toBeGreaterThan(held - 30);
 });
 
-test('the end may be seen before the timer that measures is', () => {
+test('counts a stall that ends before the timer fires', () => {
   const stalls = new LoopStalls();
   stalls.begin();
   hold(300);

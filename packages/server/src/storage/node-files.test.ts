@@ -33,14 +33,14 @@ function expectOnlyLog(size: number): void {
   expect([fs.readdirSync(dir), fs.statSync(log).mode & 0o777]).toEqual([['log.1'], 0o600]);
 }
 
-test('a cut replaces the file by a shorter copy', () => {
+test('truncate replaces the file with a shorter copy', () => {
   const { ino } = fs.statSync(log);
   new NodeFiles().truncate(log, kept);
   expectOnlyLog(kept);
   expect(fs.statSync(log).ino).not.toBe(ino);
 });
 
-test('a file on a full disk is cut in place', () => {
+test('a file on a full disk is truncated in place', () => {
   const { ino } = fs.statSync(log);
   failWrites('ENOSPC');
   new NodeFiles().truncate(log, kept);
@@ -48,7 +48,7 @@ test('a file on a full disk is cut in place', () => {
   expect(fs.statSync(log).ino).toBe(ino);
 });
 
-test('a cut that fails leaves the file as it was', () => {
+test('a failed truncate leaves the file unchanged', () => {
   failWrites('EIO');
   expect(() => new NodeFiles().truncate(log, kept)).toThrow('EIO');
   expectOnlyLog(content.length);

@@ -56,7 +56,7 @@ function read(name: string): { zxids: number[]; end: LogEnd } {
   return { zxids, end: scanner.ending };
 }
 
-test('what was confirmed can be read while the log is open, with reserved zeros behind it', async () => {
+test('durable records are readable while the log is open, followed by preallocated zeros', async () => {
   const disk = diskWith();
   await append(disk, 1, records(1, 3));
   await append(disk, 4, records(4, 4));
@@ -65,7 +65,7 @@ test('what was confirmed can be read while the log is open, with reserved zeros 
   await close(disk);
 });
 
-test('closing cuts the file to its data', async () => {
+test('closing truncates the file to its data', async () => {
   const disk = diskWith();
   const batch = records(1, 3);
   await append(disk, 1, batch);
@@ -84,7 +84,7 @@ test('a roll starts a file named after the next transaction, in hex', async () =
   expect(read('log.1f').zxids).toEqual([0x1f, 0x20]);
 });
 
-test('data and the zeros that run ahead of it never meet', async () => {
+test('preallocation never overwrites data', async () => {
   for (const preallocBytes of [0, 1000, 65536, 1 << 26]) {
     const disk = diskWith({ preallocBytes });
     const from = preallocBytes * 10_000 + 1;
@@ -151,7 +151,7 @@ test('a disk that fails while zeros are written is a failure of the log', async 
   await expect(append(disk, 2, records(2, 2))).rejects.toBe(failure);
 });
 
-test('without room to reserve the log still takes data, and says so once', async () => {
+test('without space to preallocate, the log still appends and warns once', async () => {
   const { write } = fs;
   const full = Object.assign(new Error('ENOSPC: no space left'), { code: 'ENOSPC' });
   vi.spyOn(fs, 'write').mockImplementation(((fd: number, bytes: Uint8Array, ...rest: unknown[]) => {
@@ -173,7 +173,7 @@ test('an existing file is never overwritten', async () => {
   expect(fs.readFileSync(path.join(dir, 'log.1'), 'utf8')).toBe('precious');
 });
 
-test('a new file is durable by name before its first transactions are confirmed', async () => {
+test('the directory is synced before the first append to a new file completes', async () => {
   const order: string[] = [];
   const { writev } = fs;
   vi.spyOn(fs, 'writev').mockImplementation(((...all: never[]) => {
@@ -208,7 +208,7 @@ test('every append is timed and slow ones are warned about', async () => {
   expect(warn).toHaveBeenCalledWith(expect.stringContaining('every write waits for this disk'));
 });
 
-test('what is asked for together is done one after the other, whatever it is', async () => {
+test('concurrent operations run in order', async () => {
   const disk = diskWith();
   const order: string[] = [];
   const done = (what: string) => (error: Error | undefined) => order.push(error?.message ?? what);
@@ -222,7 +222,7 @@ test('what is asked for together is done one after the other, whatever it is', a
   expect(fs.readFileSync(path.join(dir, 'currentEpoch'), 'utf8')).toBe('7');
 });
 
-test('a log whose place a copy has taken is written anew', async () => {
+test('a log that was replaced by a copy is rewritten', async () => {
   const disk = diskWith();
   await append(disk, 1, records(1, 1));
   const look = (): Promise<readonly string[]> => promised((done) => disk.restoreDeleted(done));

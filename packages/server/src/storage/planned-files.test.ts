@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { NodeFiles } from './node-files.ts';
 import { PlannedFiles } from './planned-files.ts';
 
-test('a log of 5 GiB is cut in the plan, and on the disk only when the plan is carried out', () => {
+test('a 5 GiB log is truncated on disk only when the plan is applied', () => {
   const dir = fs.mkdtempSync(join(tmpdir(), 'corral-planned-'));
   onTestFinished(() => fs.rmSync(dir, { recursive: true }));
   const [log, size] = [join(dir, 'log.1'), 5 * 2 ** 30];

@@ -13,7 +13,7 @@ afterAll(() => fs.rmSync(dir, { recursive: true }));
 const gibibyte = 2 ** 30;
 const content = randomBytes(300_000);
 
-/** Zeros follow up to `size`; they take no room on the disk. */
+/** Padded to `size` as a sparse file. */
 function fileOf(extension: string, bytes: Uint8Array, size = bytes.length): string {
   const file = join(dir, `snapshot.1${extension}`);
   fs.writeFileSync(file, bytes);
@@ -65,7 +65,7 @@ test('the members of a gzip file follow each other', () => {
   expect(beginningOf(fileOf('.gz', Buffer.concat(members))).equals(content)).toBe(true);
 });
 
-test.each(forms.slice(1))('a snapshot%s that is cut short, or is none, is damaged', (extension, packed) => {
+test.each(forms.slice(1))('a truncated or invalid snapshot%s is reported as corrupt', (extension, packed) => {
   for (const bytes of [packed.subarray(0, 5), packed.subarray(0, 18), packed.subarray(0, -1), content])
     expect(() => beginningOf(fileOf(extension, bytes))).toThrow(ProtocolError);
 });

@@ -52,7 +52,7 @@ describe('writing a snapshot', () => {
     expect(await readSnapshotFile(written.path, nowhere)).toMatchObject({ nodes: 5000, lastZxid: 5 });
   });
 
-  test('other work goes on meanwhile', async () => {
+  test('does not block the event loop', async () => {
     let turns = 0;
     const timer = setInterval(() => (turns += 1), 0);
     await write(dir, 1, treeOf(100_000));
@@ -74,7 +74,7 @@ describe('writing a snapshot', () => {
     expect(fs.readdirSync(dir)).toEqual([]);
   });
 
-  test('a source that ends without its seal is noticed', async () => {
+  test('a missing final checksum is detected', async () => {
     const chunks = [new Uint8Array(100)];
     await expect(write(dir, 1, { next: () => chunks.pop() ?? null })).rejects.toThrow('seal');
     expect(fs.readdirSync(dir)).toEqual([]);
@@ -108,7 +108,7 @@ describe('purging', () => {
     for (const name of ['log.1', 'log.b', 'log.15', 'log.1f', 'log.29']) fs.writeFileSync(path.join(dir, name), 'x');
   };
 
-  test('keeps the newest snapshots that verify and the logs behind the oldest of them', async () => {
+  test('keeps the newest valid snapshots and the logs after the oldest of them', async () => {
     await prepare();
     expect(await new Purger({ snapDir: dir, logDir: dir, keep: 3 }).run()).toEqual(
       pathsOf('snapshot.0', 'snapshot.a', 'log.1'),
@@ -125,7 +125,7 @@ describe('purging', () => {
     expect(await new Purger({ snapDir: dir, logDir: dir, keep: 1 }).run()).toEqual(pathsOf('snapshot.0'));
   });
 
-  test('runs at once, and then every so many hours; zero switches it off', () => {
+  test('runs immediately and then at the interval; zero disables it', () => {
     const purge = vi.fn();
     startPurging(1, purge)();
     startPurging(0, purge)();

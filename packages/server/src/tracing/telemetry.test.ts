@@ -1,4 +1,4 @@
-// Moments that are hard to bring about in real servers.
+// Timings that are hard to reproduce in real servers.
 
 import type { ZabNode } from '@corral/core';
 import { opcodes } from '@corral/protocol';
@@ -14,7 +14,7 @@ import { Collector } from './collector.ts';
 import { RoleSpans } from './role-spans.ts';
 import { Telemetry } from './telemetry.ts';
 
-it('an attempt to join that fails is a trace of its own, and the next one starts afresh', () => {
+it('each failed attempt to join gets a separate trace', () => {
   const roles = new RoleSpans();
   const step = (now: number, state: string, phase?: string) =>
     roles.stepped({ state, isServing: false, role: phase && { phase } } as unknown as ZabNode, now);
@@ -27,7 +27,7 @@ it('an attempt to join that fails is a trace of its own, and the next one starts
   expect(step(12, 'leaving')).toMatchObject([{ name: 'join', start: 9 }, { name: 'election' }]);
 });
 
-it('a write that is applied before the disk here is done is reported when it is, with that append', async () => {
+it('a write applied before the local fsync is traced after it, with the append span', async () => {
   const added = vi.spyOn(Collector.prototype, 'add').mockReturnValue();
   onTestFinished(() => added.mockRestore());
   const loaded = loadSettings({ dataDir: '/d', clientPort: 1, 'otel.endpoint': 'http://unused', 'otel.sampleRate': 1 });

@@ -26,7 +26,7 @@ describe('a real listener', () => {
     );
   });
 
-  it('answers a probe although strangers hold every connection with half a request', async () => {
+  it('answers a probe while all connections are held by incomplete requests', async () => {
     const server = await startAdminServer(fakeStatus(['--admin-port', '0']));
     if (server === undefined) throw new Error('the admin server is on by default');
     opened.push(server);
@@ -42,7 +42,7 @@ describe('a real listener', () => {
     for (const socket of slow) socket.destroy();
   });
 
-  it('exists only where it is asked for', async () => {
+  it('is opened only if enabled', async () => {
     expect(await startAdminServer(fakeStatus(['--admin', 'false']))).toBeUndefined();
     expect(await startMetricsServer(fakeStatus())).toBeUndefined();
   });

@@ -1,4 +1,4 @@
-// The autopsy of a session in an ensemble: the API asks the other members, and says which it has not heard.
+// Session autopsy in an ensemble: the API queries the other members and lists those that did not respond.
 
 import { once } from 'node:events';
 import { createServer } from 'node:http';
@@ -20,7 +20,7 @@ const secure = { ...stores('ssl.quorum'), 'admin.forceHttps': true, 'console.tok
 /** As the README of `corral init` has it. */
 const unified = { ...stores('ssl.quorum'), 'admin.portUnification': true, 'console.token': token };
 
-/** Asks again if the machine was so busy that a member missed its time. */
+/** Retries if a member timed out on a busy machine. */
 const autopsyAt = ({ http }: ApiServer, id = '0x1') =>
   until(async () => {
     const admin = http.with({ authorization: `Bearer ${token}` }, anonymous);
@@ -28,7 +28,7 @@ const autopsyAt = ({ http }: ApiServer, id = '0x1') =>
     return autopsy.unheard.every(({ reason }) => !reason.startsWith('no answer within')) && autopsy;
   });
 
-it('a follower tells of the move and of the decision of the leader, which it asks over HTTPS', async () => {
+it('a follower reports the move and the expiry, which it fetches from the leader over HTTPS', async () => {
   const start = await apiMembers();
   const [port] = await freePorts(1);
   const follower = await start(1, { ...secure, 'console.members': `2=https://127.0.0.1:${port}` });
@@ -79,7 +79,7 @@ it('lends its token to administrators, and not to a caller who may inspect only 
   expect((await autopsyAt(asking)).views.map(({ server }) => server)).toEqual([1, 2]);
 });
 
-it('gives a plain port no token, and believes nothing but a view of the member that it has asked', async () => {
+it('sends no token over plaintext, and accepts only a valid view from the expected member', async () => {
   let answer: RequestListener = () => undefined;
   const seen: unknown[] = [];
   const impostor = createServer((request, response) => {

@@ -1,4 +1,4 @@
-// Snapshots that leave the server, by the API and by the admin command, and what a restore does to the past.
+// Access control for snapshot downloads, and for the history after a restore.
 
 import { createReadStream, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -53,7 +53,7 @@ describe.each(['/api/v1/storage/backup', '/commands/snapshot'])('%s gives a mere
   });
 });
 
-it('a snapshot that nobody reads holds no file open', async () => {
+it('an unread snapshot leaks no file descriptor', async () => {
   await using server = await apiServer();
   const taken = await server.server.facts.takeSnapshot();
   vi.mocked(createReadStream).mockClear();

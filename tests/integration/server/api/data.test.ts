@@ -36,7 +36,7 @@ describe('an ACL', () => {
     expect((await http.call('GET /acl', at(`/hash-${perms}`))).acl).toEqual([{ ...ann, id: shown }, acl[1]]);
   });
 
-  it('is hidden by access rules, which do not tell whether the node exists', async () => {
+  it('is hidden by access rules, without revealing whether the node exists', async () => {
     await using own = await apiServer(superDigest);
     const owner = await own.wire();
     await owner.call('auth', { type: 0, scheme: 'digest', auth: Buffer.from('super:x') });
@@ -93,7 +93,7 @@ describe('a node', () => {
     expect([(await http.call('GET /node', at('/long'))).data === data, current?.data === data]).toEqual([true, true]);
   });
 
-  it('tells its kind', async () => {
+  it('reports its kind', async () => {
     const wire = await server.wire();
     await wire.call('create', { path: '/e', data: null, acl: openAcl, flags: 1 });
     await http.call('POST /node', { ...at('/c'), body: { mode: 'container' } });
@@ -191,7 +191,7 @@ describe('bad input', () => {
       ).toBe(415);
   });
 
-  it('is refused just above each bound of size, and the session goes on', async () => {
+  it('is refused just above each size limit, and the session survives', async () => {
     const create = (bytes: number) => ({ ...at('/big'), body: { data: 'x'.repeat(bytes) } });
     const largest = 0xfffff - 51;
     expect(await http.problem('POST /node', create(largest + 1))).toMatchObject({ status: 413 });

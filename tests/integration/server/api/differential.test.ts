@@ -10,7 +10,7 @@ import type { WireClient } from '../wire.ts';
 import { apiServer } from './http.ts';
 import type { Answer, HttpClient } from './http.ts';
 
-/** Of bob:secret. */
+/** The digest of bob:secret. */
 const bob = { scheme: 'digest', id: 'bob:fyVmFCwVbTJYrznoSu1koqYEYF0=' };
 const anyone = { scheme: 'world', id: 'anyone' };
 

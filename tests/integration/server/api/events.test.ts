@@ -1,4 +1,4 @@
-// The event stream: what it tells, how it resumes, and what becomes of a reader that does not read.
+// The event stream: content, resumption and slow readers.
 
 import { createHash } from 'node:crypto';
 import { originOf } from '@corral/core';
@@ -32,7 +32,7 @@ async function ready(topics: string, client = http): Promise<Events> {
 }
 
 describe.concurrent('a stream', () => {
-  it('tells the changes of a node, with the zxid as the id', async () => {
+  it('reports the changes of a node, with the zxid as the id', async () => {
     using events = await ready('tree:/a%2Cb');
     const { zxid } = await http.call('POST /node', { query: { path: '/a,b' }, body: {} });
     const event = (await events.next())!;
@@ -62,7 +62,7 @@ describe.concurrent('a stream', () => {
     expect(await upTo(events, 'created /quiet/end')).toEqual(['created /quiet', 'created /quiet/end']);
   });
 
-  it('resumes behind the last event, or says that it cannot', async () => {
+  it('resumes after the last event, or sends a reset', async () => {
     using first = await ready('subtree:/r');
     await wire.create('/r', '');
     const resuming = http.with({ 'last-event-id': (await first.next())!.id! });
@@ -73,7 +73,7 @@ describe.concurrent('a stream', () => {
       return await events.until(is('ready'));
     };
     expect(changesIn(await opening(resuming, 'subtree:/r'))).toEqual(['created /r/1', 'created /r/1/2']);
-    // Nobody was watching these.
+    // These paths had no watch.
     expect(changesIn(await opening(resuming, 'tree:/r'))).toEqual(['childrenChanged /r']);
     const gap = [{ event: 'reset', data: { reason: 'gap' } }, { event: 'ready' }];
     expect(await opening(resuming, 'subtree:/r/1')).toMatchObject(gap);
@@ -89,7 +89,7 @@ describe.concurrent('a stream', () => {
     expect(await events.next()).toBeUndefined();
   });
 
-  it('goes on after a change of leader, and so does the session', async () => {
+  it('survives a leader change, and so does the session', async () => {
     const ensemble = await TestEnsemble.start({ ...apiSettings, preAllocSize: 64, maxSessionTimeout: 600_000 });
     try {
       const observer = ensemble.one('observer');

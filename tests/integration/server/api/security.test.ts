@@ -1,4 +1,4 @@
-// Access to the API, and its defences against foreign pages, other machines and password guessing.
+// Access to the API, and its defenses against foreign pages, other machines and password guessing.
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,7 +14,7 @@ import { alice, fileWith, newDir, stores } from '../security/fixtures.ts';
 import { apiServer, problemIn } from './http.ts';
 import type { HttpClient } from './http.ts';
 
-/** Of bob:secret. */
+/** The digest of bob:secret. */
 const bob = 'bob:fyVmFCwVbTJYrznoSu1koqYEYF0=';
 const token = 'a-token-that-is-long-enough';
 const auditFile = join(newDir(), 'audit');

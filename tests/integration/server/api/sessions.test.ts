@@ -15,7 +15,7 @@ const viewOf = ({ server }: ApiServer) => server.host.engine.inspect();
 
 afterEach(() => void vi.useRealTimers());
 
-it('there is no session before the first request, one for many, and none after a while without', async () => {
+it('a session is created lazily, shared by requests, and closed when idle', async () => {
   await using server = await apiServer();
   const { sessions, connections } = viewOf(server);
   await server.http.call('GET /me');
@@ -36,7 +36,7 @@ it('there is no session before the first request, one for many, and none after a
 
 it('a caller who invents identities gets no more than the limit', async () => {
   await using server = await apiServer();
-  vi.spyOn(server.server.facts.guesses, 'admits').mockReturnValue(true); // as for a caller with patience
+  vi.spyOn(server.server.facts.guesses, 'admits').mockReturnValue(true); // simulates a caller that stays below the rate limit
   for (let user = 0; user < sessionsMax + 20; user++)
     await server.http.with({ authorization: `digest user${user}:x` }).call('GET /node', root);
   expect(viewOf(server).sessions.size).toBe(sessionsMax);
@@ -70,7 +70,7 @@ it('the budget of requests holds for lists and searches too', async () => {
   }
 });
 
-it('a caller who pipelines large reads and takes no answer is served only as far as the network takes them', async () => {
+it('pipelined large reads are subject to backpressure', async () => {
   await using server = await apiServer();
   await server.http.call('POST /node', { query: { path: '/big' }, body: { data: 'x'.repeat(1_000_000) } });
   const [connection] = viewOf(server).connections.values();
@@ -82,7 +82,7 @@ it('a caller who pipelines large reads and takes no answer is served only as far
   socket.destroy();
 });
 
-it('a caller who piles up requests behind an event stream is cut off', async () => {
+it('a caller that queues requests after an event stream is disconnected', async () => {
   await using server = await apiServer();
   const request = (route: string): string => `GET /api/v1/${route} HTTP/1.1\r\nHost: localhost\r\n\r\n`;
   const socket = connect(Number(new URL(server.http.url).port), '127.0.0.1').on('error', () => undefined);

@@ -50,7 +50,7 @@ async function searchAll(query: RouteInput<'GET /search'>['query']): Promise<Rou
 const found = async (query: RouteInput<'GET /search'>['query']): Promise<string[]> =>
   (await searchAll(query)).flatMap(({ matches }) => matches.map(({ path }) => path)).sort();
 
-/** Ends a slice after so many units, whatever the clock says. */
+/** Ends a slice after a fixed number of units, regardless of time. */
 class CountingPace extends Pace {
   readonly #unitsPerSlice: number;
   #units = 0;
@@ -134,7 +134,7 @@ describe('the children of a node', () => {
     expect([stat?.dataLength, content]).toMatchObject([1200, { data: '界'.repeat(341), truncated: true }]);
   });
 
-  it('fill shorter pages when their names are huge, and the cursor still fits into an address', async () => {
+  it('fill shorter pages when their names are huge, and the cursor still fits in a URL', async () => {
     const huge = ['a', 'b', 'c', 'd', 'e'].map((end) => 'x'.repeat(200_000) + end);
     for (const path of ['/huge', ...below('/huge', huge)]) await wire.create(path, '');
     expect((await http.call('GET /tree', { query: { path: '/huge' } })).children).toHaveLength(2);
@@ -144,7 +144,7 @@ describe('the children of a node', () => {
 });
 
 describe('a search', () => {
-  it('tells its progress, and finds every match once', async () => {
+  it('reports its progress, and finds every match once', async () => {
     const pages = await searchAll({ regex: '^/wide/n\\d{2}$' });
     expect(pages.map(({ scanned, total }) => scanned === total)).toEqual([false, true]);
     const expected = below('/wide', sorted).filter((path) => /n\d\d$/.test(path));
@@ -168,7 +168,7 @@ describe('a search', () => {
     expect(matches[0].excerpt).toBe(`${'-'.repeat(40)}needle`);
   });
 
-  it('ends for an expression that would backtrack for ever', async () => {
+  it('terminates for an expression with catastrophic backtracking', async () => {
     await createAll(wire, ['/evil', `/evil/${'a'.repeat(600)}!`]);
     expect(await found({ path: '/evil', regex: '(a+)+$' })).toEqual([]);
     expect(await found({ path: '/evil', glob: `${'*a'.repeat(30)}b` })).toEqual([]);

@@ -29,7 +29,7 @@ const secretly = (client: WireClient, path: string, data: string) =>
   client.call('create', { path, data: Buffer.from(data), acl: closedAcl, flags: 0 });
 
 describe('GET /txns', () => {
-  it('tells the history of a node, also after it is deleted', async () => {
+  it('returns the history of a node, even after its deletion', async () => {
     await using server = await apiServer();
     const client = await server.wire();
     await createAll(client, ['/a', '/a/b', '/ab']);
@@ -118,7 +118,7 @@ describe('the topic txn', () => {
 });
 
 describe('a caller who wants to learn secrets from the past', () => {
-  /** Everything that the routes about other clients tell this caller. */
+  /** All output of the inspection routes for this caller. */
   async function loot(http: HttpClient): Promise<string> {
     using events = await http.with({ 'last-event-id': '0x0' }).events('txn');
     const answers = [
@@ -202,7 +202,7 @@ describe('a caller who wants to learn secrets from the past', () => {
     expect(await server.http.call('GET /watches', { query: { path: '/vault/SECRET' } })).toMatchObject({ total: 0 });
   });
 
-  it('cannot tell from `next` whether the path of a filter occurs in a secret', async () => {
+  it('cannot infer from `next` whether the path of a filter occurs in a secret', async () => {
     const [started, owner] = await withOwner();
     await using server = started;
     // Each fills a slice, so that a page of one ends where its slice does.

@@ -36,13 +36,16 @@ it.each([
   ['gzip, deflate, br', 'br', '.br'],
   ['br;q=0, gzip', 'gzip', '.gz'],
   ['', undefined, ''],
-])('a browser that accepts "%s" gets that copy of an asset, for good', async (accepted, encoding, suffix) => {
-  const { body, headers } = await get('/ui/assets/a-1.js', { 'accept-encoding': accepted });
-  expect([body, headers['content-encoding']]).toEqual([`ui/assets/a-1.js${suffix}`, encoding]);
-  expect(headers['cache-control']).toContain('immutable');
-});
+])(
+  'a browser that accepts "%s" gets that copy of an asset, cached as immutable',
+  async (accepted, encoding, suffix) => {
+    const { body, headers } = await get('/ui/assets/a-1.js', { 'accept-encoding': accepted });
+    expect([body, headers['content-encoding']]).toEqual([`ui/assets/a-1.js${suffix}`, encoding]);
+    expect(headers['cache-control']).toContain('immutable');
+  },
+);
 
-it('no address leads out of the folder', async () => {
+it('no URL escapes the directory', async () => {
   for (const path of [
     '..%2Fsecret.txt',
     'assets%2F..%2F..%2Fsecret.txt',

@@ -178,7 +178,7 @@ test('a member keeps its unchanged ports until its new name resolves', async () 
   await servesAt([next, ...same]);
 });
 
-test('a member that was never dialled is reached during a DNS outage', async () => {
+test('a member that was never dialed is reached during a DNS outage', async () => {
   const known = names('other.test');
   const { port } = await taken();
   const { ports, accepted } = await member(1, line(1, host, await freePorts(3)) + line(2, 'other.test', [port, 1, 2]));

@@ -18,7 +18,7 @@ async function pair(): Promise<{ link: PeerConnection; readAll: () => Promise<Bu
 
 const nextTurn = (): Promise<unknown> => new Promise(setImmediate);
 
-test('the first packets of a step leave at once, and the others together behind the step', async () => {
+test('the first write of a step is sent immediately, and the rest together after the step', async () => {
   const { link, readAll } = await pair();
   for (const first of [1, 4]) {
     const backlogs = [first, first + 1, first + 2].map((byte) => (link.send(Uint8Array.of(byte)), link.backlog));

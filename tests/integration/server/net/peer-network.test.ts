@@ -1,4 +1,4 @@
-// The door of the ports between members, with real sockets: who is let in, who takes a place, what is said about the rest.
+// Admission at the quorum and election ports, with real sockets: allowlist, connection limits and log lines.
 
 import { once } from 'node:events';
 import { connect } from 'node:net';
@@ -62,7 +62,7 @@ it('lets members in, also when they are known by name only', async () => {
   expect(refusals).toEqual([]);
 });
 
-it('hangs up on strangers before a byte of theirs is read, counts them, and says once what to do', async () => {
+it('closes unknown peers without reading, counts them, and logs advice once', async () => {
   const known = new PeerAllowlist([]);
   known.setMembers(['192.0.2.1']);
   const { network, call, told, refusals } = await door(known);
@@ -75,7 +75,7 @@ it('hangs up on strangers before a byte of theirs is read, counts them, and says
   ]);
 });
 
-it('keeps the places of members free while names are looked up, however many strangers wait', async () => {
+it('connections that wait for DNS do not use up the slots of members', async () => {
   let answer: NameCallback = () => undefined;
   const known = new PeerAllowlist(
     [],
@@ -93,13 +93,13 @@ it('keeps the places of members free while names are looked up, however many str
   expect(callers.filter((socket) => socket.destroyed).length).toBeGreaterThanOrEqual(400 - 64);
 });
 
-it('lets everybody in when it is told to', async () => {
+it('admits all addresses if configured to', async () => {
   const { call, told } = await door(new PeerAllowlist('any'));
   await call();
   await isTold(told, 'received 5');
 });
 
-it('looks for its own name again before it gives up, and says so', async () => {
+it('retries resolving its own host name, and logs it', async () => {
   const { network, refusals } = await door(new PeerAllowlist([]));
   const [port] = await freePorts(1);
   await expect(network.listen('election', 'zk-0.nowhere.invalid', port)).rejects.toThrow(/ENOTFOUND|EAI_AGAIN/);

@@ -68,7 +68,7 @@ export const anonymous = { ca: authority.cert };
 export const caFile = fileWith(authority.cert);
 export const crlFile = fileWith(await revocationList(authority, [revoked.cert]));
 
-/** No timeout decides a test on a busy machine. */
+/** Long timeouts keep tests independent of machine load. */
 export const stores = (prefix: string): FlatSettings => ({
   [`${prefix}.keyStore.location`]: own.file,
   [`${prefix}.trustStore.location`]: caFile,

@@ -50,7 +50,7 @@ it('clients take turns at the request throttle', () => {
   expect(greedy.replies()).toHaveLength(100);
 });
 
-it('an address that guesses passwords gets no more verdicts for a while, and others do', () => {
+it('an address that guesses passwords is throttled, and others are not', () => {
   const replica = replicaOf({ ...jaas({ Server: 'user_bob="secret"' }), 'auth.failuresPerMinute': 2 });
   expect(['a', 'b'].map((guess) => logIn(replica.connect(), 'bob', guess))).toEqual([AuthFailed, AuthFailed]);
   const third = replica.connect();

@@ -24,15 +24,18 @@ const upgrades: Record<string, readonly FlatSettings[]> = {
 };
 
 describe.each(['election', 'quorum'] as const)('on the %s port', (port) => {
-  it.each(Object.entries(upgrades))('members are heard up to one step of the upgrade to %s apart', async (_, steps) => {
-    for (const [a, from] of steps.entries())
-      for (const [b, to] of steps.entries()) {
-        const isRefused = (a >= 2 && b === 0) || (a < 2 && b === 3);
-        expect(await call(from, to, port), `step ${a} calls step ${b}`).toMatch(
-          isRefused ? /it (uses|does not use) (TLS|SASL)/ : /^heard$/,
-        );
-      }
-  });
+  it.each(Object.entries(upgrades))(
+    'members at most one step apart in the upgrade to %s can connect',
+    async (_, steps) => {
+      for (const [a, from] of steps.entries())
+        for (const [b, to] of steps.entries()) {
+          const isRefused = (a >= 2 && b === 0) || (a < 2 && b === 3);
+          expect(await call(from, to, port), `step ${a} calls step ${b}`).toMatch(
+            isRefused ? /it (uses|does not use) (TLS|SASL)/ : /^heard$/,
+          );
+        }
+    },
+  );
 
   it.each([{}, memberTls])('a duplicate connection that the caller closes is no failed handshake (%#)', async (tls) => {
     using caller = new Peer({ ...memberSasl, ...tls }, (connection) => connection.close());
@@ -100,7 +103,7 @@ describe.each(['election', 'quorum'] as const)('on the %s port', (port) => {
     },
   );
 
-  it('idle strangers cannot keep a member out', async () => {
+  it('idle unauthenticated connections cannot lock out a member', async () => {
     using listener = new Peer(memberTls);
     const number = await listener.listen(port);
     for (let count = 0; count < 300; count++) await f.idle(number);
@@ -117,7 +120,7 @@ it.each([
   [{}, optionalSasl],
   [{}, upgrades['TLS'][1]],
   [memberTls, { ...memberTls, ...optionalSasl }],
-])('a member that greets and leaves, to be called back, is heard (%#)', async (from, to) => {
+])('the initial message of a member that disconnects right away is delivered (%#)', async (from, to) => {
   using listener = new Peer(to);
   using caller = new Peer(from, (connection) => {
     connection.send(greeting);

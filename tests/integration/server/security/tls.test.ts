@@ -74,7 +74,7 @@ it('subjects are spelled as Java spells them', () => {
   );
 });
 
-it('a client on the wrong kind of port is told so, and so is the log', async () => {
+it('using the wrong kind of port is reported to the client and the log', async () => {
   await using running = await f.started(f.securePort);
   const { port, securePort } = running.server;
   expect(await text(connect(securePort!, '127.0.0.1').end('ruok'))).toBe('This port requires TLS.\n');
@@ -204,7 +204,7 @@ describe('stores', () => {
     expect(readdirSync(dataDir)).toEqual([]);
   });
 
-  it.each(['ec.jks', 'legacy.p12'])('%s, cut off anywhere, is refused in words', (name) => {
+  it.each(['ec.jks', 'legacy.p12'])('%s, truncated anywhere, is refused with a clear error', (name) => {
     const bytes = readFileSync(f.javaStore(name));
     for (let length = 0; length < bytes.length; length += 23)
       expect(() => readKeyPair({ file: f.fileWith(bytes.subarray(0, length)), password: 'changeit' })).toThrow(
@@ -252,7 +252,7 @@ describe('warnings', () => {
   const securityOf = (settings: FlatSettings): Security =>
     new Security(loadSettings({ dataDir: '/d', clientPort: 1, ...settings }, () => '1'));
 
-  it('tell a member whose certificate is for another host', () => {
+  it('report a member whose certificate is for another host', () => {
     const settings = { 'server.1': 'zk1:2:3', 'server.2': 'zk2:2:3', sslQuorum: true, ...f.stores('ssl.quorum') };
     expect(securityOf(settings).warnings()).toEqual([expect.stringContaining('does not name zk1')]);
     const dataDir = dirname(f.fileWith('1', 'myid'));
@@ -272,7 +272,7 @@ describe('warnings', () => {
     ]);
   });
 
-  it('tell that a member with an expired certificate cannot join', () => {
+  it('report that a member with an expired certificate cannot join', () => {
     const members = { 'server.1': '127.0.0.1:2:3', 'server.2': '127.0.0.1:4:5', sslQuorum: true };
     const security = securityOf({
       ...members,
@@ -294,7 +294,7 @@ describe('warnings', () => {
     ['zk', { sslQuorum: true }, 0],
     ['zk', { sslQuorum: true, portUnification: true }, 1],
     ['zk', { sslQuorum: true, 'ssl.quorum.clientAuth': 'want' }, 1],
-  ])('tell whether members at %s with %j are open to strangers', (host, settings, count) => {
+  ])('report whether members at %s with %j accept unauthenticated peers', (host, settings, count) => {
     const members = { 'server.1': '127.0.0.1:2:3', 'server.2': `${host}:4:5` };
     expect(securityOf({ ...members, ...f.stores('ssl.quorum'), ...settings }).warnings()).toHaveLength(count);
   });

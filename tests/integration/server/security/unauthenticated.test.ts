@@ -74,7 +74,7 @@ describe.each([
   { name: 'an open ensemble', settings: {}, isOpen: true },
   { name: 'members with TLS', settings: memberTls, isOpen: false },
   { name: 'members with SASL', settings: memberSasl, isOpen: false },
-])('against $name, a stranger', ({ settings, isOpen }) => {
+])('against $name, an unauthenticated peer', ({ settings, isOpen }) => {
   const can = isOpen ? 'can' : 'cannot';
 
   it(`${can} read the whole tree`, async () => {
@@ -105,7 +105,7 @@ describe.each([
     ).toBe(isOpen);
   });
 
-  it(`${can} have its claim to a far later epoch heard`, async () => {
+  it(`${can} claim a far later epoch`, async () => {
     const { quorum } = await victimAmong([1, 2], settings);
     expect(await succeeds(quorum, [claims(3, 65_000)], (heard) => heard !== '')).toBe(isOpen);
   });

@@ -17,7 +17,7 @@ it.each([
   [{ ...jaas({}), ...member, 'quorum.auth.enableSasl': true }, 'has no section QuorumServer'],
   [{ 'sasl.usersFile': fileWith('# users\nbob:secret') }, 'file:2: expected user:zk-sasl-md5:'],
   [{ 'sasl.usersFile': fileWith(usersFileLine(bob).repeat(2)) }, 'file:2: duplicate user'],
-])('users that cannot be used stop the start (%#)', async (settings, problem) => {
+])('an invalid user configuration fails startup (%#)', async (settings, problem) => {
   await expect(started(settings)).rejects.toThrow(problem);
 });
 

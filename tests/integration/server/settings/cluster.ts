@@ -1,4 +1,4 @@
-// Settings that members of an ensemble act on, from their text in zoo.cfg to what the others and clients see. Time is the test's.
+// The effects of the ensemble settings, on a virtual clock.
 
 import { errorCodes } from '@corral/protocol';
 import { ClusterNode, MemoryCluster } from '../../../../packages/core/src/testing/memory-cluster.ts';
@@ -48,7 +48,7 @@ function write(client: TestClient, count: number): void {
   for (let at = 0; at < count; at++) create(client, `/n${at}`);
 }
 
-/** How a follower that missed this many transactions is brought up to date. */
+/** The sync type of a follower that missed this many transactions. */
 const syncOf = (missed: number) =>
   led(({ cluster, leader, follower }) => {
     const client = leader.connect();
@@ -69,7 +69,7 @@ function givesUp(cluster: MemoryCluster, node: ClusterNode, ticks: number): bool
   return node.zab.state !== state;
 }
 
-/** How often a server that looks for a leader says so to one that does not answer. */
+/** Counts the election notifications sent to an unresponsive peer. */
 function notifications(settings: FlatSettings, ms: number): number {
   const cluster = new MemoryCluster(3);
   const [one, two] = [cluster.node(1), cluster.node(2)];
@@ -83,7 +83,7 @@ function notifications(settings: FlatSettings, ms: number): number {
 export const clusterProofs: Proofs = {
   initLimitTicks: proof({ 3: true, 100: false }, (settings) => {
     const cluster = clusterOf(settings);
-    // Of equals the one with the highest number is elected. Without their disks the others cannot promise it anything.
+    // The highest id wins a tie. With their disks blocked, the others cannot acknowledge its epoch.
     for (const sid of [1, 2]) cluster.node(sid).isDiskHeld = true;
     const leader = cluster.node(3);
     while (leader.zab.state !== 'leading') cluster.pass(tickTime);
@@ -137,7 +137,7 @@ export const clusterProofs: Proofs = {
       return leader.connect().call('reconfig', change).err;
     }),
   ),
-  // The list of members says who votes; this counts for a server that is not in it yet.
+  // peerType applies only to a server that is not in the member list yet.
   peerType: proof({ participant: 'following', observer: 'observing' }, (settings) => {
     const cluster = clusterOf({ reconfigEnabled: true });
     cluster.elect();

@@ -15,7 +15,7 @@ const over = (look: (http: HttpClient) => Promise<unknown>) => async (settings: 
 const statusOfWrite = (headers: Record<string, string> = {}) =>
   over(async (http) => (await http.with(headers).send('POST /node', { query: { path: '/a' }, body: {} })).status);
 
-/** Of bob:secret. */
+/** The digest of bob:secret. */
 const bob = 'digest:bob:fyVmFCwVbTJYrznoSu1koqYEYF0=';
 const token = 'a-token-that-is-long-enough';
 

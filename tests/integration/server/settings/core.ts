@@ -1,4 +1,4 @@
-// Settings that a core acts on, from their text in zoo.cfg to what clients see. Time is the test's.
+// The effects of the core's settings on clients, on a virtual clock.
 
 import { createHash } from 'node:crypto';
 import { SnapshotReader } from '@corral/core';
@@ -35,7 +35,7 @@ const auth = (client: TestClient, credential: string): number =>
 const own = [{ perms: 31, id: { scheme: 'auth', id: '' } }];
 const digestOf = (credential: string): string => createHash('sha1').update(credential).digest('base64');
 
-/** A client, and what is asked of it. */
+/** Runs an observation with a connected client. */
 const asked =
   (look: (client: TestClient, replica: MemoryReplica) => unknown) =>
   (settings: FlatSettings): unknown => {
@@ -149,7 +149,7 @@ export const coreProofs: Proofs = {
     { true: 0, false: errorCodes.Unimplemented },
     asked((client) => client.call('createTTL', { path: '/t', data: null, acl: open, flags: 5, ttl: 1000 }).err),
   ),
-  // Session ids of such a server begin as a TTL of that release did.
+  // The session ids of this server have the same prefix as a TTL of release 3.5.3.
   emulate353TtlNodes: proof(
     { true: 0, false: 1 },
     (settings) => {

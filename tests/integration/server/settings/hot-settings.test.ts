@@ -1,4 +1,4 @@
-// The hot settings whose proofs in settings.test.ts look at a start, changed here in a server that runs.
+// Runtime changes of the hot settings that settings.test.ts can observe only at startup.
 
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,7 +7,7 @@ import { until } from '../../../harness/wait.ts';
 import { started } from '../security/fixtures.ts';
 import { WireClient } from '../wire.ts';
 
-it('logLevel lets lines through and holds them back from the moment of its change', async () => {
+it('a change of logLevel applies immediately', async () => {
   await using running = await started({});
   const { settings } = running.server;
   const move = async (): Promise<number> => {

@@ -57,7 +57,7 @@ async function running(settings: FlatSettings, look: Look, dir: string): Promise
 const alone = (look: Look) => (settings: FlatSettings) => inDirectory((dir) => running(settings, look, dir));
 const started = (): string => 'started';
 
-/** The same on files that are there already. */
+/** Like `running`, on prepared files. */
 const onFiles = (prepare: (dir: string) => unknown, look: Look) => (settings: FlatSettings) =>
   inDirectory(async (dir) => {
     await prepare(dir);
@@ -87,7 +87,7 @@ async function write(port: number, count: number): Promise<void> {
 
 const writeSnapshots = (dir: string): Promise<unknown> => running({ snapCount: 4 }, ({ port }) => write(port, 80), dir);
 
-/** How many snapshots are left when nothing has been removed for a while. */
+/** The number of snapshots left once purging has settled. */
 async function snapshotsLeft(_: RunningServer, dir: string): Promise<string> {
   const count = (): number => filesIn(join(dir, 'data'), 'snapshot').length;
   for (let before = Infinity; before !== count(); await sleep(500)) before = count();
@@ -188,7 +188,7 @@ const printed = (flag: string, isSo: (output: string) => boolean) => (_: FlatSet
   });
 
 /** Options of the ports between members. net/peer-network.test.ts tests that the listeners obey them. */
-const dialling = (look: (options: PeerNetworkOptions) => unknown) => (settings: FlatSettings) => {
+const dialing = (look: (options: PeerNetworkOptions) => unknown) => (settings: FlatSettings) => {
   const loaded = loadSettings({ dataDir: '/d', clientPort: 1, tickTime: 100, ...asMember, ...settings }, () => '1');
   return look(memberParts(loaded, loaded.ensemble!, new Map(), new Security(loaded)).network);
 };
@@ -371,7 +371,7 @@ export const processProofs: Proofs = {
   ),
   quorumAllowedAddresses: proof(
     { members: false, any: true, '10.0.0.0/24': true },
-    dialling(({ known }) => {
+    dialing(({ known }) => {
       known.setMembers(['10.0.0.1']);
       return known.admits('10.0.0.9');
     }),
@@ -387,14 +387,14 @@ export const processProofs: Proofs = {
   ),
   cnxTimeoutMs: proof(
     { 5: 5, 7000: 7000 },
-    dialling(({ electionTimeoutMs }) => electionTimeoutMs),
+    dialing(({ electionTimeoutMs }) => electionTimeoutMs),
   ),
   connectToLearnerMasterLimitTicks: proof(
     { 3: 300, 0: 1000 },
-    dialling(({ quorumTimeoutMs }) => quorumTimeoutMs),
+    dialing(({ quorumTimeoutMs }) => quorumTimeoutMs),
   ),
   electionPortBindRetry: proof(
     { 3: 3, 0: 0 },
-    dialling(({ bindTries }) => bindTries),
+    dialing(({ bindTries }) => bindTries),
   ),
 };

@@ -19,9 +19,9 @@ export const laterChanges = (settings: FlatSettings): Readonly<Record<string, st
   (settings as { [changes]?: Record<string, string> })[changes];
 
 export interface Proof {
-  /** By value, as it is written in zoo.cfg: what is seen under it. At least two of them differ. */
+  /** The expected observation for each zoo.cfg value. At least two must differ. */
   readonly seen: Readonly<Record<string, unknown>>;
-  /** Other settings that the look needs. */
+  /** Other settings that the observation needs. */
   readonly besides: FlatSettings;
   readonly look: (settings: FlatSettings, value: string) => unknown;
 }
@@ -34,7 +34,7 @@ export const proof = (seen: Proof['seen'], look: Proof['look'], besides: FlatSet
   besides,
 });
 
-/** A new directory, removed behind the look. */
+/** Runs `use` in a temporary directory. */
 export async function inDirectory<T>(use: (dir: string) => Promise<T> | T): Promise<T> {
   const dir = mkdtempSync(join(tmpdir(), 'corral-setting-'));
   try {

@@ -32,12 +32,12 @@ const proofs: Proofs = {
 const intMax = 2 ** 31 - 1;
 const isActive = (status: string): boolean => status === 'honored' || status === 'ensemble';
 
-it('every row that is said to count has a proof, and no other', () => {
+it('exactly the supported settings have a proof', () => {
   const active = rows.filter(([, row]) => isActive(row.status)).map(([name]) => name);
   expect(Object.keys(proofs).sort()).toEqual(active.sort());
 });
 
-describe('what is seen of the server depends on', () => {
+describe('the behavior of the server depends on', () => {
   for (const [name, row] of rows) {
     const proof: Proof | undefined = proofs[name];
     if (proof === undefined) continue;
@@ -66,7 +66,7 @@ describe('a server that started with another value shows the same after a change
     });
 });
 
-describe('without a part in this version', () => {
+describe('unsupported settings', () => {
   const samples = ['true', 'false', 'yes', '2', '3000', '0.5', 'x'];
   for (const [, row] of rows.filter(([, { status }]) => !isActive(status)))
     it(`${row.key} is ${row.status === 'refused' ? 'refused with a reason' : 'named at the start with a reason'}`, () => {
@@ -88,8 +88,8 @@ describe('without a part in this version', () => {
 });
 
 /**
- * The least and the largest number that each setting takes, and what becomes of one below: an error, or the least. Apache
- * takes the same or more: what it takes beyond ends the server later, or means nothing.
+ * The range of each numeric setting, and whether a smaller value is rejected or raised. Apache accepts at least these
+ * ranges; other values make it fail later or have no meaning.
  */
 const bounds: Readonly<Record<string, readonly [least: number, largest: number, below: 'refused' | 'raised']>> = {
   clientPort: [0, 65_535, 'refused'],

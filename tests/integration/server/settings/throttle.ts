@@ -1,4 +1,4 @@
-// The settings that limit rates, each at its bound and beside it. Time is the test's.
+// The rate limit settings at and near their bounds, on a virtual clock.
 
 import { errorCodes } from '@corral/protocol';
 import type { MemoryReplica } from '../../../../packages/core/src/testing/memory-replica.ts';

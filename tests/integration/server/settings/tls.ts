@@ -55,7 +55,7 @@ const succeeds =
       (error: unknown) => (error instanceof ConfigError ? false : error),
     );
 
-/** Whether the server accepts the key with which a tool beside it, or another member, calls. */
+/** Whether the server accepts the client key of a local tool or of another member. */
 const calls: Record<TlsPrefix, Proof['look']> = {
   ssl: onServer(
     ({ server }) => shake({ ...f.anonymous, ...ownCredentials(server.config) })(server.securePort!),
@@ -128,7 +128,7 @@ function proofsBelow(prefix: TlsPrefix, at: AtPort): Proofs {
 
 const emptyList = f.fileWith(await revocationList(f.authority, []));
 
-/** The users file always reloads, and is polled after the stores: its line in the log says that their turn has been. */
+/** The users file is polled after the stores, so its reload line proves that they have been polled. */
 const reloads = (prefix: TlsPrefix, base: FlatSettings) => async (settings: FlatSettings) => {
   const [store, users] = [f.fileWith(keyStoreOf(f.own)), f.fileWith('')];
   await using running = await f.started({

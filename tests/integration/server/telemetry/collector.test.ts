@@ -13,7 +13,7 @@ import { until } from '../../../harness/wait.ts';
 
 const spans = (length: number) => Array.from({ length }, () => childOf(sharedIds(1), 'apply', 1, 2));
 
-/** `answer` is told the number of the request, from 1. */
+/** `answer` receives the 1-based request number. */
 async function collectorOf(
   answer: (to: ServerResponse, n: number) => void,
   limits: Partial<typeof collectorLimits> = {},

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
 import { Descriptors } from '../../../../packages/server/src/threads/descriptors.ts';
 
-it('a handle that stayed behind is closed when its number is free, and not while a file has it', async () => {
+it('a stale handle is closed only while no file uses its descriptor number', async () => {
   const server = createServer({ pauseOnConnect: true }).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const client = connect((server.address() as AddressInfo).port, '127.0.0.1');

@@ -45,7 +45,7 @@ describe('commands', () => {
     expect(answer.headers).not.toHaveProperty('access-control-allow-origin');
   });
 
-  it('tell the port for TLS, by which the command line recognises the server', async () => {
+  it('report the TLS port, by which the CLI identifies the server', async () => {
     const facts = fakeStatus([], { config: { ...fakeStatus().config, secureClientPort: 2281 } });
     expect(await json(await adminApp(facts), 'conf')).toMatchObject({ secure_client_port: 2281 });
   });
@@ -96,7 +96,7 @@ describe('commands', () => {
     expect((await json(await adminApp(loading), 'envi'))['zookeeper.version']).toContain('3.9.5');
   });
 
-  it('put an error of their own first', async () => {
+  it("print a command's error first", async () => {
     expect((await ask(await adminApp(), '/commands/lead')).text).toBe(
       '{\n  "error" : "server is not initialized",\n  "command" : "leader"\n}',
     );
@@ -195,7 +195,7 @@ describe('snapshot and restore', () => {
     expect(facts.calls).toContain('restore 100000');
   });
 
-  it('are limited in their rate, each on its own', async () => {
+  it('are rate-limited separately', async () => {
     const facts = fakeStatus();
     const app = await adminApp(facts);
     const options = { headers: superUser };
@@ -217,7 +217,7 @@ describe('snapshot and restore', () => {
     expect((await ask(app, '/commands/restore', { method: 'POST', headers: superUser })).status).toBe(400);
   });
 
-  it('tell the reason of a failure to the log and not to the caller', async () => {
+  it('log the cause of a failure without revealing it to the caller', async () => {
     const errors: unknown[] = [];
     const facts = fakeStatus([], { takeSnapshot: () => Promise.reject(new Error('disk SENTINEL')) });
     const answer = await ask(await adminApp(facts, (error) => errors.push(error)), '/commands/snap', {
@@ -229,7 +229,7 @@ describe('snapshot and restore', () => {
     expect(facts.metrics.counter('snapshot_error_count').value).toBe(1);
   });
 
-  it('know the caller by its socket; by the last forwarded address only when told so (CVE-2024-51504)', async () => {
+  it('use the socket address, or the last forwarded address only if configured (CVE-2024-51504)', async () => {
     const forged = {
       authorization: 'ip',
       'x-forwarded-for': '10.0.0.1, 10.0.0.2',
@@ -255,7 +255,7 @@ describe('snapshot and restore', () => {
   });
 });
 
-describe('who is answered', () => {
+describe('access control', () => {
   it('a POST that changes the server needs an identity, also from this machine', async () => {
     for (const name of ['stat_reset', 'connection_stat_reset', 'observer_connection_stat_reset', 'set_trace_mask']) {
       const facts = fakeStatus();
@@ -317,7 +317,7 @@ describe('who is answered', () => {
     expect(facts.calls.filter((call) => call.startsWith('restore'))).toEqual([]);
   });
 
-  it('on every address only by a name of its own', async () => {
+  it('only known host names are accepted, on every bind address', async () => {
     const open = ['--admin-address', '0.0.0.0', '-Dzookeeper.admin.allowedHosts=zk.example'];
     const app = await adminApp(fakeStatus(open));
     for (const host of ['evil.example', 'zk.example.evil.example:8080', '127.0.0.1.evil.example'])
@@ -327,7 +327,7 @@ describe('who is answered', () => {
   });
 });
 
-describe('what a browser may be made to send', () => {
+describe('a cross-site request', () => {
   it('is refused: other methods, hosts, origins and sites', async () => {
     const app = await adminApp();
     const refused: readonly (readonly [InjectOptions, number])[] = [
@@ -360,7 +360,7 @@ describe('what a browser may be made to send', () => {
 });
 
 describe('probes and metrics', () => {
-  it('tell life from readiness', async () => {
+  it('distinguish liveness from readiness', async () => {
     const loading = await adminApp(
       fakeStatus([], { serving: () => ({ serving: false, reason: 'loading the snapshot' }) }),
     );

@@ -62,13 +62,13 @@ const following = member({ state: 'following', leader: 1, learners: [] }, 'follo
 const looking = member({ state: 'looking', phase: 'election', leader: undefined, learners: [] }, 'looking');
 
 describe('of a member', () => {
-  it('the leader is named, with its address, by everybody who has one', () => {
+  it('every member with a leader reports its id and address', () => {
     expect(commands.leader(leading)).toEqual({ is_leader: true, leader_id: 2, leader_ip: '::1' });
     expect(commands.leader(following)).toEqual({ is_leader: false, leader_id: 1, leader_ip: 'zk1' });
     expect(commands.leader(looking)).toEqual({ error: 'server is not initialized' });
   });
 
-  it('voting_view shows those that vote and nobody else', () => {
+  it('voting_view lists only voters', () => {
     const two = {
       server_addresses: ['[::1]:2888'],
       election_addresses: ['[::1]:3888'],
@@ -83,7 +83,7 @@ describe('of a member', () => {
     });
   });
 
-  it('zabstate tells the phase, the vote and the epochs, also while nobody leads', () => {
+  it('zabstate reports phase, vote and epochs, even without a leader', () => {
     expect(commands.zabState(leading)).toMatchObject({ is_leader: true, voting: true, zabstate: 'broadcast' });
     expect(commands.zabState(leading)).toMatchObject({ zab_epoch: 1, zab_counter: 4, leader_id: 2, current_epoch: 1 });
     expect(commands.zabState(looking)).toMatchObject({ is_leader: false, zabstate: 'election', leader_id: -1 });
@@ -118,13 +118,13 @@ describe('of a member', () => {
 });
 
 describe('words of a member', () => {
-  it('conf goes on with the membership', () => {
+  it('conf includes the membership', () => {
     const lines = text.conf(following).join('');
     expect(lines).toMatch(/electionAlg=3\nelectionPort=3888\nquorumPort=2888\npeerType=0\nmembership: \nserver\.1=/);
     expect(lines.endsWith('version=100000000')).toBe(true);
   });
 
-  it('dump shows when sessions end only where that is decided', () => {
+  it('dump shows expiry times only on the leader', () => {
     expect([...text.dump(leading)].join('')).toContain('Session Sets (2)/(2):');
     expect([...text.dump(following)].join('')).toContain('Global Sessions(2):\n0x100001b484f0003\n');
   });

@@ -66,7 +66,7 @@ describe.each([undefined, { high: 4, low: 0x2f616263 }])('with the digest %j, an
     [failure(-101), -101],
     [{ kind: 'multi', parts: [singles[0], failure(0), failure(-110), failure(-2)] }, -110],
     [{ kind: 'multi', parts: [singles[0], failure(0)] }, errorCodes.RuntimeInconsistency],
-  ])('tells the first error, and no changes (%#)', (txn, error) => {
+  ])('reports the first error and no changes (%#)', (txn, error) => {
     expect(outcome(recordOf(txn, digest))).toMatchObject({ count: 0, error });
   });
 });
