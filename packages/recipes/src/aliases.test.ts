@@ -86,7 +86,7 @@ test('values that earlier releases accepted are valid', async () => {
 });
 
 test('a recipe that ignores a signal warns once, and still works', async () => {
-  const warn = vi.spyOn(console, 'warn').mockReturnValue();
+  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
   onTestFinished(() => warn.mockRestore());
   const options = { acl: 'open', signal: AbortSignal.abort() } as const;
   await lock(stage.zk, '/l').run(() => undefined, { signal: stage.signal });

@@ -5,7 +5,7 @@ import { setUp } from '../testing/setup.ts';
 import { connect } from './node.ts';
 
 const { signal } = new AbortController();
-const spyOnWarnings = () => vi.spyOn(console, 'warn').mockReturnValue();
+const spyOnWarnings = () => vi.spyOn(process, 'emitWarning').mockReturnValue();
 afterEach(() => vi.restoreAllMocks());
 
 it('warns once for each function that ignores a signal', async () => {

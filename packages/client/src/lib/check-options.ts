@@ -92,7 +92,8 @@ export function checkOptions(what: string, options: unknown, known: Readonly<Rec
       const { expected, refusal = TypeError } = known[name];
       throw new refusal(`${name} must be ${expected}, not ${shown(value)}`);
     }
-    if (known[name].ignored === true) warnOnce(`${what} ignores the option "${name}": pass it to each call that needs it`);
+    if (known[name].ignored === true)
+      warnOnce(`${what} ignores the option "${name}": pass it to each call that needs it`);
   }
 }
 
@@ -103,10 +104,13 @@ export function checkLimit(name: string, value: number): void {
 
 const warnings = new Set<string>();
 
-/** Prints each distinct warning once per process. */
+/** Emits each distinct warning once: as a process warning, which `--no-warnings` silences, or to a browser's console. */
 export function warnOnce(message: string): void {
-  if (!warnings.has(message)) console.warn(`corral: ${message}`);
+  if (warnings.has(message)) return;
   warnings.add(message);
+  const runtime = (globalThis as { process?: { emitWarning?(text: string): void } }).process;
+  if (runtime?.emitWarning === undefined) console.warn(`corral: ${message}`);
+  else runtime.emitWarning(`corral: ${message}`);
 }
 
 function shown(value: unknown): string {

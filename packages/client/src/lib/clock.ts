@@ -63,6 +63,6 @@ export function completeClock(clock: Omit<Clock, 'uuid'> & Partial<Clock>): Cloc
     after: (...args) => clock.after(...args),
     soon: (callback) => clock.soon(callback),
     random: () => clock.random(),
-    uuid: systemClock.uuid,
+    uuid: () => systemClock.uuid(),
   };
 }
