@@ -1,9 +1,9 @@
 // Parses the response to the four-letter word `cons` or the AdminServer command `connections`.
 
 import type { AdminConnection } from '@corral/protocol';
+import { hexOf, objectsIn, textOf } from '@corral/server/cluster';
+import type { Answer } from '@corral/server/cluster';
 import type { WordAnswer } from './four-letter.ts';
-import { hexOf, objectsIn, textOf } from './http.ts';
-import type { Answer } from './http.ts';
 
 export interface Connection {
   readonly server: string;

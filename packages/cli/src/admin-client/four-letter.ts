@@ -1,15 +1,15 @@
 // Sends a four-letter word to every server of --server, or the equivalent command to the AdminServers of --admin.
 
-import { fourLetterWord, reasonOf } from '@corral/server/cluster';
+import { askByWord, fourLetterWord, reasonOf } from '@corral/server/cluster';
 import { formatHostPort } from '@corral/protocol';
+import type { Answer } from '@corral/server/cluster';
 import { serversOf } from '../connection/servers.ts';
 import type { Endpoint } from '@corral/client';
-import { adminAddresses, askByWord } from './http.ts';
-import type { Answer } from './http.ts';
 import type { Context } from '../lib/context.ts';
 import { CodedError, UsageError } from '../lib/exit-codes.ts';
 import { line } from '../lib/verb.ts';
 import type { GlobalOptions } from '../connection/with-client.ts';
+import { adminAddresses } from './servers.ts';
 
 export interface WordAnswer {
   readonly server: string;

@@ -3,11 +3,9 @@
 
 import { reviewProperties, reviewSetting } from '@corral/server';
 import type { ReviewedSetting } from '@corral/server';
-import { fourLetterWord } from '@corral/server/cluster';
-import type { Port } from '@corral/server/cluster';
+import { askByWord, fourLetterWord, textOf } from '@corral/server/cluster';
+import type { Answer, Port } from '@corral/server/cluster';
 import { formatHostPort } from '@corral/protocol';
-import { askByWord, textOf } from './http.ts';
-import type { Answer } from './http.ts';
 import { connectionsOf } from './connections.ts';
 import type { Connection } from './connections.ts';
 import { fieldsOf } from './four-letter.ts';

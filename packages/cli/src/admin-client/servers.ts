@@ -2,14 +2,39 @@
 
 import type { Address, Endpoint } from '@corral/client';
 import type { AdminCommandName } from '@corral/protocol';
-import type { Port } from '@corral/server/cluster';
+import type { AdminPort, AdminResult, Port } from '@corral/server/cluster';
+import { askCommand } from '@corral/server/cluster';
+import type { Servers } from '../connection/servers.ts';
+import type { Target } from '../connection/target.ts';
 import { CodedError, UsageError } from '../lib/exit-codes.ts';
 import type { GlobalOptions } from '../connection/with-client.ts';
-import { adminAddresses, askCommand, authorizationOf } from './http.ts';
-import type { AdminResult } from './http.ts';
 import { queryTimeoutMs, serversOf, withSession } from '../connection/servers.ts';
 
 type Globals = Pick<GlobalOptions, 'target' | 'timeout'>;
+
+export const defaultPort = 8080;
+
+/** Parses --admin, a list of `[https://]host[:port][/admin.commandURL]`. Defaults to port 8080 on the hosts of --server. */
+export function adminAddresses(text: string | undefined, { endpoints }: Servers): AdminPort[] {
+  if (text === undefined)
+    return [...new Set(endpoints.map(({ host }) => host))].map((host) => ({ host, port: defaultPort }));
+  return text.split(',').map((part) => {
+    const [, bracketed, bare, port, commandUrl] =
+      /^(?:\[([0-9a-f:.]+)\]|([^:/\s]+))(?::(\d{1,5}))?((?:\/[\w.~-]+)+)?\/?$/i.exec(
+        part.trim().replace(/^https?:\/\//, ''),
+      ) ?? [];
+    const host = bracketed ?? bare;
+    if (host === undefined)
+      throw new UsageError(`--admin ${part}: expected host:port, with an IPv6 address in brackets`);
+    const secure = part.trim().startsWith('https://') && { tls: endpoints.at(0)?.tls ?? {} };
+    return {
+      host,
+      port: port === undefined ? defaultPort : Number(port),
+      ...secure,
+      ...(commandUrl && { commandUrl }),
+    };
+  });
+}
 
 /** The addresses in --admin, or else port 8080 on the hosts of --server or of all members. */
 export async function adminServers(
@@ -90,4 +115,15 @@ async function withMembers(target: GlobalOptions['target'], address: Address, qu
   const members = text === '' ? [] : [...parseEnsembleConfig(text).members.values()];
   const found = members.map(({ addresses }): Endpoint => ({ host: addresses[0].host, port: 0 }));
   return { ...address, endpoints: [...address.endpoints, ...found] };
+}
+
+/** The Authorization header: the first --auth identity, else the credentials in the URL, else the `ip` scheme. */
+export function authorizationOf(
+  { target }: { readonly target: Pick<Target, 'auth'> },
+  { credentials }: Pick<Address, 'credentials'>,
+): string {
+  const [first] = target.auth;
+  if (first !== undefined)
+    return `${first.scheme} ${typeof first.id === 'string' ? first.id : Buffer.from(first.id).toString()}`;
+  return credentials === null ? 'ip' : `digest ${credentials}`;
 }

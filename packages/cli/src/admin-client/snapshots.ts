@@ -12,7 +12,7 @@ import { systemClock } from '@corral/client';
 import { NodeFiles, inspectSnapshot } from '@corral/server';
 import type { Port } from '@corral/server/cluster';
 import { formatHostPort } from '@corral/protocol';
-import { askCommand, hexOf, readAnswer, sendCommand } from './http.ts';
+import { askCommand, hexOf, readAnswer, sendCommand } from '@corral/server/cluster';
 import { UsageError, hasCode } from '../lib/exit-codes.ts';
 import type { Progress } from '../lib/progress.ts';
 
@@ -135,7 +135,9 @@ async function request({ endpoint, authorization, timeoutMs, signal }: SnapshotR
     throw refusal(at, response.status, (await readAnswer(response)).error);
   } catch (error) {
     if (error instanceof Refused || signal.aborted) throw error;
-    const reason = late.signal.aborted ? `no answer within ${timeoutMs / 1000} s` : 'cannot reach the AdminServer';
+    const reason = late.signal.aborted
+      ? `no answer within ${timeoutMs / 1000} s`
+      : 'unreachable, or not a ZooKeeper AdminServer';
     const advice = 'set its address with --admin; for remote access, check admin.serverAddress on the server';
     throw new Refused('ConnectFailed', `${at}: ${reason}; ${advice}`);
   } finally {

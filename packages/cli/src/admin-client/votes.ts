@@ -1,12 +1,10 @@
 // Queries whether a member may vote and why it is in no quorum. The client port is tried first, since an AdminServer
 // usually listens on loopback only.
 
-import { fourLetterWord, reasonOf } from '@corral/server/cluster';
-import type { Port } from '@corral/server/cluster';
+import { askCommand, fourLetterWord, objectsIn, readAnswer, reasonOf, textOf } from '@corral/server/cluster';
+import type { Answer, Port } from '@corral/server/cluster';
 import { formatHostPort } from '@corral/protocol';
-import { askCommand, defaultPort, objectsIn, readAnswer, textOf } from './http.ts';
-import type { Answer } from './http.ts';
-import { failureOf } from './servers.ts';
+import { defaultPort, failureOf } from './servers.ts';
 
 export interface Vote {
   readonly id: number;

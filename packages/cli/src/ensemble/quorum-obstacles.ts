@@ -2,7 +2,7 @@
 
 import { parseAddress } from '@corral/client';
 import type { ClusterStatus, Finding } from '@corral/server/cluster';
-import { adminAddresses } from '../admin-client/http.ts';
+import { adminAddresses } from '../admin-client/servers.ts';
 import { queryTimeoutMs, serversOf } from '../connection/servers.ts';
 import { isVote, voteAtAdminPort, voteAtClientPort } from '../admin-client/votes.ts';
 import type { NoAnswer, Vote } from '../admin-client/votes.ts';

@@ -1,11 +1,10 @@
 // Collects the status of all members. `clusterStatus` of the server package computes lag and quorum from it.
 
-import { askMember, clusterStatus, fourLetterWord } from '@corral/server/cluster';
+import { askAdmin, askMember, clusterStatus, fourLetterWord } from '@corral/server/cluster';
 import type { ClusterStatus, Port } from '@corral/server/cluster';
 import type { Context } from '../lib/context.ts';
 import type { GlobalOptions } from '../connection/with-client.ts';
 import type { Target } from '../connection/target.ts';
-import { askAdmin } from '../admin-client/server-stats.ts';
 import { collect } from './discovery.ts';
 import { queryTimeoutMs, serversOf, withSession } from '../connection/servers.ts';
 

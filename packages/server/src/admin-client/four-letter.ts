@@ -121,7 +121,8 @@ export function reasonOf(error: unknown, timeoutMs: number): string {
   if (error.name === 'AggregateError') return reasonOf((error as AggregateError).errors[0], timeoutMs);
   const code = 'code' in error ? String(error.code) : '';
   if (code === 'ETIMEDOUT' || error.name === 'TimeoutError') return `no answer within ${timeoutMs / 1000} s`;
-  if (error.message === 'fetch failed' && error.cause !== undefined) return reasonOf(error.cause, timeoutMs);
+  const isWrapper = error.name === 'AbortError' || ['fetch failed', 'terminated'].includes(error.message);
+  if (isWrapper && error.cause !== undefined) return reasonOf(error.cause, timeoutMs);
   return reasons[code] ?? error.message;
 }
 

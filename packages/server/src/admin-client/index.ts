@@ -2,3 +2,6 @@
 
 export { askMember, askServer, fourLetterWord, notServing, readSrvr, reasonOf, shortVersion } from './four-letter.ts';
 export type { Ask, Latency, Port, ServerFacts } from './four-letter.ts';
+export { askByWord, askCommand, fetchWith, hexOf, objectsIn, readAnswer, sendCommand, textOf } from './http.ts';
+export type { AdminPort, AdminResult, Answer, Fetch } from './http.ts';
+export { askAdmin, readAdmin } from './server-stats.ts';

@@ -3,7 +3,7 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { localCredentials } from '@corral/server/authority';
 import { expect, it, onTestFinished } from 'vitest';
-import { fetchWith } from '../../../../packages/cli/src/admin-client/http.ts';
+import { fetchWith } from '@corral/server/cluster';
 
 it('sends the body of a request by HTTPS, too', async () => {
   const { key, cert, ca } = await localCredentials();

@@ -3,9 +3,8 @@
 import { createServer } from 'node:net';
 import type { AddressInfo, Server } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
-import { askServer, clusterStatus, readSrvr } from '@corral/server/cluster';
+import { askServer, clusterStatus, readAdmin, readSrvr } from '@corral/server/cluster';
 import type { ServerFacts } from '@corral/server/cluster';
-import { readAdmin } from '../../../../packages/cli/src/admin-client/server-stats.ts';
 import { collect } from '../../../../packages/cli/src/ensemble/discovery.ts';
 import { statusText } from '../../../../packages/cli/src/commands/cluster/status-text.ts';
 

@@ -6,7 +6,7 @@ import type { LogRecord, TxnRecord } from '@corral/core';
 import { counterOf, formatHostPort, formatZxid, isSafeZxid } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
 import type { Port } from '@corral/server/cluster';
-import { readAnswer, reasonOf, sendCommand } from '../../admin-client/http.ts';
+import { readAnswer, reasonOf, sendCommand } from '@corral/server/cluster';
 import { isTime, recordsIn, ttlModes } from './objects.ts';
 import type { Manifest } from './objects.ts';
 import { bounded } from './store.ts';

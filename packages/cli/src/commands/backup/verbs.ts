@@ -1,8 +1,7 @@
 // Implements the subcommands of `corral backup`.
 
 import { counted, formatZxid } from '@corral/protocol';
-import { authorizationOf } from '../../admin-client/http.ts';
-import { adminServers } from '../../admin-client/servers.ts';
+import { adminServers, authorizationOf } from '../../admin-client/servers.ts';
 import { serversOf } from '../../connection/servers.ts';
 import type { Context } from '../../lib/context.ts';
 import { ProblemsFound, UsageError } from '../../lib/exit-codes.ts';

@@ -133,9 +133,8 @@ async function decision(zxid: string, admin: string | undefined, command: Comman
 
 async function transfer(admin: string | undefined, command: Command, context: Context): Promise<void> {
   const globals = globalsOf(command);
-  const [{ serversOf }, { authorizationOf }, { adminServers }, { transferLeader }] = await Promise.all([
+  const [{ serversOf }, { adminServers, authorizationOf }, { transferLeader }] = await Promise.all([
     import('../../connection/servers.ts'),
-    import('../../admin-client/http.ts'),
     import('../../admin-client/servers.ts'),
     import('./transfer-leader.ts'),
   ]);

@@ -3,8 +3,8 @@
 import type { AdminSetting, AdminSettingChange } from '@corral/protocol';
 import { Option } from 'commander';
 import type { Command } from 'commander';
-import { objectsIn, textOf } from '../../admin-client/http.ts';
-import type { AdminResult } from '../../admin-client/http.ts';
+import { objectsIn, textOf } from '@corral/server/cluster';
+import type { AdminResult } from '@corral/server/cluster';
 import { adminServers, askAsAdmin, failureOf, allFailedError } from '../../admin-client/servers.ts';
 import { tableText } from '../../lib/text-table.ts';
 import type { Context } from '../../lib/context.ts';

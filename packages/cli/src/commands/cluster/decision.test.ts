@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { parseAddress } from '@corral/client';
+import { askCommand } from '@corral/server/cluster';
+import { adminAddresses } from '../../admin-client/servers.ts';
 import { UsageError } from '../../lib/exit-codes.ts';
-import { adminAddresses, askCommand } from '../../admin-client/http.ts';
 import { bestAnswer, decisionText } from './decision.ts';
 
 const full = {

@@ -2,10 +2,10 @@
 // it.
 
 import type { AdminAnswers } from '@corral/protocol';
+import { askCommand, objectsIn } from '@corral/server/cluster';
+import type { AdminResult, Answer } from '@corral/server/cluster';
 import { queryTimeoutMs } from '../../connection/servers.ts';
 import type { GlobalOptions } from '../../connection/with-client.ts';
-import { askCommand, objectsIn } from '../../admin-client/http.ts';
-import type { Answer, AdminResult } from '../../admin-client/http.ts';
 import { adminServers } from '../../admin-client/servers.ts';
 import { tableText } from '../../lib/text-table.ts';
 

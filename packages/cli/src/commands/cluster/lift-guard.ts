@@ -2,8 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Port } from '@corral/server/cluster';
-import { adminAddresses } from '../../admin-client/http.ts';
-import { askAsAdmin, allFailedError } from '../../admin-client/servers.ts';
+import { adminAddresses, allFailedError, askAsAdmin } from '../../admin-client/servers.ts';
 import { CodedError } from '../../lib/exit-codes.ts';
 import type { GlobalOptions } from '../../connection/with-client.ts';
 import { queryTimeoutMs, serversOf } from '../../connection/servers.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { authorizationOf } from '../../admin-client/http.ts';
-import type { Fetch } from '../../admin-client/http.ts';
+import type { Fetch } from '@corral/server/cluster';
+import { authorizationOf } from '../../admin-client/servers.ts';
 import { transferLeader } from './transfer-leader.ts';
 
 const endpoints = [1, 2, 3].map((n) => ({ host: `zk${n}`, port: 8080 }));

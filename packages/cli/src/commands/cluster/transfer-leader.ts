@@ -1,8 +1,8 @@
 // corral cluster transfer-leader: asks the leader to step down, and waits for its successor.
 
 import type { Endpoint } from '@corral/client';
-import { askCommand } from '../../admin-client/http.ts';
-import type { Fetch, AdminResult } from '../../admin-client/http.ts';
+import { askCommand } from '@corral/server/cluster';
+import type { AdminResult, Fetch } from '@corral/server/cluster';
 
 export interface Transfer {
   readonly from: number;

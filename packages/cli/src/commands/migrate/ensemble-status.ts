@@ -6,7 +6,7 @@ import type { SessionId } from '@corral/protocol';
 import { askServer } from '@corral/server/cluster';
 import type { ClusterStatus, MemberStatus, Port } from '@corral/server/cluster';
 import { formatHostPort } from '@corral/protocol';
-import { adminAddresses } from '../../admin-client/http.ts';
+import { adminAddresses } from '../../admin-client/servers.ts';
 import { queryTimeoutMs, serversOf, withSession } from '../../connection/servers.ts';
 import { survey } from '../../ensemble/status.ts';
 import type { Context } from '../../lib/context.ts';

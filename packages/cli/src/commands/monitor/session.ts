@@ -1,7 +1,7 @@
 import { endOf, onOwnClock, sessionView, verdictOf } from '@corral/api';
 import type { SessionView } from '@corral/api';
 import type { Command } from 'commander';
-import type { AdminResult } from '../../admin-client/http.ts';
+import type { AdminResult } from '@corral/server/cluster';
 import { adminServers, askAsAdmin, failureOf, allFailedError } from '../../admin-client/servers.ts';
 import { parseSession } from '../../lib/values.ts';
 import { timelineText } from './session-timeline.ts';

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
-import { hexOf, objectsIn } from '../../admin-client/http.ts';
-import type { Answer } from '../../admin-client/http.ts';
+import { hexOf, objectsIn } from '@corral/server/cluster';
+import type { Answer } from '@corral/server/cluster';
 import type { Context } from '../../lib/context.ts';
 import { report } from '../../lib/output.ts';
 import { examples, lines } from '../../lib/verb.ts';

@@ -79,9 +79,8 @@ export function registerSnapshot(program: Command, context: Context): void {
 }
 
 async function adminRequest(admin: string | undefined, globals: GlobalOptions, context: Context) {
-  const [{ serversOf }, { authorizationOf }, { adminServers }] = await Promise.all([
+  const [{ serversOf }, { adminServers, authorizationOf }] = await Promise.all([
     import('../../connection/servers.ts'),
-    import('../../admin-client/http.ts'),
     import('../../admin-client/servers.ts'),
   ]);
   const address = serversOf(globals.target);

@@ -1,15 +1,14 @@
 // Fetches a server's status from its AdminServer, as an alternative to `srvr`.
 
-import type { Endpoint } from '@corral/client';
-import type { AdminAnswers } from '@corral/protocol';
-import { notServing, shortVersion } from '@corral/server/cluster';
-import type { ServerFacts } from '@corral/server/cluster';
+import type { AdminAnswers, HostPort } from '@corral/protocol';
+import { notServing, shortVersion } from './four-letter.ts';
+import type { ServerFacts } from './four-letter.ts';
 import { askCommand, hexOf, objectsIn, textOf } from './http.ts';
 import type { AdminPort, Answer } from './http.ts';
 
 /** Queries `adminPort` on the same host. The request holds no secret, so HTTP is tried before HTTPS. */
 export async function askAdmin(
-  { host }: Endpoint,
+  { host }: HostPort,
   adminPort: number,
   timeoutMs: number,
   { tls, ...path }: Pick<AdminPort, 'tls' | 'commandUrl'> = {},

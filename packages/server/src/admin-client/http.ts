@@ -5,15 +5,13 @@ import { request } from 'node:https';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import type { ConnectionOptions } from 'node:tls';
-import type { Address, Endpoint } from '@corral/client';
 import type { AdminAnswers, AdminCommandName } from '@corral/protocol';
-import type { Port } from '@corral/server/cluster';
 import { formatHostPort } from '@corral/protocol';
-import { UsageError } from '../lib/exit-codes.ts';
-import { hex } from '../lib/output.ts';
-import type { Target } from '../connection/target.ts';
-import { timeLimit } from '../lib/time.ts';
-import type { Servers } from '../connection/servers.ts';
+import { reasonOf } from './four-letter.ts';
+import type { Port } from './four-letter.ts';
+
+/** A longer timer would fire immediately. */
+const timerMsMax = 2 ** 31 - 1;
 
 /** A response whose field names are known but whose values are not validated. */
 export type Unvalidated<T> = { readonly [Field in keyof T]?: unknown };
@@ -30,30 +28,6 @@ export interface AdminResult<Name extends AdminCommandName = 'ruok'> {
 }
 
 export type AdminPort = Port & { readonly commandUrl?: string };
-
-export const defaultPort = 8080;
-
-/** Parses --admin, a list of `[https://]host[:port][/admin.commandURL]`. Defaults to port 8080 on the hosts of --server. */
-export function adminAddresses(text: string | undefined, { endpoints }: Servers): AdminPort[] {
-  if (text === undefined)
-    return [...new Set(endpoints.map(({ host }) => host))].map((host) => ({ host, port: defaultPort }));
-  return text.split(',').map((part) => {
-    const [, bracketed, bare, port, commandUrl] =
-      /^(?:\[([0-9a-f:.]+)\]|([^:/\s]+))(?::(\d{1,5}))?((?:\/[\w.~-]+)+)?\/?$/i.exec(
-        part.trim().replace(/^https?:\/\//, ''),
-      ) ?? [];
-    const host = bracketed ?? bare;
-    if (host === undefined)
-      throw new UsageError(`--admin ${part}: expected host:port, with an IPv6 address in brackets`);
-    const secure = part.trim().startsWith('https://') && { tls: endpoints.at(0)?.tls ?? {} };
-    return {
-      host,
-      port: port === undefined ? defaultPort : Number(port),
-      ...secure,
-      ...(commandUrl && { commandUrl }),
-    };
-  });
-}
 
 export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
 
@@ -91,7 +65,7 @@ export function sendCommand(
 
 /** Sends a known command, with an optional query string, and types the response. Never rejects. */
 export const askCommand: <Name extends AdminCommandName>(
-  endpoint: Endpoint,
+  endpoint: Port,
   command: Name | `${Name}?${string}`,
   timeoutMs: number,
   init?: RequestInit,
@@ -108,7 +82,8 @@ export async function askByWord(
 ): Promise<AdminResult> {
   const at = formatHostPort(endpoint);
   try {
-    const response = await sendCommand(endpoint, command, { ...init, signal: timeLimit(timeoutMs) }, send);
+    const signal = AbortSignal.timeout(Math.min(timeoutMs, timerMsMax));
+    const response = await sendCommand(endpoint, command, { ...init, signal }, send);
     return { at, answer: await readAnswer(response), reason: null };
   } catch (error) {
     return { at, answer: null, reason: reasonOf(error, timeoutMs) };
@@ -146,7 +121,7 @@ function parseAnswer(text: string): unknown {
 /** Formats a 64-bit integer, given as a number or string, in hex. Null for any other value. */
 export const hexOf = (value: unknown): string | null =>
   (typeof value === 'string' || typeof value === 'number') && /^(-?\d{1,20}|0x[0-9a-f]{1,16})$/i.test(String(value))
-    ? hex(BigInt(value))
+    ? `0x${BigInt.asUintN(64, BigInt(value)).toString(16)}`
     : null;
 
 /** Null unless the value is a string or a number. */
@@ -160,23 +135,3 @@ export const objectsIn = <Field extends string = string>(value: unknown): Partia
   );
 
 type PartialAnswer<Field extends string> = Readonly<Partial<Record<Field, unknown>>>;
-
-/** Why a request got no answer. */
-export function reasonOf(error: unknown, timeoutMs: number): string {
-  if (!(error instanceof Error)) return String(error);
-  if (error.name === 'TimeoutError') return `no answer within ${timeoutMs / 1000} s`;
-  const { cause } = error;
-  const code = cause instanceof Error && 'code' in cause ? String(cause.code) : '';
-  return code === 'ECONNREFUSED' ? 'nothing listens there' : cause instanceof Error ? cause.message : error.message;
-}
-
-/** The Authorization header: the first --auth identity, else the credentials in the URL, else the `ip` scheme. */
-export function authorizationOf(
-  { target }: { readonly target: Pick<Target, 'auth'> },
-  { credentials }: Pick<Address, 'credentials'>,
-): string {
-  const [first] = target.auth;
-  if (first !== undefined)
-    return `${first.scheme} ${typeof first.id === 'string' ? first.id : Buffer.from(first.id).toString()}`;
-  return credentials === null ? 'ip' : `digest ${credentials}`;
-}
