@@ -23,7 +23,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: The ensemble has no leader and serves nobody
+          summary: The ensemble has no leader and serves no clients
           description: A majority of the voters must run and reach each other. `corral cluster status` shows who is missing.
 
       - alert: CorralFollowerMissing
@@ -31,21 +31,21 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: 'The leader {{ $labels.instance }} misses a follower'
+          summary: 'The leader {{ $labels.instance }} is missing a follower'
           description: One more failure may stop the ensemble. `corral cluster status` shows who is missing.
 
       - alert: CorralElections
         expr: increase(looking_count{job="corral"}[30m]) > 3
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} has looked for a leader {{ $value | humanize }} times in half an hour'
+          summary: '{{ $labels.instance }} entered leader election {{ $value | humanize }} times in half an hour'
           description: Look for a slow disk, a slow network or a server that keeps restarting.
 
       - alert: CorralReplicasDiffer
         expr: increase(digest_mismatches_count{job="corral"}[15m]) > 0
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.instance }} had another tree than its leader after a transaction'
+          summary: '{{ $labels.instance }} has a digest mismatch with its leader'
           description: Keep its data directory for an investigation. The log names the transaction.
 
       - alert: CorralSlowDisk
@@ -54,7 +54,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'An fsync on {{ $labels.instance }} takes {{ $value | humanize }} ms'
-          description: Every write waits for it. Give the transaction log a disk of its own (dataLogDir).
+          description: Every write waits for it. Give the transaction log a dedicated disk (dataLogDir).
 
       - alert: CorralDiskFillsUp
         expr: |
@@ -88,8 +88,8 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} is late for its own timers'
-          description: Too little processor time, memory that is swapped out, or a greedy client. Sessions may expire.
+          summary: 'The event loop of {{ $labels.instance }} is lagging'
+          description: Too little CPU time, swapping, or expensive requests. Sessions may expire.
 
       - alert: CorralRequestsWait
         expr: outstanding_requests{job="corral"} > 1000

@@ -217,7 +217,7 @@ test('a backup survives killed shippers, and both servers start on what it resto
       expect(original.length > 500, `only ${original.length} nodes`).toBe(true);
       compare(original, await dump(server.port));
     });
-    await step(`${kind} tells a client that has seen later zxids that its session has expired`, async () => {
+    await step(`${kind} expires the session of a client that has seen later zxids`, async () => {
       await expect(Wire.open(server.port, earlier)).rejects.toMatchObject({ code: -112 });
     });
     await step(`${kind} goes on writing, also after a restart`, async () => {

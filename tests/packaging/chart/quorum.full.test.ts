@@ -78,7 +78,7 @@ test('a rejected upgrade removes no member, and a rollback starts no new ensembl
     await release.keeping(1, () => release.helm(['rollback', 'corral', '1', '--wait']));
     await release.verify(1);
   });
-  await step('the only pod does not begin anew beside the old volumes', async () => {
+  await step('the only pod does not start a new ensemble while old volumes exist', async () => {
     await release.stop([0]);
     release.emptyVolume(0);
     await release.start([0]);

@@ -45,7 +45,7 @@ const refused = {
   ],
   'a user who is named twice': ['auth.client.enabled=true,auth.client.serverUsers=a\\,a', 'a user twice'],
   'a password beside a Secret': ['auth.super.password=x,auth.super.existingSecret=y', 'not both'],
-  'a password that nobody asks for': ['auth.quorum.learnerPassword=x', 'not enabled'],
+  'a password for disabled authentication': ['auth.quorum.learnerPassword=x', 'not enabled'],
   'a monitor without metrics': ['metrics.serviceMonitor.enabled=true', 'needs metrics.enabled'],
   'metrics on a port of the server': ['metrics.enabled=true,metrics.containerPort=3889', 'already uses port 3889'],
   'a backup without a place': ['backup.enabled=true', 'needs one place'],

@@ -70,7 +70,7 @@ test('the package is installed, started, upgraded and removed', async () => {
     expect(await shell('systemd-analyze verify /opt/ensemble/server-1/corral.service')).toBe('');
   });
 
-  await step('does not start before it is told to', async () => expect(await mainPid()).toBe('0\n'));
+  await step('does not start on installation', async () => expect(await mainPid()).toBe('0\n'));
 
   await step('serves as soon as systemctl returns', async () => {
     // Bash connects only once, which proves that the port is open. corral would retry.

@@ -15,11 +15,11 @@ import {
   version,
 } from '../one-file/build.ts';
 
-const folder = scratch();
+const directory = scratch();
 afterAll(removeScratch);
 
 test('the build refuses a file that is not the right Node', async () => {
-  const build = (node: string) => buildExecutable(['--node', node, '--out', join(folder, 'refused')]);
+  const build = (node: string) => buildExecutable(['--node', node, '--out', join(directory, 'refused')]);
   await expect(build(join(root, 'LICENSE'))).rejects.toThrow('is no program for Linux or macOS');
   await expect(build(await executable())).rejects.toThrow('cannot become a single executable');
 });
@@ -27,10 +27,10 @@ test('the build refuses a file that is not the right Node', async () => {
 if (isLong) {
   for (const platform of ['linux-arm64', 'darwin-arm64'] as const)
     test(`builds for ${platform}`, async () => {
-      const said = await buildExecutable(['--node', await releaseOfNode(platform), '--out', join(folder, platform)]);
+      const said = await buildExecutable(['--node', await releaseOfNode(platform), '--out', join(directory, platform)]);
       expect(said).toMatch(new RegExp(`for ${platform}[^]*(holds the bundle|runs, as version)`));
     });
-  const arm = join(folder, 'linux-arm64');
+  const arm = join(directory, 'linux-arm64');
 
   test('the executable for arm64 simulates an ensemble', async () => {
     const libraries = '/usr/aarch64-linux-gnu';
@@ -41,8 +41,8 @@ if (isLong) {
   });
 
   test('it becomes a package for arm64', async () => {
-    await run(process.execPath, [join(root, 'tools', 'debian.mjs'), '--executable', arm, '--out', folder]);
-    expect(await run('dpkg-deb', ['--field', join(folder, `corral_${version}-1_arm64.deb`), 'Architecture'])).toBe(
+    await run(process.execPath, [join(root, 'tools', 'debian.mjs'), '--executable', arm, '--out', directory]);
+    expect(await run('dpkg-deb', ['--field', join(directory, `corral_${version}-1_arm64.deb`), 'Architecture'])).toBe(
       'arm64\n',
     );
   });

@@ -114,10 +114,10 @@ export class Container {
   constructor(engine: Engine, options: ContainerOptions) {
     this.#engine = engine;
     this.#options = options;
-    const folder = scratch();
+    const directory = scratch();
     const names = `127.0.0.1 localhost\n${hosts.map((host) => `10.78.0.${host} zoo${host}\n`).join('')}`;
     for (const path of [...Object.keys(engine.config.Volumes), ...(options.volumes ?? [])]) {
-      this.#mounts.set(path, join(folder, String(this.#mounts.size)));
+      this.#mounts.set(path, join(directory, String(this.#mounts.size)));
       // A new volume gets the owner and the mode of its directory in the image.
       const { uid, gid, mode } = statSync(join(engine.root, path));
       mkdirSync(this.outside(path));
@@ -125,7 +125,7 @@ export class Container {
       chmodSync(this.outside(path), mode);
     }
     for (const [path, content] of Object.entries({ '/etc/hosts': names, ...options.files })) {
-      this.#mounts.set(path, join(folder, String(this.#mounts.size)));
+      this.#mounts.set(path, join(directory, String(this.#mounts.size)));
       writeFileSync(this.outside(path), content);
       chmodSync(this.outside(path), 0o644);
       // The mount point is an empty file, which must be removed before a container without that mount starts.

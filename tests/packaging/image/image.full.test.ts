@@ -11,8 +11,8 @@ import { engineOfImage } from './buildah.ts';
 import type { Container, Engine } from './container.ts';
 
 const healthy = (container: Container): Promise<string> => container.corral('health', '--wait', '2m');
-const hasLog = (folder: string): boolean =>
-  readdirSync(join(folder, 'version-2')).some((name) => name.startsWith('log.'));
+const hasLog = (directory: string): boolean =>
+  readdirSync(join(directory, 'version-2')).some((name) => name.startsWith('log.'));
 const ids = [1, 2, 3];
 let engine: Engine;
 

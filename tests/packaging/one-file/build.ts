@@ -35,17 +35,17 @@ export const sha256 = (file: string): string => createHash('sha256').update(read
 /** The path of `bin/node`. Its LICENSE is in the parent directory of `bin`. */
 export async function releaseOfNode(platform = `linux-${process.arch}` as Platform): Promise<string> {
   const [name, sum] = nodes[platform];
-  const folder = join(store, `${name}-${nodeVersion}`);
-  await once(`${name}-${nodeVersion}`, folder, [], async () => {
-    mkdirSync(folder, { recursive: true });
-    await run('npm', ['pack', `${name}@${nodeVersion}`], { cwd: folder });
-    const archive = join(folder, `${name}-${nodeVersion}.tgz`);
+  const directory = join(store, `${name}-${nodeVersion}`);
+  await once(`${name}-${nodeVersion}`, directory, [], async () => {
+    mkdirSync(directory, { recursive: true });
+    await run('npm', ['pack', `${name}@${nodeVersion}`], { cwd: directory });
+    const archive = join(directory, `${name}-${nodeVersion}.tgz`);
     strictEqual(createHash('sha512').update(readFileSync(archive)).digest('base64'), sum, `checksum of ${name}`);
     const members = ['package/bin/node', 'package/LICENSE'];
-    await run('tar', ['-xzf', archive, '--no-same-owner', '--strip-components=1', ...members], { cwd: folder });
+    await run('tar', ['-xzf', archive, '--no-same-owner', '--strip-components=1', ...members], { cwd: directory });
     rmSync(archive);
   });
-  return join(folder, 'bin', 'node');
+  return join(directory, 'bin', 'node');
 }
 
 const scratches = join(store, `scratch-${process.pid}`);
@@ -55,7 +55,7 @@ process.once('exit', removeScratch);
 /** An empty directory for large files. Pass `removeScratch` to `afterAll`: a worker has little time to exit. */
 export function scratch(): string {
   mkdirSync(scratches, { recursive: true });
-  return mkdtempSync(join(scratches, 'folder-'));
+  return mkdtempSync(join(scratches, 'directory-'));
 }
 
 /** Runs tools/executable.mjs, and resolves to what it has printed. */

@@ -76,8 +76,8 @@ describe('cluster status', () => {
 
   it('reports a lost quorum', async () => {
     const found = await status({ zk1: { ...all.zk1, mode: 'read-only' } as ServerFacts });
-    expect(found.quorum?.summary).toMatch(/^3 voters, 0 up, no quorum, which takes 2/);
-    expect(found.problems).toContain('no server says that it leads');
+    expect(found.quorum?.summary).toMatch(/^3 voters, 0 up, no quorum, which needs 2/);
+    expect(found.problems).toContain('no server reports being the leader');
   });
 
   it('reports two leaders', async () => {
@@ -142,10 +142,10 @@ describe('cluster status', () => {
       ['both, of which none says who it is', 'zk1,zk2'],
     ])('never says that there is no quorum when it sees %s', async (_, server) => {
       const found = await status(all, server, oneHost);
-      expect(statusText(found)).not.toMatch(/no quorum|no server says|unreachable/);
+      expect(statusText(found)).not.toMatch(/no quorum|no server reports being|unreachable/);
       expect(found.problems.join()).toContain('was not asked: its client address is not in the configuration');
       const known = await status(all, 'zk2', oneHost, { zk2: whole(2) });
-      expect(known.quorum?.summary).toBe('4 voters, 1 up, a quorum leads, of which not all was found');
+      expect(known.quorum?.summary).toBe('4 voters, 1 up, a quorum exists, but not all of its members were reached');
     });
 
     it('matches the last member with the last unreachable address', async () => {

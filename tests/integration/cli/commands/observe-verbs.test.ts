@@ -34,7 +34,7 @@ describe('corral doctor', () => {
     expect(out).toContain('✔ 1/1 servers answer');
     expect(out).toMatch(/[✔▲] a write takes \d+ ms/);
     expect(out).toContain('none too large');
-    expect(out).toContain('▲ anybody may create and delete nodes at /');
+    expect(out).toContain('▲ any client may create and delete nodes at /');
   });
 
   it('reports problems with advice', () => {
@@ -70,8 +70,8 @@ describe('corral doctor', () => {
       'problem: zk3 is unreachable',
       'warning: zk2:2181 is 5000 transactions behind',
       'warning: servers run different versions: 3.9.5, 3.8.0',
-      'warning: zk1:2181 answers after 50 ms on average',
-      'warning: zk2:2181 answers after 50 ms on average',
+      'warning: zk1:2181 has an average latency of 50 ms',
+      'warning: zk2:2181 has an average latency of 50 ms',
       'warning: the clock here is 2.4 s ahead of the leader’s',
       'warning: a write takes 400 ms',
       'warning: /c has 20000 children',

@@ -136,7 +136,7 @@ it('commands that query each server use TLS too, and report why a client was rej
     await (await contextOf(address, file('ca.pem')))('ls /'),
     await (await contextOf(address, file('ca.pem'), file('before-renewal')))('ls /'),
   ];
-  const reasons = ['requires TLS', 'does not use TLS', 'wants a certificate', 'certificate revoked'];
+  const reasons = ['requires TLS', 'does not use TLS', 'requires a client certificate', 'certificate revoked'];
   expect(refused.map(({ out, err }) => out + err)).toEqual(
     reasons.map((reason) => expect.stringContaining(reason) as string),
   );

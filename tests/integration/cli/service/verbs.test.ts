@@ -98,9 +98,9 @@ async function inForeground(): Promise<ChildProcess> {
 }
 
 test('the server is stopped even if its pid file is missing or wrong', async () => {
-  const stranger = spawn('sleep', ['600']);
-  onTestFinished(() => void stranger.kill('SIGKILL'));
-  for (const content of [undefined, `${stranger.pid}\n`, '1\n', 'nonsense', '-1\n']) {
+  const unrelated = spawn('sleep', ['600']);
+  onTestFinished(() => void unrelated.kill('SIGKILL'));
+  for (const content of [undefined, `${unrelated.pid}\n`, '1\n', 'nonsense', '-1\n']) {
     const server = await inForeground();
     const ended = once(server, 'exit');
     if (content !== undefined) fs.writeFileSync(pidFile(), content);
@@ -110,7 +110,7 @@ test('the server is stopped even if its pid file is missing or wrong', async () 
     });
     expect(await zkServer('stop'), content).toMatchObject({ code: 0, out: 'Stopping zookeeper ... STOPPED\n' });
     expect(await ended).toEqual([0, null]);
-    expect([stranger.exitCode, stranger.signalCode]).toEqual([null, null]);
+    expect([unrelated.exitCode, unrelated.signalCode]).toEqual([null, null]);
   }
 });
 

@@ -42,14 +42,14 @@ describe('a membership change', () => {
   });
 
   it('warns of an even number, and of more new voters than old ones', () => {
-    expect(preview(three, incremental(['server.4=h4:2888:3888;2181'])).warnings.join()).toContain('odd numbers');
+    expect(preview(three, incremental(['server.4=h4:2888:3888;2181'])).warnings.join()).toContain('use an odd number');
     const members = [3, 7, 8].map((id) => `server.${id}=h${id}:2888:3888;2181`);
     expect(preview(three, { kind: 'bulk', members }).warnings.join()).toContain('one server at a time');
   });
 
   it.each([
     [incremental([], [9]), /no server 9: 1, 2, 3/],
-    [incremental([], [1, 2, 3]), /nobody would vote/],
+    [incremental([], [1, 2, 3]), /no voter would remain/],
     [incremental(['server.4=h4:2888:3888']), /client port/],
     [incremental(['server.4=h3:2888:3888;2182']), /servers 3 and 4 would share h3:2888/],
     [incremental(['server.4=h4:2888:3888;2888']), /server 4 would use h4:2888 twice/],

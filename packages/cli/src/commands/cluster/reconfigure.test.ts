@@ -115,7 +115,7 @@ describe('a membership change', () => {
     ['ReconfigDisabled', 1, 'reconfigEnabled=true'],
     ['NoAuth', 4, 'superDigest'],
     ['NewConfigNoQuorum', 1, 'Start the servers that join first'],
-    ['BadVersion', 6, 'somebody else'],
+    ['BadVersion', 6, 'changed concurrently'],
     ['ReconfigInProgress', 1, 'wait until it is done'],
     ['BadArguments', 1, 'fewer than two voters'],
   ])('rejected with %s exits with %i and gives advice', async (code, exitCode, advice) => {

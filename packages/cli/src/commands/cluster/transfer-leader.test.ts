@@ -4,7 +4,7 @@ import { authorizationOf } from '../../admin-client/servers.ts';
 import { transferLeader } from './transfer-leader.ts';
 
 const endpoints = [1, 2, 3].map((n) => ({ host: `zk${n}`, port: 8080 }));
-const nobody = 'ip';
+const anonymous = 'ip';
 
 /** AdminServers of three servers; server 3 leads until it is asked to hand over, then server 2. */
 function ensemble(answerOfLeader: object = { handed_over_by: 3, error: null }): { request: Fetch; posted: string[] } {
@@ -24,16 +24,16 @@ function ensemble(answerOfLeader: object = { handed_over_by: 3, error: null }): 
 
 test('the request goes to the leader, and its successor is reported', async () => {
   const { request, posted } = ensemble();
-  expect(await transferLeader(endpoints, nobody, 1000, request)).toMatchObject({ from: 3, to: 2 });
+  expect(await transferLeader(endpoints, anonymous, 1000, request)).toMatchObject({ from: 3, to: 2 });
   expect(posted).toEqual(['http://zk3:8080/commands/hand_over ip']);
 });
 
 test('the first --auth identity is used, or else the credentials in the URL', async () => {
-  const nobodyThere = { credentials: null };
+  const anonymousThere = { credentials: null };
   const target = { auth: [{ scheme: 'digest', id: 'super:x' }] };
-  expect(authorizationOf({ target }, nobodyThere)).toBe('digest super:x');
+  expect(authorizationOf({ target }, anonymousThere)).toBe('digest super:x');
   expect(authorizationOf({ target: { auth: [] } }, { credentials: 'super:y' })).toBe('digest super:y');
-  expect(authorizationOf({ target: { auth: [] } }, nobodyThere)).toBe('ip');
+  expect(authorizationOf({ target: { auth: [] } }, anonymousThere)).toBe('ip');
   const { request, posted } = ensemble();
   await transferLeader(endpoints, 'digest super:x', 1000, request);
   expect(posted[0]).toMatch(/digest super:x$/);
@@ -41,12 +41,12 @@ test('the first --auth identity is used, or else the credentials in the URL', as
 
 test('a refusal quotes the error of the server', async () => {
   const { request } = ensemble({ error: 'Not authorized' });
-  await expect(transferLeader(endpoints, nobody, 1000, request)).rejects.toThrow('Not authorized');
+  await expect(transferLeader(endpoints, anonymous, 1000, request)).rejects.toThrow('Not authorized');
 });
 
 test('without a leader, the error lists the response of each server', async () => {
   const { request } = ensemble();
-  await expect(transferLeader(endpoints.slice(0, 2), nobody, 1000, request)).rejects.toThrow(
+  await expect(transferLeader(endpoints.slice(0, 2), anonymous, 1000, request)).rejects.toThrow(
     'no leader answers at zk1:8080 (follows), zk2:8080 (follows)',
   );
 });
