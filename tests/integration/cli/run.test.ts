@@ -30,7 +30,7 @@ describe('corral', () => {
     );
     expect(await errorOf('delete')).toMatch(/^corral: unknown command 'delete'\nuse corral rm, or corral cli delete/);
     expect(await errorOf('restore')).toBe(
-      "corral: unknown command 'restore'\nuse corral snapshot restore or corral backup restore\n",
+      "corral: unknown command 'restore'\nuse corral backup restore or corral snapshot restore\n",
     );
     expect(await errorOf('metrics')).toBe("corral: unknown command 'metrics'\nuse corral mntr\n");
     expect(await errorOf('craete')).toContain('(Did you mean create?)');

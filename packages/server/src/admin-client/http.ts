@@ -14,7 +14,7 @@ import type { Port } from './four-letter.ts';
 const timerMsMax = 2 ** 31 - 1;
 
 /** A response whose field names are known but whose values are not validated. */
-export type Unvalidated<T> = { readonly [Field in keyof T]?: unknown };
+type Unvalidated<T> = { readonly [Field in keyof T]?: unknown };
 
 export type Answer<Name extends AdminCommandName = 'ruok'> = Unvalidated<AdminAnswers[Name]> & {
   readonly error?: string | null;

@@ -10,7 +10,7 @@ const access = (line: string) => as('ann:pw', `access ${line}`);
 
 it.each([
   ['bind app digest:bob', 'needs the password'],
-  ['bind app bob', 'no identity'],
+  ['bind app bob', 'not an identity'],
   ['grant app x /app', 'letters of cdrwa'],
   ['grant app r app', 'not a valid path'],
   ['revoke constructor /app', 'has no rule'],

@@ -39,7 +39,7 @@ describe('nested subtrees', () => {
       ['/whole', '/whole/copy', '--watch'],
     ];
     for (const line of lines)
-      expect(await corral(['sync', '-y', ...line]), line.join(' ')).toMatchObject(refused('within'));
+      expect(await corral(['sync', '-y', ...line]), line.join(' ')).toMatchObject(refused('is inside'));
     expect((await corral(['ls', '-R', '/whole'])).out).toBe('/whole/other\n/whole/part\n/whole/part/leaf\n');
   });
 
@@ -99,7 +99,7 @@ describe('an export file', () => {
 
   it.each([
     [{ path: '/x', date: 'misspelt' }, 'date'],
-    [{ path: '/x', data: 5 }, 'data is a string'],
+    [{ path: '/x', data: 5 }, 'data must be a string'],
     [{ path: '/x', data: '!!!', encoding: 'base64' }, 'base64'],
     [{ path: '/x', data: 'é', encoding: 'latin1' }, 'encoding'],
     [{ path: '/x', type: 'ephemeral' }, 'type'],

@@ -39,7 +39,10 @@ describe('corral health', () => {
 
   it('fails for a wrong response and for no response', async () => {
     const web = await portOf((socket) => socket.end('HTTP/1.1 400 Bad Request\r\n\r\n'));
-    expect(await health(web, '--live')).toMatchObject({ code: 1, err: expect.stringContaining('another program') });
+    expect(await health(web, '--live')).toMatchObject({
+      code: 1,
+      err: expect.stringContaining('not a ZooKeeper server'),
+    });
     expect((await health(await portOf(() => undefined), '--live', '--timeout', '100ms')).code).toBe(1);
   });
 

@@ -59,12 +59,7 @@ export function decisionDiagram(path: string, answer: DecisionAnswer, localize =
     ),
     ...(prepare === null ? [localize('The proposal is no longer on record.', '提案已不在记录中。')] : []),
     ...(decide === null
-      ? [
-          localize(
-            'The transaction is not committed, as far as this server knows.',
-            '就这台服务器所知，该事务尚未提交。',
-          ),
-        ]
+      ? [localize('Not committed, as far as this server knows.', '就这台服务器所知，该事务尚未提交。')]
       : []),
   ];
   return { title: localize(`The last write of ${path}`, `${path} 的最近一次写入`), remarks, lanes, steps };
