@@ -33,7 +33,7 @@ export function httpApiReference(): string {
   const parts = [
     '<!-- Written by `npm run docs` from packages/api/src. Do not edit. -->',
     '# HTTP API',
-    `Every path is below ${code(apiBase)}. [openapi.json](openapi.json) has the schemas, and [the guide](../guide/http-api.md) has examples.`,
+    `Every path is below ${code(apiBase)}. [openapi.json](openapi.json) has the schemas, and [the guide](../guide/develop/http-api.md) has examples.`,
     '## Routes',
     table(['route', 'needs', 'query', 'meaning'], routeRows),
     '## Capabilities',

@@ -60,7 +60,7 @@ const parts = {
     absurd: { acceptedEpoch: '99999999999', currentEpoch: '1' },
   },
   data: { own: 'both', none: 'none', 'logs only': 'logs', 'snapshots only': 'snapshots', standalone: 'standalone' },
-  history: { told: '77', missing: undefined, garbage: 'x' },
+  history: { present: '77', missing: undefined, garbage: 'x' },
   initialize: { none: false, there: true },
 } as const;
 

@@ -34,7 +34,7 @@ it('a diverged follower stops serving, logs why, sets its data aside and resyncs
 
   await odd.launch();
   // No write is needed for it to notice.
-  await until(() => odd.logText().includes("THE HISTORY OF THIS SERVER IS NOT ITS LEADER'S"));
+  await until(() => odd.logText().includes('(same zxid, different transaction)'));
   await ensemble.whole();
   for (const member of ensemble.members)
     expect([await textAt(member, '/only-here'), await textAt(member, '/meanwhile/all')]).toEqual([

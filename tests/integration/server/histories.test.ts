@@ -14,7 +14,7 @@ const settings = { 'fastleader.minNotificationInterval': 50 };
 /** Expects the member to be rejected, then moves its data away as the log advises and waits for it to resync. */
 async function isKeptOut(member: Server): Promise<void> {
   await member.launch();
-  await until(() => member.logText().includes('THE HISTORY OF THIS SERVER IS NOT THE ONE OF ITS ENSEMBLE'));
+  await until(() => member.logText().includes('its history id differs from that of the ensemble'));
   expect(await member.mode()).toBeNull();
 }
 
@@ -35,13 +35,13 @@ it('a reinitialized ensemble rejects a member with the old history', async () =>
     await member.launch();
   }
   await ensemble.whole();
-  await create(one, '/anew');
+  await create(one, '/after');
   await isKeptOut(old);
-  await create(two, '/anew/on');
+  await create(two, '/after/on');
   for (const member of [one, two])
-    expect(await textsAt(member, '/before', '/anew', '/anew/on')).toEqual([undefined, '/anew', '/anew/on']);
+    expect(await textsAt(member, '/before', '/after', '/after/on')).toEqual([undefined, '/after', '/after/on']);
   await joinsWithNothing(old);
-  expect(await textsAt(old, '/before', '/anew', '/anew/on')).toEqual([undefined, '/anew', '/anew/on']);
+  expect(await textsAt(old, '/before', '/after', '/after/on')).toEqual([undefined, '/after', '/after/on']);
 });
 
 /** Two ways to run a member without the others. */

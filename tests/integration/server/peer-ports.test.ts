@@ -31,7 +31,7 @@ import { clientAt, failedStart, quick } from './members.ts';
 const settings = { tickTime: 250, initLimit: 8, syncLimit: 8 };
 let ensemble: Ensemble;
 let leader: Server;
-const strangers: Socket[] = [];
+const rawPeers: Socket[] = [];
 
 const bytesOf = (write: (out: JuteWriter) => void): Uint8Array => {
   const out = new JuteWriter();
@@ -43,7 +43,7 @@ const bytesOf = (write: (out: JuteWriter) => void): Uint8Array => {
 async function rawPeer(port: number): Promise<Socket> {
   const socket = connect(port, '127.0.0.1');
   socket.on('error', () => socket.destroy());
-  strangers.push(socket);
+  rawPeers.push(socket);
   await once(socket, 'connect');
   return socket;
 }
@@ -109,7 +109,7 @@ beforeAll(async () => {
 });
 
 afterEach(() => {
-  for (const socket of strangers.splice(0)) socket.destroy();
+  for (const socket of rawPeers.splice(0)) socket.destroy();
 });
 
 afterAll(async () => {
@@ -163,8 +163,8 @@ describe("the leader's port", () => {
       [Buffer.from('GET / HTTP/1.1\r\nHost: x\r\n\r\n'), /connection to a learner closed/],
       [ackEpoch(1), /unexpected ackEpoch/],
       [learnerInfo(packetTypes.followerInfo, leader.sid), /two servers have this id/],
-      [learnerInfo(packetTypes.followerInfo, 2, { protocolVersion: 1 }), /protocol version 1 is not spoken/],
-      [bytesOf((out) => writePacket(out, packetTypes.followerInfo, 0 as Zxid)), /greeting of a learner needs/],
+      [learnerInfo(packetTypes.followerInfo, 2, { protocolVersion: 1 }), /protocol version 1 is no longer supported/],
+      [bytesOf((out) => writePacket(out, packetTypes.followerInfo, 0 as Zxid)), /handshake of a learner needs/],
     ];
     for (const [bytes, line] of cases) {
       const socket = await rawPeer(leader.ports.leader);
@@ -193,7 +193,7 @@ describe("the leader's port", () => {
     const closed = once(socket, 'close');
     socket.write(learnerInfo(packetTypes.followerInfo, member.sid));
     socket.resume();
-    await hasLogged(leader, /is connected from [^ ]* and answers: two servers may have this id/, from);
+    await hasLogged(leader, /already has a live connection from [^ ]*: two servers may have this id/, from);
     await closed;
     expect(await member.mode()).toBe('follower');
     expect(member.logText().slice(ends)).not.toMatch(/following ends/);
@@ -210,7 +210,10 @@ describe("the leader's port", () => {
     const client = await clientAt(ensemble.others(leader)[0]);
     await client.create('/large', '');
     for (let at = 0; at < 20; at++) expect(await client.set('/large', 'x'.repeat(500_000))).toMatchObject({ err: 0 });
-    await hasLogged(leader, /"sid":79,"address":"[^"]*","reason":"(silent for too long|it does not)/);
+    await hasLogged(
+      leader,
+      /"sid":79,"address":"[^"]*","reason":"(timed out in state|no ACK within|send backlog exceeds)/,
+    );
     client.socket.destroy();
     await expectStillServing();
   });
@@ -221,7 +224,12 @@ describe("the leader's port", () => {
     still.child!.kill('SIGSTOP');
     const client = await clientAt(other);
     for (let at = 0; at < 50; at++) expect(await client.set('/large', 'y'.repeat(100_000))).toMatchObject({ err: 0 });
-    await hasLogged(leader, new RegExp(`"sid":${still.sid},"address":"[^"]*","reason":"(silent for too|it does not)`));
+    await hasLogged(
+      leader,
+      new RegExp(
+        `"sid":${still.sid},"address":"[^"]*","reason":"(timed out in state|no ACK within|send backlog exceeds)`,
+      ),
+    );
     expect(await client.set('/large', 'z')).toMatchObject({ err: 0 });
     const from = still.logText().length;
     still.child!.kill('SIGCONT');
@@ -240,7 +248,10 @@ describe('members that do not agree', () => {
     twin.lines = taken.lines.with(taken.sid - 1, twin.lines[taken.sid - 1]);
     await twin.launch();
     for (const member of [leader, other])
-      await hasLogged(member, /names election port \d+, here it has \d+: two servers may have this id/);
+      await hasLogged(
+        member,
+        /announces election port \d+, but is configured here with \d+: two servers may have this id/,
+      );
     await twin.stop('SIGKILL');
     await ensemble.whole();
     leader = await ensemble.whole();

@@ -46,8 +46,8 @@ import {
 } from '@corral/protocol';
 import type { PacketName, QuorumPacket } from '@corral/protocol';
 
-const folder = new URL('../../../packages/protocol/test-data/transcripts/', import.meta.url);
-const transcripts = readdirSync(folder).filter((name) => name.endsWith('.jsonl'));
+const directory = new URL('../../../packages/protocol/test-data/transcripts/', import.meta.url);
+const transcripts = readdirSync(directory).filter((name) => name.endsWith('.jsonl'));
 
 interface Row {
   readonly conn: number;
@@ -65,7 +65,7 @@ interface Stream {
 }
 
 function streamsOf(transcript: string): Stream[] {
-  const lines = readFileSync(new URL(transcript, folder), 'utf8').split('\n');
+  const lines = readFileSync(new URL(transcript, directory), 'utf8').split('\n');
   const rows = lines.filter((line) => line !== '').map((line) => JSON.parse(line) as Row);
   const streams = new Map<string, Row[]>();
   for (const row of rows) {

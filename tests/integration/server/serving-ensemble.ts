@@ -38,7 +38,7 @@ export class TestEnsemble {
   /** A member that has this role now. */
   one(role: ServingRole): RunningServer {
     const found = this.members.find(({ server }) => server.facts.mode() === role);
-    if (found === undefined) throw new Error(`nobody is a ${role}`);
+    if (found === undefined) throw new Error(`no member is a ${role}`);
     return found;
   }
 

@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest';
 import { loadSettings } from '../../../packages/server/src/embedded.ts';
 import { adminPort, started } from './security/fixtures.ts';
 
-const nobody = { 'otel.endpoint': 'http://127.0.0.1:9' };
+const deadCollector = { 'otel.endpoint': 'http://127.0.0.1:9' };
 
 it('counts every request in the histogram of its operation, also those that arrive together', async () => {
   await using server = await started(adminPort);
@@ -38,8 +38,8 @@ it('counts every request in the histogram of its operation, also those that arri
 });
 
 it.each([
-  ['traces', nobody, true],
-  ['does not trust clients', { ...nobody, 'otel.clientContext': false }, false],
+  ['traces', deadCollector, true],
+  ['does not trust clients', { ...deadCollector, 'otel.clientContext': false }, false],
   ['does not trace', {}, false],
 ])('a server that %s answers the question in a handshake accordingly', async (_, settings, agrees) => {
   await using server = await started(settings);
@@ -63,7 +63,7 @@ it.each([
 });
 
 it('treats a context that the handshake has not allowed as an unknown operation', async () => {
-  await using server = await started(nobody);
+  await using server = await started(deadCollector);
   const client = await server.client();
   const reply = await client.exchange((w) => {
     w.int(traceContext.firstXid);
@@ -74,7 +74,7 @@ it('treats a context that the handshake has not allowed as an unknown operation'
 });
 
 it('serves and stops while its collector is dead, whatever the paths of traced requests are', async () => {
-  await using server = await started({ ...nobody, 'otel.sampleRate': 1 });
+  await using server = await started({ ...deadCollector, 'otel.sampleRate': 1 });
   const client = await server.client();
   for (const path of [null, 'relative', `/${'é'.repeat(400_000)}`])
     expect((await client.call('getData', { path, watch: false })).err).not.toBe(0);

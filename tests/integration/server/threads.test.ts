@@ -55,7 +55,7 @@ it('threads check certificates, and take up a new one of the server', async () =
   const file = f.fileWith(readFileSync(f.own.file));
   const tls = { ...f.securePort, 'ssl.keyStore.location': file, 'client.certReload': true };
   await using running = await f.started({ ...threaded, ...tls });
-  expect([await running.whoIs(f.alice), await running.whoIs(f.stranger)]).toEqual(['x509:CN=alice', 'refused']);
+  expect([await running.whoIs(f.alice), await running.whoIs(f.untrusted)]).toEqual(['x509:CN=alice', 'refused']);
   await until(() => running.log().includes('no CA in the trust store has signed'));
   copyFileSync((await f.holder('renewed')).file, file);
   await until(() => running.log().includes('reloaded'));

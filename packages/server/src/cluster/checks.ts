@@ -148,7 +148,7 @@ function security({ metrics }: ServerFacts): Finding[] {
       found.push({
         level: 'warning',
         text: `${address} issues session passwords that any client can compute`,
-        advice: 'every member has to run Corral and to have joined once: docs/guide/secure.md',
+        advice: 'every member has to run Corral and to have joined once: docs/guide/operate/secure.md',
         kind: 'guessablePasswords',
         values: { address },
       });
@@ -156,7 +156,7 @@ function security({ metrics }: ServerFacts): Finding[] {
       found.push({
         level: 'warning',
         text: `${address} does not authenticate the other members`,
-        advice: 'set up TLS between them: docs/guide/secure.md',
+        advice: 'set up TLS between them: docs/guide/operate/secure.md',
         kind: 'unauthenticated',
         values: { address },
       });

@@ -1,6 +1,6 @@
 // Java replaces `${name}` with a system property, in the location of a JAAS file and in its values.
 
-import { EOL, homedir, release, type, userInfo } from 'node:os';
+import { EOL, release, type, userInfo } from 'node:os';
 import { delimiter, sep } from 'node:path';
 import type { Draft } from './draft.ts';
 import { Secret } from './value-types.ts';
@@ -14,7 +14,7 @@ function account(): { username: string; homedir: string } {
   try {
     return userInfo();
   } catch {
-    return { username: '?', homedir: process.env['HOME'] ? homedir() : '?' };
+    return { username: '?', homedir: '?' };
   }
 }
 

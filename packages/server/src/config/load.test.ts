@@ -145,14 +145,16 @@ describe('sources of settings', () => {
     expect(config).toMatchObject({ snapCount: 30, maxCnxns: 1, adminPort: 9, logLevel: 'debug' });
     expect(config.commitLogCount).toBe(700);
     expect(sources).toMatchObject({ snapCount: '-Dzookeeper.snapCount', adminPort: '--admin-port' });
-    expect(notices).toContain('--admin-port: admin.serverPort was set before by /srv/zoo.cfg:5; this one counts');
+    expect(notices).toContain(
+      '--admin-port: admin.serverPort was set before by /srv/zoo.cfg:5; the later value is used',
+    );
     expect(ignored).toEqual([{ key: 'SERVER_JVMFLAGS', reason: 'JVM arguments other than -D have no effect' }]);
   });
 
   it('the last duplicate key wins, with a warning', () => {
     const { config, notices } = loadFile('tickTime=1000\ntickTime=2000\n');
     expect(config.tickTimeMs).toBe(2000);
-    expect(notices).toEqual(['/srv/zoo.cfg:4: tickTime was set before by /srv/zoo.cfg:3; this one counts']);
+    expect(notices).toEqual(['/srv/zoo.cfg:4: tickTime was set before by /srv/zoo.cfg:3; the later value is used']);
   });
 
   it('unprefixed system properties cannot be set in the file, as in Apache', () => {

@@ -42,7 +42,7 @@ describe('server.N lines', () => {
     ],
     ['server.1=a:1:2\nserver.2=b:1:2', "/data/myid: missing: write the number of this server's server.N line into it"],
     ['server.1=a:1:2\nserver.2=b:1:2:observer', 'server.N: observers need at least two participants'],
-    ['server.1=a:1:2:observer', 'no server.N line has the role participant: nobody could vote, add one'],
+    ['server.1=a:1:2:observer', 'no server.N line has the role participant: add at least one voter'],
     ['server.1=a:1:1', '/srv/zoo.cfg:3: server.1: give the quorum and the election port different numbers'],
   ];
   for (const [lines, problem] of refusals) {

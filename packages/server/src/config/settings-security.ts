@@ -88,18 +88,8 @@ function tlsRows(prefix: 'ssl' | 'ssl.quorum') {
       'need',
       'Whether connecting peers must present a certificate.',
     ),
-    protocol: row(
-      'protocol',
-      word(['TLSv1.2', 'TLSv1.3', 'TLS']),
-      'TLSv1.3',
-      'Highest TLS version; the lowest is TLSv1.2.',
-    ),
-    enabledProtocols: row(
-      'enabledProtocols',
-      list,
-      undefined,
-      'Allowed TLS versions (TLSv1.2, TLSv1.3); overrides protocol.',
-    ),
+    protocol: row('protocol', word(['TLSv1.2', 'TLSv1.3', 'TLS']), 'TLSv1.3', 'Highest version; lowest is TLSv1.2.'),
+    enabledProtocols: row('enabledProtocols', list, undefined, 'Overrides protocol: TLSv1.2, TLSv1.3 or both.'),
     cipherSuites: row('ciphersuites', list, undefined, 'Cipher suites by their standard names, as Java writes them.', {
       fallbackText: 'AES-GCM and ChaCha20 with forward secrecy',
     }),

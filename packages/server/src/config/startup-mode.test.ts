@@ -2,7 +2,7 @@ import { parseEnsembleConfig } from '@corral/protocol';
 import type { EnsembleConfig, Zxid } from '@corral/protocol';
 import { describe, expect, it } from 'vitest';
 import { ConfigError, loadConfig } from './load.ts';
-import { canDecideApart, checkMembers, decideStartupMode, startupRules } from './startup-mode.ts';
+import { haveDisjointQuorums, checkMembers, decideStartupMode, startupRules } from './startup-mode.ts';
 import type { StartupFacts } from './startup-mode.ts';
 
 const line = (sid: number): string => `server.${sid}=h${sid}:1:2;2181\n`;
@@ -213,7 +213,7 @@ describe('the members in the files and those in the data', () => {
   it('may differ if zoo.cfg lists them, with a warning', () => {
     const fixed = { reconfigEnabled: false };
     expect(check(at(0, 1, 2), at(0, 1, 2, 3, 4, 5), fixed)).toMatch(
-      /^fine, but the members are servers 1, 2 now, they were servers 1, 2, 3, 4, 5/,
+      /^fine, but the members are servers 1, 2 now, but were servers 1, 2, 3, 4, 5/,
     );
     expect(check(at(0, 4, 5, 6), at(7, 1, 2, 3), fixed)).toMatch(/^fine, but/);
   });
@@ -239,12 +239,12 @@ describe('the members in the files and those in the data', () => {
       for (let b = 1; b < 32; b++) {
         const theirs = majorities(b);
         const apart = majorities(a).some((one) => theirs.some((other) => (one & other) === 0));
-        expect(canDecideApart(list(...bits(a)), list(...bits(b)))).toBe(apart);
+        expect(haveDisjointQuorums(list(...bits(a)), list(...bits(b)))).toBe(apart);
       }
-    expect(canDecideApart(list(1, 2, 3), list(1, 2, 3))).toBe(false);
-    expect(canDecideApart(list(1, 2, 3), list(3, 4, 5))).toBe(true);
-    expect(canDecideApart(list(1, 2, 3), list(1, 2, 3, 4))).toBe(false);
-    expect(canDecideApart(list(1, 2, 3), list(1, 2, 3, 4, 5))).toBe(true);
+    expect(haveDisjointQuorums(list(1, 2, 3), list(1, 2, 3))).toBe(false);
+    expect(haveDisjointQuorums(list(1, 2, 3), list(3, 4, 5))).toBe(true);
+    expect(haveDisjointQuorums(list(1, 2, 3), list(1, 2, 3, 4))).toBe(false);
+    expect(haveDisjointQuorums(list(1, 2, 3), list(1, 2, 3, 4, 5))).toBe(true);
   });
 });
 

@@ -18,7 +18,7 @@ beforeEach(() => {
 });
 afterEach(() => fs.rmSync(dataDir, { recursive: true, force: true }));
 
-const use = (folder: string): void => fs.cpSync(path.join(golden, folder), dataDir, { recursive: true });
+const use = (directory: string): void => fs.cpSync(path.join(golden, directory), dataDir, { recursive: true });
 const at = (name: string): string => path.join(dataDir, 'version-2', name);
 const flip = (name: string, offset: number): void => {
   const bytes = fs.readFileSync(at(name));
@@ -89,8 +89,8 @@ describe('repairing', () => {
     'flipped-length-byte',
     'flipped-length-high-bit',
     'flipped-payload-byte',
-  ])('%s: the server starts with everything before the damage, and every byte is still there', async (folder) => {
-    use(`damaged/${folder}`);
+  ])('%s: the server starts with everything before the damage, and every byte is still there', async (directory) => {
+    use(`damaged/${directory}`);
     const damaged = fs.readFileSync(at('log.1'));
     const { actions, losses, diagnosis } = await repair({ dataDir }, 'now');
     expect(diagnosis).toMatchObject({ starts: true, lastZxid: 0x14 });
@@ -206,8 +206,8 @@ describe('repairing', () => {
   test.each([
     ['apache-3.9.5-failed-multis', 0x10000000e],
     ['apache-3.9.5-repeated-zxids', 0x3c],
-  ])("%s: quirks of Apache's logs are not corruption", async (folder, lastZxid) => {
-    use(folder);
+  ])("%s: quirks of Apache's logs are not corruption", async (directory, lastZxid) => {
+    use(directory);
     const before = everyByte();
     expect(diagnose({ dataDir })).toMatchObject({ starts: true, lastZxid });
     expect(start()).toMatchObject({ lastZxid, tree: { digestMismatches: [] } });

@@ -127,8 +127,7 @@ export class CorralServer {
     const membership = ensemble && reconcileMembership(ensemble, config, restored.state, logger);
     if (membership !== undefined) writeMemberConfig(loaded);
     // The restored state now records the effect of the `initialize` file, so it can be deleted.
-    if (membership !== undefined && membership.isLeftAlone !== true)
-      this.#consumedInitializeFile = initializeFile(config.dataLogDir);
+    if (membership && membership.isLeftAlone !== true) this.#usedInitializeFile = initializeFile(config.dataLogDir);
     const metrics = new Metrics();
     const telemetry = (this.#telemetry = new Telemetry(settings, metrics, logger, () => this.host.engine.zab, env));
     const history = (this.#history = historyOf(this, () => this.#listener));
@@ -178,13 +177,13 @@ export class CorralServer {
 
   readonly #isNew: boolean;
   /** Path of the `initialize` file if startup must delete it. */
-  readonly #consumedInitializeFile: string | undefined;
+  readonly #usedInitializeFile: string | undefined;
 
   async #open(beforeServing: StartOptions['beforeServing']): Promise<void> {
     const { host } = this;
     const { storage, dirs } = host.disk;
     await promised((done) =>
-      run(secureStart(storage, dirs.snapDir, this.#isNew, host.engine, this.#consumedInitializeFile), done),
+      run(secureStart(storage, dirs.snapDir, this.#isNew, host.engine, this.#usedInitializeFile), done),
     );
     this.#stopGuarding = guardFiles(host.disk, () => host.storeSnapshot(), this.#logger);
     await Promise.all([this.#threads?.start(), this.#telemetry.start()]);

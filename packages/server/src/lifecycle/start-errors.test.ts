@@ -18,7 +18,7 @@ const failure = (facts: Readonly<Record<string, string | number>>): Error =>
   Object.assign(new Error('it failed'), facts);
 /** One sentence with a location and advice. */
 const sentence =
-  /^(?!.*\n)(?=.*(\/|port |zk1|10\.0\.0\.9)).*\b(choose|change|correct|stop|give|make|create|move|check|name)\b/;
+  /^(?!.*\n)(?=.*(\/|port |zk1|10\.0\.0\.9)).*\b(choose|change|correct|stop|give|free up|create|move|check|name)\b/;
 
 describe('a startup error gives advice in one sentence', () => {
   const files = 'EACCES EPERM EROFS ENOSPC EDQUOT ENOTDIR EEXIST ELOOP ENAMETOOLONG EISDIR ENOENT EIO'.split(' ');

@@ -19,7 +19,7 @@ export function copyMemberCounters({ known: { stats } }: ZabNode, metrics: Metri
 
 /** Records durations as the core reports them. `self` is this server's id. */
 export function memberProbe(metrics: Metrics, self: number): Probe {
-  const decided = metrics.advanced('quorum_ack_latency');
+  const committed = metrics.advanced('quorum_ack_latency');
   const own = metrics.advanced('proposal_ack_creation_latency');
   const followers = metrics.advancedSet('ack_latency');
   const waited = metrics.advanced('sync_processor_queue_and_flush_time_ms');
@@ -36,6 +36,6 @@ export function memberProbe(metrics: Metrics, self: number): Probe {
       own.record(whole);
       waited.record(whole);
     },
-    decided: (_sid, ms) => decided.record(Math.round(ms)),
+    decided: (_sid, ms) => committed.record(Math.round(ms)),
   };
 }

@@ -94,9 +94,9 @@ describe('allowed peer addresses', () => {
       expect(await admitted(peers, address)).toBe(true);
       expect(await isAddressOf(['slow', 'zk'], address, [], names.resolver)).toBe(true);
     }
-    const stranger = admitted(peers, '10.0.0.3');
+    const untrusted = admitted(peers, '10.0.0.3');
     vi.runAllTimers();
-    expect(await stranger).toBe(false);
+    expect(await untrusted).toBe(false);
   });
 
   it('match the certificate of a member, but not of a client, after its name is gone', async () => {
@@ -121,9 +121,9 @@ describe('allowed peer addresses', () => {
     const names = new Names();
     names.known.set('zk1', ['10.0.0.1']);
     const peers = names.peers([], 'zk1');
-    const strangers = Array.from({ length: 500 }, (_, at) => `192.0.2.${at % 250}`);
-    expect(await Promise.all(strangers.map((address) => admitted(peers, address)))).not.toContain(true);
-    for (const address of strangers) expect(peers.admits(address)).toBe(false);
+    const unknownPeers = Array.from({ length: 500 }, (_, at) => `192.0.2.${at % 250}`);
+    expect(await Promise.all(unknownPeers.map((address) => admitted(peers, address)))).not.toContain(true);
+    for (const address of unknownPeers) expect(peers.admits(address)).toBe(false);
     expect(names.asked).toBe(1);
   });
 });

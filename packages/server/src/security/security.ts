@@ -185,7 +185,7 @@ export class Security {
 
 const openEnsemble =
   'members do not have to authenticate: any host that can reach the quorum and election ports can read and change ' +
-  'all data. Use sslQuorum=true without portUnification; see docs/guide/secure.md';
+  'all data. Use sslQuorum=true without portUnification; see docs/guide/operate/secure.md';
 
 const authenticatesMembers = (config: Config): boolean =>
   config.quorumSaslRequired ||

@@ -59,7 +59,7 @@ describe('an ensemble', () => {
     cluster.pass(2 * timeoutMs);
     expect(verdictOf(views(client.session))).toMatchObject({ cause: 'client', reason: 'vanished' });
     other.connect({ ...resuming(client), password: new Uint8Array(16) });
-    expect(verdictOf(views(client.session)).reason, 'a stranger cannot change the verdict').toBe('vanished');
+    expect(verdictOf(views(client.session)).reason, 'another client cannot change the verdict').toBe('vanished');
     other.connect(resuming(client));
     expect(verdictOf(views(client.session))).toMatchObject({ cause: 'network', reason: 'late' });
   });

@@ -31,13 +31,13 @@ interface Expected {
   readonly sessions?: readonly (string | { id: string; timeout: number })[];
 }
 
-const load = (folder: string): RecoveryResult<ReferenceTree> => {
-  const dir = path.join(scratch, folder, 'version-2');
+const load = (directory: string): RecoveryResult<ReferenceTree> => {
+  const dir = path.join(scratch, directory, 'version-2');
   return recover(new NodeFiles(), { snapDir: dir, logDir: dir }, () => new ReferenceTree());
 };
 
-const expectedOf = (folder: string, file = 'expected.json'): Expected =>
-  JSON.parse(readFileSync(path.join(golden, folder, file), 'utf8')) as Expected;
+const expectedOf = (directory: string, file = 'expected.json'): Expected =>
+  JSON.parse(readFileSync(path.join(golden, directory, file), 'utf8')) as Expected;
 
 /** The tree in the shape that clients see. */
 function dump(tree: ReferenceTree): Map<string, ExpectedNode> {
@@ -88,9 +88,9 @@ const servers = [
 ];
 
 describe('a data directory of a real server', () => {
-  test.each(servers)('%s loads to the tree that server served', (folder) => {
-    const expected = expectedOf(folder);
-    const { target, lastZxid, notes } = load(folder);
+  test.each(servers)('%s loads to the tree that server served', (directory) => {
+    const expected = expectedOf(directory);
+    const { target, lastZxid, notes } = load(directory);
     expectTree(target, expected);
     expect(target.digestMismatches).toEqual([]);
     if (expected.zxid !== undefined) expect(lastZxid).toBe(Number(expected.zxid));
@@ -98,15 +98,15 @@ describe('a data directory of a real server', () => {
   });
 
   test('the same tree comes from each of its snapshots, and every digest on the way is right', () => {
-    const folder = 'apache-3.8.0-standalone';
-    const names = snapshotsIn(new NodeFiles().list(path.join(golden, folder, 'version-2')));
+    const directory = 'apache-3.8.0-standalone';
+    const names = snapshotsIn(new NodeFiles().list(path.join(golden, directory, 'version-2')));
     let checked = 0;
     for (const [index] of names.entries()) {
       const dir = mkdtempSync(path.join(scratch, 'from-'));
-      cpSync(path.join(golden, folder, 'version-2'), dir, { recursive: true });
+      cpSync(path.join(golden, directory, 'version-2'), dir, { recursive: true });
       for (const newer of names.slice(index + 1)) rmSync(path.join(dir, newer.name));
       const { target } = recover(new NodeFiles(), { snapDir: dir, logDir: dir }, () => new ReferenceTree());
-      expectTree(target, expectedOf(folder));
+      expectTree(target, expectedOf(directory));
       expect(target.digestMismatches).toEqual([]);
       checked += target.digestsChecked;
     }
@@ -126,15 +126,15 @@ describe('a damaged data directory', () => {
     ['empty-last-log', 0x2b],
     ['snapshot-flipped-byte', 0x30],
     ['snapshot-truncated', 0x30],
-  ])('%s loads, says so, and loads the same way again', (folder, lastZxid) => {
-    const first = load(`damaged/${folder}`);
+  ])('%s loads, says so, and loads the same way again', (directory, lastZxid) => {
+    const first = load(`damaged/${directory}`);
     expect(first.lastZxid).toBe(lastZxid);
     expect(first.notes.length).toBeGreaterThan(0);
     expect(first.target.digestMismatches).toEqual([]);
-    if (existsSync(path.join(golden, 'damaged', folder, 'loaded.json'))) {
-      expectTree(first.target, expectedOf(`damaged/${folder}`, 'loaded.json'));
+    if (existsSync(path.join(golden, 'damaged', directory, 'loaded.json'))) {
+      expectTree(first.target, expectedOf(`damaged/${directory}`, 'loaded.json'));
     }
-    const second = load(`damaged/${folder}`);
+    const second = load(`damaged/${directory}`);
     expect(dump(second.target)).toEqual(dump(first.target));
   });
 
@@ -144,10 +144,10 @@ describe('a damaged data directory', () => {
     'flipped-length-byte',
     'flipped-length-high-bit',
     'flipped-payload-byte',
-  ])('%s is refused with the location and the affected transactions, and nothing is changed', (folder) => {
-    const file = path.join(scratch, 'damaged', folder, 'version-2', 'log.1');
+  ])('%s is refused with the location and the affected transactions, and nothing is changed', (directory) => {
+    const file = path.join(scratch, 'damaged', directory, 'version-2', 'log.1');
     const before = readFileSync(file);
-    const refusal = refused(() => load(`damaged/${folder}`));
+    const refusal = refused(() => load(`damaged/${directory}`));
     expect(refusal.facts).toMatchObject({ file, lostFrom: 0x15, lostBefore: 0x16 });
     expect(refusal.facts.offset).toBeGreaterThan(0);
     expect(refusal.message).toContain('What to do');
@@ -166,11 +166,11 @@ function refused(run: () => unknown): RecoveryRefused {
 }
 
 test('compressed snapshots that are damaged fail to read instead of reading wrong', () => {
-  for (const [folder, name] of [
+  for (const [directory, name] of [
     ['apache-3.8.0-gz', 'snapshot.461.gz'],
     ['apache-3.8.0-snappy', 'snapshot.461.snappy'],
   ] as const) {
-    const intact = readFileSync(path.join(golden, folder, 'version-2', name));
+    const intact = readFileSync(path.join(golden, directory, 'version-2', name));
     for (let at = 0; at < intact.length; at += 997) {
       const file = path.join(scratch, name);
       const damaged = Uint8Array.from(intact);

@@ -9,7 +9,7 @@ import type { SessionId } from '@corral/protocol';
 import { expect, it, onTestFinished } from 'vitest';
 import { loadSettings } from '../../../../packages/server/src/embedded.ts';
 import { freePorts } from '../../../harness/ports.ts';
-import { anonymous, stores, stranger } from '../security/fixtures.ts';
+import { anonymous, stores, untrusted } from '../security/fixtures.ts';
 import { WireClient } from '../wire.ts';
 import type { ApiServer } from './http.ts';
 import { apiMembers } from './members.ts';
@@ -55,7 +55,7 @@ it('a follower reports the move and the expiry, which it fetches from the leader
 it('names a member with another token, and one whose certificate it does not trust', async () => {
   const start = await apiMembers();
   const other = await start(2, { ...secure, 'console.token': `not-${token}` });
-  const forged = await start(3, { ...secure, 'ssl.quorum.keyStore.location': stranger.file });
+  const forged = await start(3, { ...secure, 'ssl.quorum.keyStore.location': untrusted.file });
   const asking = await start(1, { ...secure, 'console.members': `2=${other.http.url}, 3=${forged.http.url}` });
   expect((await autopsyAt(asking)).unheard.map(({ reason }) => reason)).toEqual([
     expect.stringContaining('the same console.token'),

@@ -86,7 +86,7 @@ it('a read-only console may look, but changes nothing', async () => {
 
 it('a caller from elsewhere sees no session and no setting without an identity', async () => {
   await using server = await apiServer();
-  const stranger = server.http.with({ 'x-forwarded-for': '192.0.2.1' });
+  const untrusted = server.http.with({ 'x-forwarded-for': '192.0.2.1' });
   for (const path of [
     '/api/v1/sessions',
     '/api/v1/sessions/0x1',
@@ -94,5 +94,5 @@ it('a caller from elsewhere sees no session and no setting without an identity',
     '/commands/session?id=0x1',
     '/commands/settings',
   ])
-    expect([401, 403], path).toContain((await stranger.raw('GET', path)).status);
+    expect([401, 403], path).toContain((await untrusted.raw('GET', path)).status);
 });

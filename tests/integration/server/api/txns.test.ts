@@ -19,7 +19,7 @@ async function allTxns(http: HttpClient, query: Query = {}): Promise<Txn[]> {
   }
 }
 
-const told = (txns: readonly Txn[]): string[] =>
+const summaries = (txns: readonly Txn[]): string[] =>
   txns.flatMap(({ changes }) =>
     changes.map(({ op, path, value }) => [op, path ?? '?', value?.data ?? ''].join(' ').trim()),
   );
@@ -37,9 +37,9 @@ describe('GET /txns', () => {
     await client.create('/a/b', 'again');
     await multi(client, [['delete', '/a/b'], ['delete', '/a']]); // prettier-ignore
     const history = await allTxns(server.http, { path: '/a/b', exact: true, order: 'newest' });
-    expect(told(history)).toEqual(['delete /a/b', 'setData /a/b two', 'create /a/b']);
+    expect(summaries(history)).toEqual(['delete /a/b', 'setData /a/b two', 'create /a/b']);
     expect(history[0]).toMatchObject({ kind: 'multi', changesTotal: 2, session: `0x${client.sessionId.toString(16)}` });
-    expect(told(await allTxns(server.http, { path: '/a', kind: 'create' }))).toEqual(['create /a', 'create /a/b']);
+    expect(summaries(await allTxns(server.http, { path: '/a', kind: 'create' }))).toEqual(['create /a', 'create /a/b']);
     expect(await allTxns(server.http, { kind: 'error' })).toMatchObject([{ error: 'NodeExists', changes: [] }]);
     expect(await allTxns(server.http, { session: '0x1' })).toEqual([]);
   });
@@ -65,7 +65,7 @@ describe('GET /txns', () => {
     for (let i = 0; i < 36; i++) await client.set('/hay', '界'.repeat(333_333));
     const first = await server.http.call('GET /txns', { query: { path: '/needle', order: 'newest' } });
     expect(first).toMatchObject({ txns: [], next: expect.any(String), oldest: '0x1' });
-    expect(told(await allTxns(server.http, { path: '/needle', order: 'newest' }))).toEqual(['create /needle']);
+    expect(summaries(await allTxns(server.http, { path: '/needle', order: 'newest' }))).toEqual(['create /needle']);
     const { txns } = await server.http.call('GET /txns', { query: { order: 'newest', limit: 1 } });
     expect(txns[0].changes[0].value).toMatchObject({ data: '界'.repeat(341), encoding: 'utf8', bytes: 999_999 });
   });
@@ -77,7 +77,7 @@ describe('GET /txns', () => {
     const [all] = await allTxns(server.http, { kind: 'multi' });
     expect([all.changes.length, all.changesTotal]).toEqual([20, 5000]);
     const found = await allTxns(server.http, { path: '/n4999' });
-    expect([told(found), found[0].changesTotal]).toEqual([['create /n4999 value 4999'], 5000]);
+    expect([summaries(found), found[0].changesTotal]).toEqual([['create /n4999 value 4999'], 5000]);
   });
 
   it('refuses to show a record whose checksum is wrong', async () => {
@@ -101,10 +101,10 @@ describe('the topic txn', () => {
     await first.until(({ event }) => event === 'ready');
     await client.set('/a', 'one');
     const seen = await first.until(({ event }) => event === 'txn');
-    expect(told(txnsIn(seen))).toEqual(['setData /a one']);
+    expect(summaries(txnsIn(seen))).toEqual(['setData /a one']);
     await createAll(client, ['/other', '/a/b']);
     using second = await server.http.with({ 'last-event-id': seen.at(-1)!.id! }).events('txn:/a');
-    expect(told(txnsIn(await second.until(({ event }) => event === 'ready')))).toEqual(['create /a/b']);
+    expect(summaries(txnsIn(await second.until(({ event }) => event === 'ready')))).toEqual(['create /a/b']);
   });
 
   it('sends the newest of a flood, and names the range that it leaves out', async () => {

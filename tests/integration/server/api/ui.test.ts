@@ -15,10 +15,10 @@ mkdirSync(join(dir, 'ui/assets'), { recursive: true });
 for (const name of ['secret.txt', 'ui/index.html', 'ui/assets/a-1.js', 'ui/assets/a-1.js.br', 'ui/assets/a-1.js.gz'])
   writeFileSync(join(dir, name), name);
 
-async function get(url: string, headers: Record<string, string> = {}, folder = 'ui/') {
+async function get(url: string, headers: Record<string, string> = {}, directory = 'ui/') {
   const facts = fakeStatus();
   const extend = (scope: Parameters<typeof serveUi>[0]): void =>
-    serveUi(scope, facts.config, pathToFileURL(join(dir, folder)));
+    serveUi(scope, facts.config, pathToFileURL(join(dir, directory)));
   await using app = await buildAdminApp(facts, { extend });
   return await app.inject({ url, headers });
 }

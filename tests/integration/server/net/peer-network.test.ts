@@ -15,14 +15,14 @@ import { until } from '../../../harness/wait.ts';
 const closing: (() => void)[] = [];
 afterEach(() => closing.splice(0).forEach((close) => close()));
 
-async function door(known: PeerAllowlist) {
-  const told: string[] = [];
+async function listening(known: PeerAllowlist) {
+  const recorded: string[] = [];
   const refusals: string[] = [];
   const events: PeerEvents = {
-    opened: (_, port) => void told.push(`opened ${port}`),
-    received: (_, bytes) => void told.push(`received ${bytes.length}`),
+    opened: (_, port) => void recorded.push(`opened ${port}`),
+    received: (_, bytes) => void recorded.push(`received ${bytes.length}`),
     drained: () => undefined,
-    closed: () => void told.push('closed'),
+    closed: () => void recorded.push('closed'),
     handshakeFailed: () => undefined,
     dialFailed: () => undefined,
     refused: (_, reason) => void refusals.push(reason),
@@ -42,13 +42,14 @@ async function door(known: PeerAllowlist) {
     socket.resume();
     return socket;
   };
-  return { network, told, refusals, call };
+  return { network, recorded, refusals, call };
 }
 
 const resolver = (lookup: (done: NameCallback) => void): NameResolver =>
   new NameResolver({ lookup: (_, done) => lookup(done), after: () => () => undefined });
 const isGone = (socket: Socket): Promise<unknown> => until(() => socket.destroyed);
-const isTold = (told: readonly string[], what: string): Promise<unknown> => until(() => told.includes(what));
+const awaitEvent = (recorded: readonly string[], what: string): Promise<unknown> =>
+  until(() => recorded.includes(what));
 
 it('lets members in, also when they are known by name only', async () => {
   const known = new PeerAllowlist(
@@ -56,19 +57,19 @@ it('lets members in, also when they are known by name only', async () => {
     resolver((done) => void setImmediate(done, { addresses: ['127.0.0.1'] })),
   );
   known.setMembers(['zk1']);
-  const { call, told, refusals } = await door(known);
+  const { call, recorded, refusals } = await listening(known);
   await call();
-  await isTold(told, 'received 5');
+  await awaitEvent(recorded, 'received 5');
   expect(refusals).toEqual([]);
 });
 
 it('closes unknown peers without reading, counts them, and logs advice once', async () => {
   const known = new PeerAllowlist([]);
   known.setMembers(['192.0.2.1']);
-  const { network, call, told, refusals } = await door(known);
+  const { network, call, recorded, refusals } = await listening(known);
   const callers = await Promise.all(Array.from({ length: 300 }, call));
   await Promise.all(callers.map(isGone));
-  expect(told).toEqual([]);
+  expect(recorded).toEqual([]);
   expect(network.strangersRefused).toBe(300);
   expect(refusals).toEqual([
     expect.stringMatching(/^127\.0\.0\.1 is not the address of a member.*quorum\.allowedAddresses$/),
@@ -82,28 +83,28 @@ it('connections that wait for DNS do not use up the slots of members', async () 
     resolver((done) => (answer = done)),
   );
   known.setMembers(['zk1']);
-  const { network, call, told } = await door(known);
+  const { network, call, recorded } = await listening(known);
   const callers = await Promise.all(Array.from({ length: 400 }, call));
   await until(() => network.strangersRefused >= 400 - 64);
   known.setMembers(['zk1', '127.0.0.1']);
   await call();
-  await isTold(told, 'opened quorum');
+  await awaitEvent(recorded, 'opened quorum');
   answer({ addresses: [] });
-  await isTold(told, 'received 5');
+  await awaitEvent(recorded, 'received 5');
   expect(callers.filter((socket) => socket.destroyed).length).toBeGreaterThanOrEqual(400 - 64);
 });
 
 it('admits all addresses if configured to', async () => {
-  const { call, told } = await door(new PeerAllowlist('any'));
+  const { call, recorded } = await listening(new PeerAllowlist('any'));
   await call();
-  await isTold(told, 'received 5');
+  await awaitEvent(recorded, 'received 5');
 });
 
 it('retries resolving its own host name, and logs it', async () => {
-  const { network, refusals } = await door(new PeerAllowlist([]));
+  const { network, refusals } = await listening(new PeerAllowlist([]));
   const [port] = await freePorts(1);
   await expect(network.listen('election', 'zk-0.nowhere.invalid', port)).rejects.toThrow(/ENOTFOUND|EAI_AGAIN/);
   expect(refusals).toEqual([
-    expect.stringMatching(/^the own name zk-0\.nowhere\.invalid cannot be resolved \(\w+\); trying again$/),
+    expect.stringMatching(/^this server's host name zk-0\.nowhere\.invalid cannot be resolved \(\w+\); trying again$/),
   ]);
 });

@@ -61,7 +61,7 @@ export async function holder(
 export const own = await holder('server');
 export const alice = await holder('alice');
 export const elsewhere = await holder('elsewhere', { hosts: ['192.0.2.1'] });
-export const stranger = await holder('stranger', { by: otherAuthority });
+export const untrusted = await holder('untrusted', { by: otherAuthority });
 export const expired = await holder('expired', { at: Date.now() - 200 * dayMs });
 export const revoked = await holder('revoked');
 export const anonymous = { ca: authority.cert };

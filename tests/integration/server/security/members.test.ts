@@ -31,7 +31,7 @@ describe.each(['election', 'quorum'] as const)('on the %s port', (port) => {
         for (const [b, to] of steps.entries()) {
           const isRefused = (a >= 2 && b === 0) || (a < 2 && b === 3);
           expect(await call(from, to, port), `step ${a} calls step ${b}`).toMatch(
-            isRefused ? /it (uses|does not use) (TLS|SASL)/ : /^heard$/,
+            isRefused ? /the peer (uses|does not use) (TLS|SASL)/ : /^received$/,
           );
         }
     },
@@ -48,13 +48,13 @@ describe.each(['election', 'quorum'] as const)('on the %s port', (port) => {
   it('SASL runs inside TLS', async () => {
     const both = { ...memberTls, ...memberSasl };
     expect([await call(both, both, port), await call(memberTls, both, port)]).toEqual([
-      'heard',
-      'it does not use SASL',
+      'received',
+      'the peer does not use SASL',
     ]);
   });
 
   it.each([
-    ['another authority', f.stranger, 'no CA in the trust store has signed'],
+    ['another authority', f.untrusted, 'no CA in the trust store has signed'],
     ['another host', f.elsewhere, "the peer's certificate is for 192.0.2.1, not for"],
     ['a revoked holder', f.revoked, 'certificate revoked'],
   ])('a certificate of %s is refused in both directions', async (_, holder, reason) => {
@@ -67,12 +67,12 @@ describe.each(['election', 'quorum'] as const)('on the %s port', (port) => {
   });
 
   it.each([memberTls, memberSasl])(
-    'CVE-2018-8012: a stranger gets no byte, and the core hears none (%#)',
+    'CVE-2018-8012: an unauthenticated peer gets no byte, and none reaches the core (%#)',
     async (settings) => {
       using member = new Peer(settings);
       const socket = await f.idle(await member.listen(port), Buffer.concat([greeting, Buffer.alloc(100)]));
       await until(() => socket.destroyed);
-      expect([socket.bytesRead, member.opened, member.heard.length]).toEqual([0, 0, 0]);
+      expect([socket.bytesRead, member.opened, member.received.length]).toEqual([0, 0, 0]);
     },
   );
 
@@ -86,7 +86,7 @@ describe.each(['election', 'quorum'] as const)('on the %s port', (port) => {
   );
 
   it.each(['', 'rspauth=00'])(
-    'a listener that only claims success ("%s") is neither heard nor told anything',
+    'a listener that only claims success ("%s") can neither send nor receive',
     async (token) => {
       const challenge = authPacket(authStatus.inProgress, Buffer.from('nonce="n"'));
       using impostor = new Peer({}, (connection) =>
@@ -99,7 +99,7 @@ describe.each(['election', 'quorum'] as const)('on the %s port', (port) => {
       );
       member.network.dial(1, port, [{ host: '127.0.0.1', port: await impostor.listen(port) }]);
       await until(() => member.ended > 0 && impostor.ended > 0);
-      expect([member.heard.length, impostor.heard.includes('private')]).toEqual([0, false]);
+      expect([member.received.length, impostor.received.includes('private')]).toEqual([0, false]);
     },
   );
 
@@ -128,7 +128,7 @@ it.each([
   });
   caller.network.dial(1, 'election', [{ host: '127.0.0.1', port: await listener.listen('election') }]);
   await until(() => listener.ended + listener.failures.length > 0);
-  expect([listener.heard, listener.failures]).toEqual([greeting, []]);
+  expect([listener.received, listener.failures]).toEqual([greeting, []]);
 });
 
 it('CVE-2026-24281: the names of a certificate are looked up, and never the address of its holder', async () => {
@@ -145,7 +145,7 @@ it('CVE-2026-24281: the names of a certificate are looked up, and never the addr
   const callAs = async (host: string): Promise<string> =>
     call(holding(await f.holder('a', { hosts: [host] })), lenient);
   expect([await callAs('here.test'), await callAs('there.test')]).toEqual([
-    'heard',
+    'received',
     expect.stringContaining('not for the address'),
   ]);
   expect([reverse.mock.calls, service.mock.calls]).toEqual([[], []]);

@@ -30,7 +30,7 @@ export const memberSasl = {
 export class Peer implements Disposable {
   readonly network: PeerNetwork;
   readonly failures: string[] = [];
-  heard = Buffer.alloc(0);
+  received = Buffer.alloc(0);
   opened = 0;
   ended = 0;
 
@@ -46,7 +46,7 @@ export class Peer implements Disposable {
         this.opened++;
         speak(connection);
       },
-      received: (_, bytes) => (this.heard = Buffer.concat([this.heard, bytes])),
+      received: (_, bytes) => (this.received = Buffer.concat([this.received, bytes])),
       drained: () => undefined,
       closed: () => this.ended++,
       dialFailed: () => this.ended++,
@@ -66,15 +66,15 @@ export class Peer implements Disposable {
   }
 }
 
-/** One member calls another: `heard` if the message arrives as it was sent, otherwise the reasons that they log. */
+/** One member calls another: `received` if the message arrives as it was sent, otherwise the reasons that they log. */
 export async function call(from: FlatSettings, to: FlatSettings, port: PeerPort = 'quorum'): Promise<string> {
   const messages = port === 'election' ? [greeting, question] : [question];
   using caller = new Peer(from, (connection) => messages.forEach((message) => connection.send(message)));
   using listener = new Peer(to);
   caller.network.dial(1, port, [{ host: '127.0.0.1', port: await listener.listen(port) }]);
-  const isHeard = (): boolean => listener.heard.equals(Buffer.concat(messages));
-  await until(() => isHeard() || listener.failures.length > 0);
-  if (isHeard()) return 'heard';
+  const isReceived = (): boolean => listener.received.equals(Buffer.concat(messages));
+  await until(() => isReceived() || listener.failures.length > 0);
+  if (isReceived()) return 'received';
   if (listener.opened === 0) await until(() => caller.ended > 0);
   return [...listener.failures, ...caller.failures].join('; ');
 }

@@ -32,7 +32,7 @@ function socketOf({ socket }: WireClient): TLSSocket {
 describe.each(['TLSv1.2', 'TLSv1.3'] as const)('over %s', (maxVersion) => {
   it.each([
     ['no certificate', f.anonymous, 'the peer presented no certificate'],
-    ['another authority', f.stranger, 'no CA in the trust store has signed'],
+    ['another authority', f.untrusted, 'no CA in the trust store has signed'],
     ['an expired certificate', f.expired, 'certificate has expired (CN=expired)'],
     ['a revoked certificate', f.revoked, 'certificate revoked (CN=revoked)'],
   ])('a client with %s gets no session, and the log says why', async (_, tls, reason) => {

@@ -35,14 +35,18 @@ async function victimAmong(sids: readonly number[], settings: FlatSettings) {
 }
 
 /** Whether the attack succeeds before the member hangs up. */
-async function succeeds(port: number, words: readonly Words[], isDone: (heard: string) => boolean): Promise<boolean> {
+async function succeeds(
+  port: number,
+  words: readonly Words[],
+  isDone: (received: string) => boolean,
+): Promise<boolean> {
   const out = new wire.JuteWriter();
   for (const write of words) write(out);
-  let heard = '';
-  const socket = (await idle(port, out.toBytes())).on('data', (bytes) => (heard += bytes.toString('latin1')));
+  let received = '';
+  const socket = (await idle(port, out.toBytes())).on('data', (bytes) => (received += bytes.toString('latin1')));
   onTestFinished(() => void socket.destroy());
-  await until(() => socket.destroyed || isDone(heard));
-  return isDone(heard);
+  await until(() => socket.destroyed || isDone(received));
+  return isDone(received);
 }
 
 const packet =
@@ -80,7 +84,7 @@ describe.each([
   it(`${can} read the whole tree`, async () => {
     const { zab, quorum } = await victimAmong([1, 2], settings);
     expect(
-      await succeeds(quorum, joins(3, zab.known.epochs.current), (heard) => heard.includes('/zookeeper/quota')),
+      await succeeds(quorum, joins(3, zab.known.epochs.current), (received) => received.includes('/zookeeper/quota')),
     ).toBe(isOpen);
   });
 
@@ -107,7 +111,7 @@ describe.each([
 
   it(`${can} claim a far later epoch`, async () => {
     const { quorum } = await victimAmong([1, 2], settings);
-    expect(await succeeds(quorum, [claims(3, 65_000)], (heard) => heard !== '')).toBe(isOpen);
+    expect(await succeeds(quorum, [claims(3, 65_000)], (received) => received !== '')).toBe(isOpen);
   });
 
   it(`${can} win an election`, async () => {

@@ -39,8 +39,10 @@ const sections = jaas({
   Other: 'user_zk="other" username="zk" password="other"',
 });
 const optional = { ...memberSasl, ...sections, 'quorum.auth.serverRequireSasl': false };
-const hears = (caller: FlatSettings) => async (settings: FlatSettings) => (await call(caller, settings)) === 'heard';
-const isHeard = async (settings: FlatSettings): Promise<boolean> => (await call(settings, memberSasl)) === 'heard';
+const accepts = (caller: FlatSettings) => async (settings: FlatSettings) =>
+  (await call(caller, settings)) === 'received';
+const isReceived = async (settings: FlatSettings): Promise<boolean> =>
+  (await call(settings, memberSasl)) === 'received';
 
 /** Whether a new session is given Apache's password, and whether that one opens it. */
 async function usesApachePassword(settings: FlatSettings): Promise<boolean[]> {
@@ -70,9 +72,9 @@ export const saslProofs: Proofs = {
   saslSuperUsers: proof({ bob: 0, bo: NoAuth }, readsNodeOfAnn('bob'), users),
   saslSuperPassword: proof({ secret: 0, other: AuthFailed }, readsNodeOfAnn('super')),
   saslAnyUser: proof({ ann: 0, anyone: NoAuth }, readsNodeOfAnn('bob'), users),
-  quorumSasl: proof({ true: true, false: false }, hears(memberSasl), sections),
-  quorumSaslDials: proof({ true: true, false: false }, isHeard, optional),
-  quorumSaslRequired: proof({ true: false, false: true }, hears({}), optional),
-  quorumLearnerSection: proof({ QuorumLearner: true, Other: false }, isHeard, optional),
-  quorumServerSection: proof({ QuorumServer: true, Other: false }, hears(memberSasl), optional),
+  quorumSasl: proof({ true: true, false: false }, accepts(memberSasl), sections),
+  quorumSaslDials: proof({ true: true, false: false }, isReceived, optional),
+  quorumSaslRequired: proof({ true: false, false: true }, accepts({}), optional),
+  quorumLearnerSection: proof({ QuorumLearner: true, Other: false }, isReceived, optional),
+  quorumServerSection: proof({ QuorumServer: true, Other: false }, accepts(memberSasl), optional),
 };

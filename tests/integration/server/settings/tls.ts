@@ -61,12 +61,12 @@ const calls: Record<TlsPrefix, Proof['look']> = {
     ({ server }) => shake({ ...f.anonymous, ...ownCredentials(server.config) })(server.securePort!),
     f.securePort,
   ),
-  'ssl.quorum': async (settings) => (await call({ ...memberTls, ...settings }, memberTls)) === 'heard',
+  'ssl.quorum': async (settings) => (await call({ ...memberTls, ...settings }, memberTls)) === 'received',
 };
 
 function storeProofs(prefix: TlsPrefix, starts: Proof['look']): Record<string, Proof> {
   const proofs: Record<string, Proof> = {
-    clientKeyStore: proof({ [f.alice.file]: true, [f.stranger.file]: false }, calls[prefix]),
+    clientKeyStore: proof({ [f.alice.file]: true, [f.untrusted.file]: false }, calls[prefix]),
   };
   for (const [name, key, file, opens] of [
     ['keyStore', 'keyStore', 'rsa.jks', starts],
@@ -91,13 +91,13 @@ function proofsBelow(prefix: TlsPrefix, at: AtPort): Proofs {
     'TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256',
   ];
   const proofs = {
-    keyStore: proof({ [f.own.file]: true, [f.stranger.file]: false }, at(shake(f.alice))),
+    keyStore: proof({ [f.own.file]: true, [f.untrusted.file]: false }, at(shake(f.alice))),
     ...storeProofs(prefix, starts),
-    trustStore: proof({ [f.caFile]: false, [f.fileWith(f.otherAuthority.cert)]: true }, at(shake(f.stranger))),
-    serverTrustStore: proof({ [f.caFile]: false, [f.fileWith(f.otherAuthority.cert)]: true }, at(shake(f.stranger))),
+    trustStore: proof({ [f.caFile]: false, [f.fileWith(f.otherAuthority.cert)]: true }, at(shake(f.untrusted))),
+    serverTrustStore: proof({ [f.caFile]: false, [f.fileWith(f.otherAuthority.cert)]: true }, at(shake(f.untrusted))),
     clientAuth: proof(
       { none: [true, true], want: [true, false], need: [false, false] },
-      at(async (port) => [await shake(f.anonymous)(port), await shake(f.stranger)(port)]),
+      at(async (port) => [await shake(f.anonymous)(port), await shake(f.untrusted)(port)]),
     ),
     protocol: proof({ 'TLSv1.2': 'TLSv1.2', 'TLSv1.3': 'TLSv1.3' }, version),
     enabledProtocols: proof(
@@ -152,8 +152,8 @@ const adminAnswers = onServer(
   ],
   admin,
 );
-const hears = (caller: FlatSettings) => async (settings: FlatSettings) =>
-  (await call(caller, { ...memberTls, ...settings })) === 'heard';
+const accepts = (caller: FlatSettings) => async (settings: FlatSettings) =>
+  (await call(caller, { ...memberTls, ...settings })) === 'received';
 
 export const tlsProofs: Proofs = {
   ...proofsBelow('ssl', atClientPort),
@@ -181,8 +181,8 @@ export const tlsProofs: Proofs = {
     { 'CN=alice': 0, 'CN=alic': -102 },
     onServer(async ({ client }) => (await (await client(f.alice)).set('/zookeeper/config', '')).err, f.securePort),
   ),
-  sslQuorum: proof({ true: false, false: true }, hears({})),
-  quorumPortUnification: proof({ true: true, false: false }, hears({})),
+  sslQuorum: proof({ true: false, false: true }, accepts({})),
+  quorumPortUnification: proof({ true: true, false: false }, accepts({})),
   adminForceHttps: proof({ true: [400, '200 ok\n'], false: [200, 'refused'] }, adminAnswers),
   adminPortUnification: proof({ true: [200, '200 ok\n'], false: [200, 'refused'] }, adminAnswers),
   adminNeedClientAuth: proof({ true: [400, 'refused'], false: [400, '200 ok\n'] }, adminAnswers, {

@@ -285,8 +285,8 @@ describe('access control', () => {
   it('sessions and their clients are shown to this machine, and to others with an identity', async () => {
     const app = await adminApp();
     for (const name of ['connections', 'cons', 'dump', 'watches', 'wchp']) {
-      const stranger = await ask(app, `/commands/${name}`, { remoteAddress: '192.0.2.1' });
-      expect([stranger.status, stranger.text.includes(String(fakeSession))], name).toEqual([401, false]);
+      const untrusted = await ask(app, `/commands/${name}`, { remoteAddress: '192.0.2.1' });
+      expect([untrusted.status, untrusted.text.includes(String(fakeSession))], name).toEqual([401, false]);
       const proxied = await ask(app, `/commands/${name}`, { headers: { 'x-forwarded-for': '192.0.2.1' } });
       expect(proxied.status, name).toBe(401);
       expect((await ask(app, `/commands/${name}`)).status, name).toBe(200);

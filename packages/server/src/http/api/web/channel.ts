@@ -22,7 +22,7 @@ export interface Channel {
 
 const needsTls =
   'The console and the API answer other machines only over HTTPS and with a login: set admin.forceHttps=true, or use an ' +
-  'SSH tunnel. A proxy that terminates TLS has to send X-Forwarded-Proto. See docs/guide/http-api.md. The admin commands are at /commands';
+  'SSH tunnel. A proxy that terminates TLS has to send X-Forwarded-Proto. See docs/guide/develop/http-api.md. The admin commands are at /commands';
 
 /** Throws Refusal when the request came from another machine without TLS. */
 export function channelOf(request: FastifyRequest, config: Config): Channel {
