@@ -1,5 +1,5 @@
 # Restores a backup onto the volume of the first pod of a release "corral" that is not installed yet. Set the image, the size
-# of the volume, and where the backup is. docs/guide/kubernetes.md has the steps.
+# of the volume, and where the backup is. docs/guide/operate/kubernetes.md has the steps.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

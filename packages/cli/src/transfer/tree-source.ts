@@ -90,7 +90,7 @@ export async function readExport(
   return { ...copied, root: '/' };
 }
 
-const rulesWarning = 'warning: the access rules are left out; see docs/guide/access.md\n';
+const rulesWarning = 'warning: the access rules are left out; see docs/guide/operate/access.md\n';
 
 /** NoAuth also proves that access rules exist. Under a chroot they cannot be detected. */
 async function hasRules({ client, call }: Task): Promise<boolean> {

@@ -138,7 +138,7 @@ function refusal(server: Source, status: number, error: string | null | undefine
   if (status === 401 || status === 403) {
     const advice = server.authorization.startsWith('x509')
       ? 'x509 needs --admin https://HOST:PORT, admin.needClientAuth=true, and a certificate with all permissions on /'
-      : 'put an identity with all permissions on / into CORRAL_AUTH, such as digest:super:PASSWORD (docs/guide/production.md)';
+      : 'put an identity with all permissions on / into CORRAL_AUTH, such as digest:super:PASSWORD (docs/guide/operate/production.md)';
     return failure(server, `${error}; ${advice}`, 'NoAuth');
   }
   if (error.startsWith('Unknown command'))

@@ -48,8 +48,8 @@ export function readme(plan: Plan): string {
     '',
     ...certificateLines(plan),
     ...autopsyLines(plan),
-    'More: docs/guide/ensemble.md, docs/guide/secure.md and docs/guide/rolling-restart.md in the repository.',
-    'For Kubernetes, prefer the Helm chart, which also scales and backs up: docs/guide/kubernetes.md. Without Helm, build',
+    'More: ensemble.md, secure.md and upgrade.md in docs/guide/operate of the repository.',
+    'For Kubernetes, prefer the Helm chart, which also scales and backs up: docs/guide/operate/kubernetes.md. Without Helm, build',
     'docker/Dockerfile, set the image in kubernetes/corral.yaml, and run: kubectl apply -f kubernetes/',
     '',
   ];

@@ -51,7 +51,7 @@ export function registerCerts(program: Command, context: Context): void {
     .option('--days <n>', 'validity in days', '730');
   verb('renew [names...]', 'replace these key stores, or all; servers load them without a restart', renew)
     .option('--hosts <a,b>', 'new host names and addresses')
-    .option('--days <n>', 'validity in days (default: unchanged)');
+    .option('--days <n>', 'validity in days (default: the same as before)');
   verb(
     'revoke <name>',
     'add all certificates of a holder to crl.pem, and delete its key store',
