@@ -1,4 +1,4 @@
-// How the console becomes the static files in dist/ui. Addresses are relative, so they work behind a proxy with a prefix.
+// Bundles the console into dist/ui. Addresses are relative, so they work behind a proxy with a prefix.
 // Nothing is inlined, because the server's content security policy allows only files of its own origin.
 
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';

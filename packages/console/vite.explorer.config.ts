@@ -1,4 +1,4 @@
-// How the explorer becomes one classic script for other sites, dist/explorer/explorer.js; see src/explorer/embed.tsx.
+// Bundles the explorer into one classic script for other sites, dist/explorer/explorer.js; see src/explorer/embed.tsx.
 
 import { defaultClientConditions, defineConfig } from 'vite';
 

@@ -1,4 +1,4 @@
-// The consensus explorer, as a page of the console and as a script in a folder: every lesson to its end, with the same trace hash
+// The consensus explorer, as a page of the console and as a script on disk: every lesson to its end, with the same trace hash
 // as in Node; free play with the keyboard; a broken invariant; hostile links; a browser without workers.
 
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -122,20 +122,20 @@ test('a link that is broken, huge or endless gets a message, as text', async () 
   await tab.sees('Step 1 of 5');
 });
 
-test('a browser without workers is told so', async () => {
+test('a browser without workers gets an explanation', async () => {
   const tab = await open('explorer', { prepare: ({ page }) => page.addInitScript('delete window.Worker') });
   await tab.sees('needs a Web Worker', '[role=alert]');
 });
 
-test('one script plays a lesson from a folder, in Chinese and narrow', async () => {
-  const folder = join(store, 'explorer');
-  mkdirSync(folder, { recursive: true });
-  copyFileSync(join(built, 'explorer', 'explorer.js'), join(folder, 'explorer.js'));
+test('one script plays a lesson from disk, in Chinese and narrow', async () => {
+  const directory = join(store, 'explorer');
+  mkdirSync(directory, { recursive: true });
+  copyFileSync(join(built, 'explorer', 'explorer.js'), join(directory, 'explorer.js'));
   const mount = `CorralExplorer.mountExplorer(document.querySelector('div'), { lesson: 'write', language: 'zh-CN' })`;
   const html = `<!doctype html><html lang="zh-CN"><meta charset="utf-8"><title>A page</title><main><h1>A page</h1><div></div></main>`;
-  writeFileSync(join(folder, 'index.html'), `${html}<script src="explorer.js"></script><script>${mount}</script>`);
+  writeFileSync(join(directory, 'index.html'), `${html}<script src="explorer.js"></script><script>${mount}</script>`);
   const tab = await open('', {
-    at: pathToFileURL(join(folder, 'index.html')).href,
+    at: pathToFileURL(join(directory, 'index.html')).href,
     viewport: { width: 390, height: 780 },
   });
   await tab.sees('第 1 步');

@@ -48,7 +48,7 @@ async function inspect(tab: Tab, name: string): Promise<void> {
   await tab.accessible();
 }
 
-test('the live log follows, pauses, filters, and tells how a write was decided', async () => {
+test('the live log follows, pauses, filters, and shows how a write was committed', async () => {
   const tab = await open('log', { at: leader });
   const { page } = tab;
   await zk.set('/app/config', 'first <b>\u202e');
@@ -72,7 +72,7 @@ test('the live log follows, pauses, filters, and tells how a write was decided',
 
   await page.locator('tbody a').first().click();
   await tab.sees(`server ${leader.sid} proposed it`, 'dialog');
-  assert((await page.getByText('accepted it').count()) >= 2, 'no quorum of acceptances is shown');
+  assert((await page.getByText('acknowledged it').count()) >= 2, 'no quorum of acceptances is shown');
   await inspect(tab, 'decision');
 
   await tab.visit('log?view=history&path=/app/config&exact=true');
@@ -98,7 +98,7 @@ test('the files are verified, and a backup is downloaded', async () => {
   const tab = await open('storage', { at: leader });
   await tab.page.locator('.heat').waitFor();
   await tab.button('Verify those shown').click();
-  await tab.sees(/\d+ transactions, checksums fit/);
+  await tab.sees(/\d+ transactions, checksums valid/);
   await inspect(tab, 'storage');
   const downloading = tab.page.waitForEvent('download');
   await tab.page.getByRole('link', { name: 'Download a backup' }).click();
@@ -122,7 +122,7 @@ test('every view of Access shows its list', async () => {
   await inspect(tab, 'access');
 });
 
-test('the autopsy at a follower tells of a move and of the decision of the leader', async () => {
+test('the session diagnosis at a follower shows a move and the expiry by the leader', async () => {
   const [first, second] = ensemble.others(leader);
   // This client sends no heartbeats.
   const { sessionId, password, socket } = await Wire.open(first.port, { timeout: 5000 });
@@ -133,7 +133,7 @@ test('the autopsy at a follower tells of a move and of the decision of the leade
   await tab.sees(`The client was silent: it sent nothing to server ${second.sid}`);
   await tab.sees(new RegExp(`server ${leader.sid} after .* of silence`));
   for (const { sid } of [first, second]) await tab.sees(`At server ${sid}`);
-  expect(await tab.page.getByText('only a part of the story').count()).toEqual(0);
+  expect(await tab.page.getByText('This result is incomplete').count()).toEqual(0);
   await inspect(tab, 'autopsy');
 });
 
@@ -150,14 +150,14 @@ test('the overview of a follower shows the ring, draws its charts, and notices a
   await inspect(tab, 'overview-full');
   await doomed.stop('SIGKILL');
   await tab.sees(new RegExp(`server ${doomed.sid} .* is unreachable`), '.alerts');
-  await tab.sees('No further one may fail');
+  await tab.sees('One more failure loses the quorum');
   await tab.page.getByText('中文', { exact: true }).click();
   await tab.sees(new RegExp(`服务器 ${doomed.sid}（.*）无法连接：端口上没有服务`), '.alerts');
   await tab.screenshot('ensemble-overview-chinese');
   await tab.page.evaluate(() => localStorage.clear());
   await tab.page.reload();
   await tab.visit(`sessions?id=${idText(zk.session!.id)}`);
-  await tab.sees('only a part of the story');
+  await tab.sees('This result is incomplete');
   const link = await tab.page.getByRole('link', { name: `server ${doomed.sid}` }).getAttribute('href');
   assert(
     link?.startsWith(`http://127.0.0.1:${doomed.adminPort}/ui/#/sessions?id=0x`) === true,

@@ -12,7 +12,7 @@ import { run, start as spawn, stop } from '../harness/process.ts';
 import { until } from '../harness/wait.ts';
 import { open, start, test } from './fixtures.ts';
 
-const [location] = /^location \/zk\/ \{[^}]*\}/m.exec(readFileSync(asset('docs/guide/http-api.md'), 'utf8'))!;
+const [location] = /^location \/zk\/ \{[^}]*\}/m.exec(readFileSync(asset('docs/guide/develop/http-api.md'), 'utf8'))!;
 
 /** Returns the origins of the proxy and of an unrelated page. */
 async function startNginx(block: string): Promise<string[]> {

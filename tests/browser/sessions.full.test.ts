@@ -10,7 +10,7 @@ import { open, shared, start, test } from './fixtures.ts';
 
 const idOf = (client: Client): string => `0x${BigInt.asUintN(64, client.session!.id).toString(16)}`;
 
-/** Leaves a session behind whose connection stays open and says nothing more. */
+/** Opens a session whose connection stays open but sends nothing more. */
 async function silentSession(address: string): Promise<string> {
   const [host, port] = address.split(':');
   const pairs: [Socket, Socket][] = [];
@@ -72,7 +72,7 @@ test('the autopsy blames a silent client, in both languages', async () => {
   await tab.sees('This is not the id of a session');
   await tab.visit(`sessions?id=${silent}`);
   await tab.button('中文').click();
-  await tab.sees('客户端没有响应');
+  await tab.sees('客户端无响应');
   await tab.screenshot('sessions-autopsy-chinese');
 });
 
@@ -93,6 +93,8 @@ test('a hot setting is checked, changed, and shown as changed', async () => {
   await tab.screenshot('settings-changed');
   await tab.visit('settings?view=all&filter=tickTime');
   await tab.sees('needs a restart');
+  await tab.button('中文').click();
+  await tab.sees('基本时间单位');
 });
 
 test('a read-only console neither ends a session nor changes a setting', async () => {

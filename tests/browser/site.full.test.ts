@@ -1,4 +1,4 @@
-// The documentation site, opened from a folder: every example that offers a button, the editor, search and languages.
+// The documentation site, opened from disk: every example that offers a button, the editor, search and languages.
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -13,19 +13,19 @@ import type { OpenOptions } from './fixtures.ts';
 import { screenshots } from './tab.ts';
 import type { Tab } from './tab.ts';
 
-const folder = join(store, 'site');
-const urlOf = (page: string): string => pathToFileURL(join(folder, page)).href;
+const directory = join(store, 'site');
+const urlOf = (page: string): string => pathToFileURL(join(directory, page)).href;
 const openPage = (page: string, options: OpenOptions = {}): Promise<Tab> => open('', { ...options, at: urlOf(page) });
 const pagesWith = (mark: string): string[] =>
-  readdirSync(folder, { recursive: true, encoding: 'utf8' })
-    .filter((page) => page.endsWith('.html') && readFileSync(join(folder, page), 'utf8').includes(mark))
+  readdirSync(directory, { recursive: true, encoding: 'utf8' })
+    .filter((page) => page.endsWith('.html') && readFileSync(join(directory, page), 'utf8').includes(mark))
     .sort();
 
 /** Pages are long, so it shows only what is in the window. */
 const picture = ({ page }: Tab, name: string): Promise<unknown> =>
   page.screenshot({ path: join(screenshots, `${name}.png`) });
 
-beforeAll(() => void execFileSync(process.execPath, [join(root, 'packages/site/dist/main.js'), folder]));
+beforeAll(() => void execFileSync(process.execPath, [join(root, 'packages/site/dist/main.js'), directory]));
 
 /** Runs an example, and returns how it ended and what it printed. */
 async function run(example: Locator): Promise<[state: string | null, printed: string]> {
@@ -44,6 +44,8 @@ test('every example with a button prints what its page says', async () => {
     for (const [at, example] of (await page.locator('.example').all()).entries()) {
       const [state, printed] = await run(example);
       const promised = (await example.locator(':scope + .prints code').allTextContents()).join().trim();
+      if (await example.locator(':scope + .prints').isVisible())
+        wrong.push(`${name}, example ${at + 1}: output shown twice`);
       if (state !== 'finished' || printed !== promised) wrong.push(`${name}, example ${at + 1}, ${state}: ${printed}`);
     }
   }
@@ -51,12 +53,12 @@ test('every example with a button prints what its page says', async () => {
 });
 
 test('an example that needs Node says why, and offers no button', async () => {
-  const tab = await openPage('docs/guide/web-service.html');
+  const tab = await openPage('docs/guide/develop/web-service.html');
   await tab.sees('Runs only on Node: it needs node:http');
   assert.equal(await tab.button('Run').count(), 0);
 });
 
-test('a browser without workers is told what to do', async () => {
+test('a browser without workers gets an explanation', async () => {
   const tab = await openPage('index.html', {
     prepare: ({ page }) => page.addInitScript('delete window.Worker'),
   });
@@ -105,14 +107,14 @@ test('search and the language switch work by keyboard, in both languages', async
     await page.keyboard.press('Enter');
     await page.waitForURL(url);
   };
-  await find('double barrier', /guide\/barriers\.html#a-double-barrier$/, 'site-search');
+  await find('double barrier', /guide\/develop\/barriers\.html#a-double-barrier$/, 'site-search');
   await page.getByRole('link', { name: '中文', exact: true }).press('Enter');
-  await page.waitForURL(/guide\/barriers\.zh-CN\.html$/);
-  await find('分布式队列', /guide\/queue\.zh-CN\.html#/, 'site-search-chinese');
+  await page.waitForURL(/guide\/develop\/barriers\.zh-CN\.html$/);
+  await find('分布式队列', /guide\/develop\/queue\.zh-CN\.html#/, 'site-search-chinese');
 });
 
 test('a page starts its lesson in place, and leads to the same lesson on its own page', async () => {
-  const tab = await openPage('docs/guide/write-path.zh-CN.html');
+  const tab = await openPage('docs/guide/concepts/write-path.zh-CN.html');
   const card = tab.page.locator('[data-lesson="write"]');
   await card.getByRole('button').click();
   await card.getByText('UPTODATE').first().waitFor({ state: 'attached' });
@@ -130,7 +132,7 @@ test('a page starts its lesson in place, and leads to the same lesson on its own
 
   const offered = await lessons.locator('option').evaluateAll((all) => all.map((one) => one.getAttribute('value')));
   const embedded = pagesWith('data-lesson').flatMap((page) =>
-    readFileSync(join(folder, page), 'utf8').match(/(?<=data-lesson=")[^"]+/g)!,
+    readFileSync(join(directory, page), 'utf8').match(/(?<=data-lesson=")[^"]+/g)!,
   );
   assert.deepEqual(
     new Set(embedded),
@@ -144,7 +146,7 @@ test('pages are accessible when light and when dark, and the choice lasts', asyn
   await tab.accessible();
   await picture(tab, 'site-light');
   await tab.button('Switch between light and dark').click();
-  await tab.page.goto(urlOf('docs/guide/lock.zh-CN.html'));
+  await tab.page.goto(urlOf('docs/guide/develop/lock.zh-CN.html'));
   assert.equal(await tab.page.locator('html').getAttribute('data-theme'), 'dark');
   await run(tab.page.locator('.example').first());
   await tab.accessible();
@@ -152,7 +154,7 @@ test('pages are accessible when light and when dark, and the choice lasts', asyn
 });
 
 test('a narrow screen has a menu, and does not scroll sideways', async () => {
-  const tab = await openPage('docs/guide/concepts.html', { viewport: { width: 360, height: 740 } });
+  const tab = await openPage('docs/guide/concepts/overview.html', { viewport: { width: 360, height: 740 } });
   assert.equal(await tab.page.evaluate(() => document.documentElement.scrollWidth), 360);
   await picture(tab, 'site-narrow');
   await tab.button('Menu').click();

@@ -7,7 +7,7 @@ import { root } from '../harness/places.ts';
 import { open, test } from './fixtures.ts';
 
 const budgets = { firstPage: 40_000, allPages: 150_000, explorer: 250_000 };
-const folder = join(root, 'packages', 'console', 'dist', 'ui');
+const directory = join(root, 'packages', 'console', 'dist', 'ui');
 
 type Manifest = Record<string, { file: string; imports?: string[]; dynamicImports?: string[] }>;
 
@@ -21,7 +21,7 @@ function reached(manifest: Manifest, starts: readonly string[]): string[] {
 }
 
 function within(name: keyof typeof budgets, files: readonly string[]): void {
-  const bytes = files.reduce((sum, file) => sum + statSync(join(folder, `${file}.gz`)).size, 0);
+  const bytes = files.reduce((sum, file) => sum + statSync(join(directory, `${file}.gz`)).size, 0);
   console.log(`${name}: ${bytes} of ${budgets[name]} bytes, in ${files.length} files`);
   assert(bytes <= budgets[name], `${name} has ${bytes} bytes: ${files.join(' ')}`);
 }
@@ -40,9 +40,9 @@ test('the first page loads at most 40 kB of JavaScript until the reader does som
 });
 
 test('all pages take at most 150 kB, and the explorer with its worker at most 250 kB more', () => {
-  const manifest = JSON.parse(readFileSync(join(folder, '.vite', 'manifest.json'), 'utf8')) as Manifest;
+  const manifest = JSON.parse(readFileSync(join(directory, '.vite', 'manifest.json'), 'utf8')) as Manifest;
   const ofPages = reached(manifest, ['index.html']);
-  const all = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((file) => file.endsWith('.js'));
+  const all = readdirSync(directory, { recursive: true, encoding: 'utf8' }).filter((file) => file.endsWith('.js'));
   within('allPages', ofPages);
   within(
     'explorer',

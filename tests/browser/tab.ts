@@ -9,7 +9,7 @@ import { store } from '../harness/places.ts';
 
 const axeSource = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 
-/** Where screenshots go; git ignores it. */
+/** The screenshot directory; git ignores it. */
 export const screenshots = join(store, 'screenshots');
 
 export class Tab {
@@ -38,7 +38,7 @@ export class Tab {
     this.#expected.push(...patterns);
   }
 
-  /** The complaints so far that nobody expected. */
+  /** The unexpected browser errors so far. */
   get complaints(): string[] {
     return this.#complaints.filter((text) => !this.#expected.some((pattern) => pattern.test(text)));
   }
@@ -69,7 +69,7 @@ export class Tab {
   async accessible(): Promise<void> {
     if (!(await this.page.evaluate(() => 'axe' in window))) await this.page.evaluate(axeSource);
     const found = await this.page.evaluate(async () => {
-      // A page from a folder may not fetch its own style sheets.
+      // A page from disk may not fetch its own style sheets.
       const options: Axe.RunOptions = { resultTypes: ['violations'], preload: location.protocol !== 'file:' };
       const { violations } = await (window as unknown as { axe: typeof Axe }).axe.run(options);
       return violations.map(

@@ -1,6 +1,6 @@
-// The small parts that every page relies on: addresses, safe text, and the table of texts.
+// Routing, escaping, formatting and translations.
 
-import { readFileSync } from 'node:fs';
+import { readFileSync, readdirSync } from 'node:fs';
 import { explanations } from '@corral/shell/explanations';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
@@ -8,6 +8,7 @@ import { formatDuration } from './format.ts';
 import { alertText } from './overview/wording.ts';
 import { language } from './preferences.ts';
 import { link, parseRoute } from './router.ts';
+import { reasonsInChinese } from './strings/alerts.ts';
 import { errorsInChinese } from './strings/errors.ts';
 import { visible } from './ui/safe.tsx';
 
@@ -68,4 +69,14 @@ it('has every text in Chinese, without the words that the glossary rules out', (
   const sentences = chinese.filter((_, at) => /[a-z]+ [a-z]+ [a-z]+/.test(english[at]));
   expect(sentences.filter((text) => !/\p{Script=Han}/u.test(text))).toEqual([]);
   expect(Object.keys(errorsInChinese)).toEqual(Object.keys(explanations));
+});
+
+it('keys the reasons in Chinese by texts that the server still has', () => {
+  const directory = new URL('../../server/src/', import.meta.url);
+  const source = readdirSync(directory, { recursive: true, encoding: 'utf8' })
+    .filter((file) => /(?<!\.test)\.ts$/.test(file))
+    .map((file) => readFileSync(new URL(file, directory), 'utf8'))
+    .join('\n');
+  // The server fills in numbers at run time.
+  expect(Object.keys(reasonsInChinese).filter((reason) => !source.includes(reason.split(/\d/)[0]))).toEqual([]);
 });

@@ -34,7 +34,7 @@ export function formatDuration(ms: number): string {
   return inUnit(Math.floor(rounded / large), unit) + (rest > 0 ? ` ${inUnit(rest, unit + 1)}` : '');
 }
 
-/** Milliseconds since 1970 in the reader's time zone, as 2026-01-31 17:05:09. The nodes that a server starts with have the time 0. */
+/** Milliseconds since 1970 in the user's time zone, as 2026-01-31 17:05:09. The nodes that a server starts with have the time 0. */
 export const formatTime = (ms: number): string => (ms === 0 ? '–' : new Date(ms).toLocaleString('sv'));
 
 /** The time of day alone, as 17:05:09. */

@@ -1,4 +1,4 @@
-// The reader's choices, kept in the browser between visits: language, theme and the like.
+// The user's choices, kept in the browser between visits: language, theme and the like.
 
 import { effect, signal } from '@preact/signals';
 import type { Signal } from '@preact/signals';
@@ -29,7 +29,7 @@ const prefersChinese = typeof navigator !== 'undefined' && navigator.language.st
 /** The language of all texts; at first the browser's. */
 export const language = preference('language', ['en', 'zh-CN'], prefersChinese ? 'zh-CN' : 'en');
 
-/** The colours; `system` follows the operating system. */
+/** The colors; `system` follows the operating system. */
 export const theme = preference('theme', ['system', 'light', 'dark'], 'system');
 
 /** Keeps the attributes `lang` and `data-theme` of the document in step with the choices. Call it once. */

@@ -1,5 +1,5 @@
 // Every view has a URL of the form #/page?name=value. The part after # never reaches a server, so the same links work from
-// any prefix and from a folder.
+// any prefix and from disk.
 
 import { signal } from '@preact/signals';
 

@@ -1,4 +1,4 @@
-// The page Access: who is connected, who may do what, and who has done what.
+// The Access page: open ACLs, identities, access rules, the audit log and logins.
 
 import type { Identity } from '@corral/api';
 import { api, can } from '../api/client.ts';
@@ -15,7 +15,7 @@ import { PagedTable } from '../ui/table.tsx';
 const parts = { open: OpenNodes, identities: Identities, rules: Rules, audit: Audit, logins: Logins };
 
 export function AccessPage() {
-  // Only the look at the tree shows nothing of other clients.
+  // The ACL audit is the only view that reveals nothing about other clients.
   const options = can('inspect') ? views : { open: views.open };
   const Part = can('inspect') ? parts[chosen('view', views)] : OpenNodes;
   return (

@@ -1,4 +1,4 @@
-// Calls of the HTTP API, typed by its route table, and what they reveal about the server: whether it answers, and who we are.
+// Typed calls to the HTTP API. Also tracks whether the server is reachable, and the caller's identity.
 
 import type { Capability, Me, Problem, ProblemCode, RouteInput, RouteName, RouteOutput, Stat } from '@corral/api';
 import { signal } from '@preact/signals';
@@ -11,7 +11,7 @@ export const me = signal<Me | undefined>(undefined);
 /** A proxy may show several servers on one origin, each under its own prefix. */
 const csrfKey = (): string => `corral.csrfToken${new URL('..', location.href).pathname.slice(0, -1)}`;
 
-/** The cookie of a login counts only with this token. Other tabs share it through the storage, which other ports cannot read. */
+/** The login cookie is valid only with this token. Tabs share it through localStorage, which other ports cannot read. */
 const csrfToken = (): string | undefined =>
   withStorage(() => localStorage.getItem(csrfKey())) ?? me.peek()?.csrfToken ?? undefined;
 
@@ -19,7 +19,7 @@ const csrfToken = (): string | undefined =>
 export const keepCsrfToken = (token: string | null): void =>
   withStorage(() => (token === null ? localStorage.removeItem(csrfKey()) : localStorage.setItem(csrfKey(), token)));
 
-/** False from a request without an answer until the next answer. */
+/** False after a request gets no response, until the next response. */
 export const isReachable = signal(true);
 
 /** Whether the caller has a capability. A page shows no control for what the caller cannot do. */
@@ -64,7 +64,7 @@ export function apiUrl(path: string, { params = {}, query = {} }: Input = {}): s
   return `../api/v1${filled}${search && `?${search}`}`;
 }
 
-/** The same for downloads and streams, which cannot send the token of the login in a header. */
+/** An API URL with the CSRF token in the query, for downloads and streams, which cannot set headers. */
 export const urlWithLogin = (path: string, query: Values = {}): string =>
   apiUrl(path, { query: { ...query, csrfToken: csrfToken() } });
 
@@ -74,15 +74,15 @@ type Arguments<N extends RouteName> =
     : [input: RouteInput<N>, signal?: AbortSignal];
 
 /**
- * Calls a route: `api('GET /node', { query: { path } }, signal)`. Rejects with an `ApiError` when the server refuses, and
- * with an `Error` for the reader when there is no answer.
+ * Calls a route: `api('GET /node', { query: { path } }, signal)`. Rejects with an `ApiError` on an error response, and
+ * with a localized `Error` if there is no response.
  */
 export function api<N extends RouteName>(name: N, ...[input, signal]: Arguments<N>): Promise<RouteOutput<N>> {
   const [method, path] = name.split(' ');
   return request(method, path, input ?? {}, signal) as Promise<RouteOutput<N>>;
 }
 
-/** The same without the table, for the OpenAPI file. */
+/** Untyped form of `api`, for the OpenAPI file. */
 export async function request(method: string, path: string, input: Input, signal?: AbortSignal): Promise<unknown> {
   const token = csrfToken();
   const headers = {
@@ -101,7 +101,7 @@ export async function request(method: string, path: string, input: Input, signal
     isReachable.value = false;
     throw new Error(method === 'GET' ? t.unreachable : t.unreachableWrite, { cause });
   }
-  // A proxy answers for a server that is gone, but not in JSON.
+  // A response that is not JSON comes from a proxy, typically because the server is down.
   const isOurs = response.headers.get('Content-Type')?.includes('json') === true;
   isReachable.value = isOurs;
   if (!isOurs) throw new Error(t.unexpected(response.status));

@@ -1,5 +1,5 @@
-// Live updates. A tab has one event stream for the topics of all that it shows, and none while it is hidden or shows nothing
-// live. A tab that cannot have a stream refreshes by the clock, so every page works without one.
+// Live updates. A tab has one event stream for all its topics, and none while it is hidden or has no topic. Without a
+// stream it falls back to polling.
 
 import type { EventData, TopicName } from '@corral/api';
 import { effect, signal } from '@preact/signals';
@@ -10,10 +10,10 @@ import { checkServer } from './login.ts';
 /** Browsers open six connections to a host. Streams of all tabs together take at most these, and leave the rest to requests. */
 const slots = ['corral.stream.1', 'corral.stream.2', 'corral.stream.3'];
 const refreshMs = 3000;
-/** Changes of topics within this time lead to one new stream. */
+/** Debounces topic changes, each of which needs a new stream. */
 const settleMs = 100;
 
-/** Why this tab refreshes by the clock; undefined while it has its stream or needs none. */
+/** The reason why this tab is polling; undefined while it has a stream or needs none. */
 export const streamTrouble = signal<'unsupported' | 'crowded' | 'interrupted' | undefined>(undefined);
 
 /** A component's interest in a topic. */
@@ -44,12 +44,12 @@ export function useEvents<N extends TopicName>(name: N, given: Listener<N>): voi
   }, [name, given.paths?.join('\n')]);
 }
 
-/** Calls `reload` whenever the topic has news: `useLive('tree', node.reload, [path])`. */
+/** Calls `reload` whenever the topic has an event: `useLive('tree', node.reload, [path])`. */
 export function useLive(name: TopicName, reload: () => void, paths?: readonly string[]): void {
   useEvents(name, { paths, onEvent: () => reload(), onReset: reload });
 }
 
-/** Calls `reload` by the clock while the tab is visible, for what has no topic. */
+/** Polls while the tab is visible, for data that has no topic. */
 export function useRefresh(reload: () => void, everyMs = refreshMs): void {
   const latest = useRef(reload);
   latest.current = reload;
@@ -94,7 +94,7 @@ function stream(topics: readonly string[], stop: AbortSignal): Promise<void> {
   });
 }
 
-/** Does the work while it holds a free slot; false when there is none. Without Web Locks, only hidden tabs make room. */
+/** Runs `work` while holding a stream slot. Returns false if none is free. Without Web Locks, slots are not limited. */
 async function inSlot(work: () => Promise<void>): Promise<boolean> {
   if (!('locks' in navigator)) return work().then(() => true);
   for (const slot of slots)

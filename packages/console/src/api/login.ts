@@ -1,4 +1,4 @@
-// Keeps `me` current: logs in and out, and asks the server now and then whether it is there and still knows us.
+// Login and logout, and a periodic check of the server and the login that keeps `me` current.
 
 import type { Credentials, Me } from '@corral/api';
 import { effect, signal, untracked } from '@preact/signals';
@@ -6,15 +6,14 @@ import { go, link } from '../router.ts';
 import { reloadAll } from '../ui/load.ts';
 import { api, isReachable, keepCsrfToken, me } from './client.ts';
 
-const calmMs = 10_000;
-const worriedMs = 1000;
-/** A server that accepts connections and answers nothing for this long counts as gone. */
-const patienceMs = 30_000;
+const checkMs = 10_000;
+const retryMs = 1000;
+/** Timeout of the periodic check. */
+const timeoutMs = 30_000;
 
-/** Why the server refused to say who we are, or refused the token in the address; undefined when all is well. */
+/** The error from `GET /me` or from redeeming the URL's token, if any. */
 export const refusal = signal<unknown>(undefined);
 
-/** Whether the reader has asked for the login dialog. */
 export const isLoginOpen = signal(false);
 
 function become(now: Me): void {
@@ -32,7 +31,7 @@ export async function logIn(body: Credentials): Promise<void> {
   refusal.value = undefined;
 }
 
-/** Ends the login. The page is loaded anew, so that nothing of what the login could see stays in it. */
+/** Logs out and reloads the page, so that no privileged data stays in it. */
 export async function logOut(): Promise<void> {
   await api('POST /logout');
   keepCsrfToken(null);
@@ -42,7 +41,7 @@ export async function logOut(): Promise<void> {
 /** Asks the server who we are. A failure shows in `isReachable` or in `refusal`. */
 export async function checkServer(): Promise<void> {
   try {
-    become(await api('GET /me', {}, AbortSignal.timeout(patienceMs)));
+    become(await api('GET /me', {}, AbortSignal.timeout(timeoutMs)));
   } catch (error) {
     if (isReachable.peek()) refusal.value = error;
   }
@@ -57,7 +56,7 @@ async function redeemToken(): Promise<void> {
   await logIn({ scheme: 'token', token }).catch((error: unknown) => (refusal.value = error));
 }
 
-/** Starts all this. Call it once, before the first rendering. */
+/** Starts the periodic check. Call it once, before the first render. */
 export async function watchServer(): Promise<never> {
   addEventListener('hashchange', () => void redeemToken());
   let wake = (): void => undefined;
@@ -68,7 +67,7 @@ export async function watchServer(): Promise<never> {
     if (!document.hidden) await checkServer();
     await new Promise<void>((resolve) => {
       wake = resolve;
-      setTimeout(resolve, isReachable.peek() ? calmMs : worriedMs);
+      setTimeout(resolve, isReachable.peek() ? checkMs : retryMs);
     });
   }
 }

@@ -1,4 +1,4 @@
-// The page Cluster: the members, and what a change of them would do to the quorum. The change is kept in the URL, so that
+// The Cluster page: the members, and what a change of them would do to the quorum. The change is kept in the URL, so that
 // one person can prepare it and another can apply it.
 
 import type { Ensemble, Member } from '@corral/api';

@@ -1,4 +1,4 @@
-// The form for a change of the members, its preview, and the question before it is applied.
+// The reconfiguration form, with its preview and confirmation dialog.
 
 import type { Ensemble, ReconfigPreview } from '@corral/api';
 import { useState } from 'preact/hooks';
@@ -32,7 +32,7 @@ export function Reconfiguration({ ensemble, onChanged }: Props) {
     async (signal) => (isEmpty ? null : await api('POST /reconfig/preview', { body: change }, signal)),
     [joining, leaving, ensemble.version],
   );
-  /** The dialog applies what it shows, also if the address changes meanwhile. If the members change, the server refuses. */
+  /** The dialog keeps its own copy, in case the URL changes. The version check rejects a concurrent reconfiguration. */
   const [asked, setAsked] = useState<Question | undefined>(undefined);
   const apply = async (question: Question) => {
     await api('POST /reconfig', { body: { ...question.change, version: question.preview.version } });
@@ -112,7 +112,7 @@ interface SideProps {
   readonly title: string;
   readonly side: ReconfigPreview['before'];
   readonly other: ReconfigPreview['before'];
-  /** The colour of a server that the other side does not have. */
+  /** The color of a server that the other side does not have. */
   readonly changed: 'bad' | 'accent';
 }
 

@@ -1,4 +1,4 @@
-// The reader's actions on a server, as a table of buttons. Each button is a statement of the scenario language, and shows it as
+// The user's actions on a server, as a table of buttons. Each button is a statement of the scenario language, and shows it as
 // its title.
 
 import type { LabServer, View } from '@corral/sim';

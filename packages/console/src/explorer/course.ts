@@ -1,4 +1,4 @@
-// Where the reader is in the lessons, and how that and the run are kept in the URL.
+// Progress through the lessons, and its synchronization with the URL.
 
 import { batch, effect, signal } from '@preact/signals';
 import { scenarioOf } from './lessons/lesson.ts';
@@ -27,12 +27,12 @@ function bootOf({ voters, observers, seed }: Ensemble): string {
 export class Course {
   /** Undefined in free play. */
   readonly lesson = signal<Lesson | undefined>(undefined);
-  /** Steps that are done. */
+  /** Number of completed steps. */
   readonly step = signal(0);
-  /** A step has begun, and the reader has not seen its end yet. */
+  /** True while a step is playing. */
   readonly isUnderWay = signal(false);
   readonly #run: Run;
-  /** The moment at which that step ends, once the simulator has said so. */
+  /** The moment at which the playing step ends, once the simulator has recorded it. */
   readonly #end = signal<number | undefined>(undefined);
   #begun: Promise<void> | undefined;
   #turn = 0;
@@ -42,13 +42,13 @@ export class Course {
     effect(() => {
       const [view, end] = [run.view.value, this.#end.value];
       if (end === undefined || view === undefined) return;
-      // The reader has seen the step to its end, or has changed its course.
+      // The user has seen the step to its end, or has changed its course.
       if (view.moment >= end) this.#place(this.lesson.peek(), this.step.peek() + 1);
       else if (view.head !== end) this.#place(this.lesson.peek(), this.step.peek());
     });
   }
 
-  /** Opens a lesson behind so many of its steps. */
+  /** Opens a lesson with `step` steps completed. */
   async open(lesson: Lesson, step = 0): Promise<void> {
     this.#place(lesson, step);
     await this.#run.load({ kind: 'load', scenario: scenarioOf(lesson, step) });
@@ -59,7 +59,7 @@ export class Course {
     if (await this.#run.load({ kind: 'load', scenario: bootOf(ensemble) })) this.#run.play();
   }
 
-  /** Begins the next step, from where the lesson left off and not from where the reader may have taken the run since. */
+  /** Starts the next step from the lesson's own state, discarding the user's actions since the last step. */
   proceed(): void {
     this.isUnderWay.value = true;
     this.#begun = this.#begin(this.lesson.value!, this.step.value, this.#turn);
@@ -71,7 +71,7 @@ export class Course {
     if (turn === this.#turn) this.#end.value = this.#run.view.value?.head;
   }
 
-  /** Goes to the end of the step that is under way. */
+  /** Skips to the end of the playing step. */
   async skip(): Promise<void> {
     await this.#begun;
     if (this.#end.value !== undefined) await this.#run.seek(this.#end.value);
@@ -104,10 +104,10 @@ export class Course {
   }
 
   /**
-   * Keeps the fragment of the page's address, behind a prefix such as `#/explorer?`, in step with what is shown, in both
-   * directions. Returns a function that ends this.
+   * Synchronizes the run with the URL fragment after `prefix` (such as `#/explorer?`), in both directions. Returns a
+   * function that stops it.
    *
-   * @param otherwise - the parameters for an address that has none
+   * @param otherwise - the parameters for a URL that has none
    */
   followAddress(prefix: string, otherwise: string): () => void {
     const isOwn = () => `${location.hash || '#'}?`.startsWith(prefix);
@@ -117,13 +117,13 @@ export class Course {
       clearTimeout(timer);
       timer = undefined;
       const found = query();
-      // An address that names no run, such as that of the menu, leaves the run as it is and gets its name back.
+      // A URL without a run, such as the menu link, keeps the current run and is rewritten to name it.
       if (found === undefined) timer = window.setTimeout(write, addressDelayMs);
       else if (isOwn()) void this.visit(found);
     };
     const write = () => {
       timer = undefined;
-      // A link that could not be played stays in the address bar, where the reader can mend it.
+      // An invalid link stays in the address bar, so that the user can fix it.
       const isKept = this.#run.view.peek() === undefined || this.#run.problem.peek()?.kind === 'link';
       if (isOwn() && !isKept) history.replaceState(null, '', prefix + this.query);
     };

@@ -1,4 +1,4 @@
-// The explorer for any page, also one that is opened from a folder. This file becomes one classic script, dist/explorer/explorer.js,
+// The explorer for any page, also one that is opened from disk. This file becomes one classic script, dist/explorer/explorer.js,
 // with its styles and its worker inside, because a browser loads neither modules nor workers from file: URLs. The script defines
 // the global `CorralExplorer`.
 

@@ -1,4 +1,4 @@
-// One packet in detail: what it is for, its fields, its bytes, and what the reader can do to it while it is under way.
+// The packet inspector: a packet's purpose, fields and bytes, and the actions on a packet in flight.
 
 import type { InspectedPacket, Phase, View } from '@corral/sim';
 import { phases, t } from '../strings/explorer.ts';
@@ -8,7 +8,7 @@ import { labelOf, meaningOf, timeOf } from './words.ts';
 
 const legend: readonly Phase[] = ['election', 'discovery', 'synchronisation', 'request', 'prepare', 'accept', 'decide'];
 
-/** The colours of the phases, with that of the packet lit, and a sentence on the packet. */
+/** The colors of the phases, with that of the packet lit, and a sentence on the packet. */
 export function Caption({ packet }: { readonly packet: InspectedPacket | undefined }) {
   return (
     <div class="packet-caption">

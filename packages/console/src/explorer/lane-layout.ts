@@ -1,19 +1,19 @@
-// Where everything goes in the sequence diagram. Time runs down, but not to scale: each thing that happened gets a row, and long
-// silences are named. An arrow never ends below anything that its arrival caused.
+// Layout of the sequence diagram. Time runs down, not to scale: each event gets a row, and long gaps are labeled. An
+// arrow never ends below an event that its arrival caused.
 
 import type { Instant, PacketView, View } from '@corral/sim';
 
 const rowHeight = 21;
 const markHeight = 16;
-/** A silence of so many simulated milliseconds gets a row. */
+/** An idle period of at least this many simulated milliseconds gets a row. */
 const gapMs = 40;
 
 export interface Arrow {
   readonly packet: PacketView;
   readonly y: number;
-  /** Where it arrives or is lost; undefined when it arrives right away or is still under way. */
+  /** The y of delivery or loss; undefined if the packet arrives immediately or is still in flight. */
   endY: number | undefined;
-  /** A broadcast has one row, and only its first arrow is labelled. */
+  /** A broadcast has one row, and only its first arrow is labeled. */
   readonly hasLabel: boolean;
 }
 

@@ -13,7 +13,7 @@ import { labelOf, standingOf, timeOf } from './words.ts';
 
 /** Room for the times at the left. */
 const gutter = 54;
-/** Of a character of a label, in pixels. */
+/** Width of a label character, in pixels. */
 const letter = 6.4;
 
 export function Lanes({ run, view }: { readonly run: Run; readonly view: View }) {
@@ -24,7 +24,7 @@ export function Lanes({ run, view }: { readonly run: Run; readonly view: View })
   const serverNames = servers.map(({ name }) => name);
   const names = [...clients.map(({ name }) => name).filter(isSeen), ...serverNames];
   const gap = Math.max(0, width - gutter) / names.length;
-  // A stranger has no lane, and comes in from the edge.
+  // A rogue peer has no lane, so its arrows start at the edge.
   const xOf = (name: string) => gutter + gap * Math.max(names.indexOf(name) + 0.5, 0);
   const layout = layOutLanes(view);
   const height = Math.max(layout.height, room);

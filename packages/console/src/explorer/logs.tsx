@@ -1,5 +1,5 @@
 // The logs of all servers, one strip each. Cells in one column have the same place in their histories, so a difference shows at a
-// glance. The colour of a cell is its epoch.
+// glance. The color of a cell is its epoch.
 
 import type { LabCell, LabServer, LabState } from '@corral/sim';
 import { useRef } from 'preact/hooks';
@@ -11,9 +11,9 @@ import { standingOf } from './words.ts';
 const left = 30;
 const cellWidth = 58;
 const rowHeight = 38;
-/** The simulator tells of no more cells. */
+/** The simulator reports at most this many cells. */
 const columnsMax = 16;
-const colours = 6;
+const colors = 6;
 const shortNames = new Map([
   ['createSession', 'session'],
   ['closeSession', 'close'],
@@ -28,12 +28,17 @@ export function Logs({ state: { servers, decidedPlace, decided } }: { readonly s
   /** The right edge of the cell with this place. */
   const edgeOf = (place: number) => left + Math.max(place - hidden, 0) * cellWidth;
   const height = servers.length * rowHeight + 18;
-  const told = servers.map(
+  const descriptions = servers.map(
     ({ name, log }) => `${name}: ${log.map(({ zxid, state }) => `${zxid} ${t[state]}`).join(', ') || t.emptyLog}`,
   );
   return (
     <div ref={box} class="logs">
-      <svg width={width} height={height} role="img" aria-label={`${told.join('; ')}; ${t.commitLine} ${decided}`}>
+      <svg
+        width={width}
+        height={height}
+        role="img"
+        aria-label={`${descriptions.join('; ')}; ${t.commitLine} ${decided}`}
+      >
         {servers.map((server, row) => (
           <Strip
             key={server.name}
@@ -62,7 +67,7 @@ export function Logs({ state: { servers, decidedPlace, decided } }: { readonly s
 interface StripProps {
   readonly server: LabServer;
   readonly y: number;
-  /** Places that do not fit. */
+  /** Number of leading cells that do not fit. */
   readonly hidden: number;
   readonly edgeOf: (place: number) => number;
   readonly width: number;
@@ -113,7 +118,7 @@ function Cell({
   readonly x: number;
 }) {
   const text = visible(shortNames.get(summary) ?? summary);
-  const style = { '--epoch': `var(--series-${((epoch - 1) % colours) + 1})` };
+  const style = { '--epoch': `var(--series-${((epoch - 1) % colors) + 1})` };
   return (
     <g class={`cell ${state} ${isInSnapshot ? 'faded' : ''}`} transform={`translate(${x} 2)`} style={style}>
       <title>{`${zxid} ${visible(summary)}: ${t[state]}`}</title>

@@ -20,6 +20,6 @@ export interface Reply {
   readonly view: View;
   /** The scenario of the view as a parameter of a URL. */
   readonly link: string;
-  /** refused: nothing has happened. unmet: a statement did not come as it says. unreached: the goal was not reached. */
+  /** refused: invalid input, nothing ran. unmet: a statement failed. unreached: the goal was not reached. */
   readonly problem?: { readonly kind: 'refused' | 'unmet' | 'unreached'; readonly detail: string };
 }

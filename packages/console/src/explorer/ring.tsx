@@ -14,7 +14,7 @@ interface Point {
 
 const width = 460;
 const radius = 27;
-/** How far a packet has come while it is under way, and how much room each takes in a queue. */
+/** Position of an in-flight packet as a fraction of its link, and the spacing of queued packets. */
 const underWay = 0.56;
 const spacing = 12;
 const queueMax = 4;
@@ -44,7 +44,7 @@ function layOut(servers: readonly LabServer[], clients: readonly LabClient[]) {
   return { places, height };
 }
 
-/** A point between two others, moved to the right of the way so that the two directions do not meet. */
+/** A point on a link, offset to the right so that the two directions do not overlap. */
 function along(from: Point, to: Point, part: number, back = 0, aside = 0): Point {
   const length = Math.hypot(to.x - from.x, to.y - from.y) || 1;
   const [dx, dy] = [(to.x - from.x) / length, (to.y - from.y) / length];
@@ -90,7 +90,7 @@ interface LinkProps extends Placed {
   readonly run: Run;
 }
 
-/** The buttons and the statement field do the same for a reader with a keyboard. */
+/** Mouse only. Keyboard users have the buttons and the statement field. */
 function Link({ ends, places, cuts, run }: LinkProps) {
   const [a, b] = ends.map(({ name }) => name);
   const [from, to] = [places.get(a)!, places.get(b)!];

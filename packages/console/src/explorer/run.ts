@@ -1,5 +1,4 @@
-// The run that the explorer shows, and the passing of its time. The simulator owns the run; this holds its last view and what the
-// reader has chosen to look at.
+// Playback of the explorer's run. The worker owns the run; this holds its last view and the user's selection.
 
 import type { Goal, View } from '@corral/sim';
 import { batch, signal } from '@preact/signals';
@@ -8,10 +7,10 @@ import type { Command, Reply } from './messages.ts';
 import { Simulator } from './simulator.ts';
 
 /**
- * - `paused`: time passes only when the reader steps.
- * - `playing`: it passes by itself.
- * - `resting`: it played until nothing happened any more, and the next action makes it play again.
- * - `finishing`: it plays to the end of what is recorded, and pauses there.
+ * - `paused`: time advances only when the user steps.
+ * - `playing`: time advances automatically.
+ * - `resting`: playback stopped because the run went idle; the next action resumes it.
+ * - `finishing`: plays to the end of the recording, then pauses.
  */
 type Pace = 'paused' | 'playing' | 'resting' | 'finishing';
 
@@ -20,10 +19,10 @@ export interface Problem {
   readonly detail: string;
 }
 
-/** Real milliseconds at normal speed in which packets travel, and for which other changes are shown. */
+/** Real time at 1× speed of a frame with moving packets, and of any other frame. */
 export const flightMs = 520;
 const glanceMs = 110;
-/** Simulated quiet after which playing rests. While a client is paused, its session may still expire. */
+/** Simulated idle time after which playback stops. It is longer while a paused client's session may still expire. */
 const restMs = { usual: 4000, expiring: 25_000 };
 
 export class Run {
@@ -36,10 +35,10 @@ export class Run {
   readonly showsAll = signal(false);
   /** The server that the buttons act on. */
   readonly server = signal('A');
-  /** The packet that the reader has chosen; without one, the inspector follows the newest. */
+  /** The packet that the user has chosen; without one, the inspector follows the newest. */
   readonly inspected = signal<number | undefined>(undefined);
   readonly #simulator: Simulator;
-  /** Each change of pace ends the loop of the one before. */
+  /** Incremented by each change of pace, which ends the previous playback loop. */
   #turn = 0;
   #wantedMoment: number | undefined;
 
@@ -87,7 +86,7 @@ export class Run {
     await this.#request({ kind: 'back' });
   }
 
-  /** While the worker is busy with one moment, only the last of those that were asked for since is kept. */
+  /** Seeks are coalesced: while the worker is busy, only the latest target is kept. */
   async seek(moment: number): Promise<void> {
     this.pause();
     const isBusy = this.#wantedMoment !== undefined;
@@ -137,7 +136,7 @@ export class Run {
       if (reply === undefined || turn !== this.#turn) return;
       view = reply.view;
       if (reply.problem?.kind === 'refused') this.problem.value = reply.problem;
-      // Nothing is left to happen, or the run is as long as it may be.
+      // No event is left, or the run has reached its length limit.
       if (view.moment === moment) return void this.#setPace('resting');
       if (isRecordedOnly && view.moment === view.head) continue;
       const isMoving = view.packets.some(({ sent, delivered }) => [sent, delivered].includes(reply.view.state.now));
@@ -145,10 +144,10 @@ export class Run {
     }
   }
 
-  /** Sends what the reader has asked for, and tells what went wrong with it. */
+  /** Sends a user's command, and shows its error, if any. */
   async #request(command: Command): Promise<Reply | undefined> {
     const reply = await this.#send(command);
-    // A frozen run has a message of its own.
+    // An invariant violation is shown separately.
     if (reply !== undefined) this.problem.value = reply.view.state.violation === undefined ? reply.problem : undefined;
     return reply;
   }

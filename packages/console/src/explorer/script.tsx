@@ -1,4 +1,4 @@
-// The run as a scenario: its statements, a field for any other, and the ways to take it elsewhere.
+// The scenario panel: the run's statements, an input for more, and buttons that copy a link or a command.
 
 import type { View } from '@corral/sim';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';

@@ -1,10 +1,10 @@
-// The page's end of the worker: a request becomes a promise of its reply. A worker that does not start, or does not answer, is
-// given up; the next request starts another.
+// The page's side of the worker: each request returns a promise. A worker that fails to start or times out is
+// terminated, and the next request starts a new one.
 
 import type { Reply, Request } from './messages.ts';
 
 /** The longest run that a link may ask for takes a few seconds. */
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 
 export class Simulator {
   readonly #createWorker: () => Worker;
@@ -18,11 +18,11 @@ export class Simulator {
     this.#failed = failed;
   }
 
-  /** Replies come in the order of the requests. Undefined: the worker was given up. */
+  /** Replies arrive in request order. Resolves to undefined if the worker was terminated. */
   ask(request: Request): Promise<Reply | undefined> {
     if (this.#isClosed) return Promise.resolve(undefined);
     return new Promise((resolve) => {
-      this.#waiting.push({ resolve, timer: window.setTimeout(() => this.#fail('stuck'), patienceMs) });
+      this.#waiting.push({ resolve, timer: window.setTimeout(() => this.#fail('stuck'), timeoutMs) });
       try {
         (this.#worker ??= this.#start()).postMessage(request);
       } catch {
@@ -49,7 +49,7 @@ export class Simulator {
     this.#failed(why);
   }
 
-  /** For good: a lesson's step that is still under way must not start a worker that nobody would end. */
+  /** Closes permanently, so that a lesson step still in progress cannot start a worker that would leak. */
   close(): void {
     this.#isClosed = true;
     this.#giveUp();

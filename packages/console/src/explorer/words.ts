@@ -1,4 +1,4 @@
-// How the explorer names what it shows.
+// Labels for the explorer's servers, packets and invariants.
 
 import type { LabRequest, LabServer, PacketView } from '@corral/sim';
 import { language } from '../preferences.ts';
@@ -9,7 +9,7 @@ import type { Words } from './lessons/lesson.ts';
 
 export const say = (words: Words): string => words[language.value === 'en' ? 0 : 1];
 
-/** A server's current role; also the class that colours it. */
+/** A server's current role; also the class that colors it. */
 export type Standing = Exclude<keyof typeof roles, 'outsider'>;
 
 export function standingOf(server: Pick<LabServer, 'role' | 'isServing'> & Partial<LabServer>): Standing {
@@ -33,7 +33,7 @@ export function remarksOn({ membership, disk, clockSpeed, clockOffsetMs }: LabSe
 /** Simulated time. */
 export const timeOf = (ms: number): string => (Math.abs(ms) < 1000 ? `${ms} ms` : `${(ms / 1000).toFixed(3)} s`);
 
-/** The outcome of a client's request, and its colour. */
+/** The outcome of a client's request, and its color. */
 export const answerOf = ({ outcome, result }: LabRequest): string =>
   outcome === 'waiting' ? t.waiting : result || t.ok;
 export const tones = { waiting: 'plain', ok: 'good', refused: 'bad', unknown: 'warn' } as const;

@@ -8,7 +8,7 @@ const player = new Player();
 const unmet = (detail: string | undefined): Reply['problem'] =>
   detail === undefined ? undefined : { kind: 'unmet', detail };
 
-function obey(command: Command): Reply['problem'] {
+function execute(command: Command): Reply['problem'] {
   switch (command.kind) {
     case 'open':
       return unmet(player.load(scenarioIn(command.url) ?? ''));
@@ -30,7 +30,7 @@ function obey(command: Command): Reply['problem'] {
 addEventListener('message', ({ data: { command, options } }: MessageEvent<Request>) => {
   let problem: Reply['problem'];
   try {
-    problem = obey(command);
+    problem = execute(command);
   } catch (error) {
     problem = { kind: 'refused', detail: (error as Error).message };
   }

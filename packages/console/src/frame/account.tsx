@@ -1,4 +1,4 @@
-// The parts of the frame that depend on the server: who the reader is, the login, and the banner for a server that is gone.
+// The parts of the frame that depend on the server: who the user is, the login, and the banner for a server that is gone.
 
 import type { ComponentChildren } from 'preact';
 import { useRef, useState } from 'preact/hooks';
@@ -12,7 +12,7 @@ import { useAction } from '../ui/load.ts';
 import { Safe } from '../ui/safe.tsx';
 import { Loading, Problem } from '../ui/states.tsx';
 
-/** In the bar: the server, the identities, and the way in or out. */
+/** The server id, the user's identities, and the login or logout button. */
 export function Account() {
   const action = useAction();
   if (me.value === undefined) return null;
@@ -72,7 +72,7 @@ function LoginDialog() {
   );
 }
 
-/** Below the bar: what keeps the page from being current. */
+/** Connection, stream and login warnings below the top bar. */
 export function Banner() {
   const trouble = streamTrouble.value;
   return (
@@ -95,7 +95,7 @@ interface GateProps {
   readonly children: ComponentChildren;
 }
 
-/** Shows a page once the reader may see it. The page stays when a login runs out, so that an edit in it is not lost. */
+/** Shows a page once the user may see it. The page stays when a login runs out, so that an edit in it is not lost. */
 export function Gate({ title, needs = 'read', children }: GateProps) {
   const wasAdmitted = useRef(false);
   wasAdmitted.current ||= can(needs);

@@ -28,7 +28,7 @@ export function Frame() {
     shown.current = page;
     setMenuOpen(false);
     main.current!.scrollTo(0, 0);
-    // A reader with a keyboard goes on in the new page, unless that has placed the focus itself.
+    // Moves keyboard focus to the new page, unless the page has set it.
     if (!main.current!.contains(document.activeElement)) main.current!.focus();
   }, [page]);
 
@@ -103,7 +103,7 @@ function Menu({ current, isOpen }: { readonly current: PageRow | undefined; read
   );
 }
 
-/** Loads a page's chunk and shows it. A page that throws takes only itself down. */
+/** Loads and renders a page's chunk, inside an error boundary. */
 function Content({ page }: { readonly page: PageRow }) {
   const { value: Shown, error } = useLoad(page.load, []);
   const [thrown, retry] = useErrorBoundary((cause) => console.error(cause)) as [unknown, () => void];

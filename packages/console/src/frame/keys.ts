@@ -1,4 +1,4 @@
-// The keys that work on every page. The page Help lists them.
+// The keys that work on every page. The Help page lists them.
 
 import { go, link } from '../router.ts';
 import { isPaletteOpen } from './palette.tsx';
@@ -14,7 +14,7 @@ const actions: Readonly<Record<string, () => void>> = {
   },
 };
 
-/** Listens for the keys. They are text while the reader types; Escape leaves the field and makes them keys again. */
+/** Installs the shortcuts. They are disabled in text fields; Escape leaves the field. */
 export function listenForKeys(): void {
   addEventListener('keydown', (event) => {
     if (event.defaultPrevented || event.isComposing || event.metaKey || (event.ctrlKey && !event.altKey)) return;

@@ -1,5 +1,4 @@
-// The box that the key : opens, as in vim and k9s. It leads to a page by its name, to a node by its path, and hands
-// anything else to the page Console.
+// The command palette, opened with `:`. It jumps to a page or a node, and passes other input to the Console page.
 
 import { signal } from '@preact/signals';
 import { useState } from 'preact/hooks';

@@ -1,4 +1,4 @@
-// The page Help: keys, commands, errors and the HTTP API. All but the keys come from the tables that the code runs on.
+// The Help page: keys, commands, errors and the HTTP API. All but the keys come from the tables that the code runs on.
 
 import { shellCommands } from '@corral/shell';
 import { explainedErrors, findError } from '@corral/shell/explanations';

@@ -1,4 +1,4 @@
-// One transaction in full, and how the ensemble decided it.
+// One transaction in full, and how the ensemble committed it.
 
 import type { Decision, Txn } from '@corral/api';
 import { api, me, nullOn } from '../api/client.ts';

@@ -1,4 +1,4 @@
-// The page Live log: transactions as they are decided, and a search through the logs on disk.
+// The Live log page: transactions as they are committed, and a search through the logs on disk.
 
 import { useState } from 'preact/hooks';
 import { api } from '../api/client.ts';

@@ -22,7 +22,7 @@ const tones: Readonly<Record<Txn['kind'], Tone>> = {
   error: 'bad',
 };
 
-/** The colour of a transaction. */
+/** The color of a transaction. */
 export const toneOf = ({ kind, error }: Txn): Tone => (error === undefined ? tones[kind] : 'bad');
 
 /** The value that a change wrote, or the reason why it is hidden. With `whole`, all that the server has sent. */

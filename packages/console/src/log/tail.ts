@@ -7,7 +7,7 @@ import { useEvents } from '../api/events.ts';
 import { useLoad } from '../ui/load.ts';
 import type { Load } from '../ui/load.ts';
 
-/** The filter that the reader has chosen. */
+/** The filter that the user has chosen. */
 export type TxnFilter = Pick<NonNullable<RouteInput<'GET /txns'>['query']>, 'path' | 'exact' | 'session' | 'kind'>;
 
 /** The contents of the live view. */
@@ -16,7 +16,7 @@ export interface Tail {
   readonly txns: readonly Txn[];
   /** Whether the logs have no older ones. */
   readonly isWhole: boolean;
-  /** Whether the stream has left some out between them. */
+  /** Whether the stream skipped transactions between the rows. */
   readonly hasGaps: boolean;
 }
 

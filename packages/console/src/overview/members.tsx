@@ -12,7 +12,7 @@ export function roleText({ role, state }: Member): string {
   return Object.hasOwn(roles, key) ? roles[key as keyof typeof roles] : roles.unknown;
 }
 
-/** The colour of a member's role. */
+/** The color of a member's role. */
 export function toneOf({ role, state }: Member): Tone {
   if (state !== 'serving') return state === 'unreachable' ? 'bad' : 'warn';
   return role === 'follower' ? 'good' : role === 'observer' ? 'plain' : role === 'read-only' ? 'warn' : 'accent';

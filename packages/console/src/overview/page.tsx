@@ -1,4 +1,4 @@
-// The page Overview: who leads, what is wrong, and how busy this server is.
+// The Overview page: members, alerts and load.
 
 import type { RouteOutput, Samples } from '@corral/api';
 import { api } from '../api/client.ts';
@@ -106,7 +106,7 @@ function Charts({ samples }: { readonly samples: Samples }) {
     one(t.outstanding, samples.outstanding),
     one(t.connections, samples.connections),
   ];
-  // The library of the full charts is as large as the rest of this page, so it loads only when the reader asks for them.
+  // The library of the full charts is as large as the rest of this page, so it loads only when the user asks for them.
   const Lines = isDetailed() ? Chart : Sparkline;
   return (
     <div class="grid charts">

@@ -1,4 +1,4 @@
-// The metrics of the range that the URL names, kept current: by the event stream for 15 minutes, by the clock for 24 hours.
+// Live metrics for the range in the URL: streamed for 15 minutes, reloaded each minute for 24 hours.
 
 import type { Samples } from '@corral/api';
 import { useMemo, useState } from 'preact/hooks';

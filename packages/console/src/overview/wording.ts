@@ -1,4 +1,4 @@
-// The server's sentences about the ensemble, in the reader's language.
+// Translates the server's alerts and member states.
 
 import type { Alert } from '@corral/api';
 import { language } from '../preferences.ts';
@@ -9,7 +9,7 @@ import { roles } from '../strings/overview.ts';
 export const reasonText = (reason: string): string =>
   language.value === 'zh-CN' && Object.hasOwn(reasonsInChinese, reason) ? reasonsInChinese[reason] : reason;
 
-/** The text of an alert and its advice. The text may hold names of others. */
+/** The text and advice of an alert. The text may contain untrusted names. */
 export function alertText({
   kind,
   values = {},

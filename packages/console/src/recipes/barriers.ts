@@ -1,10 +1,10 @@
-// Simple barriers have no telling name: one is a plain node, and clients wait until it is deleted. So this looks for nodes that
-// are made and watched as Corral, Curator and kazoo make and watch a barrier. The result is a guess, and is shown as one.
+// A simple barrier is a plain node with no naming convention. This heuristic finds nodes that are created and watched
+// like the barriers of Corral, Curator and kazoo. The page marks the result as a guess.
 
 import type { Child } from '@corral/api';
 import { baseName, parentPath } from '@corral/protocol';
 import { api, can, nullOn } from '../api/client.ts';
-import type { Recipe } from './recognise.ts';
+import type { Recipe } from './recognize.ts';
 
 /** Each candidate costs a request. */
 const candidatesMax = 30;
@@ -15,7 +15,7 @@ export function looksLikeBarrier({ kind, stat, content }: Child): boolean {
   return isUntouched && (stat.dataLength === 0 || /^\d{1,3}(\.\d{1,3}){3}$/.test(content?.data ?? ''));
 }
 
-/** Whether the node is one of these recipes, or lies in one. A group explains only its members, for any folder can be one. */
+/** Whether a path belongs to a known recipe. A group covers only its members, because any parent node can be a group. */
 export function explainedBy(recipes: readonly Recipe[]): (path: string) => boolean {
   const parties = new Set(recipes.flatMap((recipe) => recipe.parties.map(({ path }) => path)));
   const roots = new Set(recipes.flatMap(({ kind, path }) => (kind === 'group' ? [] : [path])));
@@ -31,7 +31,7 @@ export async function findBarriers(path: string, known: readonly Recipe[], signa
   const isExplained = explainedBy(known);
   const candidates = items.filter(({ key }) => !isExplained(key));
   for (const { key, count } of candidates.slice(0, candidatesMax)) {
-    // Asked by way of its parent, because many a watch waits for a node that does not exist.
+    // Lists the parent instead of reading the node, because many watches are on missing nodes.
     const query = { path: parentPath(key), from: baseName(key), limit: 1, include: 'data' } as const;
     const listed = await nullOn(api('GET /tree', { query }, signal), 'NoNode', 'NoAuth', 'BadRequest');
     if (listed?.children.some((child) => child.name === query.from && looksLikeBarrier(child)))

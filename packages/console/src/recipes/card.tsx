@@ -1,4 +1,4 @@
-// One recipe: its figures, and its holder and line. The scan has only names; a card fetches the rest for what it shows.
+// The card of one recipe: counts, holders and waiters. The scan has only names, so the card fetches the details.
 
 import { baseName, parentPath } from '@corral/protocol';
 import { useEffect, useState } from 'preact/hooks';
@@ -14,15 +14,15 @@ import { visible } from '../ui/safe.tsx';
 import { Loaded } from '../ui/states.tsx';
 import { Table } from '../ui/table.tsx';
 import type { Column } from '../ui/table.tsx';
-import { identityIn } from './recognise.ts';
-import type { Party, Recipe } from './recognise.ts';
+import { identityIn } from './recognize.ts';
+import type { Party, Recipe } from './recognize.ts';
 
 type Figures = Partial<Record<'items' | 'taken' | 'dead' | 'permits', number>> & { readonly isOpen?: boolean };
 
-/** A longer name is cut; it leads to its node, which has all of it. */
+/** Longer names are truncated. The link leads to the full value. */
 const nameMax = 22;
 
-/** A recipe may end at any moment, and parts of it may be closed to the reader. */
+/** A recipe's nodes may be deleted at any time, or be unreadable for the user. */
 const ifThere = <T,>(answer: Promise<T>) => nullOn(answer, 'NoNode', 'NoAuth');
 
 async function figuresOf({ kind, path, parties }: Recipe, signal: AbortSignal): Promise<Figures> {
@@ -45,7 +45,7 @@ async function figuresOf({ kind, path, parties }: Recipe, signal: AbortSignal): 
   return { items: sum(items), taken: sum(/^taken$/), ...(folders(/^dead$/).length > 0 && { dead: sum(/^dead$/) }) };
 }
 
-/** The data of the first nodes of each folder that the parties are in, by path. */
+/** The data of the first children of each participant's parent, by path. */
 async function dataOf(parties: readonly Party[], signal: AbortSignal): Promise<Map<string, string>> {
   const data = new Map<string, string>();
   for (const path of new Set(parties.map((party) => parentPath(party.path)))) {

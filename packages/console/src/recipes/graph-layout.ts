@@ -7,7 +7,7 @@ export interface Arc {
   readonly edge: Edge;
   readonly from: number;
   readonly to: number;
-  /** Left or right of the column; 0 for the straight line between neighbours. */
+  /** Left or right of the column; 0 for the straight line between neighbors. */
   readonly side: -1 | 0 | 1;
 }
 
@@ -35,19 +35,19 @@ export function layOut(edges: readonly Edge[]): { readonly rows: string[]; reado
 
 /** Numbers the vertices. Branches come before the rest of a cycle, or the arc that closes the cycle would cross theirs. */
 function depthFirst(edges: readonly Edge[]): Map<string, number> {
-  const neighbours = new Map(
+  const neighbors = new Map(
     edges.flatMap(({ session, lock }) => [session, lock]).map((name) => [name, [] as string[]]),
   );
   for (const { session, lock } of edges.toSorted((a, b) => Number(a.inCycle) - Number(b.inCycle))) {
-    neighbours.get(session)!.push(lock);
-    neighbours.get(lock)!.push(session);
+    neighbors.get(session)!.push(lock);
+    neighbors.get(lock)!.push(session);
   }
   const rowOf = new Map<string, number>();
-  for (const stack = [...neighbours.keys()].reverse(); stack.length > 0;) {
+  for (const stack = [...neighbors.keys()].reverse(); stack.length > 0;) {
     const vertex = stack.pop()!;
     if (rowOf.has(vertex)) continue;
     rowOf.set(vertex, rowOf.size);
-    stack.push(...neighbours.get(vertex)!.toReversed());
+    stack.push(...neighbors.get(vertex)!.toReversed());
   }
   return rowOf;
 }

@@ -1,5 +1,5 @@
-// The page Recipes. Two searches find the ephemeral nodes and the marks of recipes; recognise.ts makes sense of them.
-// barriers.ts adds what only the watches give away.
+// The Recipes page. Two searches find ephemerals and marker nodes, which recognize.ts classifies. barriers.ts adds the
+// barriers that only watches reveal.
 
 import type { Match, RouteInput } from '@corral/api';
 import { useState } from 'preact/hooks';
@@ -18,13 +18,13 @@ import { Extent } from '../ui/table.tsx';
 import { findBarriers } from './barriers.ts';
 import { RecipeCard } from './card.tsx';
 import { WaitForGraph } from './graph.tsx';
-import { markPattern, recognise } from './recognise.ts';
+import { markPattern, recognize } from './recognize.ts';
 import { waitFor } from './wait-for.ts';
 import './recipes.css';
 
 /** A search ends after this many matches. */
 const matchesMax = 10_000;
-/** The page rests this many times as long as a scan took, so that a large tree is not scanned all the time. */
+/** The refresh interval as a multiple of the scan time, so that a large tree is not scanned constantly. */
 const restFactor = 30;
 
 async function find(query: NonNullable<RouteInput<'GET /search'>['query']>, signal: AbortSignal) {
@@ -46,7 +46,7 @@ async function scan(path: string, signal: AbortSignal) {
   const begun = performance.now();
   const ephemerals = await find({ path, kind: 'ephemeral' }, signal);
   const marks = await find({ path, regex: markPattern }, signal);
-  const named = recognise(ephemerals.matches, marks.matches);
+  const named = recognize(ephemerals.matches, marks.matches);
   const { barriers, isPartial: lacksBarriers } = await findBarriers(path, named, signal);
   const recipes = [...named, ...barriers];
   const isPartial = (ephemerals.next ?? marks.next) !== undefined;

@@ -1,6 +1,6 @@
-// The wait-for graph of the locks. Its vertices are sessions and locks, so it has one edge for each node in a line.
+// The wait-for graph of the locks. Sessions and locks are vertices, and each holder or waiter is an edge.
 
-import type { Recipe } from './recognise.ts';
+import type { Recipe } from './recognize.ts';
 
 /** A session waits for a lock, or holds it. An edge on a cycle is part of a deadlock. */
 export interface Edge {
@@ -11,7 +11,7 @@ export interface Edge {
 }
 
 /**
- * The edges of all locks that somebody waits for, those on cycles first. A session that waits for a lock it holds is left out:
+ * The edges of all locks that have waiters, those on cycles first. A session that waits for a lock it holds is left out:
  * that is two tasks of one process taking turns. Semaphores are left out because any of their holders can end the wait.
  */
 export function waitFor(recipes: readonly Recipe[]): Edge[] {
@@ -43,7 +43,7 @@ function components(arrows: readonly Arrow[]): Map<string, string> {
   return component;
 }
 
-/** Depth first from each root in turn; tells of a vertex when all behind it is done. A loop, because chains can be long. */
+/** Post-order depth-first search from each root. Iterative, because chains can be long. */
 function walk(
   arrows: readonly Arrow[],
   roots: readonly string[],

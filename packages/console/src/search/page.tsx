@@ -1,4 +1,4 @@
-// The page Search. The server scans the tree in parts; the page shows the matches as they come, and how far the scan is.
+// The Search page. The server scans the tree in parts; the page shows the matches as they come, and how far the scan is.
 
 import type { Match, RouteInput } from '@corral/api';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
@@ -19,7 +19,7 @@ import './search.css';
 
 type Query = NonNullable<RouteInput<'GET /search'>['query']>;
 
-/** The text fields, by their names in the URL, each with an example; null for a number. A name hides the form's member of that name. */
+/** The fields by URL parameter, each with an example (null: numeric). A field name must not shadow a form property. */
 const fields = {
   glob: '/app/**/config*',
   text: 'timeout',
@@ -45,7 +45,7 @@ export function SearchPage() {
     go(link('search', Object.fromEntries(new FormData(first.current!.form!)) as Record<string, string>));
     setSearches(searches + 1);
   };
-  // Back and Forward bring other conditions.
+  // Resets the form when Back or Forward changes the query.
   useEffect(() => first.current!.form!.reset(), [href]);
 
   return (

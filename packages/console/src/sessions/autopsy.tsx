@@ -1,4 +1,4 @@
-// One session as the members have seen it: the verdict, a timeline, its connections, and what the servers did at the time.
+// The diagnosis of one session: why it ended, its timeline and connections, and server stalls and elections.
 
 import type { Autopsy as Answer, Visit } from '@corral/api';
 import { useState } from 'preact/hooks';
@@ -108,7 +108,7 @@ function Findings({ id, answer }: { readonly id: string; readonly answer: Answer
   );
 }
 
-/** Comes before the verdict, which may be another one when these members are heard. */
+/** Lists the members that did not respond. It precedes the cause, which their data could change. */
 function Unheard({ id, unheard }: { readonly id: string; readonly unheard: Answer['unheard'] }) {
   return (
     <Notice tone="warn">
@@ -184,7 +184,7 @@ function Summary({ session, moves, returnedAt, recordingSince }: Story) {
   );
 }
 
-/** Of an ended session it shows the last ten timeouts at most, so that the end can be seen after a long life. */
+/** For an ended session, shows at most the last ten timeouts, so that the end stays visible. */
 function Timeline({ visits, outages, now, recordingSince, session: { startedAt, end, timeoutMs } }: Story) {
   const to = end?.at ?? now;
   const from = startedAt ?? recordingSince;

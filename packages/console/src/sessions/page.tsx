@@ -1,4 +1,4 @@
-// The page Sessions: the list of live or ended sessions with their lifetimes, or with `id` in the URL the autopsy of one.
+// The Sessions page: live or ended sessions, or with `id` in the URL the diagnosis of one.
 
 import type { RouteOutput, SessionSummary } from '@corral/api';
 import { useRef } from 'preact/hooks';

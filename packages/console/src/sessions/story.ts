@@ -1,4 +1,4 @@
-// Joins the views that the members have of one session into one story.
+// Merges the members' records of one session.
 
 import type { Autopsy } from '@corral/api';
 

@@ -6,7 +6,7 @@ import { Badge } from '../ui/layout.tsx';
 import type { Tone } from '../ui/layout.tsx';
 import { Safe } from '../ui/safe.tsx';
 
-/** The id 0 is that of a server that stands alone. */
+/** A standalone server has the id 0. */
 export const serverName = (id: number | null): string =>
   id === null ? t.anotherServer : id === 0 ? t.thisServer : t.server(id);
 

@@ -1,5 +1,4 @@
-// The page Settings: the values in force at this server, how they differ from those of the start and from the defaults, and a
-// dialog that changes a hot one.
+// The Settings page: this server's current, startup and default values, and a dialog that changes hot settings.
 
 import type { RouteOutput, Setting } from '@corral/api';
 import { useState } from 'preact/hooks';
@@ -16,6 +15,7 @@ import { Safe } from '../ui/safe.tsx';
 import { Empty, Loaded } from '../ui/states.tsx';
 import { Table } from '../ui/table.tsx';
 import type { Column } from '../ui/table.tsx';
+import { localized } from './wording.ts';
 import './settings.css';
 
 type Outcome = RouteOutput<'POST /config'>;
@@ -56,7 +56,9 @@ export function SettingsPage() {
           {t.applied(key, value ?? t.unset)} <span lang="en">{[keep, ...outcome.notices].join('; ')}</span>
         </Notice>
       ))}
-      <Loaded of={config}>{({ settings }) => <Chapters settings={settings.filter(isShown)} edit={setEdited} />}</Loaded>
+      <Loaded of={config}>
+        {({ settings }) => <Chapters settings={settings.map(localized).filter(isShown)} edit={setEdited} />}
+      </Loaded>
       {edited && <ChangeDialog setting={edited} change={change} onClose={() => setEdited(undefined)} />}
     </Page>
   );
@@ -69,7 +71,7 @@ function Chapters({ settings, edit }: { readonly settings: readonly Setting[]; r
   return (
     <div class="stack settings">
       {[...new Set(settings.map(({ chapter }) => chapter))].map((title) => (
-        <Card key={title} title={<span lang="en">{title}</span>}>
+        <Card key={title} title={title}>
           <Table
             label={title}
             rows={settings.filter(({ chapter }) => chapter === title)}
@@ -97,9 +99,7 @@ const columnsOf = (edit: Edit): Column<Setting>[] => [
     cell: ({ key, meaning }) => (
       <>
         <span class="mono">{key}</span>
-        <p class="muted" lang="en">
-          {meaning}
-        </p>
+        <p class="muted">{meaning}</p>
       </>
     ),
   },
@@ -147,7 +147,7 @@ function ChangeDialog({ setting, change, onClose }: ChangeProps) {
   const [text, setText] = useState(setting.value ?? '');
   return (
     <FormDialog title={t.changeOf(key)} verb={common.save} onClose={onClose} onSubmit={() => change(key, text)}>
-      <p lang="en">{setting.meaning}</p>
+      <p>{setting.meaning}</p>
       <Field label={t.value}>
         <input
           class="mono"

@@ -10,10 +10,10 @@ import { ApiError, api } from '../api/client.ts';
 import { t } from '../strings/shell.ts';
 import { bytesOf } from '../tree/formats.ts';
 
-/** The most operations of one multi. */
+/** Maximum number of operations in a multi. */
 const batchMax = 250;
 
-/** Calls a route, and fails as the client does where the refusal is ZooKeeper's. */
+/** Calls a route, and converts ZooKeeper error codes to the `ZkError` that the client would throw. */
 const call = (async (...request: Parameters<typeof api>) => {
   try {
     return await api(...request);
@@ -40,7 +40,7 @@ const bodyOf = (data: DataInput = '') =>
   data instanceof Uint8Array ? { data: toBase64(data), encoding: 'base64' as const } : { data };
 const ifMatch = (version: Version = 'any'): number => (version === 'any' ? -1 : version);
 
-/** The shell names no ACL but the open one. */
+/** The only named ACL that the shell uses is `open`. */
 const aclOf = (acl: AclName | readonly Acl[] = 'open') =>
   typeof acl === 'string'
     ? [{ scheme: 'world', id: 'anyone', perms: 'cdrwa' }]
@@ -50,7 +50,7 @@ function needsSession(): never {
   throw new ShellError(t.needsSession);
 }
 
-/** The signal of a read. */
+/** Returns a read's abort signal. Throws if the read asks for a watch. */
 const unwatched = ({ watch, signal }: CallOptions & WatchOption = {}) => (watch ? needsSession() : signal);
 
 const get: ShellClient['get'] = async (path, options) => {
@@ -91,7 +91,7 @@ export const httpClient: ShellClient = {
   },
   async countDescendants(path, options) {
     const { total, closed } = await call('GET /space', { query: { path, limit: 1 } }, options?.signal);
-    // The count would leave out what is below those nodes.
+    // The count would miss the children of unreadable nodes.
     if (closed > 0) throw new ZkError('NoAuth', { op: 'getAllChildrenNumber', path });
     return total.nodes - 1;
   },

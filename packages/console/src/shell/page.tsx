@@ -1,4 +1,4 @@
-// The page Console: the shell of the command line, in the page. A link can fill in a line, but only the reader can run it.
+// The Console page: the shell of the command line, in the page. A link can fill in a line, but only the user can run it.
 
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { formatCount } from '../format.ts';
@@ -42,7 +42,7 @@ export function ConsolePage() {
 
 function Prompt({ terminal }: { readonly terminal: Terminal }) {
   const field = useRef<HTMLInputElement>(null);
-  /** How far back in the history the field is, and what it held before. */
+  /** The position in the command history, and the draft that it replaced. */
   const recall = useRef({ back: 0, draft: '' });
   const { line } = route.value.params;
   useEffect(() => {

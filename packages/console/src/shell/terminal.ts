@@ -1,5 +1,4 @@
-// The shell of the page Console, with its output and history. It outlives the page, so that both are still there after a look
-// at another one.
+// The shell of the Console page. It outlives the page, so output and history survive navigation.
 
 import { ZkError } from '@corral/client/core';
 import { Shell, ShellError, WatchBook, complete, errorLine, textOf, tokens } from '@corral/shell';
@@ -25,7 +24,7 @@ const historyKey = 'corral.history';
 const isSecret = (line: string): boolean => tokens(line)[0] === 'addauth';
 
 export class Terminal {
-  /** The latest lines; their numbers tell how many came before. */
+  /** The latest output lines, numbered from the start of the output. */
   readonly lines = signal<readonly Line[]>([]);
   readonly isBusy = signal(false);
   /** The lines that were typed in this tab, the latest last. */
@@ -67,7 +66,7 @@ export class Terminal {
     this.lines.value = [];
   }
 
-  /** The line, completed as far as all suggestions agree. Prints them when that adds nothing. */
+  /** Completes the line to the longest common prefix. Prints the candidates if that adds nothing. */
   async completed(line: string): Promise<string> {
     this.#stop = new AbortController();
     const [matches, word] = await complete(line, this.#shell.link).catch((): [string[], string] => [[], '']);

@@ -1,4 +1,4 @@
-// The page Space: which subtrees take the most, as a treemap and as a table.
+// The Space page: which subtrees take the most, as a treemap and as a table.
 
 import type { RouteOutput } from '@corral/api';
 import { hierarchy, treemap } from 'd3-hierarchy';

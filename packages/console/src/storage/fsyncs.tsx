@@ -1,4 +1,4 @@
-// How long fsyncs took: a heat map over time, and a histogram of the whole range.
+// Fsync latency: a heat map over time, and a histogram of the whole range.
 
 import type { Samples } from '@corral/api';
 import { formatClock, formatCount, formatDuration, formatTime } from '../format.ts';
@@ -23,7 +23,7 @@ export function Fsyncs({ samples: { time, fsyncs, fsyncBoundsMs, stepMs } }: { r
     .reverse();
   const most = Math.max(0, ...rows.flatMap(({ cells }) => cells));
   if (most === 0) return <Empty>{t.noFsyncs}</Empty>;
-  // One slow fsync among a million fast ones is what the reader looks for, so the scale is logarithmic.
+  // One slow fsync among a million fast ones is what the user looks for, so the scale is logarithmic.
   const opacity = (count: number) => (count === 0 ? 0 : 0.25 + (0.75 * Math.log(1 + count)) / Math.log(1 + most));
   const clock = stepMs > 1000 ? formatTime : formatClock;
   return (

@@ -1,4 +1,4 @@
-// The page Storage: snapshots and logs on the disk of this server, how fast that disk is, and a backup.
+// The Storage page: snapshots and logs on the disk of this server, how fast that disk is, and a backup.
 
 import type { RouteOutput } from '@corral/api';
 import { useState } from 'preact/hooks';

@@ -1,4 +1,4 @@
-// Texts of the page Access.
+// Texts of the Access page.
 
 import { strings } from './table.ts';
 
@@ -18,16 +18,16 @@ export const t = strings({
     '这些节点的 ACL 给了 world:anyone 读以外的权限。权限相同的子树合并为一行。',
   ],
   openCount: [
-    (count: string) => `Such nodes among those that you may read: ${count}.`,
+    (count: string) => `Affected nodes that you can read: ${count}.`,
     (count: string) => `在你有权读取的节点中，这样的节点有 ${count} 个。`,
   ],
   rulesApply: ['The access rules apply in addition.', '访问规则仍然同时生效。'],
-  noneOpen: ['Among the nodes that you may read, there is none.', '在你有权读取的节点中没有这样的节点。'],
+  noneOpen: ['None among the nodes that you can read.', '在你有权读取的节点中没有这样的节点。'],
   everyone: ['Everyone may', '所有人的权限'],
   below: ['Nodes below', '其下节点数'],
   identity: ['Identity', '身份'],
   identitiesHint: [
-    'Those of the clients of this server, and the SASL users that it knows.',
+    'The identities of this server’s clients, and its configured SASL users.',
     '连接到本服务器的客户端的身份，以及本服务器已知的 SASL 用户。',
   ],
   connections: ['Connections', '连接数'],
@@ -45,7 +45,7 @@ export const t = strings({
   hidden: ['not shown', '不予显示'],
   result: ['Result', '结果'],
   loginsHint: ['Browsers that are logged in to this server.', '已登录本服务器的浏览器。'],
-  noLogins: ['Nobody is logged in.', '目前没有人登录。'],
+  noLogins: ['No active logins.', '目前没有人登录。'],
   ends: ['Ends', '到期时间'],
   yours: ['Yours', '是否本人'],
   noTokens: ['This server accepts no token.', '本服务器不接受任何令牌。'],

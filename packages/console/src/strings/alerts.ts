@@ -1,12 +1,12 @@
-// The alerts in Chinese. The English comes from the server, where `corral doctor` has it from too. {name} stands for a value.
+// The alerts in Chinese. The server sends the English text, which `corral doctor` also uses. {name} is a placeholder.
 
 import type { Alert } from '@corral/api';
 
 export const alertsInChinese: Readonly<Record<NonNullable<Alert['kind']>, readonly [text: string, advice?: string]>> = {
-  answering: ['{total} 台服务器全部正常应答'],
+  answering: ['{total} 台服务器全部正常响应'],
   absent: ['服务器 {id}（{address}）{state}：{reason}'],
-  leaderless: ['没有服务器自称是领导者'],
-  rivals: ['服务器 {ids} 都自称是领导者，纪元分别为 {epochs}；以纪元最高的为准'],
+  leaderless: ['集群没有 Leader'],
+  rivals: ['服务器 {ids} 都自称是 Leader，epoch 分别为 {epochs}；以 epoch 最高的为准'],
   inStep: ['没有服务器明显落后'],
   behind: ['{address} 落后 {lag} 个事务', '请检查它的磁盘和网络；从它读到的是旧数据'],
   versions: ['服务器的版本不一致：{versions}', '请完成滚动升级'],
@@ -15,9 +15,9 @@ export const alertsInChinese: Readonly<Record<NonNullable<Alert['kind']>, readon
   expired: ['{address} 的证书或吊销列表已过期', '文件名见它的日志：corral certs renew'],
   guessablePasswords: [
     '任何客户端都能算出 {address} 发放的会话密码',
-    '所有成员都必须运行 Corral，并且加入过集群：docs/guide/secure.zh-CN.md',
+    '所有成员都必须运行 Corral，并且加入过集群：docs/guide/operate/secure.zh-CN.md',
   ],
-  unauthenticated: ['{address} 不验证其他成员的身份', '请在成员之间启用 TLS：docs/guide/secure.zh-CN.md'],
+  unauthenticated: ['{address} 不验证其他成员的身份', '请在成员之间启用 TLS：docs/guide/operate/secure.zh-CN.md'],
   small: ['检查了 {nodes} 个节点，没有过大的'],
   smallSoFar: ['只检查了部分节点（{nodes} 个），其中没有过大的'],
   crowded: ['{path} 有 {children} 个子节点', '请分散到多个父节点下：列出它们需要 1 MB 以上'],
@@ -26,15 +26,15 @@ export const alertsInChinese: Readonly<Record<NonNullable<Alert['kind']>, readon
   open: ['任何人都可以在 / 下创建和删除节点', '如果别人能访问这个端口，请运行 corral acl set / ...'],
 };
 
-/** The usual reasons why a member does not serve, by their English. Any other is shown as it comes. */
+/** Common reasons why a member does not serve, keyed by the server's English text. Others are shown untranslated. */
 export const reasonsInChinese: Readonly<Record<string, string>> = {
   'nothing listens there': '端口上没有服务',
-  'no answer within 1 s': '1 秒内没有应答',
+  'no answer within 1 s': '1 秒内没有响应',
   'the name is unknown': '无法解析主机名',
   'no way to that host': '主机不可达',
   'it resets the connection': '连接被重置',
-  'the server looks for a leader': '正在寻找领导者',
-  'it runs, but serves no clients: it looks for a leader or is loading': '正在寻找领导者或加载数据',
-  'this server knows no client port of it without TLS; the console of the leader shows all members':
-    '不知道它的非 TLS 客户端端口；领导者的控制台会显示所有成员',
+  'the server is looking for a leader': '正在选主',
+  'it runs, but serves no clients: it looks for a leader or is loading': '正在选主或加载数据',
+  'no plaintext client port is known for this member; the console of the leader shows all members':
+    '不知道它的非 TLS 客户端端口；Leader 的控制台会显示所有成员',
 };

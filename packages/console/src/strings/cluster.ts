@@ -1,14 +1,14 @@
-// Texts of the page Cluster.
+// Texts of the Cluster page.
 
 import { strings } from './table.ts';
 
 export const t = strings({
   members: ['Members', '成员'],
-  id: ['Id', '编号'],
+  id: ['Id', '服务器 ID'],
   role: ['Role', '角色'],
   clientAddress: ['Client address', '客户端地址'],
-  epoch: ['Epoch', '纪元'],
-  lag: ['Lag', '落后'],
+  epoch: ['Epoch', 'epoch'],
+  lag: ['Lag', '落后事务数'],
   clients: ['Clients', '客户端'],
   version: ['Version', '版本'],
   configuration: [(version: string) => `Configuration ${version}`, (version: string) => `配置（版本 ${version}）`],
@@ -29,7 +29,7 @@ export const t = strings({
   before: ['Now', '变更前'],
   after: ['Afterwards', '变更后'],
   voter: ['voter', '投票成员'],
-  observer: ['observer', '观察者'],
+  observer: ['observer', 'Observer'],
   joins: ['joins', '加入'],
   leaves: ['leaves', '移除'],
   quorum: [

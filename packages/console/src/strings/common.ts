@@ -29,6 +29,6 @@ export const common = strings({
     (count: string) => `显示 ${count} 项，还有更多`,
   ],
   cut: [(count: string) => `… ${count} more characters`, (count: string) => `… 另有 ${count} 个字符`],
-  failed: ['That did not work', '操作失败'],
+  failed: ['The operation failed', '操作失败'],
   time: ['Time', '时间'],
 });

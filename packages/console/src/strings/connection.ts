@@ -9,13 +9,14 @@ export const t = strings({
   ],
   unreachable: ['The server did not answer.', '服务器没有响应。'],
   unreachableWrite: [
-    'The server did not answer, so the change may or may not have been made. Look before you repeat it.',
+    'The server did not answer, so the change may or may not have been made. Check before you retry.',
     '服务器没有响应，无法确定修改是否已生效。请先查看，再决定是否重试。',
   ],
   tooLong: ['The path is too long for HTTP. Use the command line.', '路径太长，无法通过 HTTP 访问。请使用命令行。'],
   unexpected: [
-    (status: number) => `The answer (HTTP ${status}) is not one of Corral's. Check the proxy in front of the server.`,
-    (status: number) => `收到的应答（HTTP ${status}）不是 Corral 发出的。请检查服务器前面的代理。`,
+    (status: number) =>
+      `The response (HTTP ${status}) did not come from Corral. Check the proxy in front of the server.`,
+    (status: number) => `收到的响应（HTTP ${status}）不是 Corral 发出的。请检查服务器前面的代理。`,
   ],
   unsupported: [
     'This browser has no server-sent events, so this tab refreshes every few seconds.',
@@ -50,7 +51,7 @@ export const t = strings({
   server: [(id: number) => `server ${id}`, (id: number) => `服务器 ${id}`],
 });
 
-/** The server explains a problem in English. These words lead its explanation, by the problem's code. */
+/** Localized titles by problem code. They precede the server's English detail. */
 export const problems = strings({
   AuthFailed: ['Login refused', '登录被拒绝'],
   BadArguments: ['Invalid arguments', '参数无效'],

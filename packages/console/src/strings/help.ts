@@ -1,4 +1,4 @@
-// Texts of the page Help.
+// Texts of the Help page.
 
 import { strings } from './table.ts';
 
@@ -33,13 +33,13 @@ export const t = strings({
   command: ['Command', '命令'],
   arguments: ['Arguments', '参数'],
   commandsHint: [
-    'The page Console runs these, except for what needs a session of its own: ephemeral nodes, watches, connect, close, quit. It leaves reconfig to the page Cluster.',
+    'The Console page runs these commands, except those that need a session: ephemeral nodes, watches, connect, close, quit. For reconfig, use the Cluster page.',
     '“命令行”页面可以执行这些命令，但不包括需要独立会话的功能：临时节点、监听、connect、close、quit。成员变更（reconfig）请使用“集群”页面。',
   ],
   findError: ['NoAuth, -101, …', 'NoAuth、-101……'],
   error: ['Error', '错误'],
   code: ['Code', '错误码'],
-  advice: ['What to do', '怎么办'],
+  advice: ['What to do', '处理建议'],
   openApi: ['The OpenAPI file', 'OpenAPI 文件'],
   parameter: ['Parameter', '参数'],
   type: ['Type', '类型'],

@@ -1,11 +1,11 @@
-// Texts of the page Live log.
+// Texts of the Live log page.
 
 import { strings } from './table.ts';
 
 export const t = strings({
   hint: [
-    'Decided transactions. Choose a zxid to see its data and how it was decided.',
-    '已决定的事务。点击 zxid 可查看其数据和决定过程。',
+    'Committed transactions. Choose a zxid to see its data and its commit timeline.',
+    '已提交的事务。点击 zxid 可查看数据和提交过程。',
   ],
   view: ['View', '视图'],
   allKinds: ['All kinds', '所有类型'],
@@ -18,7 +18,7 @@ export const t = strings({
   following: ['Following the log.', '正在跟踪日志。'],
   newest: ['Newest transactions', '最新事务'],
   gaps: [
-    'More is written than the live view takes, so transactions are missing between these rows. History has them all.',
+    'The write rate exceeds the limit of the live view, so some transactions are skipped. History has them all.',
     '写入速度超过了实时视图的上限，这些行之间有事务被略过。完整记录请看“历史”。',
   ],
   part: [(count: number) => `Showing the newest ${count}.`, (count: number) => `仅显示最新的 ${count} 项。`],
@@ -44,24 +44,24 @@ export const t = strings({
   moreChanges: [(count: number) => `and ${count} more`, (count: number) => `另有 ${count} 项`],
   transaction: [(zxid: string) => `Transaction ${zxid}`, (zxid: string) => `事务 ${zxid}`],
   notKept: ['The logs of this server do not have it.', '本服务器的日志中没有这个事务。'],
-  decision: ['Decision', '决定过程'],
-  decidedAlone: ['A standalone server decides alone.', '单机服务器独自做出决定。'],
+  decision: ['Commit timeline', '提交过程'],
+  decidedAlone: ['A standalone server commits without a quorum.', '单机模式下直接提交，无需多数派确认。'],
   forgotten: [
-    'This server remembers only its latest decisions, and this is not among them.',
-    '本服务器只保留最近的决定记录，其中没有这一条。',
+    'This server keeps the timeline only for its most recent commits.',
+    '本服务器只保留最近事务的提交过程，其中没有这一条。',
   ],
   phase: ['Phase', '阶段'],
   event: ['Event', '事件'],
   after: ['After', '耗时'],
-  prepare: ['prepare', '准备'],
-  accept: ['accept', '接受'],
-  decide: ['decide', '决定'],
+  prepare: ['propose', '提案'],
+  accept: ['acknowledge', '确认'],
+  decide: ['commit', '提交'],
   proposedBy: [(id: number) => `server ${id} proposed it`, (id: number) => `服务器 ${id} 发起提案`],
-  acceptedBy: [(id: number) => `server ${id} accepted it`, (id: number) => `服务器 ${id} 接受提案`],
+  acceptedBy: [(id: number) => `server ${id} acknowledged it`, (id: number) => `服务器 ${id} 确认提案`],
   decidedText: ['it was committed', '事务提交'],
   followerView: [
-    (id: number) => `This is what server ${id} saw. Only the leader hears of every acceptance.`,
-    (id: number) => `以上是服务器 ${id} 看到的情况。只有领导者知道每个成员何时接受。`,
+    (id: number) => `This is the view of server ${id}. Only the leader receives every ACK.`,
+    (id: number) => `以上是服务器 ${id} 的视角。只有 Leader 能收到所有 ACK。`,
   ],
 });
 

@@ -1,4 +1,4 @@
-// Texts of the page Overview, and of the members wherever they are shown.
+// Texts of the Overview page, and of the members wherever they are shown.
 
 import { strings } from './table.ts';
 
@@ -17,13 +17,17 @@ export const t = strings({
   ],
   survives: [
     (count: number) =>
-      count < 0 ? 'No quorum is in sight.' : count === 0 ? 'No further one may fail.' : `${count} more may fail.`,
+      count < 0
+        ? 'There is no quorum.'
+        : count === 0
+          ? 'One more failure loses the quorum.'
+          : `${count} more may fail.`,
     (count: number) =>
       count < 0 ? '目前未达到法定人数。' : count === 0 ? '不能再有成员故障。' : `还能容忍 ${count} 个成员故障。`,
   ],
   position: [
     (epoch: string, zxid: string) => `This server is in epoch ${epoch}, at zxid ${zxid}.`,
-    (epoch: string, zxid: string) => `本服务器的纪元为 ${epoch}，zxid 为 ${zxid}。`,
+    (epoch: string, zxid: string) => `本服务器的 epoch 为 ${epoch}，zxid 为 ${zxid}。`,
   ],
   positionWithoutEpoch: [
     (zxid: string) => `This server is at zxid ${zxid}.`,
@@ -52,14 +56,14 @@ export const t = strings({
 export const ranges = strings({ '15m': ['15 minutes', '15 分钟'], '24h': ['24 hours', '24 小时'] });
 
 export const roles = strings({
-  leader: ['leader', '领导者'],
-  follower: ['follower', '跟随者'],
-  observer: ['observer', '观察者'],
+  leader: ['leader', 'Leader'],
+  follower: ['follower', 'Follower'],
+  observer: ['observer', 'Observer'],
   standalone: ['standalone', '单机'],
   'read-only': ['read-only', '只读'],
   'not serving': ['not serving', '未提供服务'],
   unreachable: ['unreachable', '无法连接'],
-  'not asked': ['not asked', '未询问'],
+  'not asked': ['not asked', '未查询'],
   unknown: ['unknown', '未知'],
 });
 

@@ -1,10 +1,10 @@
-// Texts of the page Recipes.
+// Texts of the Recipes page.
 
 import { strings } from './table.ts';
 
 export const t = strings({
   hint: [
-    'Locks, elections, queues and more, recognised by the names that Corral, Curator and kazoo give their nodes.',
+    'Locks, elections, queues and more, recognized by the names that Corral, Curator and kazoo give their nodes.',
     '根据 Corral、Curator 和 kazoo 的节点命名方式识别出的锁、选举、队列等 recipe。',
   ],
   below: ['Below the path', '搜索范围（路径）'],
@@ -20,9 +20,9 @@ export const t = strings({
   state: ['State', '状态'],
   who: ['Client', '客户端'],
   age: ['Age', '时长'],
-  token: ['Token', '栅栏令牌'],
+  token: ['Token', 'fencing token'],
   holds: ['holds', '持有'],
-  leads: ['leads', '领导者'],
+  leads: ['leads', 'Leader'],
   waits: ['waits', '等待'],
   present: ['present', '在线'],
   works: ['has an item', '处理任务中'],
@@ -55,7 +55,7 @@ export const t = strings({
     '虚线从会话指向它等待的锁，实线从锁指向它的持有者。',
   ],
   deadlock: [
-    'Deadlock: the red sessions wait for each other. It will not end by itself unless one gives up. It is harmless if a session runs independent tasks, or if these are elections.',
+    'Deadlock: the red sessions wait for each other. It lasts until one gives up. It is harmless if a session runs independent tasks, or if these are elections.',
     '死锁：标红的会话在互相等待。除非其中一个放弃等待，否则不会自行解除。如果会话里运行的是互不相关的任务，或者这些其实是选举，则没有问题。',
   ],
   inCycle: ['deadlock', '死锁'],
@@ -81,7 +81,7 @@ export const recipeNames = strings({
   group: ['group', '成员组'],
 });
 
-/** For the kinds that the tree cannot tell from something else. */
+/** Caveats for the kinds that node names cannot identify with certainty. */
 export const doubts = strings({
   lock: [
     "kazoo's Election and Curator's LeaderSelector look exactly like a lock.",
@@ -91,5 +91,5 @@ export const doubts = strings({
     'Clients watch this empty node, as they would a raised barrier. It may be any other flag.',
     '客户端正在监听这个空节点，就像在等待屏障解除。它也可能只是普通的标志节点。',
   ],
-  group: ['Any folder with ephemeral nodes looks like a group.', '任何包含临时节点的目录看起来都像成员组。'],
+  group: ['Any node with ephemeral children looks like a group.', '任何带有临时子节点的节点都会被识别为成员组。'],
 });

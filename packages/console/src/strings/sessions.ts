@@ -1,4 +1,4 @@
-// Texts of the page Sessions.
+// Texts of the Sessions page.
 
 import { strings } from './table.ts';
 
@@ -12,26 +12,26 @@ export const endings = strings({
   closed: ['closed by the client', '客户端关闭'],
   expired: ['expired', '已过期'],
   operator: ['ended by an operator', '运维人员结束'],
-  lost: ['lost in an election', '在选举中丢失'],
-  unseen: ['ended unseen', '本机未见其结束'],
+  lost: ['lost in an election', '在选主中丢失'],
+  unseen: ['ended, cause not recorded', '已结束，本机无记录'],
 });
 
 export const closers = strings({
   client: ['by the client or the network', '客户端或网络断开'],
   end: ['with the session', '随会话结束'],
-  election: ['for an election', '因选举而断开'],
+  election: ['for an election', '因选主而断开'],
   server: ['by the server', '服务器断开'],
 });
 
 export const outageKinds = strings({
-  stall: ['The event loop stood still', '事件循环停顿'],
-  election: ['There was no leader', '没有领导者'],
+  stall: ['The event loop stalled', '事件循环停顿'],
+  election: ['There was no leader', '没有 Leader'],
 });
 
 /** By the `reason` of a verdict. */
 export const verdicts = strings({
   alive: [() => 'The session is alive.', () => '会话仍然存活。'],
-  closed: [() => 'The client closed the session itself.', () => '客户端自己关闭了会话。'],
+  closed: [() => 'The client closed the session itself.', () => '客户端主动关闭了会话。'],
   operator: [
     () => 'An operator ended the session. The audit log, if it is on, says who.',
     () => '运维人员结束了会话。如果开启了审计日志，可以在其中查到是谁。',
@@ -40,23 +40,22 @@ export const verdicts = strings({
     (server: string, time: string) =>
       `The client was silent: it sent nothing to ${server} for ${time}, while the server was listening. Look for a pause of its process, or for a network that drops its packets.`,
     (server: string, time: string) =>
-      `客户端没有响应：${server}一直在接收，但客户端有 ${time}没有发来任何数据。请检查它的进程是否停顿，或者网络是否丢弃了它的数据包。`,
+      `客户端无响应：${server}运行正常，但有 ${time}没有收到客户端的任何数据。请检查客户端进程是否停顿，或网络是否丢包。`,
   ],
   vanished: [
     (server: string) =>
       `The client went away: it closed its connection to ${server} without closing the session, and did not come back. Its process has probably crashed or was killed.`,
-    (server: string) =>
-      `客户端消失了：它断开了与${server}的连接，没有关闭会话，也没有再回来。它的进程很可能崩溃或被杀掉了。`,
+    (server: string) => `客户端失联：它断开了与${server}的连接，既没有关闭会话，也没有重连。进程很可能已崩溃或被杀掉。`,
   ],
   stalled: [
     (server: string, time: string) =>
-      `The server stalled: ${server} stood still for ${time}, and the client reached no other server in time.`,
+      `The server stalled: ${server} was unresponsive for ${time}, and the client reached no other server in time.`,
     (server: string, time: string) => `服务器停顿：${server}停顿了 ${time}，客户端没能及时连上其他服务器。`,
   ],
   unanswered: [
     (server: string, time: string) =>
       `The server stalled: ${server} left a request unanswered for ${time}. Look at its disk and its load.`,
-    (server: string, time: string) => `服务器停顿：${server}有一个请求 ${time}没有应答。请检查它的磁盘和负载。`,
+    (server: string, time: string) => `服务器停顿：${server}有一个请求 ${time}没有响应。请检查它的磁盘和负载。`,
   ],
   dropped: [
     (server: string) =>
@@ -69,13 +68,14 @@ export const verdicts = strings({
   ],
   unreported: [
     (server: string) =>
-      `The network between the servers failed: ${server} heard the client, but the leader did not hear of it.`,
-    (server: string) => `服务器之间的网络故障：${server}收到了客户端的数据，但领导者没有得到消息。`,
+      `The network between the servers failed: ${server} received the client’s heartbeats, but they did not reach the leader.`,
+    (server: string) => `服务器之间的网络故障：${server}收到了客户端的数据，但 Leader 没有得到消息。`,
   ],
   isolated: [
     (server: string) =>
       `The network between the servers failed: ${server} lost the leader while the others went on, and the client reached no other server in time.`,
-    (server: string) => `服务器之间的网络故障：${server}与领导者失去联系，其他服务器照常运行，客户端没能及时连上它们。`,
+    (server: string) =>
+      `服务器之间的网络故障：${server}与 Leader 失去联系，其他服务器照常运行，客户端没能及时连上它们。`,
   ],
   late: [
     (server: string, time: string) =>
@@ -85,13 +85,13 @@ export const verdicts = strings({
   ],
   election: [
     (server: string, time: string) =>
-      `The election cost the session: the client did not reconnect within ${time} after ${server} had become the leader.`,
-    (server: string, time: string) => `会话因选举而丢失：${server}成为领导者之后，客户端在 ${time}内没有重连。`,
+      `The session was lost in an election: the client did not reconnect within ${time} after ${server} had become the leader.`,
+    (server: string, time: string) => `会话因选主而丢失：${server}成为 Leader 之后，客户端在 ${time}内没有重连。`,
   ],
   lost: [
     (server: string) =>
-      `The election cost the session: it was local to ${server}, and ended with the role of that server.`,
-    (server: string) => `会话因选举而丢失：它是${server}上的本地会话，随该服务器的角色一起结束。`,
+      `The session was lost in an election: it was local to ${server}, and ended with the role of that server.`,
+    (server: string) => `会话因选主而丢失：它是${server}上的本地会话，随该服务器的角色一起结束。`,
   ],
   elsewhere: [
     (server: string) => `The session expired, and its client was last at ${server}. Only that server can say why.`,
@@ -117,10 +117,10 @@ export const t = strings({
     (id: number, role: string) =>
       `这是服务器 ${id}（${role}）的视角。它知道所有会话，但只知道自己的客户端的地址、监听和延迟。`,
   ],
-  asked: [(list: string) => `Servers heard: ${list}.`, (list: string) => `已应答的服务器：${list}。`],
+  asked: [(list: string) => `Servers that responded: ${list}.`, (list: string) => `已响应的服务器：${list}。`],
   incomplete: [
-    'This is only a part of the story. These members were not heard, and may know more:',
-    '以下信息并不完整。这些成员没有应答，它们可能知道更多情况：',
+    'This result is incomplete. These members did not respond, and may have more data:',
+    '以下信息并不完整。这些成员没有响应，它们可能知道更多情况：',
   ],
   askAll: ['The command line asks all members:', '可以用命令行询问所有成员：'],
   serverColumn: ['Server', '服务器'],
@@ -146,7 +146,7 @@ export const t = strings({
   began: ['Began', '开始'],
   before: [(time: string) => `before ${time}`, (time: string) => `${time} 之前`],
   end: ['End', '结束'],
-  decidedBy: ['Decided by', '决定者'],
+  decidedBy: ['Expired by', '判定过期的服务器'],
   afterSilence: [(time: string) => `after ${time} of silence`, (time: string) => `（${time}没有收到消息）`],
   returned: ['Client came back', '客户端重连'],
   local: ['local', '本地会话'],
@@ -157,13 +157,13 @@ export const t = strings({
   ],
   connections: ['Connections', '连接'],
   noConnections: [
-    'No server that was heard remembers a connection of its client.',
-    '已应答的服务器都没有该客户端的连接记录。',
+    'No responding server has a record of this client’s connections.',
+    '已响应的服务器都没有该客户端的连接记录。',
   ],
   connected: ['Connected', '连接时间'],
   closed: ['Closed', '断开'],
   open: ['open', '未断开'],
-  lastHeard: ['Last heard', '最后收到'],
+  lastHeard: ['Last received', '最后收到'],
   requests: ['Requests', '请求'],
   heartbeats: ['Heartbeats', '心跳'],
   clientSilence: ['Client silent', '客户端静默'],
@@ -172,17 +172,17 @@ export const t = strings({
   longest: ['Silences and waits are the longest of each connection.', '静默和等待时间都是每个连接上最长的一次。'],
   outages: ['Server health at the time', '服务器当时的状况'],
   longestOutages: ['Each server keeps its 16 longest.', '每台服务器只保留最长的 16 次。'],
-  noOutages: ['There was no stall of 100 ms or more, and no election.', '没有 100 毫秒以上的停顿，也没有选举。'],
+  noOutages: ['There was no stall of 100 ms or more, and no election.', '没有 100 毫秒以上的停顿，也没有选主。'],
   event: ['Event', '事件'],
   duration: ['Duration', '时长'],
   moves: ['Moves to other servers', '迁移到其他服务器'],
   timeline: ['Timeline', '时间线'],
   silence: ['Longest silence', '最长静默'],
-  stalls: ['Stalls and elections', '停顿与选举'],
+  stalls: ['Stalls and elections', '停顿与选主'],
   endSession: ['End session', '结束会话'],
   endWarning: [
     (count: string) =>
-      `The ephemeral nodes of this session (${count}) are deleted, so its client loses its locks. The client is told that the session has expired. This cannot be undone.`,
+      `The ephemeral nodes of this session (${count}) are deleted, so its client loses its locks. The client is notified that the session has expired. This cannot be undone.`,
     (count: string) =>
       `这个会话的临时节点（${count} 个）会被删除，客户端持有的锁也随之丢失。客户端会收到会话过期的通知。此操作无法撤销。`,
   ],

@@ -1,4 +1,4 @@
-// Texts of the page Settings. The descriptions of the settings come from the server, in English.
+// Texts of the Settings page. The Chinese descriptions of the settings are in setting-meanings.ts.
 
 import { strings } from './table.ts';
 
@@ -19,7 +19,10 @@ export const t = strings({
     (id: number) => `这里只是服务器 ${id} 的配置项。要比较或修改所有成员，请运行：`,
   ],
   view: ['Which settings', '显示范围'],
-  none: ['No setting fits. The tab All has every one.', '没有符合条件的配置项。“全部”标签页列出了所有配置项。'],
+  none: [
+    'No setting matches. The All tab lists every setting.',
+    '没有符合条件的配置项。“全部”标签页列出了所有配置项。',
+  ],
   setting: ['Setting', '配置项'],
   value: ['Value', '当前值'],
   default: ['Default', '默认值'],
@@ -32,7 +35,7 @@ export const t = strings({
   restart: ['needs a restart', '需要重启'],
   changed: ['changed', '已修改'],
   atStart: ['At the start:', '启动时：'],
-  restore: ['Use the value of the start', '恢复启动时的值'],
+  restore: ['Restore the startup value', '恢复启动时的值'],
   lasts: ['The change applies to this server only, and lasts until it restarts.', '修改只对本服务器生效，重启后失效。'],
   applied: [
     (key: string, value: string) => `${key} is now ${value}, until the next restart. To keep it:`,

@@ -1,4 +1,4 @@
-// Texts of the page Console.
+// Texts of the Console page.
 
 import { strings } from './table.ts';
 
@@ -20,8 +20,8 @@ export const t = strings({
     'A web page has no session of its own, so it has no ephemeral nodes and no watches. Use corral cli for them.',
     '网页没有自己的会话，因此不能使用临时节点和监听。请改用 corral cli。',
   ],
-  oneServer: ['This page stays connected to the server that it came from.', '这个页面始终连接提供它的那台服务器。'],
-  reconfig: ['Change the members on the page Cluster, or with corral cli.', '请在“集群”页面或用 corral cli 变更成员。'],
+  oneServer: ['This page stays connected to the server that it came from.', '本页面只能连接当前服务器。'],
+  reconfig: ['Change the members on the Cluster page, or with corral cli.', '请在“集群”页面或用 corral cli 变更成员。'],
   noFiles: ['a web page cannot read files', '网页不能读取文件'],
   masked: ['The setting console.mask hides this data.', '数据已被 console.mask 设置隐藏。'],
   addauth: ['Write addauth digest user:password, or use Log in.', '请输入 addauth digest 用户名:密码，或点击“登录”。'],

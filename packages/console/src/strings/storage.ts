@@ -1,4 +1,4 @@
-// Texts of the page Storage.
+// Texts of the Storage page.
 
 import { strings } from './table.ts';
 
@@ -14,7 +14,7 @@ export const t = strings({
   slowFsyncs: ['Slow fsyncs', '慢 fsync'],
   purge: ['Purge plan', '清理计划'],
   keeps: [
-    (count: number) => `A purge keeps the newest ${count} sound snapshots and the logs that follow them.`,
+    (count: number) => `A purge keeps the newest ${count} valid snapshots and the logs that follow them.`,
     (count: number) => `清理会保留最新的 ${count} 个完好快照及其后的日志。`,
   ],
   every: [
@@ -22,7 +22,7 @@ export const t = strings({
     (hours: number) => `服务器每 ${hours} 小时清理一次。`,
   ],
   never: [
-    'The server never purges by itself: set autopurge.purgeInterval, or run corral purge.',
+    'Automatic purging is off: set autopurge.purgeInterval, or run corral purge.',
     '服务器不会自动清理：请设置 autopurge.purgeInterval，或运行 corral purge。',
   ],
   backup: ['Backup', '备份'],
@@ -46,6 +46,6 @@ export const t = strings({
   checksums: ['Checksums', '校验和'],
   verify: ['Verify', '校验'],
   verifyShown: ['Verify those shown', '校验列出的文件'],
-  sound: ['sound', '完好'],
+  sound: ['valid', '完好'],
   damaged: ['damaged', '已损坏'],
 });

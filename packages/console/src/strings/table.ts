@@ -1,5 +1,5 @@
-// The table of all texts. Each row has English and Chinese side by side; each file of this folder holds the rows of one area,
-// so that a page loads only its own.
+// Localized texts. Each row has English and Chinese side by side. There is one file per area, so that a page loads only
+// its own.
 
 import { language } from '../preferences.ts';
 

@@ -1,4 +1,4 @@
-// Texts of the page Tree.
+// Texts of the Tree page.
 
 import { strings } from './table.ts';
 

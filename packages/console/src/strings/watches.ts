@@ -1,4 +1,4 @@
-// Texts of the page Watches.
+// Texts of the Watches page.
 
 import { strings } from './table.ts';
 

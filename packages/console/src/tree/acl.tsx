@@ -13,7 +13,7 @@ import { Safe, visible } from '../ui/safe.tsx';
 import { Loaded } from '../ui/states.tsx';
 import { Table } from '../ui/table.tsx';
 
-/** Reads one entry from each line. Lines, because the id of a certificate has commas. */
+/** Parses one entry per line. Commas cannot separate entries, because x509 ids contain them. */
 export function parseAclLines(text: string): AclEntry[] {
   const lines = text.split('\n').map((line) => line.trim());
   return lines.filter(Boolean).map((line) => {

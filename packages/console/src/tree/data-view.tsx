@@ -17,8 +17,8 @@ import type { Format } from './formats.ts';
 
 /** Bytes that are shown at first. */
 const partBytes = 16 << 10;
-/** JSON with more pieces than this is not coloured, because each is an element. */
-const colouredMax = 5000;
+/** JSON with more pieces than this is not colored, because each is an element. */
+const coloredMax = 5000;
 
 interface Content {
   readonly bytes: Uint8Array<ArrayBuffer>;
@@ -97,7 +97,7 @@ function Beginning({ bytes, show, isTable }: BeginningProps) {
 
 function Json({ text }: { readonly text: string }) {
   const tokens = useMemo(() => jsonTokens(text), [text]);
-  if (tokens.length > colouredMax)
+  if (tokens.length > coloredMax)
     return <Beginning bytes={utf8(tokens.map(([word]) => word).join(''))} show={textOf} />;
   return (
     <Box>

@@ -97,7 +97,7 @@ export function WatchersView({ path }: At) {
   );
 }
 
-/** The one quota on the way from the root to a node. The quotas are a tree of their own, which this walks down. */
+/** Finds the quota that covers a path, by walking down /zookeeper/quota. There is at most one. */
 async function quotaAbove(path: string, signal: AbortSignal) {
   const read = (at: string) => api('GET /node', { query: { path: at } }, signal);
   const has = async (parent: string, name: string) =>

@@ -66,10 +66,10 @@ export function CreateDialog({ node, onClose }: NodeDialogProps) {
   );
 }
 
-/** The most operations of one multi. */
+/** Maximum number of operations in a multi. */
 const batchMax = 250;
 
-/** Deletes all below a node, a page of children in each transaction. */
+/** Deletes all descendants of a node, with one multi per page of children. */
 async function empty(path: string, signal: AbortSignal, onDeleted: (count: number) => void): Promise<void> {
   for (;;) {
     const { children } = await api('GET /tree', { query: { path, limit: batchMax, include: 'stat' } }, signal);
@@ -81,7 +81,7 @@ async function empty(path: string, signal: AbortSignal, onDeleted: (count: numbe
   }
 }
 
-/** A leaf goes after one question. A subtree goes only after the reader has seen its size and typed its name. */
+/** Deleting a leaf needs one confirmation. For a subtree, the user sees its size and must type its name. */
 export function DeleteDialog({ node: { path, stat }, onClose }: NodeDialogProps) {
   const isLeaf = stat.numChildren === 0;
   const size = useLoad(

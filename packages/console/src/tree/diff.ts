@@ -1,8 +1,8 @@
-// The three-way diff of lines: what two people made of the same text, and the text with the changes of both.
+// Line-based three-way diff and merge.
 
 /** Lines that belong together in the three texts, and who changed them. `both` is a conflict. */
 export interface Chunk {
-  readonly changed: 'nobody' | 'theirs' | 'mine' | 'alike' | 'both';
+  readonly changed: 'neither' | 'theirs' | 'mine' | 'alike' | 'both';
   readonly base: readonly string[];
   readonly theirs: readonly string[];
   readonly mine: readonly string[];
@@ -56,7 +56,7 @@ export function diff3(baseText: string, theirText: string, myText: string): Chun
 }
 
 function whoChanged({ base, theirs, mine }: Omit<Chunk, 'changed'>): Chunk['changed'] {
-  if (same(theirs, mine)) return same(base, mine) ? 'nobody' : 'alike';
+  if (same(theirs, mine)) return same(base, mine) ? 'neither' : 'alike';
   return same(base, mine) ? 'theirs' : same(base, theirs) ? 'mine' : 'both';
 }
 

@@ -1,4 +1,4 @@
-// Editing the data of a node. It is saved by compare-and-set; when someone else was faster, the reader sees a three-way diff.
+// The data editor. It saves by compare-and-set, and shows a three-way diff on a conflict.
 
 import type { Encoding, Node } from '@corral/api';
 import { toBase64 } from '@corral/shell';
@@ -18,7 +18,7 @@ import { diff3, hasMarkers, merged } from './diff.ts';
 import type { Chunk } from './diff.ts';
 import { bytesOf, guessFormat, isJson } from './formats.ts';
 
-/** How data stands in the text field. A field turns every line end into \n, so data with others needs care. */
+/** The data's representation in the textarea, which normalizes every line ending to \n. */
 type Form = Encoding | 'crlf';
 
 function formOf({ data, encoding }: Node): Form {
@@ -37,7 +37,7 @@ const bodyOf = (form: Form, text: string) =>
 /** Writes unless the node has changed since `base`; resolves to the node as it is now if it has. */
 async function compareAndSet(base: Node, body: ReturnType<typeof bodyOf>): Promise<Node | undefined> {
   const query = { path: base.path };
-  // A node that was deleted and created anew may have the same version.
+  // A node that was deleted and recreated may have the same version.
   const now = await api('GET /node', { query });
   if (now.stat.mzxid !== base.stat.mzxid) return now;
   try {
@@ -121,7 +121,7 @@ interface ConflictProps {
 
 function Conflict({ form, base, theirs, text, error, onMerge, onOverwrite, onKeep }: ConflictProps) {
   const theirForm = formOf(theirs);
-  // Lines of base64 mean nothing, and neither does a mix of it with text.
+  // A line merge is meaningless if either side is base64.
   const isMergeable = form !== 'base64' && theirForm !== 'base64';
   const chunks = useMemo(() => diff3(textIn(form, base), textIn(theirForm, theirs), text), [base, theirs, text]);
   const [shown, setShown] = useState(200);
@@ -161,7 +161,7 @@ function Conflict({ form, base, theirs, text, error, onMerge, onOverwrite, onKee
 
 function ChunkRow({ chunk }: { readonly chunk: Chunk }) {
   const { changed, base } = chunk;
-  if (changed === 'nobody' && base.length > 6)
+  if (changed === 'neither' && base.length > 6)
     return (
       <tr>
         <td colSpan={3} class="muted">

@@ -1,4 +1,4 @@
-// The ways to read the data of a node: which one fits, and what each makes of the bytes.
+// Detects and decodes the formats of node data.
 
 import type { Node } from '@corral/api';
 import { fromBase64, textOf, utf8 } from '@corral/shell';
@@ -27,7 +27,7 @@ export function guessFormat({ data, encoding }: Pick<Node, 'data' | 'encoding'>)
   return lines.length > 1 && lines.every((line) => /^[\w.-]+ ?=/.test(line)) ? 'properties' : 'text';
 }
 
-/** A piece of laid-out JSON, with the class that colours it. */
+/** A piece of laid-out JSON, with the class that colors it. */
 export type Token = readonly [text: string, kind?: 'key' | 'string' | 'literal'];
 
 /** Deeper levels are indented no further, so that the layout of [[[[… does not grow with the square of its length. */

@@ -47,7 +47,7 @@ it('finds a node among 100,000 with a few requests, and holds only the pages in 
   outline.show(index - 1, index + 2);
   await settled();
   expect(paths(index - 1, index + 2)).toEqual(['/n077777', '/n077777/leaf', '/n077778']);
-  expect([outline.count, outline.folders.get('/')!.pages.size, asked.length]).toEqual([100_002, 1, 4]);
+  expect([outline.count, outline.branches.get('/')!.pages.size, asked.length]).toEqual([100_002, 1, 4]);
 });
 
 it('fills a page that the server sends in pieces', async () => {
@@ -63,6 +63,6 @@ it('notes a refusal, and does not ask again in a loop', async () => {
   await settled();
   outline.show(0, 10);
   await settled();
-  expect(outline.folders.get('/secret')!.error).toEqual(new Error('NoAuth'));
+  expect(outline.branches.get('/secret')!.error).toEqual(new Error('NoAuth'));
   expect(asked).toEqual(['/', '/secret']);
 });

@@ -1,5 +1,5 @@
-// The rows of the tree view. An open node knows how many children it has and where its open children stand, and holds only
-// the pages of children that are in view. So a node with a million children costs as much as one with a few hundred.
+// The rows of the tree view. An expanded node stores its child count, the positions of its expanded children, and only
+// the visible pages of children, so its cost does not grow with their number.
 
 import type { Child, RouteInput, RouteOutput } from '@corral/api';
 import { baseName, parentPath } from '@corral/protocol';
@@ -14,13 +14,13 @@ export type List = (
 ) => Promise<Pick<RouteOutput<'GET /tree'>, 'children' | 'offset' | 'total' | 'next'>>;
 
 /** An open node, and what is known of its children. */
-export class Folder {
+export class Branch {
   /** The number of children that pass the filter; undefined until it is known. */
   total: number | undefined;
   filter: string | undefined;
   error: unknown;
   pages = new Map<number, readonly Child[]>();
-  /** The places of the children that are open or selected; -1 for one that is not listed. */
+  /** Positions of the expanded or selected children; -1 for one that is not listed. */
   places = new Map<string, number>();
   wantedPages: readonly number[] = [0];
   isStale = true;
@@ -43,7 +43,7 @@ export class Outline {
   /** Changes whenever the rows do; a component reads it to be rendered again. */
   readonly changes = signal(0);
   /** The open nodes by path, in the order in which they were opened. Every ancestor of one is open too. */
-  readonly folders = new Map<string, Folder>();
+  readonly branches = new Map<string, Branch>();
   readonly #list: List;
   #selected = '/';
   #filter: { readonly path: string; readonly text: string } | undefined;
@@ -59,15 +59,15 @@ export class Outline {
 
   /** Opens a node and its ancestors. */
   open(path: string): void {
-    const closed = lineage(path).filter((step) => !this.folders.has(step));
-    for (const step of closed) this.folders.set(step, new Folder());
+    const closed = lineage(path).filter((step) => !this.branches.has(step));
+    for (const step of closed) this.branches.set(step, new Branch());
     if (closed.length > 0) this.#loadAll();
   }
 
   /** Closes a node and all below it. */
   close(path: string): void {
-    for (const other of this.folders.keys())
-      if (other === path || other.startsWith(joined(path, ''))) this.folders.delete(other);
+    for (const other of this.branches.keys())
+      if (other === path || other.startsWith(joined(path, ''))) this.branches.delete(other);
     this.#changed();
   }
 
@@ -75,7 +75,7 @@ export class Outline {
   select(path: string): void {
     this.#selected = path;
     const way = lineage(path);
-    for (const [other, { total, filter }] of this.folders)
+    for (const [other, { total, filter }] of this.branches)
       if (total === 0 && filter === undefined && !way.includes(other)) this.close(other);
     if (path !== '/') this.open(parentPath(path));
     this.#loadAll();
@@ -90,17 +90,17 @@ export class Outline {
 
   /** Reads the children of one open node again, or those of all. */
   refresh(path?: string): void {
-    for (const [other, folder] of this.folders) folder.isStale ||= path === undefined || other === path;
+    for (const [other, branch] of this.branches) branch.isStale ||= path === undefined || other === path;
     this.#loadAll();
   }
 
   /** Loads the pages of these rows, `to` excluded, and lets go of the others. */
   show(from: number, to: number): void {
     const rows = Array.from({ length: Math.min(to, this.count) - from }, (_, index) => this.row(from + index));
-    for (const [path, folder] of this.folders) {
+    for (const [path, branch] of this.branches) {
       const pages = rows.filter(({ parent }) => parent === path).map(({ place }) => Math.floor(place / pageSize));
-      if (pages.length > 0) folder.wantedPages = [...new Set(pages)];
-      if (folder.error === undefined && pages.some((page) => !folder.pages.has(page))) void this.#load(path, folder);
+      if (pages.length > 0) branch.wantedPages = [...new Set(pages)];
+      if (branch.error === undefined && pages.some((page) => !branch.pages.has(page))) void this.#load(path, branch);
     }
   }
 
@@ -115,7 +115,7 @@ export class Outline {
   indexOf(path: string): number {
     if (path === '/') return 0;
     const parent = parentPath(path);
-    const place = this.folders.get(parent)?.places.get(baseName(path)) ?? -1;
+    const place = this.branches.get(parent)?.places.get(baseName(path)) ?? -1;
     const above = place < 0 ? -1 : this.indexOf(parent);
     if (above < 0) return -1;
     const before = this.#openChildren(parent).filter((open) => open.place < place);
@@ -130,20 +130,20 @@ export class Outline {
       if (place <= open.place + rows) return this.#rowIn(open.path, place - open.place - 1, depth + 1);
       place -= rows;
     }
-    const { pages, total = 0 } = this.folders.get(parent)!;
+    const { pages, total = 0 } = this.branches.get(parent)!;
     const child = pages.get(Math.floor(place / pageSize))?.[place % pageSize];
     return { path: child && joined(parent, child.name), child, depth, parent, place, siblings: total };
   }
 
   #openChildren(parent: string): { readonly path: string; readonly place: number }[] {
-    return [...(this.folders.get(parent)?.places ?? [])]
+    return [...(this.branches.get(parent)?.places ?? [])]
       .map(([name, place]) => ({ path: joined(parent, name), place }))
-      .filter(({ path, place }) => place >= 0 && this.folders.has(path))
+      .filter(({ path, place }) => place >= 0 && this.branches.has(path))
       .sort((a, b) => a.place - b.place);
   }
 
   #rowsBelow(path: string): number {
-    const own = this.folders.get(path)?.total ?? 0;
+    const own = this.branches.get(path)?.total ?? 0;
     return this.#openChildren(path).reduce((sum, open) => sum + this.#rowsBelow(open.path), own);
   }
 
@@ -152,33 +152,33 @@ export class Outline {
   }
 
   #loadAll(): void {
-    for (const [path, folder] of this.folders) void this.#load(path, folder);
+    for (const [path, branch] of this.branches) void this.#load(path, branch);
   }
 
-  /** One request after the other for each folder, however often it is asked for. */
-  async #load(path: string, folder: Folder): Promise<void> {
-    if (folder.due++ > 0) return;
-    while (folder.due > 0 && this.folders.get(path) === folder) {
-      const served = folder.due;
+  /** Serializes and coalesces the loads of one expanded node. */
+  async #load(path: string, branch: Branch): Promise<void> {
+    if (branch.due++ > 0) return;
+    while (branch.due > 0 && this.branches.get(path) === branch) {
+      const served = branch.due;
       try {
-        Object.assign(folder, await this.#read(path, folder));
+        Object.assign(branch, await this.#read(path, branch));
       } catch (error) {
-        folder.error = error;
-        folder.isStale = true;
+        branch.error = error;
+        branch.isStale = true;
       }
-      folder.due -= served;
+      branch.due -= served;
       this.#changed();
     }
   }
 
-  /** Fetches what a folder lacks. The result replaces its pages and places at once, so that they fit each other. */
-  async #read(path: string, folder: Folder): Promise<Partial<Folder>> {
+  /** Fetches the missing pages and positions. They are replaced together, so that they stay consistent. */
+  async #read(path: string, branch: Branch): Promise<Partial<Branch>> {
     const filter = this.#filter?.path === path ? this.#filter.text : undefined;
-    const known = folder.isStale || filter !== folder.filter ? new Folder() : folder;
-    folder.isStale = false;
+    const known = branch.isStale || filter !== branch.filter ? new Branch() : branch;
+    branch.isStale = false;
     let { total } = known;
     const pages = new Map<number, readonly Child[]>();
-    for (const page of folder.wantedPages) {
+    for (const page of branch.wantedPages) {
       const children = [...(known.pages.get(page) ?? [])];
       // The server ends a page early when the names are long.
       for (let isWhole = known.pages.has(page); !isWhole;) {
@@ -191,7 +191,7 @@ export class Outline {
       pages.set(page, children);
     }
     const places = new Map<string, number>();
-    for (const other of new Set([...this.folders.keys(), this.#selected])) {
+    for (const other of new Set([...this.branches.keys(), this.#selected])) {
       if (other === '/' || parentPath(other) !== path) continue;
       const name = baseName(other);
       places.set(
@@ -208,7 +208,7 @@ export class Outline {
   }
 }
 
-/** The place of a name as far as these pages tell. */
+/** The position of a child: -1 if it is absent, undefined if the loaded pages cannot determine it. */
 function placeIn(pages: ReadonlyMap<number, readonly Child[]>, name: string, total: number): number | undefined {
   for (const [page, children] of pages) {
     const at = children.findIndex((child) => child.name === name);

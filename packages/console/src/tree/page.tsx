@@ -1,4 +1,4 @@
-// The page Tree: the nodes on the left, and the selected one on the right. It only reads until the reader asks for more.
+// The Tree page: the nodes on the left, and the selected one on the right. It only reads until the user asks for more.
 
 import type { Node } from '@corral/api';
 import { pathProblem } from '@corral/protocol';

@@ -1,4 +1,4 @@
-// The left half of the page Tree: the outline as a virtual list, with the keys of a tree widget.
+// The left half of the Tree page: the outline as a virtual list, with the keys of a tree widget.
 
 import { baseName, parentPath } from '@corral/protocol';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
@@ -16,8 +16,8 @@ import { VirtualList } from '../ui/virtual-list.tsx';
 import { Outline } from './outline.ts';
 import type { List, OutlineRow } from './outline.ts';
 
-/** A stream takes 100 topics. Nodes that were opened earlier than these, and the counts of closed ones, follow by the clock. */
-const liveFoldersMax = 90;
+/** A stream allows 100 topics. Nodes expanded earlier than these, and the counts of collapsed nodes, are polled. */
+const liveBranchesMax = 90;
 const slowRefreshMs = 15_000;
 
 const idOf = (path: string): string => `node-${encodeURIComponent(path)}`;
@@ -34,7 +34,7 @@ function useOutline(): Outline {
   useEffect(() => outline.filter(filtered, filter), [filtered, filter]);
   useEffect(() => () => outline.close('/'), []);
   useEvents('tree', {
-    paths: [...outline.folders.keys()].slice(-liveFoldersMax),
+    paths: [...outline.branches.keys()].slice(-liveBranchesMax),
     onEvent: ({ path }) => outline.refresh(path),
     onReset: () => outline.refresh(),
   });
@@ -77,9 +77,9 @@ export function TreeView({ path }: { readonly path: string }) {
   return (
     <div
       class="card outline"
-      aria-busy={[...outline.folders.values()].some(({ total, error }) => total === undefined && !error)}
+      aria-busy={[...outline.branches.values()].some(({ total, error }) => total === undefined && !error)}
     >
-      <ChildFilter nearest={path === '/' || outline.folders.get(path)?.total ? path : parentPath(path)} />
+      <ChildFilter nearest={path === '/' || outline.branches.get(path)?.total ? path : parentPath(path)} />
       <VirtualList
         // Another filter makes another list, which starts at the selected node again.
         key={route.value.params.filter}
@@ -101,7 +101,7 @@ export function TreeView({ path }: { readonly path: string }) {
 function press(key: string, outline: Outline, path: string, current: number): number | undefined {
   const steps = { ArrowDown: 1, j: 1, ArrowUp: -1, k: -1, PageDown: 20, PageUp: -20, End: Infinity, Home: -Infinity };
   if (Object.hasOwn(steps, key)) return current + steps[key as keyof typeof steps];
-  const isOpen = Boolean(outline.folders.get(path)?.total);
+  const isOpen = Boolean(outline.branches.get(path)?.total);
   const direction = { ArrowRight: 'in', l: 'in', ArrowLeft: 'out', h: 'out', Enter: isOpen ? 'out' : 'in' }[key];
   if (direction === undefined) return undefined;
   if (direction === 'in' && isOpen) return current + 1;
@@ -113,8 +113,8 @@ function press(key: string, outline: Outline, path: string, current: number): nu
 /** Filters the children of the selected node, or its siblings if it has none. A filter stays with its node until it is cleared. */
 function ChildFilter({ nearest }: { readonly nearest: string }) {
   const { filter = '', in: filtered = '/' } = route.value.params;
-  const folder = filter === '' ? nearest : filtered;
-  const label = t.filterIn(visible(folder));
+  const branch = filter === '' ? nearest : filtered;
+  const label = t.filterIn(visible(branch));
   return (
     <input
       type="search"
@@ -124,7 +124,7 @@ function ChildFilter({ nearest }: { readonly nearest: string }) {
       spellcheck={false}
       maxLength={256}
       value={filter}
-      onInput={({ currentTarget: { value } }) => setParams({ filter: value, in: value && folder })}
+      onInput={({ currentTarget: { value } }) => setParams({ filter: value, in: value && branch })}
     />
   );
 }
@@ -136,12 +136,12 @@ interface RowProps {
 }
 
 function Row({ outline, row: { path, child, depth, place, siblings }, selected }: RowProps) {
-  const folder = path === undefined ? undefined : outline.folders.get(path);
-  const children = folder?.total ?? child?.stat?.numChildren ?? Number(path === '/');
-  const hasChildren = children > 0 || folder?.filter !== undefined;
+  const branch = path === undefined ? undefined : outline.branches.get(path);
+  const children = branch?.total ?? child?.stat?.numChildren ?? Number(path === '/');
+  const hasChildren = children > 0 || branch?.filter !== undefined;
   const toggle = (event: Event) => {
     event.stopPropagation();
-    outline[folder ? 'close' : 'open'](path!);
+    outline[branch ? 'close' : 'open'](path!);
   };
   return (
     <div
@@ -152,7 +152,7 @@ function Row({ outline, row: { path, child, depth, place, siblings }, selected }
       aria-posinset={place + 1}
       aria-setsize={siblings}
       aria-selected={path === selected}
-      aria-expanded={hasChildren ? folder !== undefined : undefined}
+      aria-expanded={hasChildren ? branch !== undefined : undefined}
       aria-busy={path === undefined}
       style={{ paddingLeft: `${Math.min(depth, 14)}rem` }}
       onClick={() => path && go(linkWith({ path }))}
@@ -164,9 +164,9 @@ function Row({ outline, row: { path, child, depth, place, siblings }, selected }
         {path === undefined ? common.loading : <Safe text={path === '/' ? path : baseName(path)} max={200} />}
       </span>
       {child?.kind && child.kind !== 'persistent' && <Badge>{kinds[child.kind]}</Badge>}
-      {folder?.error !== undefined && <Badge tone="bad">{t.unlisted}</Badge>}
-      {folder?.filter !== undefined && <Badge tone="warn">{t.matching(formatCount(children))}</Badge>}
-      {folder?.filter === undefined && children > 0 && (folder ?? child) && (
+      {branch?.error !== undefined && <Badge tone="bad">{t.unlisted}</Badge>}
+      {branch?.filter !== undefined && <Badge tone="warn">{t.matching(formatCount(children))}</Badge>}
+      {branch?.filter === undefined && children > 0 && (branch ?? child) && (
         <span class="count">{formatCount(children)}</span>
       )}
     </div>

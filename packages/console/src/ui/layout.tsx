@@ -46,10 +46,10 @@ export function Card({ title, hint, actions, children }: SectionProps) {
   );
 }
 
-/** The meaning of a colour. */
+/** The meaning of a color. */
 export type Tone = 'plain' | 'accent' | 'good' | 'warn' | 'bad';
 
-/** A word in a coloured pill. */
+/** A word in a colored pill. */
 export function Badge({ tone = 'plain', children }: { readonly tone?: Tone; readonly children: ComponentChildren }) {
   return <span class={`badge ${tone}`}>{children}</span>;
 }
@@ -139,7 +139,7 @@ export function Field({ label, children }: { readonly label: string; readonly ch
   );
 }
 
-/** A path that leads to its node on the page Tree. `text` replaces the path as the link's text. */
+/** A path that leads to its node on the Tree page. `text` replaces the path as the link's text. */
 export function PathLink({ path, text = path }: { readonly path: string; readonly text?: string }) {
   return (
     <a class="mono wraps" href={link('tree', { path })}>
@@ -148,7 +148,7 @@ export function PathLink({ path, text = path }: { readonly path: string; readonl
   );
 }
 
-/** A session's id, in hex, that leads to it on the page Sessions. */
+/** A session's id, in hex, that leads to it on the Sessions page. */
 export function SessionLink({ id }: { readonly id: string }) {
   return (
     <a class="mono" href={link('sessions', { id })}>

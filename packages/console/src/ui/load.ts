@@ -1,4 +1,4 @@
-// Hooks for what arrives later: one answer, a list that comes in pages, or the outcome of an action.
+// Hooks for asynchronous data: a single response, a paged list, or the outcome of an action.
 
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 
@@ -84,18 +84,18 @@ export function usePaged<T, More = unknown>(
   return { ...load, more: load.value?.next ? more : undefined };
 }
 
-/** A signal that aborts when the component goes, for work of many requests that must not go on behind the reader's back. */
+/** A signal that aborts on unmount, to stop multi-request work when the user leaves. */
 export function useUnmountSignal(): AbortSignal {
   const abort = useMemo(() => new AbortController(), []);
   useEffect(() => () => abort.abort(), []);
   return abort.signal;
 }
 
-/** Something that the reader sets off, such as saving. */
+/** A user action, such as saving. */
 export interface Action {
   readonly busy: boolean;
   readonly error: unknown;
-  /** Does the work unless some is under way, and keeps its failure in `error`. */
+  /** Runs `work` unless the action is busy, and stores a failure in `error`. */
   readonly run: (work: () => Promise<unknown>) => void;
 }
 

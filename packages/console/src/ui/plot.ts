@@ -15,12 +15,12 @@ interface Looks {
 /** Draws a chart into `box`. */
 export function draw(box: HTMLElement, { labels, format, width, height }: Looks, data: uPlot.AlignedData): uPlot {
   // A canvas knows no CSS variables: the box resolves them, at each drawing, for the theme in force.
-  const colour = (name: string) => () => {
+  const color = (name: string) => () => {
     box.style.outlineColor = `var(--${name})`;
     return getComputedStyle(box).outlineColor;
   };
-  const line = { stroke: colour('line'), width: 1 };
-  const axis = { stroke: colour('muted'), grid: line, ticks: { show: false }, font: '11px system-ui, sans-serif' };
+  const line = { stroke: color('line'), width: 1 };
+  const axis = { stroke: color('muted'), grid: line, ticks: { show: false }, font: '11px system-ui, sans-serif' };
   const options: uPlot.Options = {
     width,
     height,
@@ -35,7 +35,7 @@ export function draw(box: HTMLElement, { labels, format, width, height }: Looks,
       { label: common.time, value: (_, time: number | null) => (time === null ? '–' : formatTime(time)) },
       ...labels.map((label, index): uPlot.Series => ({
         label,
-        stroke: colour(`series-${(index % 6) + 1}`),
+        stroke: color(`series-${(index % 6) + 1}`),
         width: 1.5,
         points: { show: false },
         value: (_, value: number | null) => (value === null ? '–' : format(value)),

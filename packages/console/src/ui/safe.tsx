@@ -1,10 +1,10 @@
-// Names and data come from strangers. JSX already keeps them from being markup; this file also keeps them from hiding or
-// reordering what is on the screen.
+// Node names and data are untrusted. JSX escapes markup; this file also escapes characters that could hide or reorder
+// text.
 
 import { formatCount } from '../format.ts';
 import { common } from '../strings/common.ts';
 
-/** Characters that show nothing or change their neighbours: controls, direction overrides, zero-width ones, lone surrogates. */
+/** Characters that show nothing or change their neighbors: controls, direction overrides, zero-width ones, lone surrogates. */
 const hidden = /([\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}\u115f\u1160\u3164\uffa0])/gu;
 
 /** Each escape is an element. Beyond this many they are plain text, so that a megabyte of them does not stall the page. */
@@ -29,7 +29,7 @@ interface SafeProps {
   readonly max?: number;
 }
 
-/** Text of others. Hidden characters appear as marked escapes, and right-to-left letters do not move the text around them. */
+/** Untrusted text. Hidden characters appear as marked escapes, and right-to-left letters do not move the text around them. */
 export function Safe({ text, lines = false, max = Infinity }: SafeProps) {
   const shown = text.length > max ? text.slice(0, max) : text;
   const parts = shown.split(hidden);

@@ -1,4 +1,4 @@
-// Tables. Each says below its rows whether they are all, so that nobody takes a part of a list for the whole.
+// Tables, with a footer that shows when the rows are only part of the list.
 
 import type { ComponentChildren } from 'preact';
 import { formatCount } from '../format.ts';

@@ -17,11 +17,11 @@ interface VirtualListProps {
   readonly row: (index: number) => ComponentChildren;
   /** Default: list. */
   readonly role?: 'list' | 'tree' | 'listbox' | 'log';
-  /** A row to bring into view, whenever `activeId` changes, or this number if there is no such id. -1: none yet. */
+  /** The row to scroll into view when `activeId` changes, or without an id when this number changes. -1: none yet. */
   readonly reveal?: number | undefined;
   /** The id of the element that the arrow keys are on. */
   readonly activeId?: string | undefined;
-  /** Told which rows have elements, `to` excluded: the moment to load them. */
+  /** Called with the rendered range [from, to), so that the owner can load those rows. */
   readonly onRange?: (from: number, to: number) => void;
   readonly onKeyDown?: (event: KeyboardEvent) => void;
 }

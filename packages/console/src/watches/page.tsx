@@ -1,4 +1,4 @@
-// The page Watches: which paths and sessions have the most watches at this server.
+// The Watches page: which paths and sessions have the most watches at this server.
 
 import type { RouteOutput } from '@corral/api';
 import { api } from '../api/client.ts';
@@ -20,7 +20,7 @@ const topCount = 20;
 export function WatchesPage() {
   const by = chosen('by', groupings);
   const query = { by, kind: choiceOf('kind', kinds), ...placeFilter() };
-  // Each answer takes a pass over all watches, so the page asks again only when the reader does.
+  // Each answer takes a pass over all watches, so the page asks again only when the user does.
   const list = usePaged(
     (cursor, signal) => api('GET /watches', { query: { ...query, cursor } }, signal),
     Object.values(query),

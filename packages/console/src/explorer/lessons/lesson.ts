@@ -1,4 +1,4 @@
-// A lesson is a scenario in parts, with a text before each part. The reader starts every part by hand.
+// A lesson is a scenario in parts, with a text before each part. The user starts every part by hand.
 //
 // Whatever a text claims about the run is an `expect` in the statements that come before it, so a lesson that is no longer true
 // fails its test.
@@ -20,10 +20,10 @@ export interface Lesson {
   /** Its name in URLs. */
   readonly id: string;
   readonly title: Words;
-  /** The statements that set the stage; they are over when the lesson opens. */
+  /** Setup statements, which run before the lesson is shown. */
   readonly start: string;
   readonly steps: readonly Step[];
-  /** The text behind the last step. */
+  /** The text after the last step. */
   readonly close: Words;
 }
 

@@ -13,7 +13,7 @@ const ruledOut = glossary
   .filter((word) => word !== '');
 
 describe.each(lessons)('the lesson $id', (lesson) => {
-  test('comes as its texts say, step by step, and ends in the state that the terminal reaches', () => {
+  test('meets its expectations at each step, and has the same trace as in the CLI', () => {
     const player = new Player();
     expect(player.load(lesson.start)).toBeUndefined();
     for (const { does } of lesson.steps) {
@@ -39,7 +39,7 @@ describe.each(lessons)('the lesson $id', (lesson) => {
   });
 });
 
-test('a lesson that lies is found out', () => {
+test('a false expectation in a lesson fails', () => {
   const write = scenarioOf(
     lessons.find(({ id }) => id === 'write')!,
     Infinity,

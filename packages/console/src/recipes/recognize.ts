@@ -1,4 +1,4 @@
-// Recognises recipes by the names of their nodes. A server knows nothing of recipes, so this is a reading of conventions:
+// Recognizes recipes by the names of their nodes. A server knows nothing of recipes, so this is a reading of conventions:
 // those of @corral/recipes, Curator and kazoo.
 
 import type { Match } from '@corral/api';
@@ -15,7 +15,7 @@ export interface Party extends Match {
 export interface Recipe {
   readonly kind: RecipeKind;
   readonly path: string;
-  /** Holders first, then the line in its order. */
+  /** Holders first, then waiters in queue order. */
   readonly parties: readonly Party[];
   /** Of a simple barrier, which has no parties: the clients of this server that watch it. */
   readonly watchers?: number;
@@ -27,7 +27,7 @@ const compiled = (rows: readonly (readonly [RecipeKind, string])[]) =>
 
 const number = String.raw`(\d{10}|-\d{9,10})$`;
 
-/** Persistent nodes that give a recipe away, each with the path of the recipe as its first group. */
+/** Persistent marker nodes that identify a recipe. The first capture group is the recipe's path. */
 const marks = compiled([
   ['queue', String.raw`^(.+)/producers$`],
   ['queue', String.raw`^(.+?)(?:/entries)?/(?:qn-|queue-[^/]*|entry-\d{3}-(?:[^/]*-)?)${number}`],
@@ -38,7 +38,7 @@ const marks = compiled([
 /** Finds the marks, in the syntax of the server's search. */
 export const markPattern = String.raw`/(producers|ready|[^/]+-__lock__|(qn|queue|entry)-[^/]*\d{9})$`;
 
-/** The ephemeral nodes that are more than members of a group: the recipe, by the path of the node. The first that fits counts. */
+/** Maps the path of an ephemeral to its recipe. The first match wins. */
 const places = compiled([
   ['semaphore', String.raw`^(.+)/leases/[^/]*lease-${number}`],
   ['semaphore', String.raw`^(.+)-__lock__/[^/]*__lock__${number}`],
@@ -59,11 +59,11 @@ function placeOf(table: typeof places, path: string): readonly [RecipeKind, stri
 }
 
 /** The recipes that these ephemeral nodes and marks belong to, sorted by path. */
-export function recognise(ephemerals: readonly Match[], marked: readonly Match[]): Recipe[] {
+export function recognize(ephemerals: readonly Match[], marked: readonly Match[]): Recipe[] {
   const found = new Map<string, { kind: RecipeKind; nodes: Match[] }>();
   const add = (kind: RecipeKind, path: string, nodes: readonly Match[]) => {
     const known = found.get(path) ?? { kind, nodes: [] };
-    // The plainer reading gives way: kazoo's writers look like a lock, and its leases like a group.
+    // The more specific kind wins: kazoo's writers look like a lock, and its leases like a group.
     if (known.kind === 'group' || (known.kind === 'lock' && kind !== 'group')) known.kind = kind;
     known.nodes.push(...nodes);
     found.set(path, known);
@@ -71,11 +71,11 @@ export function recognise(ephemerals: readonly Match[], marked: readonly Match[]
   for (const node of ephemerals) add(...placeOf(places, node.path)!, [node]);
   for (const { path, stat } of marked) {
     const place = stat?.ephemeralOwner ? undefined : placeOf(marks, path);
-    // Many a node is named ready; it marks a barrier only if there are parties.
+    // `ready` is a common name, so it marks a barrier only if there are participants.
     if (place && (place[0] !== 'barrier' || found.has(place[1]))) add(...place, []);
   }
   for (const [path, { kind, nodes }] of found) {
-    // Curator's semaphore has its line in the child `locks`.
+    // Curator's semaphore queues its waiters under `locks`.
     if (kind !== 'lock' || baseName(path) !== 'locks' || found.get(parentPath(path))?.kind !== 'semaphore') continue;
     add('semaphore', parentPath(path), nodes);
     found.delete(path);
@@ -88,7 +88,7 @@ export function recognise(ephemerals: readonly Match[], marked: readonly Match[]
   return recipes.sort((a, b) => (a.path < b.path ? -1 : 1));
 }
 
-/** By their numbers, which wrap around at 32 bits; by age where they have none. */
+/** Sorts by sequence number, which wraps at 32 bits, then by age. */
 function inLine(nodes: readonly Match[]): Match[] {
   const sequence = ({ path }: Match) => Number(/(?<=[-_])-\d{9,10}$|\d{10}$/.exec(path)?.[0] ?? 0);
   return nodes.toSorted((a, b) => (sequence(a) - sequence(b)) | 0 || (a.stat?.ctime ?? 0) - (b.stat?.ctime ?? 0));
@@ -115,7 +115,7 @@ function partiesOf(kind: RecipeKind, line: readonly Match[]): Party[] {
   return parties.sort((a, b) => Number(a.state === 'waits') - Number(b.state === 'waits'));
 }
 
-/** How a client presents itself in the data of its node, and whether that is an instance of Curator's service discovery. */
+/** The client name in a node's data, and whether the data is a Curator service discovery instance. */
 export function identityIn(data: string): { readonly name: string; readonly isInstance: boolean } {
   try {
     const { id, address, port, sslPort, registrationTimeUTC } = JSON.parse(data) as Record<string, unknown>;

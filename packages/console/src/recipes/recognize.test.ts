@@ -2,7 +2,7 @@ import type { Child, Match, Stat } from '@corral/api';
 import { describe, expect, it } from 'vitest';
 import { explainedBy, looksLikeBarrier } from './barriers.ts';
 import { interleave, layOut } from './graph-layout.ts';
-import { identityIn, markPattern, recognise } from './recognise.ts';
+import { identityIn, markPattern, recognize } from './recognize.ts';
 import { waitFor } from './wait-for.ts';
 
 const node = (path: string, ephemeralOwner: string | null = '0x1'): Match => ({
@@ -14,7 +14,7 @@ const n = (sequence: number) => String(sequence).padStart(10, '0');
 /** Each recipe as `kind path state,state`. Of the persistent nodes, those count that the search would find. */
 function seen(ephemerals: readonly string[], persistent: readonly string[] = []): string[] {
   const marked = persistent.filter((path) => new RegExp(markPattern).test(path)).map((path) => node(path, null));
-  return recognise(
+  return recognize(
     ephemerals.map((path) => node(path)),
     marked,
   ).map(({ kind, path, parties }) => `${kind} ${path} ${parties.map(({ state }) => state).join()}`.trim());
@@ -53,7 +53,7 @@ describe('recognition', () => {
   });
 
   it('orders a line across the end of the counter', () => {
-    const [{ parties }] = recognise([node('/l/lock--2147483648'), node('/l/lock-2147483646')], []);
+    const [{ parties }] = recognize([node('/l/lock--2147483648'), node('/l/lock-2147483646')], []);
     expect(parties.map(({ path }) => path)).toEqual(['/l/lock-2147483646', '/l/lock--2147483648']);
   });
 
@@ -85,7 +85,7 @@ describe('simple barriers', () => {
   });
 
   it('are not looked for in other recipes, but beside the members of a group', () => {
-    const isExplained = explainedBy(recognise([node(`/b/3/m/x-${n(0)}`), node('/app/worker')], []));
+    const isExplained = explainedBy(recognize([node(`/b/3/m/x-${n(0)}`), node('/app/worker')], []));
     expect(['/', '/b', '/b/3/ready', '/app/worker', '/app/gate', '/bb'].filter((path) => !isExplained(path))).toEqual([
       '/app/gate',
       '/bb',
@@ -97,7 +97,7 @@ describe('the wait-for graph', () => {
   /** The edges of locks whose lines are given as their sessions. */
   const edgesOf = (lines: readonly (readonly string[])[]) => {
     const nodes = lines.flatMap((line, lock) => line.map((session, at) => node(`/${lock}/lock-${n(at)}`, session)));
-    return waitFor(recognise(nodes, []));
+    return waitFor(recognize(nodes, []));
   };
   const deadlocked = (lines: readonly (readonly string[])[]) => [
     ...new Set(edgesOf(lines).flatMap(({ lock, inCycle }) => (inCycle ? [lock] : []))),
