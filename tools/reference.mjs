@@ -49,7 +49,7 @@ function operationsPage({ ops }) {
     return [`## ${title}`, '', `${meaning[0].toUpperCase()}${meaning.slice(1)}`, '', ...table(head, body), ''];
   });
   return [
-    generated('packages/protocol/src/ops.ts'),
+    generated('packages/protocol/src/client/ops.ts'),
     '',
     '# Operations',
     '',
@@ -64,7 +64,7 @@ function operationsPage({ ops }) {
 function errorsPage({ errorTable }) {
   const body = Object.entries(errorTable).map(([name, { code, meaning }]) => [code, `\`${name}\``, meaning]);
   return [
-    generated('packages/protocol/src/errors.ts'),
+    generated('packages/protocol/src/base/errors.ts'),
     '',
     '# Error codes',
     '',
@@ -105,7 +105,7 @@ const stored = (name) => {
 async function main() {
   const { ops, errorTable } = await import('../packages/protocol/dist/index.js');
   const { settingsReference, metricsReference, adminReference } =
-    await import('../packages/server/dist/config/reference.js');
+    await import('../packages/server/dist/config-tools/reference.js');
   const cliText = await (await import('../packages/cli/dist/reference.js')).cliReference();
   const httpApi = await import('../packages/api/dist/index.js');
   const tables = referencePages({

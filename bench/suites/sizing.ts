@@ -1,5 +1,5 @@
 // Measures the resources that clients and their data need: `npm run bench -- sizing`. Starts a server of its own for each row, fills it,
-// and prints the memory of the process, the JavaScript heap, and the files, as docs/guide/sizing.md quotes them. Needs
+// and prints the memory of the process, the JavaScript heap, and the files, as docs/guide/operate/sizing.md quotes them. Needs
 // Linux and 2 GB of memory.
 //
 //   --nodes N      nodes of 100 bytes (1000000)

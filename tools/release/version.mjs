@@ -5,8 +5,8 @@ import { join } from 'node:path';
 
 /** Files that are no manifests. Each has the version behind this text. */
 const mentions = [
-  ['packages/cli/src/version.ts', "version = '"],
-  ['packages/server/src/version.ts', "corralVersion = '"],
+  ['packages/cli/src/lib/version.ts', "version = '"],
+  ['packages/server/src/util/version.ts', "corralVersion = '"],
   ['docs/reference/openapi.json', '"version": "'],
   ['deploy/helm/corral/Chart.yaml', 'version: '],
   ['deploy/helm/corral/Chart.yaml', 'appVersion: '],
