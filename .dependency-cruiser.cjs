@@ -1,7 +1,7 @@
 // The import rules. The table of packages is the one in ARCHITECTURE.md; a rule that fails here is a change of the
 // architecture and needs a decision, not an exception.
 
-/** The allowed imports of each package, itself and its own tests' tools aside. */
+/** The packages that each package may import. Tests are exempt. */
 const packages = {
   protocol: [],
   core: ['protocol'],
@@ -28,30 +28,63 @@ const packageRules = Object.entries(packages).map(([name, allowed]) => ({
   to: { path: '^(packages|bench|tests|tools)/', pathNot: `^packages/(${[name, ...allowed].join('|')})/` },
 }));
 
-/** Folders of core that know nothing of each other. */
+/** The folders of a directory below packages/, lowest first. A folder may import only the folders before it. */
+const layers = {
+  'protocol/src': 'base checksums jute paths names sasl client quorum admin',
+  'core/src': 'base acl log sessions watches tree limits contract access state threads zab pipeline engine hosting',
+  'core/src/pipeline': 'connection context requests writes clients',
+  'server/src': `checksums text.ts admin-client util logging config cluster security storage data-tools net threads host
+    metrics tracing sessions status four-letter http config-tools embedded.ts lifecycle`,
+  'server/src/http': 'common admin api',
+  'server/src/http/api': 'common web session context tree operations events handlers',
+  'client/src': 'lib data sasl transport calls tracing session connection watches operations api',
+  'recipes/src': 'kernel locks election barriers counters caches nodes discovery queue work',
+  'testing/src': 'time faults machine network servers api',
+  'shell/src': 'text session commands interpreter',
+  'cli/src': 'lib diagram connection nodes admin-client ensemble transfer commands',
+  'sim/src': `events.ts base knobs disk network ghost apache machine checkers cluster clients model drills plan faults run
+    wire scenario lab`,
+};
+
+// A file directly in the directory is an entry point: unless it is listed, it is above all folders.
+const layerRules = Object.entries(layers).flatMap(([directory, list]) => {
+  const order = list.split(/\s+/);
+  const base = `^packages/${directory}/`;
+  const anyOf = (names) => `${base}(${names.join('|')})(/|$)`;
+  const unlisted = { path: `${base}[^/]+/`, pathNot: [anyOf(order), test] };
+  return [
+    ...order.map((name, index) => ({
+      name: 'imports-a-higher-layer',
+      from: { path: anyOf([name]), pathNot: test },
+      to: { path: base, pathNot: anyOf(order.slice(0, index + 1)) },
+    })),
+    { name: 'folder-missing-from-layers', from: unlisted, to: {} },
+    { name: 'folder-missing-from-layers', from: {}, to: unlisted },
+  ].map((rule) => ({ ...rule, severity: 'error' }));
+});
+
 const core = (path) => `^packages/core/src/${path}`;
+/** Restricts a folder of core to a subset of the layers below it. */
 const coreRule = (folder, comment, allowed) => ({
   name: `core-${folder}`,
   comment,
   severity: 'error',
   from: { path: core(`${folder}/`), pathNot: test },
-  to: { path: core(''), pathNot: core(`(${[`${folder}/`, 'invariant\\.ts$', ...allowed].join('|')})`) },
+  to: { path: core(''), pathNot: core(`(${[`${folder}/`, 'base/', ...allowed].join('|')})`) },
 });
-
-const logVocabulary = ['log/txn\\.ts$', 'log/snapshot-node\\.ts$', 'invariant\\.ts$'];
 
 module.exports = {
   forbidden: [
     {
       name: 'no-cycles',
-      comment: 'files that import each other in a ring cannot be understood one at a time; types count too',
+      comment: 'files in an import cycle cannot be understood one at a time; types count too',
       severity: 'error',
       from: {},
       to: { circular: true },
     },
     {
       name: 'no-orphans',
-      comment: 'a file that nobody imports is either a start (add it here) or left over',
+      comment: 'a file that is never imported is an entry point (add it here) or dead code',
       severity: 'error',
       from: {
         orphan: true,
@@ -75,7 +108,7 @@ module.exports = {
     },
     {
       name: 'declared-in-package-json',
-      comment: 'npm hoists: what is imported must stand in the package.json of the same package',
+      comment: 'npm hoists: an imported package must be declared in the package.json of the same package',
       severity: 'error',
       from: { path: '^packages/', pathNot: [test, '^packages/(console|site)/'] },
       // An optional peer is declared, but its entry in peerDependenciesMeta makes the cruiser add npm-no-pkg to npm-peer.
@@ -99,7 +132,7 @@ module.exports = {
       to: { path: test },
     },
     {
-      name: 'front-doors-only',
+      name: 'entry-points-only',
       comment: 'other packages are used through what their index exports',
       severity: 'error',
       from: { path: '^packages/([^/]+)/src/' },
@@ -129,28 +162,31 @@ module.exports = {
     },
     {
       name: 'client-without-libraries',
-      comment: 'the client has no run-time dependencies; its bridge to OpenTelemetry is for those who have that',
+      comment: 'the client has no run-time dependencies; OpenTelemetry is an optional peer',
       severity: 'error',
       from: { path: '^packages/(client|recipes)/src/', pathNot: [test, '/client/src/opentelemetry\\.ts$'] },
       to: { dependencyTypes: ['npm'], pathNot: '^packages/' },
     },
     {
       name: 'client-core-anywhere',
-      comment: 'what the entry `core` of the client leads to runs in browsers, too',
+      comment: 'the entry point `core` must run in browsers',
       severity: 'error',
       from: { path: '^packages/client/src/core\\.ts$' },
-      to: { path: ['^(node:|net$|tls$|dns)', '^packages/client/src/(tcp|node|diagnostics)\\.ts$'], reachable: true },
+      to: {
+        path: ['^(node:|net$|tls$|dns)', '^packages/client/src/(transport/tcp|api/node|tracing/diagnostics)\\.ts$'],
+        reachable: true,
+      },
     },
     {
       name: 'nothing-needs-the-tests',
-      comment: 'packages do not know who tests, builds or documents them',
+      comment: 'packages must not depend on tests, benchmarks or tools',
       severity: 'error',
       from: { path: '^packages/' },
       to: { path: '^(tests|bench|tools)/' },
     },
     {
-      name: 'tests-front-doors',
-      comment: 'whole systems are tested through what packages export to everybody',
+      name: 'tests-entry-points',
+      comment: 'system tests use only public exports',
       severity: 'error',
       from: {
         path: '^tests/',
@@ -176,51 +212,23 @@ module.exports = {
       to: { dependencyTypesNot: ['core'], pathNot: '/(tiers|results)\\.mjs$' },
     },
     ...packageRules,
-    coreRule('zab', 'to zab a transaction is bytes with a zxid: it knows the effects and nothing else', [
-      'effects\\.ts$',
-      'invariant\\.ts$',
-      'probe\\.ts$',
-    ]),
-    coreRule(
-      'tree',
-      'the tree knows the words of the log (transactions, snapshot nodes) and nothing else',
-      logVocabulary,
-    ),
-    coreRule('sessions', 'sessions know nothing of the rest', ['invariant\\.ts$']),
-    coreRule('watches', 'watches know nothing of the rest', []),
-    coreRule('acl', 'access control knows nothing of the rest', []),
-    coreRule('log', 'the codecs of log and snapshot know nothing of the rest', []),
-    coreRule('threads', 'client threads pass bytes on, and know of the tree only when it changes', [
-      'effects\\.ts$',
-      'tree/',
-    ]),
-    coreRule('hosting', 'a host knows files and effects, and nothing of how the core decides', [
+    ...layerRules,
+    coreRule('zab', 'Zab treats a transaction as bytes with a zxid', ['contract/(effects|probe)\\.ts$']),
+    coreRule('tree', 'the tree uses only the record types of the log', ['log/(txn|snapshot-node)\\.ts$']),
+    ...['log', 'sessions', 'watches'].map((folder) => coreRule(folder, 'this folder is self-contained', [])),
+    coreRule('threads', 'client threads forward bytes and cache reads', ['contract/effects\\.ts$', 'tree/']),
+    coreRule('hosting', 'a host handles files and effects, not requests or consensus', [
       'log/',
-      'effects\\.ts$',
-      'options\\.ts$',
-      'probe\\.ts$',
-      'member\\.ts$',
+      'contract/(effects|options|probe)\\.ts$',
+      'engine/member\\.ts$',
       'state/restored-state\\.ts$',
     ]),
     {
-      name: 'core-only-replica-joins',
-      comment: 'only the engines and what they are made of join the pipeline with the broadcast',
+      name: 'core-pipeline-without-zab',
+      comment: 'only the engines connect the pipeline to Zab',
       severity: 'error',
-      from: {
-        path: core(''),
-        pathNot: [core('(zab/|(engine|replica|member|parting|received-txn|index)\\.ts$)'), test],
-      },
+      from: { path: core('pipeline/'), pathNot: test },
       to: { path: core('zab/') },
-    },
-    {
-      name: 'core-pipeline-is-the-top',
-      comment: 'only pipeline itself and the engines see inside the pipeline',
-      severity: 'error',
-      from: {
-        path: core(''),
-        pathNot: [core('(pipeline/|engine\\.ts$|replica\\.ts$|member\\.ts$|index\\.ts$)'), test],
-      },
-      to: { path: core('pipeline/') },
     },
   ],
   options: {

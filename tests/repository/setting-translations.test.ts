@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { chapters } from '../../../server/src/config/settings.ts';
-import { language } from '../preferences.ts';
-import { chaptersInChinese, meaningsInChinese } from '../strings/setting-meanings.ts';
-import { localized } from './wording.ts';
+import { chapters } from '../../packages/server/src/config/settings.ts';
+import { language } from '../../packages/console/src/preferences.ts';
+import { chaptersInChinese, meaningsInChinese } from '../../packages/console/src/strings/setting-meanings.ts';
+import { localized } from '../../packages/console/src/settings/wording.ts';
 
 const settings = Object.entries(chapters).flatMap(([chapter, rows]) =>
   Object.values<{ key: string; meaning: string }>(rows).map(({ key, meaning }) => ({ key, chapter, meaning })),
