@@ -1,7 +1,7 @@
 // npm run bench -- clients: Corral's client beside node-zookeeper-client and the native `zookeeper` package, each in a process
 // of its own against the same server, in turns. The others are installed in .interop/.
 //
-//   npm run bench -- clients [--rounds 3] [--seconds 3] [--write docs/client-benchmark.md] [--only corral,..]
+//   npm run bench -- clients [--rounds 3] [--seconds 3] [--write docs/library-benchmarks.md] [--only corral,..]
 
 import { join } from 'node:path';
 import { once } from '../../../tests/harness/install.ts';
@@ -50,4 +50,4 @@ const rows = [...results].map(([key, list]) => {
   return [...key.split(' '), whole(of('rate')), of('p50Ms').toFixed(2), of('p99Ms').toFixed(2), of('cpuUs').toFixed(1)];
 });
 const head = ['operation', 'in flight', 'client', 'operations/s', 'p50 ms', 'p99 ms'];
-publish(options, [table([...head, 'CPU of the client, µs per operation'], rows)]);
+publish('clients', options, [table([...head, 'CPU of the client, µs per operation'], rows)]);

@@ -10,8 +10,9 @@ export function table(head: readonly string[], rows: readonly (readonly (string 
   return [head, rule, ...rows].map((cells) => `| ${cells.join(' | ')} |`).join('\n');
 }
 
-/** Prints the tables. With `--write PAGE`, they also replace the figures of that page. */
+/** Prints the tables. With `--write PAGE`, they also replace the suite's figures on that page. */
 export function publish(
+  suite: string,
   { rounds, seconds, write }: { rounds: number; seconds: number; write: string },
   tables: string[],
   versions: string[] = [],
@@ -21,6 +22,9 @@ export function publish(
     '\n\n',
   );
   console.log(text);
-  const figures = /(<!-- figures -->)[^]*(<!-- end -->)/;
-  if (write !== '') writeFileSync(write, readFileSync(write, 'utf8').replace(figures, `$1\n\n${text}\n\n$2`));
+  if (write === '') return;
+  const page = readFileSync(write, 'utf8');
+  const figures = new RegExp(`(<!-- figures: ${suite} -->)[^]*?(<!-- end -->)`);
+  if (!figures.test(page)) throw new Error(`${write} has no <!-- figures: ${suite} --> ... <!-- end --> section`);
+  writeFileSync(write, page.replace(figures, `$1\n\n${text}\n\n$2`));
 }

@@ -2,7 +2,7 @@
 // server, and how long an ensemble for a test takes until its first write, beside Curator's TestingCluster. In turns, in
 // processes of their own.
 //
-//   npm run bench -- recipes [--rounds 3] [--seconds 1.5] [--warmup 10] [--write docs/recipes-benchmark.md]
+//   npm run bench -- recipes [--rounds 3] [--seconds 1.5] [--warmup 10] [--write docs/library-benchmarks.md]
 
 import { tmpdir } from 'node:os';
 import { createInterface } from 'node:readline';
@@ -116,4 +116,4 @@ const tables = [
   table(['server', 'contenders', "Corral's `lock`", "kazoo's `Lock`", "Curator's `InterProcessMutex`"], lockRows),
   table(['three servers', 'new process, ms', 'same process, ms'], clusterRows),
 ];
-publish(options, tables, [`Apache ${apacheVersions.apache}`]);
+publish('recipes', options, tables, [`Apache ${apacheVersions.apache}`]);
