@@ -22,7 +22,9 @@ async function stallFollower(ensemble: Ensemble): Promise<void> {
   const leader = await ensemble.whole();
   const [follower] = ensemble.others(leader);
   const [leaderMark, followerMark] = [leader, follower].map((member) => member.logText(0).length);
-  const dropped = new RegExp(`"sid":${follower.sid},"address":"[^"]*","reason":"(silent for too long|it does not)`);
+  const dropped = new RegExp(
+    `"sid":${follower.sid},"address":"[^"]*","reason":"(timed out in state|no ACK within|send backlog exceeds)`,
+  );
   let isOver = false;
   const write = async (path: string) => {
     const wire = await Wire.open(leader.port);
