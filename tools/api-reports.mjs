@@ -16,7 +16,7 @@ const documented = ['client', 'recipes', 'testing'];
 const isCheck = argv.includes('--check');
 
 /**
- * An entry of a package, ready for the extractor.
+ * The extractor configuration for one entry point.
  * @param {string} name
  * @param {string} entry
  * @param {string} types
@@ -41,7 +41,7 @@ function configOf(name, entry, types, reportTempFolder) {
 /** @typedef {import('@microsoft/api-extractor').ExtractorMessage} Message */
 
 /**
- * An override has the docstring of what it overrides, and `[Symbol.…]` members have their meaning from the platform.
+ * Overrides inherit their docstring, and the platform defines `[Symbol.…]` members.
  * @param {Message} message
  */
 const documentsItself = ({ sourceFilePath = '', sourceFileLine = 1 }) =>

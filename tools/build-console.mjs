@@ -1,5 +1,5 @@
 // Bundles the console into packages/console/dist/ui, and the explorer for other sites into dist/explorer, unless the bundles are
-// newer than everything that goes into them. --server leaves out the explorer.
+// newer than all their inputs. --server skips the explorer.
 
 import { spawnSync } from 'node:child_process';
 import { readdirSync, rmSync, statSync } from 'node:fs';
@@ -17,7 +17,7 @@ const inputs = [
   ...['console', 'shell', 'client', 'sim', 'core', 'protocol'].map((name) => `packages/${name}`),
 ];
 
-/** When a file, or anything in a folder, changed last; 0 for what is missing. @param {string} path @returns {number} */
+/** The newest mtime of a file or directory tree; 0 if it is missing. @param {string} path @returns {number} */
 function changed(path) {
   const found = statSync(path, { throwIfNoEntry: false });
   if (!found?.isDirectory()) return found?.mtimeMs ?? 0;

@@ -1,4 +1,4 @@
-// The program behind `.ci/run`. Every part runs, also after another one has failed.
+// Implements `.ci/run`. A failed part does not stop the others.
 
 import { spawn, spawnSync } from 'node:child_process';
 import { createHash, randomInt } from 'node:crypto';
@@ -33,7 +33,7 @@ if (args.includes('--list')) {
 /** @param {string} script */
 const outputOf = (script) => spawnSync(script, { shell: true, encoding: 'utf8', maxBuffer: Infinity }).stdout;
 const commit = outputOf('git rev-parse HEAD');
-// A result holds only for the files that it was obtained with.
+// A saved result is valid only for the same working tree.
 const changes = outputOf('git diff HEAD; git ls-files -o --exclude-standard | git hash-object --stdin-paths');
 const dir = resolve(
   '.interop/results',

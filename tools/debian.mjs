@@ -1,5 +1,5 @@
 // Builds the Debian package around the single executable. Its other files are in deploy/debian, and its unit is that of
-// deploy/systemd. The same input gives the same bytes.
+// deploy/systemd. The build is reproducible.
 
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -24,8 +24,8 @@ const read = (path) => readFileSync(join(root, path), 'utf8');
 const help = `npm run build:deb -- [--executable FILE] [--out FOLDER] [--revision N]
 
   --executable FILE   the product of npm run build:executable; default dist/corral
-  --out FOLDER        where the package goes; default dist
-  --revision N        counts the packages of one version of Corral; default 1
+  --out DIR           the output directory; default dist
+  --revision N        the Debian revision; default 1
 
 SOURCE_DATE_EPOCH sets the time of the files in the package; the default is the time of the last commit.
 DPKG_DEB_COMPRESSOR_LEVEL sets the level of zstd; the default is 6.`;
@@ -60,7 +60,7 @@ function contents(executable, runnable) {
     /^ExecStart=.* server /m,
     'ExecStart=/usr/bin/corral server ',
   );
-  // The scripts are the same on every platform, so the sources stand in for an executable that does not run here.
+  // Completion scripts are platform independent, so a cross build generates them from the sources.
   const [command, ...first] = runnable ? [runnable] : [process.execPath, join(root, 'packages/cli/bin/corral.js')];
   /** @param {string} shell */
   const completion = (shell) => execFileSync(command, [...first, 'completion', shell]);
@@ -120,6 +120,6 @@ function lastCommit() {
   try {
     return execFileSync('git', ['log', '-1', '--format=%ct'], { cwd: root, encoding: 'utf8', stdio: 'pipe' }).trim();
   } catch {
-    throw new Error('This is no clone with a commit to take the time from. Set SOURCE_DATE_EPOCH.');
+    throw new Error('There is no git commit to take the timestamp from. Set SOURCE_DATE_EPOCH.');
   }
 }

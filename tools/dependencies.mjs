@@ -1,5 +1,5 @@
-// Every package that an installation of Corral runs, also the indirect ones, must be in allowed-dependencies.txt. A new one
-// fails here until somebody has looked at it and added its name. With --sbom, prints them as a CycloneDX bill of materials.
+// Checks that every runtime dependency, direct or transitive, is in allowed-dependencies.txt, so that none is added
+// without review. With --sbom, prints them as a CycloneDX bill of materials.
 
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -8,7 +8,7 @@ import { readFileSync } from 'node:fs';
 const read = (name) => readFileSync(new URL(name, import.meta.url), 'utf8');
 const { packages } = JSON.parse(read('../package-lock.json'));
 
-/** The place where Node finds a package. @param {string} from @param {string} name @returns {string} */
+/** Resolves a package to its lock file key, as Node would. @param {string} from @param {string} name @returns {string} */
 function placeOf(from, name) {
   const place = `${from}/node_modules/${name}`.replace(/^\//, '');
   return place in packages || from === '' ? place : placeOf(from.replace(/\/?[^/]*$/, ''), name);

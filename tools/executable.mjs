@@ -19,7 +19,7 @@ const fuse = 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2';
 
 const help = `npm run build:executable -- [--out FILE] [--node FILE]
 
-  --out FILE    where the executable goes; default dist/corral
+  --out FILE    the output file; default dist/corral
   --node FILE   bin/node of another platform: Linux or macOS, on x64 or arm64. It must have the version of the
                 Node that runs this build. Default: that Node itself`;
 
@@ -34,7 +34,7 @@ await program(help, { out: join(root, 'dist', 'corral'), node: process.execPath 
     inject(node, platform, blob, file);
     const checked = check(file, platform, readFileSync(blob));
     mkdirSync(dirname(resolve(out)), { recursive: true });
-    rmSync(out, { force: true }); // a program that runs cannot be overwritten
+    rmSync(out, { force: true }); // a running executable cannot be overwritten
     copyFileSync(file, out);
     const bytes = readFileSync(out);
     const sum = createHash('sha256').update(bytes).digest('hex');
@@ -44,11 +44,11 @@ await program(help, { out: join(root, 'dist', 'corral'), node: process.execPath 
   }
 });
 
-/** Returns its platform. Throws if it cannot carry a program that this Node prepares. @param {string} node */
+/** Returns the platform of a Node binary. Throws if this build cannot inject into it. @param {string} node */
 function checkNode(node) {
   const bytes = readFileSync(node);
   const platform = platformOf(bytes);
-  if (platform === undefined) throw new Error(`${node} is no program for Linux or macOS on x64 or arm64.`);
+  if (platform === undefined) throw new Error(`${node} is not an executable for Linux or macOS on x64 or arm64.`);
   if (!bytes.includes(`${fuse}:0`))
     throw new Error(`${node} cannot become a single executable. Use a build of Node from nodejs.org.`);
   if (!bytes.includes(`${process.version}\0`))
@@ -56,7 +56,7 @@ function checkNode(node) {
   return platform;
 }
 
-/** Everything that the executable carries, by the name under which it asks for it. */
+/** The embedded assets, by key. */
 async function assets() {
   const ui = join(root, 'packages', 'console', 'dist', 'ui');
   if (!existsSync(join(ui, 'index.html'))) throw new Error('The console is not built. Run npm run build first.');
@@ -69,7 +69,7 @@ async function assets() {
 }
 
 /**
- * Lets Node pack them, and returns the path. The names are relative and sorted, and there is no code cache: each of these would differ from build to build.
+ * Builds the SEA blob and returns its path. For reproducibility, names are relative and sorted, and there is no code cache.
  * @param {Map<string, string | Buffer>} all @param {string} folder
  */
 function blobOf(all, folder) {
@@ -88,7 +88,7 @@ function blobOf(all, folder) {
 /** @param {string} node @param {string} platform @param {string} blob @param {string} file */
 function inject(node, platform, blob, file) {
   writeFileSync(file, readFileSync(node), { mode: 0o755 });
-  // In a process of its own, because it warns of sections that do not matter.
+  // A child process, to hide postject's harmless warnings about sections.
   const postject = join(root, 'node_modules', 'postject', 'dist', 'cli.js');
   const options = ['--sentinel-fuse', fuse, '--macho-segment-name', 'NODE_SEA'];
   execFileSync(process.execPath, [postject, file, 'NODE_SEA_BLOB', blob, ...options], { stdio: 'pipe' });
@@ -96,7 +96,7 @@ function inject(node, platform, blob, file) {
     execFileSync('codesign', ['--force', '--sign', '-', file]);
 }
 
-/** Returns what it has checked, as a sentence. @param {string} file @param {string} platform @param {Buffer} blob */
+/** Verifies the executable and returns a summary. @param {string} file @param {string} platform @param {Buffer} blob */
 function check(file, platform, blob) {
   const bytes = readFileSync(file);
   if (platformOf(bytes) !== platform || !bytes.includes(`${fuse}:1`) || !bytes.includes(blob))

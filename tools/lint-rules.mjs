@@ -30,7 +30,7 @@ export default {
     'class-size': classSize,
     synchronous: forbid(
       ":function[async=true], AwaitExpression, Identifier[name='Promise']",
-      'the core is synchronous: what takes time is an effect',
+      'the core is synchronous: return an effect for asynchronous work',
     ),
     // With `in`, the input "constructor" finds a row in every table.
     'own-keys': forbid(

@@ -1,5 +1,5 @@
-// `npm run docs`: draws the sequence diagrams of the guide from runs of the simulator, in both languages, with the code behind
-// `corral sim --html`. With --check it writes nothing and fails when a picture no longer shows what the protocol does.
+// `npm run docs`: draws the guide's sequence diagrams from simulator runs, in both languages, with the renderer of
+// `corral sim --html`. With --check it writes nothing and fails if a picture is out of date.
 
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { inChinese, inEnglish } from '../packages/cli/dist/diagram/diagram.js';
@@ -16,22 +16,22 @@ const pictures = {
     rest: ['settle'],
     phases: ['request', 'prepare', 'accept', 'decide'],
     lanes: [
-      ['1 follower', '1 跟随者'],
-      ['2 leader', '2 领导者'],
-      ['3 follower', '3 跟随者'],
+      ['1 follower', '1 Follower'],
+      ['2 leader', '2 Leader'],
+      ['3 follower', '3 Follower'],
       ['client', '客户端'],
     ],
     words: { ACK: [': on disk', '：已落盘'], COMMIT: [': two of three', '：三台中已有两台'] },
   },
   'epoch-packets': {
-    title: ['A new leader begins its epoch', '新的领导者开始自己的纪元'],
+    title: ['A new leader begins its epoch', '新 Leader 开始新的 epoch'],
     script: ['boot A B C', 'elect C', 'settle', 'connect @B', 'put x=1 @B', 'settle', 'kill C'],
     from: 'elect B',
     rest: ['await A serving', 'put x=2 @B'],
     phases: ['discovery', 'synchronisation', 'prepare', 'accept', 'decide'],
     lanes: [
-      ['A follower', 'A 跟随者'],
-      ['B new leader', 'B 新领导者'],
+      ['A follower', 'A Follower'],
+      ['B new leader', 'B 新 Leader'],
       ['C crashed', 'C 已宕机'],
     ],
     words: {

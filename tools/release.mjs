@@ -12,9 +12,9 @@ import { filesAt } from './release/version.mjs';
 const help = `npm run release -- MODE [OPTIONS]
 
   --pack      makes the tarballs of the current version
-  --dry-run   makes the changelog and the tarballs of the next version, and tries them from a registry on this machine
+  --dry-run   makes the changelog and the tarballs of the next version, and tests them with a local registry
   --write     writes the next version and its changelog into the repository, and deletes the notes in changes/
-  --publish   packs the current version, tries it like --dry-run, and publishes it
+  --publish   packs the current version, tests it like --dry-run, and publishes it
 
   --out FOLDER       for the tarballs (dist/npm)
   --version X.Y.Z    a higher version than the notes need
@@ -39,7 +39,7 @@ function plan({ version: wanted }) {
   return next && { ...next, notes, files: filesAt(root, next.version) };
 }
 
-/** A password in the address would be published. @param {Options} options */
+/** Rejects credentials in the URL, which would be published. @param {Options} options */
 function repositoryOf({ repository = workspace.repository }) {
   if (repository !== undefined && !/^https:\/\/[\w.:-]+(\/[\w.~-]+)+\/?$/.test(repository))
     throw new Error('the repository is an address such as https://example.org/owner/corral, without a login');
@@ -58,7 +58,7 @@ async function packAndTry(options, version) {
   const tests = ['tarballs.test.ts', 'registry.full.test.ts'].map((name) => `tests/packaging/npm/${name}`);
   Object.assign(process.env, { TIER: 'full', TARBALLS: folderOf(options), TARBALLS_VERSION: version });
   if (!succeeds(process.execPath, 'node_modules/vitest/vitest.mjs', 'run', '--project', 'npm', ...tests))
-    throw new Error('the packages failed their trial; nothing was published');
+    throw new Error('the packages failed the install test; nothing was published');
   return tarballs;
 }
 
@@ -103,7 +103,7 @@ async function publish(options) {
   if (!git('tag', '--points-at', 'HEAD').includes(`v${workspace.version}`))
     throw new Error(`this commit needs the tag v${workspace.version}, which the READMEs link to`);
   const tarballs = await packAndTry(options, workspace.version);
-  // A registry for the scope in somebody's .npmrc would win over --registry alone.
+  // A scoped registry in .npmrc would override --registry.
   const args = [`--registry=${registry}`, `--@corral:registry=${registry}`, ...(provenance ? ['--provenance'] : [])];
   for (const [at, tarball] of tarballs.entries())
     if (!succeeds('npm', 'publish', tarball, ...args))
@@ -132,7 +132,7 @@ try {
   const stray = Object.keys(values).find((name) => name !== mode?.name && !mode?.takes.includes(name));
   if (values.help) console.log(help);
   else if (mode === undefined) throw new Error(`choose a mode\n\n${help}`);
-  else if (stray !== undefined) throw new Error(`--${stray} does not go with --${mode.name}`);
+  else if (stray !== undefined) throw new Error(`--${stray} cannot be combined with --${mode.name}`);
   else await mode.run(values);
 } catch (error) {
   console.error(`release: ${error instanceof Error ? error.message : error}`);

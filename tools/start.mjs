@@ -1,6 +1,6 @@
 // `npm start`: a standalone server on port 2181 with its admin server on 8080 and its data in ./data. Arguments are
-// passed to `corral server`: npm start -- --client-port 2182. The server is a separate process; this one explains its
-// log in plain words and passes signals on.
+// passed to `corral server`: npm start -- --client-port 2182. The server is a child process; this one formats its
+// log and forwards signals.
 
 import { spawn } from 'node:child_process';
 import { relative } from 'node:path';
@@ -21,24 +21,24 @@ const server = spawn(process.execPath, [corral, 'server', ...process.argv.slice(
 
 let lastSignalAt = -Infinity;
 /** @param {NodeJS.Signals} signal */
-const passOn = (signal) => () => {
+const forward = (signal) => () => {
   if (performance.now() - lastSignalAt < 800) return;
   lastSignalAt = performance.now();
   server.kill(signal);
 };
-process.on('SIGINT', passOn('SIGINT'));
-process.on('SIGTERM', passOn('SIGTERM'));
-process.on('SIGHUP', passOn('SIGTERM'));
+process.on('SIGINT', forward('SIGINT'));
+process.on('SIGTERM', forward('SIGTERM'));
+process.on('SIGHUP', forward('SIGTERM'));
 
-// npm and the shell between may end without a word to this process: whoever started the server is gone then.
+// npm and its shell can exit without a signal to this process.
 const parent = process.ppid;
 const watch = setInterval(() => {
   if (process.ppid === parent) return;
   clearInterval(watch);
-  passOn('SIGTERM')();
+  forward('SIGTERM')();
 }, 500);
 
-const facts = { address: '', dataDir: '', console: '', adminUrls: /** @type {string[]} */ ([]), told: false };
+const facts = { address: '', dataDir: '', console: '', adminUrls: /** @type {string[]} */ ([]), welcomed: false };
 
 createInterface({ input: server.stdout }).on('line', (text) => {
   const line = parsed(text);
@@ -47,7 +47,7 @@ createInterface({ input: server.stdout }).on('line', (text) => {
   if (line.clients !== undefined && line.dataDir !== undefined) {
     facts.address = line.clients;
     facts.dataDir = line.dataDir;
-    // The admin server opens a moment before or later, or says why it does not.
+    // The admin server logs its start or failure shortly before or after this line.
     if (facts.adminUrls.length > 0) welcome();
     else setTimeout(welcome, 3000).unref();
   } else if (line.urls !== undefined) {
@@ -55,7 +55,7 @@ createInterface({ input: server.stdout }).on('line', (text) => {
     const hint = line.consoleMode === 'read' ? '  (read-only; to edit: npm start -- --console write)' : '';
     if (line.console !== undefined) facts.console = line.console.replace('//0.0.0.0:', '//127.0.0.1:') + hint;
     if (facts.address !== '') welcome();
-  } else if (wantedFormat !== 'json') tell(line);
+  } else if (wantedFormat !== 'json') printLine(line);
 });
 
 let complaint = '';
@@ -88,8 +88,8 @@ function parsed(text) {
 }
 
 function welcome() {
-  if (facts.told) return;
-  facts.told = true;
+  if (facts.welcomed) return;
+  facts.welcomed = true;
   const port = facts.address.slice(facts.address.lastIndexOf(':') + 1);
   const at = port === '2181' ? '' : ` -s 127.0.0.1:${port}`;
   const shownDir = relative(process.cwd(), facts.dataDir);
@@ -110,7 +110,7 @@ function welcome() {
 }
 
 /** @param {Line} line */
-function tell({ time, level, msg, ...fields }) {
+function printLine({ time, level, msg, ...fields }) {
   const details = Object.entries(fields).map(([key, value]) => `${key}=${asText(value)}`);
   console.log([time.slice(11, 19), level.padEnd(5), msg, ...details].join(' '));
   if (level === 'error' && facts.address !== '') welcome();

@@ -19,7 +19,7 @@ const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--reporter=default', '
 const [command, ...words] = [...(await namespace()), process.execPath, ...vitest, ...projects, ...args];
 process.exitCode = spawnSync(command, words, { env, stdio: 'inherit' }).status ?? 1;
 
-/** The command that takes the network away, if the arguments name an offline part. */
+/** The command prefix for an isolated network namespace, if the arguments name an offline part. */
 async function namespace() {
   const selectors = Object.entries(parts).flatMap(([name, { offline, dirs = [] }]) =>
     offline ? [`--project=${name}`, ...dirs] : [],

@@ -14,14 +14,14 @@ const skippedFiles = /\.(png|svg|ico|bin|gz|snappy)$|^\.git$/; // in a worktree 
 const word = (...pieces) => new RegExp(pieces.join(''));
 /** @type {[RegExp, string][]} */
 const banned = [
-  [word('(^|[\\s\'"`(=])/(wo', 'rk|ro', 'ot|ho', 'me)/'), 'a path of one machine'],
-  [word('sha', 'red/'), 'a folder outside of the repository'],
+  [word('(^|[\\s\'"`(=])/(wo', 'rk|ro', 'ot|ho', 'me)/'), 'a machine-specific path'],
+  [word('sha', 'red/'), 'a directory outside the repository'],
   [word('registry\\.(npm', 'js|yarn', 'pkg)'), 'the host of a package registry: it is a matter of configuration'],
   [word('(repo1?\\.ma', 'ven\\.|repo\\.ma', 'ven\\.)'), 'the host of a package registry'],
   [word('(pypi\\.o', 'rg|files\\.python', 'hosted|proxy\\.go', 'lang)'), 'the host of a package registry'],
   [word('"resol', 'ved": "http'), 'a lock file that names a registry: npm install --omit-lockfile-registry-resolved'],
   [word('^(<{7}|>{7}) '), 'a merge conflict'],
-  [word('npx (-y )?cor', 'ral'), 'outside of a clone this runs a package of strangers: write corral'],
+  [word('npx (-y )?cor', 'ral'), 'outside of a clone this runs an unrelated npm package: write corral'],
   [
     word('(^|\\. |// |\\* )(Wh', 'o|Wh', 'oever|Wh', 'at)(?! to do:)( [^?]*)?$'),
     'a sentence that opens with a free relative: name the subject',
@@ -42,7 +42,7 @@ function* files(folder) {
 
 let found = 0;
 /** @param {string} path @param {number} line @param {string} text */
-const complain = (path, line, text) => {
+const report = (path, line, text) => {
   found += 1;
   console.error(`${relative(root, path)}:${line}: ${text}`);
 };
@@ -51,8 +51,8 @@ for (const path of files(root)) {
   readFileSync(path, 'utf8')
     .split('\n')
     .forEach((line, index) => {
-      for (const [pattern, reason] of banned) if (pattern.test(line)) complain(path, index + 1, reason);
-      if (line.includes('\t') && !tabsAllowed.test(path)) complain(path, index + 1, 'a tab');
+      for (const [pattern, reason] of banned) if (pattern.test(line)) report(path, index + 1, reason);
+      if (line.includes('\t') && !tabsAllowed.test(path)) report(path, index + 1, 'a tab');
     });
 }
 process.exitCode = found === 0 ? 0 : 1;

@@ -1,5 +1,5 @@
 // A fake server: it answers the benchmark's requests with prepared replies of the right size, and stores only watches.
-// Runs against it show what the load generator itself can do, and the latency that it adds.
+// Runs against it measure the load generator's own maximum throughput and added latency.
 
 import type { Socket } from 'node:net';
 import { opcodes } from '@corral/protocol';
@@ -39,7 +39,7 @@ class Connection {
   constructor(socket: Socket) {
     this.#socket = socket;
     socket.on('data', (bytes: Buffer) => this.#data(bytes));
-    // The generator ends connections as it likes.
+    // The generator may reset a connection at any time.
     socket.on('error', () => socket.destroy());
   }
 

@@ -1,4 +1,4 @@
-// A connection for what surrounds a measurement: making the nodes it needs, and asking whether a server answers.
+// The control connection: creates the nodes for a measurement, and probes whether a server is ready.
 
 import { errorCodes } from '@corral/protocol';
 import { Link } from './link.ts';
@@ -10,10 +10,10 @@ interface Opening {
   readonly reject: (error: Error) => void;
 }
 
-/** How many requests set-up keeps in flight. */
+/** Requests in flight during setup. */
 const batch = 500;
 
-/** One promise per request, answered with the reply's error code. A broken connection rejects all that wait. */
+/** Each request resolves with the reply's error code. A connection loss rejects all pending requests. */
 export class ControlLink extends Link {
   readonly #waiting: { resolve: (err: number) => void; reject: (error: Error) => void }[] = [];
   #opening: Opening | undefined;
@@ -31,7 +31,7 @@ export class ControlLink extends Link {
     });
   }
 
-  /** Sends one frame, answers its error code. */
+  /** Sends one frame and resolves with the reply's error code. */
   call(frame: Buffer): Promise<number> {
     const answer = new Promise<number>((resolve, reject) => this.#waiting.push({ resolve, reject }));
     this.request(frame);
@@ -83,7 +83,7 @@ export async function answers(port: number, path: string, timeoutMs: number): Pr
     if (err === errorCodes.Ok) await link.close();
     return err === errorCodes.Ok;
   } catch {
-    // Refused, reset, closed or silent: a server that is still starting. The caller asks again until its deadline.
+    // The server is still starting. The caller retries until its deadline.
     return false;
   } finally {
     link?.destroy();

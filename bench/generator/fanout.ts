@@ -14,7 +14,7 @@ export class Fanout {
   readonly job: Job;
   readonly nodes: number;
   readonly #run: Run;
-  /** Nodes without an unfinished set, the one that has waited longest first. */
+  /** Nodes without a set in flight, in FIFO order. */
   readonly #idle: number[];
   /** By node: when its set was sent, and how many watchers are done with it. */
   readonly #setAt: Float64Array;
@@ -42,7 +42,7 @@ export class Fanout {
     this.#run.done(this.#setAt[node], now);
   }
 
-  /** A watcher has the new value, and will hear of the next one. */
+  /** Records that a watcher has the new value and is watching again. */
   caughtUp(node: number): void {
     if (++this.#caughtUp[node] < this.job.connections) return;
     this.#caughtUp[node] = 0;
@@ -84,7 +84,7 @@ export async function watchFanout(job: Job, run: Run, links: FanoutLinks): Promi
     const [writer] = await openAll(1, (index, ready) => links.writer(options(index, ready)));
     const played = fanout.play((node) => {
       writer.set(node);
-      // Sets that become due in one turn leave in one write, as the requests that one read frees do.
+      // Batches the sets of one event loop turn into one write, as the other workloads do.
       setImmediate(() => writer.flush());
     });
     await Promise.all([played, run.timed(job.warmupSeconds, job.seconds)]);

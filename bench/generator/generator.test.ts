@@ -11,7 +11,7 @@ import { RunOf, jobOf } from './testing/runs.ts';
 import { pipelinedWorkloads } from './workloads.ts';
 import type { Load } from './workloads.ts';
 
-// The files of /proc are not what is tested here, and other systems have none.
+// /proc exists only on Linux.
 vi.mock('./proc.ts', () => ({
   cpuSeconds: () => 0,
   compilerSeconds: () => 0,
@@ -101,7 +101,7 @@ test('every watcher gets every set, through several turns over the nodes', async
   expect(run.answered % 7).toBe(0);
 });
 
-test('a server that hangs up before the session is closed fails the run', async () => {
+test('a server that disconnects before the session is closed fails the run', async () => {
   const port = await serve((socket) => socket.once('data', () => setImmediate(() => socket.end())));
   const job = jobOf({ workload: 'get', connections: 1, depth: 1 }, port);
   await expect(generate(job)).rejects.toThrow(/closed the connection|ECONNRESET|EPIPE/);

@@ -22,7 +22,7 @@ function nodesFor(job: Job): string[] {
   return job.workload === 'watchFanout' ? keys(job) : pipelinedWorkloads[job.workload].nodes(job);
 }
 
-/** Creates the nodes; then every server has them, not only the one that was asked. */
+/** Creates the nodes, and syncs every server. */
 async function setUp(job: Job): Promise<void> {
   for (const [index, port] of job.ports.entries()) {
     const control = await ControlLink.open(port, setupTimeoutMs);

@@ -8,7 +8,7 @@ import type { LinkOptions } from './wire.ts';
 
 const connectResponseBytes = 37;
 
-/** `ended`: the session is closed, and the server has yet to hang up. */
+/** `ended`: the session is closed, but the server has not yet closed the socket. */
 type Phase = 'connecting' | 'open' | 'closing' | 'ended';
 
 export abstract class Link extends Wire {
@@ -23,12 +23,12 @@ export abstract class Link extends Wire {
     this.#fail = options.fail;
   }
 
-  /** The session is there: send the first requests (they are flushed afterwards). */
+  /** Called once the session is established. Requests sent here are flushed afterward. */
   protected abstract opened(): void;
   /** `this.frame` holds a reply or an event. */
   protected abstract received(): void;
 
-  /** Appends a frame with the next xid in it; answers where it starts. */
+  /** Appends a frame with the next xid, and returns its offset. */
   protected request(frame: Buffer): number {
     const at = this.append(frame);
     const out = this.buffer;
@@ -40,7 +40,7 @@ export abstract class Link extends Wire {
     return at;
   }
 
-  /** Ends the session with a closeSession, and resolves when the server has hung up. */
+  /** Sends closeSession, and resolves when the server has closed the socket. */
   close(): Promise<void> {
     if (this.isDestroyed) return Promise.resolve();
     this.#phase = 'closing';

@@ -1,5 +1,5 @@
-// Connect and close: each of the slots connects, opens a session, closes it, waits until the server hangs up, and
-// begins again with a new connection.
+// Connection churn: each slot connects, opens a session, closes it, waits for the server to close the socket, and
+// repeats.
 
 import { performance } from 'node:perf_hooks';
 import { Link } from './link.ts';
@@ -21,7 +21,7 @@ class BriefLink extends Link {
   }
 
   protected override received(): void {
-    // Nothing but the reply to closeSession comes, and that one the link itself waits for.
+    // The only reply is that of closeSession, which Link handles.
   }
 }
 

@@ -1,4 +1,4 @@
-// The load generator: a process of its own, so that its CPU time can be told from everything else's. Takes its job as
+// The load generator runs as a separate process, so that its CPU time can be measured. Takes its job as
 // JSON on the command line, prints the result as one line of JSON, and ends with an error on any wrong reply.
 
 import { generate } from './generator.ts';

@@ -1,5 +1,5 @@
 // The loop of workloads in which every connection sends its own operations, for any protocol. In a closed loop each reply
-// frees the next operation; in an open loop a schedule does.
+// triggers the next operation; in an open loop a schedule does.
 
 import { performance } from 'node:perf_hooks';
 import { failure } from './run.ts';
@@ -43,7 +43,7 @@ export class Turns {
     this.#send = send;
   }
 
-  /** Allows so many more operations; Infinity lasts until `drain`. */
+  /** Allows `count` more operations; Infinity lasts until `drain`. */
   allow(count: number): void {
     this.#allowed += count;
     this.#fill(performance.now());

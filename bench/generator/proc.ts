@@ -23,7 +23,7 @@ export function cpuSeconds(pids: readonly number[]): number {
   return pids.reduce((ticks, pid) => ticks + ticksOf(pid), 0) / ticksPerSecond;
 }
 
-/** The part of that which Java's compiler threads have used. Other processes have no threads of these names. */
+/** CPU seconds of the JVM's JIT compiler threads; 0 for other processes. */
 export function compilerSeconds(pids: readonly number[]): number {
   let ticks = 0;
   for (const pid of pids) {
@@ -39,7 +39,7 @@ export function compilerSeconds(pids: readonly number[]): number {
   return ticks / ticksPerSecond;
 }
 
-/** The part of it that the first thread of each process has used. */
+/** CPU seconds of the main threads. */
 export const mainThreadSeconds = (pids: readonly number[]): number =>
   pids.reduce((ticks, pid) => ticks + ticksOf(`${pid}/task/${pid}`), 0) / ticksPerSecond;
 
@@ -53,7 +53,7 @@ export function residentBytes(pids: readonly number[]): number {
   return bytes;
 }
 
-/** How many files a process may open. Node and Java raise their own limit to this one. */
+/** The hard limit on open files. Node and Java raise their soft limit to it. */
 export function openFilesMax(): number {
   return Number(/^Max open files\s+\S+\s+(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1] ?? Infinity);
 }
@@ -67,7 +67,7 @@ export function processTree(root: number): number[] {
     try {
       parents.set(pid, Number(statFields(pid)[1]));
     } catch (error) {
-      // A process may end between the listing and the look; anything else is worth knowing.
+      // The process may have exited since the listing.
       if (!isGone(error)) throw error;
     }
   }
@@ -79,9 +79,9 @@ export function processTree(root: number): number[] {
 const isGone = (error: unknown): boolean => hasCode(error, 'ENOENT') || hasCode(error, 'ESRCH');
 
 export interface MachineTime {
-  /** CPU seconds, over all cores, in which anything ran. */
+  /** Non-idle CPU seconds, summed over all cores. */
   readonly busy: number;
-  /** CPU seconds in which this machine wanted to run and its host ran something else. */
+  /** CPU seconds stolen by the hypervisor. */
   readonly steal: number;
 }
 

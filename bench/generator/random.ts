@@ -1,6 +1,6 @@
 // Random choices of the load generator. Each connection has a sequence of its own, and the same one for every server.
 
-/** Gives whole numbers from 0 to `below - 1`. */
+/** Returns an integer from 0 to `below - 1`. */
 export type Random = (below: number) => number;
 
 /** A xorshift generator. The seed is scrambled, so that connections with adjacent numbers have nothing in common. */

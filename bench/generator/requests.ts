@@ -7,7 +7,7 @@ export const dataBytes = 100;
 export const valueOfSize = (bytes: number): Uint8Array => new Uint8Array(bytes).fill(0x78);
 const openAcl = [{ perms: perms.all, id: { scheme: 'world', id: 'anyone' } }];
 
-/** Where the text of the path starts in a frame whose record opens with one: length, xid, opcode, length of the path. */
+/** Offset of the path in a request: after length, xid, opcode and path length. */
 export const pathAt = 16;
 /** Bytes of the replies' fixed parts: header, Stat, one result's header in a multi. */
 export const replyBytes = { header: records.replyHeaderBytes, stat: records.statBytes, multiHeader: 9 } as const;
@@ -52,7 +52,7 @@ export const createFrame = (path: string, bytes = dataBytes): Buffer =>
     ops.create.request.write(to, { path, data: valueOfSize(bytes), acl: openAcl, flags: 0 }),
   );
 
-/** Makes the server that answers it catch up with what others acknowledged before. */
+/** Makes a server catch up with the leader. */
 export const syncFrame = requestFrame(opcodes.sync, (to) => ops.sync.request.write(to, { path: '/' }));
 export const syncReplyBytes = replyBytes.header + 4 + '/'.length;
 

@@ -15,7 +15,7 @@ export interface LoadResult {
   readonly p99Ms: number;
   readonly maxMs: number;
   readonly serverCpuSeconds: number;
-  /** The part of it in which Java compiled. */
+  /** The server's CPU time in JIT compiler threads. */
   readonly compilerCpuSeconds: number;
   readonly mainThreadCpuSeconds: number;
   readonly generatorCpuSeconds: number;
@@ -38,7 +38,7 @@ const microsPerMilli = 1000;
 
 export const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
-/** A promise that only ever fails, and the function that fails it: for whatever may break while others are awaited. */
+/** A promise that can only reject, to race against other work, and its reject function. */
 export function failure(): { fail: (error: Error) => void; failed: Promise<never> } {
   let fail: (error: Error) => void = () => undefined;
   const failed = new Promise<never>((_, reject) => (fail = reject));
@@ -73,7 +73,7 @@ export class Run {
     this.#histogram.record((now - sentAt) * microsPerMilli);
   }
 
-  /** Forgets what was measured so far. */
+  /** Discards the measurements so far. */
   restart(): void {
     this.#histogram.reset();
     this.#started = this.#mark();
@@ -108,7 +108,7 @@ export class Run {
       maxMs: this.#histogram.max / microsPerMilli,
       serverCpuSeconds,
       mainThreadCpuSeconds: to.mainThreadCpu - from.mainThreadCpu,
-      // Java ends compiler threads that are idle, and their time goes with them.
+      // The JVM ends idle compiler threads, whose CPU time then disappears from the sum.
       compilerCpuSeconds: Math.max(0, to.compilerCpu - from.compilerCpu),
       generatorCpuSeconds,
       otherCores: Math.max(0, busy - serverCpuSeconds - generatorCpuSeconds) / seconds,

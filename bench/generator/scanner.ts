@@ -1,4 +1,4 @@
-// Finds the frames in what a server sends, wherever reads happen to cut them, and decodes of each only what the load
+// Splits a server's byte stream into frames, across read boundaries, and decodes only the fields that the load
 // generator checks: length, xid, error and the last byte. Bodies are skipped, never copied, so that the generator stays
 // cheaper than any server it measures.
 
@@ -16,11 +16,11 @@ export class FrameScanner {
   /** Fields of the frame that just ended; valid inside the `ended` callback. */
   length = 0;
   xid = 0;
-  /** High half of the reply's zxid; in a ConnectResponse the negotiated timeout stands here. */
+  /** High half of the reply's zxid, or the negotiated timeout in a ConnectResponse. */
   zxidHigh = 0;
   err = 0;
   lastByte = 0;
-  /** Start of a frame that a read has cut before its header was complete. */
+  /** An incomplete header from the previous read. */
   readonly #head = new Uint8Array(headBytes);
   #headLength = 0;
   /** Bytes of the current frame's body that are still to come. */
@@ -48,7 +48,7 @@ export class FrameScanner {
     while (at < end) this.#head[this.#headLength++] = bytes[at++]!;
   }
 
-  /** Goes on with the frame that the last read left unfinished; answers where the next frame starts. */
+  /** Completes the partial frame of the previous read, and returns the offset of the next frame. */
   #finishCutFrame(bytes: Uint8Array, end: number): number {
     let at = 0;
     if (this.#headLength > 0) {

@@ -30,7 +30,7 @@ export class Schedule {
         const until = Math.min(performance.now(), run.endedAt);
         while (this.dueAt(next) <= until) due(next++);
         if (!run.going) return ended();
-        // Timers are a millisecond coarse, and spinning would take a core from the server.
+        // Timers have millisecond resolution, and spinning would take a core from the server.
         const sleepMs = Math.min(this.dueAt(next) - performance.now(), sleepMaxMs);
         if (sleepMs > 0) Atomics.wait(neverSignalled, 0, 0, sleepMs);
         setImmediate(turn);

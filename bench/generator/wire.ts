@@ -1,5 +1,5 @@
-// The socket of one connection of the load generator, whatever protocol it speaks: one write for all requests that a read
-// frees, and one static read buffer for all connections, since each read is handled completely before the next.
+// A socket of the load generator, for any protocol. It sends all requests triggered by one read in one write. All
+// sockets share a read buffer, since each read is handled completely before the next.
 
 import { createConnection } from 'node:net';
 import type { Socket } from 'node:net';
@@ -33,7 +33,7 @@ export abstract class Wire {
   #outLength = 0;
   #outView = this.#out;
 
-  /** `greeting` is sent as soon as the connection stands. */
+  /** `greeting` is sent as soon as the connection is established. */
   constructor(port: number, greeting: Buffer) {
     const target = {
       host: '127.0.0.1',
@@ -53,10 +53,10 @@ export abstract class Wire {
 
   /** Takes bytes[0, end), which are valid during the call. Everything appended meanwhile is flushed afterwards. */
   protected abstract scan(bytes: Buffer, end: number): void;
-  /** The connection broke, the server hung up, or `scan` threw. Never called after `destroy`. */
+  /** The connection failed or was closed by the server, or `scan` threw. Never called after `destroy`. */
   protected abstract lost(error: Error): void;
 
-  /** Copies a frame behind those waiting for the next flush; answers where it starts in `buffer`. */
+  /** Queues a frame for the next flush, and returns its offset in `buffer`. */
   protected append(frame: Uint8Array): number {
     const at = this.#outLength;
     const end = at + frame.length;
@@ -70,7 +70,7 @@ export abstract class Wire {
     return at;
   }
 
-  /** Where appended frames are patched until the flush. */
+  /** The output buffer. Appended frames may be patched until the flush. */
   get buffer(): Buffer {
     return this.#out;
   }
@@ -83,7 +83,7 @@ export abstract class Wire {
       this.#outView = this.#out.subarray(0, length);
     }
     this.#socket.write(this.#outView);
-    // The kernel did not take the whole write at once and still needs the buffer: leave it and use another.
+    // After a partial write the socket still references the buffer, so allocate another.
     if (this.#socket.writableLength > 0) {
       this.#out = Buffer.allocUnsafe(this.#out.length);
       this.#outView = this.#out;
@@ -94,7 +94,7 @@ export abstract class Wire {
     return this.#isDestroyed;
   }
 
-  /** Drops the connection without a word. */
+  /** Closes the socket without closing the session. */
   destroy(): void {
     this.#isDestroyed = true;
     this.#socket.destroy();

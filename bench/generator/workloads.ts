@@ -32,21 +32,21 @@ export interface Load {
 
 /** A task from the parent process for the generator. */
 export interface Job extends Load {
-  /** Connections are dealt out over these ports in turns, as clients deal themselves out over a connection string. */
+  /** Connections are distributed round-robin over these ports. */
   readonly ports: readonly number[];
-  /** ZooKeeper's unless it says otherwise. */
+  /** Default: the ZooKeeper protocol. */
   readonly protocol?: 'etcd' | undefined;
-  /** Has the stores, if these ports use TLS. */
+  /** The directory of the key and trust stores, if the ports use TLS. */
   readonly tlsDirectory?: string | undefined;
   /** Pace of connectChurn; as fast as possible without it. */
   readonly perMinute?: number;
   readonly warmupSeconds: number;
   readonly seconds: number;
-  /** Operations altogether, instead of a time; 0 means by time. */
+  /** Total number of operations; 0 runs for a fixed time instead. */
   readonly count: number;
   /** Processes whose CPU time is the server's. */
   readonly serverPids: readonly number[];
-  /** Differs from run to run, so that created nodes do too. */
+  /** Unique per run, to keep the names of created nodes unique. */
   readonly tag: string;
 }
 
@@ -60,7 +60,7 @@ export interface RequestKind {
 export interface PipelinedWorkload {
   /** Nodes to create beforehand, parents first. */
   readonly nodes: (job: Job) => string[];
-  /** For one connection: a function that gives the kind of each next request. */
+  /** Creates the request generator of one connection. */
   readonly requests: (job: Job, link: number) => () => RequestKind;
   /** A sync goes right before each request, and the two are one operation. */
   readonly syncsFirst?: boolean;
@@ -74,10 +74,10 @@ export const nodesOf = (load: Load): number => load.nodes ?? 1000;
 
 const padded = (value: number, digits: number): string => String(value).padStart(digits, '0');
 
-/** The name of a parent tells the size of its values, or the number of its children: the canned server stores neither. */
+/** A parent's name encodes its value size or child count, because the canned server stores neither. */
 export const sizeInPath = { at: '/bench/v'.length, digits: 6 } as const;
 const keyDigits = 7;
-/** Where the digits of the key start in a path. */
+/** Offset of the key's digits in a path. */
 const keyAt = sizeInPath.at + sizeInPath.digits + '/n'.length;
 const childPath = (parent: string, key: number): string => `${parent}/n${padded(key, keyDigits)}`;
 const keysParent = (load: Load): string => `/bench/v${padded(valueBytesOf(load), sizeInPath.digits)}`;
@@ -96,7 +96,7 @@ export const keyPath = (load: Load, key: number): string => childPath(keysParent
 export const putKey = (out: Buffer, at: number, key: number): void =>
   putDigits(out, at + pathAt + keyAt, key, keyDigits);
 
-/** Writes a random key into each path of a request. Each comes from a part of its own: etcd refuses a key that comes twice. */
+/** Writes a random key into each path of a request, from disjoint ranges: etcd rejects duplicate keys. */
 export function putRandomKeys(
   out: Buffer,
   at: number,

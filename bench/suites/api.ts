@@ -1,9 +1,9 @@
-// npm run bench -- api: how long requests of the HTTP API hold the event loop of a server whose tree is one node with a million
-// children, and which has as many watches. It prints the longest hold in processor time of the main thread, so a busy machine hardly counts. Needs Linux.
+// npm run bench -- api: how long HTTP API requests block the event loop, with a million children of one node and as many
+// watches. It prints the longest stall in main thread CPU time, which other load hardly affects. Needs Linux.
 //
 //   npm run bench -- api [--nodes 1000000] [--rounds 5] [--only search]
 //
-// The first round includes the compiler's work, and any round may include a garbage collection.
+// The first round includes JIT compilation, and any round may include a garbage collection.
 
 import { connect } from '@corral/client';
 import { Probe, withProbe } from '../../tests/fuzz/limits/probed-server.ts';
@@ -68,7 +68,7 @@ const requests: Record<string, (round: number) => Promise<unknown>> = {
 
 const client = await connect(server.connectString, { sessionTimeout: 40_000 });
 for (const path of ['/wide', '/big', '/long']) await client.create(path);
-// Names without a period give the matcher a new state for each character.
+// Aperiodic names force a new regex matcher state for each character.
 const letter = (_: unknown, i: number): string => (Math.imul(i * i, 0x9e3779b1) >>> 29 === 0 ? 'b' : 'a');
 for (const length of [30, 150, 260, 1000]) await client.create(`/long/${Array.from({ length }, letter).join('')}`);
 const hosts = Array.from({ length: 30_000 }, (_, i) => ({ scheme: 'ip', id: `10.0.${i >> 8}.${i & 255}`, perms: 1 }));
@@ -85,7 +85,7 @@ for (let set = 0; set < nodes; set += perMulti) {
   const wire = await Wire.open(server.port, { timeout: hourMs });
   await wire.call(op.setWatches, Buffer.concat([long(0), vector([]), vector(paths), vector([])]));
 }
-console.log(`${nodes} children; longest hold of the event loop in ms, round by round; time of the last round`);
+console.log(`${nodes} children; longest event loop stall in ms, round by round; time of the last round`);
 for (const [name, request] of Object.entries(requests)) {
   if (!new RegExp(only).test(name)) continue;
   const holds: string[] = [];

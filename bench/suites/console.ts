@@ -4,9 +4,9 @@
 //   npm run bench -- console [--only cost,paint] [--rounds 12] [--seconds 4] [--starts 5]
 //
 // cost: two ensembles, one with console.mode=off, get the same load in turns. The figure is requests per second of the
-// servers' processor time. Tabs with Overview and Live log are open on the leader in every other turn of the second ensemble.
+// servers' CPU time. Tabs with Overview and Live log are open on the leader in every other turn of the second ensemble.
 // A browser on the same cores makes every server slower, so the last column takes the followers, which serve no tab, as the
-// yardstick. It fails if that is below 0.97, or if no tab is below 0.98 of off: two equal ensembles differ by that much.
+// baseline. It fails if that is below 0.97, or if "no tab" is below 0.98 of "off": two equal ensembles differ by that much.
 // paint: from the request to a server that has just started, by a browser with an empty cache. It fails above 1 s.
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -37,14 +37,14 @@ interface Loaded {
 }
 
 interface Turn {
-  /** Requests per second of the servers' processor time, and of real time. */
+  /** Requests per second of the servers' CPU time, and of real time. */
   readonly perCpu: number;
   readonly perSecond: number;
-  /** The followers' share of that processor time. */
+  /** The followers' share of that CPU time. */
   readonly followers: number;
 }
 
-/** Every other request writes, which is what the log shows. */
+/** Every other request is a write, so that the live log has work. */
 async function turn({ ensemble, clients }: Loaded): Promise<Turn> {
   const leader = await ensemble.leader();
   const cpuNs = (): number => ensemble.members.reduce((sum, member) => sum + member.cpuNs(), 0);
@@ -85,7 +85,7 @@ async function turnWithTabs(loaded: Loaded, browser: Browser): Promise<Turn> {
 async function cost(browser: Browser): Promise<void> {
   const both: Loaded[] = [];
   for (const mode of ['off', 'read']) {
-    // A snapshot in one turn and not in the next would be more than all that is measured here.
+    // Snapshots are disabled: one would outweigh the effect being measured.
     const settings = { 'console.mode': mode, snapCount: 1e9, preAllocSize: 65536, tickTime: 2000 };
     const ensemble = await Ensemble.prepare(3, { dir: scratchDir(), portInLine: true, settings });
     const clients: Client[] = [];
@@ -103,7 +103,7 @@ async function cost(browser: Browser): Promise<void> {
   });
   for (let round = 0; round < warmUpRounds + options.rounds; round++) {
     rounds.push({});
-    // The servers get faster for a long time, which must not favour the last turn.
+    // Alternate the order, because the JIT keeps speeding up the servers.
     for (const [name, take] of inTurn(round, turns)) rounds[round][name] = await take();
   }
   const warm = rounds.slice(warmUpRounds);

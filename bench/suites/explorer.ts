@@ -15,14 +15,14 @@ function cpuMs(work: () => void): number {
   return (user + system) / 1000;
 }
 
-/** A write takes some of these; the rest are heartbeats. */
+/** Simulator events between writes, heartbeats included. */
 const eventsPerWrite = 50;
 const player = new Player();
 const look = () => structuredClone(player.view());
-const tell = (what: string, figure: string) => console.log(`${what.padEnd(64)}${figure}`);
+const report = (what: string, figure: string) => console.log(`${what.padEnd(64)}${figure}`);
 const rate = (count: number, ms: number) => `${Math.round((1000 * count) / ms)} events/s`;
 
-/** Moves the cursor on by so many events, while a client writes again and again. */
+/** Advances by `count` events while a client keeps writing. */
 function play(goal: 'event' | 'beat', count: number): void {
   let nextWrite = 0;
   for (let view = look(); view.state.events < count; view = look()) {
@@ -39,16 +39,16 @@ const start = 'boot A B C; settle; connect @A';
 for (const goal of ['event', 'beat'] as const) {
   player.load(start);
   const ms = cpuMs(() => play(goal, events));
-  tell(goal === 'event' ? 'stepping, a view for every event' : 'playing, a view for every frame', rate(events, ms));
+  report(goal === 'event' ? 'stepping, a view for every event' : 'playing, a view for every frame', rate(events, ms));
 }
 const back = Math.max(0, player.view().head - distance);
 const rewindMs = cpuMs(() => {
   player.seek(back);
   look();
 });
-tell(`rewinding ${distance} events`, `${rewindMs.toFixed(1)} ms`);
+report(`rewinding ${distance} events`, `${rewindMs.toFixed(1)} ms`);
 const replayMs = cpuMs(() => {
   player.do('kill C');
   look();
 });
-tell(`acting there, which plays the first ${back} events again`, `${replayMs.toFixed(1)} ms`);
+report(`acting there, which plays the first ${back} events again`, `${replayMs.toFixed(1)} ms`);

@@ -25,7 +25,7 @@ async function leaveSession(): Promise<void> {
   const socket = connectTcp(server.port, server.address);
   socket.write(handshake);
   await once(socket, 'data');
-  socket.resetAndDestroy(); // leaves no port waiting
+  socket.resetAndDestroy(); // avoids TIME_WAIT
 }
 
 function spread(times: readonly number[]): string {

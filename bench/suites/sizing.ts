@@ -96,7 +96,7 @@ await measure(`${sessions} idle sessions`, sessions, async (open) => {
   for (let at = 0; at < sessions; at += 100) await Promise.all(Array.from({ length: 100 }, open));
 });
 await measure(`${watches} watches`, watches, async (open) => {
-  // Ten clients, so that none meets the limit of one connection.
+  // Ten clients, to stay below the per-connection watch limit.
   const clients = await Promise.all(Array.from({ length: 10 }, open));
   const each = watches / clients.length;
   for (let from = 0; from < each; from += 1000) {

@@ -1,4 +1,4 @@
-// How long a test waits for its server: `npm run bench -- start-times`. Prints milliseconds from the call to the end of the
+// Startup time of test servers: `npm run bench -- start-times`. Prints milliseconds from the call to the end of the
 // first write, for a server and for ensembles in memory, first and median of --rounds (20). Nothing fails for being slow.
 
 import { startEnsemble, startServer } from '@corral/testing';

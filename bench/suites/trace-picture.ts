@@ -16,18 +16,18 @@ const languages = {
     title: 'The trace of one write on three servers',
     server: 'Server',
     roles: ['follower, serves the client', 'leader', 'follower'],
-    accepted: 'the leader learns that this server has accepted',
+    accepted: 'the leader receives the ACK of this server',
   },
   'trace.zh-CN.svg': {
     title: '一次写入在三台服务器上的 trace',
     server: '服务器',
-    roles: ['跟随者，客户端连在这里', '领导者', '跟随者'],
-    accepted: '领导者得知这台服务器已接受',
+    roles: ['Follower，客户端连在这里', 'Leader', 'Follower'],
+    accepted: 'Leader 收到这台服务器的 ACK',
   },
 };
 
 const order = ['setData', 'receive', 'forward', 'prepare', 'propose', 'accept', 'append', 'decide', 'apply', 'reply'];
-const colours: Readonly<Record<string, string>> = {
+const colors: Readonly<Record<string, string>> = {
   prepare: '#0b5cad',
   propose: '#0b5cad',
   accept: '#b44d00',
@@ -58,7 +58,7 @@ function draw(trace: readonly Received[], servers: readonly number[], words: (ty
       y += rowHeight;
       text(span.parentId === '' ? 14 : span.name === 'append' ? 46 : 30, y, 'code', span.name);
       const length = Math.max(2, x(span.end) - x(span.start)).toFixed(1);
-      const fill = colours[span.name] ?? '#7b8794';
+      const fill = colors[span.name] ?? '#7b8794';
       shapes.push(`<rect x="${x(span.start)}" y="${y - 11}" width="${length}" height="12" rx="2" fill="${fill}"/>`);
       text(width - 14, y, 'small end', `${(span.end - span.start).toFixed(3)} ms`);
       for (const { at, attributes } of span.events) mark(x(at), y, String(attributes['zookeeper.server.id']));
@@ -98,7 +98,7 @@ const leader = await ensemble.leader();
 const [origin, other] = ensemble.others(leader);
 const wire = await Wire.open(origin.port);
 await wire.call(op.create, body.create('/app', null));
-// The first writes run in code that is not compiled yet.
+// Warm up the JIT.
 for (let i = 0; i < 600; i++) await wire.call(op.setData, body.setData('/app', Buffer.from('v')));
 await wire.close();
 await ensemble.stop('SIGTERM');

@@ -1,4 +1,4 @@
-// npm run bench -- tracing: what tracing costs a standalone server, in requests per second of its processor time. The servers
+// npm run bench -- tracing: what tracing costs a standalone server, in requests per second of its CPU time. The servers
 // run side by side and get the same load in short turns, so that a machine whose speed changes affects all alike. The disk is
 // not synced, because that would hide the cost. Needs Linux and a quiet machine.
 //
@@ -55,7 +55,7 @@ function drive({ socket }: Wire, { request, replyBytes, depth }: Workload, burst
   });
 }
 
-/** Processor time that each server needs for all rounds. Work that a server puts off, such as sending spans, counts too. */
+/** CPU time of each server over all rounds, including deferred work such as exporting spans. */
 async function measure(servers: readonly Server[], workload: Workload): Promise<number[]> {
   const open = ({ port }: Server): Promise<Wire[]> =>
     Promise.all(Array.from({ length: connections }, () => Wire.open(port, { timeout: 600_000 })));

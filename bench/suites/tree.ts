@@ -1,5 +1,5 @@
 // npm run bench -- tree: a standalone server with ten million znodes of 100 bytes. It measures the memory, the cost of a request beside
-// that in a tree of a thousand, the longest holds of the event loop, and a restart. Holds and costs are processor time. It
+// that in a tree of a thousand, the longest event loop stalls, and a restart. Stalls and costs are CPU time. It
 // fails when a figure misses its goal. Needs Linux, 4 GB of memory and 4 GB of disk.
 //
 //   npm run bench -- tree [--nodes 10000000] [--children 1000000] [--ephemerals 100000] [--bursts 3000]
@@ -26,13 +26,13 @@ const { nodes, children, ephemerals, bursts } = optionsOf(import.meta.url, {
 const smallTree = 1000;
 const perParent = 10_000;
 const perBatch = 100;
-const holdMsMax = 20;
+const stallMsMax = 20;
 const hourMs = 3_600_000;
 const ephemeral = 1;
 const endOfMulti = body.multi([]);
 const data = Buffer.alloc(100, 'x');
 
-// Snapshots are asked for, so that each figure has one cause.
+// Snapshots are taken only on demand, so that they do not distort other figures.
 const settings = { 'console.mode': 'write', snapCount: 1e9, snapSizeLimitInKb: 0, maxSessionTimeout: hourMs };
 const server = await Server.start({ settings, dir: scratchDir(), wrap: withProbe });
 const open = (): Promise<Wire> => Wire.open(server.port, { timeout: hourMs });
@@ -47,11 +47,11 @@ function report(what: string, figure: number, unit: string, most = Infinity): vo
   if (figure > most) process.exitCode = 1;
 }
 
-async function reportHold(what: string, work: () => Promise<unknown>): Promise<void> {
-  report(`longest hold: ${what}`, (await new Probe(server).watch(work)).stallMs, 'ms', holdMsMax);
+async function reportStall(what: string, work: () => Promise<unknown>): Promise<void> {
+  report(`longest stall: ${what}`, (await new Probe(server).watch(work)).stallMs, 'ms', stallMsMax);
 }
 
-/** Calls `request` with 0, 1, ... below `count`, so many of them at a time. */
+/** Calls `request` with 0 to `count - 1`, `atOnce` calls at a time. */
 async function repeat(count: number, atOnce: number, request: (index: number) => Promise<unknown>): Promise<void> {
   let next = 0;
   const lane = async (): Promise<void> => {
@@ -60,7 +60,7 @@ async function repeat(count: number, atOnce: number, request: (index: number) =>
   await Promise.all(Array.from({ length: atOnce }, lane));
 }
 
-/** A record for each path, all of one length. Encoding each of them anew would take longer than the server's work. */
+/** A record for each path; the paths have equal length. Encoding each separately would make the client the bottleneck. */
 function copiesOf(recordOf: (path: string) => Buffer, paths: readonly string[]): Buffer {
   const first = recordOf(paths[0]);
   const pathAt = first.indexOf(paths[0]);
@@ -74,7 +74,7 @@ const creating = (path: string): Buffer => part(op.create, body.create(path, dat
 const creatingEphemeral = (path: string): Buffer => part(op.create, body.create(path, data, ephemeral));
 const deleting = (path: string): Buffer => part(op.delete, body.pathVersion(path));
 
-/** One part for the path of each number below `count`, in multis. */
+/** Runs one operation on each of `count` paths, batched in multis. */
 function inMultis(wire: Wire, partOf: typeof creating, count: number, name: (index: number) => string): Promise<void> {
   return repeat(Math.ceil(count / perBatch), 4, async (multi) => {
     const first = multi * perBatch;
@@ -90,7 +90,7 @@ const requests = {
   set: (path: string): Buffer => frame(int(1), int(op.setData), body.setData(path, data)),
 };
 
-/** Microseconds for a request to any of the first `count` nodes. One by one, the system's share would hide what the tree costs. */
+/** Microseconds per request to the first `count` nodes. Sent in bursts, or system calls would dominate. */
 async function costOf(wire: Wire, request: typeof requests.get, count: number): Promise<number> {
   const burst = async (): Promise<void> => {
     const paths = Array.from({ length: perBatch }, () => anyOf(count));
@@ -128,7 +128,7 @@ async function listByPages(): Promise<void> {
   truthy(listed === children, `the pages hold ${children} children, not ${listed}`);
 }
 
-/** Three servers hold the tree, so this is the smaller one. */
+/** Uses a smaller tree, because three servers hold it. */
 async function transferToLearner(): Promise<void> {
   const ensemble = await Ensemble.prepare(3, {
     dir: scratchDir(),
@@ -143,7 +143,7 @@ async function transferToLearner(): Promise<void> {
   await inMultis(wire, creating, children, childOf);
   await wire.close();
   const { stallMs } = await new Probe(leader).watch(() => ensemble.start(3));
-  report(`longest hold: sending ${children} to a learner`, stallMs, 'ms', holdMsMax);
+  report(`longest stall: sending ${children} to a learner`, stallMs, 'ms', stallMsMax);
 }
 
 let wire = await open();
@@ -153,28 +153,28 @@ await inMultis(wire, creating, smallTree, pathOf);
 const small = { get: await costOf(wire, requests.get, smallTree), set: await costOf(wire, requests.set, smallTree) };
 console.log(`creating ${nodes} znodes ...`);
 const fill = (): Promise<void> => inMultis(wire, creating, nodes - smallTree, (i) => pathOf(smallTree + i));
-await reportHold('while the tree grows', fill);
+await reportStall('while the tree grows', fill);
 report('resident memory', server.usage().rss / 1e9, 'GB', 3.2);
 for (const name of ['get', 'set'] as const) {
   report(`a ${name} among ${smallTree} znodes`, small[name], 'µs');
   report(`a ${name} among all, beside that`, (await costOf(wire, requests[name], nodes)) / small[name], '×', 1.3);
 }
-await reportHold('a snapshot under writes', () => snapshotUnderLoad(wire));
+await reportStall('a snapshot under writes', () => snapshotUnderLoad(wire));
 await server.stop();
 const began = performance.now();
 await server.launch();
 await until(async () => !server.running || (await server.mode()), { what: 'the restart', timeoutMs: hourMs });
 report('restart', (performance.now() - began) / 1000, 's', 20);
-report('processor time of it', server.cpuNs() / 1e9, 's');
-report('resident memory after it', server.usage().rss / 1e9, 'GB', 3.2);
+report('CPU time of the restart', server.cpuNs() / 1e9, 's');
+report('resident memory after the restart', server.usage().rss / 1e9, 'GB', 3.2);
 wire = await open();
 await wire.call(op.getData, body.pathWatch(pathOf(nodes - 1)));
 
-await reportHold(`creating ${children} children`, () => inMultis(wire, creating, children, childOf));
-await reportHold('listing them by pages', listByPages);
-await reportHold(`getChildren of ${children}`, () => wire.call(op.getChildren, body.pathWatch('/wide')));
-await reportHold('deleting them', () => inMultis(wire, deleting, children, childOf));
+await reportStall(`creating ${children} children`, () => inMultis(wire, creating, children, childOf));
+await reportStall('listing them by pages', listByPages);
+await reportStall(`getChildren of ${children}`, () => wire.call(op.getChildren, body.pathWatch('/wide')));
+await reportStall('deleting them', () => inMultis(wire, deleting, children, childOf));
 await inMultis(wire, creatingEphemeral, ephemerals, childOf);
-await reportHold(`a session ends with ${ephemerals} nodes`, () => wire.close());
+await reportStall(`a session ends with ${ephemerals} nodes`, () => wire.close());
 await server.close();
 await transferToLearner();

@@ -28,7 +28,7 @@ async function chunksOf(root, input, output) {
     checks: { bundlerTimings: false },
     onLog(level, warning) {
       if (level !== 'warn') return;
-      // Anything that the bundler cannot follow would be missing only when a user needs it.
+      // An unresolved import would otherwise fail only at run time.
       throw new Error(`the bundle would be incomplete: ${warning.message}`);
     },
   });
@@ -43,7 +43,7 @@ async function chunksOf(root, input, output) {
   return made.output.filter((part) => part.type === 'chunk');
 }
 
-/** The code by the names of its chunks, and the files that went into it. Throws if a library is left outside. @param {string} root */
+/** Returns the code by chunk name, and the input files. Throws if a library stays external. @param {string} root */
 export async function bundle(root) {
   const chunks = [
     ...(await chunksOf(root, { main: 'packages/cli/src/main.ts' }, { codeSplitting: true })),

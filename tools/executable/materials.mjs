@@ -1,5 +1,5 @@
-// The bill of materials and the licences of the single executable. They list what went into the file, and nothing in them
-// depends on the time or the place of the build.
+// The bill of materials and the licenses of the single executable. They list only bundled code, and contain no
+// build time or path.
 
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,7 +14,7 @@ function librariesOf(files) {
   const folders = new Set(files.flatMap((file) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file) ?? []));
   return [...folders].map((folder) => {
     const { name, version, license } = JSON.parse(read(join(folder, 'package.json')));
-    if (typeof license !== 'string') throw new Error(`${name} names no licence in its package.json`);
+    if (typeof license !== 'string') throw new Error(`${name} declares no license in its package.json`);
     const texts = readdirSync(folder).filter((file) => /^(licen[cs]e|copying|notice)([.-]|$)/i.test(file));
     return {
       name,

@@ -1,4 +1,4 @@
-// Which machine a program is for, by its first bytes.
+// Detects the platform of an executable from its header.
 
 const elfMachines = new Map([
   [0x3e, 'linux-x64'],

@@ -1,4 +1,4 @@
-// The common frame of the programs that build a release: help, and one line instead of a stack trace.
+// Option parsing, help and one-line errors for the release build scripts.
 
 import { parseArgs } from 'node:util';
 

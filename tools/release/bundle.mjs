@@ -1,5 +1,5 @@
-// Joins the compiled modules of a package into a few files, because Node needs longer to find and load a module than to run it.
-// Libraries stay outside, so that users get their fixes. The code is not minified, so stack traces need no source maps.
+// Bundles the compiled modules of a package, because Node takes longer to resolve and load a module than to run it.
+// Libraries stay external, so that users get their fixes. The code is not minified, so stack traces need no source maps.
 
 import { cpSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve, sep } from 'node:path';
@@ -9,7 +9,7 @@ import { fileOf, inWorkspace, isInside, root, workspaceManifest } from './packag
 const consoleFiles = inWorkspace('console', 'dist', 'ui');
 const worker = inWorkspace('server', 'dist', 'threads', 'worker.js');
 
-/** Files that the code finds by their address, and where they lie in a package, seen from its folder dist. */
+/** Files that the code opens by URL, with their path relative to dist/ of the published package. */
 const addresses = new Map([
   [consoleFiles, '../console/'],
   [worker, './worker.js'],
@@ -17,9 +17,9 @@ const addresses = new Map([
 ]);
 
 /**
- * Points each `new URL('…', import.meta.url)` of a module at the file's place in the package. Throws for an unknown file.
+ * Rewrites each `new URL('…', import.meta.url)` of a module for the package layout. Throws for an unknown file.
  * @param {string} code
- * @param {string} path Where the module lies.
+ * @param {string} path The module's path.
  * @param {(file: string) => void} found
  */
 export function readdressed(code, path, found) {
@@ -50,7 +50,7 @@ export function inputOf({ name, entries }, prefix = '') {
  * @param {{ input: Record<string, string>, sharesClient?: boolean | undefined }} contents
  * @param {string} version
  * @param {string} folder
- * @returns {Promise<{ workspaces: Set<string>, imports: Set<string> }>} Whose code is inside, and what it imports from outside.
+ * @returns {Promise<{ workspaces: Set<string>, imports: Set<string> }>} Bundled workspaces and external imports.
  */
 export async function bundle({ input, sharesClient }, version, folder) {
   const current = workspaceManifest('cli').version;
@@ -84,7 +84,7 @@ export async function bundle({ input, sharesClient }, version, folder) {
   }
 
   await write(input);
-  // A thread shares no objects with the main one. With a bundle of its own it loads only what it uses.
+  // A worker shares no objects with the main thread, so it gets its own, smaller bundle.
   if (files.has(worker)) await write({ worker });
   if (files.has(consoleFiles))
     cpSync(consoleFiles, join(folder, 'console'), { recursive: true, filter: (path) => basename(path) !== '.vite' });

@@ -15,7 +15,7 @@ const kinds = [
 /** @typedef {{ path: string, heading: string, text: string }} Note */
 
 /**
- * The notes of a folder, by name. Throws for any other file but the README, because its change would go untold.
+ * Reads the notes in name order. Throws for any other file but the README, which the changelog would silently omit.
  * @param {string} folder
  * @returns {Note[]}
  */

@@ -1,4 +1,4 @@
-// Lays out each published package in a folder of its own, and makes the tarballs. Build first.
+// Stages each published package in its own directory and packs the tarballs. Needs a build.
 
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
@@ -13,7 +13,7 @@ import { copyTypes } from './types.mjs';
 /** @typedef {import('./packages.mjs').Release} Release */
 
 /**
- * The README for a registry. It gets the line that installs the package, and its links lead to the sources of this version.
+ * The published README: adds the install command, and points links at this version's tag.
  * @param {Published} row
  * @param {Release} release
  */
@@ -51,7 +51,7 @@ export async function pack(release, target) {
   try {
     for (const row of published) await stage(row, release, join(work, row.name));
     mkdirSync(target, { recursive: true });
-    // The documents name the tarballs by a pattern, which must not find two versions.
+    // The docs select the tarballs with a glob, which must not match two versions.
     const earlier = new RegExp(`^corral-(${published.map(({ name }) => name).join('|')})-[\\d.]+\\.tgz$`);
     for (const name of readdirSync(target)) if (earlier.test(name)) rmSync(join(target, name));
     const args = ['pack', '--json', '--pack-destination', target, ...published.map(({ name }) => `./${name}`)];

@@ -8,9 +8,9 @@ export const root = fileURLToPath(new URL('../..', import.meta.url));
 
 /**
  * @typedef {object} Published
- * @property {string} name Its folder in packages/.
+ * @property {string} name Its directory in packages/.
  * @property {string[]} entries The keys of its `exports` that users get.
- * @property {string} [browser] The entry that stands in for the main one in a browser.
+ * @property {string} [browser] The entry that replaces the main one in a browser.
  * @property {boolean} [sharesClient] It uses the application's client instead of a copy, so that `ZkError` is one class.
  * @property {string} install Options of `npm install` for its README.
  *
@@ -34,14 +34,14 @@ export const inWorkspace = (name, ...parts) => join(root, 'packages', name, ...p
 /** @param {string} name */
 export const workspaceManifest = (name) => JSON.parse(readFileSync(inWorkspace(name, 'package.json'), 'utf8'));
 
-/** The name of an entry's file in the bundle, without its ending. @param {string} entry */
+/** The file name of an entry in the bundle, without extension. @param {string} entry */
 export const fileOf = (entry) => (entry === '.' ? 'index' : entry.slice(2));
 
 /** `@scope/name` of `@scope/name/entry`. @param {string} specifier */
 export const packageOf = (specifier) => specifier.split('/', specifier.startsWith('@') ? 2 : 1).join('/');
 
 /**
- * Whether the code behind an import goes into the package.
+ * Whether an import is bundled.
  * @param {{ sharesClient?: boolean | undefined }} row
  * @param {string} specifier
  */
@@ -82,7 +82,7 @@ export function exportsOf({ name, entries, browser }, base = '.', prefix = '') {
 }
 
 /**
- * The package.json that is published. It names its fields one by one, so scripts and development tools stay behind.
+ * The published package.json. Fields are listed explicitly, to omit scripts and development dependencies.
  * @param {Published} row
  * @param {Release} release
  * @param {Iterable<string>} workspaces The workspaces whose code is in the bundle.
@@ -105,7 +105,7 @@ export function manifestOf(row, { version, repository }, workspaces) {
     engines: own.engines,
     exports: { ...exportsOf(row), './package.json': './package.json' },
     bin: own.bin,
-    // A command is nothing but a side effect.
+    // Bundlers must not tree-shake an executable.
     sideEffects: own.bin !== undefined,
     dependencies: librariesOf(workspaces),
     peerDependencies: Object.keys(peers).length === 0 ? undefined : peers,

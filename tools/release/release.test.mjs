@@ -82,7 +82,7 @@ describe('change notes on disk', () => {
     ['a.fixed.md', 'A.\n\nB.', 'one paragraph'],
   ])('are refused as %s with %j', (name, text, message) => expect(() => next({ [name]: text })).toThrow(message));
 
-  it('are no links, which would copy another file into the changelog', () => {
+  it('must not be symlinks, which would copy another file into the changelog', () => {
     const folder = folderWith({ '.secret': 'A password.' });
     symlinkSync(join(folder, '.secret'), join(folder, 'a.fixed.md'));
     expect(() => readNotes(folder)).toThrow('is a file');
@@ -118,7 +118,9 @@ describe('a package', () => {
       url: 'git+https://example.org/owner/corral.git',
       directory: 'packages/recipes',
     });
-    expect(readmeOf(recipes, release)).toContain('(https://example.org/owner/corral/blob/v1.2.3/docs/guide/lock.md)');
+    expect(readmeOf(recipes, release)).toContain(
+      '(https://example.org/owner/corral/blob/v1.2.3/docs/guide/develop/lock.md)',
+    );
   });
 
   it.each(published)('has a README that installs $name and has no dead link', (row) => {
@@ -142,8 +144,8 @@ describe('the command', () => {
   const local = ['--registry', 'http://127.0.0.1:1'];
   it.each([
     [[], 'choose a mode'],
-    [['--dry-run', '--publish', ...local], '--publish does not go with --dry-run'],
-    [['--dry-run', ...local], '--registry does not go with --dry-run'],
+    [['--dry-run', '--publish', ...local], '--publish cannot be combined with --dry-run'],
+    [['--dry-run', ...local], '--registry cannot be combined with --dry-run'],
     [['--publish'], 'needs --registry'],
     [['--publish', '--registry', 'http://127.0.0.1.invalid'], 'needs --registry'],
     [['--pack', '--repository', 'https://me:secret@example.org/corral'], 'without a login'],

@@ -1,4 +1,4 @@
-// Copies the declarations that the entries of a package lead to, from all workspaces, into its folder types. They stay separate
+// Copies the declarations reachable from a package's entries, from all workspaces, into its types/. They stay separate
 // files: rolled up entry by entry, `Client` of '@corral/client' and of '@corral/client/core' would be two different classes.
 
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -9,7 +9,7 @@ import { inWorkspace, isInside, packageOf, workspaceManifest } from './packages.
 const codeLines = /^ *[^ */\n].*$/gm;
 const specifiers = /(?<=\bfrom |^import |\bimport\()(['"])(.+?)\1/g;
 
-/** The place below types, such as `client/core.d.ts`, of an entry. @param {string} specifier */
+/** The path of an entry below types/, such as `client/core.d.ts`. @param {string} specifier */
 function placeOfEntry(specifier) {
   const name = packageOf(specifier).slice('@corral/'.length);
   const entry = `.${specifier.slice(packageOf(specifier).length)}`;
@@ -19,7 +19,7 @@ function placeOfEntry(specifier) {
 /**
  * @param {import('./packages.mjs').Published} row
  * @param {string} folder
- * @returns {Set<string>} The imports that lead out of the package.
+ * @returns {Set<string>} The external imports.
  */
 export function copyTypes(row, folder) {
   const imports = new Set();

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** Files that are no manifests. Each has the version behind this text. */
+/** Files other than manifests, each with the text that precedes the version. */
 const mentions = [
   ['packages/cli/src/lib/version.ts', "version = '"],
   ['packages/server/src/util/version.ts', "corralVersion = '"],

@@ -1,4 +1,4 @@
-// The requests to etcd, encoded once, and what a good reply to each looks like. The numbers of the fields are those of
+// Pre-encoded etcd requests, each with a check of its reply. Field numbers are from
 // etcd's rpc.proto and kv.proto.
 
 import { framed } from './grpc.ts';
@@ -23,7 +23,7 @@ const anyReply = { header: 1 } as const;
 const header = { member: 2 } as const;
 const statusReply = { leader: 4 } as const;
 
-/** As long as the sessions of the generator. */
+/** Equals the generator's ZooKeeper session timeout. */
 const leaseSeconds = 30;
 
 export interface EtcdRequest {
@@ -40,7 +40,7 @@ const request = (method: string, fields: readonly Buffer[], isGood = hasHeader):
   isGood,
 });
 
-/** A serializable read is answered by the member alone; a linearizable one first asks a majority. */
+/** A serializable read is local to the member; a linearizable one needs a quorum. */
 export const getRequest = (key: string, bytes: number, mode: 'serializable' | 'linearizable'): EtcdRequest =>
   request(
     'KV/Range',
@@ -48,7 +48,7 @@ export const getRequest = (key: string, bytes: number, mode: 'serializable' | 'l
     (reply) => valueOf(valueOf(reply, rangeReply.kvs), keyValue.value).length === bytes,
   );
 
-/** Makes the member that answers it catch up with what others acknowledged before: it reads a key that is never set. */
+/** The equivalent of sync: a linearizable read of a key that is never set. */
 export const syncRequest = getRequest('/', 0, 'linearizable');
 
 const putFields = (key: string, bytes: number): Buffer[] => [
@@ -58,7 +58,7 @@ const putFields = (key: string, bytes: number): Buffer[] => [
 
 export const putRequest = (key: string, bytes: number): EtcdRequest => request('KV/Put', putFields(key, bytes));
 
-/** A transaction of `count` puts. Its keys have to be made different before it is sent. */
+/** A transaction of `count` puts. The caller must patch in distinct keys. */
 export function txnRequest(key: string, count: number, bytes: number): EtcdRequest {
   const part = field(txn.success, field(txn.put, Buffer.concat(putFields(key, bytes))));
   return request(
@@ -77,7 +77,7 @@ export const grantRequest = (id: number): EtcdRequest =>
 
 export const revokeRequest = (id: number): EtcdRequest => request('Lease/LeaseRevoke', [field(revoke.id, id)]);
 
-/** Has a good reply only from the leader. */
+/** The reply passes its check only on the leader. */
 export const leadsRequest = request(
   'Maintenance/Status',
   [],

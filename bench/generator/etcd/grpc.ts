@@ -1,7 +1,7 @@
 // One connection of the load generator in gRPC, which is HTTP/2. It writes and reads the frames itself, because a request
 // through `node:http2` costs about as much CPU time as etcd needs to answer it, and the server would lose that time.
 //
-// Headers of replies are not decoded. A call that fails ends without a message, and that is how it is recognised.
+// Response headers are not decoded. A failed call is recognized by its lack of a message.
 
 import { BadReply } from '../scanner.ts';
 import { Wire } from '../wire.ts';
@@ -15,7 +15,7 @@ const messageHeadBytes = 5;
 const firstWindowBytes = 65_535;
 const windowBytesMax = 0x7fffffff;
 const initialWindowSetting = 4;
-/** Index of the newest entry in the table of headers that both sides keep. */
+/** Index of the newest entry in the HPACK dynamic table. */
 const newestHeader = 62;
 
 const frameHead = Buffer.alloc(frameHeadBytes);
@@ -29,20 +29,20 @@ function headOf(type: number, flagBits: number, stream: number, length: number):
 const uint32 = (value: number): Buffer => Buffer.from([value >>> 24, value >>> 16, value >>> 8, value]);
 const frameOf = (type: number, body: Buffer): Buffer => Buffer.concat([headOf(type, 0, 0, body.length), body]);
 
-/** Opens the windows so wide that the server never waits for the generator's permission. */
+/** The connection preface. Its flow control windows are large enough never to block the server. */
 const greeting = Buffer.concat([
   Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'),
   frameOf(types.settings, Buffer.from([0, initialWindowSetting, ...uint32(windowBytesMax)])),
   frameOf(types.windowUpdate, uint32(windowBytesMax - firstWindowBytes)),
 ]);
 
-/** A message as it is sent. */
+/** Adds the gRPC length prefix. */
 export const framed = (...fields: readonly Uint8Array[]): Buffer => {
   const body = Buffer.concat(fields);
   return Buffer.concat([Buffer.of(0), uint32(body.length), body]);
 };
 
-/** Hears the server's side of a call. */
+/** Receives the responses of a call. */
 export interface Listener {
   /** Valid during the call only. */
   message(reply: Uint8Array): void;
@@ -53,14 +53,14 @@ export class GrpcLink extends Wire {
   readonly #options: LinkOptions;
   #ready: (() => void) | undefined;
   readonly #listeners = new Map<number, Listener>();
-  /** Headers that the server remembers, newest first, and by method the few bytes that name them. */
+  /** The HPACK dynamic table, newest first, and the indexed header block of each method. */
   readonly #table: string[] = [];
   readonly #blocks = new Map<string, Buffer>();
   #nextStream = 1;
   /** Bytes that each side may still send. */
   #ownWindow = firstWindowBytes;
   #serverWindow = windowBytesMax;
-  /** Start of a frame that a read has cut. */
+  /** An incomplete frame from the previous read. */
   #cut: Buffer | undefined;
 
   constructor(options: LinkOptions & { readonly ready: () => void }) {
@@ -69,7 +69,7 @@ export class GrpcLink extends Wire {
     this.#ready = options.ready;
   }
 
-  /** Appends a call with its one request; answers where that starts in `buffer`. */
+  /** Appends a unary call and returns the offset of its request in `buffer`. */
   call(method: string, request: Buffer, listener: Listener): number {
     return this.#data(this.#begin(method, listener), request, flags.endStream);
   }
@@ -106,7 +106,7 @@ export class GrpcLink extends Wire {
     return this.append(body);
   }
 
-  /** Like other clients, it spells a header out once, and sends its index from then on. */
+  /** Sends each header as a literal once and by index afterward, as other clients do. */
   #encodeHeaders(method: string): Buffer {
     const pseudo = { ':method': 'POST', ':scheme': 'http', ':path': method, ':authority': '127.0.0.1' };
     const headers = Object.entries({ ...pseudo, 'content-type': 'application/grpc', te: 'trailers' });
@@ -164,10 +164,10 @@ export class GrpcLink extends Wire {
         if (stream === 0) this.#ownWindow += bytes.readUInt32BE(body);
         return;
       case types.reset:
-        if (this.#listeners.has(stream)) throw new BadReply(`the server cancelled call ${stream}`);
+        if (this.#listeners.has(stream)) throw new BadReply(`the server canceled call ${stream}`);
         return;
       case types.goAway:
-        throw new BadReply(`the server ends the connection: ${bytes.toString('latin1', body + 8, end)}`);
+        throw new BadReply(`the server sent GOAWAY: ${bytes.toString('latin1', body + 8, end)}`);
     }
   }
 
@@ -177,7 +177,7 @@ export class GrpcLink extends Wire {
     return listener;
   }
 
-  /** The messages of the benchmarks are far smaller than a frame, so a server has no reason to cut one. */
+  /** Assumes that no message spans frames: benchmark messages are far smaller than one. */
   #messages(listener: Listener, bytes: Buffer, start: number, end: number): void {
     this.#serverWindow -= end - start;
     if (this.#serverWindow < firstWindowBytes) throw new Error('a connection has received 2 GiB: shorten the run');

@@ -12,7 +12,7 @@ import { field, valueOf, valuesOf } from './protobuf.ts';
 import { RunOf, jobOf } from '../testing/runs.ts';
 import type { Load } from '../workloads.ts';
 
-// The files of /proc are not what is tested here, and other systems have none.
+// /proc exists only on Linux.
 vi.mock('../proc.ts', () => ({
   cpuSeconds: () => 0,
   compilerSeconds: () => 0,
@@ -23,10 +23,10 @@ vi.mock('../proc.ts', () => ({
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
 const header = field(1, field(3, 300));
 
-/** Node's own HTTP/2, which checks the generator's frames and headers, with a little of etcd behind it. */
+/** A minimal etcd on Node's HTTP/2 server, which validates the generator's frames and headers. */
 class FakeEtcd {
   readonly calls: string[] = [];
-  /** Calls that this is true for end as failed ones do, without a message. */
+  /** Selects the calls that fail, which end without a message. */
   fails = (_method: string): boolean => false;
   readonly values = new Map<string, Buffer>();
   readonly #watches = new Map<string, ServerHttp2Stream[]>();
@@ -113,7 +113,7 @@ describe('the generator for etcd', () => {
     expect(new Set(etcd.calls.slice(etcd.calls.indexOf('Range') + 1))).toEqual(new Set(['Range', 'Put']));
   });
 
-  test('reads replies wherever they are cut', async () => {
+  test('reads replies across read boundaries', async () => {
     const port = await new FakeEtcd().listen();
     const dripping = createServer({ noDelay: true }, (client) => {
       const server = connect(port, '127.0.0.1').on('error', () => client.destroy());
@@ -151,10 +151,10 @@ test("requests have the bytes that etcd's definitions give them", () => {
   expect(txnRequest('k', 1, 1).message.toString('hex')).toBe('000000000a120812060a016b120178');
 });
 
-test('a reply that is cut short is refused', () => {
+test('a truncated reply is rejected', () => {
   const reply = Buffer.concat([header, field(2, new Uint8Array(200))]);
   expect(valueOf(reply, 2)).toHaveLength(200);
   for (const length of [1, header.length + 2, reply.length - 1]) {
-    expect(() => valuesOf(reply.subarray(0, length), 2)).toThrow('cut short');
+    expect(() => valuesOf(reply.subarray(0, length), 2)).toThrow('truncated');
   }
 });

@@ -30,10 +30,10 @@ import { isSetOfMix, keyOf, keyPath, multiSize, nodesOf, putRandomKeys, valueByt
 import type { Job, WorkloadName } from '../workloads.ts';
 
 const setupTimeoutMs = 30_000;
-/** How many requests the set-up keeps in flight. */
+/** Requests in flight during setup. */
 const batch = 100;
 
-/** A request, where its keys are, and the one that follows its reply within the same operation. */
+/** A request, the offsets of its keys, and the next request of the same operation. */
 interface Step {
   readonly request: EtcdRequest;
   readonly keysAt: readonly number[];
@@ -51,7 +51,7 @@ function keyed(job: Job, encode: (key: string, bytes: number) => EtcdRequest): S
 const getStep = (job: Job): Step => keyed(job, (key, bytes) => getRequest(key, bytes, 'serializable'));
 const always = (step: Step) => (): Step => step;
 
-/** For one connection: a function that gives each next operation. */
+/** Creates the operation generator of one connection. */
 type Operations = (job: Job, link: number) => (random: Random) => Step;
 
 const operations: Partial<Record<WorkloadName, Operations>> = {
@@ -89,7 +89,7 @@ class EtcdSender extends GrpcLink implements Sender {
   }
 }
 
-/** etcd's watches last, and its events carry the value, so a watcher has nothing to ask after one. */
+/** etcd's watches are persistent and its events carry the value, so a watcher sends no read. */
 function watcher(options: FanoutOptions): GrpcLink {
   const { fanout } = options;
   const { job, nodes } = fanout;

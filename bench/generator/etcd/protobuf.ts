@@ -8,7 +8,7 @@ function varint(value: number): number[] {
   return value < 0x80 ? [value] : [0x80 | (value & 0x7f), ...varint(value >>> 7)];
 }
 
-/** A field with a whole number below 2^32, or with bytes: a text or a message. */
+/** Encodes a varint field below 2^32, or a length-delimited field. */
 export function field(number: number, value: number | Uint8Array): Buffer {
   if (typeof value === 'number') return Buffer.from([(number << 3) | wireTypes.varint, ...varint(value)]);
   return Buffer.concat([Buffer.from([(number << 3) | wireTypes.bytes, ...varint(value.length)]), value]);
@@ -35,7 +35,7 @@ export function valuesOf(message: Uint8Array, number: number): Uint8Array[] {
     if (tag >> 3 === number) values.push(message.subarray(start, at));
     if (at === message.length) return values;
   }
-  if (message.length > 0) throw new BadReply('a reply is cut short, or has a kind of field that etcd does not send');
+  if (message.length > 0) throw new BadReply('a reply is truncated, or has an unsupported wire type');
   return values;
 }
 

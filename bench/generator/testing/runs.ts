@@ -13,7 +13,7 @@ export const jobOf = (load: Load, port = 0): Job => ({
   tag: 't',
 });
 
-/** A run whose window lasts until so many operations are done, however slow the machine is. */
+/** A run that ends after a number of operations instead of a time, so that tests pass on a slow machine. */
 export class RunOf extends Run {
   answered = 0;
   readonly #wanted: number;

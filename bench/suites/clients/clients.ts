@@ -5,7 +5,7 @@ import { join } from 'node:path';
 
 const data = Buffer.alloc(128, 'x');
 
-/** Of each call, only when it is done counts. */
+/** Results are ignored; only completion is timed. */
 export interface Compared {
   get(path: string): Promise<unknown>;
   set(path: string): Promise<unknown>;
@@ -40,7 +40,7 @@ interface Native {
   readonly constants: Readonly<Record<string, number>>;
 }
 
-/** By the names of their packages; `home` is a folder that has them. */
+/** By package name; `home` is the directory where the package is installed. */
 export const clients: Readonly<Record<string, (address: string, home: string) => Promise<Compared>>> = {
   async corral(address) {
     const { connect } = await import('@corral/client');
@@ -69,7 +69,7 @@ export const clients: Readonly<Record<string, (address: string, home: string) =>
     };
   },
 
-  /** The native one. */
+  /** Bindings to the C client. */
   async zookeeper(address, home) {
     const ZooKeeper = createRequire(join(home, 'package.json'))('zookeeper') as Native;
     const client = new ZooKeeper();

@@ -1,4 +1,4 @@
-// One measurement in a process of its own: `load.js CLIENT ADDRESS HOME OPERATION IN_FLIGHT SECONDS`, answered with one
+// One measurement in its own process: `load.js CLIENT ADDRESS HOME OPERATION IN_FLIGHT SECONDS` prints one
 // line of JSON.
 
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -12,7 +12,7 @@ export class Samples<T, K = string> extends Map<K, T[]> {
   }
 }
 
-/** Reverses the order in every other round, so that drift favours nobody. */
+/** Reverses the order in every other round, to cancel drift in machine speed. */
 export const inTurn = <T>(round: number, list: readonly T[]): readonly T[] =>
   round % 2 === 0 ? list : list.toReversed();
 

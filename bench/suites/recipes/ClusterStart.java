@@ -1,4 +1,4 @@
-// Curator's TestingCluster of three, from nothing to the first write, one after the other; the words of ensemble.ts.
+// Times a Curator TestingCluster of three from start to first write. The output matches ensemble.ts.
 
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;

@@ -1,4 +1,4 @@
-// Curator's InterProcessMutex, taken and given back as fast as it goes; the words of lock.ts.
+// Acquires and releases Curator's InterProcessMutex in a loop. Arguments and output match lock.ts.
 
 import com.sun.management.OperatingSystemMXBean;
 import java.lang.management.ManagementFactory;

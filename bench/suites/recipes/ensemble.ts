@@ -1,5 +1,5 @@
-// Ensembles of three for a test, from nothing to the first write, one after the other: `ensemble.js memory|files TIMES`
-// prints a line when each has its write. The first one is cold; the caller's clock has begun when it started this process.
+// Times test ensembles of three from start to first write: `ensemble.js memory|files TIMES` prints a line for each.
+// The caller times the first one, to include process startup.
 
 import { startEnsemble } from '@corral/testing';
 import type { EnsembleOptions } from '@corral/testing';

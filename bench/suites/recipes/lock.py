@@ -1,4 +1,4 @@
-"""kazoo's Lock, taken and given back as fast as it goes; the words of lock.ts."""
+"""Acquires and releases kazoo's Lock in a loop. Arguments and output match lock.ts."""
 
 import json
 import os

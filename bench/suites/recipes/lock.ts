@@ -1,5 +1,5 @@
-// Corral's lock, taken and given back as fast as it goes: `lock.js HOSTS SECONDS CONTENDERS...`, one line of JSON for each
-// number of contenders. Each contender has a session of its own, all of them this process.
+// Acquires and releases Corral's lock in a loop: `lock.js HOSTS SECONDS CONTENDERS...` prints one line of JSON for each
+// number of contenders. Each contender has its own session in this process.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from '@corral/client';

@@ -20,7 +20,7 @@ afterAll(removeScratch);
 
 test('the build refuses a file that is not the right Node', async () => {
   const build = (node: string) => buildExecutable(['--node', node, '--out', join(directory, 'refused')]);
-  await expect(build(join(root, 'LICENSE'))).rejects.toThrow('is no program for Linux or macOS');
+  await expect(build(join(root, 'LICENSE'))).rejects.toThrow('is not an executable for Linux or macOS');
   await expect(build(await executable())).rejects.toThrow('cannot become a single executable');
 });
 
