@@ -83,3 +83,12 @@ it("a member of Confluent's image does not start standalone", () => {
   expect(() => load([], {}, { ZOOKEEPER_SERVERS: 'a:2888:3888;b:2888:3888' })).toThrow('ZOO_SERVERS');
   expect(load([], {}, { ZOOKEEPER_SERVERS: 'a:2181,b:2181' }).ignored).toHaveLength(1);
 });
+
+it.each(['admin.serverPort=-1', 'admin.serverPort=70000', 'admin.serverAddress=a b', 'metricsProvider.httpPort=-1'])(
+  '%s is ignored while that port is off',
+  (line) => {
+    expect(loadFile(`${line}\nadmin.enableServer=false`).ignored).toMatchObject([{ key: line.split('=')[0] }]);
+    const provider = 'metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider';
+    expect(() => loadFile(`${line}\n${provider}`)).toThrow(line);
+  },
+);

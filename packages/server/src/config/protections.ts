@@ -52,7 +52,10 @@ export function reasonToIgnore(
 ): string | undefined {
   if (isUnusedTls(values, entry)) return tlsIsOff;
   const key = bareKey(entry.key);
-  if (/^admin\.(forceHttps|needClientAuth)$/.test(key) && !values.adminEnabled) return 'the AdminServer is off';
+  if (/^admin\.(forceHttps|needClientAuth|serverPort|serverAddress|commandURL)$/.test(key) && !values.adminEnabled)
+    return 'the AdminServer is off';
+  if (/^metricsProvider\.http(Host|Port)$/.test(key) && !values.metricsProvider.endsWith('PrometheusMetricsProvider'))
+    return 'the metrics port is off';
   if (/^ssl\.(ocsp|crl)$/.test(key) && values['ssl.clientAuth'] === 'none')
     return 'clients are not asked for a certificate';
   const meaning = meaningOf(entry);
