@@ -11,6 +11,7 @@ export const refusals = {
   weak: 'With TLS: SHA-1',
   certificate: 'A certificate that has expired',
   host: "A member's certificate",
+  quorum: 'A nonstandard group or weight key',
   value: 'A value that loses data or sessions',
 } as const;
 
@@ -63,6 +64,7 @@ const table: Record<Variation['base'], Partial<Record<Variation['expected'], str
         initLimit=-1 electionAlg=03 observerMasterPort=-1 peerType=OBSERVER autopurge.snapRetainCount=-1 version=1
         skipACL=yes skipACL=true forceSync=false snapshot.compression.method=gzip 4lw.commands.whitelist=stat,,nope,
         metricsProvider.httpPort= metricsProvider.httpHost= metricsProvider.exportJvmInfo=no admin.serverPort=none
+        admin.serverPort=-1 metricsProvider.httpPort=-1
         admin.commandURL=commands/ admin.enableServer=no audit.enable=off -Djute.maxbuffer=4M -Djute.maxbuffer=#100000
         sslQuorum=true portUnification=true quorum.auth.enableSasl=true X509AuthenticationProvider.superUser=admin
         authProvider.1= jaasLoginRenew=3600000 ssl.keyStore.location= ssl.ocsp=true requireClientAuthScheme=`),
@@ -174,6 +176,7 @@ const table: Record<Variation['base'], Partial<Record<Variation['expected'], str
     ],
     neither: ['group.1=1', 'group.1=1:2:3', 'syncLimit=0'],
     incomplete: ['-Dzookeeper.sslQuorum=true', 'portUnification=true'],
+    quorum: ['server.3=127.0.0.1:<3> & groups.1=1:2:3 & weights.1=3'],
     value: ['server.-3=127.0.0.1:<3>'],
   },
   memberSasl: {

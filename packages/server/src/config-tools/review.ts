@@ -9,6 +9,7 @@ import { secretPlaceholder } from '../config/value-types.ts';
 import { bareKey, isSecretKey, meaningOf } from '../config/names.ts';
 import { PropertySyntaxError, parseProperties } from '../config/properties.ts';
 import { classifyReported, lessSafe } from '../config/protections.ts';
+import { isNonstandard, maySplitQuorum, standardKey } from '../config/quorum-keys.ts';
 import { valueText } from '../config/format-value.ts';
 import { rows } from '../config/sources.ts';
 
@@ -112,9 +113,19 @@ export function reviewProperties(properties: Readonly<Record<string, string>>): 
       : ({ naming: 'property', key, value, where: 'system property' } as const),
   );
   const { lost, unused } = classifyReported(entries);
-  return entries.flatMap((entry): ReviewedSetting[] => {
+  const lines = entries.map((entry) => ({ ...entry, naming: 'cfg', key: bareKey(entry.key) }) as const);
+  const maySplit = lines.some(isNonstandard) && maySplitQuorum(lines);
+  return entries.flatMap((entry, at): ReviewedSetting[] => {
     const { naming, key, value } = entry;
     const one = reviewSetting(naming, key, value);
+    if (maySplit && isNonstandard(lines[at]))
+      return [
+        {
+          ...one,
+          level: 'problem',
+          reason: `releases of Corral compute different quorums from this spelling; rename the key to ${standardKey(one.key)}`,
+        },
+      ];
     if (lost.includes(entry))
       return [{ ...one, key, level: 'problem', reason: `the property has no effect (${one.reason}), ${lessSafe}` }];
     const reason = unused.get(entry);

@@ -8,6 +8,7 @@ import { quote } from './draft.ts';
 import type { Draft } from './draft.ts';
 import { listedIn, readMembers, readNextMembers } from './members.ts';
 import type { Membership, MemberLines } from './members.ts';
+import { checkQuorumKeys, standardKey } from './quorum-keys.ts';
 import { decideStartupMode } from './startup-mode.ts';
 import type { RawEntry } from './raw-entry.ts';
 import { settings } from './settings.ts';
@@ -16,8 +17,7 @@ import type { Collected, LoadInput } from './sources.ts';
 export function takeServer(draft: Draft, entry: RawEntry): void {
   const problem = memberProblem(entry);
   if (problem !== undefined) draft.problems.push(`${entry.where}: ${problem}`);
-  // ZooKeeper looks only at the beginning of these keys, so groups.1 is a group.
-  const key = entry.key.replace(/^(group|weight)[^.]*/, '$1');
+  const key = standardKey(entry.key);
   const before = draft.memberLines.findIndex(
     ({ text, where, isWrong }) => text.startsWith(`${key}=`) && (isWrong || fileOf(where) === fileOf(entry.where)),
   );
@@ -76,6 +76,7 @@ export function membersOf(
   };
   try {
     const config = readMembers(lines);
+    checkQuorumKeys(draft, collected.entries);
     return config && { config, next: readNextMembers(config, lines, draft.notices) };
   } catch (error) {
     if (!(error instanceof EnsembleConfigError)) throw error;

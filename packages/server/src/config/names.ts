@@ -50,7 +50,7 @@ export function meaningOf(entry: RawEntry): Meaning {
 
 function meaningInFile(entry: RawEntry): Meaning {
   const { key } = entry;
-  if (key.startsWith('server.') || /^(group|weight)[^.]*\.\d+$/.test(key)) return { kind: 'server' };
+  if (key.startsWith('server.') || /^(group|weight)[^.]*\.[+-]?\d+$/.test(key)) return { kind: 'server' };
   const bare = bareKey(key);
   if (bare !== key && isKnown(bare))
     return ignored(`in a configuration file the key is ${bare}, without "${prefix}"`, nameOf(bare));
