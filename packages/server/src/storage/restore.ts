@@ -1,6 +1,7 @@
 // Prepares the data directories and restores the state from them at startup.
 
 import { randomInt } from 'node:crypto';
+import { accessSync } from 'node:fs';
 import * as path from 'node:path';
 import { RestoredState, SnapshotReader, bootStandalone } from '@corral/core';
 import type { RecoveryOptions, RecoveryResult, ReplicaOptions, Restored } from '@corral/core';
@@ -23,11 +24,11 @@ export const dataDirs = (config: Pick<Config, 'dataDir' | 'dataLogDir'>): DataDi
   logDir: path.join(config.dataLogDir, versionDir),
 });
 
-/** Creates the directories, unless datadir.autocreate is false. */
+/** Creates missing directories, or throws ENOENT if datadir.autocreate is false. */
 export function ensureDirs(config: Config): void {
   const files = new NodeFiles();
   for (const dir of Object.values(dataDirs(config)) as string[]) {
-    if (!config.dataDirAutocreate) files.list(dir);
+    if (!config.dataDirAutocreate) accessSync(dir);
     else files.makeDir(dir);
   }
 }
