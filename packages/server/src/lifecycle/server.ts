@@ -238,7 +238,7 @@ export class CorralServer {
         onError,
       });
     }
-    const options = { onError, https, audit, ...this.#api?.adminOptions };
+    const options = { onError, warn: this.#logger.warn.bind(this.#logger), https, audit, ...this.#api?.adminOptions };
     const opening = [startAdminServer, startMetricsServer].map((open) => open(this.facts, options));
     const opened = await Promise.allSettled(opening); // if one fails, the other still opens
     for (const one of opened) if (one.status === 'fulfilled' && one.value !== undefined) this.#admin.push(one.value);

@@ -321,9 +321,9 @@ describe('access control', () => {
     const open = ['--admin-address', '0.0.0.0', '-Dzookeeper.admin.allowedHosts=zk.example'];
     const app = await adminApp(fakeStatus(open));
     for (const host of ['evil.example', 'zk.example.evil.example:8080', '127.0.0.1.evil.example'])
-      expect((await ask(app, '/livez', { headers: { host } })).status, host).toBe(403);
+      expect((await ask(app, '/commands/cons', { headers: { host } })).status, host).toBe(403);
     for (const host of ['10.1.2.3:8080', '[2001:db8::1]:8080', 'localhost', hostname(), 'ZK.example:8080'])
-      expect((await ask(app, '/livez', { headers: { host } })).status, host).toBe(200);
+      expect((await ask(app, '/commands/cons', { headers: { host } })).status, host).toBe(200);
   });
 });
 
@@ -331,9 +331,7 @@ describe('a cross-site request', () => {
   it('is refused: other methods, hosts, origins and sites', async () => {
     const app = await adminApp();
     const refused: readonly (readonly [InjectOptions, number])[] = [
-      [{ method: 'OPTIONS' }, 405],
       [{ method: 'PUT' }, 405],
-      [{ method: 'HEAD' }, 405],
       [{ headers: { host: 'evil.example' } }, 403],
       [{ headers: { host: '127.0.0.1.evil.example:8080' } }, 403],
       [{ headers: { host: 'localhost:8080', origin: 'http://evil.example' } }, 403],
@@ -341,7 +339,7 @@ describe('a cross-site request', () => {
       [{ headers: { host: 'localhost:8080', origin: 'null' } }, 403],
     ];
     for (const [options, status] of refused) {
-      expect((await ask(app, '/commands/ruok', options)).status, JSON.stringify(options)).toBe(status);
+      expect((await ask(app, '/commands/cons', options)).status, JSON.stringify(options)).toBe(status);
     }
     for (const host of ['localhost:8080', '127.0.0.1', '[::1]:8080']) {
       expect((await ask(app, '/commands/ruok', { headers: { host, origin: `http://${host}` } })).status).toBe(200);

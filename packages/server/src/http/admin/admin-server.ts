@@ -14,7 +14,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { callerAddressOf } from '../common/caller-address.ts';
 import { commands } from './commands.ts';
 import type { Command } from './commands.ts';
-import { crossSiteRefusal, isFromBrowser } from '../common/cross-site.ts';
+import { isFromBrowser } from '../common/cross-site.ts';
 import { serveHttps, subjectAt } from '../common/https.ts';
 import type { HttpsOptions } from '../common/https.ts';
 import { KnownHosts } from '../common/known-hosts.ts';
@@ -29,12 +29,16 @@ import type { Fields } from './json.ts';
 import { prefersProtobuf, prometheusProtobuf, protobufContentType } from '../../metrics/protobuf-format.ts';
 import { isPrometheusProvider, prometheusContentType, prometheusText } from '../../metrics/text-format.ts';
 import { Refusal } from '../common/refusal.ts';
+import { checkRequests, metricsPaths, readinessPaths } from './request-checks.ts';
+import type { Warn } from './request-checks.ts';
 import { RateLimiter, checkIdentity, privileged, runPrivileged } from './snapshot-commands.ts';
 import type { Caller, Outcome } from './snapshot-commands.ts';
 
 export interface AdminOptions {
   /** Receives the details of internal errors, which callers do not see. */
   readonly onError?: (error: unknown) => void;
+  /** Logs a refused request, at most once a minute for each address and reason. */
+  readonly warn?: Warn;
   readonly https?: Pick<HttpsOptions, 'tls' | 'failed'> | undefined;
   /** Called for every command that needs an identity. */
   readonly audit?: ((event: AuditEvent) => void) | undefined;
@@ -125,15 +129,20 @@ export async function buildAdminApp(facts: ServerStatus, options: AdminOptions =
     handler: (request, reply) => serveCommand(facts, options, limiter, request, reply),
   });
   serveMetrics(app, facts);
-  app.get('/livez', serveLiveness);
-  for (const path of ['/readyz', '/health'])
-    app.get(path, (request, reply) => {
-      const { serving, reason } = facts.serving();
-      const warnings = 'verbose' in queryOf(request) ? facts.security.warnings() : [];
-      return reply
-        .code(serving ? 200 : 503)
-        .type('text/plain; charset=utf-8')
-        .send([serving ? 'ok' : reason, ...warnings.map((text) => `warning: ${text}`), ''].join('\n'));
+  // HAProxy checks with OPTIONS by default, so that method must report the state too.
+  app.route({ method: ['GET', 'OPTIONS'], url: '/livez', handler: serveLiveness });
+  for (const url of readinessPaths)
+    app.route({
+      method: ['GET', 'OPTIONS'],
+      url,
+      handler: (request, reply) => {
+        const { serving, reason } = facts.serving();
+        const warnings = 'verbose' in queryOf(request) ? facts.security.warnings() : [];
+        return reply
+          .code(serving ? 200 : 503)
+          .type('text/plain; charset=utf-8')
+          .send([serving ? 'ok' : reason, ...warnings.map((text) => `warning: ${text}`), ''].join('\n'));
+      },
     });
   const hasConsole = facts.config.consoleMode !== 'off';
   const pages = [...(hasConsole ? [consolePath] : []), base, '/metrics', '/livez', '/readyz'];
@@ -153,11 +162,12 @@ export async function buildMetricsApp(facts: ServerStatus, options: AdminOptions
 }
 
 function serveMetrics(app: FastifyInstance, facts: ServerStatus): void {
-  app.get('/metrics', ({ headers }, reply) => {
-    void reply.header('vary', 'accept');
-    if (prefersProtobuf(headers.accept)) return reply.type(protobufContentType).send(prometheusProtobuf(facts));
-    return reply.type(prometheusContentType).send(prometheusText(facts));
-  });
+  for (const path of metricsPaths)
+    app.get(path, ({ headers }, reply) => {
+      void reply.header('vary', 'accept');
+      if (prefersProtobuf(headers.accept)) return reply.type(protobufContentType).send(prometheusProtobuf(facts));
+      return reply.type(prometheusContentType).send(prometheusText(facts));
+    });
 }
 
 async function buildApp(facts: ServerStatus, purpose: Purpose, options: AdminOptions): Promise<FastifyInstance> {
@@ -169,7 +179,6 @@ async function buildApp(facts: ServerStatus, purpose: Purpose, options: AdminOpt
     requestTimeout: limits.requestMsMax,
     keepAliveTimeout: limits.keepAliveMs,
     forceCloseConnections: true,
-    exposeHeadRoutes: false,
     ...(badAddress && {
       frameworkErrors: (_error: Error, _request: unknown, reply: FastifyReply) => badAddress(reply),
     }),
@@ -182,17 +191,12 @@ async function buildApp(facts: ServerStatus, purpose: Purpose, options: AdminOpt
   limitConnections(app.server, limits.connectionsMax);
   // Prometheus may scrape the metrics port under any service name.
   const hosts = purpose === 'admin' ? new KnownHosts(facts, facts.config.adminAddress) : undefined;
-  app.addHook('onRequest', async (request, reply) => {
-    reply.header('x-content-type-options', 'nosniff').header('cache-control', 'no-store');
-    const refusal = refusalOf(request, hosts);
-    if (refusal !== undefined) throw refusal;
-  });
+  checkRequests(app, hosts, facts.config.adminCommandUrl, options.warn);
   app.removeAllContentTypeParsers();
   // The body of a restore is handed on as a stream; the limit of bodies does not apply to it.
   app.addContentTypeParser('*', (_, payload, done) => {
     done(null, payload);
   });
-  app.setNotFoundHandler((_, reply) => reply.code(404).type('text/plain').send('Not found\n'));
   app.setErrorHandler((error, _, reply) => {
     if (error instanceof Refusal) return reply.code(error.status).type('text/plain').send(`${error.message}\n`);
     const status = statusOf(error);
@@ -210,17 +214,10 @@ function statusOf(error: unknown): number {
   return typeof status === 'number' && status >= 400 && status < 600 ? status : 500;
 }
 
-function refusalOf(request: FastifyRequest, hosts: KnownHosts | undefined): Refusal | undefined {
-  const { method, is404 } = request;
-  if (is404 && method === 'TRACE') return new Refusal(403, 'TRACE is not allowed');
-  if (is404 && method !== 'GET' && method !== 'POST') return new Refusal(405, 'Only GET and POST');
-  return crossSiteRefusal(request, hosts);
-}
-
 /** curl and Java label every body as a form by default, so the type of a snapshot is not checked for them. */
 function checkBody(name: string, { method, headers }: FastifyRequest): void {
   const { 'content-length': length = '0', 'transfer-encoding': chunked, 'content-type': type = '' } = headers;
-  const isEmpty = method === 'GET' || (length === '0' && chunked === undefined);
+  const isEmpty = method !== 'POST' || (length === '0' && chunked === undefined);
   if (isEmpty || /^application\/octet-stream *(;|$)/i.test(type)) return;
   if (name !== 'restore') throw new Refusal(415, `${name} takes no body: put its parameters in the query string`);
   if (isFromBrowser(headers) || /^multipart\//i.test(type))
@@ -250,6 +247,11 @@ async function serveCommand(
   const command = guarded === undefined ? commands.find(isNamed) : undefined;
   if (guarded === undefined && command === undefined) return sendFields(reply, name, {}, `Unknown command: ${name}`);
   const primary = guarded?.name ?? command?.name ?? name;
+  if (request.method === 'HEAD' && (guarded !== undefined || command?.guard === 'changes'))
+    return reply
+      .code(405)
+      .header('allow', guarded?.method ?? 'POST')
+      .send();
   checkBody(primary, request);
   if (command?.always !== true && !facts.serving().serving) {
     return sendFields(reply, primary, {}, 'This ZooKeeper instance is not currently serving requests');
@@ -279,7 +281,7 @@ async function serveCommand(
   // Any page can make a browser send a GET.
   if (isChangeByGet && isFromBrowser(request.headers))
     return sendFields(reply.code(403), primary, {}, `${primary} needs the method POST when a browser calls it`);
-  if (request.method !== method && !isChangeByGet) {
+  if (request.method !== method && request.method !== 'HEAD' && !isChangeByGet) {
     return sendFields(reply.code(500), primary, {}, `${primary} needs the method ${method}`);
   }
   return sendOutcome(

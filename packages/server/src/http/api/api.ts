@@ -62,10 +62,15 @@ export class Api {
       for (const name of Object.keys(routes) as RouteName[]) {
         const { method, path } = splitKey(name);
         const url = apiBase + path.replace(/\{(\w+)\}/g, ':$1');
-        scope.route({ method, url, handler: (request, reply) => this.#serve(name, request, reply) });
+        scope.route({
+          method,
+          url,
+          exposeHeadRoute: allowsHead(name),
+          handler: (request, reply) => this.#serve(name, request, reply),
+        });
       }
       // As a hook, this runs before the HTTP library validates the body.
-      scope.all('/api/*', { onRequest: refuseUnknown }, refuseUnknown);
+      scope.all('/api/*', { onRequest: serveUnrouted }, serveUnrouted);
     });
   }
 
@@ -92,7 +97,7 @@ export class Api {
     );
     const refusal = refusalFor(call.caller, route.needs);
     if (refusal !== undefined) {
-      if (request.method !== 'GET') this.#audit(route, call.caller, errorCodes.NoAuth);
+      if (splitKey(name).method !== 'GET') this.#audit(route, call.caller, errorCodes.NoAuth);
       throw refusal;
     }
     // Base64 and JSON's escapes make data longer.
@@ -157,15 +162,25 @@ export class Api {
 
 const callerGone = new ProblemError('Unavailable', 'the caller disconnected');
 
-function refuseUnknown(request: FastifyRequest, reply: FastifyReply): never {
+/** Streams are excluded, because starting one sets watches or takes a snapshot. */
+const allowsHead = (name: RouteName): boolean =>
+  splitKey(name).method === 'GET' && typeof routes[name].response !== 'string';
+
+/** Answers OPTIONS, and refuses other requests that match no route. */
+function serveUnrouted(request: FastifyRequest, reply: FastifyReply): void {
   const asked = request.url.split('?')[0].split('/');
   const fits = (path: string): boolean => {
     const elements = (apiBase + path).split('/');
     return elements.length === asked.length && elements.every((one, i) => one === asked[i] || one.startsWith('{'));
   };
-  const rows = (Object.keys(routes) as RouteName[]).map(splitKey).filter(({ path }) => fits(path));
+  const rows = (Object.keys(routes) as RouteName[]).filter((name) => fits(splitKey(name).path));
   if (rows.length === 0) throw new ProblemError('NotFound', `no such route; ${apiBase}/openapi.json lists them`);
-  const allowed = rows.map(({ method }) => method).join(', ');
+  const allowed = [
+    ...rows.map((name) => splitKey(name).method),
+    ...(rows.some(allowsHead) ? ['HEAD'] : []),
+    'OPTIONS',
+  ].join(', ');
   reply.header('allow', allowed);
-  throw new ProblemError('MethodNotAllowed', `this route takes ${allowed}`);
+  if (request.method !== 'OPTIONS') throw new ProblemError('MethodNotAllowed', `this route takes ${allowed}`);
+  reply.send();
 }

@@ -15,11 +15,26 @@ export const isFromBrowser = (headers: IncomingHttpHeaders): boolean =>
   ['sec-fetch-site', 'origin', 'referer'].some((name) => headers[name] !== undefined) ||
   /^Mozilla\/(?!.*PowerShell\/)/.test(headers['user-agent'] ?? '');
 
-/** Without `hosts`, every host name is accepted. */
-export function crossSiteRefusal(request: FastifyRequest, hosts: KnownHosts | undefined): Refusal | undefined {
+/**
+ * After DNS rebinding, requests are same-origin. Over plain HTTP they have no Origin or Sec-Fetch-Site, and a page can omit
+ * Referer and, in some browsers, set User-Agent. It cannot set Accept-Encoding: browsers list deflate there, except in a
+ * Range request. They also add Accept-Language, which survives proxies that rewrite Accept-Encoding.
+ */
+export const mayBeFromPage = (headers: IncomingHttpHeaders): boolean =>
+  isFromBrowser(headers) ||
+  headers.range !== undefined ||
+  headers['accept-language'] !== undefined ||
+  !/^(gzip|identity)$/.test(headers['accept-encoding'] ?? 'identity');
+
+/** Without `hosts`, or with `allowsAnyHost`, every Host is accepted. */
+export function crossSiteRefusal(
+  request: FastifyRequest,
+  hosts: KnownHosts | undefined,
+  allowsAnyHost: boolean,
+): Refusal | undefined {
   const { host, 'sec-fetch-site': site } = request.headers;
   // After DNS rebinding, a page still sends the name of its own site.
-  if (host !== undefined && hosts?.includes(host) === false)
+  if (!allowsAnyHost && host !== undefined && hosts?.includes(host) === false)
     return new Refusal(403, 'Unknown host: add this host name to admin.allowedHosts');
   if (hasForeignOrigin(request.headers, hosts) || (site === 'cross-site' && !isLinkToConsole(request)))
     return new Refusal(403, 'Requests from other sites are not allowed');

@@ -1,0 +1,69 @@
+// Checks the method, Host and Origin of every request before its handler runs, and answers OPTIONS.
+
+import { RepeatedNotes } from '@corral/core';
+import type { FastifyInstance, FastifyRequest } from 'fastify';
+import { quote } from '../../config/draft.ts';
+import type { Logger } from '../../logging/logger.ts';
+import { peerOf } from '../common/caller-address.ts';
+import { crossSiteRefusal, isFromBrowser, mayBeFromPage } from '../common/cross-site.ts';
+import type { KnownHosts } from '../common/known-hosts.ts';
+import { pathOf } from '../common/links.ts';
+import { Refusal } from '../common/refusal.ts';
+import { commands } from './commands.ts';
+
+export type Warn = Logger['warn'];
+
+export const metricsPaths = ['/metrics', '/metrics/'];
+export const readinessPaths = ['/readyz', '/health'];
+
+const methods = ['GET', 'HEAD', 'POST'];
+const publicCommands = new Set(commands.flatMap(({ name, aliases, guard }) => (guard ? [] : [name, ...aliases])));
+
+/** Without `hosts`, every host name is accepted. */
+export function checkRequests(
+  app: FastifyInstance,
+  hosts: KnownHosts | undefined,
+  commandUrl: string,
+  warn: Warn | undefined,
+): void {
+  const notes = new RepeatedNotes((_, message, fields) => warn?.(fields, message));
+  app.addHook('onRequest', async (request, reply) => {
+    reply.header('x-content-type-options', 'nosniff').header('cache-control', 'no-store');
+    const refusal = methodRefusal(request) ?? crossSiteRefusal(request, hosts, allowsAnyHost(request, commandUrl));
+    if (refusal === undefined) return;
+    const fields = { address: peerOf(request), host: quote(request.headers.host ?? ''), reason: refusal.message };
+    notes.tell(performance.now(), `${fields.address} ${fields.reason}`, 'warn', 'HTTP request refused', fields);
+    throw refusal;
+  });
+  app.setNotFoundHandler((request, reply) => {
+    const url = pathOf(request);
+    const allowed =
+      request.method === 'OPTIONS'
+        ? methods.filter((method) => url === '*' || app.findRoute({ method, url }) !== null)
+        : [];
+    if (allowed.length > 0) return reply.header('allow', [...allowed, 'OPTIONS'].join(', ')).send();
+    return reply.code(404).type('text/plain').send('Not found\n');
+  });
+}
+
+function methodRefusal({ method, is404 }: FastifyRequest): Refusal | undefined {
+  if (!is404 || method === 'OPTIONS' || methods.includes(method)) return undefined;
+  return method === 'TRACE'
+    ? new Refusal(403, 'TRACE is not allowed')
+    : new Refusal(405, 'Only GET, HEAD, POST and OPTIONS');
+}
+
+/**
+ * Probes hold no data, so only evident browsers are refused. Monitoring data is refused to anything that may be a web
+ * page. A proxy could remove the evidence of that, so node data, client lists and changes always need a known name.
+ */
+function allowsAnyHost(request: FastifyRequest, commandUrl: string): boolean {
+  if (request.is404) return request.method === 'OPTIONS';
+  const route = request.routeOptions.url ?? '';
+  const command = route === `${commandUrl}/:name` ? (request.params as { name: string }).name : '';
+  // A query string can ask for the server's warnings.
+  if (route === '/livez' || command === 'ruok' || readinessPaths.includes(request.url))
+    return !isFromBrowser(request.headers);
+  const pages = ['/', commandUrl, `${commandUrl}/`, ...metricsPaths, ...readinessPaths];
+  return (pages.includes(route) || publicCommands.has(command)) && !mayBeFromPage(request.headers);
+}
