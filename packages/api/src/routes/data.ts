@@ -55,6 +55,7 @@ export const dataRoutes = {
     needs: 'write',
     query: z.strictObject({ path: newPath }),
     body: z.strictObject(newNode),
+    conditional: true,
     response: written,
     status: 201,
   },

@@ -183,7 +183,7 @@ describe('bad input', () => {
   it('is refused for a version that cannot be compared, and for a form', async () => {
     for (const version of ['x', '"1" "2"', '"1', '*, "1"'])
       expect(problemIn(await http.with({ 'if-match': version }).raw('DELETE', node)).status).toBe(400);
-    expect(problemIn(await http.with({ 'if-match': '"1"' }).raw('POST', node, '{}')).status).toBe(400);
+    expect(problemIn(await http.with({ 'if-match': '"1"' }).raw('POST', '/api/v1/sync')).status).toBe(400);
     for (const type of ['text/plain', 'application/x-www-form-urlencoded', ';'])
       expect(
         problemIn(await http.with({ 'content-type': type, 'user-agent': 'Mozilla/5.0' }).raw('POST', node, '{}'))

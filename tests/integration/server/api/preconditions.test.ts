@@ -68,3 +68,36 @@ it('a concurrent write does not fail a precondition that still holds', async () 
     http.with({ 'if-none-match': '"x"' }).send('PUT /node', { query: { path: '/busy' }, body: { data: '' } });
   expect(await Promise.all([put(), put(), put()])).toMatchObject([{ status: 200 }, { status: 200 }, { status: 200 }]);
 });
+
+it.each([
+  ['if-none-match', '*', 412, 201],
+  ['if-none-match', '"TAG"', 412, 201],
+  ['if-none-match', '"x"', 409, 201],
+  ['if-match', '*', 409, 412],
+  ['if-match', '"TAG"', 409, 412],
+  ['if-match', '"x"', 412, 412],
+])('POST /node with %s: %s gets %i if the node exists, else %i', async (header, value, ifPresent, ifAbsent) => {
+  const path = `/n${nodes++}`;
+  const client = http.with({ [header]: value.replace('TAG', await create(path)) });
+  const post = async (to: string, body = '{}') => (await client.raw('POST', `/api/v1/node?path=${to}`, body)).status;
+  expect(await post(path)).toBe(ifPresent);
+  expect(await post(`${path}/new`)).toBe(ifAbsent);
+  expect(await post(path, '{"mode":"persistentSequential"}')).toBe(ifAbsent);
+  expect((await http.call('GET /node', { query: { path } })).stat.numChildren).toBe(ifAbsent === 201 ? 1 : 0);
+});
+
+it('HEAD returns the ETag, and starts no stream or snapshot', async () => {
+  const tag = await create('/head');
+  expect(await http.raw('HEAD', '/api/v1/node?path=/head')).toMatchObject({
+    status: 200,
+    headers: { etag: `"${tag}"` },
+  });
+  expect((await http.with({ 'if-none-match': '*' }).raw('HEAD', '/api/v1/node?path=/head')).status).toBe(304);
+  for (const route of ['events', 'storage/backup']) {
+    expect((await http.raw('HEAD', `/api/v1/${route}`)).status).toBe(405);
+    expect(await http.raw('OPTIONS', `/api/v1/${route}`)).toMatchObject({
+      status: 200,
+      headers: { allow: 'GET, OPTIONS' },
+    });
+  }
+});

@@ -6,7 +6,7 @@ import { createModes, errorCodes, formatZxid, opcodes, openAcl, ops, pathProblem
 import type { JuteReader, JuteWriter, OpRequest, OpRow, Stat } from '@corral/protocol';
 import type { Call, Handlers } from '../context/call.ts';
 import { bytesPerValue, pauseIfLarge } from '../common/large-buffers.ts';
-import { checkRead, setTag, writeIf } from './preconditions.ts';
+import { checkRead, createIf, setTag, writeIf } from './preconditions.ts';
 import type { VersionField } from './preconditions.ts';
 import { problemOfCode } from '../session/session.ts';
 import { TreeReader } from '../tree/reader.ts';
@@ -18,9 +18,11 @@ export const dataHandlers = {
     checkRead(call, conditions, node.stat, 'version', { path: query.path, current: node });
     return node;
   },
-  'POST /node': async ({ query, body }, call) => {
-    const { name, request } = creationOf({ ...query, ...body }, call);
-    const { response, zxid } = await call.session.call(name, request);
+  'POST /node': async ({ query, body, ...conditions }, call) => {
+    const { name, request, isSequential } = creationOf({ ...query, ...body }, call);
+    const { response, zxid } = await createIf(call, conditions, { ...query, isSequential }, () =>
+      call.session.call(name, request),
+    ).catch(withCurrent(call));
     return written(call, response.path!, response.stat, zxid);
   },
   'PUT /node': async ({ query: { path }, body, ...conditions }, call) => {
@@ -117,7 +119,11 @@ function creationOf(creation: Creation, { host }: Call) {
     flags: createModes[mode],
     ttl: ttlMs ?? 0,
   };
-  return { name: hasTtl ? 'createTTL' : mode === 'container' ? 'createContainer' : 'create2', request } as const;
+  return {
+    name: hasTtl ? 'createTTL' : mode === 'container' ? 'createContainer' : 'create2',
+    request,
+    isSequential,
+  } as const;
 }
 
 function partOf(operation: Operation, call: Call): { readonly row: OpRow; readonly request: unknown } {

@@ -3,7 +3,10 @@
 
 import { ProblemError } from '@corral/api';
 import type { Preconditions, ProblemExtras, Stat } from '@corral/api';
+import { errorCodes } from '@corral/protocol';
+import { statJson } from '../common/values.ts';
 import type { Call } from '../context/call.ts';
+import { problemOfCode } from '../session/session.ts';
 import { TreeReader } from '../tree/reader.ts';
 
 /** Whether the tag is that of the data or of the ACL. */
@@ -45,6 +48,31 @@ export function checkRead(
   if (ifNoneMatch === '*' || ifNoneMatch.includes(tagOf(stat, field))) void call.reply.code(304);
 }
 
+const hasCode = (error: unknown, code: string): boolean => error instanceof ProblemError && error.problem.code === code;
+
+/** Runs a create under its preconditions. If-Match holds only for an existing node, so with it nothing is ever created. */
+export async function createIf<T>(
+  { session }: Call,
+  { ifMatch, ifNoneMatch }: Preconditions,
+  { path, isSequential }: { readonly path: string; readonly isSequential: boolean },
+  create: () => Promise<T>,
+): Promise<T> {
+  try {
+    if (ifMatch === undefined) return await create();
+  } catch (error) {
+    if (ifNoneMatch === undefined || !hasCode(error, 'NodeExists')) throw error;
+  }
+  const failed = new ProblemError('BadVersion', 'the condition in If-Match or If-None-Match does not hold', { path });
+  if (ifNoneMatch === '*' || isSequential) throw failed;
+  await session.call('sync', { path: '/' });
+  const { response } = await session.call('exists', { path, watch: false }).catch((error: unknown) => {
+    throw hasCode(error, 'NoNode') ? failed : error;
+  });
+  const stat = statJson(response.stat);
+  const holds = matches(ifMatch ?? '*', stat, 'version') && !matches(ifNoneMatch ?? [], stat, 'version');
+  throw holds ? problemOfCode(errorCodes.NodeExists, path) : failed;
+}
+
 /** The leader compares both with the node as part of the write. An Apache leader compares only the version. */
 interface Expected {
   readonly version: number;
@@ -65,7 +93,7 @@ export async function writeIf<T>(
     try {
       return await write(expected);
     } catch (error) {
-      const isConflict = error instanceof ProblemError && error.problem.code === 'BadVersion';
+      const isConflict = hasCode(error, 'BadVersion');
       if (!isConflict || expected.czxid === undefined || attempt === attemptsMax) throw error;
       // Another write came first. A list of tags, or If-None-Match, may hold for the new state too.
       expected = await expectedOf(call, conditions, path, field);
