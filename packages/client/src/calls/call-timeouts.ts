@@ -13,6 +13,8 @@ interface Limits {
   readonly signal?: AbortSignal | undefined;
   /** In milliseconds. */
   readonly timeout?: number | undefined;
+  /** The caller's timeout, for the error message, if `timeout` is only what is left of it. */
+  readonly totalTimeout?: number | undefined;
 }
 
 interface Deadline {
@@ -38,14 +40,14 @@ export class CallTimeouts {
   }
 
   /** Cancels the call when its timeout expires or its signal aborts, unless `clear` is called first. */
-  set(call: Call, { signal, timeout = Infinity }: Limits, process: 'held' | 'released'): void {
+  set(call: Call, { signal, timeout = Infinity, totalTimeout = timeout }: Limits, process: 'held' | 'released'): void {
     if (signal !== undefined) call.forgetSignal = onAbort(signal, () => this.#aborted(call, signal.reason));
     if (timeout === Infinity) return;
     const at = this.#clock.now() + timeout;
     if (this.#queue.size === 0) this.#firstAt = at;
-    else if (at < this.#lastAt) return this.#startTimer(call, timeout, timeout, process);
+    else if (at < this.#lastAt) return this.#startTimer(call, timeout, totalTimeout, process);
     this.#lastAt = at;
-    this.#queue.set(call, { at, timeout });
+    this.#queue.set(call, { at, timeout: totalTimeout });
   }
 
   /** Removes the timeout and the abort listener of a completed call. */

@@ -48,6 +48,8 @@ export interface SubmitOptions extends CallOptions {
   /** Result of `generationOf`; takes precedence over `pin`. */
   readonly generation?: number | null | undefined;
   readonly alwaysQueue?: boolean | undefined;
+  /** Set by `sharedTimeout`. */
+  readonly totalTimeout?: number | undefined;
 }
 
 /** A generation that no session has. */

@@ -1,13 +1,15 @@
 // Creating a node, with its missing parents. All of them are created in one transaction, so that a container is never left
-// behind without the node it was made for, and never removed before the node exists.
+// behind without the node it was made for, and never removed before the node exists. Only ancestors that are too
+// large for one request are created beforehand, in batches.
 
-import { parentPath } from '@corral/protocol';
+import { encodeText, parentPath } from '@corral/protocol';
 import type { SubmitOptions } from '../connection/connection.ts';
 import type { Acl, AclName, Created, DataInput } from '../data/results.ts';
 import { Root } from '../data/root.ts';
 import { makeError, MultiError, ZkError } from '../lib/errors.ts';
 import { amended } from '../lib/util.ts';
 import { Multi } from './multi.ts';
+import { exists } from './reads.ts';
 import { createCall, isSequential, plainCreateCall } from './requests.ts';
 import type { CreateOptions } from './requests.ts';
 import { submitFallback, isUnsupported } from './unsupported-op.ts';
@@ -28,6 +30,12 @@ export interface ParentOptions {
 type Options = CreateOptions & ParentOptions & SubmitOptions;
 
 const wholeTree = new Root('');
+/** Up to this many missing ancestors are found with one attempt each, which needs no read permission. */
+const stepsMax = 8;
+/** Half of the default jute.maxbuffer. */
+const batchBytesMax = 512 * 1024;
+/** Upper bound for a create in a multi, without its path and custom ACL. */
+const createBytes = 64;
 
 export async function createNode(view: View, path: string, data: DataInput, options: Options): Promise<Created> {
   const { connection, root } = view;
@@ -39,11 +47,19 @@ export async function createNode(view: View, path: string, data: DataInput, opti
   let missing: string[] = [];
   for (;;) {
     try {
+      for (const batch of leadingBatches(missing, options)) {
+        await multiOf(view, batch, { ...options, parents }).commit(limit());
+        missing = missing.slice(batch.length);
+      }
       if (missing.length > 0) return await createWithAncestors(view, path, data, missing, { ...limit(), parents });
       return await createAlone(view, path, data, limit());
     } catch (error) {
       if (isUnsupported(error) && missing.length > 0 && parents === 'container') parents = 'persistent';
       else missing = ancestorsAfter(error, missing, root.full(path, isSequential(options)));
+      if (missing.length <= stepsMax) continue;
+      missing = ZkError.is(error, 'NoNode')
+        ? [...(await missingAmong(view, ancestorsOf(missing[0]), limit)), ...missing]
+        : await missingAmong(view, missing, limit);
     }
   }
 }
@@ -71,16 +87,59 @@ function ancestorsAfter(error: unknown, missing: readonly string[], path: string
   throw makeError(code, { op, path: blamed, ambiguous, cause: error });
 }
 
+/** Topmost first, without the root. */
+const ancestorsOf = (path: string): string[] =>
+  [...path.matchAll(/\//g)].slice(1).map(({ index }) => path.slice(0, index));
+
+/** Binary search for the first missing node in a chain of ancestors. An unreadable node is assumed to exist. */
+async function missingAmong(view: View, chain: readonly string[], limit: () => Options): Promise<string[]> {
+  let [low, high] = [0, chain.length];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    const stat = await exists({ ...view, root: wholeTree }, chain[middle], limit()).catch((error: unknown) => {
+      if (!ZkError.is(error, 'NoAuth')) throw error;
+    });
+    if (stat === null) high = middle;
+    else low = middle + 1;
+  }
+  return chain.slice(low);
+}
+
+/** Empty if the ancestors fit in one batch. The direct parent is always left for the node's own transaction. */
+function leadingBatches(missing: readonly string[], { parentsAcl = 'open' }: Options): string[][] {
+  if (missing.length < 2) return [];
+  const parent = missing.at(-1)!;
+  // No ancestor has more multibyte characters than the parent.
+  const overhead = createBytes + encodeText(JSON.stringify(parentsAcl) + parent).length - parent.length;
+  const batches: string[][] = [];
+  let room = 0;
+  for (const ancestor of missing.slice(0, -1)) {
+    if (ancestor.length + overhead > room) {
+      batches.push([]);
+      room = batchBytesMax;
+    }
+    batches.at(-1)!.push(ancestor);
+    room -= ancestor.length + overhead;
+  }
+  return batches.length > 1 ? batches : [];
+}
+
+function multiOf({ connection }: View, ancestors: readonly string[], options: Options): Multi {
+  const multi = new Multi(wholeTree, (call, rest) => connection.submit(call, rest));
+  const mode = options.parents ?? 'persistent';
+  for (const ancestor of ancestors) multi.create(ancestor, '', { mode, acl: options.parentsAcl ?? 'open' });
+  return multi;
+}
+
 async function createWithAncestors(
-  { connection, root }: View,
+  view: View,
   path: string,
   data: DataInput,
   ancestors: readonly string[],
   options: Options,
 ): Promise<Created> {
-  const multi = new Multi(wholeTree, (call, rest) => connection.submit(call, rest));
-  const mode = options.parents ?? 'persistent';
-  for (const ancestor of ancestors) multi.create(ancestor, '', { mode, acl: options.parentsAcl ?? 'open' });
+  const { root } = view;
+  const multi = multiOf(view, ancestors, options);
   const { acl, mode: own, ttl } = options as CreateOptions & { readonly ttl?: number };
   const asked = { acl, mode: own, ttl } as CreateOptions;
   const made: Created[] = await multi.create(root.full(path, isSequential(options)), data, asked).commit(options);

@@ -85,6 +85,43 @@ describe('ensurePath', () => {
   });
 });
 
+describe('a deep path', () => {
+  it.each([0, 70])('takes few requests, each below the size limit, if %i ancestors exist', async (existing) => {
+    const { client, tree } = await setUpTree();
+    const name = `/${'节'.repeat(40)}`;
+    for (let depth = 1; depth <= existing; depth++) tree.write(name.repeat(depth), '');
+    let requests = 0;
+    tree.fault = () => void requests++;
+    await client.create(name.repeat(200), 'v'.repeat(400_000), { parents: 'persistent' });
+    expect(tree.paths).toHaveLength(200);
+    expect(requests).toBeLessThan(30);
+  });
+
+  it('is created whichever reply is lost', async () => {
+    await cutEverywhere(
+      () => undefined,
+      (client) => client.ensurePath('/a'.repeat(20)),
+      (tree) => expect(tree.paths).toHaveLength(20),
+    );
+  });
+
+  it('is created by two callers at once', async () => {
+    const { client, tree } = await setUpTree();
+    await Promise.all(['/x', '/y'].map((last) => client.ensurePath(`/${'a'.repeat(200)}`.repeat(100) + last)));
+    expect(tree.paths).toHaveLength(102);
+  });
+});
+
+it("a timeout in a later request reports the caller's timeout", async () => {
+  const { client, ensemble, tree, clock, settled } = await setUpTree();
+  ensemble.handler = (...request) => {
+    ensemble.handler = () => undefined;
+    clock.after(300, () => tree.handler(...request));
+  };
+  const error = await rejection(settled(client.ensurePath('/a/b', { timeout: 1000 })));
+  expect(error.message).toContain('within 1000 ms');
+});
+
 describe('deleteTree', () => {
   const plant = (tree: FakeTree): void => {
     for (const path of ['/a', '/a/b', '/a/b/c', '/a/d', '/e']) tree.write(path, '');

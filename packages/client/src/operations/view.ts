@@ -21,8 +21,8 @@ export interface View {
 
 /** Shares one timeout among several calls. The returned function gives the options with the remaining time. */
 export function sharedTimeout<O extends SubmitOptions>(options: O, clock: Clock): () => O {
-  const { timeout } = options;
+  const { timeout, totalTimeout = timeout } = options;
   if (timeout === undefined) return () => options;
   const end = clock.now() + timeout;
-  return () => amended(options, { timeout: Math.max(0, end - clock.now()) });
+  return () => amended(options, { timeout: Math.max(0, end - clock.now()), totalTimeout });
 }

@@ -97,3 +97,10 @@ it('an export of 600 MB is refused unread', async () => {
   await truncate(file, 600e6);
   expect((await usual(['import', file])).err).toContain('the limit of an export');
 });
+
+it('create -p creates more ancestors than one request holds, and none for an invalid path', async () => {
+  const path = '/p'.repeat(1200);
+  expect((await usual(['create', '-p', `${path}/..`])).code).not.toBe(0);
+  expect((await usual(['stat', '/p'])).err).toContain('NoNode');
+  expect(await succeeds(usual, `create -p ${path}`)).toBe(`${path}\n`);
+});

@@ -11,6 +11,8 @@ import { checkSize, plainWrite } from '../../nodes/request-size.ts';
 import { parseDuration, readData } from '../../lib/values.ts';
 import { aborted, examples, line } from '../../lib/verb.ts';
 import { globalsOf, withClient } from '../../connection/with-client.ts';
+import type { Task } from '../../connection/with-client.ts';
+import { ifAllowed } from '../../nodes/walk.ts';
 
 interface CreateFlags {
   readonly mode: CreateMode;
@@ -49,6 +51,7 @@ export function registerCreate(program: Command, context: Context): void {
       await withClient(globals, isEphemeral ? 'until interrupted' : 'one command', async ({ client, call }) => {
         const parents = parentsOf(flags);
         await checkSize({ client, call }, plainWrite('create', path, data));
+        if (parents.parents !== undefined) await createDeepAncestors({ client, call }, path, flags);
         const created = await client.create(path, data, { ...options, ...parents, ...call });
         if (globals.output === 'text') context.stdout.write(line(created.path));
         else await printJson(context, globals.output, { path: created.path, stat: statJson(created.stat) });
@@ -64,6 +67,18 @@ export function registerCreate(program: Command, context: Context): void {
     "create /app/lease '' -m ttl --ttl 30s",
     'create /app/secret x --acl creatorAll --auth digest:ann:pw',
   );
+}
+
+const levelsPerCall = 500;
+
+/** The bytes to write grow with the square of the depth, so each part of a deep path gets its own --timeout. */
+async function createDeepAncestors({ client, call }: Task, path: string, flags: CreateFlags): Promise<void> {
+  const names = path.split('/');
+  if (names.length <= levelsPerCall) return;
+  client.fullPath(/sequential/i.test(flags.mode) ? `${path}0` : path); // throws before any write if the path is invalid
+  const mode = parentsOf(flags).parents;
+  for (let depth = levelsPerCall; depth < names.length; depth += levelsPerCall)
+    await ifAllowed(client.ensurePath(names.slice(0, depth).join('/'), { ...call, mode }));
 }
 
 function parentsOf({ parents, containerParents }: CreateFlags): { parents?: 'container' | 'persistent' } {
