@@ -1,22 +1,34 @@
 // The table of `-o table`. The layout of cli-table3 is quadratic in the rows, so it only measures wide characters here.
 
+import { stripVTControlCharacters } from 'node:util';
 import Table from 'cli-table3';
 
 /** The borders and the padding of one cell. */
 const frameWidth = 4;
 
-function widthOf(text: string): number {
+/** A flag, or a code point with the marks, modifiers and joined characters that can make it one emoji. */
+const glyphs = /\p{RI}{2}|.(?:\p{M}|\p{Emoji_Modifier}|[\u{e0020}-\u{e007f}]|\u200d.)*/gsu;
+
+/** Measuring is slow, so `known` caches the width of each glyph. */
+function widthOf(text: string, known: Map<string, number>): number {
   if (!/[^ -~]/.test(text)) return text.length;
-  return new Table({ head: [text], style: { head: [], border: [] } }).width - frameWidth;
+  let width = 0;
+  for (const glyph of stripVTControlCharacters(text).match(glyphs) ?? []) {
+    if (!known.has(glyph))
+      known.set(glyph, new Table({ head: [glyph], style: { head: [], border: [] } }).width - frameWidth);
+    width += known.get(glyph)!;
+  }
+  return width;
 }
 
 /** All rows have the same number of cells. A cell may have several lines. */
 export function boxTable(rows: readonly (readonly string[])[]): string {
   const widths: number[] = [];
+  const glyphWidths = new Map<string, number>();
   const measured = rows.map((row) =>
     row.map((cell, column) =>
       cell.split('\n').map((text) => {
-        const width = widthOf(text);
+        const width = widthOf(text, glyphWidths);
         widths[column] = Math.max(widths[column] ?? 0, width);
         return { text, width };
       }),
