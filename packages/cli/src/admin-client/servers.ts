@@ -14,10 +14,13 @@ type Globals = Pick<GlobalOptions, 'target' | 'timeout'>;
 
 export const defaultPort = 8080;
 
-/** Parses --admin, a list of `[https://]host[:port][/admin.commandURL]`. Defaults to port 8080 on the hosts of --server. */
+/** Parses --admin, a list of `[https://]host[:port][/path]`. Defaults to port 8080 on the hosts of --server. */
 export function adminAddresses(text: string | undefined, { endpoints }: Servers): AdminPort[] {
   if (text === undefined)
     return [...new Set(endpoints.map(({ host }) => host))].map((host) => ({ host, port: defaultPort }));
+  // Checked before splitting, because a password may contain a comma.
+  if (text.includes('@'))
+    throw new UsageError('--admin takes no user or password; pass an identity with --auth or CORRAL_AUTH');
   return text.split(',').map((part) => {
     const [, bracketed, bare, port, commandUrl] =
       /^(?:\[([0-9a-f:.]+)\]|([^:/\s]+))(?::(\d{1,5}))?((?:\/[\w.~-]+)+)?\/?$/i.exec(

@@ -12,7 +12,7 @@ import { systemClock } from '@corral/client';
 import { NodeFiles, inspectSnapshot } from '@corral/server';
 import type { Port } from '@corral/server/cluster';
 import { formatHostPort } from '@corral/protocol';
-import { askCommand, hexOf, readAnswer, sendCommand } from '@corral/server/cluster';
+import { askCommand, hexOf, readAnswer, reasonOf, sendCommand } from '@corral/server/cluster';
 import { UsageError, hasCode } from '../lib/exit-codes.ts';
 import type { Progress } from '../lib/progress.ts';
 
@@ -137,7 +137,7 @@ async function request({ endpoint, authorization, timeoutMs, signal }: SnapshotR
     if (error instanceof Refused || signal.aborted) throw error;
     const reason = late.signal.aborted
       ? `no answer within ${timeoutMs / 1000} s`
-      : 'unreachable, or not a ZooKeeper AdminServer';
+      : `unreachable, or not a ZooKeeper AdminServer (${reasonOf(error, timeoutMs)})`;
     const advice = 'set its address with --admin; for remote access, check admin.serverAddress on the server';
     throw new Refused('ConnectFailed', `${at}: ${reason}; ${advice}`);
   } finally {

@@ -1,6 +1,6 @@
 // Prints the differences between two subtrees, for `diff` and `snapshot diff`.
 
-import { ProblemsFound } from '../lib/exit-codes.ts';
+import { CodedError, ProblemsFound } from '../lib/exit-codes.ts';
 import { aclEntryText } from '../nodes/acl-text.ts';
 import type { Context } from '../lib/context.ts';
 import type { CopiedNode } from '../nodes/subtree.ts';
@@ -10,7 +10,7 @@ import type { Colors } from '../lib/verb.ts';
 import type { GlobalOptions } from '../connection/with-client.ts';
 import { compare } from './compare.ts';
 import type { Difference } from './compare.ts';
-import { readTreeSource } from './tree-source.ts';
+import { isMissing, readTreeSource } from './tree-source.ts';
 import type { TreeSource } from './tree-source.ts';
 
 export interface DiffFlags {
@@ -25,6 +25,8 @@ export async function showDifferences(
   context: Context,
 ): Promise<void> {
   const [left, right] = [await readTreeSource(a, globals, context), await readTreeSource(b, globals, context)];
+  if (isMissing(a, left) && isMissing(b, right))
+    throw new CodedError('NoNode', `neither ${nameOf(a)} nor ${nameOf(b)} exists`);
   const found = compare(left.nodes, right.nodes, { acls: acl });
   const rows = found.map(({ path, kind }) => ({ path: path === '' ? '/' : path, difference: words[kind] }));
   const colors = colorsFor(context.stdout, context, globals.color);
@@ -32,6 +34,8 @@ export async function showDifferences(
   await report(context, globals.output, { value: rows, rows, text });
   if (found.length > 0) throw new ProblemsFound(found.length === 1 ? 'one difference' : `${found.length} differences`);
 }
+
+const nameOf = (source: TreeSource): string => (source.kind === 'file' ? `${source.file}#${source.top}` : source.path);
 
 const words: Readonly<Record<Difference['kind'], string>> = {
   missing: 'only in a',

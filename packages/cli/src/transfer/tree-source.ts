@@ -1,5 +1,6 @@
 // A source or target of export, import, diff and sync: a path on --server, a path on another ensemble, or a file.
 
+import { stat } from 'node:fs/promises';
 import { ZkError } from '@corral/client';
 import { accessPath } from '@corral/core';
 import type { Context } from '../lib/context.ts';
@@ -40,15 +41,28 @@ export function fileSource(text: string): TreeSource & { readonly kind: 'file' }
 }
 
 /** Runs `work` on a client connected to the location's ensemble. */
-export function atTree<T>(
-  { server }: TreeSource & { readonly kind: 'tree' },
+export async function atTree<T>(
+  { server, path }: TreeSource & { readonly kind: 'tree' },
   globals: GlobalOptions,
   lifetime: 'one command' | 'until interrupted',
   work: (task: Task) => Promise<T>,
 ): Promise<T> {
   const target = server === null ? globals.target : { ...globals.target, server };
-  return withClient({ ...globals, target }, lifetime, work);
+  try {
+    return await withClient({ ...globals, target }, lifetime, work);
+  } catch (error) {
+    if (ZkError.is(error, 'NoNode') && error.path === path && (await isLocalFile(path)))
+      error.message += `; ${fileAdvice(path)}`;
+    throw error;
+  }
 }
+
+async function isLocalFile(path: string): Promise<boolean> {
+  const found = await stat(fileSource(path).file).catch(() => null);
+  return found !== null && !found.isDirectory();
+}
+
+const fileAdvice = (path: string): string => `to read the local file, write file:${path}`;
 
 /** Reads all nodes; a missing subtree is empty. With `complete`, a possibly truncated file is an error. */
 export async function readTreeSource(
@@ -58,8 +72,16 @@ export async function readTreeSource(
   { complete = false } = {},
 ): Promise<Copied> {
   if (location.kind === 'file') return part(await readExport(location.file, context, complete), location.top);
-  return atTree(location, globals, 'one command', (task) => readTree(task, location.path, context));
+  const { path } = location;
+  const found = await atTree(location, globals, 'one command', (task) => readTree(task, path, context));
+  if (isMissing(location, found) && (await isLocalFile(path)))
+    warn(context, `there is no node ${path}; ${fileAdvice(path)}`);
+  return found;
 }
+
+/** A whole tree or file may be empty, but is never missing. */
+export const isMissing = (location: TreeSource, { nodes, skipped }: Copied): boolean =>
+  nodes.length + skipped.length === 0 && (location.kind === 'file' ? location.top : location.path) !== '/';
 
 /** The nodes at and below a path. */
 const part = ({ nodes, skipped }: Copied, top: string): Copied => ({

@@ -53,14 +53,31 @@ export function fetchWith(tls: ConnectionOptions | undefined): Fetch {
 }
 
 /** Sends a command. It follows no redirect, so that credentials reach only the server that was named. */
-export function sendCommand(
+export async function sendCommand(
   endpoint: AdminPort,
   command: string,
   init: RequestInit,
   send: Fetch = fetchWith(endpoint.tls),
 ): Promise<Response> {
-  const url = `${endpoint.tls === undefined ? 'http' : 'https'}://${formatHostPort(endpoint)}${endpoint.commandUrl ?? '/commands'}/${command}`;
-  return send(url, { redirect: 'error', ...init });
+  const { tls, commandUrl = '/commands' } = endpoint;
+  const at = formatHostPort(endpoint);
+  const sendTo = (path: string): Promise<Response> =>
+    send(`${tls === undefined ? 'http' : 'https'}://${at}${path}/${command}`, { redirect: 'error', ...init });
+  const response = await sendTo(commandUrl).catch((cause: unknown) => {
+    if (tls !== undefined || !isNotHttp(cause)) throw cause;
+    throw new Error(`the server sent no HTTP response; if the port uses TLS, use https://${at}`, { cause });
+  });
+  if (response.status !== 404 || commandUrl.endsWith('/commands') || init.body instanceof ReadableStream)
+    return response;
+  // The path is not admin.commandURL, so it may be the prefix of a proxy. A streamed body cannot be sent again.
+  await response.body?.cancel();
+  return sendTo(`${commandUrl}/commands`);
+}
+
+/** A TLS port reacts to plain HTTP with a close, a reset, or an alert that the HTTP parser rejects. */
+function isNotHttp(error: unknown): boolean {
+  const cause = error instanceof Error ? (error.cause as NodeJS.ErrnoException | undefined) : undefined;
+  return cause?.name === 'HTTPParserError' || ['UND_ERR_SOCKET', 'ECONNRESET'].includes(cause?.code ?? '');
 }
 
 /** Sends a known command, with an optional query string, and types the response. Never rejects. */

@@ -1,3 +1,4 @@
+import { ZkError } from '@corral/client';
 import type { Command } from 'commander';
 import type { Context } from '../../lib/context.ts';
 import { createOptionsOf, createParents, absolutePath } from '../../nodes/subtree.ts';
@@ -31,7 +32,7 @@ export function registerMv(program: Command, context: Context): void {
             { op: 'delete', path: absolutePath(from, node.path), node },
             { op: 'create', path: absolutePath(to, node.path), node },
           ]),
-        );
+        ).catch(adviseCopy);
         const question = `Move ${found.nodes.length} nodes from ${from} to ${to}`;
         if (found.nodes.length > 1 && !(await confirmed(context, globals, question))) return 0;
         if (flags.parents === true) await createParents(task.client, to, task.call);
@@ -41,6 +42,12 @@ export function registerMv(program: Command, context: Context): void {
       await printResult(context, globals, { from, to, moved: count }, `${count} moved\n`);
     });
   examples(command, 'mv /jobs/7 /done/7', 'mv /app /app-old -r -y');
+}
+
+function adviseCopy(error: unknown): never {
+  if (ZkError.is(error, 'TooLarge'))
+    error.message += '. mv is one transaction; use cp -r and then rm -r, which are not atomic';
+  throw error;
 }
 
 /** One multi, which fails if a source node has changed since it was read. */
