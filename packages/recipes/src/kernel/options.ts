@@ -24,7 +24,10 @@ const sharedNames = new Set(
   key limit maxAttempts maxItems maxNodes mode names onConflict onInvalid onSuspend parties parts perMs permits priority
   recursive seed settleDelay settleMs shards signal throwOnAbort ttl`.split(/\s+/),
 );
-const sharedChecks: Partial<Record<string, OptionCheck>> = { signal: { ...kinds.anything, ignored: true }, throwOnAbort: kinds.boolean };
+const sharedChecks: Partial<Record<string, OptionCheck>> = {
+  signal: { ...kinds.anything, ignored: true },
+  throwOnAbort: kinds.boolean,
+};
 
 function checkOwn(what: string, options: unknown, known: Readonly<Record<string, OptionCheck>>): void {
   const others = Object.keys(options ?? {}).filter((name) => !Object.hasOwn(known, name) && sharedNames.has(name));
