@@ -56,7 +56,7 @@ export {
   zxidZero,
 } from './base/zxid.ts';
 export type { Brand, Epoch, SessionId, Zxid } from './base/zxid.ts';
-export { adler32 } from './checksums/adler32.ts';
+export { accelerateAdler32, adler32 } from './checksums/adler32.ts';
 export { crc32, crc32OfView } from './checksums/crc32.ts';
 export { isOpenAcl, openAcl, permOfLetter, permText, readAcls, writeAcls } from './client/acl.ts';
 // The protocols between servers.
@@ -115,7 +115,13 @@ export { EnsembleConfigError, formatMember, parseMember } from './quorum/member.
 export type { Member, MemberAddress, MemberRole } from './quorum/member.ts';
 export { formatEnsembleConfig, parseEnsembleConfig, sameMembers } from './quorum/ensemble-config.ts';
 export type { EnsembleConfig } from './quorum/ensemble-config.ts';
-export type { AdminAnswers, AdminCommandName, AdminConnection, AdminSetting, AdminSettingChange } from './admin/responses.ts';
+export type {
+  AdminAnswers,
+  AdminCommandName,
+  AdminConnection,
+  AdminSetting,
+  AdminSettingChange,
+} from './admin/responses.ts';
 export { authPacket, authStatus, isAuthPacket, parseAuthPacket } from './quorum/auth-packet.ts';
 export { digestAcceptor, digestInitiator, digestSecret, saslServices } from './sasl/digest-md5.ts';
 export type { DigestLogin, SaslAcceptor, SaslService } from './sasl/digest-md5.ts';

@@ -9,9 +9,17 @@ const blockBytes = 64;
 /** From this size on, reading words outweighs the cost of creating a DataView. */
 const wordsFromBytes = 512;
 
+let accelerated: ((bytes: Uint8Array, seed: number) => number) | undefined;
+
+/** Lets a host supply a faster way to the same results for long inputs. */
+export function accelerateAdler32(faster: typeof accelerated): void {
+  accelerated = faster;
+}
+
 /** Checksum of bytes[start, end) as an unsigned number; `seed` is the checksum of everything before. */
 export function adler32(bytes: Uint8Array, start = 0, end: number = bytes.length, seed = 1): number {
   if (end - start < wordsFromBytes) return ofFewBytes(bytes, start, end, seed);
+  if (accelerated !== undefined) return accelerated(bytes.subarray(start, end), seed);
   const blocksEnd = end - ((end - start) % blockBytes);
   const words = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   let sum = seed | 0;

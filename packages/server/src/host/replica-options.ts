@@ -1,10 +1,10 @@
 // Translates the configuration into the options of the core.
 
 import { createHash, createHmac, randomBytes } from 'node:crypto';
-import { crc32 } from 'node:zlib';
 import { limits } from '@corral/protocol';
 import type { SaslAcceptor } from '@corral/protocol';
 import type { EnsembleOptions, HandshakeLimits, ReplicaOptions, Tuning } from '@corral/core';
+import { useFastChecksums } from '../checksums/simd.ts';
 import { hasClientTls, requiredSchemes } from '../config/check-security.ts';
 import type { Config } from '../config/load.ts';
 import type { Membership } from '../config/members.ts';
@@ -82,7 +82,7 @@ export function replicaOptions(
     containerNeverUsedMs: config.containerMaxNeverUsedMs,
     serializeLastZxid: config.serializeLastProcessedZxid,
     digestEnabled: config.digestEnabled,
-    crc32,
+    crc32: useFastChecksums(),
     closeSessionPaths: config.closeSessionTxnEnabled,
     seed: randomBytes(4).readInt32BE(),
     startedAt,
