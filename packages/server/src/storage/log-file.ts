@@ -4,6 +4,8 @@
 import * as fs from 'node:fs';
 import { stat } from 'node:fs/promises';
 import type { LogFile, Task } from '@corral/core';
+import { blockBytes, stageFor } from './direct-io.ts';
+import type { Stage } from './direct-io.ts';
 import { errorCode } from './node-files.ts';
 import { task } from './task.ts';
 
@@ -20,20 +22,32 @@ type Done = (error: Error | undefined) => void;
 /** Distinguishes a file from a copy at the same path. */
 type Identity = Pick<fs.Stats, 'ino' | 'dev'>;
 
+interface Descriptors {
+  /** For reading and truncating. */
+  readonly plain: number;
+  /** One hop to the thread pool per batch: O_DSYNC makes the write itself durable. */
+  readonly append: number;
+  /** Opened without O_DSYNC, so that preallocation syncs only once per step. */
+  readonly fill: number;
+}
+
 const fillBytesMin = 256 * 1024;
-const fillBytesMax = 4 * 1024 * 1024;
+const fillBytesMax = 1024 * 1024;
+/** For larger appends, writing every block twice costs more than the metadata that preallocation saves. */
+const filledAppendBytesMax = 128 * 1024;
 const zeros = new Uint8Array(fillBytesMin);
 
 export class NodeLogFile implements LogFile {
   readonly path: string;
   readonly #options: LogFileOptions;
   readonly #identity: Identity;
-  /** One hop to the thread pool per batch: O_DSYNC makes the write itself durable. */
-  readonly #fd: number;
-  /** Opened without O_DSYNC, so that preallocation syncs only once per step. */
-  readonly #fillFd: number;
+  readonly #fds: Descriptors;
+  /** Present if the file is written with O_DIRECT. `#end` and `#filledTo` are then multiples of a block. */
+  readonly #stage: Stage | undefined;
   /** End offset of the written records; never above `#filledTo`. */
   #end = 0;
+  /** Moving average of the size of an append. */
+  #appendBytes = 0;
   /** All bytes before this offset are allocated on disk, as data or zeros. */
   #filledTo = 0;
   #filling = false;
@@ -42,23 +56,30 @@ export class NodeLogFile implements LogFile {
   /** An I/O error from preallocation. Once set, every write fails with it. */
   #failure: Error | undefined;
 
-  private constructor(path: string, options: LogFileOptions, identity: Identity, fd: number, fillFd: number) {
+  private constructor(path: string, options: LogFileOptions, identity: Identity, fds: Descriptors, stage?: Stage) {
     this.path = path;
     this.#identity = identity;
     this.#options = options;
-    this.#fd = fd;
-    this.#fillFd = fillFd;
+    this.#fds = fds;
+    this.#stage = stage;
     this.#fillEnabled = options.preallocBytes > 0;
   }
 
   /** Fails if the file exists. The new name is durable only after an fsync of the directory. */
   static async create(path: string, options: LogFileOptions): Promise<NodeLogFile> {
-    const { O_CREAT, O_EXCL, O_RDWR, O_DSYNC } = fs.constants;
-    const fd = await open(path, O_CREAT | O_EXCL | O_RDWR | (options.forceSync ? O_DSYNC : 0));
+    const { O_CREAT, O_EXCL, O_RDWR, O_DSYNC, O_DIRECT } = fs.constants;
+    const { forceSync, preallocBytes } = options;
+    const fds = [await open(path, O_CREAT | O_EXCL | O_RDWR)];
     try {
-      return new NodeLogFile(path, options, await stat(path), fd, await open(path, O_RDWR));
+      const mayBeDirect = forceSync && preallocBytes > 0 && preallocBytes % blockBytes === 0;
+      const stage = mayBeDirect ? await stageFor(path) : undefined;
+      const flags = O_RDWR | (stage === undefined ? 0 : O_DIRECT);
+      fds.push(await open(path, flags | (forceSync ? O_DSYNC : 0)));
+      fds.push(await open(path, flags));
+      const [plain, append, fill] = fds;
+      return new NodeLogFile(path, options, await stat(path), { plain, append, fill }, stage);
     } catch (error) {
-      fs.closeSync(fd);
+      for (const fd of fds) fs.closeSync(fd);
       throw error;
     }
   }
@@ -69,7 +90,7 @@ export class NodeLogFile implements LogFile {
     return (done) =>
       this.#write(position, parts, (error) => {
         if (error !== undefined) done(error);
-        else fs.fdatasync(this.#fd, (failure) => done(failure ?? undefined));
+        else fs.fdatasync(this.#fds.append, (failure) => done(failure ?? undefined));
       });
   }
 
@@ -80,25 +101,36 @@ export class NodeLogFile implements LogFile {
       this.#afterFilling = () => this.#write(position, parts, done);
       return;
     }
-    fs.writev(this.#fd, parts, position, (error, count) => {
-      if (error) done(error);
-      else if (position + count < end) this.#complete(parts, position, count, done);
-      else this.#written(end, done);
+    if (this.#stage !== undefined) return this.#writeBlocks(this.#stage.blocks(position, parts), end, done);
+    const written: Done = (error) => (error === undefined ? this.#written(end, done) : done(error));
+    fs.writev(this.#fds.append, parts, position, (error, count) => {
+      if (error || position + count === end) written(error ?? undefined);
+      else this.#writeAll(position + count, Buffer.concat(parts).subarray(count), written);
     });
   }
 
-  /** Writes the remainder after a short write. This either succeeds or yields the actual error. */
-  #complete(parts: readonly Uint8Array[], position: number, from: number, done: Done): void {
-    const rest = Buffer.concat(parts).subarray(from);
-    fs.write(this.#fd, rest, 0, rest.length, position + from, (error, count) => {
+  #writeBlocks(blocks: ReturnType<Stage['blocks']>, end: number, done: Done): void {
+    const next = blocks.next();
+    if (next.done === true) return this.#written(end, done);
+    const [at, bytes] = next.value;
+    this.#writeAll(at, bytes, (error) => {
+      if (error === undefined) this.#writeBlocks(blocks, at + bytes.length, done);
+      else done(error);
+    });
+  }
+
+  /** Continues after a short write, which either succeeds or yields the actual error. */
+  #writeAll(position: number, bytes: Uint8Array, done: Done): void {
+    fs.write(this.#fds.append, bytes, 0, bytes.length, position, (error, count) => {
       if (error) done(error);
       else if (count === 0) done(new Error(`${this.path}: the write made no progress (0 bytes written)`));
-      else if (count < rest.length) this.#complete(parts, position, from + count, done);
-      else this.#written(position + from + count, done);
+      else if (count < bytes.length) this.#writeAll(position + count, bytes.subarray(count), done);
+      else done(undefined);
     });
   }
 
   #written(end: number, done: Done): void {
+    this.#appendBytes += (end - this.#end - this.#appendBytes) / 8;
     this.#end = end;
     this.#filledTo = Math.max(this.#filledTo, end);
     this.#preallocate();
@@ -107,7 +139,7 @@ export class NodeLogFile implements LogFile {
 
   /** Preallocates the next step when less than half a step is left. */
   #preallocate(): void {
-    if (!this.#fillEnabled || this.#filling) return;
+    if (!this.#fillEnabled || this.#filling || this.#appendBytes > filledAppendBytesMax) return;
     const step = Math.min(Math.max(fillBytesMin, this.#filledTo), fillBytesMax, this.#options.preallocBytes);
     if (this.#filledTo - this.#end > step / 2) return;
     this.#filling = true;
@@ -115,8 +147,9 @@ export class NodeLogFile implements LogFile {
   }
 
   #fill(at: number, end: number): void {
-    if (at === end) return fs.fdatasync(this.#fillFd, (error) => this.#filled(error, end));
-    fs.write(this.#fillFd, zeros, 0, Math.min(zeros.length, end - at), at, (error, count) => {
+    if (at === end) return fs.fdatasync(this.#fds.fill, (error) => this.#filled(error, end));
+    const source = this.#stage?.zeros ?? zeros;
+    fs.write(this.#fds.fill, source, 0, Math.min(source.length, end - at), at, (error, count) => {
       if (error) this.#filled(error, end);
       else this.#fill(at + count, end);
     });
@@ -150,7 +183,7 @@ export class NodeLogFile implements LogFile {
   *read(size: number): Iterable<Uint8Array> {
     const chunk = new Uint8Array(1 << 20);
     for (let at = 0; at < size;) {
-      const count = fs.readSync(this.#fillFd, chunk, 0, Math.min(chunk.length, size - at), at);
+      const count = fs.readSync(this.#fds.plain, chunk, 0, Math.min(chunk.length, size - at), at);
       if (count === 0) return;
       yield chunk.subarray(0, count);
       at += count;
@@ -165,11 +198,12 @@ export class NodeLogFile implements LogFile {
     this.#fillEnabled = false;
     if (this.#filling) await new Promise<void>((resolve) => (this.#afterFilling = resolve));
     try {
-      await call((done) => fs.ftruncate(this.#fillFd, size, done));
-      if (this.#options.forceSync) await call((done) => fs.fsync(this.#fillFd, done));
+      await call((done) => fs.ftruncate(this.#fds.plain, size, done));
+      if (this.#options.forceSync) await call((done) => fs.fsync(this.#fds.plain, done));
     } finally {
-      await call((done) => fs.close(this.#fillFd, done));
-      await call((done) => fs.close(this.#fd, done));
+      this.#stage?.release();
+      const { plain, append, fill } = this.#fds;
+      for (const fd of [fill, append, plain]) await call((done) => fs.close(fd, done));
     }
   }
 }

@@ -14,7 +14,7 @@ import { task } from './task.ts';
 export interface LogOptions {
   /** If false (forceSync=no), writes are acknowledged without waiting for the disk. */
   readonly forceSync: boolean;
-  /** preAllocSize in bytes, applied in steps of at most 4 MiB; 0 disables preallocation. */
+  /** preAllocSize in bytes, applied in steps of at most 1 MiB; 0 disables preallocation. */
   readonly preallocBytes: number;
   readonly warn: (message: string) => void;
   /** Reports the fsync time of each append, excluding event loop stalls. */

@@ -1,0 +1,80 @@
+// Appends that bypass the page cache (O_DIRECT). A log is rarely read, and giving it fresh pages costs more CPU time than
+// all the rest of a large write. Position, length and memory must be aligned, so the last block is written again each time.
+
+import { constants, open, statfs } from 'node:fs/promises';
+
+declare const WebAssembly: { Memory: new (pages: { initial: number; maximum: number }) => { buffer: ArrayBuffer } };
+
+export const blockBytes = 4096;
+const stageBytes = 4 << 20;
+const zerosBytes = 256 << 10;
+/** ext4 and XFS, as statfs names them. Others emulate O_DIRECT or have other rules for it. */
+const fileSystems: ReadonlySet<number> = new Set([0xef53, 0x58465342]);
+
+/** The memory of the log that was closed last. */
+let spare: ArrayBuffer | undefined;
+
+/** Aligned memory in which the appends of one log file are put together. */
+export class Stage {
+  readonly zeros: Uint8Array;
+  readonly #bytes: Uint8Array<ArrayBuffer>;
+  /** `#bytes` begins with the file's content from `#start`, which is aligned, to `#end`. */
+  #start = 0;
+  #end = 0;
+
+  constructor() {
+    // No other memory of JavaScript is known to be aligned.
+    const pages = (stageBytes + zerosBytes) >> 16;
+    const memory = spare ?? new WebAssembly.Memory({ initial: pages, maximum: pages }).buffer;
+    spare = undefined;
+    this.#bytes = new Uint8Array(memory, 0, stageBytes);
+    this.zeros = new Uint8Array(memory, stageBytes);
+  }
+
+  /** Whole blocks that put `parts` at `position`. Each is valid until the next. */
+  *blocks(position: number, parts: readonly Uint8Array[]): Generator<readonly [at: number, bytes: Uint8Array]> {
+    this.#rewind(position);
+    for (const part of parts) {
+      for (let from = 0; from < part.length;) {
+        const used = this.#end - this.#start;
+        const piece = part.subarray(from, from + stageBytes - used);
+        this.#bytes.set(piece, used);
+        this.#end += piece.length;
+        from += piece.length;
+        if (from === part.length) break;
+        // The last block stays, because the next append may begin in it.
+        yield [this.#start, this.#bytes.subarray(0, stageBytes - blockBytes)];
+        this.#bytes.copyWithin(0, stageBytes - blockBytes);
+        this.#start = this.#end - blockBytes;
+      }
+    }
+    const used = this.#end - this.#start;
+    yield [this.#start, this.#bytes.subarray(0, Math.ceil(used / blockBytes) * blockBytes).fill(0, used)];
+  }
+
+  #rewind(position: number): void {
+    if (position < this.#start || position > this.#end)
+      throw new Error(`append at ${position} is outside the end of the log (${this.#start} to ${this.#end})`);
+    const start = position - (position % blockBytes);
+    this.#bytes.copyWithin(0, start - this.#start, position - this.#start);
+    this.#start = start;
+    this.#end = position;
+  }
+
+  /** No write is in flight, and none follows. */
+  release(): void {
+    spare = this.#bytes.buffer;
+  }
+}
+
+/** Undefined where direct I/O is not known to work on this file, or WebAssembly has no memory. */
+export async function stageFor(path: string): Promise<Stage | undefined> {
+  try {
+    const { type, bsize } = await statfs(path);
+    if (process.platform !== 'linux' || !fileSystems.has(type) || bsize !== blockBytes) return undefined;
+    await (await open(path, constants.O_RDWR | constants.O_DIRECT)).close();
+    return new Stage();
+  } catch {
+    return undefined;
+  }
+}
