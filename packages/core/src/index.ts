@@ -116,3 +116,4 @@ export type { Served } from './threads/index.ts';
 export { ThreadHub } from './threads/thread-hub.ts';
 export type { CacheSource, ThreadChannel } from './threads/thread-hub.ts';
 export type { LinkEvents, ThreadLink } from './threads/thread-link.ts';
+export { ChurnMap } from './base/churn-map.ts';

@@ -173,9 +173,9 @@ export class EngineHost {
     this.#checkIdle();
   }
 
-  opened(link: ClientLink, origin: ClientOrigin): void {
+  opened(link: ClientLink, { address, identities, isSecure }: ClientOrigin): void {
     if (this.#isReplacing) {
-      this.#shell.probe.refused?.(origin.address, 'restoring');
+      this.#shell.probe.refused?.(address, 'restoring');
       return link.cut();
     }
     const { id: connection } = link;
@@ -183,7 +183,9 @@ export class EngineHost {
       kind: 'opened',
       connection,
       link,
-      ...origin,
+      address,
+      identities,
+      isSecure,
       now: performance.now(),
       wall: Date.now(),
     });

@@ -4,7 +4,8 @@
 import type { Socket } from 'node:net';
 import { JuteWriter } from '@corral/protocol';
 import type { Link } from '@corral/core';
-import { descriptorOf, writeNow } from './direct-write.ts';
+import type { ClientEvents } from './client.ts';
+import { descriptorOf, directBytesMax, writeNow } from './direct-write.ts';
 import { firstCapacity, reuse } from './grown-buffers.ts';
 
 /** A client with more unread bytes than this is disconnected. */
@@ -12,16 +13,23 @@ const backlogBytesMax = 64 << 20;
 /** Time a client gets to read the remaining bytes after the server closes the connection. */
 const lingerMs = 5000;
 
+export function forwardEvents(socket: Socket, events: ClientEvents): void {
+  socket.on('error', () => socket.destroy()); // 'close' follows and reports it
+  socket.on('drain', () => events.drained(true));
+  socket.on('close', () => events.closed(false));
+}
+
 export class ClientConnection implements Link {
   readonly id: number;
   readonly socket: Socket;
-  readonly out = new JuteWriter(firstCapacity);
+  readonly out: JuteWriter;
   isHungUp = false;
   /** True if the last write left bytes queued. Cached because the core reads `backlog` before each request. */
   #hasQueuedBytes = false;
   readonly #descriptor: number | undefined;
 
-  constructor(id: number, socket: Socket) {
+  constructor(id: number, socket: Socket, out = new JuteWriter(firstCapacity)) {
+    this.out = out;
     this.id = id;
     this.socket = socket;
     this.#descriptor = descriptorOf(socket);
@@ -35,7 +43,8 @@ export class ClientConnection implements Link {
     const { out, socket } = this;
     if (out.length === 0) return;
     if (socket.destroyed) return out.clear();
-    const sent = this.#hasQueuedBytes ? 0 : writeNow(this.#descriptor, out.bytes, out.length);
+    const sent =
+      this.#hasQueuedBytes || out.length > directBytesMax ? 0 : writeNow(this.#descriptor, out.bytes, out.length);
     if (sent < out.length) {
       socket.write(out.bytes.subarray(sent, out.length));
       this.#hasQueuedBytes = socket.writableLength > 0;

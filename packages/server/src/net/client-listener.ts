@@ -3,10 +3,13 @@
 
 import { createServer } from 'node:net';
 import type { Socket } from 'node:net';
+import { ChurnMap } from '@corral/core';
 import type { CachedAnswers, Link } from '@corral/core';
 import { tlsRefusals } from '@corral/protocol';
 import { plainAddress } from './client.ts';
 import type { Client, Open, Sockets } from './client.ts';
+import { acceptHandles } from './handles.ts';
+import type { Handle } from './handles.ts';
 import { Handshakes } from './handshakes.ts';
 import type { HandshakeOptions } from './handshakes.ts';
 import { Listeners } from './listeners.ts';
@@ -68,7 +71,7 @@ export class ClientListener {
   readonly #plain: Listeners;
   readonly #secure: Listeners;
   readonly handshakes: Handshakes;
-  readonly #connections = new Map<number, Client>();
+  readonly #connections = new ChurnMap<number, Client>();
   readonly #adopted = new Set<Link>();
   readonly #perAddress = new Map<string, number>();
   readonly #freeIds: number[] = [];
@@ -86,10 +89,15 @@ export class ClientListener {
   }
 
   #listeners(kind: 'plain' | 'secure'): Listeners {
-    const { keepAlive, backlog } = this.#options;
+    const { keepAlive, backlog, secure, sockets } = this.#options;
+    const isBare = kind === 'plain' && secure?.isUnified !== true && sockets.bare !== undefined;
     return new Listeners({
-      create: () =>
-        createServer({ pauseOnConnect: true, noDelay: true, keepAlive }, (socket) => this.#accept(socket, kind)),
+      create: () => {
+        const options = { pauseOnConnect: true, noDelay: true, keepAlive };
+        const server = createServer(options, (socket) => this.#accept(socket, kind));
+        if (isBare) server.once('listening', () => acceptHandles(server, keepAlive, (one) => this.#acceptBare(one)));
+        return server;
+      },
       failed: ({ message }) => this.#events.refused('', message),
       backlog,
     });
@@ -140,15 +148,24 @@ export class ClientListener {
     return { id, release };
   }
 
-  #accept(accepted: Socket, kind: 'plain' | 'secure'): void {
-    const address = plainAddress(accepted.remoteAddress ?? '');
+  #admits(address: string): boolean {
     const reason = this.#refusal(address);
-    if (reason !== undefined) {
-      this.rejected++;
-      this.#events.refused(address, reason);
-      accepted.destroy();
-      return;
-    }
+    if (reason === undefined) return true;
+    this.rejected++;
+    this.#events.refused(address, reason);
+    return false;
+  }
+
+  #acceptBare(handle: Handle): void {
+    const remote = { address: '', family: '', port: 0 };
+    handle.getpeername(remote);
+    remote.address = plainAddress(remote.address);
+    if (this.#admits(remote.address)) this.#open(this.#options.sockets.bare!(handle, remote), { isSecure: false });
+    else handle.close();
+  }
+
+  #accept(accepted: Socket, kind: 'plain' | 'secure'): void {
+    if (!this.#admits(plainAddress(accepted.remoteAddress ?? ''))) return void accepted.destroy();
     const { secure, sockets } = this.#options;
     if (secure === undefined || (kind === 'plain' && !secure.isUnified))
       return this.#open(sockets.plain(accepted), { isSecure: false });

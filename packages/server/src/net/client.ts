@@ -2,6 +2,7 @@
 
 import type { Socket } from 'node:net';
 import type { Link, LinkEvents } from '@corral/core';
+import type { Handle } from './handles.ts';
 import type { TlsMode, TlsInfo } from './tls.ts';
 
 export interface Client {
@@ -12,6 +13,8 @@ export interface Client {
   /** Sends text with backpressure, then closes the connection. */
   sendText(pieces: Iterable<string>): Promise<void>;
 }
+
+export type Remote = Pick<Client, 'address' | 'port'>;
 
 export type ClientEvents = Omit<LinkEvents, 'ended'>;
 
@@ -33,6 +36,8 @@ export interface Handshake {
 
 /** Serves accepted sockets, on the main thread or on client threads. */
 export interface Sockets {
+  /** Like `plain`, without the cost of a stream. */
+  bare?(handle: Handle, remote: Remote): Open;
   plain(accepted: Socket): Open;
   handshake(accepted: Socket, tlsMode: TlsMode): Handshake;
 }
@@ -45,7 +50,7 @@ export const endpointOf = ({ address, port }: Client): string =>
 export const plainAddress = (address: string): string =>
   address.startsWith('::ffff:') && address.includes('.') ? address.slice(7) : address;
 
-export const remoteOf = ({ remoteAddress = '', remotePort = 0 }: Socket): Pick<Client, 'address' | 'port'> => ({
+export const remoteOf = ({ remoteAddress = '', remotePort = 0 }: Socket): Remote => ({
   address: plainAddress(remoteAddress),
   port: remotePort,
 });

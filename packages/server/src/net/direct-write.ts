@@ -22,7 +22,7 @@ export function descriptorOf(socket: Socket): number | undefined {
 
 /** Non-blocking write of bytes[0, length); returns the count written. The stream must have nothing queued. */
 export function writeNow(descriptor: number | undefined, bytes: Uint8Array, length: number): number {
-  if (descriptor === undefined || length > directBytesMax) return 0;
+  if (descriptor === undefined) return 0;
   try {
     return writeSync(descriptor, bytes, 0, length);
   } catch {

@@ -3,8 +3,10 @@
 import type { Socket } from 'node:net';
 import { tlsRefusals } from '@corral/protocol';
 import { remoteOf } from './client.ts';
-import type { Handshake, Open, Sockets } from './client.ts';
-import { ClientConnection } from './client-connection.ts';
+import type { Handshake, Open, Remote, Sockets } from './client.ts';
+import { ClientConnection, forwardEvents } from './client-connection.ts';
+import { HandleConnection } from './handle-connection.ts';
+import type { Handle } from './handles.ts';
 import { Pacer } from './pacer.ts';
 import { readAcceptedInto, readBufferBytes, readEvents } from './shared-reads.ts';
 import type { Received } from './shared-reads.ts';
@@ -20,6 +22,10 @@ export class MainSockets implements Sockets {
 
   constructor(tls: Tls | undefined) {
     this.#tls = tls;
+  }
+
+  bare(handle: Handle, remote: Remote): Open {
+    return (id, events) => new HandleConnection(id, handle, remote, this.#readBuffer, events);
   }
 
   plain(accepted: Socket): Open {
@@ -41,9 +47,7 @@ function opener(accepted: Socket, read: (received: Received) => Socket): Open {
   const { address, port } = remoteOf(accepted);
   return (id, events) => {
     const socket = read((bytes, count) => events.received(bytes, 0, count));
-    socket.on('error', () => socket.destroy()); // handled by the 'close' event that follows
-    socket.on('drain', () => events.drained(true));
-    socket.on('close', () => events.closed(false));
+    forwardEvents(socket, events);
     socket.resume();
     return {
       link: new ClientConnection(id, socket),

@@ -6,6 +6,7 @@ import type { PeerLink } from '@corral/core';
 import { formatHostPort } from '@corral/protocol';
 import { plainAddress } from './client.ts';
 import { descriptorOf, writeNow } from './direct-write.ts';
+import { writeCopy } from './write-copy.ts';
 
 /** A peer with more unread bytes than this is disconnected, regardless of the core's flow control. */
 const backlogBytesMax = 256 << 20;
@@ -36,7 +37,7 @@ export class PeerConnection implements PeerLink {
 
   send(bytes: Uint8Array): void {
     const { socket } = this;
-    if (this.#held !== undefined) return void this.#held.push(() => this.send(bytes));
+    if (this.#held !== undefined) return void this.#held.push(this.send.bind(this, new Uint8Array(bytes)));
     if (this.#isClosing || socket.destroyed) return;
     let sent = 0;
     if (this.#step === 'nothing') {
@@ -47,7 +48,7 @@ export class PeerConnection implements PeerLink {
     }
     if (this.#step === 'sent') socket.cork();
     this.#step = 'corked';
-    socket.write(bytes.subarray(sent));
+    writeCopy(socket, bytes.subarray(sent));
     if (socket.writableLength > backlogBytesMax) socket.destroy();
   }
 

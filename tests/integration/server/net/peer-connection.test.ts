@@ -34,8 +34,10 @@ test('packets arrive whole and in order at a member that falls behind and catche
   const { link, readAll } = await pair();
   const sent: Buffer[] = [];
   const step = async (): Promise<void> => {
-    sent.push(Buffer.alloc(15_001, sent.length % 251));
-    link.send(sent.at(-1)!);
+    sent.push(Buffer.alloc([15_001, 40_000, 150_000][sent.length % 3], sent.length % 251));
+    const borrowed = Buffer.from(sent.at(-1)!);
+    link.send(borrowed);
+    borrowed.fill(255);
     await nextTurn();
   };
   while (link.backlog < 100_000) await step();

@@ -214,7 +214,7 @@ export const processProofs: Proofs = {
   maxClientCnxns: proof({ 2: 2, 0: 3 }, alone(admitted)),
   maxCnxns: proof({ 2: 2, 0: 3 }, alone(admitted)),
   threads: proof(
-    { 0: 'ClientConnection', 1: 'ThreadLink' },
+    { 0: 'HandleConnection', 1: 'ThreadLink' },
     alone(async ({ port, server }) => {
       const client = await WireClient.open(port);
       const [{ link }] = server.host.engine.inspect().connections.values();
@@ -296,7 +296,7 @@ export const processProofs: Proofs = {
   adminPort: proof({ [portA]: `http://127.0.0.1:${portA}`, [portB]: `http://127.0.0.1:${portB}` }, urls, admin),
   adminAllowedHosts: proof(
     { 'zk.example': 200, other: 403 },
-    asked('/metrics', { headers: { host: 'zk.example' } }),
+    asked('/commands/cons', { headers: { host: 'zk.example' } }),
     admin,
   ),
   adminCommandUrl: proof({ '/x/y': 200, '/commands': 404 }, asked('/x/y/ruok'), admin),

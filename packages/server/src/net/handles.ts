@@ -1,0 +1,58 @@
+// Node's TCP handles without a `Socket` around them. Creating and collecting that stream is half the cost of a new session.
+// None of this is documented, so it is checked before use; where it is missing, the listener keeps its sockets.
+
+import type { Server } from 'node:net';
+
+export interface Handle {
+  readonly fd: number;
+  onread: () => void;
+  useUserBuffer(buffer: Uint8Array): void;
+  readStart(): number;
+  readStop(): number;
+  getpeername(into: { address?: string; port?: number }): number;
+  setNoDelay(isOn: boolean): number;
+  setKeepAlive(isOn: boolean, delay: number): number;
+  close(closed?: () => void): void;
+}
+
+interface ListeningHandle extends Handle {
+  onconnection: (error: number, accepted: Handle) => void;
+}
+
+interface StreamBinding {
+  readonly streamBaseState?: Int32Array;
+  readonly kReadBytesOrError?: number;
+}
+
+const methods = ['useUserBuffer', 'readStart', 'readStop', 'getpeername', 'setNoDelay', 'setKeepAlive'] as const;
+let lastRead: Int32Array | undefined;
+
+/** Inside `onread`: the number of bytes in the buffer. Negative at the end of the stream and on errors. */
+export const bytesRead = (): number => lastRead![0];
+
+function findLastRead(): Int32Array | undefined {
+  try {
+    const node = process as unknown as { binding(name: string): StreamBinding };
+    const { streamBaseState: state, kReadBytesOrError: at } = node.binding('stream_wrap');
+    return at === undefined ? undefined : state?.subarray(at, at + 1);
+  } catch {
+    return undefined; // Node's permission model forbids it
+  }
+}
+
+/** Makes a listening server pass on handles instead of emitting 'connection', if this runtime allows it. */
+export function acceptHandles(server: Server, keepAlive: boolean, accept: (handle: Handle) => void): void {
+  const listening = (server as { _handle?: ListeningHandle })._handle;
+  const state = findLastRead();
+  if (state === undefined || typeof listening?.onconnection !== 'function') return;
+  // Windows has no descriptors.
+  if (!(listening.fd >= 0) || methods.some((name) => typeof listening[name] !== 'function')) return;
+  lastRead = state;
+  const report = listening.onconnection.bind(listening);
+  listening.onconnection = (error, handle) => {
+    if (error !== 0) return report(error, handle);
+    handle.setNoDelay(true);
+    if (keepAlive) handle.setKeepAlive(true, 0);
+    accept(handle);
+  };
+}
