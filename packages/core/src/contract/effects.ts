@@ -73,7 +73,7 @@ export interface PeerLink {
   /** Bytes queued for sending that the socket has not accepted yet. */
   readonly backlog: number;
   /**
-   * Sends bytes, which must not be mutated afterwards. They depend only on completed disk operations up to `durable`.
+   * Sends bytes, which are valid only during the call. They depend only on completed disk operations up to `durable`.
    */
   send(bytes: Uint8Array, durable: DiskOp): void;
   /** Closes after sending the backlog. */

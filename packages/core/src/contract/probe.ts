@@ -115,6 +115,8 @@ export interface SessionProbe {
 
 /** Hooks that a host may provide. An absent method costs nothing. All durations are in ms. */
 export interface Probe {
+  /** This memory has no reader left and will be overwritten. The simulator poisons it. */
+  readonly recycled?: (memory: Uint8Array) => void;
   readonly sessions?: SessionProbe;
   /** A request from a client of this server has passed authentication and throttling. */
   admitted?(session: SessionId | undefined, xid: number, opcode: number): void;

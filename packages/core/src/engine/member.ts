@@ -17,6 +17,7 @@ import type { EnsembleHost, Entry, Input, Moment, RecoveryTarget, SnapshotSource
 import { appendRawRecord, appendRecord } from '../log/log-codec.ts';
 import { SnapshotReader } from '../log/snapshot-reader.ts';
 import { readTxnPayload } from '../log/txn-codec.ts';
+import { moveData } from '../log/txn-views.ts';
 import type { ReplicaOptions } from '../contract/options.ts';
 import { reportSessionTxn } from '../pipeline/writes/apply.ts';
 import { Pipeline } from '../pipeline/pipeline.ts';
@@ -153,6 +154,7 @@ export class Member extends Engine implements Application {
 
   protected override tick(): void {
     if (this.now >= this.#wakeAt) this.#wakeAt = Infinity;
+    this.zab.disk.batches.tick();
     super.tick();
     this.zab.tick();
   }
@@ -243,6 +245,7 @@ export class Member extends Engine implements Application {
       propose: (header, txn, digest) => {
         const out = ordering.begin(header.zxid);
         const start = appendRecord(out, header, txn, digest);
+        moveData(txn, out.bytes, start);
         return ordering.end(header.zxid, out.bytes.subarray(start, out.length - 1));
       },
       confirm: (done) => ordering.confirm(done),

@@ -4,6 +4,7 @@ import type { Zxid } from '@corral/protocol';
 import { Engine } from './engine.ts';
 import type { Host, Input } from '../contract/effects.ts';
 import { appendRecord } from '../log/log-codec.ts';
+import { moveData } from '../log/txn-views.ts';
 import type { ReplicaOptions } from '../contract/options.ts';
 import { Pipeline } from '../pipeline/pipeline.ts';
 import { Reaper } from '../state/reaper.ts';
@@ -26,6 +27,7 @@ export class Replica extends Engine {
       host,
       () => ++this.#ops,
       (zxid) => this.#committed(zxid),
+      () => state.tree.lastZxid,
     );
     this.pipeline = new Pipeline(options, host, state, {
       kind: 'leading',
@@ -35,6 +37,7 @@ export class Replica extends Engine {
         this.#proposed++;
         const out = this.#broadcast.log(header.zxid);
         const start = appendRecord(out, header, txn, digest);
+        moveData(txn, out.bytes, start);
         return out.length - start;
       },
     });
@@ -59,6 +62,11 @@ export class Replica extends Engine {
       default:
         return super.handle(input);
     }
+  }
+
+  protected override tick(): void {
+    this.#broadcast.tick();
+    super.tick();
   }
 
   protected flush(): void {

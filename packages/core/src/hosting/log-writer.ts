@@ -1,9 +1,10 @@
 // Writes the transaction log. Each file is named after its first zxid, and each batch ends with a durability mark
 // (log/durable-mark.ts).
 
+import { JuteWriter } from '@corral/protocol';
 import type { Zxid } from '@corral/protocol';
 import { invariant } from '../base/invariant.ts';
-import { durableMark } from '../log/durable-mark.ts';
+import { durableMark, markBytes } from '../log/durable-mark.ts';
 import { logFileName } from '../log/file-names.ts';
 import { logFileHeader } from '../log/log-codec.ts';
 import { wait } from './steps.ts';
@@ -14,6 +15,8 @@ import { writeAtomically } from './atomic-file.ts';
 export class LogWriter {
   readonly #storage: Storage;
   readonly #dir: string;
+  /** Reused, since one write is in flight at a time. */
+  readonly #mark = new JuteWriter(markBytes);
   #file: LogFile | undefined;
   #path = '';
   /** File offset of the next record. */
@@ -54,7 +57,7 @@ export class LogWriter {
 
   *#write(file: LogFile, parts: readonly Uint8Array[], bytes: number): Steps {
     const end = this.#position + bytes;
-    yield file.write(this.#position, [...parts, durableMark(end, this.#position)]);
+    yield file.write(this.#position, [...parts, durableMark(end, this.#position, this.#mark)]);
     this.#position = end;
   }
 

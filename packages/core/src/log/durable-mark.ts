@@ -16,8 +16,8 @@ const checkedFrom = 12;
 const positionFrom = 20;
 
 /** The mark to write at `position`, in the same write as the batch before it. */
-export function durableMark(position: number, durableTo: number): Uint8Array {
-  const w = new JuteWriter(markBytes);
+export function durableMark(position: number, durableTo: number, w = new JuteWriter(markBytes)): Uint8Array {
+  w.clear();
   w.int(magic);
   w.int(0);
   w.int(0);

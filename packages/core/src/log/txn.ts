@@ -19,7 +19,7 @@ export interface CreateTxn {
   readonly code: 1 | 15 | 19 | 21;
   /** Final path, sequence suffix included. */
   readonly path: string;
-  readonly data: Uint8Array | null;
+  data: Uint8Array | null;
   readonly acl: readonly Acl[];
   /** Owned by header.clientId. Always false for codes 19 and 21. */
   readonly ephemeral: boolean;
@@ -39,7 +39,7 @@ export interface SetDataTxn {
   /** 16 is a reconfiguration: setData on /zookeeper/config. */
   readonly code: 5 | 16;
   readonly path: string;
-  readonly data: Uint8Array | null;
+  data: Uint8Array | null;
   /** The new version. */
   readonly version: number;
 }

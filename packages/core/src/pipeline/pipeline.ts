@@ -3,6 +3,7 @@
 
 import { JuteWriter, errorCodes, opcodes } from '@corral/protocol';
 import type { JuteReader, SessionId, Zxid } from '@corral/protocol';
+import { ChurnMap } from '../base/churn-map.ts';
 import { Permissions } from '../acl/permissions.ts';
 import { makeSchemes } from '../acl/schemes.ts';
 import type { Host } from '../contract/effects.ts';
@@ -59,7 +60,7 @@ export class Pipeline implements Next {
   readonly #admission: Admission;
 
   constructor(options: ReplicaOptions, host: Host, state: State, ordering: Ordering, before?: Before) {
-    const byId = new Map<number, Connection>();
+    const byId = new ChurnMap<number, Connection>();
     const ctx = (this.ctx = this.#context(options, host, state, ordering, before?.pipeline.ctx, byId));
     this.ordering = ordering;
     const admission = (this.#admission = new Admission(ctx, this));

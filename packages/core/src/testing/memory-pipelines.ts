@@ -7,6 +7,7 @@ import type { SessionId, Zxid } from '@corral/protocol';
 import type { Host, InputBody, Note } from '../contract/effects.ts';
 import { appendRecord } from '../log/log-codec.ts';
 import { readTxnPayload } from '../log/txn-codec.ts';
+import { moveData } from '../log/txn-views.ts';
 import type { ReplicaOptions } from '../contract/options.ts';
 import type { LeaderAccess, Ordering } from '../pipeline/context/ordering.ts';
 import { Pipeline } from '../pipeline/pipeline.ts';
@@ -151,6 +152,7 @@ export class MemoryPipelines {
       propose: (header, txn, digest) => {
         const w = new JuteWriter();
         const start = appendRecord(w, header, txn, digest);
+        moveData(txn, w.bytes, start);
         const proposal = { zxid: header.zxid, payload: w.bytes.slice(start, w.length - 1) };
         this.log.push(proposal);
         this.#uncommitted.push(proposal);

@@ -50,6 +50,7 @@ interface Append {
 }
 
 export class MemoryReplica extends ClientHost implements Host {
+  readonly probe: Host['probe'] & object = { recycled: (memory) => void memory.fill(0xdb) };
   readonly replica: Replica;
   readonly state: RestoredState;
   readonly halts: string[] = [];

@@ -129,7 +129,7 @@ export class Slab {
       return;
     }
     const sizeClass = classOf(size);
-    this.#view(address).setInt32(this.offset(address), this.#freeByClass[sizeClass]);
+    this.#view(address).setUint32(this.offset(address), this.#freeByClass[sizeClass]);
     this.#freeByClass[sizeClass] = address;
   }
 
@@ -153,8 +153,8 @@ export class Slab {
     const at = this.offset(address);
     let i = 0;
     for (; i + 8 <= size; i += 8) {
-      view.setInt32(at + i, source.getInt32(start + i, true), true);
-      view.setInt32(at + i + 4, source.getInt32(start + i + 4, true), true);
+      view.setUint32(at + i, source.getInt32(start + i, true), true);
+      view.setUint32(at + i + 4, source.getInt32(start + i + 4, true), true);
     }
     for (; i < size; i++) view.setUint8(at + i, source.getUint8(start + i));
     return address;

@@ -66,11 +66,11 @@ export function digestOfNode(
   putLong(16, pzxid);
   putLong(24, ctime);
   putLong(32, mtime);
-  fields.setInt32(40, version);
-  fields.setInt32(44, cversion);
-  fields.setInt32(48, aversion);
-  fields.setInt32(52, ownerHigh);
-  fields.setInt32(56, ownerLow);
+  fields.setUint32(40, version);
+  fields.setUint32(44, cversion);
+  fields.setUint32(48, aversion);
+  fields.setUint32(52, ownerHigh);
+  fields.setUint32(56, ownerLow);
   return crc32OfView(fields, 0, statFieldsBytes, content);
 }
 
@@ -186,6 +186,6 @@ export class TreeDigest {
 }
 
 function putLong(at: number, value: number): void {
-  fields.setInt32(at, Math.floor(value / twoTo32));
-  fields.setInt32(at + 4, value); // keeps the low half
+  fields.setUint32(at, Math.floor(value / twoTo32));
+  fields.setUint32(at + 4, value); // keeps the low half
 }

@@ -14,6 +14,7 @@ function start() {
     },
     () => ++ops,
     (zxid) => void decided.push(zxid),
+    () => zxidOf(0, decided.at(-1) ?? 0),
   );
   const propose = (n: number): void => broadcast.log(zxidOf(0, n)).byte(n);
   return { broadcast, appends, decided, propose, turns: () => turns };

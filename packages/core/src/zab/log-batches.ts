@@ -1,25 +1,26 @@
 // Group commit. Records accumulate while the disk is busy and are written as one batch, with at most one append in
 // flight. Transactions are opaque bytes with a zxid here.
 
-import { JuteWriter, zxidZero } from '@corral/protocol';
-import type { Zxid } from '@corral/protocol';
+import { zxidZero } from '@corral/protocol';
+import type { JuteWriter, Zxid } from '@corral/protocol';
 import type { DiskOp } from '../contract/effects.ts';
 import { invariant } from '../base/invariant.ts';
+import type { Probe } from '../contract/probe.ts';
+import { LogSegments } from './log-segments.ts';
 
 /** Effects of logging. */
 export interface LogHost {
+  readonly probe?: Probe | undefined;
   append(op: DiskOp, firstZxid: Zxid, bytes: Uint8Array, count: number): void;
   requestTurn(): void;
 }
-
-const batchBytesMin = 4096;
-const batchBytesKept = 1 << 20;
 
 export class LogBatches {
   readonly #host: LogHost;
   readonly #accepted: (zxid: Zxid) => void;
   readonly #nextOp: () => DiskOp;
-  #batch = new JuteWriter(batchBytesMin);
+  readonly #unneeded: () => Zxid;
+  readonly #segments: LogSegments;
   #batchFirst = zxidZero;
   #batchLast = zxidZero;
   /** Number of records in the open batch, and in the append in flight. */
@@ -35,8 +36,10 @@ export class LogBatches {
   /** Log bytes handed to the disk so far. */
   bytesAppended = 0;
 
-  /** `accepted(zxid)`: every record up to zxid is durable. */
-  constructor(host: LogHost, nextOp: () => DiskOp, accepted: (zxid: Zxid) => void) {
+  /** `accepted(zxid)`: every record up to zxid is durable. `unneeded`: the last zxid whose record has no reader left. */
+  constructor(host: LogHost, nextOp: () => DiskOp, accepted: (zxid: Zxid) => void, unneeded: () => Zxid) {
+    this.#unneeded = unneeded;
+    this.#segments = new LogSegments(host.probe?.recycled);
     this.#host = host;
     this.#nextOp = nextOp;
     this.#accepted = accepted;
@@ -48,7 +51,8 @@ export class LogBatches {
     else invariant(zxid > this.#batchLast, 'a batch is in order', { zxid, last: this.#batchLast });
     this.#batchLast = zxid;
     if (!this.#isAppending) this.#requestTurn();
-    return this.#batch;
+    this.#segments.begin(zxid);
+    return this.#segments.out;
   }
 
   #requestTurn(): void {
@@ -69,6 +73,7 @@ export class LogBatches {
     this.#isAppending = false;
     invariant(op > this.durable, 'appends complete in order');
     this.durable = op;
+    this.#segments.release(this.#unneeded());
     const accepted = this.#appendingLast;
     // Submit the next batch at once if it is at least half as large. Otherwise wait: the replies about to be sent will
     // bring more requests, and one larger append costs less than two.
@@ -82,6 +87,12 @@ export class LogBatches {
     return !this.#isAppending && this.#gathered === 0;
   }
 
+  tick(): void {
+    if (!this.idle) return;
+    this.#segments.release(this.#unneeded());
+    this.#segments.shrink();
+  }
+
   #append(): void {
     invariant(!this.#isAppending && this.#gathered > 0, 'one batch is written at a time, and never an empty one');
     this.#isAppending = true;
@@ -89,8 +100,7 @@ export class LogBatches {
     this.#appendingLast = this.#batchLast;
     this.#appending = this.#gathered;
     this.#gathered = 0;
-    const capacity = Math.min(Math.max(batchBytesMin, this.#batch.length), batchBytesKept);
-    const bytes = this.#batch.split(capacity);
+    const bytes = this.#segments.seal();
     this.bytesAppended += bytes.length;
     this.#host.append(this.#op, this.#batchFirst, bytes, this.#appending);
   }

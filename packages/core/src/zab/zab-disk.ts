@@ -43,6 +43,7 @@ export class ZabDisk {
     this.#needsBase = parts.isEmpty;
     this.batches = new LogBatches(
       {
+        probe: host.probe,
         append: (op, first, bytes, count) => host.append(op, first, bytes, count),
         requestTurn: parts.requestTurn,
       },
@@ -51,6 +52,7 @@ export class ZabDisk {
         accepted(zxid);
         if (this.batches.idle) this.#ops.logged();
       },
+      () => this.#known.history.base,
     );
   }
 

@@ -69,8 +69,8 @@ export class JuteReader {
 
   /** Signed 64-bit integer, exact. */
   long(): bigint {
-    halves.setInt32(0, this.int());
-    halves.setInt32(4, this.int());
+    halves.setUint32(0, this.int());
+    halves.setUint32(4, this.int());
     return halves.getBigInt64(0);
   }
 

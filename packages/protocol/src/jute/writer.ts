@@ -14,14 +14,17 @@ export class JuteWriter {
   #numbers: DataView;
   /** Offset of `bytes` in `#numbers`. */
   #base = 0;
+  readonly #allocate: ((bytes: number) => Uint8Array) | undefined;
 
-  constructor(capacity = 256) {
+  /** `allocate` supplies later buffers: whole ArrayBuffers of at least that size, with any content. */
+  constructor(capacity = 256, allocate?: (bytes: number) => Uint8Array) {
+    this.#allocate = allocate;
     this.bytes = new Uint8Array(capacity);
     this.#numbers = new DataView(this.bytes.buffer);
   }
 
   #renew(capacity: number): void {
-    this.bytes = new Uint8Array(capacity);
+    this.bytes = this.#allocate?.(capacity) ?? new Uint8Array(capacity);
     this.#numbers = new DataView(this.bytes.buffer);
     this.#base = 0;
   }
@@ -55,11 +58,22 @@ export class JuteWriter {
   split(capacity: number): Uint8Array {
     const rest = this.bytes.length - this.length;
     if (rest < this.length || rest > capacity) return this.detach(capacity);
+    return this.take();
+  }
+
+  /** Hands the written bytes over and continues after them in the same buffer. */
+  take(): Uint8Array {
     const bytes = this.view();
     this.bytes = this.bytes.subarray(this.length);
     this.#base += this.length;
     this.length = 0;
     return bytes;
+  }
+
+  /** Like `clear`, but gives up a buffer that has grown beyond `capacityMax`. */
+  reset(capacityMax: number): void {
+    this.length = 0;
+    if (this.bytes.length > capacityMax) this.#renew(0);
   }
 
   /** Makes room for count more bytes. */
@@ -96,7 +110,8 @@ export class JuteWriter {
 
   /** Overwrites four bytes at an earlier position. */
   setInt(at: number, value: number): void {
-    this.#numbers.setInt32(this.#base + at, value);
+    // The same bytes as setInt32, which Node 24 does not inline here.
+    this.#numbers.setUint32(this.#base + at, value);
   }
 
   long(value: bigint): void {

@@ -81,6 +81,7 @@ export class SimProcess implements EndOwner, Time {
       halted: (reason) => owner.stopped('halt', reason),
       noted: (note) => this.#noted(note),
       observer: {
+        recycled: (memory) => void memory.fill(0xdb),
         appending: (records) => {
           if (world.chance('newLogFile')) disk.roll();
           auditor.appending(this.sid, records);

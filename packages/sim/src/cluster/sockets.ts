@@ -87,7 +87,7 @@ export class PeerEnd implements End {
   }
   send(bytes: Uint8Array, durable: DiskOp): void {
     this.#process.checkFence(durable);
-    this.#network.send(this.#out, bytes);
+    this.#network.send(this.#out, bytes.slice());
   }
   close(): void {
     this.#network.close(this.#out, this.#in);

@@ -1,5 +1,6 @@
 // The client connections of a server in one role: receiving, flushing replies, back-pressure and closing.
 
+import type { ChurnMap } from '../../base/churn-map.ts';
 import type { DiskOp, Input } from '../../contract/effects.ts';
 import { invariant } from '../../base/invariant.ts';
 import type { Closer } from '../../contract/probe.ts';
@@ -23,7 +24,7 @@ export interface ConnectionParts {
 }
 
 export class Connections {
-  readonly #byId: Map<number, Connection>;
+  readonly #byId: ChurnMap<number, Connection>;
   readonly #parts: ConnectionParts;
   readonly #ctx: Context;
   #isHeld = false;
@@ -37,7 +38,7 @@ export class Connections {
   #isResumeDue = false;
 
   /** `byId` must be empty. The other parts see it as `ctx.connections`. */
-  constructor(byId: Map<number, Connection>, parts: ConnectionParts) {
+  constructor(byId: ChurnMap<number, Connection>, parts: ConnectionParts) {
     this.#byId = byId;
     this.#parts = parts;
     this.#ctx = parts.ctx;

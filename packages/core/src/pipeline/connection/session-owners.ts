@@ -2,12 +2,13 @@
 // owner at a time. Requests through any other server fail with SessionMoved.
 
 import type { SessionId } from '@corral/protocol';
+import { ChurnMap } from '../../base/churn-map.ts';
 import { invariant } from '../../base/invariant.ts';
 import type { Connection } from './connection.ts';
 
 export class SessionOwners {
   readonly #self: number;
-  readonly #connections = new Map<SessionId, Connection>();
+  readonly #connections = new ChurnMap<SessionId, Connection>();
   readonly #owners: Map<SessionId, number>;
   readonly #isSuccessor: boolean;
 

@@ -1,4 +1,4 @@
-// Holds copies of write data and deferred requests, because the next socket read overwrites the receive buffer. Small
+// Holds copies of deferred requests, because the next socket read overwrites the receive buffer. Small
 // copies share a chunk, which is garbage collected once none of them is referenced.
 
 const chunkBytes = 65536;
@@ -18,13 +18,6 @@ export class Arena {
     if (end - start > loopBytesMax) latest.set(bytes.subarray(start, end), at);
     else for (let from = start, to = at; from < end;) latest[to++] = bytes[from++];
     return at;
-  }
-
-  copy(bytes: Uint8Array | null): Uint8Array | null {
-    if (bytes === null || bytes.length === 0) return bytes;
-    const at = this.#reserve(bytes.length);
-    this.latest.set(bytes, at);
-    return this.latest.subarray(at, at + bytes.length);
   }
 
   #reserve(count: number): number {

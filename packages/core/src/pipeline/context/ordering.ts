@@ -13,7 +13,10 @@ export interface Leading {
   readonly lastZxid: Zxid;
   /** True with leaderServes=no: the leader accepts no client connections. */
   readonly rejectsClients?: boolean;
-  /** Returns the size of the transaction in bytes. `digest` is that of the tree after the transaction. */
+  /**
+   * Encodes the transaction, moves its data there (log/txn-views.ts) and returns its size in bytes. `digest` is that of
+   * the tree after the transaction.
+   */
   propose(header: TxnHeader, txn: Txn, digest: DigestHalves | undefined): number;
   /**
    * Calls back once a quorum has confirmed this leader and all earlier proposals are committed. Absent on a standalone

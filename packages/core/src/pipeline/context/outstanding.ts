@@ -3,6 +3,7 @@
 
 import type { Acl, DigestHalves, Zxid } from '@corral/protocol';
 import { parentPath } from '@corral/protocol';
+import { ChurnMap } from '../../base/churn-map.ts';
 import { invariant } from '../../base/invariant.ts';
 import type { ReadView } from '../../tree/read-view.ts';
 import { PendingDigest } from './pending-digest.ts';
@@ -46,15 +47,12 @@ export interface EndOfSession {
   readonly paths: readonly string[] | null;
 }
 
-/** Applied changes between two copies of the map; far fewer than would fill V8's young generation. */
-const copiedAfter = 1024;
 /** Longer undo lists are not reused, because they would keep the nodes of a large multi alive. */
 const reusedMax = 64;
 
 export class Outstanding {
   readonly #tree: ReadView;
-  #changed = new Map<string, PendingNode>();
-  #appliedSinceCopy = 0;
+  readonly #changed = new ChurnMap<string, PendingNode>();
   /** Sessions with a closeSession in flight. Their nodes count as deleted, even without an entry in `#changed`. */
   readonly #ending = new Set<bigint>();
   // Undo log of the current request: each changed path once. `#before` and `#contributed` are parallel to it. They are
@@ -209,17 +207,6 @@ export class Outstanding {
   /** Drops the pending changes of an applied write, unless a later write has replaced them. */
   applied(zxid: Zxid, touched: readonly string[]): void {
     for (const path of touched) if (this.#changed.get(path)?.stamp?.zxid === zxid) this.#changed.delete(path);
-    this.#appliedSinceCopy += touched.length;
-    if (this.#appliedSinceCopy > copiedAfter + this.#changed.size) this.#copyChanged();
-  }
-
-  /**
-   * V8 links each discarded table of a Map to its successor. Once one of them is in the old generation, all later ones get
-   * there too, with every write that they ever held, and garbage collection takes three times as long. A copy ends the chain.
-   */
-  #copyChanged(): void {
-    this.#changed = new Map(this.#changed);
-    this.#appliedSinceCopy = 0;
   }
 
   /**

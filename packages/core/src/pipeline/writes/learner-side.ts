@@ -3,6 +3,7 @@
 
 import { JuteWriter, copyBytes, errorCodes, opcodes } from '@corral/protocol';
 import type { JuteReader, SessionId } from '@corral/protocol';
+import { ChurnMap } from '../../base/churn-map.ts';
 import { invariant } from '../../base/invariant.ts';
 import type { Txn, TxnHeader } from '../../log/txn.ts';
 import { newSessionId } from '../../sessions/session-id.ts';
@@ -41,7 +42,7 @@ export class LearnerSide {
    * Unanswered forwarded requests per session, oldest first. Those of closed connections stay, because a reconnecting
    * client may reuse their xids.
    */
-  readonly #forwarded = new Map<SessionId, Forwarded[]>();
+  readonly #forwarded = new ChurnMap<SessionId, Forwarded[]>();
   readonly #revalidations = new Map<SessionId, Revalidation[]>();
   /** Pending syncs, in the order in which the leader answers. An entry without `sync` is a barrier (forwarded.ts). */
   readonly #syncs: { readonly connection: Connection; readonly sync?: WaitingSync }[] = [];

@@ -148,8 +148,7 @@ function planCreate(ctx: Context, by: Requester, request: CreateArguments): Prep
   const parentCversion = (parent.cversion + 1) | 0;
   ctx.outstanding.setChildren(parentName, parent, parent.children + 1, parentCversion);
   const code = opcode as CreateTxn['code'];
-  const data = ctx.arena.copy(request.data);
-  const { ttlMs } = request;
+  const { data, ttlMs } = request;
   const owner = ephemeral ? by.session : 0n;
   ctx.outstanding.add(path, { data, owner, acl, storedOwner: storedOwner(code, ttlMs, owner) });
   return { kind: 'create', code, path, data, acl, ephemeral, parentCversion, ttlMs };
@@ -239,9 +238,8 @@ function prepareSetData(ctx: Context, by: Requester, body: JuteReader): Prepared
   if (hasOtherCzxid(ctx, node, body)) return errorCodes.BadVersion;
   if (version !== -1 && version !== node.version) return errorCodes.BadVersion;
   const next = (node.version + 1) | 0;
-  const kept = ctx.arena.copy(data);
-  ctx.outstanding.setData(path, node, next, kept);
-  return { kind: 'setData', code: 5, path, data: kept, version: next };
+  ctx.outstanding.setData(path, node, next, data);
+  return { kind: 'setData', code: 5, path, data, version: next };
 }
 
 function prepareSetAcl(ctx: Context, by: Requester, body: JuteReader): Prepared {

@@ -16,7 +16,7 @@ import type { ZabDisk } from '../zab-disk.ts';
 import type { LearnerProgress } from './learner-progress.ts';
 
 const bytesMin = 4096;
-const bytesKept = 1 << 20;
+const bytesKept = 4 << 20;
 
 export class Streams {
   readonly #learners: ReadonlyMap<number, LearnerProgress>;
@@ -59,8 +59,8 @@ export class Streams {
   /** Sends both buffers, after each learner's unicast packets. */
   flush(): void {
     const { durable } = this.#disk;
-    const followers = detach(this.#toFollowers);
-    const observers = detach(this.#toObservers);
+    const followers = viewOf(this.#toFollowers);
+    const observers = viewOf(this.#toObservers);
     if (followers === undefined && observers === undefined) return;
     for (const learner of this.#learners.values()) {
       if (!learner.isForwarded) continue;
@@ -69,10 +69,9 @@ export class Streams {
       learner.flush(durable);
       learner.link.send(bytes, durable);
     }
+    this.#toFollowers.reset(bytesKept);
+    this.#toObservers.reset(bytesKept);
   }
 }
 
-function detach(out: JuteWriter): Uint8Array | undefined {
-  if (out.length === 0) return undefined;
-  return out.split(Math.min(Math.max(bytesMin, out.length), bytesKept));
-}
+const viewOf = (out: JuteWriter): Uint8Array | undefined => (out.length === 0 ? undefined : out.view());

@@ -22,6 +22,7 @@ import type { DiskOp, PeerLink } from '../../contract/effects.ts';
 import type { Identities, LeaderAccess } from '../zab.ts';
 
 const bytesMin = 1024;
+const bytesKept = 4 << 20;
 /** Sessions per ping reply, at 12 bytes each, that fit an Apache leader's default jute.maxbuffer. */
 const touchesMax = Math.floor(limits.frameBytesMax / 12);
 
@@ -56,7 +57,9 @@ export class LeaderChannel implements LeaderAccess {
   }
 
   flush(durable: DiskOp): void {
-    if (this.#out.length > 0 && this.#link !== undefined) this.#link.send(this.#out.split(bytesMin), durable);
+    if (this.#out.length === 0 || this.#link === undefined) return;
+    this.#link.send(this.#out.view(), durable);
+    this.#out.reset(bytesKept);
   }
 
   #packet(type: number, zxid: Zxid, write: (out: JuteWriter) => void): void {

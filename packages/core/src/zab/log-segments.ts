@@ -1,0 +1,84 @@
+// The memory of log records. A transaction is encoded once, into a segment; the disk, the history and apply all read it
+// there. This class owns the segments and reuses one when its last reader is done (decision 33).
+
+import { JuteWriter, zxidZero } from '@corral/protocol';
+import type { Zxid } from '@corral/protocol';
+import { invariant } from '../base/invariant.ts';
+
+interface Segment {
+  readonly memory: Uint8Array;
+  /** No record here has a higher zxid. After a TRUNC that need not be the last record's. */
+  highest: Zxid;
+  /** Number of the last batch with a record here. */
+  batch: number;
+}
+
+const segmentBytesMin = 256;
+/** Segments double up to this size, so that a server with few writes stays small. Only large batches get larger ones. */
+const segmentBytes = 1 << 18;
+const freeBytesMax = 32 << 20;
+
+export class LogSegments {
+  /** The open batch. If it outgrows its segment it moves to a larger one, and views of its records stay valid. */
+  readonly out: JuteWriter;
+  #current: Segment;
+  /** Full segments that may still have readers, oldest first. */
+  readonly #retired: Segment[] = [];
+  /** Segments without readers, the most recently used last. */
+  readonly #free: Uint8Array[] = [];
+  #freeBytes = 0;
+  #batch = 1;
+  #zxid = zxidZero;
+  readonly #released: ((memory: Uint8Array) => void) | undefined;
+
+  constructor(released?: (memory: Uint8Array) => void) {
+    this.#released = released;
+    this.out = new JuteWriter(segmentBytesMin, (bytes) => this.#next(bytes));
+    this.#current = { memory: this.out.bytes, highest: zxidZero, batch: 0 };
+  }
+
+  /** Announces the record that is written to `out` next. */
+  begin(zxid: Zxid): void {
+    const current = this.#current;
+    this.#zxid = zxid;
+    current.batch = this.#batch;
+    if (zxid > current.highest) current.highest = zxid;
+  }
+
+  /** Closes the open batch and returns its bytes. */
+  seal(): Uint8Array {
+    this.#batch++;
+    const { out } = this;
+    // Moving now spares the copy when the next batch is as large as this one.
+    return out.bytes.length < 2 * out.length ? out.detach(Math.min(2 * out.length, freeBytesMax / 4)) : out.take();
+  }
+
+  /** Every sealed batch is durable, and no record up to `unneeded` will be read again. */
+  release(unneeded: Zxid): void {
+    const retired = this.#retired;
+    while (retired.length > 0 && retired[0].highest <= unneeded && retired[0].batch < this.#batch) {
+      const { memory } = retired.shift()!;
+      invariant(memory !== this.#current.memory, 'the segment of the open batch is not released');
+      this.#released?.(memory);
+      this.#free.push(memory);
+      this.#freeBytes += memory.length;
+    }
+    while (this.#freeBytes > freeBytesMax) this.#freeBytes -= this.#free.shift()!.length;
+  }
+
+  /** Drops the segment that has been free for longest, so that memory returns after a burst. */
+  shrink(): void {
+    this.#freeBytes -= this.#free.shift()?.length ?? 0;
+  }
+
+  #next(needed: number): Uint8Array {
+    const usual = Math.min(2 * this.#current.memory.length, segmentBytes);
+    const bytes = Math.max(usual, 2 ** Math.ceil(Math.log2(needed)));
+    const at = this.#free.findLastIndex(({ length }) => length >= bytes);
+    const memory = at < 0 ? new Uint8Array(bytes) : this.#free.splice(at, 1)[0];
+    if (at >= 0) this.#freeBytes -= memory.length;
+    this.#retired.push(this.#current);
+    this.#current = { memory, highest: this.#zxid, batch: this.#batch };
+    return memory;
+  }
+}
