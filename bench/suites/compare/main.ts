@@ -21,16 +21,16 @@ import type { ServerKind, Servers } from './servers.ts';
 import { withServers } from './servers.ts';
 import { isWarm } from './stats.ts';
 
-const tell = (line: string): void => void process.stderr.write(`${line}\n`);
+const log = (line: string): void => void process.stderr.write(`${line}\n`);
 
-function tellRun(kind: ServerKind, one: BenchCase, run: LoadResult): void {
+function logRun(kind: ServerKind, one: BenchCase, run: LoadResult): void {
   const rate = whole(run.ops / run.seconds);
   const cpu = ((run.serverCpuSeconds / run.ops) * 1e6).toFixed(1);
   const share = (run.generatorCpuSeconds / run.seconds).toFixed(2);
   const others = (run.otherCores + run.stealCores).toFixed(2);
   const compiler = isWarm(run) ? '' : `  still compiling: ${(run.compilerCpuSeconds / run.seconds).toFixed(2)} cores`;
   const latency = `p50 ${run.p50Ms.toFixed(2)} ms  p99 ${run.p99Ms.toFixed(2)} ms`;
-  tell(
+  log(
     `  ${kind.padEnd(6)}  ${one.name.padEnd(28)} ${rate.padStart(10)}/s  ${latency}  server ${cpu} us/op  ` +
       `generator ${share} cores  others ${others}${compiler}`,
   );
@@ -43,7 +43,7 @@ async function measureRound(plan: Plan, index: number): Promise<void> {
   const { kinds, cases, timing, tls } = plan;
   const real = inTurn(index, kinds).filter((kind) => kind !== 'canned');
   const phase = async (title: string, order: typeof kinds, work: (servers: Servers) => Promise<void>) => {
-    tell(`round ${index + 1}: ${title}`);
+    log(`round ${index + 1}: ${title}`);
     for (const kind of order) {
       const checkout = kind === 'before' ? plan.before : undefined;
       const settings = kind === 'corral' ? plan.settings : [];
@@ -55,14 +55,14 @@ async function measureRound(plan: Plan, index: number): Promise<void> {
     for (const one of cases) {
       const run = await measureCase(servers, one, timing);
       runs.add(runKey(servers.subject.kind, one), run);
-      tellRun(servers.subject.kind, one, run);
+      logRun(servers.subject.kind, one, run);
     }
   };
   const recorded = (measure: typeof measureLife, count: number) => async (servers: Servers) => {
     const life = await measure(servers, count);
     lives.add(servers.subject.kind, life);
     const text = Object.entries(life).map(([key, value]) => `${key} ${value.toFixed(2)}`);
-    tell(`  ${servers.subject.kind.padEnd(6)}  ${text.join('  ')}`);
+    log(`  ${servers.subject.kind.padEnd(6)}  ${text.join('  ')}`);
   };
   // The ceiling is not compared, so one round of it is enough.
   if (cases.length > 0) await phase('cases', index === 0 ? kinds : real, measureCases);
@@ -74,7 +74,7 @@ function planOrExit(args: string[]): Plan | undefined {
   try {
     return planOf(args);
   } catch (error) {
-    tell(`${(error as Error).message}\nnpm run bench -- --help lists the options.`);
+    log(`${(error as Error).message}\nnpm run bench -- --help lists the options.`);
     process.exit(2);
   }
 }
@@ -85,7 +85,7 @@ async function main(): Promise<void> {
   if (plan === undefined) return void process.stdout.write(`${usage}\n`);
   checkOpenFiles(Math.max(0, ...plan.cases.map(({ load }) => load.connections)));
   const warnings = await machineWarnings();
-  for (const warning of warnings) tell(`warning: ${warning}`);
+  for (const warning of warnings) log(`warning: ${warning}`);
   const { suite } = plan;
   const { seconds, warmupSeconds } = plan.timing;
   const facts = [
@@ -95,7 +95,7 @@ async function main(): Promise<void> {
     ...warnings.map((warning) => `**warning:** ${warning}`),
   ];
   if (plan.kinds.includes('etcd')) {
-    tell('building etcd; the first time takes minutes');
+    log('building etcd; the first time takes minutes');
     await buildEtcd();
   }
   for (let round = 0; round < plan.rounds; round++) await measureRound(plan, round);
@@ -116,7 +116,7 @@ async function compareWithBaseline({ suite, savesBaseline }: Plan, ratios: Ratio
   const file = asset(`bench/results/servers-${suite.servers}${suite.variant}.json`);
   const baseline = existsSync(file) ? (JSON.parse(await readFile(file, 'utf8')) as Ratios) : {};
   const verdicts = compare(baseline, ratios);
-  for (const { line } of verdicts) tell(line);
+  for (const { line } of verdicts) log(line);
   if (savesBaseline) await writeFile(file, `${JSON.stringify({ ...baseline, ...ratios }, undefined, 2)}\n`);
   else if (verdicts.some(({ isSlower }) => isSlower)) process.exitCode = 1;
 }

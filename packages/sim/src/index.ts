@@ -5,7 +5,7 @@ export { checkKnobs, reproduction, runSeed, seedLine } from './run/seed.ts';
 export type { SeedOptions } from './run/seed.ts';
 export type { RunReport } from './run/random-run.ts';
 // Minimization of a failing run.
-export { shrink, tellShrunk } from './run/shrink.ts';
+export { shrink, reportShrunk } from './run/shrink.ts';
 export type { Shrunk } from './run/shrink.ts';
 // One run with a loss of power after each operation of each disk.
 export { crashPoints } from './run/crash-points.ts';

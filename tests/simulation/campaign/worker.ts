@@ -1,7 +1,7 @@
 // A campaign worker: runs seed ranges or a scenario, or shrinks a failing run. It is copied into each mutant's
 // directory, so it may import nothing but the simulator.
 
-import { crashPoints, reproduction, runScenario, runSeed, shrink, tellShrunk } from '@corral/sim';
+import { crashPoints, reproduction, runScenario, runSeed, shrink, reportShrunk } from '@corral/sim';
 import type { Mark, SeedOptions } from '@corral/sim';
 import { parentPort } from 'node:worker_threads';
 import type { First, Message, SeedTask, ShrunkRun, Tally, Task, Violation } from './tasks.ts';
@@ -51,7 +51,7 @@ function shrinkRun(seed: number, { tier, knobs }: SeedOptions): ShrunkRun {
     const shrunk = shrink(seed, { ...(tier && { tier }), ...(knobs !== undefined && { knobs }) });
     if (shrunk === undefined) return {};
     const { verdict, steps } = shrunk.report;
-    return { shrunk: { rule: verdict, steps: steps.length, text: tellShrunk(shrunk) } };
+    return { shrunk: { rule: verdict, steps: steps.length, text: reportShrunk(shrunk) } };
   } catch (error) {
     return { failure: stackOf(error) };
   }

@@ -55,7 +55,9 @@ const known = {
 } satisfies Readonly<Record<string, Checks>>;
 
 /** A program may pass one object to several methods, so each ignores the options of the others. */
-const shared = Object.assign({}, ...Object.values(known), made, { signal: { ...kinds.signal, ignored: true } }) as Checks;
+const shared = Object.assign({}, ...Object.values(known), made, {
+  signal: { ...kinds.signal, ignored: true },
+}) as Checks;
 /** Methods that reject the options of other methods, because ignoring `version`, `mode` or `ttl` would be unsafe. */
 const strict = ['put', 'ensurePath', 'deleteTree', 'reconfig'];
 const accepted = Object.fromEntries(

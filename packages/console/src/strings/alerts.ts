@@ -28,11 +28,11 @@ export const alertsInChinese: Readonly<Record<NonNullable<Alert['kind']>, readon
 
 /** Common reasons why a member does not serve, keyed by the server's English text. Others are shown untranslated. */
 export const reasonsInChinese: Readonly<Record<string, string>> = {
-  'nothing listens there': '端口上没有服务',
+  'connection refused': '端口上没有服务',
   'no answer within 1 s': '1 秒内没有响应',
-  'the name is unknown': '无法解析主机名',
-  'no way to that host': '主机不可达',
-  'it resets the connection': '连接被重置',
+  'host not found': '无法解析主机名',
+  'no route to host': '主机不可达',
+  'connection reset': '连接被重置',
   'the server is looking for a leader': '正在选主',
   'it runs, but serves no clients: it looks for a leader or is loading': '正在选主或加载数据',
   'no plaintext client port is known for this member; the console of the leader shows all members':

@@ -96,7 +96,7 @@ export interface SessionProbe {
   /** The handshake of a connection has succeeded. */
   attached(connection: number, now: number): void;
   /** A request or ping was admitted. The time is passed in an object, because V8 would box a fractional argument. */
-  heard(connection: number, opcode: number, clock: { readonly now: number }, times?: number): void;
+  received(connection: number, opcode: number, clock: { readonly now: number }, times?: number): void;
   /** A request was answered `ms` after its admission. Not called for immediate replies. */
   answered(connection: number, ms: number): void;
   /** The connection is about to be forgotten. May be called more than once. */

@@ -226,7 +226,7 @@ export class Member extends Engine implements Application {
     this.zab.known.note('error', message, { zxid: formatZxid(header.zxid) });
   }
 
-  decided(zxid: Zxid): void {
+  committed(zxid: Zxid): void {
     const before = this.applied;
     this.pipeline.committed(zxid);
     if (this.#digests.mustStepDown(this.pipeline.ctx, this.now))

@@ -144,6 +144,6 @@ export class HistoryIdentity {
   /** Rate-limited, because the mismatch recurs at every reconnect. */
   #log(what: string, facts: Readonly<Record<string, string | number>>): void {
     const ids = 'own' in facts ? ` (ours ${facts.own}, theirs ${facts.history})` : '';
-    this.#known.repeated.tell(this.#known.now, what, 'error', `${what}${ids}. ${whatToDo}`, facts);
+    this.#known.repeated.write(this.#known.now, what, 'error', `${what}${ids}. ${whatToDo}`, facts);
   }
 }

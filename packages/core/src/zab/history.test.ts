@@ -36,7 +36,7 @@ test('old committed entries are trimmed, but never uncommitted or needed ones', 
   const history = historyOf(z(1, 0), z(1, 1), z(1, 2), z(1, 3), z(1, 4), z(1, 5));
   history.trim(z(1, 5));
   expect([history.base, history.length]).toEqual([z(1, 0), 5]);
-  history.decide(z(1, 4));
+  history.commit(z(1, 4));
   history.trim(z(1, 1));
   expect([history.base, history.length]).toEqual([z(1, 1), 4]);
   history.trim(z(1, 4));
@@ -57,7 +57,7 @@ test('the entry array stays bounded', () => {
   const history = historyOf(z(1, 0));
   for (let n = 1; n <= 5000; n++) {
     history.append({ zxid: z(1, n), payload: payload() });
-    history.decide(z(1, n));
+    history.commit(z(1, n));
     history.trim(z(1, n));
   }
   expect([history.length, history.base, history.at(2)?.zxid, history.at(3), history.at(-1)]).toEqual([

@@ -93,7 +93,7 @@ export class History {
   }
 
   /** Marks everything up to `zxid` as committed. */
-  decide(zxid: Zxid): void {
+  commit(zxid: Zxid): void {
     const { last } = this;
     const isKept = zxid >= this.#committed && zxid <= last;
     invariant(isKept, 'the commit point only advances, within the history', { zxid, committed: this.#committed, last });

@@ -24,7 +24,7 @@ export class RepeatedNotes {
    * Logs a line, unless its `kind` was already logged `often` times in this minute. `kind` must not contain values that
    * vary each time or that a peer can choose.
    */
-  tell(
+  write(
     now: number,
     kind: string,
     level: EnsembleNote['level'],
@@ -53,7 +53,7 @@ export class RepeatedNotes {
   /** Logs the first attempts directly, and rate-limits the line once `tries` is above 1. */
   try(now: number, level: EnsembleNote['level'], message: string, tries: number, facts: Facts = {}): void {
     if (tries <= 1) this.#note(level, message, facts);
-    else this.tell(now, message.replace(/\d+/g, ''), level, message, { ...facts, tries });
+    else this.write(now, message.replace(/\d+/g, ''), level, message, { ...facts, tries });
   }
 
   /** Resets the rate limit of a kind. */

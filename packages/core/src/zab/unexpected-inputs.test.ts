@@ -76,7 +76,7 @@ test('a snapshot labeled with an epoch start is not replaced by one that lacks i
   follower.start();
   const parts = { known: follower.zab.known, app: follower.member };
   parts.known.history.reset(zxidOf(2, 0));
-  parts.known.history.decide(zxidOf(2, 0));
+  parts.known.history.commit(zxidOf(2, 0));
   checkKeepsCommitted(parts, 3, zxidOf(1, 2));
   expect(() => checkKeepsCommitted(parts, 3, zxidOf(1, 1))).toThrow(/would discard committed/);
 });

@@ -130,7 +130,7 @@ export interface Application {
   /** Applies the next transaction of a prospective leader's history. It may be uncommitted, so no client may see it. */
   assume(entry: Entry): void;
   /** On a leader: applies its proposals up to `zxid`, which are now committed. */
-  decided(zxid: Zxid): void;
+  committed(zxid: Zxid): void;
   lead(ordering: Ordering): void;
   /** Starts serving as a learner of server `sid`, which leads `epoch`. */
   follow(leader: LeaderAccess, sid: number, epoch: Epoch): void;

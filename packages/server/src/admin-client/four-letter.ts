@@ -107,12 +107,12 @@ class TimedOut extends Error {
 
 /** The console translates some of these, and `notServing`, by their exact text (strings/alerts.ts). */
 const reasons: Readonly<Record<string, string>> = {
-  ECONNREFUSED: 'nothing listens there',
-  ENOTFOUND: 'the name is unknown',
+  ECONNREFUSED: 'connection refused',
+  ENOTFOUND: 'host not found',
   EAI_AGAIN: 'temporary DNS failure',
-  EHOSTUNREACH: 'no way to that host',
+  EHOSTUNREACH: 'no route to host',
   ENETUNREACH: 'network unreachable',
-  ECONNRESET: 'it resets the connection',
+  ECONNRESET: 'connection reset',
 };
 
 /** Describes a network error in one phrase. */

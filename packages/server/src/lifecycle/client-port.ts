@@ -87,7 +87,7 @@ export function clientPort(
 function refusalReporter(logger: Logger): (address: string, reason: string) => void {
   const notes = new RepeatedNotes((level, message, facts) => logger[level](facts, message));
   return (address, reason) =>
-    notes.tell(performance.now(), `${address} ${reason}`, 'warn', 'connection refused', { address, reason });
+    notes.write(performance.now(), `${address} ${reason}`, 'warn', 'connection refused', { address, reason });
 }
 
 /** Responds to a four-letter word and closes the connection. Returns false if the bytes are not one. */

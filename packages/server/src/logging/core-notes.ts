@@ -17,7 +17,7 @@ const limitTexts: Readonly<Record<Limit, string>> = {
 export function handshakeReporter(logger: Logger, port: string): (address: string, reason: string) => void {
   const notes = new RepeatedNotes((level, message, facts) => logger[level](facts, message));
   return (address, reason) =>
-    notes.tell(
+    notes.write(
       performance.now(),
       address,
       'warn',
@@ -38,16 +38,16 @@ export function reporterOf(logger: Logger): (note: Note) => void {
       case 'sessionMoved':
         return logger.debug({ session: formatSessionId(note.session), address: note.address }, 'session moved here');
       case 'authFailed':
-        return refusals.tell(performance.now(), note.address, 'warn', 'authentication failed', {
+        return refusals.write(performance.now(), note.address, 'warn', 'authentication failed', {
           scheme: note.scheme,
           address: note.address,
         });
       case 'throttled':
-        return throttled.tell(performance.now(), `${note.limit} ${note.address}`, 'warn', limitTexts[note.limit], {
+        return throttled.write(performance.now(), `${note.limit} ${note.address}`, 'warn', limitTexts[note.limit], {
           address: note.address,
         });
       case 'softQuotaExceeded':
-        return exceeded.tell(performance.now(), note.path, 'warn', 'soft quota exceeded', { path: note.path });
+        return exceeded.write(performance.now(), note.path, 'warn', 'soft quota exceeded', { path: note.path });
       case 'ensemble':
         return logger[note.level](note.facts ?? {}, note.message);
     }

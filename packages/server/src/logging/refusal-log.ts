@@ -36,12 +36,12 @@ export function refusalProbe(logger: Logger, requestBytesMax: number): Required<
   return {
     refused(address, kind, facts) {
       const [level, reason] = refusals[kind];
-      notesOf(kind).tell(performance.now(), address, level, 'connection refused', { address, reason, ...facts });
+      notesOf(kind).write(performance.now(), address, level, 'connection refused', { address, reason, ...facts });
     },
     tooLong(address, bytes) {
       const announced = bytes > 0 ? `a request of ${bytes} bytes` : 'an invalid frame length';
       const message = `a client sent ${announced}, and its connection was closed: jute.maxbuffer allows ${requestBytesMax}`;
-      notesOf('tooLong').tell(performance.now(), address, 'warn', message, { address });
+      notesOf('tooLong').write(performance.now(), address, 'warn', message, { address });
     },
   };
 }

@@ -189,7 +189,13 @@ export class AuditLog {
     } catch (error) {
       this.lost += this.#buffered;
       const facts = { error: (error as Error).message, lost: this.lost };
-      this.#errors.tell(performance.now(), 'write', 'error', 'the audit log cannot be written; events are lost', facts);
+      this.#errors.write(
+        performance.now(),
+        'write',
+        'error',
+        'the audit log cannot be written; events are lost',
+        facts,
+      );
     }
     this.#buffer = '';
     this.#buffered = 0;

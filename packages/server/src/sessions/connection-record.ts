@@ -47,7 +47,7 @@ export class ConnectionRecord {
   }
 
   /** Pipelined requests share a timestamp, so only the first of them updates the idle times. */
-  heard(opcode: number, clock: Pick<Moment, 'now'>, times: number): void {
+  received(opcode: number, clock: Pick<Moment, 'now'>, times: number): void {
     if (opcode === opcodes.ping) this.#heartbeats++;
     else this.#requests += times;
     if (clock.now !== this.#lastHeardAt) this.#recordActivity(clock);

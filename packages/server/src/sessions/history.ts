@@ -92,8 +92,8 @@ export class SessionHistory implements SessionProbe {
 
   // On the path of every request.
 
-  heard(connection: number, opcode: number, clock: Pick<Moment, 'now'>, times = 1): void {
-    this.#byConnection[connection]?.heard(opcode, clock, times);
+  received(connection: number, opcode: number, clock: Pick<Moment, 'now'>, times = 1): void {
+    this.#byConnection[connection]?.received(opcode, clock, times);
   }
 
   answered(connection: number, ms: number): void {

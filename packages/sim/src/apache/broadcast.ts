@@ -119,7 +119,7 @@ export class ApacheBroadcast implements Ordering {
       }
       this.#dueSyncs.push(...syncs);
       settle(this.#parts, zxid);
-      this.#parts.app.decided(zxid);
+      this.#parts.app.committed(zxid);
       this.#answerSyncs();
     }
   }

@@ -35,6 +35,6 @@ export function entriesIn({ known: { history } }: Parts, after: Zxid, to: Zxid):
 /** Marks the history as committed up to `zxid`, and trims it. */
 export function settle({ known: { history } }: Parts, zxid: Zxid): void {
   if (zxid <= history.committed || counterOf(zxid) === 0) return;
-  history.decide(zxid);
+  history.commit(zxid);
   history.trim(zxid);
 }

@@ -105,7 +105,7 @@ class Shrinker {
 }
 
 /** The steps that are left of a run, a line for each. */
-export function tellShrunk({ seed, options, report, runs }: Shrunk): string {
+export function reportShrunk({ seed, options, report, runs }: Shrunk): string {
   const { knobs, steps, scheduler, message } = report;
   const special = (Object.keys(plainRunKnobs) as (keyof RunKnobs)[])
     .filter((name) => !fixed.has(name) && name !== 'voters' && knobs[name] !== plainRunKnobs[name])

@@ -13,7 +13,7 @@ const srvr = (mode: string, zxid: string): string =>
   `Latency min/avg/max: 0/3.4112/30\nReceived: 18\nSent: 17\nConnections: 1\nOutstanding: 0\nZxid: ${zxid}\n` +
   `Mode: ${mode}\nNode count: 5\n`;
 const looking = 'This ZooKeeper instance is not currently serving requests\n';
-const down: ServerFacts = { kind: 'unreachable', reason: 'nothing listens there' };
+const down: ServerFacts = { kind: 'unreachable', reason: 'connection refused' };
 
 const config =
   [1, 2, 3].map((id) => `server.${id}=zk${id}:2888:3888:participant;0.0.0.0:2181`).join('\n') +
@@ -57,7 +57,7 @@ describe('cluster status', () => {
   it('has a row and a sentence for each server that does not answer', async () => {
     const found = await status({ ...all, zk3: down });
     expect(found.quorum?.summary).toMatch(/^3 voters, 2 up, survives no further failure/);
-    expect(found.problems).toEqual(['server 3 (zk3:2181) is unreachable: nothing listens there']);
+    expect(found.problems).toEqual(['server 3 (zk3:2181) is unreachable: connection refused']);
     expect(statusText(found)).toMatch(/^3 +zk3:2181 +yes +- +unreachable( +-)+$/m);
   });
 

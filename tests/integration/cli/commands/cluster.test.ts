@@ -45,7 +45,7 @@ it('status of a standalone server succeeds', async () => {
 it('status of an unreachable server prints a row and exits with 1', async () => {
   const { code, out } = await cluster('status', 1);
   expect({ code, out }).toMatchObject({ code: 1, out: expect.stringContaining('127.0.0.1:1') });
-  expect(out).toContain('nothing listens there');
+  expect(out).toContain('connection refused');
 });
 
 it('a server without an ensemble has no members to change', async () => {

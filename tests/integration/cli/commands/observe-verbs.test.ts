@@ -152,7 +152,7 @@ describe('corral top, ping and four-letter words', () => {
     expect(await json('conf', '--admin', admin())).toHaveProperty('0.client_port');
     expect(await corral(['srvr', '-s', '127.0.0.1:2'])).toMatchObject({
       code: 3,
-      err: 'corral: 127.0.0.1:2: nothing listens there\n',
+      err: 'corral: 127.0.0.1:2: connection refused\n',
     });
   });
 });
@@ -197,7 +197,7 @@ describe('corral sessions, watchers, ephemerals, trace', () => {
     });
     const unknown = await corral(['trace', '/eph', '--admin', '127.0.0.1:2']);
     expect(unknown).toMatchObject({ code: 1, err: expect.stringContaining('--admin host:port') as string });
-    expect(unknown.out).toContain('127.0.0.1:2: nothing listens there');
+    expect(unknown.out).toContain('127.0.0.1:2: connection refused');
   });
 });
 

@@ -31,7 +31,7 @@ export const consoleProofs: Proofs = {
     async (settings) => {
       const { http } = await (await apiMembers())(1, settings);
       const { unheard } = await http.call('GET /sessions/{id}', { params: { id: '0x1' } });
-      return unheard.map(({ reason }) => reason === 'nothing listens there');
+      return unheard.map(({ reason }) => reason === 'connection refused');
     },
   ),
   consoleMask: proof(

@@ -55,6 +55,6 @@ test('an unreachable AdminServer yields a reason instead of an exception', async
   expect(await askCommand({ host: '::1', port: 1 }, 'leader', 100, {}, refused)).toEqual({
     at: '[::1]:1',
     answer: null,
-    reason: 'nothing listens there',
+    reason: 'connection refused',
   });
 });

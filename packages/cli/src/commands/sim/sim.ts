@@ -12,7 +12,7 @@ import {
   scenarioIn,
   seedLine,
   shrink,
-  tellShrunk,
+  reportShrunk,
 } from '@corral/sim';
 import type { SeedOptions } from '@corral/sim';
 import { InvalidArgumentError, Option } from 'commander';
@@ -146,7 +146,7 @@ async function simulate(
   };
   if (options.shrink === true) {
     const shrunk = sim.shrink(seed, run);
-    if (shrunk !== undefined) throw new Error(withDefects(tellShrunk(shrunk)));
+    if (shrunk !== undefined) throw new Error(withDefects(reportShrunk(shrunk)));
     stderr.write(`seed ${seed} breaks no rule, so there is nothing to shrink\n`);
   }
   const note = verbose === true ? { note: (line: string) => stdout.write(`${line}\n`) } : {};

@@ -75,7 +75,7 @@ export class CachedReads implements CacheSource {
     const connection = ctx.connections.get(id);
     if (connection?.session === undefined || connection.state === 'gone') return;
     ctx.touchSession(connection.session);
-    ctx.host.probe?.sessions?.heard(id, lastOpcode, ctx, count);
+    ctx.host.probe?.sessions?.received(id, lastOpcode, ctx, count);
     connection.packetsReceived += count;
     connection.packetsSent += count;
     connection.lastOpcode = lastOpcode;

@@ -206,7 +206,7 @@ export class Admission {
     ctx.stats.operation(opcode);
     if (handler?.kind === 'immediate') return handler.run(ctx, connection, xid, body);
     if (connection.session !== undefined) ctx.touchSession(connection.session);
-    ctx.host.probe?.sessions?.heard(connection.id, opcode, ctx);
+    ctx.host.probe?.sessions?.received(connection.id, opcode, ctx);
     if (xid > 0) connection.lastXid = xid;
     if (!isAdmitted(ctx, connection)) {
       ctx.audit?.record(connection, 'auth', errorCodes.SessionClosedRequireAuth);

@@ -217,10 +217,10 @@ export class Broadcast implements Ordering {
       if (entry.zxid === pending) continue; // sent as COMMITANDACTIVATE
       this.#streams.commit(entry, hasObservers);
     }
-    history.decide(to);
+    history.commit(to);
     this.#hasCommitted = true;
     this.#known.traced('decided', options.sid, from, to);
-    this.#app.decided(to);
+    this.#app.committed(to);
     invariant(this.#app.applied === to, 'a leader has applied exactly what it has committed');
     history.trim(this.#needed());
   }

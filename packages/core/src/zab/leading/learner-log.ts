@@ -17,7 +17,7 @@ export function logLearner(
 ): void {
   const isMember = quorums.knows(sid);
   const who = isMember ? `server ${sid}` : 'a non-member';
-  repeated.tell(now, `${who} ${kind}`, level, message, facts, isMember && allowsBurst ? burstMax : 1);
+  repeated.write(now, `${who} ${kind}`, level, message, facts, isMember && allowsBurst ? burstMax : 1);
 }
 
 export function logDisconnect(

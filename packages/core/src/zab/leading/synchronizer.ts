@@ -249,7 +249,7 @@ export class Synchronizer {
     invariant(history.last === this.#initialLast, 'a leader proposes nothing before it is established');
     this.isEstablished = true;
     this.#known.isUnknown = false;
-    history.decide(this.#initialLast);
+    history.commit(this.#initialLast);
     if (options.reconfigEnabled) this.#parts.term.activate(this.#config);
     this.#established();
     this.#parts.term.established('leading', epochOf(broadcast.epochStart));

@@ -42,7 +42,7 @@ export function checkKeepsCommitted({ known, app }: Pick<RoleParts, 'known' | 'a
   if (end >= committedTxn && !app.hasChangesBetween(end, committed)) return;
   const facts = { leader, end: formatZxid(end), decided: formatZxid(committed) };
   const what = 'the leader lacks committed transactions: this server keeps them and does not follow';
-  known.repeated.tell(
+  known.repeated.write(
     known.now,
     what,
     'error',

@@ -47,7 +47,7 @@ export class LearnerState {
       if (this.#isWrong(entry.zxid, app.deliver(entry))) return entry.zxid;
     }
     invariant(app.applied >= to, 'no transaction is left out', { applied: app.applied, to });
-    if (to > history.committed) history.decide(to);
+    if (to > history.committed) history.commit(to);
     history.trim(history.committed);
     this.answerSyncs();
     return undefined;

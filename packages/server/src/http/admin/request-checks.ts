@@ -32,7 +32,7 @@ export function checkRequests(
     const refusal = methodRefusal(request) ?? crossSiteRefusal(request, hosts, allowsAnyHost(request, commandUrl));
     if (refusal === undefined) return;
     const fields = { address: peerOf(request), host: quote(request.headers.host ?? ''), reason: refusal.message };
-    notes.tell(performance.now(), `${fields.address} ${fields.reason}`, 'warn', 'HTTP request refused', fields);
+    notes.write(performance.now(), `${fields.address} ${fields.reason}`, 'warn', 'HTTP request refused', fields);
     throw refusal;
   });
   app.setNotFoundHandler((request, reply) => {
