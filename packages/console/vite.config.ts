@@ -7,7 +7,7 @@ import { brotliCompressSync, gzipSync } from 'node:zlib';
 import { defaultClientConditions, defineConfig } from 'vite';
 import type { Plugin } from 'vite';
 
-/** Writes a .br and a .gz beside each asset, so that the server never compresses while it serves clients. */
+/** Writes .br and .gz copies of each asset, so that the server never compresses while it serves clients. */
 const precompress: Plugin = {
   name: 'precompress',
   writeBundle({ dir }) {

@@ -1,4 +1,4 @@
-// Stored results, and whether a run has fallen behind them. A baseline holds ratios to Apache's throughput in the same round,
+// Detects regressions against stored results. A baseline holds ratios to Apache's throughput in the same round,
 // because operations per second say more about the machine than about the code.
 
 import type { BenchCase } from './cases.ts';
@@ -10,7 +10,7 @@ import { spread } from './stats.ts';
 export type Ratios = Readonly<Record<string, readonly number[]>>;
 
 const tolerance = 0.97;
-/** Fewer rounds say too little about the noise. */
+/** Minimum number of rounds for a comparison; with fewer, a regression cannot be told from noise. */
 const roundsMin = 3;
 
 type Run = Pick<LoadResult, 'ops' | 'seconds'>;

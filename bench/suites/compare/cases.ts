@@ -6,7 +6,7 @@ import type { Load, WorkloadName } from '../../generator/workloads.ts';
 export interface BenchCase {
   readonly name: string;
   readonly load: Load;
-  /** Other clients connect and close at this pace meanwhile. */
+  /** Background load: other clients connect and disconnect at this rate while the case runs. */
   readonly handshakesPerMinute?: number;
   /** Least ratio of operations per second, Corral to Apache; undefined where none was set. */
   readonly target: number | undefined;
@@ -25,7 +25,7 @@ const row = (
   target,
 });
 
-/** The same case in an open loop. Its throughput is given, so it has no target for that. */
+/** Turns a case into an open-loop one with a fixed request rate, and so without a throughput target. */
 export const atRate = (one: BenchCase, perSecond: number): BenchCase => ({
   ...one,
   name: `${one.name} at ${perSecond}/s`,
@@ -90,13 +90,13 @@ export interface LifeRow {
   readonly key: LifeKey;
   readonly name: string;
   readonly unit: 's' | 'MB';
-  /** Most that Corral's figure divided by Apache's may be. */
+  /** Upper limit for the ratio of Corral's figure to Apache's; undefined if there is no target. */
   readonly limit: number | undefined;
 }
 export type LifeKey =
   'start' | 'idle' | 'fill' | 'full' | 'stop' | 'again' | 'fullAgain' | 'failOver' | 'worstFailOver';
 
-/** Start, memory and recovery. */
+/** Report rows for the startup time, memory use and recovery time of a standalone server. */
 const standaloneLife: readonly LifeRow[] = [
   { key: 'start', name: 'process start to first answered request', unit: 's', limit: 0.4 },
   { key: 'idle', name: 'resident memory, fresh, after 5 s', unit: 'MB', limit: 1.0 },
@@ -107,7 +107,7 @@ const standaloneLife: readonly LifeRow[] = [
   { key: 'fullAgain', name: 'resident memory after that', unit: 'MB', limit: undefined },
 ];
 
-/** The same of all servers together; the bounds that have none in the table are those nobody has set. */
+/** Report rows for the startup time, total memory use and recovery time of an ensemble. */
 const ensembleLife: readonly LifeRow[] = [
   { key: 'start', name: 'process start until every server answered a request', unit: 's', limit: undefined },
   { key: 'idle', name: 'resident memory of all, fresh, after 5 s', unit: 'MB', limit: undefined },
@@ -124,12 +124,12 @@ const ensembleLife: readonly LifeRow[] = [
 export interface Suite {
   readonly servers: number;
   readonly cases: readonly BenchCase[];
-  /** Targets that are the same for every case but 1x1: Corral's figure divided by Apache's, at most. */
+  /** Upper limits for the ratio of Corral's figure to Apache's. See `limitsOf` for the exception. */
   readonly limits: { readonly p99: number; readonly cpuPerOp: number };
   readonly lifeRows: readonly LifeRow[];
-  /** The page has the results of the suite between comments that begin like this. */
+  /** Prefix of the HTML comments that enclose this suite's results in the Markdown page. */
   readonly marker: string;
-  /** End of the name of the suite's baseline. */
+  /** Suffix of the suite's baseline file name. */
   readonly variant: '' | '-tls' | '-large' | '-etcd';
 }
 
@@ -139,7 +139,7 @@ const limits = { p99: 0.6, cpuPerOp: 0.45 };
 export const limitsOf = (suite: Suite, { load }: BenchCase): Partial<Suite['limits']> =>
   load.connections * load.depth === 1 ? {} : suite.limits;
 
-/** Larger values, and more connections, watches and children. */
+/** The suite with larger values, and more connections, watches and children. */
 export const largeSuiteOf = (servers: number): Suite => ({
   servers,
   cases: largeCases,
@@ -149,7 +149,7 @@ export const largeSuiteOf = (servers: number): Suite => ({
   variant: '-large',
 });
 
-/** Operations that etcd has too; load-etcd.ts has them in its terms. */
+/** The suite of operations that etcd also supports. load-etcd.ts maps them to etcd requests. */
 export const etcdSuiteOf = (servers: number): Suite => ({
   servers,
   cases: [
@@ -168,7 +168,7 @@ export const etcdSuiteOf = (servers: number): Suite => ({
   variant: '-etcd',
 });
 
-/** With TLS for clients and between members. */
+/** The suite with TLS on client and quorum connections. */
 export const tlsSuiteOf = (servers: number): Suite => ({
   servers,
   cases: [
@@ -184,7 +184,7 @@ export const tlsSuiteOf = (servers: number): Suite => ({
   variant: '-tls',
 });
 
-/** A standalone server, or an ensemble of this size. */
+/** The default suite, for a standalone server (`servers` is 1) or an ensemble. */
 export const suiteOf = (servers: number): Suite =>
   servers === 1
     ? { servers, cases: standaloneCases, limits, lifeRows: standaloneLife, marker: 'figures', variant: '' }

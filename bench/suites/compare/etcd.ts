@@ -1,4 +1,4 @@
-// etcd, to compare with: built on demand from bench/etcd into `.interop/`. The version stands in go.mod there and nowhere else.
+// Builds etcd from bench/etcd into `.interop/` and configures it for comparison. bench/etcd/go.mod pins the version.
 
 import { writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';

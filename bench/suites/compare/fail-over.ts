@@ -1,5 +1,5 @@
 // Fail-over: the leader of an idle ensemble is killed with SIGKILL, and the clock runs until a client's write is accepted.
-// The client is as eager as clients get: it knocks at every survivor, again and again, without waiting for the last knock.
+// The client keeps trying a write on every surviving server, without waiting for earlier attempts to finish.
 
 import { errorCodes } from '@corral/protocol';
 import { until } from '../../../tests/harness/wait.ts';
@@ -11,10 +11,10 @@ import type { Servers } from './servers.ts';
 const path = '/fail-over';
 const knockEveryMs = 10;
 const knockTimeoutMs = 5000;
-/** Between the return of the killed server and the next kill. */
+/** Pause between restarting the killed server and killing the next leader. */
 const settleMs = 1000;
 
-/** Kills the leader `rounds` times and returns the seconds until the next write was accepted. */
+/** Kills the leader repeatedly. Returns, for each kill, the seconds until a write was accepted. */
 export async function failOvers(servers: Servers, times: number): Promise<number[]> {
   const { ensemble } = servers;
   const control = await ControlLink.open(ensemble.member(1).port, knockTimeoutMs);
@@ -45,14 +45,14 @@ function firstWrite(ports: readonly number[]): Promise<number> {
   return until(knock, { what: 'an accepted write', intervalMs: knockEveryMs });
 }
 
-/** Whether a write in a new session is accepted. */
+/** Opens a new session and tries one write. Returns false if either fails. */
 async function writes(port: number): Promise<boolean> {
   let link: ControlLink | undefined;
   try {
     link = await ControlLink.open(port, knockTimeoutMs);
     return (await link.call(setFrame(path))) === errorCodes.Ok;
   } catch {
-    // Refused or closed: a server without a leader. The caller knocks again until its deadline.
+    // A server without a leader refuses or closes the connection. The caller retries until its deadline.
     return false;
   } finally {
     link?.destroy();

@@ -11,7 +11,7 @@ import type { ServerKind } from './servers.ts';
 
 const tmpfsMagic = 0x01021994;
 const busyLoad = 0.5;
-/** Files that a server has open beside its connections: logs, snapshots, archives of classes. */
+/** File descriptors that a server needs in addition to its connections: logs, snapshots, JAR files. */
 const spareFiles = 200;
 
 async function apacheFacts(): Promise<string> {
@@ -20,7 +20,7 @@ async function apacheFacts(): Promise<string> {
   return `Apache ZooKeeper ${apacheVersions.apache} on Java ${java}`;
 }
 
-/** One line each. The load is read before the first measurement. */
+/** Describes the machine for the report, one fact per line. Call it before measuring: it reads the system load. */
 export async function machineFacts(kinds: readonly ServerKind[]): Promise<string[]> {
   const model = cpus()[0]?.model ?? 'unknown processor';
   const memory = (totalmem() / 1024 ** 3).toFixed(0);
@@ -46,7 +46,7 @@ export async function machineWarnings(): Promise<string[]> {
   return warnings;
 }
 
-/** Throws unless a process may have so many connections. */
+/** Throws if the open-file limit is too low for this many connections. */
 export function checkOpenFiles(connections: number): void {
   const [needed, allowed] = [connections + spareFiles, openFilesMax()];
   if (needed <= allowed) return;

@@ -64,7 +64,7 @@ async function measureRound(plan: Plan, index: number): Promise<void> {
     const text = Object.entries(life).map(([key, value]) => `${key} ${value.toFixed(2)}`);
     log(`  ${servers.subject.kind.padEnd(6)}  ${text.join('  ')}`);
   };
-  // The ceiling is not compared, so one round of it is enough.
+  // The canned-reply server only measures the load generator's limit, so it runs in the first round only.
   if (cases.length > 0) await phase('cases', index === 0 ? kinds : real, measureCases);
   if (plan.life) await phase('start, memory, recovery', real, recorded(measureLife, plan.znodes));
   if (plan.kills > 0) await phase('fail-over', real, recorded(measureFailOver, plan.kills));

@@ -1,4 +1,4 @@
-// One measurement each: a case through the load generator, the life of a fresh server, the million znodes.
+// Single measurements: a load case, startup time and memory, recovery of a large tree, and fail-over.
 
 import { program } from '../../../tests/harness/places.ts';
 import { run } from '../../../tests/harness/process.ts';
@@ -23,9 +23,9 @@ const fillShape = { connections: 8, depth: 112 } as const;
 export interface Timing {
   readonly seconds: number;
   readonly warmupSeconds: number;
-  /** Before the first case of a fresh instance: a mix of gets and sets, so that compilers have seen both. */
+  /** Duration of the get/set mix that warms up the JIT compiler of a fresh server before its first case. */
   readonly firstWarmupSeconds: number;
-  /** How often that mix, and how often a case, runs at most while Java still compiles. */
+  /** Maximum runs of the warm-up mix and (`triesMax`) of a case. Both repeat while Java's JIT is still busy. */
   readonly firstWarmupsMax: number;
   readonly triesMax: number;
 }
@@ -72,7 +72,7 @@ export async function measureLife(servers: Servers, znodes: number): Promise<Lif
   return { start, idle, ...(znodes > 0 && (await measureFill(servers, znodes))) };
 }
 
-/** A new ensemble loses its leader several times. */
+/** Starts an ensemble and measures its fail-over time by killing the leader repeatedly. */
 export async function measureFailOver(servers: Servers, times: number): Promise<LifeRun> {
   await servers.start();
   const taken = spread(await failOvers(servers, times));

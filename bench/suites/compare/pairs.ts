@@ -9,7 +9,7 @@ import type { Spread } from './stats.ts';
 export const pairsMin = 5;
 const tolerance = 0.03;
 
-/** Each figure is that of this build divided by that of the other. */
+/** Ratios of this build's results to those of the `--before` build. */
 export interface Paired {
   readonly throughput: Spread | undefined;
   readonly cpuPerOp: Spread | undefined;

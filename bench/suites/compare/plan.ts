@@ -11,11 +11,11 @@ import type { Timing } from './measure.ts';
 import { pairsMin } from './pairs.ts';
 import type { ServerKind } from './servers.ts';
 
-/** Fewer cannot lose one, more than this find no room beside each other. */
+/** Supported ensemble sizes: a smaller one tolerates no failure, and a larger one overloads a single machine. */
 const ensembleSizes = [3, 5, 7] as const;
-/** Requests that a server falls behind by are all sent after the run, which must end some time. */
+/** Cap on the open-loop request rate. A server's backlog is still sent after the run, so it must stay bounded. */
 const rateMax = 1_000_000;
-/** Even, so that each build goes first equally often. */
+/** Default number of rounds with `--before`. It is even, so that each build goes first equally often. */
 const pairs = pairsMin + 1;
 
 export const usage = `npm run bench -- [compare] [options]
@@ -53,14 +53,14 @@ afterwards. Needs Linux, and for Apache a JDK and Maven. Ends by itself, with an
 export interface Plan {
   readonly suite: Suite;
   readonly tls: boolean;
-  /** For the Corral of this checkout. */
+  /** Extra zoo.cfg lines (`name=value`) for the Corral built from this checkout. */
   readonly settings: readonly string[];
   readonly rounds: number;
   readonly timing: Timing;
   readonly cases: readonly BenchCase[];
   readonly life: boolean;
   readonly znodes: number;
-  /** How often a round kills the leader; 0 where there is none, or no wish. */
+  /** Leader kills per round; 0 for a standalone server, or if fail-over is not measured. */
   readonly kills: number;
   readonly kinds: readonly ServerKind[];
   /** The other checkout, when two builds are compared. */
@@ -155,7 +155,7 @@ function timingOf({ quick, etcd, seconds, warmup }: Values): Timing {
   };
 }
 
-/** Only a run of all cases, with all real servers as they are shipped, replaces the page's figures unasked. */
+/** The page to write results to. Without `--out`, only a full run with default settings updates the docs. */
 function pageOf(values: Values, kinds: readonly ServerKind[]): string | undefined {
   if (values.out !== undefined) return resolve(values.out);
   const isSpecial = (['quick', 'only', 'rate', 'set'] as const).some((option) => values[option] !== undefined);

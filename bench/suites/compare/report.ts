@@ -14,7 +14,7 @@ import type { CaseFigures, Spread } from './stats.ts';
 /** Everything one invocation measured. */
 export interface Measured {
   readonly suite: Suite;
-  /** Those of the suite that were run. */
+  /** The cases of the suite that were run. */
   readonly cases: readonly BenchCase[];
   /** Runs of a case by a server, one per round. */
   readonly runs: ReadonlyMap<string, readonly LoadResult[]>;
@@ -27,7 +27,7 @@ export interface Measured {
 export const runKey = (kind: ServerKind, one: BenchCase): string => `${kind} ${one.name}`;
 
 const none = '–';
-/** A generator that is this busy holds the server back. */
+/** CPU use, in cores, at which the load generator rather than the server limits throughput. */
 const generatorCoresMax = 0.9;
 
 function figures(measured: Measured, kind: ServerKind, one: BenchCase): CaseFigures {
@@ -65,7 +65,7 @@ const legend = [
   `‡ Java's compilers still took more than ${compilerShareMax * 100} % of the server's CPU time, so it may be able to do more.`,
 ].join(' ');
 
-/** The best against any of these servers: a real one may hand the generator larger batches than the canned one does. */
+/** The load generator's own throughput limit: its best against any server, as reply batching differs by server. */
 function ceilingOf(servers: readonly CaseFigures[]): string {
   const best = Math.max(...servers.map(({ ceiling }) => ceiling?.median ?? 0));
   return best === 0 ? none : number(best);
@@ -134,7 +134,7 @@ function coresTable(measured: Measured): string {
   return table(['case', 'main thread, µs/op', 'other threads, µs/op', 'Apache, µs/op', ...rates], rows);
 }
 
-/** In an open loop the longest wait matters too, and so does the share of the latency that is the generator's own. */
+/** The table of open-loop cases. It includes the maximum latency, and the delay caused by the load generator. */
 function openLoopTable(measured: Measured, cases: readonly BenchCase[]): string {
   const latencies = (kind: ServerKind, one: BenchCase): string => {
     const { p50Ms, p99Ms, maxMs } = figures(measured, kind, one);
@@ -236,7 +236,7 @@ export function renderBesideEtcd(measured: Measured, facts: readonly string[]): 
   ].join('\n\n');
 }
 
-/** A case of this build beside that of `--before`. */
+/** Compares this build with the `--before` build in one case. */
 export const pairedIn = ({ runs }: Measured, one: BenchCase): Paired =>
   paired(runs.get(runKey('corral', one)) ?? [], runs.get(runKey('before', one)) ?? []);
 

@@ -32,7 +32,7 @@ export interface Subject {
   readonly settings: readonly string[];
 }
 
-/** The resolution of start times. */
+/** Polling interval while a server starts, and so the resolution of measured startup times. */
 const intervalMs = 5;
 const probeTimeoutMs = 1000;
 
@@ -54,7 +54,7 @@ async function apacheOptions(): Promise<ServerOptions> {
 /** Runs `work` with servers that are not started yet, and removes them afterwards. */
 export async function withServers<T>(subject: Subject, work: (servers: Servers) => Promise<T>): Promise<T> {
   const { kind, size, tls, checkout = root } = subject;
-  // Not in the temporary directory, which may be in memory.
+  // The data directories avoid the system's temporary directory, which may be a RAM disk.
   const dir = scratchDir(store);
   const wrap = ([node, args]: Command, server: Server): Command => {
     if (kind === 'etcd') return etcdCommand(server, ensemble.members);
@@ -111,7 +111,7 @@ export class Servers {
       for (const member of members) await member.launch();
       for (const member of members) await until(() => this.#serves(member, path), { what, intervalMs });
     });
-    // Corral starts in spite of a setting that it ignores, and the figures would be taken for those of that setting.
+    // Corral only warns about an ignored setting. Check the log, or the results would be credited to that setting.
     const warnings = members[0].logText().match(/^.*setting ignored.*/gm) ?? [];
     for (const setting of this.subject.settings) {
       const warning = warnings.find((line) => line.includes(JSON.stringify(setting.split('=')[0])));

@@ -2,7 +2,7 @@
 
 import type { LoadResult } from '../../generator/run.ts';
 
-/** More than this many cores used by others or lost to the host, and a run says little about the servers. */
+/** A run counts as noisy if other processes or the hypervisor took more than this many cores. */
 export const quietCoresMax = 0.2;
 /** Noisy runs are left out when at least this many quiet ones remain. */
 const quietRunsMin = 3;
@@ -31,12 +31,12 @@ export function ratio(first: Spread | undefined, second: Spread | undefined): nu
 
 export const isQuiet = (run: LoadResult): boolean => run.otherCores + run.stealCores <= quietCoresMax;
 
-/** A run in which compiling took more of the server's CPU time than this has measured a server that is not warm. */
+/** A server is not warm yet if JIT compilation took more than this share of its CPU time in a run. */
 export const compilerShareMax = 0.05;
 
 export const isWarm = (run: LoadResult): boolean => run.compilerCpuSeconds <= compilerShareMax * run.serverCpuSeconds;
 
-/** Repeats a measurement until the server is warm in it, `times` times at most; answers the last one. */
+/** Repeats a measurement until the server is warm, up to `times` runs. Returns the last run. */
 export async function untilWarm(times: number, measure: () => Promise<LoadResult>): Promise<LoadResult> {
   let run = await measure();
   for (let done = 1; done < times && !isWarm(run); done++) run = await measure();

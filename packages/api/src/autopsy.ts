@@ -33,7 +33,7 @@ const outage = z
   .object({
     kind: z.enum(['stall', 'election']).describe('`stall`: the event loop stalled. `election`: there was no leader'),
     from: time,
-    to: time.nullable().describe('Null while it lasts'),
+    to: time.nullable().describe('Null while the outage lasts'),
   })
   .meta({ id: 'Outage' });
 export type Outage = z.output<typeof outage>;
@@ -61,16 +61,16 @@ export const sessionSummary = z
     id: sessionId,
     timeoutMs: z.int(),
     local: z.boolean().describe('No other server knows this session'),
-    startedAt: time.nullable().describe('Null if it began before this server kept records'),
+    startedAt: time.nullable().describe('Null if the session began before this server kept records'),
     end: sessionEnd.nullable(),
-    connected: z.boolean().describe('Whether its client is connected to this server now'),
+    connected: z.boolean().describe('True if the client is connected to this server now'),
     server: server.nullable().describe('The current or last server of the client, if known'),
     address: z
       .string()
       .nullable()
       .describe('The address of its last connection to this server; null if there was none'),
     identities: z.array(z.string()),
-    ephemerals: count.describe('Now, or when it ended'),
+    ephemerals: count.describe('The number of ephemeral nodes of the session: now, or when it ended'),
     watches: count.nullable().describe('This field and the following ones are null unless `connected`'),
     inFlight: count.nullable(),
     latencyMs: z.object({ avg: ms, max: ms }).nullable(),
@@ -91,7 +91,7 @@ export const sessionView = z
     ...viewpoint,
     tickMs: ms,
     session: sessionSummary.nullable().describe('Null if this server has no record of the session'),
-    visits: z.array(visit).describe('The last eight, oldest first'),
+    visits: z.array(visit).describe('The last eight connections of the session to this server, oldest first'),
     visitCount: count,
     moves: z
       .array(z.object({ at: time, to: server }))
@@ -99,7 +99,7 @@ export const sessionView = z
     returnedAt: time.nullable().describe('When the client first tried to resume the session here after its end'),
     outages: z
       .array(outage)
-      .describe('The 16 longest of this server: since the session began, or shortly before its end'),
+      .describe('The 16 longest outages of this server: since the session began, or shortly before its end'),
   })
   .meta({ id: 'SessionView' });
 export type SessionView = z.output<typeof sessionView>;
@@ -114,7 +114,7 @@ export function onOwnClock(view: SessionView, askedAt: number, answeredAt: numbe
     now: at(view.now),
     recordingSince: at(view.recordingSince),
     returnedAt: at(view.returnedAt),
-    // A transaction carries the time of the leader, so only an end that this server decided is on its clock.
+    // Shift the end time only if this server ended the session. Otherwise it comes from the leader's clock.
     session:
       session?.end?.decidedBy === view.server
         ? { ...session, end: { ...session.end, at: at(session.end.at) } }

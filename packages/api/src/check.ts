@@ -25,7 +25,8 @@ const detailLengthMax = 500;
 export function checkRequest(route: Route, raw: RawRequest): Record<keyof RawRequest, unknown> {
   if (route.body === undefined && raw.body !== undefined) throw bad('this route takes no body');
   const hasTag = route.conditional === true || route.tagged === true;
-  if (!hasTag && raw.ifMatch !== undefined) throw bad('If-Match: this route has no version to compare it with');
+  if (!hasTag && raw.ifMatch !== undefined)
+    throw bad('If-Match: this route has no ETag or version to compare the header with');
   return {
     params: checkTexts('path', route.params, raw.params),
     query: checkTexts('query', route.query, raw.query),

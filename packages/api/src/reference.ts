@@ -17,7 +17,7 @@ const fieldsOf = (schema: z.ZodObject | undefined): string =>
     .map(code)
     .join(', ');
 
-/** In Markdown. */
+/** Renders the HTTP API reference as Markdown. */
 export function httpApiReference(): string {
   const routeRows = Object.entries<Route>(routes).map(([key, { needs, query, summary }]) => [
     code(key),

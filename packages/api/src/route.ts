@@ -3,7 +3,7 @@
 
 import type { z } from 'zod';
 
-/** Every path of the table is below this one. */
+/** The URL prefix of all API routes. */
 export const apiBase = '/api/v1';
 
 /** `GET /me` reports which of these a caller has. Znode ACLs also apply. */

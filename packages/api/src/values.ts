@@ -67,7 +67,7 @@ export type Encoding = z.output<typeof encoding>;
 export const content = {
   data: z.string().nullable().describe('Null if the node holds null, or if the data is masked'),
   encoding,
-  masked: z.boolean().describe('Whether `console.mask` hides the data'),
+  masked: z.boolean().describe('True if `console.mask` hides the data'),
 };
 
 export const nodeKind = z.enum(['persistent', 'ephemeral', 'container', 'ttl']);

@@ -106,7 +106,7 @@ export const verdict = z
   .meta({ id: 'Verdict' });
 export type Verdict = z.output<typeof verdict>;
 
-/** `850 ms`, `4.2 s`. */
+/** Formats a duration as `850 ms` or `4.2 s`. */
 export const durationText = (ms: number): string =>
   ms < 1000 ? `${Math.round(ms)} ms` : `${(ms / 1000).toFixed(1)} s`;
 
@@ -125,7 +125,7 @@ export function endOf(views: readonly SessionView[]): SessionEnd | undefined {
   return views.flatMap(({ session }) => session?.end ?? []).sort((a, b) => rank(b) - rank(a))[0];
 }
 
-/** The times in all views must be on one clock. */
+/** Infers why a session ended. The times in all views must be on one clock: see `onOwnClock`. */
 export function verdictOf(views: readonly SessionView[]): Verdict {
   const known = views.find(({ session }) => session !== null);
   if (known === undefined) return found('forgotten');
@@ -245,7 +245,7 @@ function closing({ view: { server }, visit, end, timeoutMs, returnedAt }: LastCo
         ? found('vanished', server)
         : found('late', server, Math.max(0, returnedAt - end.at));
     case 'election':
-      // If the leader knew where the client was, it has kept its role, and this server alone has lost touch.
+      // If the leader still knew the client's server, there was no election: only that server was cut off.
       return end.lastServer === null ? found('election', end.decidedBy, timeoutMs) : found('isolated', server);
     case 'server':
       return found('dropped', server);

@@ -9,7 +9,7 @@ export interface PageRow {
   /** The first part of its URL, and the key of its title and icon. */
   readonly id: keyof typeof titles;
   readonly group: keyof typeof groups;
-  /** Whether it works without the API, and so without a login. */
+  /** If true, the page works without the API, and so needs no login. */
   readonly open?: boolean;
   /** The capability that the caller needs besides reading. */
   readonly needs?: 'inspect';
@@ -20,13 +20,13 @@ export const pages: readonly PageRow[] = [
   // The state of the ensemble at a glance.
   { id: 'overview', group: 'start', load: async () => (await import('./overview/page.tsx')).OverviewPage },
 
-  // The data.
+  // Pages about znodes.
   { id: 'tree', group: 'data', load: async () => (await import('./tree/page.tsx')).TreePage },
   { id: 'search', group: 'data', load: async () => (await import('./search/page.tsx')).SearchPage },
   { id: 'space', group: 'data', load: async () => (await import('./space/page.tsx')).SpacePage },
   { id: 'recipes', group: 'data', load: async () => (await import('./recipes/page.tsx')).RecipesPage },
 
-  // The clients.
+  // Pages about clients.
   {
     id: 'sessions',
     group: 'clients',
@@ -41,7 +41,7 @@ export const pages: readonly PageRow[] = [
   },
   { id: 'log', group: 'clients', needs: 'inspect', load: async () => (await import('./log/page.tsx')).LogPage },
 
-  // The servers.
+  // Pages about servers.
   {
     id: 'storage',
     group: 'servers',

@@ -15,7 +15,7 @@ export function preference<T extends string>(name: string, choices: readonly T[]
   return value;
 }
 
-/** Undefined where the browser forbids storage. */
+/** Calls `use`, and returns undefined if it throws because the browser blocks web storage. */
 export function withStorage<T>(use: () => T): T | undefined {
   try {
     return use();

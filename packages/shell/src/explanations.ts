@@ -85,7 +85,7 @@ export const explanations: Readonly<Record<string, Explanation>> = {
   SessionClosedRequireAuth: {
     meaning:
       'The server requires an identity of a certain scheme, such as sasl or x509, and has closed the connection.',
-    advice: 'give one: --auth sasl:user:password, or corral context add with --sasl or --cert',
+    advice: 'authenticate with --auth sasl:user:password, or corral context add with --sasl or --cert',
   },
   SessionExpired: {
     meaning:

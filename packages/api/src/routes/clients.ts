@@ -25,7 +25,7 @@ export const clientRoutes = {
     response: list(
       z.object({ key: z.string().describe('The path or the session'), count, kinds: z.record(watchKind, count) }),
     ).extend({
-      watches: count.describe('All that match'),
+      watches: count.describe('The number of watches that match the filter'),
       hidden: count.describe('Watches on paths that the caller may not see, whatever the filter'),
     }),
   },
@@ -57,8 +57,8 @@ export const clientRoutes = {
     needs: 'read',
     query: z.strictObject(paging),
     response: list(z.object({ path: z.string(), perms: z.string(), below: count })).extend({
-      open: count.describe('All such nodes that the caller may see'),
-      rulesEnabled: z.boolean().describe('If so, the access rules may still refuse what the ACL allows'),
+      open: count.describe('The number of world-writable nodes that the caller may see'),
+      rulesEnabled: z.boolean().describe('If true, the access rules may still refuse what the ACL allows'),
     }),
   },
   'GET /access/audit': {
@@ -81,7 +81,7 @@ export const clientRoutes = {
   'GET /access/logins': {
     id: 'listLogins',
     summary: 'The logins to the console of this server, newest first, and the tokens that it accepts',
-    description: 'It shows neither a cookie nor a token.',
+    description: 'The response contains no cookie or token values.',
     needs: 'inspect',
     query: z.strictObject(paging),
     response: list(z.object({ identities: z.array(identity), endsAt: time, isSelf: z.boolean() })).extend({

@@ -19,7 +19,7 @@ const newNode = {
   acl: acl.optional().describe('Default: everyone may do everything'),
 };
 
-/** The server checks the rest, because the name of a sequential node may be empty before it gets its number. */
+/** A loosely checked path, since a sequential node's name may be empty. The server does the full validation. */
 const newPath = z
   .string()
   .startsWith('/')

@@ -10,15 +10,15 @@ const member = z
   .object({
     id: serverId.nullable().describe('Null for a standalone server'),
     address: z.string().describe('The client address'),
-    line: z.string().nullable().describe('Its value of `server.N` in the configuration'),
+    line: z.string().nullable().describe('The `server.N` value of the member in the configuration'),
     type: z.enum(['participant', 'observer']).nullable(),
     isSelf: z.boolean(),
     state: z.enum(['serving', 'not serving', 'unreachable', 'not asked']),
-    reason: z.string().nullable().describe('Why it does not serve'),
+    reason: z.string().nullable().describe('Why the member is not serving requests'),
     role: z.string().nullable().describe('leader, follower, observer, standalone or read-only'),
     zxid: zxid.nullable(),
     epoch: count.nullable(),
-    lag: count.nullable().describe('Transactions by which it lags the leader'),
+    lag: count.nullable().describe('Transactions by which the member lags the leader'),
     clients: count.nullable(),
     version: z.string().nullable(),
   })
@@ -141,7 +141,7 @@ export const ensembleRoutes = {
   'GET /servers': {
     id: 'getServers',
     summary: 'The members, with their roles and last zxids',
-    description: 'This server asks the others with the word `srvr`, at most once a second.',
+    description: 'This server asks the other members with the four-letter word `srvr`, at most once a second.',
     needs: 'read',
     response: ensemble,
   },
@@ -157,8 +157,7 @@ export const ensembleRoutes = {
   'POST /reconfig/preview': {
     id: 'previewReconfig',
     summary: 'Preview the effect of a reconfiguration on the quorum',
-    description:
-      'It changes nothing. For a caller who may administer, it also asks whether those that join are running.',
+    description: 'A dry run. For a caller who may administer, it also checks that the joining servers are running.',
     needs: 'read',
     body: change,
     response: preview,

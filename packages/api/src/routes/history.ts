@@ -39,7 +39,7 @@ const txn = z
     session: sessionId.describe('0x0 for a transaction initiated by the server'),
     kind: txnKind,
     error: z.string().optional().describe('The name of the error, if the write failed'),
-    changes: z.array(change).describe('Up to 20; with a filter by path, only those that match'),
+    changes: z.array(change).describe('Up to 20 node changes; with a filter by path, only those that match'),
     changesTotal: count,
   })
   .meta({ id: 'Txn' });
@@ -55,7 +55,7 @@ export const txnBatch = z.object({
     .describe('More was written than an event holds. `GET /txns` has what lies between these zxids'),
 });
 
-const afterMs = z.number().optional().describe('Since the proposal');
+const afterMs = z.number().optional().describe('Milliseconds since the proposal');
 
 const decision = z
   .object({
@@ -74,7 +74,7 @@ const file = z.object({
   zxid: zxid.describe('The last transaction of a snapshot, the first of a log'),
   bytes: count,
   modified: time,
-  purgeable: z.boolean().describe('A purge deletes it, provided that the retained snapshots are valid'),
+  purgeable: z.boolean().describe('A purge deletes this file, provided that the retained snapshots are valid'),
 });
 const amount = z.object({ files: count, bytes: count });
 
@@ -122,7 +122,7 @@ export const historyRoutes = {
       logs: amount,
       purge: amount.extend({ keep: count, intervalHours: z.number().describe('0: the server never purges') }),
       slowFsyncs: count.describe('The number of fsyncs above `fsync.warningthresholdms`'),
-      backupRefusal: z.string().nullable().describe('Why this caller gets no backup; null if it does'),
+      backupRefusal: z.string().nullable().describe('Why this caller may not download a backup; null if allowed'),
       files: z.array(file),
       total: count,
       next,

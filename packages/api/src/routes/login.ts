@@ -20,7 +20,7 @@ const me = z
       .string()
       .nullable()
       .describe(
-        'The cookie is valid only together with this: send it as `X-CSRF-Token`, or as `csrfToken` in the query',
+        'The login cookie is valid only with this token: send it as `X-CSRF-Token`, or as `csrfToken` in the query',
       ),
     server: z.object({
       id: z.int().nullable().describe('Null for a standalone server'),

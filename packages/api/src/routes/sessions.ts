@@ -1,4 +1,4 @@
-// Routes about the sessions of all clients, alive and ended. Only the autopsy of one session asks the other members.
+// Routes for live and ended sessions. Only the diagnosis of a single session queries the other members.
 
 import { z } from 'zod';
 import { sessionEnd, sessionSummary, sessionView, viewpoint } from '../autopsy.ts';
@@ -10,7 +10,7 @@ const params = z.strictObject({ id: sessionId });
 
 const unheard = z.object({
   server: z.int(),
-  url: z.string().nullable().describe('Its admin server, if `console.members` names it'),
+  url: z.string().nullable().describe('The AdminServer URL of the member, if `console.members` names it'),
   reason: z.string(),
 });
 

@@ -1,4 +1,4 @@
-// Routes about the settings of the server that answers. `corral config` does the same for all members.
+// Routes that read and change this server's settings. `corral config` covers all members.
 
 import { z } from 'zod';
 import type { RouteTable } from '../route.ts';
@@ -13,7 +13,7 @@ const setting = z
     started: value.describe('The value at startup'),
     source: z.string().describe('The source of `started`: `zoo.cfg:7`, `--client-port`, `default`'),
     default: z.string(),
-    hot: z.boolean().describe('Whether it can be changed without a restart'),
+    hot: z.boolean().describe('True if the setting can be changed without a restart'),
     chapter: z.string(),
     expects: z.string(),
     meaning: z.string(),

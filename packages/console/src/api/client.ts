@@ -8,7 +8,7 @@ import { problems, t } from '../strings/connection.ts';
 /** The caller as the server sees it; undefined until the first answer. */
 export const me = signal<Me | undefined>(undefined);
 
-/** A proxy may show several servers on one origin, each under its own prefix. */
+/** The storage key of the CSRF token. It includes the URL prefix: a proxy may put several servers on one origin. */
 const csrfKey = (): string => `corral.csrfToken${new URL('..', location.href).pathname.slice(0, -1)}`;
 
 /** The login cookie is valid only with this token. Tabs share it through localStorage, which other ports cannot read. */
@@ -22,7 +22,7 @@ export const keepCsrfToken = (token: string | null): void =>
 /** False after a request gets no response, until the next response. */
 export const isReachable = signal(true);
 
-/** Whether the caller has a capability. A page shows no control for what the caller cannot do. */
+/** True if the user has the capability. Pages hide the controls that the user may not use. */
 export const can = (capability: Capability): boolean => me.value?.can[capability] === true;
 
 /** A request that the server refused. */
@@ -37,7 +37,7 @@ export class ApiError extends Error {
   }
 }
 
-/** Whether an error is a refusal with one of these codes. */
+/** True if `error` is an API error response with one of these codes. */
 export const isProblem = (error: unknown, ...codes: ProblemCode[]): error is ApiError =>
   error instanceof ApiError && codes.includes(error.problem.code);
 
@@ -106,7 +106,7 @@ export async function request(method: string, path: string, input: Input, signal
   isReachable.value = isOurs;
   if (!isOurs) throw new Error(t.unexpected(response.status));
   if (response.ok) return JSON.parse(text);
-  // This refusal comes before the API sees the request, so it is no problem document.
+  // The HTTP server sends 431 (headers too large) before the API runs, so the body is not a problem document.
   if (response.status === 431) throw new Error(t.tooLong);
   throw new ApiError(JSON.parse(text) as Problem);
 }

@@ -7,7 +7,7 @@ import { useEffect, useRef } from 'preact/hooks';
 import { can, isReachable, urlWithLogin } from './client.ts';
 import { checkServer } from './login.ts';
 
-/** Browsers open six connections to a host. Streams of all tabs together take at most these, and leave the rest to requests. */
+/** Web Lock names that limit all tabs to three streams, leaving half of a browser's six connections for requests. */
 const slots = ['corral.stream.1', 'corral.stream.2', 'corral.stream.3'];
 const refreshMs = 3000;
 /** Debounces topic changes, each of which needs a new stream. */

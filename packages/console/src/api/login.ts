@@ -23,7 +23,7 @@ function become(now: Me): void {
   if (before !== undefined) reloadAll();
 }
 
-/** Adds an identity, and loads again what is shown. */
+/** Logs in, which adds an identity to the user's login, and reloads the displayed data. */
 export async function logIn(body: Credentials): Promise<void> {
   const now = await api('POST /login', { body });
   keepCsrfToken(now.csrfToken);

@@ -112,7 +112,7 @@ interface SideProps {
   readonly title: string;
   readonly side: ReconfigPreview['before'];
   readonly other: ReconfigPreview['before'];
-  /** The color of a server that the other side does not have. */
+  /** The color of a server that is in `side` but not in `other`: `bad` if it leaves, `accent` if it joins. */
   readonly changed: 'bad' | 'accent';
 }
 

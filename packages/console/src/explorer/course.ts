@@ -14,7 +14,7 @@ export interface Ensemble {
 
 export const usualEnsemble: Ensemble = { voters: 3, observers: 0, seed: 1 };
 
-/** Browsers limit how often the address may be replaced. */
+/** Delay before the URL is updated, because browsers rate-limit `history.replaceState`. */
 const addressDelayMs = 400;
 
 function bootOf({ voters, observers, seed }: Ensemble): string {
@@ -25,7 +25,7 @@ function bootOf({ voters, observers, seed }: Ensemble): string {
 }
 
 export class Course {
-  /** Undefined in free play. */
+  /** The open lesson; undefined when the user experiments without one. */
   readonly lesson = signal<Lesson | undefined>(undefined);
   /** Number of completed steps. */
   readonly step = signal(0);
@@ -42,7 +42,7 @@ export class Course {
     effect(() => {
       const [view, end] = [run.view.value, this.#end.value];
       if (end === undefined || view === undefined) return;
-      // The user has seen the step to its end, or has changed its course.
+      // Advance if the step has played to its end. If the user changed the run meanwhile, stay at this step.
       if (view.moment >= end) this.#place(this.lesson.peek(), this.step.peek() + 1);
       else if (view.head !== end) this.#place(this.lesson.peek(), this.step.peek());
     });
@@ -97,7 +97,7 @@ export class Course {
     }
   }
 
-  /** The parameters that lead to what is shown. */
+  /** The URL query string that reproduces the current view. */
   get query(): string {
     const lesson = this.lesson.value;
     return `${lesson ? `lesson=${lesson.id}&step=${this.step.value}&` : ''}${this.#run.link.value}`;

@@ -10,11 +10,11 @@ import { Explorer } from './explorer.tsx';
 import InlineWorker from './worker.ts?worker&inline';
 
 export interface MountOptions {
-  /** The id of a lesson. Default: free play. */
+  /** The id of the lesson to open. Default: no lesson. */
   readonly lesson?: string | undefined;
-  /** Default: the browser's. All explorers of a page share it. */
+  /** The UI language, shared by all explorers of a page. Default: the browser's. */
   readonly language?: 'en' | 'zh-CN';
-  /** Whether it keeps its state in the fragment of the page's address, and starts from what is there. Default: false. */
+  /** If true, the explorer saves its state in the page's URL fragment and restores it from there. Default: false. */
   readonly ownsAddress?: boolean;
 }
 

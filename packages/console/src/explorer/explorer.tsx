@@ -20,11 +20,11 @@ import { invariantOf } from './words.ts';
 
 interface ExplorerProps {
   readonly createWorker: () => Worker;
-  /** The lesson to open, unless the address names something else. Without one, it is free play. */
+  /** The lesson to open, unless the URL names another lesson or a scenario. Default: no lesson. */
   readonly lesson?: string | undefined;
   /** The prefix of the URL fragment, if the explorer may keep its state there. */
   readonly prefix?: string | undefined;
-  /** A heading for its first row. */
+  /** A heading to show in the explorer's first row. */
   readonly children?: ComponentChildren;
 }
 

@@ -8,7 +8,7 @@ import { labelOf, meaningOf, timeOf } from './words.ts';
 
 const legend: readonly Phase[] = ['election', 'discovery', 'synchronisation', 'request', 'prepare', 'accept', 'decide'];
 
-/** The colors of the phases, with that of the packet lit, and a sentence on the packet. */
+/** A legend of the protocol phases that highlights the packet's phase, and a sentence that explains the packet. */
 export function Caption({ packet }: { readonly packet: InspectedPacket | undefined }) {
   return (
     <div class="packet-caption">

@@ -20,7 +20,7 @@ export interface Arrow {
 export interface LaneLayout {
   readonly height: number;
   readonly arrows: readonly Arrow[];
-  /** The top of each instant. */
+  /** One row per simulated instant; `y` is its top edge. */
   readonly rows: readonly { readonly y: number; readonly instant: Instant; readonly hasTime: boolean }[];
   readonly gaps: readonly { readonly y: number; readonly ms: number }[];
   readonly actions: readonly { readonly y: number; readonly text: string }[];

@@ -11,7 +11,7 @@ import type { Arrow, LaneLayout } from './lane-layout.ts';
 import type { Run } from './run.ts';
 import { labelOf, standingOf, timeOf } from './words.ts';
 
-/** Room for the times at the left. */
+/** Width in pixels of the left margin, which holds the timestamps. */
 const gutter = 54;
 /** Width of a label character, in pixels. */
 const letter = 6.4;

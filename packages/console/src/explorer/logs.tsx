@@ -25,7 +25,7 @@ export function Logs({ state: { servers, decidedPlace, decided } }: { readonly s
   const columns = Math.max(2, Math.min(columnsMax, Math.floor((width - left - 56) / cellWidth)));
   const last = Math.max(decidedPlace, ...servers.map(({ log }) => log.at(-1)?.place ?? 0));
   const hidden = Math.max(0, last - columns);
-  /** The right edge of the cell with this place. */
+  /** The x coordinate of the right edge of the cell at log position `place`. */
   const edgeOf = (place: number) => left + Math.max(place - hidden, 0) * cellWidth;
   const height = servers.length * rowHeight + 18;
   const descriptions = servers.map(

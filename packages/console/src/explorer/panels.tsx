@@ -1,4 +1,4 @@
-// The facts beside the pictures: servers with their epochs and votes, clients with their answers, and the invariants.
+// The explorer's panels: servers with their epochs and votes, clients with their responses, and the invariants.
 
 import type { LabClient, LabState } from '@corral/sim';
 import { invariants, roles, t } from '../strings/explorer.ts';

@@ -124,7 +124,7 @@ function Client({ client: { name, server, state, requests }, places }: Placed & 
   const host = state === 'connected' && places.get(server!)!;
   const last = requests.at(-1);
   const answer = last && visible(answerOf(last)).slice(0, 16);
-  // The answer stands above the client, and keeps clear of the server and of the edge.
+  // Half the width of the response label above the client, to keep the label off the server and the edge.
   const half = 3.4 * (answer?.length ?? 0);
   return (
     <g class={`client ${state}`} aria-hidden="true">
@@ -162,7 +162,7 @@ function Store({
 interface ServerProps {
   readonly server: LabServer;
   readonly at: Point;
-  /** Whether its caption stands above it, away from the links. */
+  /** If true, the server's caption is drawn above it, away from the links. */
   readonly isAbove: boolean;
   readonly run: Run;
 }
@@ -182,7 +182,7 @@ function Server({ server, at, isAbove, run }: ServerProps) {
   };
   const hasSecondLine = data.length > 0 || remarks !== '';
   const top = isAbove ? -radius - (hasSecondLine ? 26 : 12) : radius + 21;
-  // At the sides of the ring, it moves outwards.
+  // Shifts the caption outwards for servers at the sides of the ring.
   const x = (at.x - width / 2) / 7;
   return (
     <g class={`server ${standing}`} transform={`translate(${at.x} ${at.y})`}>

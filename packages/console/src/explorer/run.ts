@@ -50,7 +50,7 @@ export class Run {
     });
   }
 
-  /** Begins another run, paused at the end of its scenario. Resolves to whether the scenario could be read. */
+  /** Starts a new run, paused at the end of its scenario. Resolves to false if the scenario is invalid. */
   async load(command: Command & { readonly kind: 'load' | 'open' }): Promise<boolean> {
     this.#setPace('paused');
     this.inspected.value = undefined;
@@ -58,7 +58,7 @@ export class Run {
     return reply !== undefined && reply.problem?.kind !== 'refused';
   }
 
-  /** Carries out statements now. Resolves to whether they were understood. */
+  /** Runs scenario statements now. Resolves to false if they are invalid. */
   async act(statements: string): Promise<boolean> {
     const wasPaused = this.pace.value === 'paused' || this.pace.value === 'finishing';
     const turn = this.#setPace(this.pace.value);

@@ -3,7 +3,7 @@
 
 import type { Reply, Request } from './messages.ts';
 
-/** The longest run that a link may ask for takes a few seconds. */
+/** Timeout for a worker request. The longest scenario that a URL may contain takes only a few seconds. */
 const timeoutMs = 60_000;
 
 export class Simulator {

@@ -20,7 +20,7 @@ export function standingOf(server: Pick<LabServer, 'role' | 'isServing'> & Parti
   return role === 'leading' ? 'elected' : 'joining';
 }
 
-/** The faults of a server's machine, and its lack of a vote. */
+/** Labels for a server's disk and clock faults, and for a server that is not a voter. */
 export function remarksOn({ membership, disk, clockSpeed, clockOffsetMs }: LabServer): string[] {
   return [
     membership === 'none' && roles.outsider,
@@ -30,10 +30,10 @@ export function remarksOn({ membership, disk, clockSpeed, clockOffsetMs }: LabSe
   ].filter((remark) => remark !== false);
 }
 
-/** Simulated time. */
+/** Formats simulated time as `850 ms` or `1.250 s`. */
 export const timeOf = (ms: number): string => (Math.abs(ms) < 1000 ? `${ms} ms` : `${(ms / 1000).toFixed(3)} s`);
 
-/** The outcome of a client's request, and its color. */
+/** The label for the outcome of a client's request. */
 export const answerOf = ({ outcome, result }: LabRequest): string =>
   outcome === 'waiting' ? t.waiting : result || t.ok;
 export const tones = { waiting: 'plain', ok: 'good', refused: 'bad', unknown: 'warn' } as const;

@@ -23,7 +23,7 @@ function choicesFor(typed: string): Choice[] {
   return choices;
 }
 
-/** The box itself; the frame shows it while `isPaletteOpen`. */
+/** The command palette dialog, rendered while `isPaletteOpen` is true. */
 export function Palette() {
   const [{ typed, at }, setState] = useState({ typed: '', at: 0 });
   const choices = choicesFor(typed.trim());

@@ -36,7 +36,7 @@ interface OpenApi {
 
 const file = '/openapi.json';
 
-/** Descriptions are Markdown, of which they use only the marks for code. */
+/** Renders `code` spans, the only Markdown that the OpenAPI descriptions use. */
 const withCode = (text = '') => text.split('`').map((part, index) => (index % 2 === 0 ? part : <code>{part}</code>));
 
 export function ApiReference() {

@@ -8,7 +8,7 @@ import { toneOf } from './rows.tsx';
 
 const lanesMax = 8;
 
-/** `txns`: newest first. The table has the same facts, so screen readers get only the links to the sessions. */
+/** Plots `txns` (newest first) by session. Screen readers get only the session links; the log table has the rest. */
 export function Lanes({ txns }: { readonly txns: readonly Txn[] }) {
   if (txns.length === 0) return null;
   const times = txns.map(({ time }) => time);

@@ -67,7 +67,7 @@ export function Changes({ txn, whole = false }: { readonly txn: Txn; readonly wh
   );
 }
 
-/** Call it while rendering, because the titles are in the current language. */
+/** The columns of a transaction table. Call it while rendering, so that the titles are in the current language. */
 export const txnColumns = (): Column<Txn>[] => [
   {
     title: 'zxid',

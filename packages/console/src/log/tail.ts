@@ -14,15 +14,15 @@ export type TxnFilter = Pick<NonNullable<RouteInput<'GET /txns'>['query']>, 'pat
 export interface Tail {
   /** Newest first. */
   readonly txns: readonly Txn[];
-  /** Whether the logs have no older ones. */
+  /** True if the logs contain no older matching transactions. */
   readonly isWhole: boolean;
-  /** Whether the stream skipped transactions between the rows. */
+  /** True if the event stream skipped transactions, so that some are missing from `txns`. */
   readonly hasGaps: boolean;
 }
 
 const rowsMax = 100;
 
-/** The stream filters by subtree only. */
+/** Applies the filter to a streamed transaction, because the server filters the stream by subtree only. */
 function passing(txn: Txn, { path, exact, session, kind }: TxnFilter): Txn[] {
   if ((kind ?? txn.kind) !== txn.kind || (session ?? txn.session) !== txn.session) return [];
   if (!exact || path === undefined) return [txn];
@@ -30,7 +30,7 @@ function passing(txn: Txn, { path, exact, session, kind }: TxnFilter): Txn[] {
   return changes.length > 0 ? [{ ...txn, changes }] : [];
 }
 
-/** While paused, it keeps returning what it returned last, and the tab has no stream for it. */
+/** Follows the newest transactions. While paused, it unsubscribes and keeps returning the last result. */
 export function useTail(filter: TxnFilter, isPaused: boolean): Load<Tail> {
   const inputs = Object.values(filter);
   const query = { ...filter, order: 'newest', limit: rowsMax } as const;

@@ -24,7 +24,7 @@ export function quorumText({ quorum }: Ensemble): string {
   return `${t.votersUp(quorum.up, quorum.voters, quorum.size)} ${t.survives(quorum.survives)}`;
 }
 
-/** The ring with role, zxid and lag beside each member. */
+/** Draws the members as a ring, each labeled with its role, zxid and lag. */
 export function MemberRing({ ensemble }: { readonly ensemble: Ensemble }) {
   const seats = ensemble.members.map((member) => ({
     name: String(member.id ?? '●'),

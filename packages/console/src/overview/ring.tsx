@@ -1,4 +1,4 @@
-// An ensemble as a ring of servers, with a line from the leader to each server that is in step with it.
+// Draws an ensemble as a ring of servers, with a line from the leader to each synced learner.
 
 import type { Tone } from '../ui/layout.tsx';
 import './ring.css';
@@ -6,12 +6,12 @@ import './ring.css';
 /** One server of the ring. */
 export interface Seat {
   readonly name: string;
-  /** Short lines beside it. */
+  /** Short lines of text drawn next to the server. */
   readonly notes: readonly string[];
   readonly tone: Tone;
   readonly isLeader?: boolean;
   readonly isLinked?: boolean;
-  /** It has no vote, and is drawn with a broken line. */
+  /** An observer is drawn with a dashed line. */
   readonly isObserver?: boolean;
 }
 
@@ -19,7 +19,7 @@ const [width, height, radius] = [440, 270, 92];
 /** More servers than this leave no room for notes. */
 const notedMax = 9;
 
-/** The picture. `label` says the same in words. */
+/** Draws the servers on a circle. `label` describes the picture for screen readers. */
 export function Ring({ seats, label }: { readonly seats: readonly Seat[]; readonly label: string }) {
   const reach = seats.length === 1 ? 0 : radius;
   const size = Math.min(24, (2.6 * radius) / seats.length);

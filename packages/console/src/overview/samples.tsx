@@ -12,7 +12,7 @@ import type { Load } from '../ui/load.ts';
 const secondsKept = 900;
 const minuteMs = 60_000;
 
-/** The newest samples of both, without those that `fresh` repeats. */
+/** Appends the samples of `fresh` that are newer than `held`, and keeps the last `secondsKept`. */
 function joined(held: Samples, fresh: Samples): Samples {
   const from = fresh.time.findIndex((time) => time > (held.time.at(-1) ?? 0));
   if (from < 0) return held;

@@ -6,16 +6,16 @@ import { baseName, parentPath } from '@corral/protocol';
 import { api, can, nullOn } from '../api/client.ts';
 import type { Recipe } from './recognize.ts';
 
-/** Each candidate costs a request. */
+/** Maximum number of watched paths to examine, because each costs a request. */
 const candidatesMax = 30;
 
-/** Whether a watched node could be a barrier. Curator writes its address into every node that it is given no data for. */
+/** True if a watched node could be a barrier. Its data may be an IP address, which is Curator's default data. */
 export function looksLikeBarrier({ kind, stat, content }: Child): boolean {
   const isUntouched = kind === 'persistent' && stat?.version === 0 && stat.cversion === 0;
   return isUntouched && (stat.dataLength === 0 || /^\d{1,3}(\.\d{1,3}){3}$/.test(content?.data ?? ''));
 }
 
-/** Whether a path belongs to a known recipe. A group covers only its members, because any parent node can be a group. */
+/** Returns a test for paths of known recipes. A group covers only its members, because any parent can be a group. */
 export function explainedBy(recipes: readonly Recipe[]): (path: string) => boolean {
   const parties = new Set(recipes.flatMap((recipe) => recipe.parties.map(({ path }) => path)));
   const roots = new Set(recipes.flatMap(({ kind, path }) => (kind === 'group' ? [] : [path])));

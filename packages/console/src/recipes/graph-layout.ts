@@ -11,7 +11,7 @@ export interface Arc {
   readonly side: -1 | 0 | 1;
 }
 
-/** Whether two arcs would cross if they were on the same side. */
+/** True if two arcs would cross when drawn on the same side. */
 export function interleave(a: Omit<Arc, 'side'>, b: Omit<Arc, 'side'>): boolean {
   const within = (row: number) => Math.sign(row - a.from) * Math.sign(row - a.to);
   return within(b.from) * within(b.to) < 0;

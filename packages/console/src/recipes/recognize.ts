@@ -17,11 +17,11 @@ export interface Recipe {
   readonly path: string;
   /** Holders first, then waiters in queue order. */
   readonly parties: readonly Party[];
-  /** Of a simple barrier, which has no parties: the clients of this server that watch it. */
+  /** Only for a simple barrier: the number of this server's clients that watch its node. */
   readonly watchers?: number;
 }
 
-/** A name may hold U+2028 and U+2029, which a dot matches only with the flag `s`. */
+/** Compiles the patterns with the `s` flag, so that a dot also matches U+2028 and U+2029 in node names. */
 const compiled = (rows: readonly (readonly [RecipeKind, string])[]) =>
   rows.map(([kind, source]) => [kind, new RegExp(source, 's')] as const);
 
@@ -35,7 +35,7 @@ const marks = compiled([
   ['semaphore', String.raw`^(.+)-__lock__$`],
 ]);
 
-/** Finds the marks, in the syntax of the server's search. */
+/** The regular expression (RE2) with which the server searches for marker nodes. */
 export const markPattern = String.raw`/(producers|ready|[^/]+-__lock__|(qn|queue|entry)-[^/]*\d{9})$`;
 
 /** Maps the path of an ephemeral to its recipe. The first match wins. */
@@ -124,7 +124,7 @@ export function identityIn(data: string): { readonly name: string; readonly isIn
       return { name: `${plain(address ?? id)}:${plain(port ?? sslPort)}`, isInstance: true };
     if (typeof id === 'string') return { name: id, isInstance: false };
   } catch {
-    // Curator writes an address, and kazoo whatever the application gives it.
+    // The data is not JSON: Curator writes an IP address, and kazoo whatever the application gives it.
   }
   return { name: data, isInstance: false };
 }

@@ -87,7 +87,7 @@ export function SearchPage() {
 /** The conditions in the URL. The server checks them, and says what is wrong with one. */
 function queryOf({ glob, text, newerThan, olderThan, ...rest }: typeof route.value.params): Query {
   const ago = (minutes: string | undefined) => (minutes ? Date.now() - Number(minutes) * 60_000 : undefined);
-  // Without a wildcard, the server would want the whole name or path.
+  // Turns plain text into a substring glob. Without wildcards, it would have to match a whole name or path.
   const pattern = glob && !/[*?]/.test(glob) ? `/**${glob}**` : glob;
   return { ...rest, glob: pattern, contains: text, modifiedAfter: ago(newerThan), modifiedBefore: ago(olderThan) };
 }

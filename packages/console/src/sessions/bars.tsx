@@ -12,7 +12,7 @@ export interface Span {
 /** The least width of a bar, in per cent: a short span must not vanish. */
 const widthMin = 0.8;
 
-/** A picture only. The numbers stand beside it or in a table. */
+/** Draws time spans as bars without labels. The caller must also show the numbers as text. */
 export function Bars({
   axis,
   spans,

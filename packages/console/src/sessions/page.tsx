@@ -120,7 +120,7 @@ function columnsOf(
   ];
 }
 
-/** The address of an earlier connection does not say where a live client is now. */
+/** Shows where a session's client is. The address of a past connection is not shown for a live session. */
 function Whereabouts({
   session: { address, identities, connected, server, end },
 }: {

@@ -16,7 +16,7 @@ export const toneOf = (end: SessionEnd | null): Tone => (end === null ? 'accent'
 
 export const Ending = ({ end }: { readonly end: SessionEnd }) => <Badge tone={toneOf(end)}>{endings[end.how]}</Badge>;
 
-/** An address, and the identities below it. */
+/** Shows a client's address, with its identities below. */
 export function Client({ address, identities }: { readonly address: string; readonly identities: readonly string[] }) {
   return (
     <>

@@ -20,7 +20,7 @@ const linesMax = 1000;
 const historyMax = 200;
 const historyKey = 'corral.history';
 
-/** A password is neither shown nor kept. */
+/** An `addauth` line contains a password, so it is masked in the output and left out of the history. */
 const isSecret = (line: string): boolean => tokens(line)[0] === 'addauth';
 
 export class Terminal {
@@ -46,7 +46,7 @@ export class Terminal {
     this.clear();
   }
 
-  /** Runs a line, and prints what it says. */
+  /** Runs a command line and prints its output. */
   async run(line: string): Promise<void> {
     this.#print('typed', isSecret(line) ? 'addauth …' : line);
     if (line.trim() !== '' && !isSecret(line)) this.#remember(line);

@@ -102,7 +102,7 @@ interface Tile {
   readonly children?: readonly Tile[];
 }
 
-/** A picture for the mouse. The table has the same links for the keyboard and for screen readers. */
+/** The treemap is mouse-only. The page's table has the same links for keyboards and screen readers. */
 function Treemap({ space: { path, children, others }, by }: { readonly space: Space; readonly by: Measure }) {
   const box = useRef<HTMLDivElement>(null);
   const { width, height } = useSize(box);

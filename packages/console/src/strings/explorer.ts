@@ -1,4 +1,4 @@
-// Texts of the consensus explorer. The lessons keep theirs beside their statements, in explorer/lessons.
+// Texts of the consensus explorer. Lesson texts are in explorer/lessons.
 
 import { strings } from './table.ts';
 

@@ -28,7 +28,7 @@ export const outageKinds = strings({
   election: ['There was no leader', '没有 Leader'],
 });
 
-/** By the `reason` of a verdict. */
+/** Explanations of why a session ended, keyed by the `reason` that the API reports. */
 export const verdicts = strings({
   alive: [() => 'The session is alive.', () => '会话仍然存活。'],
   closed: [() => 'The client closed the session itself.', () => '客户端主动关闭了会话。'],

@@ -129,7 +129,7 @@ export const t = strings({
   ],
 });
 
-/** By their letters in an ACL. */
+/** Permission names, keyed by their ACL letter. */
 export const permissions = strings({
   c: ['create', '创建'],
   d: ['delete', '删除'],

@@ -17,7 +17,7 @@ import type { Format } from './formats.ts';
 
 /** Bytes that are shown at first. */
 const partBytes = 16 << 10;
-/** JSON with more pieces than this is not colored, because each is an element. */
+/** JSON with more tokens than this is not highlighted, because each token becomes a DOM element. */
 const coloredMax = 5000;
 
 interface Content {

@@ -36,7 +36,7 @@ function matches(a: readonly string[], b: readonly string[]): number[] {
 const same = (a: readonly string[], b: readonly string[]) =>
   a.length === b.length && a.every((line, at) => line === b[at]);
 
-/** Cuts the three texts at the lines that both have kept. */
+/** Splits the three texts into chunks at the base lines that neither side changed. */
 export function diff3(baseText: string, theirText: string, myText: string): Chunk[] {
   const [base, theirs, mine] = [baseText, theirText, myText].map((text) => text.split('\n'));
   const [inTheirs, inMine] = [matches(base, theirs), matches(base, mine)];
@@ -62,7 +62,7 @@ function whoChanged({ base, theirs, mine }: Omit<Chunk, 'changed'>): Chunk['chan
 
 const [opening, middle, closing] = [`${'<'.repeat(7)} yours`, '='.repeat(7), `${'>'.repeat(7)} theirs`];
 
-/** The text with the changes of both. Where they conflict, it has both versions between markers, as git writes them. */
+/** Merges the changes of both sides. A conflict keeps both versions between git-style markers. */
 export const merged = (chunks: readonly Chunk[]): string =>
   chunks
     .flatMap(({ changed, theirs, mine }) =>
@@ -70,6 +70,6 @@ export const merged = (chunks: readonly Chunk[]): string =>
     )
     .join('\n');
 
-/** Whether a text still has a marker of `merged`. */
+/** True if the text still contains a conflict marker. */
 export const hasMarkers = (text: string): boolean =>
   text.split('\n').some((line) => line === opening || line === closing);

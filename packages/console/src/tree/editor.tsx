@@ -34,7 +34,7 @@ const bodyOf = (form: Form, text: string) =>
     ? { data: text.replace(/\s/g, ''), encoding: form }
     : { data: form === 'crlf' ? text.replaceAll('\n', '\r\n') : text };
 
-/** Writes unless the node has changed since `base`; resolves to the node as it is now if it has. */
+/** Writes the data if the node is unchanged since `base`. On a conflict, resolves to the current node instead. */
 async function compareAndSet(base: Node, body: ReturnType<typeof bodyOf>): Promise<Node | undefined> {
   const query = { path: base.path };
   // A node that was deleted and recreated may have the same version.

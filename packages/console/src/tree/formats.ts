@@ -62,14 +62,14 @@ export const properties = (text: string): (readonly [key: string, value: string]
     return [key, value];
   });
 
-/** A megabyte of gzip can hold a gigabyte. */
+/** Limit on decompressed bytes, because a megabyte of gzip can expand to a gigabyte. */
 export const unpackedMax = 1 << 20;
 
 /** Unpacks at most `unpackedMax` bytes; null when the data is not gzip. */
 export async function gunzip(bytes: Uint8Array<ArrayBuffer>): Promise<{ text: string; isWhole: boolean } | null> {
   const unpacker = new DecompressionStream('gzip');
   const [writer, reader] = [unpacker.writable.getWriter(), unpacker.readable.getReader()];
-  // The unpacker takes each slice whole, and the next one only when its output has been read.
+  // Feeds small slices to bound memory: the stream inflates a whole slice before backpressure applies.
   const feed = async () => {
     for (let at = 0; at < bytes.length; at += 1024) await writer.write(bytes.subarray(at, at + 1024));
     await writer.close();

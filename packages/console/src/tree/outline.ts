@@ -8,7 +8,7 @@ import { joined, lineage } from '../paths.ts';
 
 export const pageSize = 200;
 
-/** `GET /tree`. */
+/** Fetches a page of a node's children with `GET /tree`. */
 export type List = (
   query: RouteInput<'GET /tree'>['query'],
 ) => Promise<Pick<RouteOutput<'GET /tree'>, 'children' | 'offset' | 'total' | 'next'>>;
@@ -28,7 +28,7 @@ export class Branch {
   due = 0;
 }
 
-/** One line of the view. `path` is undefined while its page is on the way. */
+/** One row of the tree view. `path` is undefined while its page of children is loading. */
 export interface OutlineRow {
   readonly path: string | undefined;
   readonly child?: Child | undefined;
@@ -94,7 +94,7 @@ export class Outline {
     this.#loadAll();
   }
 
-  /** Loads the pages of these rows, `to` excluded, and lets go of the others. */
+  /** Loads the pages of children for rows [from, to), and discards the other pages. */
   show(from: number, to: number): void {
     const rows = Array.from({ length: Math.min(to, this.count) - from }, (_, index) => this.row(from + index));
     for (const [path, branch] of this.branches) {

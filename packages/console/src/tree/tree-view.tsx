@@ -22,7 +22,7 @@ const slowRefreshMs = 15_000;
 
 const idOf = (path: string): string => `node-${encodeURIComponent(path)}`;
 
-/** A node that is gone has no children; its own row goes when its parent is read again. */
+/** Lists children, treating a deleted node as empty. Its own row disappears when its parent is reloaded. */
 const list: List = (query) =>
   api('GET /tree', { query }).catch((error: unknown) =>
     isProblem(error, 'NoNode') ? { children: [], offset: 0, total: 0, next: null } : Promise.reject(error),
@@ -81,7 +81,7 @@ export function TreeView({ path }: { readonly path: string }) {
     >
       <ChildFilter nearest={path === '/' || outline.branches.get(path)?.total ? path : parentPath(path)} />
       <VirtualList
-        // Another filter makes another list, which starts at the selected node again.
+        // A new filter remounts the list, so that it scrolls to the selected node again.
         key={route.value.params.filter}
         role="tree"
         label={t.nodes}

@@ -23,7 +23,7 @@ export function Dialog({ title, onClose, wide, children }: DialogProps) {
     dialog.showModal();
     return () => dialog.close();
   }, []);
-  // The owner decides whether it closes: it may want to ask first.
+  // Escape only calls `onClose`, so that the parent can ask for confirmation before closing the dialog.
   const cancel = (event: Event) => {
     event.preventDefault();
     onClose();
@@ -47,7 +47,7 @@ interface FormDialogProps extends DialogProps {
   readonly verb: string;
   readonly danger?: boolean;
   readonly disabled?: boolean;
-  /** The work. The dialog closes when it succeeds, and shows the error when it fails. */
+  /** Runs on submit. The dialog closes on success, and shows the error on failure. */
   readonly onSubmit: () => Promise<unknown>;
 }
 

@@ -1,4 +1,4 @@
-// The icons, each one stroke on a grid of 24.
+// The icons, each a single SVG path on a 24 × 24 grid.
 
 const paths = {
   overview: 'M3 12h4l3-8 4 16 3-8h4',
@@ -23,7 +23,7 @@ const paths = {
   chevron: 'M9 6l6 6-6 6',
 };
 
-/** A decoration beside a text; screen readers skip it. */
+/** A decorative icon, hidden from screen readers. */
 export function Icon({ name }: { readonly name: keyof typeof paths }) {
   return (
     <svg class="icon" viewBox="0 0 24 24" aria-hidden="true">

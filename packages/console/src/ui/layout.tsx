@@ -9,7 +9,7 @@ interface SectionProps {
   readonly title: ComponentChildren;
   /** A sentence below the title. */
   readonly hint?: ComponentChildren;
-  /** Buttons and filters beside the title. */
+  /** Buttons and filters in the title row. */
   readonly actions?: ComponentChildren;
   readonly children?: ComponentChildren;
 }

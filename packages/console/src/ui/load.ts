@@ -6,7 +6,7 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 export interface Load<T> {
   readonly value: T | undefined;
   readonly error: unknown;
-  /** Asks again and keeps the present value on the screen meanwhile. Calls during a request become one more request. */
+  /** Refetches, keeping the current value meanwhile. Calls during a request are coalesced into one more request. */
   readonly reload: () => void;
 }
 

@@ -14,7 +14,7 @@ interface Looks {
 
 /** Draws a chart into `box`. */
 export function draw(box: HTMLElement, { labels, format, width, height }: Looks, data: uPlot.AlignedData): uPlot {
-  // A canvas knows no CSS variables: the box resolves them, at each drawing, for the theme in force.
+  // A canvas cannot use CSS variables, so each redraw resolves the theme's colors through the style of `box`.
   const color = (name: string) => () => {
     box.style.outlineColor = `var(--${name})`;
     return getComputedStyle(box).outlineColor;

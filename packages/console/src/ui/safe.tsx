@@ -23,7 +23,7 @@ export const visible = (text: string, lines = false): string =>
 
 interface SafeProps {
   readonly text: string;
-  /** Whether line ends and tabs are layout, as in a `<pre>`. */
+  /** If true, newlines and tabs are kept instead of escaped, as in a `<pre>`. */
   readonly lines?: boolean;
   /** The most characters to show; a note says how many are left out. Default: all. */
   readonly max?: number;

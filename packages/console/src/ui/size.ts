@@ -1,4 +1,4 @@
-// The size of an element, for what draws itself in pixels.
+// A hook that measures an element, for components that draw in pixel coordinates.
 
 import type { RefObject } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';

@@ -14,7 +14,7 @@ export function Loading() {
   );
 }
 
-/** Says that there is nothing, and, in `children`, why or what to do. */
+/** The placeholder for an empty view. `children` can give the reason or a next step. */
 export function Empty({ children }: { readonly children?: ComponentChildren }) {
   return <p class="state">{children ?? common.empty}</p>;
 }

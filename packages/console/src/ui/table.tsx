@@ -10,7 +10,7 @@ import { Empty, Loaded } from './states.tsx';
 export interface Column<T> {
   readonly title: string;
   readonly cell: (row: T) => ComponentChildren;
-  /** Aligns it to the right. */
+  /** Right-aligns the column. */
   readonly numeric?: boolean;
 }
 

@@ -15,7 +15,7 @@ interface VirtualListProps {
   readonly rowHeight: number;
   /** The element of one row, with a `key` and a role that fits `role`. */
   readonly row: (index: number) => ComponentChildren;
-  /** Default: list. */
+  /** The ARIA role. Default: list. */
   readonly role?: 'list' | 'tree' | 'listbox' | 'log';
   /** The row to scroll into view when `activeId` changes, or without an id when this number changes. -1: none yet. */
   readonly reveal?: number | undefined;

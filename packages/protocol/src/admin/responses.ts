@@ -16,7 +16,7 @@ export type AdminConnection = {
   readonly outstanding_requests: number;
   readonly packets_received: number;
   readonly packets_sent: number;
-  /** Absent before there is a session, and so are the fields below. `stats` leaves them out always. */
+  /** This field and those below are absent until the connection has a session, and always in `stats`. */
   readonly session_id?: Long;
   readonly last_operation?: string;
   readonly established?: number;
@@ -87,7 +87,7 @@ export type AdminSetting = {
   /** The origin of `started`: `zoo.cfg:7`, `--client-port`, `default`. */
   readonly source: string;
   readonly default: string;
-  /** Whether the setting can be changed while the server runs. */
+  /** True if the setting can be changed without a restart. */
   readonly hot: boolean;
   readonly chapter: string;
   readonly expects: string;
@@ -106,7 +106,7 @@ type Nothing = Readonly<Record<string, never>>;
 
 /** Responses by command name. Each also has `command` and `error`, and only those if `error` is not null. */
 export type AdminAnswers = {
-  /** Not in Apache. */
+  /** Corral-only command. */
   readonly accept_config: { readonly server_id: number };
   readonly configuration: {
     readonly client_port: number;
@@ -138,19 +138,19 @@ export type AdminAnswers = {
   readonly end_session: { readonly session: string; readonly ephemerals: number };
   readonly environment: Readonly<Record<string, string>>;
   readonly get_trace_mask: { readonly tracemask: Long };
-  /** Not in Apache: the id of the server that has handed over. */
+  /** Corral-only command: returns the id of the leader that handed over its leadership. */
   readonly hand_over: { readonly handed_over_by: number };
   readonly hash: {
     readonly digests: readonly { readonly zxid: number; readonly digest: Long; readonly digest_version: number }[];
   };
   readonly initial_configuration: { readonly initial_configuration: string };
-  /** Not in Apache. */
+  /** Corral-only command. */
   readonly initialize: { readonly server_id: number };
   readonly is_read_only: { readonly read_only: boolean };
   /** Time in seconds since 1970; -1 before the first snapshot. */
   readonly last_snapshot: { readonly zxid: string; readonly timestamp: number };
   readonly leader: { readonly is_leader: boolean; readonly leader_id: number; readonly leader_ip: string };
-  /** Not in Apache. */
+  /** Corral-only command: lists the leader's learners. */
   readonly learners: {
     readonly learners: readonly {
       readonly sid: number;
@@ -163,7 +163,7 @@ export type AdminAnswers = {
       readonly queued_bytes: number;
     }[];
   };
-  /** `version`, `server_state`, at a member `peer_state`, and every metric. */
+  /** Contains `version`, `server_state`, every metric and, in an ensemble, `peer_state`. */
   readonly monitor: Readonly<Record<string, string | number>>;
   readonly observer_connection_stat_reset: Nothing;
   readonly observers: {
@@ -189,7 +189,7 @@ export type AdminAnswers = {
     readonly changes: readonly AdminSettingChange[];
     readonly notices: readonly string[];
   };
-  /** Not in Apache. */
+  /** Corral-only command: lists this server's settings. */
   readonly settings: { readonly server_id: number; readonly settings: readonly AdminSetting[] };
   readonly set_trace_mask: { readonly tracemask: Long };
   readonly snapshot: Nothing;

@@ -14,7 +14,7 @@ export const limits = {
   learnerFieldBytesMax: 64 << 20,
   /** Cap on jute.maxbuffer, so that a forwarded request and its header fit `learnerFieldBytesMax`. */
   frameBytesCeiling: (64 << 20) - 1024,
-  /** Identities of one connection: each request that a learner forwards carries them all. */
+  /** Limits on the auth identities of one connection, because each request that a learner forwards carries them all. */
   identitiesMax: 1000,
   identityBytesMax: 256 << 10,
   /** Longest TTL of a znode in milliseconds (40 bits). */
@@ -25,5 +25,5 @@ export const limits = {
   sequenceDigits: 10,
 } as const;
 
-if (limits.identityBytesMax >= limits.fieldBytesMax) throw new Error('identities must fit a forwarded request');
-if (limits.frameBytesMax >= limits.fieldBytesMax) throw new Error('a frame must fit the field limit');
+if (limits.identityBytesMax >= limits.fieldBytesMax) throw new Error('identityBytesMax must be below fieldBytesMax');
+if (limits.frameBytesMax >= limits.fieldBytesMax) throw new Error('frameBytesMax must be below fieldBytesMax');

@@ -15,19 +15,19 @@ const twoTo32 = 4294967296;
 export const epochMax = 2 ** 21 - 1;
 
 export const zxidZero = 0 as Zxid;
-/** Watch events raised by setWatches and replies to unknown operations carry it. */
+/** "No zxid". Sent in watch events raised by setWatches, and in replies to unknown operations. */
 export const zxidNone = -1 as Zxid;
 
 export const zxidOf = (epoch: number, counter: number): Zxid => (epoch * twoTo32 + counter) as Zxid;
 export const epochOf = (zxid: Zxid): Epoch => Math.floor(zxid / twoTo32) as Epoch;
 export const counterOf = (zxid: Zxid): number => zxid % twoTo32;
 export const nextZxid = (zxid: Zxid): Zxid => (zxid + 1) as Zxid;
-/** Whether a 64-bit value read as a number is a zxid Corral can hold exactly. */
+/** True if the value is a non-negative zxid that a JavaScript number holds exactly. */
 export const isSafeZxid = (value: number): value is Zxid => value >= 0 && value < (epochMax + 1) * twoTo32;
 
 /** Lower-case hex without prefix, as in file names and configuration versions. */
 export const zxidHex = (zxid: number): string => (zxid < 0 ? BigInt.asUintN(64, BigInt(zxid)) : zxid).toString(16);
-/** `0x…`, as in logs and four-letter words. */
+/** Formats a zxid as `0x…`, as in logs and four-letter words. */
 export const formatZxid = (zxid: number): string => `0x${zxidHex(zxid)}`;
 /** `0x…` of a session id, unsigned. */
 export const formatSessionId = (id: bigint): string => `0x${BigInt.asUintN(64, id).toString(16)}`;

@@ -11,7 +11,7 @@ const wordsFromBytes = 512;
 
 let accelerated: ((bytes: Uint8Array, seed: number) => number) | undefined;
 
-/** Lets a host supply a faster way to the same results for long inputs. */
+/** Installs a faster, platform-specific Adler-32 implementation for long inputs. */
 export function accelerateAdler32(faster: typeof accelerated): void {
   accelerated = faster;
 }
@@ -47,7 +47,7 @@ function ofBlocks(words: DataView, start: number, end: number, seed: number): nu
       evenSums = (evenSums + evenBetween + even) | 0;
       oddSums = (oddSums + oddBetween + odd) | 0;
     }
-    // A byte counts four times for its own word and each later one, less once for each byte before it in its word.
+    // In sum `b`, a byte's weight is 4 × (words from its own to the end of the block) − (its offset in the word).
     const sums = (evenSums & 0xffff) + (evenSums >>> 16) + (oddSums & 0xffff) + (oddSums >>> 16);
     b = (b + blockBytes * a + 4 * sums - (odd & 0xffff) - 2 * (even >>> 16) - 3 * (odd >>> 16)) | 0;
     a = (a + (even & 0xffff) + (even >>> 16) + (odd & 0xffff) + (odd >>> 16)) | 0;

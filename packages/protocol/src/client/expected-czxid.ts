@@ -6,17 +6,17 @@
 import type { JuteReader } from '../jute/reader.ts';
 import type { JuteWriter } from '../jute/writer.ts';
 
-/** "czx1" */
+/** Magic number that starts the trailer: ASCII "czx1". */
 const mark = 0x637a7831;
 const trailerBytes = 12;
 
-/** Appends the condition to a request. */
+/** Appends the expected-czxid trailer to a request. */
 export function writeExpectedCzxid(to: JuteWriter, czxid: number): void {
   to.int(mark);
   to.longNumber(czxid);
 }
 
-/** Reads what follows the record of a request; undefined if that is not the condition. */
+/** Reads the expected czxid that follows a request's record; undefined if there is no such trailer. */
 export function readExpectedCzxid(from: JuteReader): number | undefined {
   return from.remaining === trailerBytes && from.int() === mark ? from.longNumber() : undefined;
 }

@@ -13,7 +13,7 @@ export type Access = 'read' | 'write' | 'watch' | 'session' | 'internal';
 export interface OpRow<Q = unknown, A = unknown> {
   readonly code: number;
   readonly access: Access;
-  /** First release whose clients send it. */
+  /** The first ZooKeeper release whose clients send this operation. */
   readonly since: string;
   /** Abbreviation in the `cons` four-letter word. */
   readonly short: string;

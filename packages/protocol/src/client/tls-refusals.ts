@@ -9,6 +9,6 @@ export const tlsRefusals = {
   certificate: (reason: string): string => `This client is refused: ${reason}.\n`,
 } as const;
 
-/** The refusal, if the first bytes from a server are one. */
+/** Returns the TLS refusal message that a server's first bytes contain, if any. */
 export const tlsRefusalIn = (bytes: Uint8Array): string | undefined =>
   /^This (port|client) [^\p{Cc}]*/u.exec(decodeText(bytes, 0, Math.min(bytes.length, 500)))?.[0];

@@ -1,12 +1,12 @@
 // Corral's extension of the client protocol that links a client's span to the servers' spans.
 //
-// A client that wants it appends `mark` to its ConnectRequest, where ZooKeeper ignores it. Only a Corral server that traces
+// A tracing client appends `mark` to its ConnectRequest, where ZooKeeper ignores it. Only a Corral server that traces
 // appends it to its ConnectResponse, and only then may the client send a context frame: a request with `opcode`, the xid of
 // the request that follows, and a W3C traceparent as its text. That frame has no reply and never leaves the server.
 
 /** Wire constants of the extension. */
 export const traceContext = {
-  /** "otl1" */
+  /** Magic number that announces tracing in the connect handshake: ASCII "otl1". */
   mark: 0x6f746c31,
   opcode: 0x6f74,
   /**

@@ -84,7 +84,7 @@ export class JuteReader {
   #length(): number {
     const length = this.int();
     if (length === -1) return -1;
-    if (length < 0 || length > this.fieldBytesMax) throw new ProtocolError(`unreasonable length ${length}`);
+    if (length < 0 || length > this.fieldBytesMax) throw new ProtocolError(`invalid string or buffer length ${length}`);
     if (length > this.end - this.at) throw new ProtocolError('record runs past the end of its frame');
     return length;
   }
@@ -111,7 +111,7 @@ export class JuteReader {
     return view === null ? null : copyBytes(view, 0, view.length);
   }
 
-  /** Skips exactly these bytes when they come next; false when something else does. */
+  /** Skips `expected` if those bytes come next. Otherwise returns false and consumes nothing. */
   skipIf(expected: Uint8Array): boolean {
     const { bytes, at } = this;
     if (expected.length > this.end - at) return false;
@@ -134,7 +134,8 @@ export class JuteReader {
   count(): number {
     const count = this.int();
     if (count < -1) return 0;
-    if (count > this.end - this.at) throw new ProtocolError(`unreasonable vector count ${count}`);
+    if (count > this.end - this.at)
+      throw new ProtocolError(`vector count ${count} exceeds the bytes left in the frame`);
     return count;
   }
 

@@ -6,7 +6,7 @@ import { encodeText } from './text.ts';
 const twoTo32 = 4294967296;
 
 export class JuteWriter {
-  /** Replaced when it grows; only the writer may replace it. */
+  /** The output buffer. The writer replaces it to grow; callers must not assign to it. */
   bytes: Uint8Array;
   /** Number of bytes written. */
   length = 0;

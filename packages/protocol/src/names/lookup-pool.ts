@@ -17,7 +17,7 @@ export class LookupPool {
   #local: 'free' | 'busy' | 'slow' = 'free';
   #children: LookupProcess[] = [];
   #maySpawn = true;
-  /** The command that runs `lookupProgram`. Undefined inside Electron or a single executable, unless that sets it. */
+  /** The command that runs `lookupProgram`. Undefined by default in Electron and in a single executable. */
   command: readonly string[] | undefined;
   /** Runs all lookups but that of localhost in child processes, so that none delays the exit. */
   isIsolated: boolean;
@@ -39,7 +39,7 @@ export class LookupPool {
     else this.#inSlot(name, done);
   }
 
-  /** For a process that is about to exit: lookups in child processes are never answered. */
+  /** Kills the child processes before this process exits. Their pending lookups never call back. */
   abandon(): void {
     for (const child of this.#children) child.kill();
   }

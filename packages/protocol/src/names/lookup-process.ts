@@ -72,7 +72,7 @@ export class LookupProcess {
     done?.({ addresses, error: error && Object.assign(new Error(error.message), error) });
   }
 
-  /** Running lookups are never answered. */
+  /** Kills the child process. Its pending lookups never call back. */
   kill(): void {
     if (this.hasEnded) return;
     this.hasEnded = true;

@@ -30,7 +30,7 @@ const namesMax = 4096;
 /** Runs at most one lookup per name. Callbacks may run before the call returns. */
 export class NameResolver<T = string> {
   readonly #options: NameResolverOptions<T>;
-  /** The least recently used name comes first. */
+  /** The last known addresses by host name, least recently used first. */
   readonly #known = new Map<string, readonly T[]>();
   readonly #lookups = new Map<string, Lookup<T>>();
 

@@ -3,7 +3,7 @@
 
 import { parentPath } from './paths.ts';
 
-/** A path of the set, and the next one above it. */
+/** A linked list of the set's paths that cover a node, from the deepest up to the root. */
 export interface Covering {
   readonly path: string;
   readonly above: Covering | undefined;
@@ -45,7 +45,7 @@ export class PathSet {
     this.#forget();
   }
 
-  /** The path itself if it is in the set, and those above it, the nearest first. */
+  /** Finds the members of the set that equal `path` or are its ancestors, deepest first. */
   covering(path: string): Covering | undefined {
     const missing: string[] = [];
     let at = path;

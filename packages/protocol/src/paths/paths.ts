@@ -43,7 +43,7 @@ export function parentPath(path: string): string {
   return cut <= 0 ? '/' : path.slice(0, cut);
 }
 
-/** The last element. */
+/** The last element of a path: `b` for `/a/b`. */
 export const baseName = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 
 /** Ten digits, or a minus sign and ten digits once the counter has wrapped. */

@@ -17,7 +17,7 @@ export interface AuthPacket {
   readonly consumed: number;
 }
 
-/** Whether the bytes start with a SASL packet; undefined if there are too few. */
+/** True if the bytes start with the quorum SASL magic number; undefined until 8 bytes have arrived. */
 export const isAuthPacket = (bytes: Uint8Array): boolean | undefined =>
   bytes.length < 8 ? undefined : new JuteReader(bytes, 0, 8).long() === magic;
 

@@ -63,7 +63,7 @@ export function writeLeaderInfo(out: JuteWriter, protocolVersion: number = learn
 export function readAckEpoch(data: Uint8Array | null): Epoch | undefined {
   const epoch = open(data, 4, 'ackEpoch').int();
   if (epoch === -1) return undefined;
-  if (epoch < 0 || epoch > epochMax) throw new ProtocolError(`epoch out of range: ${epoch}`);
+  if (epoch < 0 || epoch > epochMax) throw new ProtocolError(`ackEpoch has epoch ${epoch}, outside 0..${epochMax}`);
   return epoch as Epoch;
 }
 
@@ -79,7 +79,7 @@ export function readHistoryId(data: Uint8Array | null): number | undefined {
   return id > -maxHistoryId && id < maxHistoryId ? Number(id) : undefined;
 }
 
-/** The roster that Corral appends to ackEpoch after the history id. */
+/** The roster (session key and ids of Corral members) that Corral appends to ackEpoch after the history id. */
 export const readRosterBytes = (data: Uint8Array | null): Uint8Array => data?.subarray(12) ?? new Uint8Array(0);
 
 export function writeHistoryId(out: JuteWriter, id: number): void {
@@ -127,13 +127,13 @@ export function writeRevalidateReply(out: JuteWriter, { session, valid }: Revali
   out.bool(valid);
 }
 
-/** ping, answered by a learner: a session that was active since the last one. */
+/** An entry of a learner's PING reply: a session that was active since the previous ping. */
 export interface Touch {
   readonly session: SessionId;
   readonly timeoutMs: number;
 }
 
-/** @throws ProtocolError when there are more than `countMax`. */
+/** Reads the active sessions in a learner's PING reply. Throws ProtocolError if there are more than `countMax`. */
 export function readTouches(data: Uint8Array | null, countMax = Infinity): Touch[] {
   if (data === null) return [];
   if (data.length > countMax * touchBytes)
@@ -187,7 +187,7 @@ export function writeCommitAndActivate(out: JuteWriter, designatedLeader: number
 /** informAndActivate: the designated leader and the reconfig transaction. */
 export interface InformAndActivate {
   readonly designatedLeader: number;
-  /** A view when read. */
+  /** The serialized transaction. After reading, it shares the packet's memory. */
   readonly txn: Uint8Array;
 }
 

@@ -7,7 +7,7 @@ import { EnsembleConfigError, formatMember, parseMember, quoted, splitList } fro
 import type { Member } from './member.ts';
 
 export interface EnsembleConfig {
-  /** Zxid of the reconfiguration that made it; 0 where reconfiguration is switched off. */
+  /** Zxid of the reconfig transaction that created this configuration; 0 if reconfiguration is disabled. */
   readonly version: Zxid;
   readonly members: ReadonlyMap<number, Member>;
   /** Server ids by group id, in a hierarchical ensemble. Every participant is in exactly one group; others have no vote in theirs. */
@@ -63,7 +63,7 @@ export function formatEnsembleConfig(config: EnsembleConfig): string {
   return lines.join('\n');
 }
 
-/** Whether two configurations differ in nothing but their versions. */
+/** True if two configurations are equal apart from their versions. */
 export function sameMembers(a: EnsembleConfig, b: EnsembleConfig): boolean {
   const ofOneVersion = (config: EnsembleConfig): string => formatEnsembleConfig({ ...config, version: zxidZero });
   return ofOneVersion(a) === ofOneVersion(b);
@@ -132,7 +132,7 @@ function checkGroups({ members, groups, weights }: Parts): void {
       if (before !== undefined) {
         throw new EnsembleConfigError(`server ${sid} is in group.${before} and in group.${group}: remove it from one`);
       }
-      // ZooKeeper cannot read such a group either.
+      // As in ZooKeeper, a group may list a non-participant only if that server has an explicit weight.
       if (members.get(sid)?.role !== 'participant' && !weights.has(sid)) {
         throw new EnsembleConfigError(
           `group.${group}: remove ${sid}, which is not a participant, or add weight.${sid}=0`,

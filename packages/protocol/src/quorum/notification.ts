@@ -23,8 +23,8 @@ const protocolLows = { v1: 0xffff0000, v2: 0xffff0001 } as const;
 const initialHeadBytes = 20;
 
 /**
- * The first bytes on an election connection, with at least one address unless legacy. `v1` carries one address, `v2` several; a `legacy` peer (before 3.5) sends
- * its id alone.
+ * The first bytes on an election connection. `v1` carries one address and `v2` one or more. A `legacy` peer
+ * (before 3.5) sends only its id.
  */
 export interface InitialMessage {
   readonly form: 'v1' | 'v2' | 'legacy';
@@ -58,7 +58,7 @@ export function parseInitialMessage(
   const sid = readPeerId(r);
   const length = r.int();
   if (length < 1 || length > electionLimits.addressBytesMax) {
-    throw new ProtocolError(`unreasonable length ${length} of election addresses`);
+    throw new ProtocolError(`election address list length ${length} is outside 1..${electionLimits.addressBytesMax}`);
   }
   if (r.remaining < length) return undefined;
   const addresses = parseAddresses(decodeText(bytes, r.at, r.at + length));
@@ -121,13 +121,13 @@ export interface Ballot {
 export const ballotNone = -1;
 
 export interface Notification extends Ballot {
-  /** 0 stands for the two short forms of old releases. */
+  /** The notification's format version; 0 for the two unversioned formats of old releases. */
   readonly version: number;
   /** The sender's committed configuration; absent before version 2. May be anything: see `parseEnsembleConfig`. */
   readonly config: string | undefined;
 }
 
-/** The version that is written. */
+/** The notification format version that Corral sends. */
 export const notificationVersion = 2;
 /** Sizes of the two old formats: without peerEpoch, and with it but with padding instead of the version. */
 const shortFormBytes = 28;
@@ -138,7 +138,9 @@ export function notificationEnd(bytes: Uint8Array, start: number, end: number): 
   if (end - start < 4) return undefined;
   const length = new JuteReader(bytes, start, end).int();
   if (length < 1 || length > electionLimits.notificationBytesMax) {
-    throw new ProtocolError(`unreasonable length ${length} of a notification`);
+    throw new ProtocolError(
+      `election notification length ${length} is outside 1..${electionLimits.notificationBytesMax}`,
+    );
   }
   return end - start - 4 >= length ? start + 4 + length : undefined;
 }
@@ -146,7 +148,7 @@ export function notificationEnd(bytes: Uint8Array, start: number, end: number): 
 /** Reads a notification, given without its length. Throws ProtocolError on one that must be dropped. */
 export function readNotification(message: Uint8Array): Notification {
   if (message.length < shortFormBytes)
-    throw new ProtocolError(`a notification of ${message.length} bytes is too short`);
+    throw new ProtocolError(`election notification has ${message.length} bytes; the minimum is ${shortFormBytes}`);
   const r = new JuteReader(message, 0, message.length, electionLimits.notificationBytesMax);
   const state = electionStates[readStateIndex(r)];
   const leader = readUnlessNone(r, readServerId);
@@ -189,12 +191,12 @@ function readRound(r: JuteReader): number {
 
 function readPeerEpoch(r: JuteReader): number {
   const epoch = r.longNumber();
-  if (epoch < ballotNone || epoch > epochMax) throw new ProtocolError(`epoch out of range: ${epoch}`);
+  if (epoch < ballotNone || epoch > epochMax) throw new ProtocolError(`peerEpoch of a vote out of range: ${epoch}`);
   return epoch;
 }
 
 function readConfig(r: JuteReader): string {
   const config = r.text();
-  if (config === null) throw new ProtocolError('a notification with a negative configuration length');
+  if (config === null) throw new ProtocolError('election notification has a negative configuration length');
   return config;
 }

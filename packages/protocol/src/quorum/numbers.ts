@@ -18,7 +18,7 @@ export function readServerId(from: JuteReader): number {
   return id;
 }
 
-/** Whether the halves of a 64-bit value are a zxid Corral can hold, or the -1 that stands for none. */
+/** True if the two 32-bit halves form a zxid with an epoch of at most `epochMax`, or -1 (no zxid). */
 export function isWireZxid(high: number, low: number): boolean {
   return (high >= 0 && high <= epochMax) || (high === -1 && low === -1);
 }
@@ -30,7 +30,7 @@ export function readZxid(from: JuteReader): Zxid {
   return value as Zxid;
 }
 
-/** Java's smallest long reads as undefined; anything else is left to `read`. */
+/** Reads Long.MIN_VALUE ("no vote") as undefined, and any other value with `read`. */
 export function readUnlessNone<T>(from: JuteReader, read: (from: JuteReader) => T): T | undefined {
   const start = from.at;
   const high = from.int();
@@ -40,7 +40,7 @@ export function readUnlessNone<T>(from: JuteReader, read: (from: JuteReader) => 
   return read(from);
 }
 
-/** undefined is written as Java's smallest long. */
+/** Writes a 64-bit value, or Long.MIN_VALUE ("no vote") for undefined. */
 export function writeUnlessNone(to: JuteWriter, value: number | undefined): void {
   if (value !== undefined) return to.longNumber(value);
   to.int(smallestHigh);

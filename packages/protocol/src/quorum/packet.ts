@@ -80,7 +80,7 @@ export type Id = Infer<typeof idRecord>;
 
 export interface QuorumPacket {
   readonly type: number;
-  /** `zxidNone` where the type has no use for it. */
+  /** `zxidNone` for packet types that carry no zxid. */
   readonly zxid: Zxid;
   readonly data: Uint8Array | null;
   /** Null except in requests. A leader treats null differently from an empty list. */
@@ -93,7 +93,7 @@ const headBytes = 16;
 const idBytesMin = 8;
 /** Limit on identities per request, far above any real use. */
 const identitiesMax = 100_000;
-/** A larger carry buffer is released once its packet is read. */
+/** The buffer for packets that span chunks is released after use if it has grown beyond this size. */
 const carryKeptBytesMax = 1 << 18;
 const noBytes = new Uint8Array(0);
 
@@ -232,7 +232,7 @@ export class PacketReader {
     this.#carryEnd = have;
   }
 
-  /** Whether bytes[at, end) hold the whole packet, whose length is then `#wanted`. Resumes the previous scan. */
+  /** True if bytes[at, end) hold the whole packet, whose length is then `#wanted`. Resumes the previous scan. */
   #isComplete(bytes: Uint8Array, at: number, end: number): boolean {
     while (end - at >= this.#wanted) {
       const mark = at + this.#wanted - 4;
@@ -254,7 +254,7 @@ export class PacketReader {
           this.#wanted += this.#length(bytes, mark) + (this.#strings > 0 ? 4 : 0);
           if (this.#strings === 0) this.#part = 'rest';
           if (this.#wanted > headBytes + 4 + 2 * this.#fieldBytesMax) {
-            throw new ProtocolError('a packet with too many identities');
+            throw new ProtocolError(`quorum packet data and identities exceed ${2 * this.#fieldBytesMax} bytes`);
           }
           break;
         case 'rest':
@@ -266,14 +266,15 @@ export class PacketReader {
 
   #length(bytes: Uint8Array, at: number): number {
     const length = intAt(bytes, at);
-    if (length < -1 || length > this.#fieldBytesMax) throw new ProtocolError(`unreasonable length ${length}`);
+    if (length < -1 || length > this.#fieldBytesMax)
+      throw new ProtocolError(`quorum packet field length ${length} is outside -1..${this.#fieldBytesMax}`);
     return Math.max(length, 0);
   }
 
   #idCount(bytes: Uint8Array, at: number): number {
     const count = intAt(bytes, at);
     if (count < -1 || count * idBytesMin > this.#fieldBytesMax || count > identitiesMax) {
-      throw new ProtocolError(`unreasonable number of identities ${count}`);
+      throw new ProtocolError(`quorum packet declares an invalid number of identities: ${count}`);
     }
     return Math.max(count, 0);
   }

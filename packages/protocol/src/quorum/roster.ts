@@ -1,4 +1,4 @@
-// A roster as Corral's members store and exchange it: the key in hexadecimal, the ids of the servers and a checksum,
+// The roster, as stored and sent: the session-password key in hex, the ids of members that run Corral, and a checksum,
 // separated by blanks. A later release may put `name=value` fields before the checksum. They are ignored, except that
 // `format` must be 1. None is written yet, because release 8e65f7d rejects them.
 

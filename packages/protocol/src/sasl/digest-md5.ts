@@ -15,7 +15,7 @@ export const saslServices = {
   quorum: { realm: 'zk-quorum-sasl-md5', uri: 'zookeeper-quorum/zk-quorum-sasl-md5' },
 } as const satisfies Record<string, SaslService>;
 
-/** RFC 2831 allows no longer token. */
+/** The maximum token size that RFC 2831 allows. */
 export const saslTokenBytesMax = 4096;
 
 export type SaslStep =

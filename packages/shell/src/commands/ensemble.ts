@@ -26,7 +26,7 @@ function clientConfig(text: string): string {
   return `${version} ${addresses.join(',')}`;
 }
 
-/** `host:port` of `host:2888:3888:participant;0.0.0.0:2181`. */
+/** Extracts the client `host:port` from a member such as `host:2888:3888:participant;0.0.0.0:2181`. */
 function clientAddress(server: string): string[] {
   const [peers, client] = server.split(';');
   if (client === undefined) return [];

@@ -90,7 +90,7 @@ export const deleteCommand: ShellCommand = {
 };
 
 const defaultBatch = 1000;
-/** Below the default jute.maxbuffer, with room for a chroot before each path. */
+/** Size limit of one deleteall multi: below the default jute.maxbuffer, with room for a chroot before each path. */
 const batchBytes = 800_000;
 /** Encoded size of a delete in a multi, without its path. */
 const deleteBytes = 17;
@@ -135,7 +135,7 @@ async function deleteBelow(client: ShellClient, top: string, batch: number, opti
 /** The paths of a subtree, breadth first. */
 async function pathsBelow(client: ShellClient, top: string, options: CallOptions): Promise<string[]> {
   const paths = [top];
-  // The list grows while it is read.
+  // `paths` is also the work queue: the loop visits the children that it appends.
   for (const path of paths) {
     const { children } = await client.children(path, options);
     for (const name of children.toSorted()) paths.push(`${path === '/' ? '' : path}/${name}`);

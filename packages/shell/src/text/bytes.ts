@@ -11,7 +11,7 @@ export const textOf = (bytes: Uint8Array): string => new TextDecoder('utf-8', { 
 export const toBase64 = (bytes: Uint8Array): string =>
   btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''));
 
-/** Takes both alphabets, stops at the padding, and skips any other character. */
+/** Decodes standard or URL-safe base64. Stops at the padding, and skips characters outside the alphabet. */
 export function fromBase64(text: string): Uint8Array<ArrayBuffer> {
   const digits = text
     .split('=', 1)[0]

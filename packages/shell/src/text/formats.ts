@@ -7,7 +7,7 @@ import { hex } from './bytes.ts';
 /** Tried in order until one has an abbreviation for the time zone: en-US lacks `CET`, for example. */
 const locales = ['en-US', 'en-GB', 'en-AU', 'en-IN', 'en-ZA'];
 
-/** `Tue Nov 24 19:45:34 UTC 2026` */
+/** Formats a date like Java's Date.toString: `Tue Nov 24 19:45:34 UTC 2026`. */
 export function dateText(date: Date, timeZone?: string): string {
   const parts = new Intl.DateTimeFormat('en-US', {
     weekday: 'short',

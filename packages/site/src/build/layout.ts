@@ -17,7 +17,7 @@ export interface Page {
   readonly headings: readonly Heading[];
 }
 
-/** The explorer's page is placed as if it were this document. */
+/** A virtual source file, from which the URL of the explorer's page is derived. */
 export const explorerSource = 'explorer.md';
 
 /** Runs before the first paint, so that a dark page never flashes white. */

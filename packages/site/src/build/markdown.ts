@@ -23,7 +23,7 @@ export interface Rendered {
 
 export interface Rendering {
   readonly language: Language;
-  /** Whether programs get a button that runs them. */
+  /** If true, code examples get a Run button. */
   readonly runsExamples: boolean;
   /** The URL for a link or an image of the document. */
   readonly urlOf: (link: string) => string;

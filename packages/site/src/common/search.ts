@@ -5,7 +5,7 @@ import MiniSearch from 'minisearch';
 
 /** The text below one heading. */
 export interface Section {
-  /** From the root of the site, with the anchor. */
+  /** The section's URL relative to the site root, including its anchor. */
   readonly url: string;
   readonly page: string;
   readonly heading: string;
@@ -19,7 +19,7 @@ const runsOf = (text: string): string[] => text.match(/\p{sc=Han}+|(?:(?!\p{sc=H
 const isChinese = (run: string): boolean => /^\p{sc=Han}/u.test(run);
 const pairsOf = (run: string): string[] => Array.from(run, (_, at) => run.slice(at, at + 2));
 
-/** The last character of a run is a term as well, so that every character begins one. */
+/** Splits text into index terms. Chinese yields each character pair and the last character, so any one is found. */
 const indexTerms = (text: string): string[] => runsOf(text).flatMap((run) => (isChinese(run) ? pairsOf(run) : run));
 const queryTerms = (text: string): string[] =>
   runsOf(text).flatMap((run) => (isChinese(run) && run.length > 1 ? pairsOf(run).slice(0, -1) : run));
@@ -43,7 +43,7 @@ export function searchIn(sections: readonly Section[]): (query: string) => Secti
       .map(({ id }) => sections[id as number]);
   return (query) => {
     const exact = find(query, 'AND');
-    // A Chinese question has pairs that straddle two words, and no page has all of those.
+    // Falls back to OR for Chinese: a query has character pairs that span two words, which a page may not contain.
     return exact.length === 0 && runsOf(query).some(isChinese) ? find(query, 'OR') : exact;
   };
 }

@@ -17,7 +17,7 @@ export interface Step {
 }
 
 export interface Lesson {
-  /** Its name in URLs. */
+  /** The lesson's name in URLs. */
   readonly id: string;
   readonly title: Words;
   /** Setup statements, which run before the lesson is shown. */

@@ -1,4 +1,4 @@
-// Bytes as tests write them down.
+// Hex notation for bytes in tests.
 
 /** Hex with any spaces between the digits. */
 export function fromHex(hex: string): Uint8Array {

@@ -34,7 +34,7 @@ export function offerLesson(card: HTMLElement): void {
 
 export function showExplorer(host: HTMLElement): void {
   void mount(host, new URLSearchParams(location.search).get('lesson') ?? undefined, true);
-  // The URL holds the run: carry it over to the other language.
+  // The URL holds the explorer's state, so the language switch must keep the query and fragment.
   const link = document.querySelector<HTMLAnchorElement>('#site-language')!;
   link.addEventListener('click', () => Object.assign(link, { search: location.search, hash: location.hash }));
 }

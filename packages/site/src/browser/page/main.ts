@@ -17,7 +17,7 @@ document.getElementById('site-theme')!.onclick = () => {
   try {
     localStorage.setItem('corral.theme', html.dataset['theme']);
   } catch {
-    // Storage is switched off: the choice lasts for this page.
+    // The browser blocks localStorage, so the chosen theme lasts only for this page.
   }
 };
 

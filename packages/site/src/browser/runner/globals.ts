@@ -4,7 +4,7 @@ const tasks: (() => void)[] = [];
 const { port1, port2 } = new MessageChannel();
 port1.onmessage = () => tasks.shift()?.();
 
-// A timer would do, but browsers delay nested ones by 4 ms, and virtual time takes thousands of turns.
+// Avoids setTimeout: browsers delay nested timers by 4 ms, and virtual time needs thousands of event loop turns.
 Object.assign(globalThis, {
   setImmediate(task: () => void): void {
     tasks.push(task);
