@@ -51,7 +51,7 @@ export function loadConfig(input: Parameters<typeof loadCurrent>[0]): LoadedConf
   };
 }
 
-/** Whether a server runs on the directory; undefined where there is no lock. `dataDirHolder` also returns its pid. */
+/** True if a server holds the directory's lock; undefined if locking is unsupported. See also `dataDirHolder`. */
 export async function dataDirInUse(dir: string): Promise<boolean | undefined> {
   const holder = await dataDirHolder(dir);
   return holder === undefined ? undefined : holder !== null;
@@ -61,7 +61,7 @@ type PurgePlan = readonly string[] & { readonly snapshots: readonly string[]; re
 
 /** Deletes old snapshots and logs, whether the server runs or not. */
 export class Purger extends CurrentPurger {
-  /** Paths of what a run would delete, in that order. `snapshots` and `logs` have their file names. */
+  /** The paths that `run` would delete, in order. The properties `snapshots` and `logs` list the file names. */
   override async plan(): Promise<PurgePlan> {
     const paths = await super.plan();
     const names = paths.map((path) => basename(path));

@@ -14,7 +14,7 @@ export class TestEnsemble {
   readonly members: RunningServer[] = [];
   readonly #dir = mkdtempSync(join(tmpdir(), 'corral-members-'));
 
-  /** Three that vote and one that observes; resolves when every one of them serves. */
+  /** Starts three voters and one observer, and resolves when all of them are serving. */
   static async start(settings: FlatSettings = {}): Promise<TestEnsemble> {
     const ensemble = new TestEnsemble();
     const sids = [1, 2, 3, 4];

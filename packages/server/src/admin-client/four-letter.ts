@@ -51,8 +51,8 @@ export async function askServer(endpoint: Port, timeoutMs: number): Promise<Serv
 }
 
 /**
- * The configuration does not mark TLS ports, so this tries the caller's TLS setting, then plaintext. `srvr` holds no
- * secret.
+ * Sends `srvr` to a member with the caller's TLS setting, then in plaintext, because server.N lines do not mark TLS
+ * ports. The fallback is safe: the request holds no secret.
  */
 export async function askMember(
   endpoint: Port,
@@ -105,7 +105,7 @@ class TimedOut extends Error {
   readonly code = 'ETIMEDOUT';
 }
 
-/** The console translates some of these, and `notServing`, by their exact text (strings/alerts.ts). */
+/** Messages by error code. The console matches these and `notServing` by exact text (strings/alerts.ts). */
 const reasons: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'connection refused',
   ENOTFOUND: 'host not found',

@@ -10,7 +10,7 @@ import { formatHostPort } from '@corral/protocol';
 import { reasonOf } from './four-letter.ts';
 import type { Port } from './four-letter.ts';
 
-/** A longer timer would fire immediately. */
+/** Longest delay of a Node timer; a longer one would fire immediately. */
 const timerMsMax = 2 ** 31 - 1;
 
 /** A response whose field names are known but whose values are not validated. */
@@ -31,7 +31,7 @@ export type AdminPort = Port & { readonly commandUrl?: string };
 
 export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
 
-/** Node's fetch takes no client certificate or private CA. With `tls`, a body must be a stream. */
+/** A fetch that supports client certificates and private CAs. With `tls`, a request body must be a stream. */
 export function fetchWith(tls: ConnectionOptions | undefined): Fetch {
   if (tls === undefined) return fetch;
   return (url, { method, headers, signal, body: sent }) =>

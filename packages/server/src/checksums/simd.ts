@@ -20,13 +20,13 @@ declare const WebAssembly: {
   Instance: new (module: object) => { exports: Kernels };
 };
 
-/** The memory begins with results, then zeros, then a copy of the input. */
+/** Offset of the input in WebAssembly memory, which holds the results, then zeros, then a copy of the input. */
 const inputAt = 1024;
-/** With more, a lane of `earlier` could pass 2^32. */
+/** Maximum input bytes per WebAssembly call. More could overflow a 32-bit lane of the Adler-32 sums. */
 const pieceBytes = 32768;
 const modulus = 65521;
 
-/** Stores three vectors: the sum of the bytes, the sum of its earlier values, and the bytes weighted 16 down to 1. */
+/** Adler-32 kernel. Stores three vectors: the byte sum, the sum of its prefix sums, and the bytes weighted 16 to 1. */
 function sumCode(): Code {
   const [bytes, total, earlier, weighted] = locals.vectors;
   const [low, high] = [i16x8.extendLow(get(bytes)), i16x8.extendHigh(get(bytes))];
@@ -47,7 +47,7 @@ function sumCode(): Code {
 // x^300 + x^155 + x^117 + x^89 + 1 is a multiple of the CRC's polynomial, and so is its eighth power. Clearing a byte and
 // XORing it into the bytes at these distances therefore keeps the CRC. That reduces any input to its last bytes.
 const distances = [145, 183, 211, 300];
-/** The tail of the input that is not cleared has from 305 to so many bytes. It lies at address 0. */
+/** CRC-32 folds the input into its last 305 to 320 bytes, the tail, which is stored at address 0. */
 const tailBytesMax = 320;
 const divideFromBytes = 2048;
 
@@ -90,7 +90,7 @@ function crc32With({ memory, divide, remainder }: Kernels): Checksum {
     const cleared = (bytes.length - tailBytesMax + 15) & ~15;
     const tailAt = inputAt + cleared;
     all.set(bytes, inputAt);
-    // The seed goes into the first bytes, so the tail starts from an empty register.
+    // XOR the seed into the first four input bytes, so that the final CRC of the tail needs no seed.
     words.setInt32(inputAt, words.getInt32(inputAt, true) ^ ~seed, true);
     all.copyWithin(0, tailAt, tailAt + tailBytesMax).fill(0, tailAt, tailAt + tailBytesMax);
     divide(cleared);
@@ -120,7 +120,7 @@ export function simdChecksums(): { readonly adler32: Checksum; readonly crc32: C
 
 let compiled: ReturnType<typeof simdChecksums>;
 
-/** Switches Adler-32 to SIMD where there is some, and returns the fastest CRC-32. */
+/** Switches Adler-32 to SIMD if the runtime supports it, and returns the fastest CRC-32. */
 export function useFastChecksums(): Checksum {
   compiled ??= simdChecksums();
   accelerateAdler32(compiled?.adler32);

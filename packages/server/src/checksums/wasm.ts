@@ -3,7 +3,7 @@
 
 export type Code = readonly number[];
 
-/** Signed LEB128. For numbers from 0 on, it is also a valid unsigned one. */
+/** Encodes an integer as signed LEB128. For n >= 0, the result is also valid unsigned LEB128. */
 const leb = (n: number): Code => (n >= -64 && n < 64 ? [n & 0x7f] : [(n & 0x7f) | 0x80, ...leb(n >> 7)]);
 const sized = (bytes: Code): Code => [...leb(bytes.length), ...bytes];
 const vector = (items: readonly Code[]): Code => [...leb(items.length), ...items.flat()];

@@ -165,7 +165,7 @@ export async function withSilentJoiners(planned: Preview, ask: Ask): Promise<Pre
   };
 }
 
-/** The stable form of `-o json`. */
+/** The reconfiguration preview as `-o json` prints it. Scripts rely on these field names. */
 export function previewJson(shown: Preview) {
   const side = (config: EnsembleConfig) => {
     const { voters, size, survives } = quorumFacts(config);

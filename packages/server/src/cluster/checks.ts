@@ -15,7 +15,7 @@ export interface Finding extends Sentence {
 
 export interface TreeFacts {
   readonly nodes: number;
-  /** False when the walk stopped early. */
+  /** False if the tree walk stopped before it had visited every node. */
   readonly complete: boolean;
   readonly crowded: readonly { readonly path: string; readonly children: number }[];
   readonly heavy: readonly { readonly path: string; readonly bytes: number }[];
@@ -125,7 +125,11 @@ function writes({ writeMs }: ServerFacts): Finding[] {
   if (writeMs === undefined) return [];
   if (writeMs === null)
     return [
-      { level: 'warning', text: 'the test write was refused', advice: 'it needs create permission on /: pass --auth' },
+      {
+        level: 'warning',
+        text: 'the test write was refused',
+        advice: 'the test needs create permission on /: pass --auth',
+      },
     ];
   if (writeMs <= limits.writeMs) return [{ level: 'ok', text: `a write takes ${writeMs} ms` }];
   return [{ level: 'warning', text: `a write takes ${writeMs} ms`, advice: 'put dataLogDir on a dedicated disk' }];
@@ -139,7 +143,7 @@ function security({ metrics }: ServerFacts): Finding[] {
       found.push({
         level: days < 0 ? 'problem' : 'warning',
         text: `a certificate or revocation list of ${address} ${days < 0 ? 'has expired' : `expires in ${counted(days, 'day')}`}`,
-        advice: 'its log names the file: corral certs renew',
+        advice: 'find the file in that server’s log, then run corral certs renew',
         kind: days < 0 ? 'expired' : 'expiring',
         values: { address, days },
       });
@@ -156,7 +160,7 @@ function security({ metrics }: ServerFacts): Finding[] {
       found.push({
         level: 'warning',
         text: `${address} does not authenticate the other members`,
-        advice: 'set up TLS between them: docs/guide/operate/secure.md',
+        advice: 'set up TLS between the members: docs/guide/operate/secure.md',
         kind: 'unauthenticated',
         values: { address },
       });
@@ -200,7 +204,7 @@ function access(tree: TreeFacts, { metrics }: ServerFacts): Finding[] {
     {
       level: 'warning',
       text: 'any client may create and delete nodes at /',
-      advice: 'corral acl set / ... when others can reach the port',
+      advice: 'if untrusted hosts can reach the client port, restrict the root: corral acl set / ...',
       kind: 'open',
     },
   ];

@@ -12,7 +12,7 @@ export interface QuorumFacts {
   readonly survives: number;
 }
 
-/** The search is exponential, so larger ensembles are treated as simple majorities. */
+/** Maximum voters for which every subset is tested. Larger ensembles are treated as simple majorities. */
 const searchedVotersMax = 15;
 
 export function votersOf(config: EnsembleConfig): number[] {

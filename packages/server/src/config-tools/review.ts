@@ -28,7 +28,7 @@ export function reviewConfig(input: Parameters<typeof loadConfig>[0]): Reviewed[
   }
 }
 
-/** Call it before `reviewConfig`, which otherwise cannot match the address in a certificate with a member's name. */
+/** Resolves this member's host names, so that `reviewConfig` can match them with its certificate. Call it first. */
 export async function lookUpOwnHost(input: Parameters<typeof loadConfig>[0]): Promise<void> {
   try {
     const loaded = loadConfig(input);
@@ -60,14 +60,14 @@ function reviewed({ config, sources, ignored, notices, ensemble }: LoadedConfig)
 
 /** The review of one ZooKeeper setting, without cross-checks. */
 export interface ReviewedSetting {
-  /** As in zoo.cfg. */
+  /** The setting's name as written in zoo.cfg. */
   readonly key: string;
   /** Normalized for comparison. Secrets are masked. */
   readonly value: string;
   /** The normalized default; null if unknown. */
   readonly fallback: string | null;
   readonly level: Reviewed['level'];
-  /** Why it is a note or a problem. */
+  /** The explanation if `level` is `note` or `problem`. */
   readonly reason: string | null;
 }
 

@@ -15,7 +15,7 @@ export const hasMemberTls = (values: SettingValues): boolean => values.sslQuorum
 export const hasAdminTls = (values: SettingValues): boolean =>
   values.adminEnabled && (values.adminForceHttps || values.adminPortUnification);
 
-/** A client must authenticate with one of these schemes, if there are any. As in Apache, requiring SASL takes precedence. */
+/** The auth schemes of which a client must use one; empty if none is required. As in Apache, SASL takes precedence. */
 export function requiredSchemes(values: SettingValues): readonly string[] {
   if (values.requiresSasl || values.requiredScheme === 'sasl') return ['sasl'];
   return values.enforceAuthEnabled ? values.enforceAuthSchemes : [];
@@ -23,7 +23,7 @@ export function requiredSchemes(values: SettingValues): readonly string[] {
 
 const schemes = ['digest', 'ip', 'sasl', 'x509'];
 
-/** The first setting needs the second. */
+/** Dependencies between settings: in each pair, the first requires the second. */
 const needs: readonly (readonly [SettingName, SettingName])[] = [
   ['secureClientPort', 'ssl.keyStore'],
   ['secureClientPortAddress', 'secureClientPort'],
@@ -137,7 +137,7 @@ function warnOfUnused({ values, sources, ignored }: Draft): void {
     'clients are not asked for a certificate; set ssl.clientAuth=need',
   );
   unused('enforceAuthSchemes', values.enforceAuthEnabled, 'no scheme is enforced; set enforce.auth.enabled=true');
-  unused('largeRequestMaxBytes', values.largeRequestThreshold >= 0, 'no request is large; set largeRequestThreshold');
+  unused('largeRequestMaxBytes', values.largeRequestThreshold >= 0, 'the limit is off; set largeRequestThreshold');
   for (const [name] of rows.filter(([, { key }]) => /^connection_throttle_(?!tokens)/.test(key)))
     unused(name, values.connectionTokens > 0, 'the throttle is off; set connection_throttle_tokens');
   const hasConsole = values.adminEnabled && values.consoleMode !== 'off';

@@ -27,7 +27,7 @@ export interface ImageVariables {
   readonly logins: ImageLogins;
 }
 
-/** Content that the entry script writes to a missing myid. */
+/** The server id that the image's entrypoint script would write to a missing myid file. */
 export interface ImageServerId {
   readonly text: string;
   /** The source variable; undefined if the id is the script's default of 1. */
@@ -64,7 +64,7 @@ type Switch = (isOn: boolean, set: Variables) => readonly string[];
 const flag =
   (key: string): Switch =>
   (isOn) => [`${key}=${isOn}`];
-/** Emits the lines for `yes`, and nothing for `no`. */
+/** Builds a yes/no variable that adds these zoo.cfg lines for `yes`, and nothing for `no`. */
 const when =
   (...lines: readonly string[]): Switch =>
   (isOn) =>
@@ -78,7 +78,7 @@ const switches: Readonly<Record<string, Switch>> = {
   ZOO_ENABLE_PROMETHEUS_METRICS: when(
     'metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider',
   ),
-  // With these, startup fails unless other variables supply the key stores and users.
+  // The following switches fail startup unless other variables supply the key stores and users.
   ZOO_TLS_CLIENT_ENABLE: (isOn, set) =>
     when(
       `clientPort=${set.get('ZOO_PORT_NUMBER') ?? 2181}`,
@@ -120,7 +120,7 @@ function parseYesNo(text = ''): boolean | undefined {
   return /^(0|no|false)$/i.test(text) ? false : undefined;
 }
 
-/** Throws only if `readFile` does. */
+/** Translates the container's ZOO_* variables. Invalid ones go into `problems`; only `readFile` can throw. */
 export function imageVariables(container: Container): ImageVariables {
   const problems: string[] = [];
   const set = readVariables(container, problems);

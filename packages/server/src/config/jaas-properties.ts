@@ -9,7 +9,7 @@ import type { LoadInput } from './sources.ts';
 
 export type JaasProperties = Readonly<Record<string, Secret>>;
 
-/** Java reads the password database, not $HOME. A container's user may have no entry there. */
+/** Java's user.name and user.home: from the password database, where a container's user may have no entry. */
 function account(): { username: string; homedir: string } {
   try {
     return userInfo();

@@ -51,12 +51,12 @@ export function javaSpelling(name: SettingName, text: string): string {
   return meansOff.test(text) || (protections.has(name) && name !== 'adminEnabled') ? 'false' : text;
 }
 
-/** Why the default replaces this text. Undefined if the text is valid, or must be refused. */
+/** The reason to use the default instead of an invalid value. Undefined if the value is valid or must fail startup. */
 export function reasonForDefault(name: SettingName, text: string): string | undefined {
   const { key, kind, fallback }: Setting<unknown> = settings[name];
   if (kind.parse(text) === undefined && tolerated[name]?.test(text) === true) return `expected ${kind.expects}`;
   if (!isLenient(settings[name])) return undefined;
-  // ZooKeeper compares with one exact word: forceSync=false changes nothing. Corral has always ignored its case.
+  // As in ZooKeeper, only yes and no count, so forceSync=false has no effect. Corral accepts them in any case.
   if (kind.name === 'yes/no') return /^(yes|no)$/i.test(text) ? undefined : 'expected yes or no';
   if (text === '' && neverEmptyKey.test(key)) return 'the value is empty';
   if (kind.parse(text) !== undefined) return undefined;
@@ -75,7 +75,7 @@ export function overlookedByApache(name: SettingName, text: string): string | un
   return isCapitalized ? 'this takes effect; ZooKeeper ignores it unless it is in lower case' : undefined;
 }
 
-/** Syntax of a shell or of YAML that a properties file takes literally. */
+/** A warning if the value contains shell or YAML syntax, which a properties file takes literally. */
 export function literalSyntax({ kind }: Setting<unknown>, text: string): string | undefined {
   if (/\s#/.test(text)) return 'the # and what follows are part of the value; a comment needs its own line';
   if (/^(["']).*\1$/.test(text)) return 'the quotes are part of the value';

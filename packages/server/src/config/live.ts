@@ -74,7 +74,7 @@ export class LiveSettings {
     return { changes, notices: [...notices, ...[...texts.keys()].flatMap((name) => idleNotices(name, config))] };
   }
 
-  /** Every row of the table, in the order of the reference. Secrets are masked. */
+  /** All settings, in the order of the reference documentation. Secrets are masked. */
   list(): AdminSetting[] {
     const { config: started, sources } = this.#started;
     return Object.entries(chapters).flatMap(([chapter, rows]) =>
@@ -100,7 +100,7 @@ export const changesText = (changes: readonly AdminSettingChange[]): string =>
 const textOf = (row: Setting<unknown>, value: unknown): string | null =>
   value === undefined ? null : valueText(row, value);
 
-/** The value is never part of the message: it may be a secret under a mistyped key. */
+/** Why a key cannot be changed at runtime; undefined if it can. Never quotes the value, which may be a secret. */
 function refusalOf(key: string): string | undefined {
   const name = byKey.get(key);
   if (name === undefined) {

@@ -170,7 +170,7 @@ const typoHints = ({ ignored }: Draft): string[] =>
 export function readTextFile(path: string): string | undefined {
   try {
     const bytes = readFileSync(path);
-    // The server writes these itself, and recovers from damage in them.
+    // Skip the encoding checks for files that the server writes itself: it recovers from their corruption.
     return /version-2[\\/]\w+$|\.dynamic\.next$/.test(path) ? bytes.toString() : decodeText(path, bytes, 'latin1');
   } catch (error) {
     if (error instanceof EncodingError) throw new ConfigError([error.message]);
@@ -191,7 +191,7 @@ function namesIn(dir: string): readonly string[] {
   }
 }
 
-/** Reports errors only at the end, because a later entry may override an invalid one or make it irrelevant. */
+/** Applies entries to the draft. Errors are reported last, because a later entry may override an invalid one. */
 function takeAll(draft: Draft, entries: readonly RawEntry[]): void {
   const results = entries.map((entry) => {
     const problems: string[] = [];

@@ -9,7 +9,7 @@ export interface Membership {
   readonly sid: number;
   /** The committed configuration. */
   readonly config: EnsembleConfig;
-  /** Proposed before the server stopped, newer than `config`. */
+  /** An uncommitted configuration, newer than `config`, that was proposed before the server stopped. */
   readonly nextConfig: EnsembleConfig | undefined;
   /** The version of a newer configuration in the data that the files override. */
   readonly overruledVersion?: Zxid | undefined;
@@ -67,7 +67,7 @@ export function readNextMembers(
   }
 }
 
-/** The hexadecimal suffix of the name; 0 when it has none. */
+/** The configuration version in a dynamic file's name (its hexadecimal suffix); 0 if there is none. */
 function versionOf(file: string): Zxid {
   const suffix = /\.([0-9a-f]{1,16})$/i.exec(file)?.[1];
   const version = suffix === undefined ? NaN : Number.parseInt(suffix, 16);

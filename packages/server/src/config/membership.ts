@@ -47,7 +47,7 @@ function memberProblem({ key, value }: RawEntry): string | undefined {
 
 /** Server ids are 64-bit on the wire, but must be exact as a JavaScript number. */
 const serverIdMax = Number.MAX_SAFE_INTEGER;
-/** An ephemeralOwner whose top byte is 255 encodes a TTL. */
+/** Highest server id with TTL nodes enabled: an ephemeralOwner whose top byte is 255 encodes a TTL. */
 const serverIdMaxWithTtl = 254;
 
 function serverIdOf(text: string): number | undefined {
@@ -126,7 +126,7 @@ export function membershipOf(
   return { sid: myId, config: members.config, nextConfig: members.next, dynamicFile };
 }
 
-/** ZooKeeper counts non-participants' weights in the group total. Its quorums are still quorums here, so mixing is safe. */
+/** Warns of weights of non-participants. ZooKeeper adds them to the group total, but its quorums stay valid here. */
 function warnOfUnusedWeights({ ignored }: Draft, { members, weights }: EnsembleConfig): void {
   for (const [sid, weight] of weights ?? [])
     if (weight > 0 && members.get(sid)?.role !== 'participant')
@@ -176,7 +176,7 @@ function epochFile(dataDir: string, { readFile, configFile, cwd }: Files): strin
   return [current, accepted].find((file) => readFile(file) !== undefined);
 }
 
-/** With a limit of 0, every connection to the leader would time out. */
+/** Rejects initLimit=0 and syncLimit=0, with which every connection to the leader would time out. */
 function checkLimits({ values, sources, problems }: Draft): void {
   for (const name of ['initLimitTicks', 'syncLimitTicks'] as const)
     if (values[name] === 0)

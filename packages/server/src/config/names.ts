@@ -20,12 +20,12 @@ const prefix = 'zookeeper.';
 
 export const byKey = new Map(rows.map(([name, row]) => [row.key, name]));
 
-/** A typo in one of these must not start a server without the protection. */
+/** Security keys. A misspelling of one fails startup, so that the server never runs without the protection. */
 const securityKeys = new Set(
   Object.values({ ...tlsSettings, ...saslSettings, ...auditSettings }).map(({ key }) => key),
 );
 
-/** Newer versions of Apache add keys here. */
+/** Matches any key in the TLS namespaces, including keys that newer ZooKeeper versions add. */
 const tlsKey = /^((admin|metricsProvider|quorum)\.)?(ssl|tls)\./i;
 
 function nameOf(key: string): SettingName | undefined {
@@ -98,7 +98,7 @@ function ignoredKeyOf(key: string): (typeof ignoredKeys)[number] | undefined {
   return ignoredKeys.find((row) => (row.key.endsWith('.*') ? key.startsWith(row.key.slice(0, -1)) : row.key === key));
 }
 
-/** Whether the value must be masked. For unknown keys this guesses from the name, erring toward masking. */
+/** True if the key's value must be masked. Unknown keys are judged by name, erring toward masking. */
 export function isSecretKey(key: string): boolean {
   const bare = bareKey(key);
   const name = byKey.get(bare);

@@ -25,7 +25,7 @@ export const protections: ReadonlySet<SettingName> = new Set<SettingName>([
 ]);
 const permissive: Partial<Record<SettingName, string>> = { consoleMode: 'write', quorumAllowedAddresses: 'any' };
 
-/** `overridden` are the image variables that a configuration file replaces. */
+/** Fails startup if a security setting would be ignored. `overridden`: image variables that zoo.cfg replaces. */
 export function checkLostProtections(
   draft: Draft,
   entries: readonly RawEntry[],
@@ -79,7 +79,7 @@ function isUnusedTls(values: Values, entry: RawEntry): boolean {
   return nearestKey(key) !== 'sslQuorum' && !matters(values, 'ssl.keyStore') && !matters(values, 'ssl.quorum.keyStore');
 }
 
-/** For the settings that a running ZooKeeper reports: the lost protections, and each `reasonToIgnore`. */
+/** Classifies a running ZooKeeper's settings: security settings that Corral would lose, and those safe to ignore. */
 export function classifyReported(entries: readonly RawEntry[]): {
   lost: RawEntry[];
   unused: Map<RawEntry, string | undefined>;

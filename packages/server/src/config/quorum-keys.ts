@@ -8,7 +8,7 @@ import type { Draft } from './draft.ts';
 import { meaningOf } from './names.ts';
 import type { RawEntry } from './raw-entry.ts';
 
-/** Every subset of the voters is tried. Larger ensembles are assumed to have disjoint quorums. */
+/** Maximum voters for which every subset is tested. Larger ensembles are assumed to have disjoint quorums. */
 const votersMax = 16;
 
 export const standardKey = (key: string): string => key.replace(/^(group|weight)[^.]*\.\+?/, '$1.');
@@ -21,7 +21,7 @@ export function checkQuorumKeys({ values, problems, notices }: Draft, entries: r
   if (found.length === 0) return;
   const subject = `${found[0].where}: ${found.map(({ key }) => quote(key)).join(', ')}`;
   const standard = found.map(({ key }) => standardKey(key)).join(', ');
-  // In a dynamic file, earlier releases refused another prefix instead of ignoring it.
+  // In a dynamic file, earlier releases rejected prefixes such as `groups.`, so no running member ignores them.
   const wasRefused = values.dynamicConfigFile !== undefined && found.some(({ key }) => !/^(group|weight)\./.test(key));
   if (wasRefused || !maySplitQuorum(entries))
     notices.push(`${subject}: read as ${standard}, as in ZooKeeper but unlike in earlier releases; use that spelling`);
@@ -33,7 +33,7 @@ export function checkQuorumKeys({ values, problems, notices }: Draft, entries: r
     );
 }
 
-/** Whether members that count the nonstandard keys and members that ignore them can form disjoint quorums. */
+/** True if members that read the nonstandard keys and members that ignore them could form disjoint quorums. */
 export function maySplitQuorum(entries: readonly RawEntry[]): boolean {
   const lines = entries.filter((entry) => meaningOf(entry).kind === 'server');
   const counting = verifierOf(lines);
@@ -48,7 +48,7 @@ export function maySplitQuorum(entries: readonly RawEntry[]): boolean {
   return false;
 }
 
-/** Undefined if no server starts with these lines. */
+/** The quorum verifier for these server, group and weight lines; undefined if they are invalid. */
 function verifierOf(lines: readonly RawEntry[]): QuorumVerifier | undefined {
   const latest = new Map(lines.map(({ key, value }) => [standardKey(key), value]));
   try {

@@ -28,13 +28,13 @@ export interface Setting<T> {
   readonly flag?: string;
   /** Variable of the official Docker image; read only where no configuration file is given. */
   readonly image?: string;
-  /** Variable that is always read. */
+  /** Environment variable that sets the value, with or without a configuration file. */
   readonly env?: string;
-  /** Full name of a system property that sets it too. */
+  /** Full name of another system property for this setting. */
   readonly alias?: string;
   /** For an unsupported setting: the reason, or the alternative. */
   readonly remark?: string;
-  /** `key.<anything>` sets it too, and the values of all these keys make up a list. */
+  /** If true, every key of the form `key.<suffix>` is accepted too, and their values form a list. */
   readonly isFamily?: boolean;
   /** Can be changed without a restart; see live.ts. */
   readonly isHot?: boolean;
@@ -60,7 +60,7 @@ const builder =
   (from: Origin): Builder =>
   <T, F extends T | undefined>(key: string, kind: Kind<T>, fallback: F, meaning: string, extras: Extras = {}) => ({
     key,
-    // A kind never yields undefined, which the compiler cannot see through the two type parameters.
+    // The cast is safe: a parsed value is never undefined, which the compiler cannot infer from T and F.
     kind: kind as Kind<Exclude<T | F, undefined>>,
     fallback,
     from,

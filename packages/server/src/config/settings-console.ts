@@ -39,7 +39,7 @@ const globs: Kind<readonly string[]> = {
 export const memberUrlOf = (entries: readonly string[], sid: number): string | undefined =>
   entries.find((entry) => entry.startsWith(`${sid}=`))?.replace(/^\d+=/, '');
 
-/** An admin server answers other machines only over HTTPS. */
+/** One `id=URL` entry of console.members. Plain HTTP is allowed only for loopback: remote callers need HTTPS. */
 const memberEntry =
   /^(0|[1-9]\d*)=(https:\/\/([\w.-]+|\[[\da-f:.]+\])|http:\/\/(localhost|127(\.\d+){3}|\[::1\]))(:\d+)?$/;
 

@@ -49,7 +49,7 @@ const storeRows = (row: typeof property) => ({
   ),
 });
 
-/** ZooKeeper has these since ZOOKEEPER-5070, after 3.9.5. */
+/** Separate stores for outgoing and incoming connections, added by ZOOKEEPER-5070 after 3.9.5. */
 const roleStoreRows = (row: typeof property) => ({
   clientKeyStore: row('client.keyStore.location', path, undefined, 'Replaces the key store for outgoing connections.'),
   clientKeyStoreType: row('client.keyStore.type', storeType, 'auto', 'Client key store format.'),
@@ -146,7 +146,7 @@ const prefixed = <P extends TlsPrefix>(prefix: P): Prefixed<P, TlsRows> =>
     TlsRows
   >;
 
-/** The values below one prefix. */
+/** Extracts the `ssl.*` or `ssl.quorum.*` settings from the configuration. */
 export function tlsSettingsOf(config: Prefixed<TlsPrefix, TlsValues>, prefix: TlsPrefix): TlsSettings {
   const names = Object.keys(tlsRows(prefix)) as (keyof TlsRows)[];
   return { ...(Object.fromEntries(names.map((name) => [name, config[`${prefix}.${name}`]])) as TlsValues), prefix };

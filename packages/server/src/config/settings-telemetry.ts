@@ -6,7 +6,7 @@ import { hot, property } from './setting.ts';
 
 const tracesPath = '/v1/traces';
 
-/** The URL is logged and shown, so it may not carry credentials. The value is the URL to post to. */
+/** Parses otel.endpoint into the URL that spans are posted to. Credentials are refused because the URL is logged. */
 const endpoint: Kind<string> = {
   name: 'URL',
   expects: 'a URL such as http://localhost:4318, without a user, a password or a query: credentials go in otel.headers',

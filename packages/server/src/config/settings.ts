@@ -1,7 +1,7 @@
 // The one table of settings: every key of zoo.cfg, every system property, and the few settings of our own. Defaults,
 // checks, the Config type, --help and docs/reference/settings.md all come from here. Read by load.ts.
 //
-// Where a default differs from Apache's, its row says so. An object below is a chapter of the reference.
+// A setting's description says where its default differs from Apache's. Each object below is a documentation section.
 
 import {
   address,
@@ -170,7 +170,7 @@ const sessions = {
   ),
 };
 
-/** A value below zero is the same as 0, as in Apache. */
+/** Parser option for limits: a negative value is read as 0 (no limit), as in Apache. */
 const none = { raisedToMin: true } as const;
 
 const limits = {
@@ -381,7 +381,7 @@ const operations = {
   }),
 };
 
-/** The table by chapters, in the order of the reference. */
+/** The settings grouped by section, in the order of docs/reference/settings.md. */
 export const chapters = {
   'Client port': network,
   'Data on disk': storage,
@@ -418,5 +418,5 @@ export type SettingName = keyof typeof settings;
 
 type ValueOf<S> = S extends Setting<infer T> ? T : never;
 
-/** The value of every setting under the name of its row. */
+/** The parsed value of every setting, keyed by its name in `settings`. */
 export type SettingValues = { readonly [N in SettingName]: ValueOf<(typeof settings)[N]> };

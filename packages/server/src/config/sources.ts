@@ -43,7 +43,7 @@ export interface Collected {
 
 export const rows = Object.entries(settings) as [SettingName, Setting<unknown>][];
 
-/** Applies even with a zoo.cfg: one written for Apache sets no address, and probes cannot reach our default 127.0.0.1. */
+/** This variable applies even with a zoo.cfg, because container probes cannot reach the default address 127.0.0.1. */
 const adminAddressVariable = 'ZOO_ADMIN_SERVER_ADDRESS';
 
 /** Reads every source. Problems are collected, so that one start shows all of them. */
@@ -237,7 +237,7 @@ function jvmVariables(env: LoadInput['env'], ignored: Collected['ignored']): Raw
   return entries;
 }
 
-/** Bitnami's image also takes this variable from a file. */
+/** Reads JVMFLAGS or, as in Bitnami's image, the file that JVMFLAGS_FILE names. */
 function jvmFlags({ env, readFile }: LoadInput, problems: string[]): string | undefined {
   const file = env['JVMFLAGS_FILE'] ?? '';
   if (file === '') return env['JVMFLAGS'];

@@ -16,7 +16,7 @@ export interface StartupFacts {
   readonly dynamicFile: string | undefined;
   /** The committed configuration; undefined if no file lists members. */
   readonly config: EnsembleConfig | undefined;
-  /** A newer list that was proposed when the server stopped. */
+  /** A newer configuration that was proposed but not committed when the server stopped. */
   readonly next: EnsembleConfig | undefined;
   /** A dynamic configuration file next to zoo.cfg that zoo.cfg does not refer to. */
   readonly strayList: string | undefined;
@@ -47,7 +47,7 @@ const onlySid = ({ config }: StartupFacts): number => [...(config?.members.keys(
 
 const restoreAdvice = 'restore the server.N lines from another member';
 
-/** The first row that applies decides. */
+/** The rules that select the startup mode. The first one that applies wins. */
 export const startupRules: readonly Row[] = [
   {
     name: 'the list of members is empty',
@@ -65,7 +65,7 @@ export const startupRules: readonly Row[] = [
       'for a standalone server remove standaloneEnabled',
   },
   {
-    name: 'a list that nothing names',
+    name: 'a dynamic file that zoo.cfg does not refer to',
     applies: (facts) =>
       facts.strayList !== undefined &&
       (facts.config === undefined || (isAlone(facts) && facts.dynamicFile === undefined)),
@@ -96,7 +96,7 @@ export const startupRules: readonly Row[] = [
       'to make a standalone server of this data delete currentEpoch and acceptedEpoch there',
   },
   {
-    // Only with a dynamic file. With the line in zoo.cfg a mismatch is harmless, since images always write a myid.
+    // A myid mismatch is an error only with a dynamic file. With zoo.cfg it is harmless: images always write a myid.
     name: 'alone under the number of another server',
     applies: (facts) =>
       isAlone(facts) && facts.myId !== undefined && !isListed(facts) && facts.dynamicFile !== undefined,
@@ -111,7 +111,7 @@ export const startupRules: readonly Row[] = [
     then: ({ myIdFile }) => `${myIdFile}: missing: write the number of this server's server.N line into it`,
   },
   {
-    name: 'a number without a line',
+    name: 'a myid without a server.N line',
     applies: (facts) => !isListed(facts) && !facts.reconfigEnabled,
     then: ({ myIdFile, myId }) => `${myIdFile}: ${myId}: there is no line server.${myId}; change one of the two`,
   },
@@ -170,7 +170,7 @@ export function checkMembers(listed: ListedMembers, logged: EnsembleConfig | und
       notice: `the pending reconfiguration to ${namesOf(logged)} is missing from .dynamic.next: it is taken from the data`,
     };
   const hasLostVoters = votersOf(logged).some((sid) => !config.members.has(sid));
-  // A learner may receive a committed configuration before logging it. The sole voter of one has always logged it.
+  // A learner may receive a committed configuration before logging it, but a sole voter has always logged it.
   const isBehind = config.version > logged.version && !votersOf(config).includes(self);
   const isLeftAlone = hasLostVoters && votersOf(config).length === 1 && !isBehind;
   if (isLeftAlone && !hasInitializeFile)
@@ -220,7 +220,7 @@ function haveSameWeights(a: EnsembleConfig, b: EnsembleConfig): boolean {
   return votersOf(a).every((sid) => groupOf(a, sid) === groupOf(b, sid) && a.weights?.get(sid) === b.weights?.get(sid));
 }
 
-/** Whether a quorum of `a` and a quorum of `b` can be disjoint. Conservatively true with hierarchical quorums. */
+/** True if a quorum of `a` and a quorum of `b` can be disjoint. Always true with hierarchical quorums. */
 export function haveDisjointQuorums(a: EnsembleConfig, b: EnsembleConfig): boolean {
   if (a.groups !== undefined || b.groups !== undefined) return true;
   const [ours, theirs] = [votersOf(a), votersOf(b)];

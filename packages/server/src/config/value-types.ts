@@ -34,7 +34,7 @@ export interface Parsed<T> {
 }
 
 export interface Kind<T> {
-  /** One word for the reference. */
+  /** The type's name in the settings documentation, such as `integer`. */
   readonly name: string;
   /** Completes "expected …" in an error message. */
   readonly expects: string;

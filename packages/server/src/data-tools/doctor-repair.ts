@@ -133,7 +133,7 @@ class RepairPlan {
     return path.dirname(facts.file) === this.#logDir && this.#truncateLog(facts);
   }
 
-  /** An older snapshot stays usable: recovery refused only because it leads to an older state. */
+  /** Quarantines corrupt snapshots, so that recovery accepts an older one. False if all or none are corrupt. */
   #dropSnapshots(facts: RefusalFacts): boolean {
     const snapshots = snapshotsIn(this.#files.list(this.#snapDir)).map(({ name }) =>
       inspectSnapshot(this.#files, path.join(this.#snapDir, name)),
@@ -172,7 +172,7 @@ class RepairPlan {
     return true;
   }
 
-  /** The file is replaced in one step, so that its intact transactions are never missing. */
+  /** Backs up a log and cuts it to `bytes`. The replacement is atomic, so a crash loses no intact transaction. */
   #keepPrefix(file: string, bytes: number): void {
     const copy = this.#quarantined(file);
     this.#files.copy(file, copy);

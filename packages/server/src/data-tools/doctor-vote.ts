@@ -22,14 +22,14 @@ import { PlannedFiles } from '../storage/planned-files.ts';
 
 export const epochFileNames = ['acceptedEpoch', 'currentEpoch'] as const;
 
-/** Includes the `.copy` files. */
+/** The names of the acceptedEpoch and currentEpoch files, including their `.copy` backups. */
 export const epochFilesIn = (files: Files, snapDir: string): string[] =>
   files.list(snapDir).filter((name) => /^(accepted|current)Epoch(\.copy)?$/.test(name));
 
 export const initializeFileOf = ({ dataDir, dataLogDir }: DataDirectories): string =>
   path.resolve(dataLogDir ?? dataDir, 'initialize');
 
-/** The settings of the server are unknown here. With extended types, the owner of a TTL node is kept as it is. */
+/** An empty state for a trial recovery. The real settings are unknown; `extendedTypes` preserves TTL nodes. */
 export const newState = (): RestoredState =>
   new RestoredState({ tickMs: 2000, seed: 1, crc32, extendedTypes: true, emulate353: false });
 
@@ -38,7 +38,7 @@ export function isEmpty(files: Files, directories: DataDirectories): boolean {
   return snapshotsIn(files.list(snapDir)).length + logFilesIn(files.list(logDir)).length === 0;
 }
 
-/** A standalone server may have a `myid` too, so that counts only in an empty directory. */
+/** Detects a member by its epoch files. `myid` counts only without data: a standalone server may have one too. */
 export function isMember(files: Files, directories: DataDirectories): boolean {
   if (epochFilesIn(files, directoriesOf(directories).snapDir).length > 0) return true;
   return isEmpty(files, directories) && files.list(directories.dataDir).includes('myid');
@@ -58,7 +58,7 @@ export function tryStartup(directories: DataDirectories): Restored | undefined {
 
 const lostEpoch = 'its file acceptedEpoch or currentEpoch is or was missing or stale';
 
-/** The causes that can be detected without reading logs or snapshots. */
+/** Why the member cannot vote, if that can be detected without reading logs or snapshots. */
 function evidentCause(files: Files, directories: DataDirectories): string | undefined {
   const { snapDir } = directoriesOf(directories);
   if (isSetAside(files, snapDir)) return 'its data was set aside';
@@ -81,7 +81,7 @@ const noVoteText = (cause: string, { dataDir, dataLogDir }: DataDirectories): st
   `this member has no vote until a leader has synchronized it: ${cause}. If the intact members of an existing ensemble ` +
   `do not form a quorum, stop it and run \`corral doctor --data-dir ${dataDir} --data-log-dir ${dataLogDir ?? '<dataLogDir>'} --restore-vote\``;
 
-/** For the directory of a stopped server. Loads the tree, to compare its digests. */
+/** Reports why a stopped member could not vote. Loads the tree to verify the digests in the log. */
 export function voteFindings(directories: DataDirectories): Finding[] {
   const files = new NodeFiles();
   const started = isMember(files, directories) ? tryStartup(directories) : undefined;
@@ -93,7 +93,7 @@ export function voteFindings(directories: DataDirectories): Finding[] {
   return [{ level: 'note', file: directoriesOf(directories).snapDir, text: noVoteText(cause, directories) }];
 }
 
-/** For a configuration, whose server may be running: only file names and epochs are read. */
+/** Warnings about a member's ability to vote. Reads only file names and epochs, so the server may be running. */
 export function voteNotes({ config, ensemble }: LoadedConfig): string[] {
   if (ensemble === undefined) return [];
   const { sid, config: active, nextConfig: next } = ensemble;

@@ -12,7 +12,7 @@ import { NodeFiles } from '../storage/node-files.ts';
 export interface ImportPlan {
   /** The diagnosis of the source. */
   readonly diagnosis: Diagnosis;
-  /** In copy order. */
+  /** The files to copy, in order. */
   readonly copies: readonly { readonly from: string; readonly to: string }[];
 }
 

@@ -31,7 +31,7 @@ import type { DataDirectories } from './doctor.ts';
 import { NodeFiles } from '../storage/node-files.ts';
 import { PlannedFiles } from '../storage/planned-files.ts';
 
-/** Rejects while a server runs on the directory. Changes nothing if the member has its vote, or could not start afterwards. */
+/** Lets a stopped member vote again. Changes nothing if it already can, or could not start. Rejects if it runs. */
 export async function restoreVote(
   directories: DataDirectories,
   stamp: string,
@@ -95,7 +95,7 @@ class VotePlan {
     // currentEpoch -1 means that all data was set aside, so this snapshot came from a leader or an interrupted repair.
     if (this.#epoch('currentEpoch') === -1 && snapshotsIn(names).length > 0) return;
     const all = names.filter((name) => name.startsWith('damaged-')).sort();
-    // An interrupted startup continues in another directory, which has no copy of the epochs.
+    // An interrupted move spans several damaged-* directories, and only the first of them has the epoch files.
     const first = all.findLastIndex((name) =>
       files.list(path.join(snapDir, name)).some((file) => file.endsWith('Epoch')),
     );

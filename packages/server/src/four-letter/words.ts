@@ -50,7 +50,7 @@ const words = {
   srvr: everyone(text.srvr),
   stat: everyone((facts, call, mayShowClients) => text.stat(facts, mayShowClients ? undefined : call.callerAddress)),
   stmk: always(local(setTraceMask)),
-  /** Not in Apache. */
+  /** A Corral extension: reports whether this member can vote, and why it has no quorum. */
   vote: always(everyone((facts) => [`${JSON.stringify(vote(facts))}\n`])),
   wchc: local(text.wchc),
   wchp: local(text.wchp),

@@ -2,7 +2,7 @@
 // logic is in the core.
 
 import { createHash } from 'node:crypto';
-// The global of the same name is a getter, which would run in every step.
+// Import `performance`, because the global is a getter that would run for every event.
 import { performance } from 'node:perf_hooks';
 import { Disk, Member, Replica, Shell, readHistoryIdFile, stamped } from '@corral/core';
 import type {
@@ -42,7 +42,7 @@ export interface HostParts {
   readonly dirs: HistoryDirs;
   readonly compression: Compression;
   readonly logger: Logger;
-  /** Outlives an engine that is replaced. */
+  /** Hooks for metrics and diagnostics. They are reused when a snapshot restore replaces the engine. */
   readonly probe: Probe;
   /** Called after each step of the core, with the time at which it began. */
   readonly stepped: (began: number) => void;
@@ -142,7 +142,7 @@ export class EngineHost {
           );
           if (kind === 'snapshot') parts.snapshotWritten(Math.round(ms));
         },
-        // The log still holds everything, so this is an alarm and no reason to stop.
+        // A failed snapshot is not fatal, because the log still holds every transaction.
         snapshotFailed: (zxid, error) =>
           logger.error(
             { zxid: formatZxid(zxid), error },
@@ -163,7 +163,7 @@ export class EngineHost {
     this.step({ kind: 'start' });
   }
 
-  // Inputs.
+  // Inputs to the engine.
 
   step(input: InputBody): void {
     // Nothing may be proposed while the tree is being replaced.
@@ -246,7 +246,7 @@ export class EngineHost {
     }
   }
 
-  /** Identifies this history. A standalone server has no history id, so it uses its key, which lives as long as its data. */
+  /** An id of the transaction history. A standalone server derives it from the session key stored with its data. */
   historyName(): string {
     const number = Math.abs(readHistoryIdFile(new NodeFiles(), this.#snapDir));
     const facts = this.ports === undefined ? `alone ${this.#key} ${this.restoredAt}` : `member ${number}`;
@@ -261,7 +261,7 @@ export class EngineHost {
     return { ...file, zxid: source.zxid };
   }
 
-  // Stopping.
+  // Shutdown.
 
   /** Resolves when every write in flight is durable and answered, and the snapshot under way is written. */
   async settle(): Promise<void> {

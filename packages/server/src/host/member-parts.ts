@@ -95,7 +95,7 @@ export function reconcileMembership(
   };
 }
 
-/** Whether the other voters form a quorum without this server, so that it can resync lost data from them. */
+/** True if the other voters form a quorum without this server, which can then resync lost data from them. */
 function othersFormQuorum({ sid, config, nextConfig }: Membership): boolean {
   const configs = nextConfig === undefined ? [config] : [config, nextConfig];
   return configs.every((one) => new QuorumVerifier(one).isQuorum((other) => other !== sid));

@@ -23,7 +23,7 @@ export interface MemberParts {
 }
 
 const retryMs = 250;
-/** Retries between two log lines. The first failure is not logged: ports that are swapped are free a moment later. */
+/** Bind retries between log lines. The first failure is not logged: members that swap ports free them shortly. */
 const retriesPerLog = 120;
 /** DNS refresh interval, so that the members' last known addresses stay current without new connections. */
 const refreshMs = 30_000;
@@ -34,7 +34,7 @@ export class MemberPorts {
   readonly #logger: Logger;
   #isClosed = false;
   #isCutOff = false;
-  /** Cancels the move to the previous configuration. */
+  /** Aborts the pending rebind when a newer configuration arrives. */
   #moving = new AbortController();
   #refreshing: NodeJS.Timeout | undefined;
   #activeConfig: EnsembleConfig;

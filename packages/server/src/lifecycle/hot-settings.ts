@@ -16,7 +16,7 @@ interface Parts {
 }
 
 export function applyHotSettings(settings: LiveSettings, { host, listener, logger }: Parts): void {
-  // First, so that a change to a quieter level is still logged.
+  // Subscribe the logging first, so that a change to a quieter log level is still logged.
   settings.follow('all', (_, changes) =>
     logger.warn({ changes: changesText(changes) }, 'settings changed until the next restart'),
   );

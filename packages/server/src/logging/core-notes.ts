@@ -1,4 +1,4 @@
-// Turns the core's notes into log lines.
+// Turns the diagnostic events ("notes") of the replication core into log lines.
 
 import { RepeatedNotes } from '@corral/core';
 import type { Limit, Note } from '@corral/core';

@@ -24,18 +24,18 @@ export interface Reading {
   readonly connections: number;
 }
 
-/** Cheap, unlike the gauges of `mntr`, some of which go through all connections. */
+/** Reads the current counters. Avoids the gauges of `mntr`, some of which iterate over all connections. */
 export function readingOf({ engine }: EngineHost): Reading {
   const { stats, connections } = engine.inspect();
   const requests = opNames.reduce((sum, name) => sum + (name === 'ping' ? 0 : stats.operations(opcodes[name])), 0);
   return { requests, outstanding: engine.outstandingCount, connections: connections.size };
 }
 
-/** A row of a ring has the fields of `Samples` in their order, from `time` on. */
+/** Column of the first fsync bucket in a stored sample. Columns follow the fields of `Samples`, from `time` on. */
 const fsyncsAt = 6;
 const rowLength = fsyncsAt + fsyncBoundsMs.length + 1;
 
-/** One range: the step that is being collected, and a ring of those that are finished. */
+/** The samples of one time range: a ring buffer of finished intervals, plus the interval being collected. */
 class Ring {
   readonly #size: (typeof ranges)[Range];
   readonly #rows: Float64Array;
@@ -93,7 +93,7 @@ class Ring {
 
 export class MetricsHistory {
   readonly #rings = { '15m': new Ring('15m'), '24h': new Ring('24h') };
-  /** The server's summaries, each with a copy as of the last sample and the part of a ring that it feeds. */
+  /** The sampled summaries: the live one, its copy at the last sample, and the chart series that it feeds. */
   readonly #summaries: readonly { now: Summary; before: Summary; part: 'latency' | 'fsyncs' }[];
   readonly #read: () => Reading;
   readonly #began: number;
@@ -114,7 +114,7 @@ export class MetricsHistory {
     this.#last = { now, requests: read().requests };
   }
 
-  /** To be called once a second. */
+  /** Takes one sample. Call it once a second, with the monotonic and the wall-clock time. */
   sample(now: number, wall: number): void {
     const reading = this.#read();
     const rings = Object.values(this.#rings);
@@ -132,7 +132,7 @@ export class MetricsHistory {
     this.count++;
   }
 
-  /** As of the last sample. */
+  /** The uptime at the last sample. */
   get uptimeMs(): number {
     return Math.round(this.#last.now - this.#began);
   }

@@ -15,7 +15,7 @@ export function clientsMax(configured: number, descriptors = processGauges().max
   return configured === 0 ? possible : Math.min(configured, possible);
 }
 
-/** Both are -1 if the platform does not report them. */
+/** The number of open file descriptors and their limit; -1 if the platform does not report them. */
 export function processGauges(): { open_file_descriptor_count: number; max_file_descriptor_count: number } {
   if (process.platform !== 'linux') return { open_file_descriptor_count: -1, max_file_descriptor_count: -1 };
   const limit = /^Max open files\s+(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'));

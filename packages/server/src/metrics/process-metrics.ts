@@ -56,7 +56,7 @@ function diskSamples({ dataDir, dataLogDir }: Config): ProcessSample[] {
   ];
 }
 
-/** Undefined for a directory that is gone, because the other metrics are needed most in that case. */
+/** File system statistics; undefined if the directory is gone, so that the scrape still succeeds. */
 function statOf(path: string) {
   try {
     return statfsSync(path);

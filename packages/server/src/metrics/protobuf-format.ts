@@ -11,7 +11,7 @@ import type { Sample } from './text-format.ts';
 export const protobufContentType =
   'application/vnd.google.protobuf; proto=io.prometheus.client.MetricFamily; encoding=delimited';
 
-/** Whether an Accept header prefers this format to the text. Prometheus does when it scrapes native histograms. */
+/** True if the Accept header prefers protobuf to text, as Prometheus does when it scrapes native histograms. */
 export function prefersProtobuf(accept = ''): boolean {
   const offers = accept.split(',').map((offer) => offer.replace(/\s/g, '').split(';'));
   const weight = (isIt: (offer: string[]) => boolean): number =>
@@ -67,7 +67,7 @@ export function prometheusProtobuf(source: MetricsSource): Buffer {
   return Buffer.concat(encoded);
 }
 
-/** The samples of a summary come in the order of the text: its quantiles, its count, its sum. */
+/** Encodes a metric family. A summary's samples must be in text format order: quantiles, count, sum. */
 function scalarMetrics(samples: readonly Sample[]): Bytes[] {
   const metrics: Bytes[] = [];
   let summary: Bytes[] = [];

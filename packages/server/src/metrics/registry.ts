@@ -61,7 +61,7 @@ export class Summary {
   #min = Infinity;
   #max = -Infinity;
   #buckets: Uint32Array | undefined;
-  /** Copies of the buckets at the last steps of the window, oldest first. */
+  /** Copies of the buckets taken every `quantileWindow.stepMs`, oldest first, for recent percentiles. */
   readonly #earlier: Uint32Array[] = [];
 
   record(value: number, times = 1): void {

@@ -53,7 +53,7 @@ export const roleGauges = {
   min_proposal_size: 'Bytes of the smallest proposal.',
 } as const;
 
-/** Values per first path element. */
+/** Gauges per namespace (top-level znode). */
 export const gaugeSets = {
   quota_count_limit_per_namespace: 'Limit on the number of nodes.',
   quota_bytes_limit_per_namespace: 'Limit on the bytes of data.',
@@ -130,7 +130,7 @@ export const counters = {
   strangers_refused: 'Connections at the quorum and election ports from non-member addresses. Not in Apache.',
 } as const;
 
-/** Counters per first path element. */
+/** Counters per namespace (top-level znode). */
 export const counterSets = {
   quota_exceeded_error_per_namespace: 'Writes refused because of a quota.',
 } as const;
@@ -140,7 +140,7 @@ export const tlsGauges = {
   certificate_days_left: 'Whole days until the first certificate or revocation list in use expires.',
 } as const;
 
-/** Each has count, sum, minimum and maximum. */
+/** Summaries without percentiles: count, sum, minimum and maximum. */
 export const summaries = {
   fsynctime: 'Time of an fsync of the log.',
   snapshottime: 'Time to write a snapshot.',
@@ -226,7 +226,7 @@ export const advancedSummarySets = {
   ack_latency: 'Time until a member has acknowledged, per member.',
 } as const;
 
-/** About the process and its disks. The type of each is in its name: counters end with `_total`. */
+/** Process and disk metrics. Names that end in `_total` are counters; the others are gauges. */
 export const processMetrics = {
   corral_build_info: 'Always 1; its labels are the version of Corral and that of Node.',
   event_loop_active_seconds_total: 'Time in which the main thread was busy, in seconds. Not in Apache.',

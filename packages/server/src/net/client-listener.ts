@@ -41,7 +41,7 @@ export interface ListenerOptions {
 
 export interface MoveOptions {
   readonly signal?: AbortSignal;
-  /** Whether another listener may be waiting for this port. It is then released even if the move fails. */
+  /** True if the new configuration assigns the port elsewhere. It is then released even if the rebind fails. */
   readonly isReassigned?: (port: number) => boolean;
 }
 

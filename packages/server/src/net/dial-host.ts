@@ -6,7 +6,7 @@ import { systemNames } from '@corral/protocol';
 
 const recheckMs = 1000;
 
-/** Fails as soon as the host resolves to other addresses, because the old one may drop packets until the timeout. */
+/** Connects over TCP. Aborts if the host's DNS address changes meanwhile, instead of waiting for a timeout. */
 export function dialHost(options: TcpNetConnectOpts & { readonly host: string }): Socket {
   const { host } = options;
   const { resolver, lookup } = systemNames(process);

@@ -5,13 +5,13 @@ import { writeSync } from 'node:fs';
 import type { Socket } from 'node:net';
 
 /**
- * Below the smallest high-water mark of Node's sockets. Longer writes must go through the stream in full: a short
+ * Largest direct write, below the high-water mark of Node's sockets. Longer writes use only the stream: a short
  * remainder would trigger no 'drain', and a client paused by backpressure would never resume.
  */
 export const directBytesMax = 16_383;
 
 /**
- * Undefined for TLS, where writing to the descriptor would bypass encryption, and where Node exposes none (Windows).
+ * The socket's file descriptor. Undefined for TLS, where writing to it would bypass encryption, and on Windows.
  * Valid only until the socket is destroyed, because the kernel then reuses the number.
  */
 export function descriptorOf(socket: Socket): number | undefined {

@@ -1,4 +1,4 @@
-// A plain client connection on a bare handle. It becomes a stream for good once the kernel does not take a reply at once.
+// A plaintext client connection on a raw TCP handle. It switches permanently to a `Socket` after a partial write.
 
 import { JuteWriter } from '@corral/protocol';
 import type { Link } from '@corral/core';
@@ -11,10 +11,10 @@ import { fastSocket, readInto } from './shared-reads.ts';
 import { writeInSteps } from './write-in-steps.ts';
 import { firstCapacity } from './grown-buffers.ts';
 
-/** Output buffers of closed connections. */
+/** Output buffers of closed connections, kept for reuse. */
 const spares: JuteWriter[] = [];
 const sparesMax = 256;
-/** Takes what the core still writes to a closed connection, which must not reach the next owner of its buffer. */
+/** Absorbs late writes to closed connections, whose own buffers may already belong to other clients. */
 const discarded = new JuteWriter();
 
 export class HandleConnection implements Link, Client {
@@ -23,7 +23,7 @@ export class HandleConnection implements Link, Client {
   readonly port: number;
   readonly link = this;
   out = spares.pop() ?? new JuteWriter(firstCapacity);
-  /** Undefined once it is closed or belongs to `#stream`. Only until then is `#descriptor` this connection's. */
+  /** Undefined after the connection closes or switches to `#stream`. `#descriptor` must not be used after that. */
   #handle: Handle | undefined;
   #stream: ClientConnection | undefined;
   #isPaused = false;

@@ -1,5 +1,5 @@
-// Node's TCP handles without a `Socket` around them. Creating and collecting that stream is half the cost of a new session.
-// None of this is documented, so it is checked before use; where it is missing, the listener keeps its sockets.
+// Raw TCP handles of Node, without a `Socket`, whose allocation and collection are half the cost of a new session.
+// These Node internals are undocumented, so they are checked before use; the fallback is ordinary sockets.
 
 import type { Server } from 'node:net';
 

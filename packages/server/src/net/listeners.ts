@@ -96,8 +96,8 @@ export class Listeners {
   }
 
   /**
-   * Listens at exactly these endpoints, and returns their ports. If one fails, it rejects after it has bound the others,
-   * and the old sockets stay. Connections always stay.
+   * Listens at exactly these endpoints, and returns their ports. If one fails, binds the others, keeps the old
+   * listeners, and rejects. Established connections are never closed.
    */
   async moveTo(wanted: readonly Endpoint[], signal?: AbortSignal): Promise<number[]> {
     const adding = wanted.map((endpoint) => this.add(endpoint, signal));

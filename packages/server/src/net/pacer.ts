@@ -1,7 +1,7 @@
 // Spreads TLS handshakes over event loop turns. Each takes milliseconds of CPU time, so a burst in one turn would stall
 // existing sessions.
 
-/** One waiter is released per elapsed span, so a server with long turns still admits new clients. */
+/** Each event loop turn starts one handshake per this many ms it took, so a busy server still admits clients. */
 const spanMs = 5;
 
 export class Pacer {
@@ -13,7 +13,7 @@ export class Pacer {
     this.#now = now;
   }
 
-  /** Resolves in the order of the calls. */
+  /** Resolves when the caller may start its handshake, in FIFO order. */
   turn(): Promise<void> {
     return new Promise((resolve) => {
       if (this.#waiting.push(resolve) === 1) this.#schedule();

@@ -35,7 +35,7 @@ export class PeerAllowlist {
     this.#answeredAt.clear();
   }
 
-  /** Whether the address may connect. Undefined while lookups are pending: await `resolved` then. */
+  /** Checks an address against the allowlist. Undefined while DNS lookups are pending: await `resolved` then. */
   admits(address: string): boolean | undefined {
     if (this.#isMember(address)) return true;
     // Refresh even if the address is allowed anyway: it may belong to a member that has moved.
@@ -93,7 +93,7 @@ const matchesSource = (addresses: readonly string[], address: string): boolean =
   (addresses.some(isLoopback) && isLocalCaller(address, { trustsLoopback: true }));
 
 /**
- * Whether any of the hosts resolves to the address. If a lookup fails, the last known address counts only for
+ * True if any of the hosts resolves to the address. If a lookup fails, the last known address counts only for
  * `members`: deleting a client's DNS record must lock it out.
  */
 export function isAddressOf(

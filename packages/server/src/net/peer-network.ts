@@ -63,7 +63,7 @@ const inboundMax = 256;
 const waitingMax = 64;
 /** Large enough for the proposals of a thousand clients in one read. */
 const readBufferBytes = 256 * 1024;
-/** For TLS and SASL together; a Java server that has just started takes seconds. */
+/** Timeout for TLS and SASL together. A Java server that has just started needs seconds. */
 const handshakeMs = 20_000;
 const bindRetryMs = 1000;
 const warnIntervalMs = 10_000;

@@ -71,7 +71,7 @@ class HandshakeReader {
   }
 }
 
-/** Resolves to the bytes that were read and are meant for the core; rejects with the reason. */
+/** Authenticates a connecting member. Resolves to the protocol bytes read along with SASL; rejects on failure. */
 export async function acceptSasl(socket: Socket, port: PeerPort, logins: MemberLogins): Promise<Uint8Array> {
   const reader = new HandshakeReader(socket, 'listener');
   const initialMessage =

@@ -11,7 +11,7 @@ import { isLoopback } from '../util/addresses.ts';
 import { isAddressOf } from './peer-allowlist.ts';
 import type { Pacer } from './pacer.ts';
 
-/** Whether a port requires TLS or also accepts plaintext. */
+/** `tls`: the port requires TLS. `either`: it also accepts plaintext (port unification). */
 export type TlsMode = 'tls' | 'either';
 
 export interface TlsInfo {
@@ -41,10 +41,10 @@ export interface PortPolicy {
 /** The peer disconnected without sending anything, as load balancer health checks do. */
 export class NothingSent extends Error {}
 
-/** No frame, word, packet or HTTP request begins with the type of a TLS handshake record. */
+/** Detects a TLS handshake record. No ZooKeeper packet, four-letter word or HTTP request starts with these bytes. */
 export const startsTls = (bytes: Uint8Array): boolean => bytes[0] === 0x16 && (bytes.length === 1 || bytes[1] === 3);
 
-/** Rejects with the reason, and leaves it to the caller to destroy `raw`. */
+/** Runs the server side of a TLS handshake. If it rejects, the caller must destroy `raw`. */
 export async function acceptTls(raw: Socket, tls: Tls, policy: PortPolicy): Promise<Accepted> {
   const { remoteAddress = '' } = raw;
   if (!startsTls(await firstBytes(raw, tls.firstByteMs))) {
@@ -94,7 +94,7 @@ async function isProbe(socket: TLSSocket, der: Buffer, { firstByteMs }: Tls): Pr
   return Buffer.from(await firstBytes(socket, firstByteMs)).toString() === 'srvr';
 }
 
-/** Like ZooKeeper, sends neither SNI nor ALPN. */
+/** Runs the client side of a TLS handshake. Like ZooKeeper, it sends neither SNI nor ALPN. */
 export async function dialTls(raw: Socket, tls: Tls, host: string): Promise<Socket> {
   const { remoteAddress = '' } = raw;
   const socket = connect({

@@ -1,4 +1,4 @@
-// Queues borrowed bytes on a socket. Large writes use recycled chunks, because fresh memory costs more than the copy.
+// Writes a copy of a reused buffer to a socket. Large writes use pooled chunks: allocating costs more than copying.
 
 import type { Socket } from 'node:net';
 
@@ -9,7 +9,7 @@ const spares: Buffer[] = [];
 export function writeCopy(socket: Socket, bytes: Uint8Array): void {
   for (let at = 0; at < bytes.length; at += chunkBytes) {
     const piece = bytes.subarray(at, at + chunkBytes);
-    // A short piece in a whole chunk would hold far more memory than the backlog shows.
+    // Copy short pieces exactly: a mostly empty pooled chunk would hold far more memory than the backlog reports.
     if (piece.length < chunkBytes / 2) return void socket.write(Buffer.from(piece));
     const chunk = spares.pop() ?? Buffer.allocUnsafeSlow(chunkBytes);
     chunk.set(piece);

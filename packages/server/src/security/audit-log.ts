@@ -17,9 +17,9 @@ const textMax = 1024;
 const nameMax = 64;
 const itemsMax = 16;
 const digestsMax = 4;
-/** Standard output is asynchronous when it is a socket, as under systemd. */
+/** Limit on output queued for stdout, which is asynchronous when it is a socket, as under systemd. */
 const unreadBytesMax = 16 << 20;
-/** A named pipe without a reader must not stop the server. */
+/** Open flags of the audit file. O_NONBLOCK keeps a named pipe without a reader from blocking the server. */
 const appending = constants.O_WRONLY | constants.O_APPEND | constants.O_CREAT | constants.O_NONBLOCK;
 const bufferMax = 1 << 16;
 
@@ -68,7 +68,7 @@ function usersAs(text: (identity: Identity) => string): (event: AuditEvent) => s
 const withSchemes = usersAs(identityText);
 const withoutSchemes = usersAs((identity) => nameOf(identity) || identity.scheme);
 
-/** The fields of Apache, under its names and in its order. */
+/** The fields of an audit line, with the names and order that ZooKeeper uses. */
 const fieldsOf = (
   { session, address, operation, path, createMode, code, detail }: AuditEvent,
   user: string[],
@@ -138,7 +138,7 @@ export interface RecentEvent extends Pick<AuditEvent, 'operation' | 'session' | 
   readonly number: number;
   readonly time: number;
   readonly users: string[];
-  /** Null when it is too long to be kept. */
+  /** The znode path; null if it is too long to keep in memory. */
   readonly path: string | null | undefined;
 }
 

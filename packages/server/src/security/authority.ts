@@ -39,7 +39,7 @@ const credentialsOf = (certificate: x509.X509Certificate, { privateKey }: webcry
   key: KeyObject.from(privateKey).export({ format: 'pem', type: 'pkcs8' }).toString(),
 });
 
-/** The form that `ssl.keyStore.location` takes, in Corral and in Apache. */
+/** A PEM key store, key then certificate, as `ssl.keyStore.location` expects in Corral and in ZooKeeper. */
 export const keyStoreOf = ({ key, cert }: Credentials): string => key + cert;
 
 /** Each CA gets a unique name, so that an old and a new one can share a trust store. */

@@ -1,4 +1,4 @@
-// Java chooses among the keys of a store at each handshake. Corral chooses once for each role.
+// Selects a key from a key store, once each for incoming and outgoing connections. Java selects at every handshake.
 
 import type { X509Certificate } from 'node:crypto';
 import type { KeyPair } from './stores.ts';
@@ -17,7 +17,7 @@ const isValidAt = (now: number, { validFrom, validTo }: X509Certificate): boolea
 const anchorIn = (chain: KeyPair['chain'], anchors: readonly X509Certificate[]): number =>
   chain.findIndex((link) => anchors.some((issuer) => link.checkIssued(issuer) && link.verify(issuer.publicKey)));
 
-/** A suite of TLS 1.2 names the type of the server's key. */
+/** True if the cipher suite works with the certificate's key type, which TLS 1.2 suite names include. */
 function fits(suite: string, { publicKey: { asymmetricKeyType = 'rsa' } }: X509Certificate): boolean {
   if (asymmetricKeyType === 'dsa') return suite.includes('_DSS_');
   return !suite.includes('_WITH_') || suite.includes(asymmetricKeyType.startsWith('rsa') ? '_RSA_' : '_ECDSA_');

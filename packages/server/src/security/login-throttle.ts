@@ -3,7 +3,7 @@
 import { Throttle } from '@corral/core';
 import { isLoopbackAddress } from '../util/addresses.ts';
 
-/** Per scheme and source network. */
+/** Failed logins allowed per minute, for each auth scheme and source network. */
 const guessesPerMinute = 10;
 const rememberedMax = 1000;
 
@@ -15,7 +15,7 @@ const networkOf = (address: string): string =>
 
 export class LoginThrottle {
   readonly #throttle = new Throttle({ failuresPerMinute: guessesPerMinute });
-  /** Oldest first. */
+  /** The credentials that `countOnce` has already counted, oldest first. */
   readonly #remembered = new Set<string>();
   #sweptAt = 0;
 

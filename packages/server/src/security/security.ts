@@ -134,13 +134,13 @@ export class Security {
     return namesToLookUp(this.#member, this.#contexts.get('ssl.quorum')!.value.certificate);
   }
 
-  /** `joinProblems` needs this where the certificate has an address and server.N a name, or the reverse. */
+  /** Resolves the names that `joinProblems` needs to match this member's certificate with its server.N host. */
   async lookUpOwnHost(): Promise<void> {
     const { resolver } = systemNames(process);
     await Promise.all(this.#namesToLookUp.map((name) => new Promise((done) => resolver.refresh(name, done))));
   }
 
-  /** Peers that ZooKeeper accepts and Corral does not. Only the operator knows whether there are any. */
+  /** Describes the kinds of TLS peer that ZooKeeper accepts and Corral refuses, for the operator to check. */
   refusedPeers(now = Date.now()): string[] {
     return [...this.#contexts].flatMap(
       ([

@@ -1,4 +1,4 @@
-// The entries of PEM, JKS and PKCS12 files. The libraries are loaded on demand. Their own readers are not used, because
+// Parses PEM, JKS and PKCS12 stores entry by entry. It avoids the whole-file readers of node-forge and jks-js, where
 // one entry that they cannot decode fails the whole file.
 
 import { X509Certificate, createDecipheriv, createHash, createHmac, createPrivateKey } from 'node:crypto';
@@ -13,7 +13,7 @@ const forge = (): typeof Forge => require('node-forge') as typeof Forge;
 
 export interface Store {
   readonly certificates: readonly X509Certificate[];
-  /** Those that keytool lists as trustedCertEntry. */
+  /** The certificates that keytool lists as trustedCertEntry. */
   readonly trusted: readonly X509Certificate[];
   /** Decrypted on demand, because a trust store needs no keys and each key may have a different password. */
   readonly keys: readonly (() => KeyObject)[];
@@ -101,7 +101,7 @@ export function readJks(bytes: Buffer, password: string): Store {
 
 const sha1Bytes = 20;
 
-/** A salt, the key XORed with a chain of SHA-1 hashes, and a checksum. jks-js decodes only RSA, DSA and EC keys. */
+/** Decrypts a JKS key: salt, key XORed with chained SHA-1 hashes, checksum. jks-js handles only RSA, DSA and EC. */
 function jksKey(info: Buffer, password: string): KeyObject {
   const data = bufferOf(octets(child(parse(info.toString('latin1')), 1)));
   const secret = Buffer.from(password, 'utf16le').swap16();
@@ -116,7 +116,7 @@ function jksKey(info: Buffer, password: string): KeyObject {
   return pkcs8Key(key);
 }
 
-/** RFC 7292. Secret keys and other bags are skipped. */
+/** Parses a PKCS12 store (RFC 7292). Entries other than private keys and certificates are skipped. */
 export function readPkcs12(bytes: Buffer, password: string): Store {
   const pfx = parseStart(bytes.toString('latin1'));
   if (child(pfx, 0).value !== '\x03') throw new Error('the file is DER, but not PKCS12; convert it to PEM');
@@ -142,7 +142,7 @@ export function readPkcs12(bytes: Buffer, password: string): Store {
   };
 }
 
-/** Missing from the type declarations of node-forge. */
+/** The password-based encryption API of node-forge, which its type declarations omit. */
 interface Pbe {
   readonly maxIterations: number;
   getCipher(oid: string, parameters: Node, password: string): Forge.cipher.BlockCipher;
@@ -152,7 +152,7 @@ const pbe = (): Pbe => (forge().pki as unknown as { pbe: Pbe }).pbe;
 function iterationsOf(node: Node): number {
   const iterations = parseInt(bufferOf(octets(node)).toString('hex'), 16);
   if (iterations > pbe().maxIterations)
-    throw new Error(`${iterations} iterations; the limit is ${pbe().maxIterations}`);
+    throw new Error(`key derivation needs ${iterations} iterations; the limit is ${pbe().maxIterations}`);
   return iterations;
 }
 
@@ -194,7 +194,7 @@ function decrypted(algorithm: Node, data: Node, password: string): Node {
   return withPassword(() => parse(cipher.output.getBytes()));
 }
 
-/** PBES1 of RFC 8018. Triple DES with one key is DES. */
+/** Decrypts PBES1 with MD5 and DES (RFC 8018). Triple DES with one repeated key stands in for DES. */
 function decryptedDes(parameters: Node, data: Node, password: string): Node {
   let derived: Buffer = Buffer.concat([Buffer.from(password), bufferOf(octets(child(parameters, 0)))]);
   for (let left = iterationsOf(child(parameters, 1)); left > 0; left--)

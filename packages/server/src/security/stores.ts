@@ -25,7 +25,7 @@ const conversion =
 /** All certificates of a file. Throws ConfigError when it has none or cannot be read. */
 export const readCertificates = (store: StoreFile): readonly X509Certificate[] => open(store).certificates;
 
-/** As in Java, a key's own chain is not trusted. Without trusted entries, all certificates are. Throws ConfigError. */
+/** The store's trusted entries as in Java, or all its certificates if it has none. Throws ConfigError. */
 export function readTrusted(store: StoreFile): readonly X509Certificate[] {
   const { trusted, certificates } = open(store);
   return trusted.length > 0 ? trusted : certificates;
@@ -36,7 +36,7 @@ export function readKeyPair(store: StoreFile): KeyPair {
   return readKeyPairs(store)[0];
 }
 
-/** Never empty. Sorted by latest expiry, with certificates that are not yet valid last. */
+/** All key pairs of a store, at least one: latest expiry first, and those that are not yet valid last. */
 export function readKeyPairs(store: StoreFile): KeyPair[] {
   const { certificates, keys: readKeys } = open(store);
   const keys = decoded(store, () => readableKeys(readKeys));
@@ -58,7 +58,7 @@ export function readKeyPairs(store: StoreFile): KeyPair[] {
   throw unusable(store.file, 'the private key does not belong to any certificate in this file');
 }
 
-/** Keys of other programs may have other passwords. Throws only if no key can be read. */
+/** Decrypts a store's keys, skipping those with another password. Throws only if no key can be read. */
 function readableKeys(readers: Store['keys']): KeyObject[] {
   const keys: KeyObject[] = [];
   for (const read of readers) {

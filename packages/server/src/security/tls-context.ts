@@ -190,7 +190,7 @@ function parseCrls(file: string): Crl[] {
   }
 }
 
-/** A version without a cipher suite is off, as in Java; OpenSSL would use its own suites for it. */
+/** The TLS versions and suites to offer. As in Java, a version with no configured suite is disabled. */
 function protocolsOf({
   prefix,
   protocol,

@@ -59,7 +59,7 @@ export function loadClientUsers(config: Config): Users | undefined {
   return sources.length === 0 ? undefined : new Map(sources.flatMap((users) => [...users]));
 }
 
-/** Throws ConfigError. */
+/** Loads the quorum SASL users and this member's own login. Throws ConfigError. */
 export function loadMemberLogins(config: Config): MemberLogins {
   const members = config.imageLogins?.members;
   if (members !== undefined) {
@@ -100,7 +100,7 @@ function sectionOf({ jaasFile: file = '', jaasProperties }: Config, section: str
   if (garbled !== undefined) throw unusable(file, `${garbled[0]} in the section ${section} ${notUtf8}`);
   const expanded = entries?.map(([option, value]) => {
     const text = expand(value, jaasProperties);
-    // The literal placeholder would be an easily guessed password.
+    // Reject an unresolved `${...}`, which would otherwise become an easily guessed password.
     if (text === undefined)
       throw unusable(file, `${option} in the section ${section}: \${...} names a property that no -D sets`);
     return [option, text] as const;

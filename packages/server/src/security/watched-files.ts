@@ -13,7 +13,7 @@ const fileBytesMax = 64 << 20;
 /** A problem with a setting or a file. The text must not quote a secret. */
 export const unusable = (where: string, problem: string): ConfigError => new ConfigError([`${where}: ${problem}`]);
 
-/** Throws ConfigError. */
+/** Reads a key, certificate or user file. Throws ConfigError if it is unreadable, too large or not a regular file. */
 export function readSecurityFile(file: string): Buffer {
   try {
     const stat = statSync(file);
@@ -27,7 +27,7 @@ export function readSecurityFile(file: string): Buffer {
   throw unusable(file, 'expected a regular file of at most 64 MiB');
 }
 
-/** Throws ConfigError. */
+/** Reads and decodes a text file with secrets. Throws ConfigError if it cannot be read or decoded. */
 export function readSecurityText(file: string, invalid: InvalidText, bytes = readSecurityFile(file)): string {
   try {
     return decodeText(file, bytes, invalid);
@@ -48,7 +48,7 @@ export class WatchedFiles<T> {
   #seen: string;
   #retryAt = Infinity;
 
-  /** Throws what `load` throws. `what` is a plural, for the log. */
+  /** Loads the files now, and throws if `load` does. `what` names the content in the log, such as "certificates". */
   constructor(what: string, files: readonly (string | undefined)[], load: (previous?: T) => T) {
     this.#what = what;
     this.#files = files.filter((file) => file !== undefined);

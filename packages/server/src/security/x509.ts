@@ -15,12 +15,12 @@ const library = (): typeof Forge.asn1 => require('node-forge/lib/asn1') as typeo
 const childrenOf = (node: Node): Node[] => node.value as Node[];
 const tagOf = (node: Node): number => node.tagClass | node.type;
 
-/** The fields of the signed part. */
+/** The ASN.1 fields of the signed part of a certificate or CRL. */
 const fieldsOf = (der: Buffer): Node[] => childrenOf(childrenOf(library().fromDer(der.toString('latin1')))[0]);
 
 const tags = { utf8: 12, sequence: 16, printable: 19, teletex: 20, ia5: 22, utcTime: 23, time: 24, bmp: 30 };
 
-/** RFC 2253 names no other attribute. */
+/** Attribute names by OID, limited to those that RFC 2253 defines. */
 const keywords = new Map([
   ['2.5.4.3', 'CN'],
   ['2.5.4.6', 'C'],
@@ -35,7 +35,7 @@ const keywords = new Map([
 
 /** The subject as Java writes it. ACLs compare it as text, so every server of a mixed ensemble must spell it alike. */
 export function subjectOf({ raw }: { readonly raw: Buffer }): string {
-  // After signature algorithm, issuer and validity.
+  // The subject is the fourth SEQUENCE, after signature algorithm, issuer and validity.
   const subject = fieldsOf(raw).filter((field) => tagOf(field) === tags.sequence)[3];
   return childrenOf(subject)
     .map((part) => childrenOf(part).map(attributeText).join('+'))
@@ -74,7 +74,7 @@ export function nextUpdateOf(crl: Buffer): number {
   return (tagOf(next) === tags.utcTime ? asn1.utcTimeToDate(text) : asn1.generalizedTimeToDate(text)).getTime();
 }
 
-/** Whether a revocation list names the subject of this certificate as its issuer. */
+/** True if the CRL's issuer is the subject of this CA certificate. */
 export function isCrlOf(crl: Buffer, { raw }: X509Certificate): boolean {
   const nameIn = (der: Buffer, at: number): string =>
     library()
@@ -90,11 +90,11 @@ const serverAuth = '1.3.6.1.5.5.7.3.1';
 const clientAuth = '1.3.6.1.5.5.7.3.2';
 const anyPurpose = '2.5.29.37.0';
 
-/** Whether the extended key usage allows server authentication. */
+/** A certificate can accept connections unless its extended key usage excludes serverAuth. */
 export const canServe = ({ keyUsage = [serverAuth] }: Fields): boolean =>
   keyUsage.includes(serverAuth) || keyUsage.includes(anyPurpose);
 
-/** Whether the extended key usage allows client authentication. */
+/** A certificate can open connections unless its extended key usage excludes clientAuth. */
 export const canDial = ({ keyUsage = [clientAuth] }: Fields): boolean =>
   keyUsage.includes(clientAuth) || keyUsage.includes(anyPurpose);
 
@@ -125,7 +125,7 @@ export function namesHost(certificate: X509Certificate, host: string): boolean {
   return names.some((name) => isIP(name) === 0 && matchesName(name.toLowerCase(), bare.toLowerCase()));
 }
 
-/** The names to look up for an address that a certificate does not hold. */
+/** The certificate's host names, to resolve when it does not list a peer's IP address. */
 export const namesOf = (certificate: Fields): string[] =>
   hostsOf(certificate)
     .filter((name) => isIP(name) === 0 && !name.includes('*'))

@@ -77,7 +77,7 @@ export class ConnectionRecord {
     return this.#lastHeardAt;
   }
 
-  /** Without passwords and their hashes. */
+  /** The connection's identities as `scheme:id`, without passwords or their hashes. */
   get identities(): string[] {
     const { identities } = this.connection ?? {};
     if (identities === undefined || identities === this.#named) return this.#names;
@@ -110,7 +110,7 @@ export class ConnectionRecord {
     };
   }
 
-  /** Includes the idle periods that are still ongoing. */
+  /** Updates the silence and wait times to include the periods that are still ongoing. */
   #measure(now: number): void {
     if (this.connection === undefined) return;
     const { stalledAt = now, waiting } = this.connection;

@@ -49,12 +49,12 @@ export class SessionHistory implements SessionProbe {
   readonly ended = new SerialList<SessionRecord>();
   readonly outages = new Outages();
   readonly parts: HistoryParts;
-  /** Milliseconds since 1970. */
+  /** When recording began, in milliseconds since 1970. */
   readonly since: number;
   readonly #byId = new Map<SessionId, SessionRecord>();
   /** Indexed on every request. Connection ids are reused, so the array stays dense. */
   readonly #byConnection: (ConnectionRecord | undefined)[] = [];
-  /** States that are already reconciled. Their later changes arrive as transactions. */
+  /** Replica states whose sessions `reconcile` has imported. Later changes to them arrive as transactions. */
   readonly #reconciled = new WeakSet<object>();
   readonly #locals = new Set<SessionRecord>();
   #stopWatching: (() => void) | undefined;
@@ -90,7 +90,7 @@ export class SessionHistory implements SessionProbe {
     for (const { id, timeoutMs, persisted } of sessions.values()) if (persisted) this.#open(id, timeoutMs);
   }
 
-  // On the path of every request.
+  // Hooks that run for every request, and so must be cheap.
 
   received(connection: number, opcode: number, clock: Pick<Moment, 'now'>, times = 1): void {
     this.#byConnection[connection]?.received(opcode, clock, times);
@@ -100,7 +100,7 @@ export class SessionHistory implements SessionProbe {
     this.#byConnection[connection]?.answered(ms);
   }
 
-  // Connections.
+  // Connection events.
 
   resuming(id: SessionId, now: number): void {
     const record = this.#byId.get(id);
@@ -169,7 +169,7 @@ export class SessionHistory implements SessionProbe {
     const { zab } = engine;
     const isOfThisLeader = zab?.isServing === true && epochOf(zxid) === zab.known.epochs.current;
     const leader = zab === undefined ? 0 : isOfThisLeader ? (zab.leaderSid ?? null) : null;
-    // An expiry that this server proposed as an earlier leader may have been dropped with its role.
+    // Compare the times: an expiry that this server proposed in an earlier epoch may never have committed.
     const isOwn = how === 'expired' && record.expiry !== undefined && Math.abs(record.expiry.at - wall) < 100;
     const own = isOwn ? { ...record.expiry, decidedBy: this.parts.server } : {};
     this.#end(record, how, { at: wall, zxid: formatZxid(zxid), decidedBy: leader, ...own });

@@ -4,7 +4,7 @@
 export interface OutageRecord {
   readonly kind: 'stall' | 'election';
   readonly from: number;
-  /** Infinity while it lasts. */
+  /** End of the outage; Infinity while it is ongoing. */
   to: number;
 }
 

@@ -35,7 +35,7 @@ export class SessionReports {
     this.#step = step;
   }
 
-  /** Without a filter this costs as much as the page. With one it reads all records, with pauses. */
+  /** Lists one page of sessions. With a filter it scans all records, yielding to the event loop in between. */
   *list(
     { state, filter, cursor, limit }: RouteRequest<'GET /sessions'>['query'],
     pace: Pick<Pace, 'isDue'>,
@@ -147,7 +147,7 @@ export class SessionReports {
   }
 }
 
-/** `text` is in lower case. */
+/** Matches a session against a search filter. `text` must be in lower case. */
 function matches({ id, visits, end }: SessionRecord, text: string): boolean {
   const visit = visits.at(-1);
   return (

@@ -9,9 +9,9 @@ import { identitiesOf } from '../security/x509.ts';
 import type { Authorization, Credential } from './server-status.ts';
 import { isLoopbackAddress } from '../util/addresses.ts';
 
-/** With more distinct ACLs than this, the check is skipped and assumes that some are restrictive. */
+/** Maximum distinct ACLs to examine. With more, some are assumed to deny the caller. */
 export const listsMax = 1000;
-/** Passes only identities that bypass ACLs. */
+/** An ACL that grants nothing, for testing whether an identity bypasses ACLs. */
 export const closedAcl: readonly Acl[] = [{ perms: 0, id: { scheme: 'world', id: 'anyone' } }];
 
 export function authorizationOf(
@@ -29,7 +29,7 @@ export function authorizationOf(
   return isLoopbackAddress(address) && snapshotRefusal(view, own, config) === undefined ? 'reader' : 'denied';
 }
 
-/** Whether one of the identities has a scheme that the server demands of all clients, if it demands any. */
+/** True if the server enforces no auth scheme, or one of the identities has an enforced scheme. */
 export const isAdmitted = ({ options: { requiredSchemes } }: EngineView, own: readonly Identity[]): boolean =>
   requiredSchemes.length === 0 || own.some(({ scheme }) => requiredSchemes.includes(scheme));
 
@@ -48,7 +48,7 @@ export function snapshotRefusal(view: EngineView, own: readonly Identity[], conf
   return 'a backup would show nodes or password hashes that this caller may not read; log in as the super user';
 }
 
-/** Whether these identities may change the server or read everything. `isLocal`: the caller is on this machine. */
+/** An administrator may change the server and read everything. `isLocal`: the caller is on this machine. */
 export function isAdministrator(view: EngineView, own: readonly Identity[], isLocal: boolean): boolean {
   const { permissions, tree, access, state } = view;
   const acl = tree.acl(0);

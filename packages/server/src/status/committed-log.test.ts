@@ -1,4 +1,4 @@
-// Whether the records in a server's logs continue a zxid. The command as a whole is tested with `corral backup`.
+// Tests the check that logged records continue from a zxid. The command as a whole is tested with `corral backup`.
 
 import { zxidOf as z } from '@corral/protocol';
 import { expect, it } from 'vitest';

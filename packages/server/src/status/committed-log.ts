@@ -80,7 +80,7 @@ interface Found extends Span {
   readonly oldestLog: number | undefined;
 }
 
-/** Whether the records continue from `after`, and how many are contiguous. */
+/** Checks that the records continue from zxid `after`, and counts those before the first gap. */
 export function checkContinuity({ after, upTo, zxids, snapshots, oldestLog = Infinity }: Found) {
   const isLogged = zxids[0] === after;
   // Zxids cannot reveal a missing tail of an epoch. A snapshot between two records suggests one.

@@ -1,4 +1,4 @@
-// The ensemble status of a member: role, learners and guards.
+// The ensemble status of a member: its role, its learners, and what keeps it out of a quorum.
 
 import type { InputBody, ZabNode } from '@corral/core';
 import type { EnsembleStatus, GuardStatus, LearnerStatus } from './server-status.ts';

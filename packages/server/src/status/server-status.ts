@@ -51,7 +51,7 @@ export interface LearnerStatus {
   readonly sid: number;
   readonly address: string;
   readonly isObserver: boolean;
-  /** Whether it has the whole history and gets every proposal. */
+  /** True once the learner has caught up with the leader and receives every new transaction. */
   readonly isSynced: boolean;
   /** DIFF, TRUNC or SNAP; `none` before synchronization. */
   readonly sync: string;
@@ -61,7 +61,10 @@ export interface LearnerStatus {
   readonly queuedBytes: number;
 }
 
-/** The guards that keep a member out of a quorum. The two actions return why they are refused, or undefined. */
+/**
+ * Reports why a member cannot join a quorum, and lets an operator override these safety checks.
+ * `initialize` and `acceptConfig` return undefined on success, or the reason for refusing.
+ */
 export interface GuardStatus {
   status(): {
     readonly hasVote: boolean;
@@ -113,7 +116,7 @@ export interface TakenSnapshot {
 
 /** A page of the committed history. */
 export interface CommittedLog {
-  /** Equal on all members. Changes after a restore or a reinitialization. */
+  /** Id of the transaction history, equal on all members. It changes after a restore or a reinitialization. */
   readonly history: string;
   readonly lastZxid: number;
   /** Wall-clock time at which `lastZxid` was read. */

@@ -97,7 +97,7 @@ export async function dataDirHolder(dir: string): Promise<DataDirHolder | null |
   }
 }
 
-/** Compares start times, because the same pid can mean a different process in another container. */
+/** The lock holder's pid, if a local process with its start time exists: pids differ between containers. */
 function processOf(response: string): number | undefined {
   const [, pid, started] = /^(\d+) (\d*)\n$/.exec(response) ?? [];
   return pid !== undefined && startOf(pid) === started ? Number(pid) : undefined;

@@ -8,10 +8,10 @@ declare const WebAssembly: { Memory: new (pages: { initial: number; maximum: num
 export const blockBytes = 4096;
 const stageBytes = 4 << 20;
 const zerosBytes = 256 << 10;
-/** ext4 and XFS, as statfs names them. Others emulate O_DIRECT or have other rules for it. */
+/** The statfs types of ext4 and XFS. Other file systems emulate O_DIRECT or have different rules for it. */
 const fileSystems: ReadonlySet<number> = new Set([0xef53, 0x58465342]);
 
-/** The memory of the log that was closed last. */
+/** The aligned buffer of the last closed log file, kept for the next one. */
 let spare: ArrayBuffer | undefined;
 
 /** Aligned memory in which the appends of one log file are put together. */
@@ -23,7 +23,7 @@ export class Stage {
   #end = 0;
 
   constructor() {
-    // No other memory of JavaScript is known to be aligned.
+    // O_DIRECT needs aligned memory, and in JavaScript only WebAssembly memory is known to be page-aligned.
     const pages = (stageBytes + zerosBytes) >> 16;
     const memory = spare ?? new WebAssembly.Memory({ initial: pages, maximum: pages }).buffer;
     spare = undefined;
@@ -31,7 +31,7 @@ export class Stage {
     this.zeros = new Uint8Array(memory, stageBytes);
   }
 
-  /** Whole blocks that put `parts` at `position`. Each is valid until the next. */
+  /** Yields the block-aligned writes that store `parts` at `position`. Each is valid until the next is requested. */
   *blocks(position: number, parts: readonly Uint8Array[]): Generator<readonly [at: number, bytes: Uint8Array]> {
     this.#rewind(position);
     for (const part of parts) {
@@ -61,13 +61,13 @@ export class Stage {
     this.#end = position;
   }
 
-  /** No write is in flight, and none follows. */
+  /** Hands the buffer to the next log file. Call it only after the last write has finished. */
   release(): void {
     spare = this.#bytes.buffer;
   }
 }
 
-/** Undefined where direct I/O is not known to work on this file, or WebAssembly has no memory. */
+/** A buffer for O_DIRECT writes; undefined on other file systems, or if WebAssembly memory is unavailable. */
 export async function stageFor(path: string): Promise<Stage | undefined> {
   try {
     const { type, bsize } = await statfs(path);

@@ -15,7 +15,7 @@ const slackBytes = 1024;
 
 const deflate = promisify(deflateRaw);
 
-/** Calls must not overlap. */
+/** Writes a gzip stream. Await each call before making the next. */
 export class GzipWriter {
   readonly #append: (bytes: Uint8Array) => Promise<void>;
   /** Compressed chunks that are not written yet, in file order. */

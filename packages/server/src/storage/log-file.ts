@@ -23,9 +23,9 @@ type Done = (error: Error | undefined) => void;
 type Identity = Pick<fs.Stats, 'ino' | 'dev'>;
 
 interface Descriptors {
-  /** For reading and truncating. */
+  /** File descriptor for reading and truncating. */
   readonly plain: number;
-  /** One hop to the thread pool per batch: O_DSYNC makes the write itself durable. */
+  /** File descriptor for appends. O_DSYNC makes each write durable without a separate fsync. */
   readonly append: number;
   /** Opened without O_DSYNC, so that preallocation syncs only once per step. */
   readonly fill: number;
@@ -33,7 +33,7 @@ interface Descriptors {
 
 const fillBytesMin = 256 * 1024;
 const fillBytesMax = 1024 * 1024;
-/** For larger appends, writing every block twice costs more than the metadata that preallocation saves. */
+/** Preallocation pauses above this average append size, where writing each block twice costs more than it saves. */
 const filledAppendBytesMax = 128 * 1024;
 const zeros = new Uint8Array(fillBytesMin);
 

@@ -24,7 +24,7 @@ interface Extent {
   last: number;
 }
 
-/** An extent that was read. */
+/** A range of log records together with its bytes. */
 export interface Slice extends Readonly<Extent> {
   readonly file: string;
   /** A log header followed by the records, so that it parses as a log file. */
@@ -93,7 +93,7 @@ class FileIndex {
   }
 }
 
-/** Invalid once a log is truncated; `readerOf` then returns a new reader. */
+/** Reads the logs of one directory by zxid. Invalid once a log is truncated; `readerOf` then returns a new one. */
 export class LogReader {
   readonly #dir: string;
   readonly #indexes = new Map<string, FileIndex>();
@@ -102,7 +102,7 @@ export class LogReader {
     this.#dir = dir;
   }
 
-  /** Oldest first. */
+  /** The transaction log files, oldest first. */
   async files(): Promise<NamedFile[]> {
     const files = logFilesIn(await readdir(this.#dir));
     const names = new Set(files.map(({ name }) => name));

@@ -11,7 +11,7 @@ export class LoopStalls {
   #due = 0;
   #stalledMs = 0;
 
-  /** Measurements must not overlap. */
+  /** Starts measuring stalls. The previous measurement must have ended. */
   begin(): void {
     this.#isWatching = true;
     this.#stalledMs = 0;

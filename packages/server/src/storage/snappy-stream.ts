@@ -32,6 +32,6 @@ function unpackBlock(block: Uint8Array): Uint8Array {
   try {
     return snappy.uncompress(block, blockBytesMax);
   } catch (error) {
-    throw new ProtocolError('a damaged snappy block', { cause: error });
+    throw new ProtocolError('cannot decompress a damaged snappy block', { cause: error });
   }
 }

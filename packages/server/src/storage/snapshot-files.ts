@@ -46,7 +46,7 @@ const ignored: SnapshotSink = { session: () => undefined, acl: () => undefined, 
 /** Reads a snapshot and discards its content. */
 export const checkSnapshot = (file: string): Promise<SnapshotSummary> => readSnapshotFile(file, ignored);
 
-/** Whether all checksums of a snapshot are valid. Rejects on an I/O error. */
+/** Resolves to false if the snapshot is corrupt. Rejects on an I/O error. */
 export async function verifySnapshot(file: string): Promise<boolean> {
   try {
     await checkSnapshot(file);

@@ -28,5 +28,5 @@ export type ToMain = Uint8Array | { readonly kind: 'ready' } | Outcome;
 
 export type Outcome =
   | { readonly kind: 'opened'; readonly serial: number; readonly tlsInfo: TlsInfo }
-  /** The socket is closed. There is no reason if the caller has sent nothing. */
+  /** The handshake failed and the socket is closed. `reason` is undefined if the client sent nothing. */
   | { readonly kind: 'failed'; readonly serial: number; readonly reason: string | undefined };

@@ -14,14 +14,14 @@ export class Transit {
     this.#bytes = new Int32Array(memory);
   }
 
-  /** For the main thread, before it sends. */
+  /** Counts a batch that the main thread is about to send. Blocks while the queue is over its limit. */
   enter(bytes: number): void {
     for (let now; (now = Atomics.load(this.#bytes, 0)) > bytesMax;)
       if (Atomics.wait(this.#bytes, 0, now, waitMsMax) === 'timed-out') break;
     Atomics.add(this.#bytes, 0, bytes);
   }
 
-  /** For the client thread, when it is done with a batch. */
+  /** Called by the client thread after it has processed a batch. Wakes the main thread if it is blocked. */
   leave(bytes: number): void {
     if (Atomics.sub(this.#bytes, 0, bytes) > bytesMax) Atomics.notify(this.#bytes, 0);
   }

@@ -82,7 +82,7 @@ function take(serial: number, fd: number, tlsMode: TlsMode | 'plain'): void {
   try {
     socket = fastSocket({ fd, readable: true, writable: true, ...(tlsMode === 'plain' && { onread }) });
   } catch {
-    // On some systems, tlsMode the descriptor fails after the client has reset the connection.
+    // On some systems, opening the descriptor fails after the client has reset the connection.
     closeSync(fd);
     return tlsMode === 'plain' ? thread.lost(serial) : post({ kind: 'failed', serial, reason: undefined });
   }

@@ -16,7 +16,7 @@ export interface Codec {
 export interface CollectorParts {
   /** The URL to post to. */
   readonly url: string;
-  /** Secret: they are never logged. */
+  /** HTTP headers for the collector. They may hold credentials, so they are never logged. */
   readonly headers: Readonly<Record<string, string>>;
   readonly codec: Codec;
   readonly request: (url: string, options: RequestOptions) => ClientRequest;
@@ -158,7 +158,7 @@ export class Collector {
     });
   }
 
-  /** `reason` never quotes the collector, which might repeat a header. */
+  /** Logs a rate-limited export failure. `reason` must not quote the response, which could echo a secret header. */
   #warn(reason: string): void {
     if (performance.now() < this.#quietUntil) return;
     this.#quietUntil = performance.now() + this.#limits.quiet;

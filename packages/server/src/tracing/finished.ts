@@ -7,7 +7,7 @@ import type { SessionId, SpanIds, Zxid } from '@corral/protocol';
 /** Why a request is traced. */
 export type Reason = 'rate' | 'client' | 'slow';
 
-/** Holds no data of the request, so it is small whatever the client sent. */
+/** Metadata and timestamps of a finished request. It holds no znode data, so it stays small. */
 export interface Finished {
   readonly opcode: number;
   /** Undefined for a transaction whose client is connected to another server. */
@@ -21,9 +21,9 @@ export interface Finished {
   /** The parent span sent by the client. */
   readonly context: SpanIds | undefined;
   readonly receivedAt: number;
-  /** When it was prepared or forwarded; 0 if that was not measured. */
+  /** When the request was prepared or forwarded to the leader; 0 if not measured. */
   readonly admittedAt: number;
-  /** 0 unless this server prepared it. */
+  /** When this server turned the request into a transaction; 0 if it did not. */
   readonly preparedAt: number;
   /** Start and end of the read from the tree, or of applying the write. */
   readonly beganAt: number;
@@ -65,7 +65,7 @@ export class ReplicationHistory {
     if (this.#appends.push(append) >= 2 * appendsKept) this.#appends.splice(0, appendsKept);
   }
 
-  /** Whether the local log has the transaction. A leader may commit before its own fsync finishes. */
+  /** True once the transaction is in the local log. A leader may commit before its own fsync finishes. */
   isDurable(zxid: Zxid): boolean {
     const last = this.#appends.at(-1);
     return last !== undefined && zxid < last.first + last.count;

@@ -58,7 +58,7 @@ interface Sample {
   endedAt: number;
 }
 
-/** A read that costs this much, about 0.2 ms, may turn out to be slow; only then is its path worth decoding. */
+/** Work units (about 0.2 ms) from which a read may be slow, so that its path is decoded for the slow-request log. */
 const costlyUnits = 10_000;
 const pathLengthMax = 256;
 
@@ -69,7 +69,7 @@ export class RequestMeter {
   #lastRead: Note | undefined;
   /** The request that is running, if it is traced. */
   #sample: Sample | undefined;
-  /** Transactions are applied oldest first: after one that was not slow, none of this step is. */
+  /** False once a transaction of this step was not slow: the following ones are newer, so they need no check. */
   #mayBeSlow = true;
 
   constructor(parts: MeterParts) {
@@ -214,7 +214,7 @@ const beginWithPath = new Set<unknown>([
   records.ephemeralsRequest,
 ]);
 
-/** The read has decoded these bytes already, so the field is known to be whole. */
+/** The path of an answered read. The core has already decoded the request, so the field is well-formed. */
 function pathOfRead({ opcode, body: { bytes, end } }: AnsweredRead, at: number): string | undefined {
   if (!beginWithPath.has(ops[opName(opcode)!].request) || end - at < 4) return undefined;
   const length = (bytes[at] << 24) | (bytes[at + 1] << 16) | (bytes[at + 2] << 8) | bytes[at + 3];

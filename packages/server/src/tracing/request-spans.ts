@@ -19,7 +19,7 @@ export function readSpans(request: Finished, reason: Reason): Span[] {
   ];
 }
 
-/** `self`: the id of this server. */
+/** The spans of this server's part in a write. `self` is its server id. */
 export function writeSpans(request: Finished, reason: Reason, replication: Replication, self: number): Span[] {
   const { clientId, cxid, zxid, time } = request.header!;
   const root = sharedIds(clientId, cxid, zxid, time);
@@ -39,7 +39,7 @@ function clientSide(request: Finished, reason: Reason, { proposedAt }: Replicati
     childOf(root, 'reply', endedAt, repliedAt),
   ];
   if (preparedAt === 0 && proposedAt !== undefined) spans.push(childOf(root, 'forward', admittedAt, proposedAt));
-  // Viewers follow a link in one direction only, so the client's trace gets a span that leads here.
+  // Trace viewers follow links one way only, so add a span to the client's trace that links to the write's trace.
   if (context !== undefined)
     spans.push(serverSpan(request, reason, { traceId: context.traceId, spanId: newSpanId() }, context.spanId, root));
   return spans;
@@ -50,7 +50,7 @@ function leaderSide(request: Finished, { proposedAt, decidedAt, accepted }: Repl
   if (proposedAt === undefined) return spans;
   spans.push(childOf(root, 'propose', request.preparedAt, proposedAt));
   if (decidedAt === undefined) return spans;
-  // These events also show the members that report no spans, such as Apache's.
+  // Record each ACK as an event, which also covers members that export no spans, such as ZooKeeper servers.
   const events = accepted
     .filter(({ now }) => now <= decidedAt)
     .map(({ sid, now }) => ({ name: 'accepted', at: now, attributes: { 'zookeeper.server.id': sid } }));

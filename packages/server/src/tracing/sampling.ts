@@ -28,7 +28,7 @@ export interface SamplingOptions {
   readonly rate: number;
   /** Maximum traces per second for each reason. Reads and writes count separately, except slow ones. */
   readonly perSecond: number;
-  /** Whether clients may ask for traces. */
+  /** If true, a client can have a request traced by sending a trace context. */
   readonly trustsClients: boolean;
   /** Called when the rate limit drops a sampled request. */
   readonly skipped: () => void;
@@ -58,7 +58,7 @@ export class Sampler {
     this.#slow = limit();
   }
 
-  /** Changes `perSecond` of the options. */
+  /** Changes the maximum number of traces per second. */
   limit(perSecond: number): void {
     for (const one of [...Object.values(this.#reads), ...Object.values(this.#writes), this.#slow]) one.max = perSecond;
   }

@@ -99,7 +99,7 @@ export class Telemetry {
     this.#logger.info({ endpoint: url, sampleRate }, 'traces are sent to a collector');
   }
 
-  /** The step of the core that began at `stepAt` is over. */
+  /** Called after the core has processed an input. `stepAt` is the time at which it began. */
   stepped(stepAt: number): void {
     this.#meter.stepped(stepAt);
     if (this.#collector === undefined) return;

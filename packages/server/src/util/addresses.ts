@@ -2,7 +2,6 @@
 
 import { BlockList, isIP } from 'node:net';
 
-/** Whether an address can only belong to this machine. */
 export function isLoopbackAddress(host: string): boolean {
   const bare = host.toLowerCase().replace(/^::ffff:/, '');
   return bare === '::1' || /^127\.\d{1,3}\.\d{1,3}\.\d{1,3}$/.test(bare);
@@ -11,14 +10,14 @@ export function isLoopbackAddress(host: string): boolean {
 /** The sidecar of Istio forwards every remote connection from this address. Its IPv6 address, ::6, is not loopback. */
 const sidecar = /^(::ffff:)?127\.0\.0\.6$/i;
 
-/** Whether a connection from this address gets the trust of a caller on this machine. */
+/** A loopback caller gets local privileges, unless admin.trustLoopback is off or the address is Istio's sidecar. */
 export const isLocalCaller = (address: string, { trustsLoopback }: { readonly trustsLoopback: boolean }): boolean =>
   trustsLoopback && isLoopbackAddress(address) && !sidecar.test(address);
 
 /** `any`, or the addresses and subnets that are allowed in addition to those of the members. */
 export type AllowedPeers = 'any' | readonly string[];
 
-/** Whether a text is an address or a subnet such as `10.0.0.0/16` or `fd00::/8`. */
+/** Accepts an IP address, or a subnet such as `10.0.0.0/16` or `fd00::/8`. */
 export function isAddressOrSubnet(text: string): boolean {
   const [address, prefix, ...rest] = text.split('/');
   const version = isIP(address);

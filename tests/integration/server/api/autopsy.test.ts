@@ -95,7 +95,7 @@ it('sends no token over plaintext, and accepts only a valid view from the expect
     [(_, response) => response.end('<secret'), /^the response is not a session view$/],
     [(_, response) => response.end(JSON.stringify(view)), /server 1 answers there/],
     [(_, response) => response.writeHead(302, { location: url }).end(), /status 302/],
-    [(_, response) => response.write(' '.repeat(64 * 1024 + 1)), /too long/],
+    [(_, response) => response.write(' '.repeat(64 * 1024 + 1)), /response exceeds 65536 bytes/],
     [(_, response) => response.write('{', () => response.destroy()), /connection reset/],
   ];
   for (const [listener, reason] of answers) {

@@ -34,7 +34,7 @@ async function victimAmong(sids: readonly number[], settings: FlatSettings) {
   return { ports, engine, zab: engine.zab!, quorum: ports[sid - 1], election: ports[sid + 2] };
 }
 
-/** Whether the attack succeeds before the member hangs up. */
+/** True if the attack succeeds before the member hangs up. */
 async function succeeds(
   port: number,
   words: readonly Words[],

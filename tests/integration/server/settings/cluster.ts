@@ -61,7 +61,7 @@ const syncOf = (missed: number) =>
     return SNAP > before.SNAP ? 'SNAP' : DIFF > before.DIFF ? 'DIFF' : 'none';
   });
 
-/** Whether a server gives up after this many ticks without an answer. */
+/** True if a server gives up after this many ticks without an answer. */
 function givesUp(cluster: MemoryCluster, node: ClusterNode, ticks: number): boolean {
   for (const other of cluster.nodes.values()) other.isHeld = other !== node;
   const { state } = node.zab;

@@ -58,7 +58,7 @@ function snapshotEnding(settings: FlatSettings): { hasDigest: boolean; hasLastZx
   return { hasDigest: digest !== undefined, hasLastZxid: lastZxid !== undefined };
 }
 
-/** Whether the last entry of the log names the ephemerals of the session that it closes. */
+/** True if the last entry of the log names the ephemerals of the session that it closes. */
 function closeNamesPaths(client: TestClient, replica: MemoryReplica): boolean {
   for (let count = 0; count < 30; count++) create(client, `/${'e'.repeat(100)}${count}`, '', 1);
   client.call('closeSession', undefined as never);

@@ -44,7 +44,7 @@ const accepts = (caller: FlatSettings) => async (settings: FlatSettings) =>
 const isReceived = async (settings: FlatSettings): Promise<boolean> =>
   (await call(settings, memberSasl)) === 'received';
 
-/** Whether a new session is given Apache's password, and whether that one opens it. */
+/** Two results: a new session gets ZooKeeper's predictable password; that password resumes the session. */
 async function usesApachePassword(settings: FlatSettings): Promise<boolean[]> {
   await using running = await started(settings);
   const { sessionId, password: given } = await running.client();

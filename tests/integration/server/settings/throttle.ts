@@ -55,7 +55,7 @@ const behindWrite = on((replica) => {
   return [before, reader.replies(), [reader.exists('/')]].map((replies) => replies.at(0)?.err);
 });
 
-/** Whether a request of 1021 bytes ends its connection. */
+/** True if a request of 1021 bytes ends its connection. */
 const isCutOff = on((replica) => {
   const client = replica.connect();
   client.submit('setData', { path: '/', data: new Uint8Array(1000), version: -1 });

@@ -55,7 +55,7 @@ const succeeds =
       (error: unknown) => (error instanceof ConfigError ? false : error),
     );
 
-/** Whether the server accepts the client key of a local tool or of another member. */
+/** True if the server accepts the client key of a local tool or of another member. */
 const calls: Record<TlsPrefix, Proof['look']> = {
   ssl: onServer(
     ({ server }) => shake({ ...f.anonymous, ...ownCredentials(server.config) })(server.securePort!),

@@ -193,7 +193,7 @@ async function buildApp(facts: ServerStatus, purpose: Purpose, options: AdminOpt
   const hosts = purpose === 'admin' ? new KnownHosts(facts, facts.config.adminAddress) : undefined;
   checkRequests(app, hosts, facts.config.adminCommandUrl, options.warn);
   app.removeAllContentTypeParsers();
-  // The body of a restore is handed on as a stream; the limit of bodies does not apply to it.
+  // Pass the body of a restore on as a stream, which exempts it from the body size limit.
   app.addContentTypeParser('*', (_, payload, done) => {
     done(null, payload);
   });
@@ -214,7 +214,7 @@ function statusOf(error: unknown): number {
   return typeof status === 'number' && status >= 400 && status < 600 ? status : 500;
 }
 
-/** curl and Java label every body as a form by default, so the type of a snapshot is not checked for them. */
+/** Refuses unexpected bodies. Scripts may send a snapshot as a URL-encoded form, the default type of curl and Java. */
 function checkBody(name: string, { method, headers }: FastifyRequest): void {
   const { 'content-length': length = '0', 'transfer-encoding': chunked, 'content-type': type = '' } = headers;
   const isEmpty = method !== 'POST' || (length === '0' && chunked === undefined);
@@ -278,7 +278,7 @@ async function serveCommand(
   }
   const method = command?.guard === 'changes' ? 'POST' : 'GET';
   const isChangeByGet = request.method === 'GET' && command?.allowsGet === true;
-  // Any page can make a browser send a GET.
+  // Refuse changes by GET from browsers, because any web page can trigger a GET (CSRF).
   if (isChangeByGet && isFromBrowser(request.headers))
     return sendFields(reply.code(403), primary, {}, `${primary} needs the method POST when a browser calls it`);
   if (request.method !== method && request.method !== 'HEAD' && !isChangeByGet) {
@@ -321,7 +321,7 @@ function auditEventOf(name: string, { authorization, callerAddress, subject }: C
 const needsIdentity = ({ guard }: Command, { callerAddress, method }: CommandCaller, facts: ServerStatus): boolean =>
   guard !== undefined && (method === 'POST' || !isLoopbackAddress(callerAddress) || facts.hasAccessRules());
 
-/** The last duplicate wins. The result has no prototype, so keys such as __proto__ are safe. */
+/** Parses the query string; the last duplicate wins. The result has no prototype, so __proto__ is a safe key. */
 function queryOf(request: FastifyRequest): Record<string, string> {
   const search = request.url.indexOf('?');
   const parameters = new URLSearchParams(search < 0 ? '' : request.url.slice(search + 1));

@@ -20,7 +20,7 @@ type CommandName = Exclude<AdminCommandName, PrivilegedName>;
 
 export interface Command<Name extends CommandName = CommandName> {
   readonly name: Name;
-  /** The description in the reference. */
+  /** The command's description in the generated documentation. */
   readonly meaning: string;
   readonly aliases: readonly string[];
   /** Also available while the server is not serving. */
@@ -297,7 +297,7 @@ function directories(facts: ServerStatus): Answer<'dirs'> {
   return { datadir_size: bytes.dataDir, logdir_size: bytes.dataLogDir };
 }
 
-/** Java's long is signed, and ids of servers from 128 on are negative. */
+/** A session id as Java prints it: a signed long, which is negative for server ids from 128 on. */
 const signed = (session: bigint): bigint => BigInt.asIntN(64, session);
 
 const quoted = (text: string): string => JSON.stringify(text);

@@ -11,7 +11,7 @@ export type Json =
   | string
   | readonly Json[]
   | { readonly [key: string]: Json }
-  /** For keys that are data: a Map keeps their order and has no special names. */
+  /** An object with arbitrary keys: a Map keeps their order and has no special names such as __proto__. */
   | ReadonlyMap<string, Json>
   | LongMap;
 

@@ -54,14 +54,14 @@ function methodRefusal({ method, is404 }: FastifyRequest): Refusal | undefined {
 }
 
 /**
- * Probes hold no data, so only evident browsers are refused. Monitoring data is refused to anything that may be a web
- * page. A proxy could remove the evidence of that, so node data, client lists and changes always need a known name.
+ * True if the request is exempt from the Host check: probes unless clearly from a browser, and monitoring data unless
+ * possibly from a web page. Node data, client lists and changes never are, since a proxy may strip browser headers.
  */
 function allowsAnyHost(request: FastifyRequest, commandUrl: string): boolean {
   if (request.is404) return request.method === 'OPTIONS';
   const route = request.routeOptions.url ?? '';
   const command = route === `${commandUrl}/:name` ? (request.params as { name: string }).name : '';
-  // A query string can ask for the server's warnings.
+  // Match the whole URL of a readiness probe, because a query string can request the server's warnings.
   if (route === '/livez' || command === 'ruok' || readinessPaths.includes(request.url))
     return !isFromBrowser(request.headers);
   const pages = ['/', commandUrl, `${commandUrl}/`, ...metricsPaths, ...readinessPaths];

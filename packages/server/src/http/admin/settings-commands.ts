@@ -10,7 +10,7 @@ export const list = ({ config, settings }: ServerStatus): Answer<'settings'> => 
   settings: settings.list(),
 });
 
-/** The error has one line for each problem. */
+/** Changes the hot settings in the query. On failure, `error` has one line per problem. */
 export function change(facts: ServerStatus, query: Call['query'], describe: Call['describe']): Answer<'set_settings'> {
   try {
     const changed = facts.settings.change(query);
@@ -22,7 +22,7 @@ export function change(facts: ServerStatus, query: Call['query'], describe: Call
   }
 }
 
-/** The older way to change `budget.*`. */
+/** A legacy command that changes only the request rate limits budget.perAddress and budget.perIdentity. */
 export function setBudgets(
   facts: ServerStatus,
   query: Call['query'],

@@ -146,7 +146,7 @@ function identify(facts: ServerStatus, call: Caller): Authorization | 'missing' 
 async function handOver(facts: ServerStatus, limiter: RateLimiter): Promise<Outcome> {
   if (facts.mode() !== 'leader') return refused(409, 'this server is not the leader');
   if (!limiter.allow('hand_over', performance.now(), handOverPauseMs)) {
-    return refused(429, 'this server has handed over a moment ago');
+    return refused(429, `this server handed over leadership less than ${handOverPauseMs / 1000} s ago`);
   }
   await facts.handOver();
   return { kind: 'fields', fields: { handed_over_by: facts.config.serverId } };

@@ -100,7 +100,7 @@ export class Api {
       if (splitKey(name).method !== 'GET') this.#audit(route, call.caller, errorCodes.NoAuth);
       throw refusal;
     }
-    // Base64 and JSON's escapes make data longer.
+    // Allow twice jute.maxbuffer for znode data, because base64 and JSON escapes expand it.
     const dataBytes = route.needs === 'write' ? 2 * call.host.options.frameBytesMax : 0;
     const checked = checkRequest(route, {
       params: Object.entries(request.params as Record<string, string>),
@@ -162,7 +162,7 @@ export class Api {
 
 const callerGone = new ProblemError('Unavailable', 'the caller disconnected');
 
-/** Streams are excluded, because starting one sets watches or takes a snapshot. */
+/** GET routes also accept HEAD, except streams: starting one sets watches or takes a snapshot. */
 const allowsHead = (name: RouteName): boolean =>
   splitKey(name).method === 'GET' && typeof routes[name].response !== 'string';
 

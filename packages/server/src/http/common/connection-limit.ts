@@ -3,7 +3,7 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 
-/** Node keeps reading pipelined requests, which would fill memory while an endless response blocks them. */
+/** Maximum pipelined requests per connection. Node keeps reading them, so they could fill memory behind a stream. */
 export const pipelinedMax = 100;
 
 /** Above `max` connections, closes the oldest idle one, or else the oldest. */

@@ -1,4 +1,4 @@
-// HTTPS for the AdminServer: the handshake of the other ports, in front of the HTTP server.
+// HTTPS for the AdminServer: runs the TLS handshake of net/tls.ts, then passes the socket to the HTTP server.
 
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
@@ -24,7 +24,7 @@ export interface HttpsOptions extends HandshakeOptions {
   readonly plainAccepted: () => void;
 }
 
-/** From now on the server's listeners see a connection only after its handshake. */
+/** Adds TLS to an HTTP server: its listeners receive each connection only after the handshake. */
 export function serveHttps(server: Server, options: HttpsOptions): Handshakes {
   const { tls, isUnified, plainAccepted } = options;
   const handshakes = new Handshakes(options);

@@ -19,7 +19,7 @@ export const patternLimits = {
 
 export interface Pattern {
   matches(path: string): boolean;
-  /** The cost of one character at worst. */
+  /** Size of the compiled RE2 program: the worst-case number of steps per character. */
   readonly instructions: number;
 }
 
@@ -42,7 +42,7 @@ export function globOf(glob: string): Pattern {
   return { matches: (path) => matches(subject(path)), instructions };
 }
 
-/** The library's `test` methods run its DFA, and a `matcher` does not. */
+/** True if the match is small enough for RE2's DFA, which `test` methods use and a `matcher` does not. */
 const suitsDfa = (instructions: number, text: string): boolean =>
   instructions * text.length <= patternLimits.dfaStepsMax;
 
@@ -50,7 +50,7 @@ const suitsDfa = (instructions: number, text: string): boolean =>
 export const pathLengthMaxFor = (instructions: number): number =>
   Math.min(patternLimits.pathLengthMax, Math.floor(patternLimits.stepsMax / instructions));
 
-/** To ignore case, the compiler goes through a range character by character. */
+/** Counts the character classes that are slow to compile: Unicode properties, and wide ranges with (?i). */
 function wideClassesIn(source: string): number {
   const ignoresCase = /\(\?[a-zA-Z]*i/.test(source);
   return source.match(ignoresCase ? /\\[pP]|-\P{ASCII}|-\\x\{/gu : /\\[pP]/g)?.length ?? 0;
@@ -82,7 +82,7 @@ export function regexOf(source: string): Pattern {
   return { matches, instructions };
 }
 
-/** Whether one of the globs hides a node. A path that is too long to match is hidden too. */
+/** Builds the console.mask predicate: true if a glob matches the path, or the path is too long to match. */
 export function maskOf(globs: readonly string[]): (path: string) => boolean {
   const patterns = globs.map(globOf);
   return (path) => patterns.some((pattern) => path.length > patternLimits.pathLengthMax || pattern.matches(path));

@@ -53,7 +53,7 @@ export function bytesOf({ data, encoding }: { data: string | null; encoding: Enc
   throw new ProblemError('BadRequest', `data: expected ${expected}`);
 }
 
-/** A cursor is opaque to callers. */
+/** Encodes a paging position as an opaque cursor. */
 export const cursorOf = (parts: readonly (string | number)[]): string =>
   Buffer.from(JSON.stringify(parts)).toString('base64url');
 

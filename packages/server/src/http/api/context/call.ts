@@ -31,10 +31,10 @@ export interface Call extends ApiParts {
   readonly caller: Caller;
   /** The session that the caller's identities share. It connects with its first request. */
   readonly session: Session;
-  /** For work that may take longer than a millisecond. */
+  /** Runs work in time slices. Use it for anything that may take longer than a millisecond. */
   readonly scans: Scans;
   readonly history: MetricsHistory;
-  /** Whether `console.mask` hides the data of this node. */
+  /** True if `console.mask` matches the path; the node's data must then be withheld. */
   readonly isMasked: (path: string) => boolean;
   /** Aborted when the response is complete or the caller disconnects. */
   readonly signal: AbortSignal;

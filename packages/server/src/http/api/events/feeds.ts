@@ -1,4 +1,4 @@
-// The feed of each topic. A topic without one does not compile.
+// Maps each event stream topic to the feed that produces its events. A missing topic is a compile error.
 
 import { metricsFeed } from '../../../metrics/history.ts';
 import { txnFeed } from '../operations/txns.ts';

@@ -16,14 +16,14 @@ export const streamLimits = {
   heartbeatMs: 15_000,
   /** A reader that is stalled for this long is disconnected. */
   stalledMsMax: 60_000,
-  /** More than this from one poll is replaced by a reset. */
+  /** If the events of one poll exceed this length, the reader gets a `reset` event instead. */
   batchCharactersMax: 1 << 20,
   /** Reconnect delay for browsers. */
   retryMs: 1000,
 } as const;
 
 export interface Subscription {
-  /** As the caller wrote it. */
+  /** The topic as written in the request, such as `tree:/a`. */
   readonly text: string;
   readonly name: TopicName;
   readonly path: string;
@@ -106,7 +106,7 @@ export class EventStream {
   async #poll(): Promise<void> {
     const [after, upTo] = [this.#position, this.#lastZxid];
     this.#position = upTo;
-    // The reader comes from a server that is ahead, or from another history.
+    // Send `reset` if the reader's zxid is ahead of this server, or precedes the last snapshot restore.
     if (after > upTo || after < this.#call.host.restoredAt) return this.#reset();
     const events: (readonly [TopicName, string])[] = [];
     let [characters, isLost] = [0, false];

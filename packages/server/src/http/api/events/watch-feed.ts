@@ -83,7 +83,11 @@ function watchOf(session: Session, path: string, mode: Mode): Watch {
   if (known !== undefined) return known;
   if (watches.size >= watchLimits.perSessionMax) {
     const unread = [...watches.values()].find(({ readers }) => readers === 0);
-    if (unread === undefined) throw new ProblemError('TooManyRequests', 'this caller watches too many paths');
+    if (unread === undefined)
+      throw new ProblemError(
+        'TooManyRequests',
+        `this caller watches too many paths; the limit is ${watchLimits.perSessionMax}`,
+      );
     unread.remove();
   }
   const watch = new Watch(session, path, mode, () => watches.delete(key));
@@ -96,7 +100,7 @@ export async function watchFeed(path: string, mode: Mode, call: Call): Promise<F
   const watch = watchOf(session, path, mode);
   watch.hold();
   try {
-    // Without a leader, the topic is not refused: it begins when there is one.
+    // Without a leader, accept the subscription anyway: a later poll registers the watch.
     if (facts.serving().serving) await watch.register();
   } catch (error) {
     if ((error as ProblemError).problem?.status !== 503) {

@@ -109,7 +109,7 @@ function creationOf(creation: Creation, { host }: Call) {
   const problem = pathProblem(isSequential ? `${path}0` : path);
   if (problem !== undefined) throw new ProblemError('BadRequest', `path: ${problem}`);
   if (hasTtl !== (ttlMs !== undefined))
-    throw new ProblemError('BadRequest', 'ttlMs: the modes ttl and sequentialTtl need it, and no other mode takes it');
+    throw new ProblemError('BadRequest', 'ttlMs: required for the modes ttl and sequentialTtl, and invalid for others');
   if (hasTtl && !host.options.extendedTypes)
     throw new ProblemError('Unimplemented', 'TTL nodes need the setting extendedTypesEnabled=true', { path });
   const request: OpRequest<'createTTL'> = {

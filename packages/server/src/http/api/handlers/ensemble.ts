@@ -25,7 +25,7 @@ export function ensembleHandlers() {
     'GET /metrics': ({ query }, { history }) => history.samples(query.range),
     'POST /reconfig/preview': async ({ body }, call) => {
       let planned = plan(body, call);
-      // Any other caller could make this server probe the ports of its network.
+      // Contact joining servers only for an administrator. Other callers could abuse this to scan the network.
       if (call.caller.can().administer) planned = await withSilentJoiners(planned, (at) => askServer(at, askMsMax));
       return { version: formatZxid(planned.before.version), ...previewJson(planned) };
     },

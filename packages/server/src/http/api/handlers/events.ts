@@ -7,11 +7,11 @@ import type { Handlers } from '../context/call.ts';
 import { EventStream } from '../events/stream.ts';
 import type { Subscription } from '../events/stream.ts';
 
-/** Half of the connections of the admin server: probes and metrics need the others. */
+/** Maximum open event streams: half of the admin server's connections, leaving the rest for probes and metrics. */
 const streamsMax = 64;
-/** The rest is kept for administrators. */
+/** Stream limit for non-administrators. The remainder of `streamsMax` is reserved for administrators. */
 const ordinaryStreamsMax = 48;
-/** All tabs of one browser together use three streams. */
+/** Stream limit per account. A browser needs three streams, which all its console tabs share. */
 const streamsPerCallerMax = 16;
 const topicsMax = 100;
 
@@ -39,7 +39,7 @@ export function eventHandlers() {
   } satisfies Partial<Handlers>;
 }
 
-/** Streams count by account, not by address: one user may have many addresses, and a proxy or a tunnel has many users. */
+/** The stream limit that was reached, if any. Counts by account, because users may share or change addresses. */
 function whyNoRoom({ account, isAdministrator }: Holder, open: readonly Holder[]): string | undefined {
   if (open.filter((one) => one.account === account).length >= streamsPerCallerMax)
     return `this caller has ${streamsPerCallerMax} event streams open; close one, or log in as another user`;

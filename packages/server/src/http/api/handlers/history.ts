@@ -16,7 +16,7 @@ export function historyHandlers() {
   let backupAt = -Infinity;
   return {
     'GET /txns': ({ query }, call) => {
-      // A server that demands a scheme of all clients may let others inspect it, but shows them no data.
+      // Also require `read`: a caller without an enforced auth scheme may inspect the server, but must see no data.
       const refusal = refusalFor(call.caller, 'read');
       if (refusal !== undefined) throw refusal;
       return txnsPage(query, call);

@@ -9,7 +9,7 @@ import type { Call } from '../context/call.ts';
 import { problemOfCode } from '../session/session.ts';
 import { TreeReader } from '../tree/reader.ts';
 
-/** Whether the tag is that of the data or of the ACL. */
+/** The Stat field that an ETag is based on: `version` for data, `aversion` for the ACL. */
 export type VersionField = 'version' | 'aversion';
 
 const anyVersion = -1;
@@ -22,7 +22,7 @@ export function setTag({ reply }: Call, stat: Stat, field: VersionField): void {
   void reply.header('etag', `"${tagOf(stat, field)}"`);
 }
 
-/** Undefined unless the tag is a plain version. */
+/** The number in an ETag that holds only a version, without czxid; undefined for any other tag. */
 const versionIn = (tag: string): number | undefined =>
   /^-?\d+$/.test(tag) && Number(tag) === (Number(tag) | 0) ? Number(tag) : undefined;
 
@@ -44,7 +44,7 @@ export function checkRead(
 ): void {
   if (!matches(ifMatch, stat, field)) throw new ProblemError('BadVersion', undefined, extras);
   setTag(call, stat, field);
-  // A plain version does not prove that the caller's copy is of this node.
+  // Only a full ETag yields 304: a bare version could belong to a deleted node with the same path.
   if (ifNoneMatch === '*' || ifNoneMatch.includes(tagOf(stat, field))) void call.reply.code(304);
 }
 
@@ -73,10 +73,10 @@ export async function createIf<T>(
   throw holds ? problemOfCode(errorCodes.NodeExists, path) : failed;
 }
 
-/** The leader compares both with the node as part of the write. An Apache leader compares only the version. */
+/** The version and czxid that the leader checks atomically with a write. An Apache leader checks only the version. */
 interface Expected {
   readonly version: number;
-  /** Present if the preconditions held for the node as this server had it. */
+  /** Present if the preconditions held for this server's copy of the node. */
   readonly czxid?: number;
 }
 

@@ -14,7 +14,7 @@ async function readerAt(path: string, call: Call): Promise<TreeReader> {
   return new TreeReader(call);
 }
 
-/** Compiling cannot pause, so run it as a scan: concurrent callers then get one event loop turn each. */
+/** Compiles search patterns as a scheduled scan, so that concurrent compilations run in separate event loop turns. */
 function* compiled(query: Parameters<typeof searchOf>[0]): Steps<ReturnType<typeof searchOf>> {
   const search = searchOf(query);
   yield;

@@ -71,7 +71,7 @@ export async function verifyFile(name: string, call: Call): Promise<RouteOutput<
   } catch (error) {
     if (error instanceof DamagedLog) return { name, sound: false, detail: error.message };
     if (!(error instanceof ProtocolError)) throw error;
-    // The message may quote the path of a node.
+    // Omit the original error message, which may reveal a znode path.
     return { name, sound: false, detail: `${name} is damaged: run corral snapshot inspect for details` };
   }
 }
@@ -91,7 +91,7 @@ async function checkLog(dir: string, name: string, isNewest: boolean, call: Call
   return counted(count, 'transaction');
 }
 
-/** Whether only preallocated zeros follow the offset. */
+/** True if the file holds only zeros (preallocated space) from offset `from` on. */
 async function isBlank(file: string, from: number): Promise<boolean> {
   const [zeros, bytes] = [Buffer.alloc(1 << 20), Buffer.allocUnsafe(1 << 20)];
   const handle = await open(file);

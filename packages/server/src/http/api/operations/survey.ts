@@ -21,7 +21,7 @@ const addressText = ({ host, port }: HostPort): string => `${host.includes(':') 
 export class Survey {
   #last: { readonly status: Promise<ClusterStatus>; readonly version: unknown; endedAt: number } | undefined;
 
-  /** Never rejects: a member that does not answer is a result. */
+  /** The status of all members. Never rejects: an unreachable member is reported in the result. */
   status(parts: Parts): Promise<ClusterStatus> {
     const version = parts.facts.ensemble()?.config.version;
     const last = this.#last;

@@ -1,5 +1,5 @@
-// Reads a transaction of the log part by part. The core decodes a transaction whole, but one may have tens of thousands of
-// parts or ACL entries, and the API shows twenty parts. A test compares the two.
+// Decodes a logged transaction lazily, one operation ("part") at a time: a multi may have tens of thousands, and the
+// API shows twenty. A test compares this decoder with the core's, which decodes whole transactions.
 
 import { txnKinds } from '@corral/core';
 import type { CreateTxn, LogRecord, SetDataTxn, Txn } from '@corral/core';
@@ -16,13 +16,13 @@ const digestBytes = 12;
 
 const kinds = new Map<number, Txn['kind']>([...txnKinds, [errorTxnType, 'error']]);
 
-/** A part that is not decoded yet. Unless it is an error, its body begins with a path. */
+/** One undecoded operation of a transaction. Unless it is an error, its body begins with a path. */
 interface RawPart {
   readonly type: number;
   readonly body: JuteReader;
 }
 
-/** A part that writes a value. `data` is a view into the record. */
+/** A create or setData operation. `data` is a view into the log record. */
 export type Written =
   Pick<CreateTxn, 'kind' | 'path' | 'data' | 'acl'> | Pick<SetDataTxn, 'kind' | 'path' | 'data' | 'version'>;
 export type Part = Written | { readonly kind: 'delete' | 'setAcl' | 'check'; readonly path: string };
@@ -32,7 +32,7 @@ export interface Outline {
   readonly clientId: bigint;
   readonly time: number;
   readonly kind: Txn['kind'];
-  /** Each call restarts at the first part. A closeSession has one delete per ephemeral node. */
+  /** Iterates the transaction's operations from the start. A closeSession has one delete per ephemeral node. */
   parts(): Iterable<RawPart>;
 }
 
@@ -87,10 +87,10 @@ export function* outcomeOf(txn: Outline, pace: Pace): Steps<{ count: number; err
   return hasFailed ? { count: 0, error: errorCodes.RuntimeInconsistency } : { count };
 }
 
-/** Reads the first field of a part of a transaction that has not failed. */
+/** Reads the path of an operation. The transaction must not be a failed one. */
 export const pathOf = ({ body }: RawPart): string => body.text() ?? '';
 
-/** Reads the rest, after `pathOf`. Throws ProtocolError. */
+/** Decodes the fields of an operation that follow its path; call `pathOf` first. Throws ProtocolError. */
 export function partOf({ type, body }: RawPart, path: string): Part {
   const kind = kinds.get(type);
   if (kind === 'setData') return { kind, path, data: body.view(), version: body.int() };

@@ -30,7 +30,7 @@ export const txnLimits = {
   event: { limit: 100, bytesMax: 1 << 20 },
   changesMax: 20,
   dataBytesMax: 1024,
-  /** An answer ends early when its paths and values are this long. */
+  /** A response ends early once its paths and values total this many characters. */
   charactersMax: 128 << 10,
 } as const;
 
@@ -105,11 +105,11 @@ async function find(search: Search, call: Call): Promise<{ txns: TxnJson[]; next
   return { txns, next: undefined };
 }
 
-/** Response time and `next` reveal whether a slice was skipped, so skipping must not depend on hidden data. */
+/** True if a log slice can be skipped. Skipping shows in timing and `next`, so it must not depend on hidden data. */
 const maySkip = ({ bytes, first }: Slice, path: string, visibility: Visibility, { facts }: Call): boolean =>
   facts.config.consoleMask.length === 0 && visibility.seesAllOf(bytes, first) && !bytes.includes(path);
 
-/** Undefined when it does not pass the filter. A hidden path matches none, or a filter could be used to guess it. */
+/** A transaction as JSON; undefined if filtered out. Hidden paths never match, or a filter could reveal them. */
 function* txnJson(
   txn: Outline,
   filter: Filter,

@@ -14,24 +14,24 @@ const parentsKept = 1000;
 /** Longer paths are truncated, and only the part shown is checked against the access rules. */
 const pathLengthMax = 1024;
 
-/** A client may choose a path of a megabyte, and a page has a hundred of them. */
+/** Truncates a path for display: it can be a megabyte long, and a response lists a hundred. */
 export const shownPath = (path: string): string =>
   path.length > pathLengthMax ? `${path.slice(0, pathLengthMax)}…` : path;
 
-/** Whether a path passes a filter: it is that node, or, unless `exact`, below it. */
+/** True if `path` equals the filter's path or, unless `exact`, is below it. An empty filter matches all. */
 export const isWithin = (path: string, filter: { path?: string | undefined; exact?: boolean }): boolean =>
   filter.path === undefined ||
   path === filter.path ||
   (filter.exact !== true &&
     (filter.path === '/' || (path.startsWith(filter.path) && path[filter.path.length] === '/')));
 
-/** Caches its lookups, so use one instance per request. */
+/** Decides which past paths and data one caller may see. It caches lookups, so use one instance per request. */
 export class Visibility {
   readonly #view: EngineView;
   readonly #identities: readonly Identity[];
   /** No ACL has hidden anything from this caller after this zxid. */
   readonly #openAfter: number;
-  /** The table of ACLs has held every list since this zxid, and none of them refuses the caller. */
+  /** Every ACL in use since this zxid is still in the tree's ACL table, and lets the caller read. */
   readonly #listsKnownAfter: number;
   readonly #restoredAt: number;
   readonly #listable = new Map<string, boolean>();
@@ -44,14 +44,14 @@ export class Visibility {
     this.#openAfter = this.#allows(closedAcl) ? -1 : this.#listsKnownAfter;
   }
 
-  /** Whether the zxid precedes the current access rules or the last restore. Always false for the super user. */
+  /** True if zxid `at` precedes the current access rules or the last restore. Always false for the super user. */
   #precedesRulesOrRestore(at: number): boolean {
     const { tree } = this.#view;
     if (at >= tree.lastZxid || this.#identities.some(({ scheme }) => scheme === 'super')) return false;
     if (at < this.#restoredAt) return true;
     const rules = tree.find(accessPath);
     if (rules >= 0) return at < tree.mzxid(rules);
-    // Deleted rules leave two traces: in the Stat of their parent, and in the table of ACLs, which has dropped theirs.
+    // Access rules may have been deleted. That would have advanced their parent's pzxid and dropped their ACL.
     return at < Math.min(tree.pzxid(tree.find(parentPath(accessPath))), this.#listsKnownAfter);
   }
 
@@ -64,7 +64,7 @@ export class Visibility {
     return isOpen ? state.snapshotZxid : Infinity;
   }
 
-  /** Whether the caller could have found this path by listing children from the root, at a zxid or now. */
+  /** A path is visible if the caller could have found it by listing children from the root, at zxid `at` or now. */
   seesName(path: string, at = Number.MAX_SAFE_INTEGER): boolean {
     if (path === '/') return true;
     if (!this.#rulesAllowAncestors(path)) return false;
@@ -79,10 +79,10 @@ export class Visibility {
     return node >= 0 && tree.czxid(node) <= at;
   }
 
-  /** Whether the caller could have read what a transaction wrote. It says nothing about the name. */
+  /** Written data is visible if the caller could have read it. Check the path separately with `seesName`. */
   seesData(txn: Written, at: number): boolean {
     const { tree, access } = this.#view;
-    // Former rules hold hashes of passwords, and nothing guards their path once they are deleted.
+    // Always hide past access rules: they contain password hashes, and their path is unprotected once deleted.
     if (txn.path === accessPath || !access.mayRead(this.#identities, txn.path)) return false;
     const isFormer = this.#precedesRulesOrRestore(at);
     if (at > this.#openAfter && !isFormer) return true;
@@ -96,7 +96,7 @@ export class Visibility {
     return tree.aversion(node) <= 0 || isPresent;
   }
 
-  /** Whether ACLs and access rules hide nothing in this part of a log, which begins at `first`. */
+  /** True if ACLs and access rules hide nothing in these log records, which begin at zxid `first`. */
   seesAllOf(bytes: Buffer, first: number): boolean {
     const isOpen = first > this.#openAfter && !this.#precedesRulesOrRestore(first);
     return isOpen && !this.#view.access.guardsReads && !bytes.includes(accessPath);
@@ -114,7 +114,7 @@ export class Visibility {
     return true;
   }
 
-  /** Whether the ACLs of a node and of all above it let the caller list their children. */
+  /** True if the caller may list the children of the node and of all its ancestors. */
   #isListable(node: number): boolean {
     const { tree } = this.#view;
     // Node indexes are reused after a delete, so the key includes the czxid.

@@ -16,7 +16,7 @@ export class ChangeLog {
   #characters = 0;
   /** Changes up to this zxid may have been dropped. */
   droppedUpTo = 0;
-  /** The number of topics that read from here. */
+  /** The number of event stream subscriptions that read this log. */
   readers = 0;
 
   get isHeld(): boolean {

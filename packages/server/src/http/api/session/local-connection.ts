@@ -66,12 +66,12 @@ export class LocalConnection implements Link {
     const start = writer.beginFrame();
     write(writer);
     writer.endFrame(start);
-    // The core would close the connection, which other callers share.
+    // Reject an oversized request here, because the core would close the connection, which other callers share.
     const { frameBytesMax } = this.#host.options;
     if (writer.length - 4 > frameBytesMax)
       throw new ProblemError(
         'TooLarge',
-        `a request has at most ${frameBytesMax} bytes (jute.maxbuffer), paths included`,
+        `the request exceeds the limit of ${frameBytesMax} bytes (jute.maxbuffer), paths included`,
       );
     const pause = pauseIfLarge(writer.length + weight);
     if (pause !== undefined) await pause;

@@ -33,7 +33,10 @@ export class SessionPool {
     if (this.#sessions.size >= sessionsMax) {
       const oldest = [...this.#sessions.values()].find(({ isIdle }) => isIdle);
       if (oldest === undefined)
-        throw new ProblemError('TooManyRequests', `${sessionsMax} other callers are being served`);
+        throw new ProblemError(
+          'TooManyRequests',
+          `all ${sessionsMax} API sessions are in use by other callers; try again`,
+        );
       oldest.close();
     }
     return new Session(this.#parts, origin, () => this.#sessions.delete(key));

@@ -42,7 +42,7 @@ export interface Reply<T> {
   readonly zxid: number;
 }
 
-/** The problem for an error code of the client protocol. */
+/** Converts a ZooKeeper error code to an HTTP API error. */
 export const problemOfCode = (code: number, path?: string, index?: number): ProblemError =>
   new ProblemError(errorName(code) ?? 'SystemError', undefined, {
     ...(path !== undefined && { path }),
@@ -149,7 +149,7 @@ export class Session {
     }
   }
 
-  /** Undefined when the server refuses. */
+  /** Opens a connection that creates or resumes `session`. Undefined if the server refuses it. */
   async #handshake(session: typeof noSession): Promise<LocalConnection | undefined> {
     if (this.#isClosed) return undefined;
     const connection = new LocalConnection(this.#parts, this.#origin, this.changes.record);
@@ -179,7 +179,7 @@ export class Session {
     else if (this.connection !== undefined) this.#request(connection!, opcodes.ping).catch(() => undefined);
   }
 
-  /** Requests in flight are still answered. */
+  /** Closes the session. Requests in flight are still answered. */
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;

@@ -1,4 +1,4 @@
-// One page of a listing.
+// Builds one page of a znode's sorted children for the HTTP API.
 
 import { ProblemError } from '@corral/api';
 import type { Child, RouteOutput, RouteRequest } from '@corral/api';
@@ -13,7 +13,7 @@ type Query = RouteRequest<'GET /tree'>['query'];
 /** A page ends early when its names and data are longer than this. */
 export const pageCharactersMax = 256 << 10;
 const previewBytes = 1024;
-/** A cursor has to fit in a URL. */
+/** Maximum length of the child name in a paging cursor, which has to fit in a URL. */
 const cursorNameMax = 1000;
 
 export function* childrenPage(
@@ -26,7 +26,7 @@ export function* childrenPage(
   const { tree, nodes } = listing;
   // The node may have been replaced while the listing was built.
   if (reader.open(path) !== listing.parent)
-    throw new ProblemError('NoNode', 'the node was deleted meanwhile', { path });
+    throw new ProblemError('NoNode', 'the node was deleted while its children were being listed', { path });
   const stat = reader.stat(listing.parent);
   const offset = startOf(query, listing);
   const children: Child[] = [];
@@ -66,7 +66,7 @@ function startOf({ cursor, offset, from, order }: Query, listing: Listing): numb
   if ([cursor, offset, from].filter((one) => one !== undefined).length > 1)
     throw new ProblemError('BadRequest', 'query.offset: give either a cursor or an offset or `from`');
   if (from !== undefined && order !== 'name')
-    throw new ProblemError('BadRequest', 'query.from: only in the order `name`');
+    throw new ProblemError('BadRequest', 'query.from: allowed only with order=name');
   if (from !== undefined) return firstPosition(listing, (node) => baseName(listing.tree.path(node)) >= from);
   return cursor === undefined ? Math.min(offset ?? 0, listing.nodes.length) : positionAfter(cursor, listing, order);
 }
@@ -75,7 +75,8 @@ function startOf({ cursor, offset, from, order }: Query, listing: Listing): numb
 function positionAfter(cursor: string, listing: Listing, order: Query['order']): number {
   const { tree } = listing;
   const [itsOrder, last, czxid, start] = partsOfCursor<[string, number, number, string]>(cursor, ['', 0, 0, '']);
-  if (itsOrder !== order) throw new ProblemError('BadRequest', 'query.cursor: the cursor belongs to another order');
+  if (itsOrder !== order)
+    throw new ProblemError('BadRequest', 'query.cursor: the cursor was issued for another sort order');
   const nameOf = (node: number): string => baseName(tree.path(node));
   const isCut = start.length === cursorNameMax && listing.has(last) && nameOf(last).startsWith(start);
   const name = isCut && tree.czxid(last) === czxid ? nameOf(last) : start;
@@ -84,7 +85,7 @@ function positionAfter(cursor: string, listing: Listing, order: Query['order']):
   return firstPosition(listing, isAfter);
 }
 
-/** A binary search that steps over the children that were deleted since. */
+/** Binary search for the first child that satisfies `isAfter`. Skips children deleted since the listing was built. */
 function firstPosition(listing: Listing, isAfter: (node: number) => boolean): number {
   const { nodes } = listing;
   let [low, high] = [0, nodes.length];

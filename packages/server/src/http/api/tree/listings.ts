@@ -6,7 +6,7 @@ import type { Pace, Scans, Steps } from '../../../util/scans.ts';
 import type { Tree } from './reader.ts';
 
 const listingLimits = {
-  /** Smaller listings are not cached. */
+  /** Minimum number of children for a listing to be cached. */
   keptFrom: 1000,
   /** The longest sibling list that is traversed without a pause. */
   siblingsMax: 10_000,
@@ -28,7 +28,7 @@ export class Listing {
   readonly parent: number;
   readonly zxid: number;
   readonly #options: ListingOptions;
-  /** Indexes of nodes. Those that were deleted since fail `has`. */
+  /** Tree indexes of the children, in sort order. Check each with `has`: the child may have been deleted. */
   nodes = new Int32Array(0);
 
   constructor(tree: Tree, parent: number, options: ListingOptions) {
@@ -38,7 +38,7 @@ export class Listing {
     this.#options = options;
   }
 
-  /** Whether the index still refers to a child that existed at `zxid`. */
+  /** False if the child was deleted, or its index reused, after the listing's `zxid`. */
   has(node: number): boolean {
     return node !== hole && this.tree.parent(node) === this.parent && this.tree.czxid(node) <= this.zxid;
   }

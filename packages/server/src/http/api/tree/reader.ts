@@ -12,10 +12,10 @@ import { Column } from './column.ts';
 
 export type Tree = EngineView['tree'];
 
-/** Returns the units of work that it took, or `stop` to end the walk before this node. */
+/** Called for each node of a walk. Returns its cost in work units, or `stop` to end the walk before this node. */
 export type Visitor = (node: number, branch: number, mayRead: boolean) => number | 'stop';
 
-/** Special branch values during a walk. They cannot collide with a real branch, which is never the tree root. */
+/** Sentinels for a node's branch (see `walk`). Index 0 is safe to use: the tree root is never stored as a branch. */
 const unknown = 0;
 const unreachable = -1;
 
@@ -33,7 +33,7 @@ export class TreeReader {
     this.isMasked = isMasked;
   }
 
-  /** Whether the caller may read the data, the Stat and the names of the children. */
+  /** Checks the node's ACL and the access rules. READ covers its data, its Stat and the names of its children. */
   mayRead(node: number, mask: number = perms.read): boolean {
     const { tree, access, permissions } = this.#view;
     if (access.guardsReads && !access.mayRead(this.#identities, tree.path(node), mask)) return false;
@@ -61,7 +61,7 @@ export class TreeReader {
     return statJson(records.statRecord.read(new JuteReader(this.#scratch.view())));
   }
 
-  /** The same answer as getACL gives. A stored list never changes, so a pause does no harm. Throws ProblemError. */
+  /** Reads a node's ACL like getACL, in time slices, which is safe as ACLs are immutable. Throws ProblemError. */
   *acl(path: string, pace: Pace): Steps<NodeAcl> {
     const { permissions } = this.#view;
     const node = this.open(path, perms.read | perms.admin);
@@ -75,7 +75,7 @@ export class TreeReader {
     return { path, acl, stat };
   }
 
-  /** Valid until the next call of `data` or `stat`, to avoid a copy per node. */
+  /** The node's data in a reused buffer, valid until the next call of `data` or `stat`. */
   data(node: number): Buffer {
     this.#scratch.clear();
     this.tree.writeData(node, this.#scratch);
@@ -95,7 +95,7 @@ export class TreeReader {
     const { tree } = this;
     const { lastZxid, indexEnd } = tree;
     const isThere = (node: number): boolean => tree.isLive(node) && tree.czxid(node) <= lastZxid;
-    /** For each node with children: their branch. */
+    /** Caches, per parent node, the child of `root` that leads to it, or `unreachable`. */
     const marks = new Column();
     const branchOf = (node: number): number => {
       const parent = tree.parent(node);

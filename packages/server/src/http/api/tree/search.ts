@@ -1,4 +1,4 @@
-// One page of a search. The cursor is an index of the tree, so the server keeps nothing between two pages.
+// Builds one page of znode search results. The cursor is a node index, so the server keeps no state between pages.
 
 import { randomUUID } from 'node:crypto';
 import { ProblemError } from '@corral/api';
@@ -32,7 +32,7 @@ function startOf(tree: Tree, cursor: string | undefined): number {
   throw new ProblemError('Conflict', 'the cursor is from another server, or from before a restart; search again');
 }
 
-/** The conditions on the Stat of a node that the query has. */
+/** One predicate for each Stat filter in the query. */
 function conditionsOf(query: Query, tree: Tree): ((node: number) => boolean)[] {
   const { kind, minBytes, modifiedAfter, modifiedBefore } = query;
   const owner = query.owner === undefined ? undefined : BigInt.asIntN(64, BigInt(query.owner));

@@ -27,7 +27,7 @@ export function* space(
     if (node >= 0 && node < indexEnd) watchesOn.add(node, 1);
     if (pace.isDue(20 + (watch.path.length >> 2))) yield;
   }
-  // By the index of the branch.
+  // Subtree totals, by the node index of each direct child.
   const sums = { nodes: new Column(), bytes: new Column(Float64Array), watches: new Column() };
   const total: Usage = { nodes: 0, bytes: 0, watches: 0 };
   const root = reader.open(path);
@@ -64,7 +64,7 @@ export function* space(
   return { path, total, children, others, closed, zxid: formatZxid(lastZxid) };
 }
 
-/** Puts a node among the `limit` largest, if it belongs there. Returns the number of nodes that it has passed. */
+/** Inserts a node into the sorted list of the `limit` largest. Returns how many entries it outranks. */
 function rank(largest: number[], node: number, size: Column, limit: number): number {
   const place = largest.findLastIndex((other) => size.get(other) >= size.get(node)) + 1;
   const passed = largest.length - place;

@@ -18,7 +18,7 @@ const [quote, backslash, comma, bracket, brace] = Buffer.from('"\\,[{');
 class ValueCounter {
   count = 0;
   #isInString = false;
-  /** 1 when the chunk before ended with the backslash of an escape. */
+  /** Bytes to skip in the next chunk: 1 if the previous chunk ended with an escaping backslash. */
   #skipped = 0;
 
   add(chunk: Buffer): void {
@@ -49,7 +49,7 @@ export async function readJson(request: IncomingMessage, bytesMax: number): Prom
   await pauseIfLarge(bytes.length);
   if (!isUtf8(bytes)) throw new ProblemError('BadRequest', 'the body is not UTF-8');
   const text = bytes.toString('utf8', bytes.subarray(0, utf8Bom.length).equals(utf8Bom) ? utf8Bom.length : 0);
-  // The schemas would silently drop this key. Inside a string, its quotes would be escaped.
+  // Reject the key __proto__, which validation would silently drop. Inside a string, its quotes would be escaped.
   if (text.includes('__proto__') && /(?<!\\)"__proto__"\s*:/.test(text))
     throw new ProblemError('BadRequest', 'the body has the key __proto__');
   await pauseIfLarge(bytes.length);
@@ -71,7 +71,7 @@ function parse(text: string): unknown {
 const utf16DecoderFor = (firstByte: number): TextDecoder | undefined =>
   firstByte < 0xfe ? undefined : new TextDecoder(firstByte === 0xff ? 'utf-16le' : 'utf-16be', { fatal: true });
 
-/** UTF-16 is converted to UTF-8. */
+/** Reads the request body within its limits, converting UTF-16 to UTF-8. */
 async function readBytes(
   request: IncomingMessage,
   announced: number,

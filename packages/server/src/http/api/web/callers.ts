@@ -20,7 +20,7 @@ import { Policy, nameOf, noCapabilities } from './policy.ts';
 import type { Capabilities } from './policy.ts';
 
 const identitiesMax = 16;
-/** An Authorization header with any other scheme may be meant for a proxy, which has passed it on. */
+/** ZooKeeper's schemes in an Authorization header. A header with another scheme may be meant for a proxy. */
 const zooKeeperSchemes = /^(ip|x509|sasl|digest(?! +username="))( |$)/i;
 
 export interface Caller extends Channel {
@@ -30,9 +30,9 @@ export interface Caller extends Channel {
   readonly login: Login | undefined;
   /** Evaluated on each call, so that an open stream notices revoked access. */
   can(): Capabilities;
-  /** Whether it is an administrator, even if `console.mode` keeps it from changing anything. */
+  /** True for an administrator, even if `console.mode` forbids changes. */
   isAdministrator(): boolean;
-  /** Its first identity that counts as a login, as `scheme:id`. Undefined for the callers on this machine who have none. */
+  /** The caller's first recognized identity, as `scheme:id`. Undefined for a local caller without a login. */
   account(): string | undefined;
 }
 
@@ -44,7 +44,7 @@ interface CallerParts {
 
 export const isLoggedIn = ({ identities }: Caller): boolean => identities.some(({ scheme }) => scheme !== 'ip');
 
-/** The problem that a caller gets for a route or topic; undefined when it has the capability. */
+/** The error for a caller that lacks the capability a route or topic needs; otherwise undefined. */
 export function refusalFor(caller: Caller, needs: Route['needs']): ProblemError | undefined {
   if (needs === 'nothing') return undefined;
   const can = caller.can();
@@ -74,7 +74,7 @@ export class Callers {
   identify(request: FastifyRequest, isLoggingIn: boolean): Caller {
     const channel = channelOf(request, this.#parts.facts.config);
     const { authorization, 'sec-fetch-site': site } = request.headers;
-    // An image or a link on a page of another port sends no Origin, and does send the cookie.
+    // Refuse pages on other ports of this host: their images and links send the cookie but no Origin header.
     if (site === 'same-site') throw new ProblemError('Forbidden', 'requests from other sites are not allowed');
     const login = this.logins.of(request);
     const withoutHeader = this.#callerOf(channel, login?.identities ?? [], login);

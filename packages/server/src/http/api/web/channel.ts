@@ -10,7 +10,7 @@ import { Refusal } from '../../common/refusal.ts';
 import type { Config } from '../../../config/load.ts';
 
 export interface Channel {
-  /** Empty when a proxy hides it. */
+  /** The caller's IP address; empty if a proxy hides it. */
   readonly address: string;
   /** The caller is on this machine and not behind a proxy. */
   readonly isLocal: boolean;

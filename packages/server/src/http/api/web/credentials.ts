@@ -10,7 +10,7 @@ import type { Config } from '../../../config/load.ts';
 import type { EngineHost } from '../../../host/host.ts';
 import { newNonce } from '../../../security/users.ts';
 
-/** No ACL can name this scheme: a token gives capabilities, and its identity shows in the audit log. */
+/** Identity scheme of token logins. It grants API capabilities and appears in the audit log, but matches no ACL. */
 export const tokenScheme = 'token';
 
 /**
@@ -32,13 +32,13 @@ export class CredentialCheck {
     this.#host = host;
   }
 
-  /** The tokens that would be accepted now, by the names of their identities. */
+  /** The kinds of login token that are currently valid. */
   get tokenKinds(): ('admin' | 'one-time')[] {
     const tokens = [['admin', this.#config.consoleToken] as const, ['one-time', this.#oneTimeToken] as const];
     return tokens.filter(([, token]) => token !== undefined).map(([kind]) => kind);
   }
 
-  /** Invalidates the previous one-time token. */
+  /** Creates a token for a single login, and invalidates the previous one. */
   oneTimeToken(): string {
     return (this.#oneTimeToken = newSecret());
   }

@@ -16,13 +16,13 @@ export const csrfParameter = 'csrfToken';
 export interface Login {
   readonly id: string;
   readonly identities: readonly Identity[];
-  /** The identities as one text. */
+  /** The login's identities joined into one key, for counting logins per user. */
   readonly holder: string;
   readonly csrfToken: string;
   readonly endsAt: number;
 }
 
-/** Browsers do not keep the cookies of a host's ports apart, and an ensemble may run on one host. */
+/** The cookie name includes the port: browsers share cookies across ports, and members may share a host. */
 const cookieName = ({ socket }: FastifyRequest): string => `corral_${socket.localPort ?? 0}`;
 
 export class Logins {
@@ -45,7 +45,7 @@ export class Logins {
     return [...this.#byId.values()].filter((login) => this.isAlive(login));
   }
 
-  /** The cookie is always a new one. The CSRF token of the login `before` stays, because other tabs hold it. */
+  /** Starts a login with a new cookie. Keeps the CSRF token of the previous login, which other tabs still use. */
   begin(identities: readonly Identity[], before: Login | undefined, reply: FastifyReply, isSecure: boolean): Login {
     if (before !== undefined) this.#byId.delete(before.id);
     if (this.#byId.size >= loginsMax) this.#evict();

@@ -16,7 +16,7 @@ export const noCapabilities: Capabilities = { read: false, write: false, inspect
 export interface Applicant {
   readonly identities: readonly Identity[];
   readonly isLocal: boolean;
-  /** It sent the header Authorization, as a caller of the admin commands does. */
+  /** True if the request has an Authorization header, as scripts send, instead of only a login cookie. */
   readonly isScript: boolean;
 }
 
@@ -32,7 +32,7 @@ export class Policy {
   }
 
   /**
-   * Whether the identity counts as a login. Any digest login succeeds, so such a user counts only if
+   * True if the identity counts as a login. Any digest password is accepted, so a digest user counts only if
    * `console.users`, the ACL of the root or the access rules name it.
    */
   knows({ permissions, tree, state }: EngineView, identity: Identity): boolean {
@@ -57,12 +57,12 @@ export class Policy {
     };
   }
 
-  /** Whether the caller is an administrator. Beyond the level admin, these are the rules of the admin commands. */
+  /** A caller is an administrator if it has the console level `admin`, or may run the protected admin commands. */
   trusts(view: EngineView, { identities, isLocal }: Applicant): boolean {
     return consoleLevels[this.#rankOf(identities)] === 'admin' || isAdministrator(view, identities, isLocal);
   }
 
-  /** The highest level that is set for one of the identities, or else the mode. */
+  /** Index in `consoleLevels` of the identities' highest level in `console.users`, or else of `console.mode`. */
   #rankOf(identities: readonly Identity[]): number {
     const own = identities.flatMap((one) =>
       one.scheme === tokenScheme ? 'admin' : (this.#users.get(nameOf(one)) ?? []),

@@ -48,7 +48,7 @@ export function serveUi(app: FastifyInstance, config: Config, directory: URL = b
     reply.headers(securityHeaders);
     const name = (request.params as Record<string, string>)['*'];
     const isFileName = /^[\w-][\w.-]*(\/[\w-][\w.-]*)*$/.test(name) && mediaTypes.has(extname(name));
-    // A name below assets/ holds the hash of its content. Every other address is a view of the console.
+    // Files below assets/ have a content hash in their name. Any other URL is a route of the single-page console.
     const isAsset = name.startsWith('assets/');
     const file =
       (isFileName ? await load(directory, name, request) : undefined) ??
