@@ -1,6 +1,6 @@
 // The deterministic simulator: an ensemble on a simulated network, disks and clocks, with invariant checkers.
 
-// Runs, by seed.
+// Random runs, each determined by its seed.
 export { checkKnobs, reproduction, runSeed, seedLine } from './run/seed.ts';
 export type { SeedOptions } from './run/seed.ts';
 export type { RunReport } from './run/random-run.ts';
@@ -13,7 +13,7 @@ export type { CrashPoint } from './run/crash-points.ts';
 // Coverage points.
 export { marks } from './ghost/coverage-points.ts';
 export type { Mark } from './ghost/coverage-points.ts';
-// Scenarios, by text.
+// Scripted scenarios.
 export { runScenario } from './scenario/run.ts';
 export type { ScenarioReport } from './scenario/run.ts';
 export { recordScenario } from './scenario/record.ts';
@@ -22,7 +22,7 @@ export { ScenarioError } from './scenario/script.ts';
 // An ensemble that is stepped interactively.
 export { Lab } from './lab/lab.ts';
 export type { LabCell, LabClient, LabNetwork, LabRequest, LabServer, LabState } from './lab/state.ts';
-// The same with a cursor that moves back and forth in time, as the explorer needs it.
+// A simulated ensemble that can rewind and replay, for the browser's explorer page.
 export { Player } from './lab/player.ts';
 export type { Goal } from './lab/player.ts';
 export type { InspectedPacket, Instant, PacketView, View, ViewOptions } from './lab/view.ts';

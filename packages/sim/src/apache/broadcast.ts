@@ -19,7 +19,7 @@ import { inApachesForm } from './txns.ts';
 
 interface Outstanding extends Entry {
   readonly since: number;
-  /** Syncs that are answered right after its commit. */
+  /** Callbacks of the syncs that are answered right after this proposal commits. */
   readonly syncs: (() => void)[];
 }
 
@@ -32,7 +32,7 @@ export class ApacheBroadcast implements Ordering {
   readonly #outstanding: Outstanding[] = [];
   readonly #dueSyncs: (() => void)[] = [];
   #durable = zxidZero;
-  /** The request being prepared is a multi that begins with a create. */
+  /** True while the leader prepares a multi whose first operation is a create. */
   #beginsWithCreate = false;
   lastProposed: Zxid;
 
@@ -56,7 +56,7 @@ export class ApacheBroadcast implements Ordering {
     this.#beginsWithCreate = false;
   }
 
-  /** The pipeline writes a draft, which `end` puts into Apache's form. */
+  /** Returns a scratch buffer for the next transaction, which `end` converts to Apache's encoding. */
   begin(): JuteWriter {
     return new JuteWriter(128);
   }
@@ -77,7 +77,7 @@ export class ApacheBroadcast implements Ordering {
   }
 
   reconfigure(): void {
-    // `plan` refuses every configuration.
+    // Never called, because `plan` rejects every reconfig.
   }
 
   moved(): void {

@@ -20,7 +20,7 @@ export interface Peer {
   readonly acked: Set<Zxid>;
 }
 
-/** `stateZxid`: the zxid by which the leader labels its state. Until its first commit, that is the start of its epoch. */
+/** Sends DIFF, TRUNC or SNAP. `stateZxid` labels the leader's state: (epoch, 0) until its first commit. */
 export function sendHistory(parts: Parts, peer: Peer, stateZxid: Zxid): void {
   const { app, known, ghost } = parts;
   const { line, last } = peer;
@@ -49,7 +49,7 @@ function choose({ app: { applied }, known: { history } }: Parts, last: Zxid): 'd
   return epochOf(last) === epochOf(applied) || history.continues(last) ? 'trunc' : 'snap';
 }
 
-/** Returns the zxid after which transactions follow. */
+/** Streams a snapshot to the learner. Returns the zxid after which the leader must send transactions. */
 function sendSnapshot({ app, ghost }: Parts, line: QuorumLink, stateZxid: Zxid): Zxid {
   ghost.mark('Apache names a snapshot after the start of its epoch', stateZxid !== app.applied);
   const source = app.snapshot('stream');

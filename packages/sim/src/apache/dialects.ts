@@ -25,11 +25,14 @@ const dialects = new Map<number, Dialect>([
   [39, { name: '3.9', formats, acknowledgesEarly: false }],
 ]);
 
-/** Undefined for a Corral server. */
+/** The Apache release that server `sid` imitates; undefined for a Corral server. */
 export function dialectOf({ apache, apacheRelease }: Knobs, sid: number): Dialect | undefined {
   if (((apache >> (sid - 1)) & 1) === 0) return undefined;
   const dialect = dialects.get(apacheRelease);
-  if (dialect === undefined) throw new TypeError(`set apacheRelease to one of ${[...dialects.keys()].join(', ')}`);
+  if (dialect === undefined)
+    throw new TypeError(
+      `apacheRelease ${apacheRelease} is not simulated; set apacheRelease to one of ${[...dialects.keys()].join(', ')}`,
+    );
   return dialect;
 }
 

@@ -25,7 +25,7 @@ export class Following implements LeaderAccess {
   #unacknowledged: Zxid[] = [];
   /** Writes and syncs that were forwarded to the leader, oldest first. */
   readonly #forwarded: Omit<ForwardedRequest, 'body'>[] = [];
-  /** Commits and answered syncs, which wait here for the disk. */
+  /** Committed zxids and sync replies, queued in order until the transactions are durable. */
   readonly #due: (Zxid | 'sync')[];
   /** Last zxid after DIFF, TRUNC or SNAP was received. Everything up to it counts as committed. */
   readonly start: Zxid;
@@ -79,7 +79,7 @@ export class Following implements LeaderAccess {
     this.#unacknowledged = this.#pending.map(({ zxid }) => zxid);
   }
 
-  /** Returns whether there was anything to acknowledge. */
+  /** Sends an ACK for each newly durable proposal. Returns true if it sent any. */
   acknowledge(): boolean {
     const ready = this.#unacknowledged.filter((zxid) => zxid <= this.durable);
     this.#unacknowledged.splice(0, ready.length);

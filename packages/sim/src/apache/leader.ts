@@ -128,7 +128,7 @@ export class ApacheLeader implements Role {
     app.lead(this.#broadcast);
   }
 
-  // Packets.
+  // Packets from learners.
 
   received(connection: number, bytes: Uint8Array, start: number, end: number): void {
     const peer = this.#peers.get(connection);

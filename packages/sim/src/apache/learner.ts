@@ -30,7 +30,7 @@ export class ApacheLearner implements Role {
   #connection: number | undefined;
   /** Set once the connection to the leader is open. */
   #line!: QuorumLink;
-  /** Set from the stage `history` on. */
+  /** Processes proposals and commits. Set once DIFF, TRUNC or SNAP has been handled. */
   #following!: Following;
   #stage: Stage = 'greeted';
   #epochStart = zxidZero;
@@ -109,7 +109,7 @@ export class ApacheLearner implements Role {
     const { known, disk, term } = this.#parts;
     const { accepted, current } = known.epochs;
     const epoch = epochOf(zxid);
-    if (epoch < accepted) return term.leave('this learner has accepted a later epoch');
+    if (epoch < accepted) return term.leave("this learner has accepted a later epoch than its leader's");
     const last = known.isUnknown || known.replacement.uncut?.epoch === epoch ? zxidNone : known.history.last;
     const answer = (): void => this.#line.send('ackEpoch', last, (out) => out.int(epoch > accepted ? current : -1));
     this.#epochStart = zxid;
@@ -139,7 +139,7 @@ export class ApacheLearner implements Role {
     return this.#afterDisk('history', () => {
       this.#following = new Following(this.#parts, this.#leader, this.#line);
       if (cutAt === undefined || ghost.lastTxnAt(cutAt) === ghost.lastTxnAt(known.history.last)) return;
-      // Apache would keep what its snapshot holds, under any leader. The model requests a snapshot instead.
+      // TRUNC cannot undo part of a snapshot. Apache would keep the extra data; the model asks for a SNAP instead.
       known.replacement.uncut = { at: cutAt, epoch: known.epochs.accepted };
       term.leave(`cannot truncate: the history does not contain ${hex(cutAt)}`, this.#leader);
     });
@@ -168,7 +168,7 @@ export class ApacheLearner implements Role {
       else this.#following.skipCommitted();
       this.#line.send('ack', this.#epochStart);
     });
-    // Log first. Older Apache releases write the epoch first, which can lose data.
+    // Syncs the log before writing currentEpoch. Older Apache releases do the reverse, which can lose data.
     disk.whenLogged(() => disk.enterEpoch(epochOf(this.#epochStart), entered));
   }
 
@@ -226,7 +226,7 @@ export class ApacheLearner implements Role {
   }
 
   turn(): void {
-    // A learner has no work at the end of a turn.
+    // Unlike a leader, a learner defers no work to the end of the event loop turn.
   }
 
   flush(): void {

@@ -16,7 +16,7 @@ export interface Entry {
   readonly payload: Uint8Array;
 }
 
-/** Rule 50: a peer has done something that makes a real server exit, hang or drop the connection. */
+/** Reports a violation of invariant 50: a packet would make a real Apache server exit, hang or disconnect. */
 export function rejectPacket({ ghost, known, dialect }: Parts, peer: number, what: string): void {
   ghost.fail(
     50,

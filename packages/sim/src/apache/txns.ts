@@ -1,5 +1,5 @@
-// Failed multis as Apache writes them. Corral turns the parts before the failure into errors of four bytes. Apache leaves them
-// as they were prepared, and later overwrites only their types: its peers meet both forms.
+// Encodes failed multis as Apache does. Corral replaces the operations before the failure with 4-byte errors. Apache
+// keeps their bodies and overwrites only their types, so a Corral server must read both forms.
 
 import { readTxnPayload, writeTxnPayload } from '@corral/core';
 import type { SingleTxn, Txn } from '@corral/core';
@@ -11,7 +11,7 @@ const headerBytes = 32;
 const digestBytes = 12;
 const errorType = -1;
 
-/** Stands in for a prepared part, which the pipeline has thrown away. A server that applied it would have another digest. */
+/** Dummy body for the operations of a failed multi. A server that wrongly applies it gets a digest mismatch. */
 const leftOver: SingleTxn = {
   kind: 'create',
   code: 1,
@@ -23,7 +23,7 @@ const leftOver: SingleTxn = {
   ttlMs: 0,
 };
 
-/** `keepsType`: the first operation is a create, and keeps that type in the failed multi. */
+/** Re-encodes a failed multi as Apache logs it. `keepsType`: its first operation, a create, keeps its opcode. */
 export function inApachesForm(ghost: Ghost, payload: Uint8Array, keepsType: boolean): Uint8Array {
   const { header, txn, digest } = readTxnPayload(payload, 0, payload.length);
   if (txn.kind !== 'multi' || !txn.parts.some(hasPassed)) return payload;

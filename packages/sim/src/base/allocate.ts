@@ -5,7 +5,7 @@ const blockBytes = 1 << 16;
 let block = new ArrayBuffer(blockBytes);
 let used = 0;
 
-/** An array of zeros. */
+/** Returns a zero-filled array, cut from a shared block if it is short. */
 export function allocate(length: number): Uint8Array {
   if (length > blockBytes / 8) return new Uint8Array(length);
   if (used + length > blockBytes) {

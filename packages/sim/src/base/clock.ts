@@ -24,7 +24,7 @@ export class NodeClock {
     this.#wallOffsetMs = wallOffsetMs;
   }
 
-  /** Time of the clocks at a simulated moment. */
+  /** Monotonic and wall clock readings at simulated time `time`. */
   moment(time: number): Moment {
     const now = this.mono(time);
     return { now, wall: wallEpoch + this.#wallOffsetMs + now };
@@ -46,7 +46,7 @@ export class NodeClock {
     return percent === 100 ? counted + time - since : counted + Math.floor(((time - since) * percent) / 100);
   }
 
-  /** Percent of the true speed. */
+  /** Clock speed in percent: 100 is normal. */
   get speed(): number {
     return this.#pace.percent;
   }

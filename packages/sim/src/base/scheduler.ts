@@ -14,7 +14,7 @@ export interface Scheduler {
   endStalls?(): void;
 }
 
-/** The actor id of one direction of a link. */
+/** The id under which the scheduler assigns delays to one direction of a link. */
 export const linkActor = (from: number, to: number): number => 1000 + ((from & 0xff) << 8) + (to & 0xff);
 
 /** Every effect takes one millisecond: for scenarios, where order is part of the script. */

@@ -1,5 +1,5 @@
-// Feeds the checkers with every step of a core, every disk change and (wire.ts) every packet that a server sends. The
-// first violation stops the simulation.
+// Feeds the invariant checkers with every server input, disk change and sent packet (wire.ts). The first violation
+// stops the simulation.
 
 import { ProtocolError, decodeText, parseEnsembleConfig } from '@corral/protocol';
 import { SnapshotReader } from '@corral/core';
@@ -26,7 +26,7 @@ export class Auditor {
   afterStep: ((sid: number, machine: Machine) => void) | undefined;
   readonly #disks = new Map<number, SimDisk>();
   readonly #knownSnapshots = new Map<number, Set<number>>();
-  /** Epoch files as they were last seen. */
+  /** Each server's acceptedEpoch and currentEpoch at the last check, by server id. */
   readonly #knownEpochs = new Map<number, { readonly accepted: number; readonly current: number }>();
 
   readonly #knownConfigs = new Map<number, SimFile | undefined>();
@@ -36,7 +36,7 @@ export class Auditor {
     this.wire = new WireAuditor(ghost, this.#disks);
   }
 
-  // Servers.
+  // Server lifecycle.
 
   addServer(sid: number, isVoter: boolean, disk: SimDisk): void {
     const history = new DurableHistory(disk);
@@ -125,7 +125,7 @@ export class Auditor {
     this.ghost.server(sid).isDamaged = true;
   }
 
-  /** The core has handled an input. */
+  /** Checks a server's role and applied state after it has handled an input. */
   stepped(sid: number, machine: Machine): void {
     const view = this.ghost.server(sid);
     const { applied } = machine;
@@ -163,7 +163,7 @@ export class Auditor {
     state.truncated(this.ghost, this.ghost.server(sid), zxid, this.#disks.get(sid)!.durableNames);
   }
 
-  // Disks.
+  // Checks of disk changes.
 
   /** Updates the durable history, and schedules a check of the server for the end of the event. */
   #diskChanged(view: ServerView, path: string, change: () => void): void {

@@ -34,7 +34,7 @@ function inferCommit(ghost: Ghost, view: ServerView, config: EnsembleConfig): vo
   const epoch = Math.max(epochOf(config.version), view.history.currentEpoch);
   const alone = counterOf(config.version) === 0 ? leadsAlone(ghost, view.sid, epoch) : undefined;
   if (alone !== undefined) alone.config = config;
-  // Its first transaction may be observed before the configuration is on its disk.
+  // The leader's first transaction may be observed before the configuration is on its disk.
   if (alone?.isEstablished === true) ghost.configure(config);
   for (const attempts of ghost.attempts.values())
     for (const attempt of attempts.values())
@@ -67,7 +67,7 @@ export function checkElectorate(
     ghost.fail(
       53,
       'electorate',
-      `server ${sid} has configuration ${hex(logged)} in its history, but skipped ${hex(before)}`,
+      `server ${sid} has configuration ${hex(logged)} in its history, but skipped its predecessor ${hex(before)}`,
     );
   else if (newest < logged)
     ghost.fail(
@@ -92,7 +92,7 @@ export function checkConfigs(ghost: Ghost, held: readonly HeldConfig[]): void {
   const version = `version=${ghost.config.version.toString(16)}`;
   for (const { sid, inMemory, onDisk } of held) {
     if (inMemory === onDisk && inMemory.split('\n').includes(version)) continue;
-    const facts = `${version} of epoch ${epochOf(ghost.config.version)} is committed; server ${sid} has ${inMemory}, on disk ${onDisk}`;
+    const facts = `${version} of epoch ${epochOf(ghost.config.version)} is committed; server ${sid} has ${inMemory} in memory and ${onDisk} on disk`;
     ghost.fail(23, 'configuration', facts);
     return;
   }

@@ -4,13 +4,13 @@ import type { Attempt, Ghost, ServerView } from '../ghost/ghost.ts';
 import { counterOfZxid, epochOfZxid, hex, isQuorumOf } from '../ghost/ghost.ts';
 import { checkLearnerKey } from './session-key.ts';
 
-/** A leader sends LEADERINFO. */
+/** Checks that the epoch in a LEADERINFO is durable on the leader, and records the attempt to lead. */
 export function announced(ghost: Ghost, view: ServerView, epoch: number): void {
   if (view.history.acceptedEpoch < epoch) {
     ghost.fail(
       4,
       'epoch promise',
-      `server ${view.sid} announces epoch ${epoch}, with ${view.history.acceptedEpoch} on disk`,
+      `server ${view.sid} announces epoch ${epoch}, but its durable acceptedEpoch is ${view.history.acceptedEpoch}`,
     );
   }
   let attempts = ghost.attempts.get(epoch);
@@ -41,25 +41,25 @@ export function announced(ghost: Ghost, view: ServerView, epoch: number): void {
 export function leadsAlone(ghost: Ghost, sid: number, epoch: number): Attempt | undefined {
   const view = ghost.server(sid);
   if (!ghost.hasQuorum((each) => each === view)) return undefined;
-  // With weights, such a server may also have followed another one in this epoch.
+  // With weights, a server that alone is a quorum may still have followed another leader in this epoch.
   if ((ghost.promisedTo.get(epoch) ?? sid) !== sid) return undefined;
   announced(ghost, view, epoch);
   return ghost.attempt(epoch, sid);
 }
 
-/** A leader serves clients. One that needs no follower may answer reads before any packet or record shows that. */
+/** Marks a serving leader as established if it alone is a quorum, since no packet may ever show that. */
 export function serves(ghost: Ghost, sid: number, epoch: number): void {
   const attempt = leadsAlone(ghost, sid, epoch);
   if (attempt?.isEstablished === false) establish(ghost, attempt);
 }
 
-/** A learner sends FOLLOWERINFO or OBSERVERINFO with its acceptedEpoch. */
+/** Checks that the acceptedEpoch in a FOLLOWERINFO or OBSERVERINFO is durable on the learner. */
 export function introduced(ghost: Ghost, view: ServerView, accepted: number): void {
   if (view.history.acceptedEpoch < accepted) {
     ghost.fail(
       4,
       'epoch promise',
-      `server ${view.sid} claims epoch ${accepted}, with ${view.history.acceptedEpoch} on disk`,
+      `server ${view.sid} claims epoch ${accepted}, but its durable acceptedEpoch is ${view.history.acceptedEpoch}`,
     );
   }
 }
@@ -111,7 +111,7 @@ export function promised(
   ghost.promisedTo.set(epoch, leader);
 }
 
-/** Whether a server is ahead of the leader: a later currentEpoch, or the same one and a later zxid. */
+/** A server is ahead of the leader if it has a later currentEpoch, or an equal one and a later zxid. */
 function isAhead(currentEpoch: number, last: number, { initialEpoch, initialLast }: Attempt): boolean {
   return currentEpoch > initialEpoch || (currentEpoch === initialEpoch && last > initialLast);
 }
@@ -122,7 +122,7 @@ export function sentNewLeader(ghost: Ghost, attempt: Attempt): void {
   if (attempt.hasSentNewLeader) return;
   attempt.hasSentNewLeader = true;
   ghost.mark('a follower is ahead of the elected leader', ahead.size > 0);
-  // A reconfiguration may change the quorum meanwhile.
+  // Skipped in runs with reconfigurations, where the quorum may have changed since the ACKEPOCHs.
   if (ghost.config !== undefined || ghost.pendingConfigs.size > 0) return;
   const eligible = [...promises].filter((sid) => !ahead.has(sid));
   if (ghost.isQuorum(new Set(eligible))) return;
@@ -130,10 +130,10 @@ export function sentNewLeader(ghost: Ghost, attempt: Attempt): void {
   ghost.fail(14, 'leader completeness', facts);
 }
 
-/** A server's claim about the end of its history agrees with its disk. */
+/** Checks the last zxid that a server reports in a vote or an ACKEPOCH against its disk. */
 export function checkClaim(ghost: Ghost, view: ServerView, where: string, claimed: number): void {
   const { last, currentEpoch } = view.history;
-  // The claim may leave in the same event in which the epoch became durable, before the auditor has looked at the disk.
+  // currentEpoch may have become durable in this very event, before the regular disk check.
   if (view.hasLostData) currentEpochChanged(ghost, view, currentEpoch);
   if (view.hasLostData) {
     if (claimed > 0 || (claimed === 0 && view.hasForgotten))
@@ -150,7 +150,7 @@ export function checkClaim(ghost: Ghost, view: ServerView, where: string, claime
   );
 }
 
-/** A server votes for itself. */
+/** Checks the zxid and epoch in a server's vote for itself against its disk. */
 export function voted(ghost: Ghost, view: ServerView, round: number, zxid: number, peerEpoch: number): void {
   const isStale = round <= view.round;
   ghost.mark('a server votes in its fifth round', round >= 5);
@@ -167,7 +167,7 @@ export function voted(ghost: Ghost, view: ServerView, round: number, zxid: numbe
   }
 }
 
-/** A learner acknowledges NEWLEADER. */
+/** Checks that a learner has the leader's epoch and history on disk when it acknowledges NEWLEADER. */
 export function hasHistory(ghost: Ghost, view: ServerView, leader: number, epoch: number): void {
   const attempt = ghost.attempt(epoch, leader);
   if (attempt === undefined) return;
@@ -179,7 +179,7 @@ export function hasHistory(ghost: Ghost, view: ServerView, leader: number, epoch
     ghost.fail(
       7,
       'NEWLEADER ack',
-      `server ${sid} ends at ${hex(history.last)}, the history of ${leader} at ${hex(attempt.initialLast)}`,
+      `server ${sid} acknowledges NEWLEADER at ${hex(history.last)} without the history of leader ${leader} up to ${hex(attempt.initialLast)}`,
     );
   }
   if (view.isForeign === true)
@@ -212,7 +212,7 @@ export function establish(ghost: Ghost, attempt: Attempt): void {
     ghost.fail(
       7,
       'NEWLEADER ack',
-      `server ${leader} leads epoch ${epoch}, with ${view.history.currentEpoch} on its own disk`,
+      `server ${leader} leads epoch ${epoch}, but its durable currentEpoch is ${view.history.currentEpoch}`,
     );
   }
   // The ACKs of NEWLEADER may arrive late, after a newer leader has committed more.
@@ -245,7 +245,7 @@ function checkOrder(ghost: Ghost, { epoch, leader, initialLast }: Attempt): void
     .uncommittedTo(initialLast)
     .find(({ zxid }) => zxid > settled.initialLast && epochOfZxid(zxid) < before);
   if (back === undefined) return;
-  const facts = `server ${leader} leads epoch ${epoch} with ${hex(back.zxid)}, which was not there when epoch ${before} began`;
+  const facts = `server ${leader} leads epoch ${epoch} with ${hex(back.zxid)}, which the leader of epoch ${before} lacked`;
   ghost.fail(13, 'global primary order', facts);
 }
 
@@ -315,7 +315,7 @@ export function checkEpochFiles(ghost: Ghost, view: ServerView): void {
   const { acceptedEpoch, currentEpoch, last } = view.history;
   const needed = Math.max(currentEpoch, epochOfZxid(last));
   if (acceptedEpoch >= needed || view.hasLostData || view.isDamaged) return;
-  const facts = `${view.sid}: accepted ${acceptedEpoch}, current ${currentEpoch}, history to ${hex(last)}`;
+  const facts = `server ${view.sid} has acceptedEpoch ${acceptedEpoch}, which is behind currentEpoch ${currentEpoch} or last zxid ${hex(last)}`;
   ghost.fail(5, 'epoch files', facts);
 }
 
@@ -333,7 +333,7 @@ export function checkMonotone(
 
 /** Invariant 6: the leader's history is durable before currentEpoch is. */
 export function currentEpochChanged(ghost: Ghost, view: ServerView, epoch: number): void {
-  // The epochs on the disk of another ensemble are not those of this one.
+  // The epoch files of a corrupt disk, or of another ensemble's disk, cannot be checked.
   if (view.isDamaged && !view.hasLostData) return;
   // A leader that alone is a quorum received no ACKEPOCH.
   const leader = ghost.promisedTo.get(epoch) ?? ghost.established.get(epoch);
@@ -341,7 +341,7 @@ export function currentEpochChanged(ghost: Ghost, view: ServerView, epoch: numbe
   const attempt = ghost.attempt(epoch, leader);
   if (attempt === undefined) return;
   if (ghost.hasHistory(view, attempt.initialLast)) {
-    // A quorum without this server accepted the epoch, so the new history contains every commit of the lost one.
+    // The wiped server has recovered: a quorum without it accepted this epoch, so its new history has every commit.
     view.hasLostData = false;
     return;
   }
@@ -349,6 +349,6 @@ export function currentEpochChanged(ghost: Ghost, view: ServerView, epoch: numbe
     ghost.fail(
       6,
       'history before epoch',
-      `server ${view.sid} has epoch ${epoch} on disk without ${hex(attempt.initialLast)}`,
+      `server ${view.sid} has currentEpoch ${epoch} on disk without its leader's history up to ${hex(attempt.initialLast)}`,
     );
 }

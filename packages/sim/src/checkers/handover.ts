@@ -13,7 +13,7 @@ const keptMsMax = 1000;
 interface Term {
   readonly epoch: number;
   readonly isLeader: boolean;
-  /** When it ended, on the server's clock, and the connections that stayed open. */
+  /** When the server stopped serving, on its own clock, and the client connections that it kept open. */
   end?: { readonly at: number; readonly kept: readonly ClientConnection[] };
 }
 
@@ -24,7 +24,7 @@ export class HandoverChecker {
   readonly #terms = new WeakMap<Machine, Term>();
   /** The announced successor, by the epoch that ends. */
   readonly #successors = new Map<number, number>();
-  /** Connections whose learners have confirmed that they forward nothing more. */
+  /** Learners that have confirmed a handover and must forward no more requests, by connection id. */
   readonly #holding = new Map<number, { readonly sid: number; readonly epoch: number }>();
 
   constructor(ghost: Ghost) {
@@ -43,16 +43,16 @@ export class HandoverChecker {
     this.#successors.set(epoch, successor);
     if (!this.#holding.has(connection))
       this.#fail(`server ${leader.sid} names its successor to ${learner.sid}, which has not confirmed the handover`);
-    // After a reconfiguration, this leader may have other voters than the ensemble.
+    // The quorum checks are skipped after a reconfiguration, because the leader's voter list may be stale.
     if (this.#ghost.config !== undefined) return;
     const confirmed = [...this.#holding.values()].filter((one) => one.epoch === epoch).map(({ sid }) => sid);
     if (!this.#ghost.isQuorum(new Set([leader.sid, ...confirmed])))
-      this.#fail(`server ${leader.sid} names ${successor}, although no quorum has confirmed the handover`);
+      this.#fail(`server ${leader.sid} names successor ${successor}, although no quorum has confirmed the handover`);
     if (this.#ghost.hierarchy.weights?.get(successor) === 0)
-      this.#fail(`server ${leader.sid} names ${successor}, whose weight is 0`);
+      this.#fail(`server ${leader.sid} names successor ${successor}, whose weight is 0`);
   }
 
-  /** `now`: on the clock of that server. */
+  /** Checks the client connections that a server keeps between epochs. `now` is on that server's clock. */
   stepped(sid: number, machine: Machine, now: number): void {
     const term = this.#terms.get(machine);
     if (machine.isServing) {
@@ -75,7 +75,7 @@ export class HandoverChecker {
 
   #continued(sid: number, { epoch, role }: Machine, before: Term): void {
     const leader = role === 'leading' ? sid : this.#ghost.established.get(epoch);
-    // The wire shows no announcement of a leader whose learners are all gone.
+    // A leader with no learners left announces its successor in no packet, so any successor is accepted.
     const successor = this.#successors.get(before.epoch) ?? (before.isLeader ? leader : 'none');
     this.#ghost.mark('a connection continues under the successor');
     if (leader === successor && epoch === before.epoch + 1) return;

@@ -1,5 +1,6 @@
-// Invariant 54: an ensemble agrees on one history id. Two final ids need many faults in a row, so each step of the agreement
-// is checked: what ACKEPOCH reports, what a leader may choose, what is durable before an ACK, and when an id becomes final.
+// Invariant 54: an ensemble agrees on one history id, which tells its data from another ensemble's. Disagreement needs
+// many faults in a row, so each step is checked: what ACKEPOCH reports, what a leader may choose, what is durable
+// before an ACK, and when an id becomes final.
 
 import { readAckEpoch, readHistoryId } from '@corral/protocol';
 import type { PacketName, QuorumPacket } from '@corral/protocol';
@@ -7,28 +8,28 @@ import { counterOfZxid } from '../ghost/ghost.ts';
 import type { Ghost, ServerView } from '../ghost/ghost.ts';
 import type { SentPacket } from './wire.ts';
 
-/** A server's id (0: none; negative: accepted; positive: final) and its current epoch. */
+/** A server's history id (0: none; negative: tentative; positive: final) and its currentEpoch. */
 interface Claim {
   readonly sid: number;
   readonly id: number;
   readonly epoch: number;
 }
 
-/** The agreement in one epoch of one leader. */
+/** One leader's attempt to get a history id accepted in one epoch. */
 interface Round {
-  /** The leader's claim is first. */
+  /** The history ids that servers reported during discovery, the leader's first. */
   readonly claims: Claim[];
   readonly acceptors: Set<number>;
   id: number;
 }
 
 const steps = new Set<PacketName>(['leaderInfo', 'ackEpoch', 'historyId', 'newLeader']);
-/** In a historyId packet: the id is final. */
+/** First data byte of a historyId packet that declares the id final. */
 const finalFlag = 1;
 
 export class HistoryIdChecker {
   readonly #ghost: Ghost;
-  /** During a reconfiguration, servers may differ on what a quorum is. */
+  /** False in runs with reconfigurations: servers may disagree on the voters, so quorums are not checked. */
   readonly #hasFixedVoters: boolean;
   readonly #rounds = new Map<string, Round>();
   readonly #entries = new Map<number, Claim>();
@@ -53,16 +54,16 @@ export class HistoryIdChecker {
     this.checkDisk(learner);
   }
 
-  /** A server's current epoch has become durable. */
+  /** Records the history id that was on a server's disk when its currentEpoch became durable. */
   entered({ sid, history }: ServerView, epoch: number): void {
     this.#entries.set(sid, { sid, id: history.historyId, epoch });
   }
 
-  /** The id is durable before the epoch, or a crash between the two would give an old id the rank of the new epoch. */
+  /** The history id must be durable before currentEpoch, or a crash could pair a stale id with the new epoch. */
   #checkEntry({ id }: Round, sid: number, epoch: number): void {
     const entry = this.#entries.get(sid);
     if (id === 0 || entry?.epoch !== epoch || Math.abs(entry.id) === id || this.#ghost.apache.has(sid)) return;
-    this.#fail(`server ${sid} entered epoch ${epoch} with id ${entry.id} on disk instead of ${id}`);
+    this.#fail(`server ${sid} entered epoch ${epoch} with history id ${entry.id} on disk instead of ${id}`);
   }
 
   checkDisk({ sid, history }: ServerView): void {
@@ -73,10 +74,10 @@ export class HistoryIdChecker {
   #finalized(sid: number, id: number): void {
     if (id <= 0 || id === this.#final) return;
     if (this.#final !== 0)
-      return this.#fail(`server ${sid} has the final id ${id}, but ${this.#final} was final before`);
+      return this.#fail(`server ${sid} has the final history id ${id}, but ${this.#final} was final before`);
     this.#final = id;
     const isAgreed = [...this.#rounds.values()].some((one) => one.id === id && this.#isQuorum(one.acceptors));
-    if (!isAgreed) this.#fail(`server ${sid} has the final id ${id}, which no quorum has accepted`);
+    if (!isAgreed) this.#fail(`server ${sid} has the final history id ${id}, which no quorum has accepted`);
   }
 
   #round({ sid, history }: ServerView, epoch: number): Round {
@@ -89,12 +90,12 @@ export class HistoryIdChecker {
   #promised(round: Round, { sid, history, hasLostData, isDamaged }: ServerView, { data, zxid }: QuorumPacket): void {
     const id = readHistoryId(data) ?? 0;
     round.claims.push({ sid, id, epoch: readAckEpoch(data) ?? -1 });
-    // A directory without a history has no id, whatever its file says.
+    // A server that lost its data reports no history id, even if the historyId file survives.
     if (id === history.historyId || hasLostData || isDamaged || zxid < 0) return;
-    this.#fail(`server ${sid} sends id ${id} in ACKEPOCH, with ${history.historyId} on disk`);
+    this.#fail(`server ${sid} sends history id ${id} in ACKEPOCH, with ${history.historyId} on disk`);
   }
 
-  /** The checker does not know which ACKEPOCHs had arrived, so any quorum of the sent ones may justify the choice. */
+  /** Checks the leader's choice of history id. Any quorum of the ACKEPOCHs sent so far may justify it. */
   #chosen(round: Round, onDisk: number): void {
     if (round.id !== 0 || onDisk === 0) return;
     const id = (round.id = Math.abs(onDisk));
@@ -102,20 +103,22 @@ export class HistoryIdChecker {
     const rank = (claim: Claim): number => (claim.id > 0 ? Infinity : claim.epoch);
     const best = Math.max(...claims.filter((claim) => Math.abs(claim.id) === id).map(rank));
     const yielding = new Set(claims.filter((claim) => claim.id === 0 || rank(claim) <= best).map(({ sid }) => sid));
-    // Only a quorum of Corral servers shows that there is no id yet.
+    // Apache members store no history id, so they do not count toward the quorum for creating one.
     if (best === -Infinity) for (const sid of this.#ghost.apache) yielding.delete(sid);
     const hasRival = claims.some((claim) => claim.id < 0 && claim.id !== -id);
     this.#ghost.mark('a leader chooses between two history ids', hasRival);
     if (yielding.has(claims[0].sid) && this.#isQuorum(yielding)) return;
     const facts = claims.map((claim) => `${claim.sid} has ${claim.id} in epoch ${claim.epoch}`).join(', ');
-    this.#fail(`${claims[0].sid} chooses id ${id}, although ${facts}`);
+    this.#fail(`${claims[0].sid} chooses history id ${id}, although ${facts}`);
   }
 
   #acknowledged({ id, acceptors }: Round, { sid, history }: ServerView): void {
     if (id === 0 || this.#ghost.apache.has(sid)) return;
     acceptors.add(sid);
     if (Math.abs(history.historyId) !== id)
-      this.#fail(`server ${sid} acknowledges NEWLEADER with id ${history.historyId} on disk; its leader has ${id}`);
+      this.#fail(
+        `server ${sid} acknowledges NEWLEADER with history id ${history.historyId} on disk; its leader has ${id}`,
+      );
   }
 
   #isQuorum(sids: ReadonlySet<number>): boolean {

@@ -100,7 +100,7 @@ export class LearnerSync {
     );
   }
 
-  /** A proposal that the learner has not acknowledged; undefined when there is none. */
+  /** Describes the first proposal that this follower has not acknowledged; undefined if there is none. */
   get unacknowledged(): string | undefined {
     const [first] = this.#owed;
     if (first === undefined || !this.learner.isVoter) return undefined;

@@ -5,7 +5,7 @@
 export interface Operation {
   readonly client: number;
   readonly calledAt: number;
-  /** Infinity without a reply: the request may take effect at any later time, or never. */
+  /** Time of the reply. Infinity if there was none: the request may take effect at any later time, or never. */
   readonly answeredAt: number;
   readonly text: string;
   /** Maps the node's value (null: absent) to its next value. Returns undefined if the reply contradicts the value. */

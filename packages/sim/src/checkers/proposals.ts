@@ -9,12 +9,16 @@ import type { Attempt, Ghost, ServerView } from '../ghost/ghost.ts';
 import type { LoggedTxn } from '../ghost/durable-history.ts';
 import { leadsAlone, establish } from './epochs.ts';
 
-/** A leader proposes, on the wire or to its own log; or a learner logs what it was sent. */
+/** Checks and records a transaction that a leader sends as a proposal, or that any server logs. */
 export function proposed(ghost: Ghost, sid: number, txn: LoggedTxn, payload: Uint8Array, how: 'sent' | 'logged'): void {
   const known = ghost.proposals.get(txn.zxid);
   if (known !== undefined) {
     if (known.hash === txn.hash) return;
-    ghost.fail(1, 'unique proposal', `${hex(txn.zxid)} is ${how} by ${sid} with other content than by ${known.leader}`);
+    ghost.fail(
+      1,
+      'unique proposal',
+      `${hex(txn.zxid)} as ${how} by server ${sid} differs from the proposal of leader ${known.leader}`,
+    );
     return;
   }
   const epoch = epochOfZxid(txn.zxid);
@@ -32,7 +36,8 @@ export function proposed(ghost: Ghost, sid: number, txn: LoggedTxn, payload: Uin
     );
   const before = counter === 1 ? attempt.initialLast : txn.zxid - 1;
   const isNext = counter === 1 || ghost.proposals.get(before)?.leader === sid;
-  if (!isNext) ghost.fail(2, 'primary counter', `server ${sid} proposes ${hex(txn.zxid)} without ${hex(before)}`);
+  if (!isNext)
+    ghost.fail(2, 'primary counter', `server ${sid} proposes ${hex(txn.zxid)} without having proposed ${hex(before)}`);
   if (!attempt.isEstablished) establish(ghost, attempt);
   const { zxid, hash } = txn;
   const { txn: content } = readTxnPayload(payload, 0, payload.length);
@@ -92,7 +97,7 @@ function configIn(txn: Txn): EnsembleConfig | undefined {
 export function becameDurable(ghost: Ghost, view: ServerView, txn: LoggedTxn, previous: LoggedTxn | undefined): void {
   const proposal = ghost.proposals.get(txn.zxid);
   if (proposal?.hash !== txn.hash) {
-    ghost.fail(11, 'integrity', `the log of ${view.sid} has ${hex(txn.zxid)}, which was not proposed like this`);
+    ghost.fail(11, 'integrity', `the log of server ${view.sid} has ${hex(txn.zxid)}, which matches no proposal`);
     return;
   }
   const before = previous === undefined || previous.zxid < view.history.base ? undefined : previous.zxid;
@@ -104,7 +109,7 @@ export function becameDurable(ghost: Ghost, view: ServerView, txn: LoggedTxn, pr
   );
 }
 
-/** A learner acknowledges a proposal. */
+/** Checks that an acknowledged proposal and its predecessors are durable on the learner. */
 export function acknowledged(ghost: Ghost, view: ServerView, zxid: number): void {
   const proposal = ghost.proposals.get(zxid);
   if (proposal === undefined) {
@@ -127,7 +132,7 @@ export function acknowledged(ghost: Ghost, view: ServerView, zxid: number): void
   }
 }
 
-/** A leader sends COMMIT or INFORM. */
+/** Checks and records a COMMIT or INFORM that a leader sends. */
 export function committed(ghost: Ghost, attempt: Attempt, zxid: number): void {
   if (epochOfZxid(zxid) === attempt.epoch) {
     if (!attempt.isEstablished) establish(ghost, attempt);

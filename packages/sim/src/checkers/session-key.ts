@@ -3,17 +3,21 @@
 
 import type { Attempt, Ghost, ServerView } from '../ghost/ghost.ts';
 
-/** A leader sends NEWLEADER. */
+/** Checks that a leader has a session key on disk when it sends NEWLEADER. */
 export function checkLeaderKey(ghost: Ghost, attempt: Attempt): void {
   const { leader, epoch } = attempt;
   if (ghost.apache.has(leader) || attempt.key !== undefined) return;
   attempt.key = ghost.server(leader).history.sessionKey;
   if (attempt.key === '')
-    ghost.fail(52, 'session key', `server ${leader} begins epoch ${epoch} with no key on its disk`);
+    ghost.fail(52, 'session key', `server ${leader} begins epoch ${epoch} with no session key on its disk`);
 }
 
-/** A learner acknowledges NEWLEADER. */
+/** Checks that a learner has its leader's session key on disk when it acknowledges NEWLEADER. */
 export function checkLearnerKey(ghost: Ghost, { sid, history }: ServerView, { key, leader, epoch }: Attempt): void {
   if (key === undefined || ghost.apache.has(sid) || history.sessionKey === key) return;
-  ghost.fail(52, 'session key', `server ${sid} accepts epoch ${epoch} without the key of ${leader} on its disk`);
+  ghost.fail(
+    52,
+    'session key',
+    `server ${sid} accepts epoch ${epoch} without the session key of leader ${leader} on its disk`,
+  );
 }

@@ -1,5 +1,5 @@
-// Invariants 34 and 35: no ephemeral outlives its session, on any disk, and no session outlives its client for long. The
-// sessions themselves are part of the state (22).
+// Invariants 34 and 35: no ephemeral outlives its session, on any disk, and no session outlives its client for long.
+// Invariant 22: all servers have the same sessions at the same zxid.
 
 import type { RestoredState } from '@corral/core';
 import type { Ghost } from '../ghost/ghost.ts';
@@ -24,7 +24,7 @@ export function checkEphemerals(ghost: Ghost, sid: number, { tree, sessions }: R
   const known = ghost.sessions.get(tree.lastZxid);
   if (known === undefined) ghost.sessions.set(tree.lastZxid, { text, sid });
   else if (known.text !== text) {
-    const facts = `at ${hex(tree.lastZxid)}: sessions ${text} on ${sid}, ${known.text} on ${known.sid}`;
+    const facts = `the sessions at ${hex(tree.lastZxid)} differ: [${text}] on server ${sid}, [${known.text}] on server ${known.sid}`;
     ghost.fail(22, 'digest equality', facts);
   }
 }

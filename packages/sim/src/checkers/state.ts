@@ -26,7 +26,7 @@ export function applied(ghost: Ghost, view: ServerView, zxid: number, digest: bi
       `server ${view.sid} applied ${hex(zxid)}, but the last commit is ${hex(ghost.lastCommitted)}`,
     );
   }
-  // A damaged or foreign history is harmless as long as it is not served.
+  // A corrupt tree, or one from another ensemble, is harmless as long as no client can read it.
   if (isServing || !view.isDamaged) checkDigest(ghost, view, zxid, digest);
 }
 
@@ -49,8 +49,8 @@ function checkDigest(ghost: Ghost, view: ServerView, zxid: number, digest: bigin
   const known = ghost.digests.get(zxid);
   if (known === undefined) ghost.digests.set(zxid, { value: digest, sid: view.sid });
   else if (known.value !== digest) {
-    const values = `${digest.toString(16)} on ${view.sid}, ${known.value.toString(16)} on ${known.sid}`;
-    ghost.fail(22, 'digest equality', `at ${hex(zxid)}: ${values}`);
+    const values = `${digest.toString(16)} on server ${view.sid}, ${known.value.toString(16)} on server ${known.sid}`;
+    ghost.fail(22, 'digest equality', `the tree digests at ${hex(zxid)} differ: ${values}`);
   }
 }
 
@@ -64,7 +64,7 @@ export function removed(ghost: Ghost, view: ServerView, txns: readonly LoggedTxn
     ghost.fail(17, 'no hole', `server ${view.sid} removed ${hex(first)} but still has ${hex(after.zxid)} on disk`);
     return;
   }
-  // A transaction may be committed by other servers after TRUNC was sent. This server's copy did not count for that.
+  // Ignores commits made after TRUNC was sent: this server's copy was not part of their quorum.
   const committed = view.committedAtTrunc ?? Infinity;
   for (const { zxid, hash } of txns) {
     if (zxid > committed || ghost.committedHash.get(zxid) !== hash || ghost.has(view, zxid, hash)) continue;
@@ -93,7 +93,7 @@ export function checkDurability(ghost: Ghost): void {
   );
 }
 
-/** A snapshot became durable. */
+/** Checks that a newly durable snapshot holds committed state with the right digest. */
 export function snapshotTaken(ghost: Ghost, view: ServerView, zxid: number, digest: bigint | undefined): void {
   ghost.mark('a snapshot is taken', view.history.find(zxid) !== undefined);
   if (view.readOnlySnapshots.has(zxid) && !isSynchronized(ghost, view, zxid))
@@ -113,12 +113,12 @@ export function snapshotTaken(ghost: Ghost, view: ServerView, zxid: number, dige
     ghost.fail(
       20,
       'snapshot exactness',
-      `the snapshot of ${view.sid} at ${hex(zxid)} has another digest than ${known.sid} had`,
+      `the digest of server ${view.sid}'s snapshot at ${hex(zxid)} differs from that of server ${known.sid}'s tree`,
     );
   }
 }
 
-/** A start may load an uncommitted snapshot only while the log still has its transactions. */
+/** A snapshot of uncommitted state is valid only while the log has that state, or a restart would revive it. */
 function checkUncommitted(ghost: Ghost, { sid, history, isDamaged }: ServerView, zxid: number): void {
   if (
     isDamaged ||
@@ -128,17 +128,13 @@ function checkUncommitted(ghost: Ghost, { sid, history, isDamaged }: ServerView,
     history.find(zxid) !== undefined
   )
     return;
-  ghost.fail(
-    19,
-    'TRUNC safety',
-    `server ${sid} has discarded ${hex(zxid)}, and its snapshot of that state appears afterwards`,
-  );
+  ghost.fail(19, 'TRUNC safety', `server ${sid} wrote a snapshot at ${hex(zxid)} after discarding that transaction`);
 }
 
 /** Called when a snapshot's name is durable but its content is not. */
 export function unreadable(ghost: Ghost, view: ServerView, zxid: number, problem: string): void {
   if (view.isDamaged || view.hasLostData) return;
-  ghost.fail(21, 'a durable state', `the snapshot of ${view.sid} at ${hex(zxid)} cannot be read: ${problem}`);
+  ghost.fail(21, 'a durable state', `the snapshot of server ${view.sid} at ${hex(zxid)} cannot be read: ${problem}`);
 }
 
 /** The log continues without a gap after the latest snapshot, so the purged files were not needed. */
@@ -154,13 +150,13 @@ export function checkRestorable(ghost: Ghost, view: ServerView): void {
   ghost.fail(21, 'a durable state', facts);
 }
 
-/** Whether the snapshot may come from the SNAP of a prospective leader, whose history is not committed yet. */
+/** A snapshot may hold uncommitted state if it came in a SNAP from a leader that is not established yet. */
 function isSynchronized(ghost: Ghost, view: ServerView, zxid: number): boolean {
   const attempts = ghost.attempts.get(view.history.acceptedEpoch)?.values() ?? [];
   return [...attempts].some(({ leader, initialLast }) => leader !== view.sid && zxid <= initialLast);
 }
 
-/** The leader of `epoch` sends TRUNC or SNAP. */
+/** Records which commits a learner must keep when the leader of `epoch` sends it TRUNC or SNAP. */
 export function truncationRequested(ghost: Ghost, view: ServerView, epoch: number): void {
   const committed = (view.committedAtTrunc = ghost.committedBy(epoch));
   view.heldAtTrunc =
@@ -194,7 +190,7 @@ export function truncated(
 export function checkRestart(ghost: Ghost, sid: number, zxid: number, digest: bigint): void {
   const known = ghost.digests.get(zxid);
   if (known === undefined || known.value === digest) return;
-  ghost.fail(20, 'snapshot exactness', `a restart of ${sid} would find another tree at ${hex(zxid)}`);
+  ghost.fail(20, 'snapshot exactness', `server ${sid} would recover a tree with the wrong digest at ${hex(zxid)}`);
 }
 
 /** Invariant 17: a server starts with its whole durable history. */

@@ -39,9 +39,9 @@ export class WireAuditor implements NetworkWatcher {
   readonly listeners = new Set<(sent: SentPacket) => void>();
   /** The last notification that each server has sent. */
   readonly votes = new Map<number, Notification>();
-  /** By connection id. */
+  /** Synchronization state of each leader-learner connection, by connection id. */
   readonly #learning = new Map<number, LearnerSync>();
-  /** Votes that other servers have sent to the candidate that they name. */
+  /** Votes that were sent to their own candidate, which may echo them back. */
   readonly #relayed = new Set<string>();
 
   constructor(ghost: Ghost, disks: ReadonlyMap<number, SimDisk>) {

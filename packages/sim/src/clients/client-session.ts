@@ -21,11 +21,11 @@ export abstract class ClientSession {
   isExpired = false;
   isStopped = false;
   acceptsReadOnly = false;
-  /** The last handshake was answered in read-only mode. */
+  /** True if the server answered the last handshake in read-only mode. */
   isReadOnly = false;
   /** Called after each handshake, before any request is sent. */
   connected: (() => void) | undefined;
-  /** Servers it may use. */
+  /** Ids of the servers that this client may connect to. */
   servers: readonly number[];
   protected readonly world: World;
   protected readonly random: Random;
@@ -52,7 +52,7 @@ export abstract class ClientSession {
     this.#replyTimeoutMs = Math.min(Math.max(timeoutMs, replyTimeoutMs.min), replyTimeoutMs.max);
   }
 
-  /** Whether a reply is pending, which makes a ping unnecessary. */
+  /** True while a reply is pending; the client then sends no pings. */
   protected abstract get isWaiting(): boolean;
   /** Called after a successful handshake. */
   protected abstract handshakeDone(): void;
@@ -61,7 +61,7 @@ export abstract class ClientSession {
   /** Called on connection loss. The outcome of pending requests is unknown. */
   protected abstract lost(): void;
 
-  /** The current server, or the last one. */
+  /** Id of the server that the client is, or was last, connected to. */
   get server(): number {
     return this.#server;
   }
@@ -169,7 +169,7 @@ export abstract class ClientSession {
     this.world.queue.after(20 + this.random.below(200), () => this.start());
   }
 
-  /** Whether the handshake is pending at a server that lags behind this client's last zxid. */
+  /** True during a handshake with a server that lags behind this client's last zxid. */
   get #isBehind(): boolean {
     if (this.#connection === undefined || this.#isConnected) return false;
     return this.world.auditor.ghost.server(this.#connection.acceptor).applied < this.lastZxid;
@@ -211,7 +211,11 @@ export abstract class ClientSession {
     this.#isConnected = true;
     this.isReadOnly = frame.bool();
     if (this.isReadOnly && !this.acceptsReadOnly)
-      ghost.fail(62, 'read-only mode', `server ${server} serves client ${this.id}, which needs a quorum`);
+      ghost.fail(
+        62,
+        'read-only mode',
+        `read-only server ${server} accepted client ${this.id}, which did not allow read-only mode`,
+      );
     this.connected?.();
     if (this.isStopped) return;
     this.handshakeDone();

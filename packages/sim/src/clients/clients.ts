@@ -15,7 +15,7 @@ export type ClientOp =
       /** The server appends a number to the name. */
       readonly sequential?: boolean;
     }
-  /** Creates `path` and `path` + `twin`, or neither. */
+  /** Atomically creates two nodes: `path`, and `path` with the suffix `twin`. */
   | { readonly kind: 'multi'; readonly path: string; readonly value: string }
   | {
       readonly kind: 'reconfig';
@@ -47,7 +47,7 @@ export interface Done {
   /** Result of a get. */
   readonly value?: string;
   readonly mzxid?: number;
-  /** Name that the server chose. */
+  /** Path returned by a create, including any sequence number. */
   readonly created?: string;
 }
 
@@ -68,7 +68,7 @@ const refusals = new Map<number, string>([
 
 export class SimClient extends ClientSession {
   readonly history: Done[] = [];
-  /** Operations still to be done. */
+  /** Queue of operations that have not been sent yet. */
   readonly plan: ClientOp[] = [];
   /** Called with the outcome of each operation. */
   answered: ((done: Done) => void) | undefined;

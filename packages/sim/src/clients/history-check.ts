@@ -66,10 +66,10 @@ function checkCommitted(ghost: Ghost, { op, zxid, client }: Done): void {
   );
 }
 
-/** Every value that a client read was written by the transaction that it names. */
+/** A read must return the value written by the committed transaction at its mzxid. */
 function checkRead(ghost: Ghost, done: Done): void {
   const proposal = ghost.proposals.get(done.mzxid!);
-  const facts = `client ${done.client} reads ${done.op.path} as ${done.value} of ${hex(done.mzxid!)}`;
+  const facts = `client ${done.client} reads ${done.op.path} as ${done.value} with mzxid ${hex(done.mzxid!)}`;
   if (proposal === undefined || !ghost.committedHash.has(done.mzxid!)) {
     ghost.fail(29, 'read exactness', `${facts}, which was not committed`);
     return;
@@ -108,7 +108,7 @@ function checkSequence(ghost: Ghost, writes: readonly Done[]): void {
       .slice(0, i)
       .find((other) => other.op.path === sequential[i].op.path && other.created! >= created!);
     if (before === undefined) continue;
-    const facts = `${created} was created at ${hex(zxid)}, ${before.created} before it at ${hex(before.zxid)}`;
+    const facts = `${created}, created at ${hex(zxid)}, has no higher sequence number than ${before.created}, created earlier at ${hex(before.zxid)}`;
     ghost.fail(37, 'sequential uniqueness', facts);
   }
 }
@@ -121,7 +121,7 @@ export function checkMultis(ghost: Ghost, multis: readonly Done[], value: (path:
     ghost.fail(
       26,
       'atomic multi',
-      `client ${client} created ${op.path} and ${op.path + twin} at once: ${found.join(', ')}`,
+      `client ${client} created ${op.path} and ${op.path + twin} in one multi, but their values differ: ${found.join(', ')}`,
     );
   }
 }

@@ -50,7 +50,7 @@ function stepOfRead({ outcome, error, value }: Done): Step | undefined {
 const isMissing: Step = (node) => (node === null ? node : undefined);
 const isThere: Step = (node) => (node === null ? undefined : node);
 
-/** Undefined when the answer says nothing about the node. */
+/** The effect of a write on a node's value; undefined if its reply says nothing about the node. */
 function stepOfWrite({ op, outcome, error }: Done): Step | undefined {
   if (outcome === 'refused') {
     if (op.kind === 'multi') return undefined;
@@ -58,7 +58,7 @@ function stepOfWrite({ op, outcome, error }: Done): Step | undefined {
   }
   const change = changeOf(op);
   if (change === undefined || outcome === 'ok') return change;
-  // Without an answer it may have been refused.
+  // A write without a reply may have failed, which leaves the node unchanged.
   return (node) => {
     const changed = change(node);
     return changed === undefined ? node : changed;

@@ -10,7 +10,7 @@ import type { Ghost } from '../ghost/ghost.ts';
 const split = (list: string): string[] => list.split(',').filter((item) => item !== '');
 const keyOf = (line: string): string => line.slice(0, line.indexOf('='));
 
-/** Members, groups and weights. */
+/** The server, group and weight lines of a configuration, without its version. */
 export const linesOf = (config: EnsembleConfig): string[] =>
   formatEnsembleConfig(config)
     .split('\n')
@@ -27,7 +27,12 @@ export function checkReconfiguration(ghost: Ghost, op: Reconfig, { zxid, error }
   if (error !== 0) return;
   const after = ghost.configs.find((config) => config.version === zxid);
   const [found, expected] = [after ? linesOf(after) : [], asked(before, op)].map((lines) => lines.sort().join(' '));
-  if (found !== expected) ghost.fail(23, 'configuration', `${hex(zxid)} brings "${found}" instead of "${expected}"`);
+  if (found !== expected)
+    ghost.fail(
+      23,
+      'configuration',
+      `reconfig ${hex(zxid)} results in "${found}" instead of the requested "${expected}"`,
+    );
   ghost.mark('a conditional reconfiguration is carried out', op.version !== undefined);
   ghost.mark('a whole list of members replaces the old one', op.members !== '');
   ghost.mark('a reconfiguration brings groups', after?.groups !== undefined);

@@ -37,7 +37,7 @@ export const replaceMembers = (members: Roles, hierarchy: Hierarchy = {}): Recon
 export function drawReconfiguration(cluster: Cluster, random: Random): Reconfig {
   const change = drawChange(cluster, random);
   if (!random.chance(35)) return change;
-  // The administrator has read the configuration just now, or before its last change.
+  // Makes the reconfig conditional on the current version or, sometimes, on the stale previous one.
   const read = cluster.auditor.ghost.configs.at(random.chance(70) ? -1 : -2);
   return { ...change, version: read?.version ?? 0 };
 }
@@ -45,7 +45,7 @@ export function drawReconfiguration(cluster: Cluster, random: Random): Reconfig 
 function drawChange(cluster: Cluster, random: Random): Reconfig {
   const sids = random.shuffle([...cluster.nodes.keys()]);
   const voters = cluster.voters.length;
-  // An ensemble with groups accepts whole lists only.
+  // An ensemble with groups rejects incremental reconfigs, so it mostly gets a full member list.
   if (random.chance(cluster.auditor.ghost.hierarchy.groups === undefined ? 30 : 85)) {
     const size = random.between(2, sids.length);
     const hierarchy = random.chance(40) ? hierarchyOf(sids.slice(0, size), drawHierarchy(random)) : {};
@@ -58,7 +58,7 @@ function drawChange(cluster: Cluster, random: Random): Reconfig {
   const leaving: number[] = [];
   for (const sid of sids.slice(0, random.between(1, 2))) {
     const isVoter = cluster.voters.includes(sid);
-    // Ensembles grow again when they have become small.
+    // Favors adding a voter while there are fewer than four.
     if (!isVoter && random.chance(voters < 4 ? 80 : 50)) joining.push([sid, 'participant']);
     else if (random.chance(40)) joining.push([sid, 'observer']);
     else leaving.push(sid);

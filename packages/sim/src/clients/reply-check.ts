@@ -26,7 +26,7 @@ interface Acknowledged {
   readonly op: { readonly kind: string; readonly path: string; readonly value?: string };
 }
 
-/** Invariant 60: the transaction that a reply names has the path and the data of its own request. */
+/** Invariant 60: the transaction at a reply's zxid must have the path and data of the client's request. */
 export function checkOwnReply(ghost: Ghost, { client, zxid, op }: Acknowledged): void {
   const payload = ghost.proposals.get(zxid)?.payload;
   if (payload === undefined) return;
@@ -38,6 +38,6 @@ export function checkOwnReply(ghost: Ghost, { client, zxid, op }: Acknowledged):
   ghost.fail(
     60,
     'own reply',
-    `client ${client} sent ${op.kind} ${op.path}, and its reply names ${hex(zxid)}: ${part.kind} ${path}`,
+    `client ${client} sent ${op.kind} ${op.path}, but got the reply for transaction ${hex(zxid)}: ${part.kind} ${path}`,
   );
 }

@@ -172,7 +172,7 @@ export class Cluster implements World {
     });
   }
 
-  /** Whether there is one leader, and all members serve the same state. */
+  /** True once there is one leader, and all members serve the same state. */
   get isConverged(): boolean {
     const machines = this.members.map((node) => node.process?.machine);
     const [first] = machines;
@@ -186,7 +186,7 @@ export class Cluster implements World {
   }
 }
 
-/** Configuration of each member. */
+/** Each member's active configuration, in memory and on disk. */
 export const heldConfigs = ({ members }: Cluster): HeldConfig[] =>
   members.map(({ sid, process, disk }) => {
     const path = configFile('active');

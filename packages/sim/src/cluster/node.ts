@@ -19,7 +19,7 @@ export class SimNode implements Place, ProcessOwner {
   state: 'up' | 'down' | 'off' = 'down';
   /** The cause of the last stop. */
   ending: { readonly kind: Ending; readonly reason: string } | undefined;
-  /** A fault was injected that explains a halt or a refused start. */
+  /** True after an injected fault that justifies a halt or a failed start. */
   hasInjectedDamage = false;
   starts = 0;
   diskDelayMs = 0;
@@ -43,15 +43,14 @@ export class SimNode implements Place, ProcessOwner {
     return nameOf(this.sid);
   }
 
-  // Starting.
+  // Server startup.
 
   /** Starts a process from the data on disk. Returns false if it fails to start. */
   start(): boolean {
     if (this.state === 'up') return true;
     this.starts++;
     this.#world.trace.number(0x5000 + this.sid);
-    // Garbage in the cache would act as corruption, which log-corruption.ts injects only when the ensemble can tolerate
-    // it.
+    // Drops a page cache that a failed fsync has garbled: the ensemble may not tolerate another corrupt server.
     if (this.disk.isCacheGarbled) this.disk.power();
     this.process = new SimProcess(this.#world, this);
     try {
@@ -91,7 +90,7 @@ export class SimNode implements Place, ProcessOwner {
     this.#world.auditor.ghost.fail(42, 'crash only', `server ${this.sid} failed to restart: ${error.message}`);
   }
 
-  /** Setting the history aside is equivalent to replacing the disk. */
+  /** Called when a server moves its corrupt data files away. The checkers treat that as a wiped disk. */
   #settingAside(problem = 'an earlier start was interrupted'): void {
     const { auditor } = this.#world;
     this.#world.note(`sets its damaged history aside: ${problem}`, this.sid);
@@ -100,7 +99,7 @@ export class SimNode implements Place, ProcessOwner {
     auditor.wiped(this.sid);
   }
 
-  // Stopping.
+  // Kills, power losses and pauses.
 
   /** Kills the process. Unsynced writes stay in the page cache. */
   kill(reason = 'killed'): void {
@@ -131,7 +130,7 @@ export class SimNode implements Place, ProcessOwner {
     if (ending === 'power') this.disk.power();
     else this.disk.kill();
     auditor.stopped(this.sid);
-    // No fault explains a broken invariant of the core.
+    // Injected faults justify a halt, but never one caused by an internal error.
     const isExplained = (this.hasInjectedDamage || this.disk.faultsStruck > 0) && !reason.startsWith('internal error');
     if (ending === 'halt' && !isExplained) {
       auditor.ghost.fail(42, 'crash only', `server ${this.sid} halted without an injected fault: ${reason}`);

@@ -35,7 +35,7 @@ export interface ProcessOwner {
   readonly sid: number;
   readonly disk: SimDisk;
   readonly clock: NodeClock;
-  /** Milliseconds that each operation of the disk takes longer than usual. */
+  /** Extra latency of each disk operation, in milliseconds. */
   readonly diskDelayMs: number;
   /** Called when the process halts or reaches a crash point. */
   stopped(ending: Ending, reason: string): void;
@@ -122,7 +122,7 @@ export class SimProcess implements EndOwner, Time {
     this.#stepped(machine);
   }
 
-  /** From now on nothing reaches the core, and none of its requests continues. */
+  /** Ends the process: it gets no more inputs, and its pending I/O is abandoned. */
   end(): void {
     this.isAlive = false;
     this.#shell.stop();
@@ -171,7 +171,7 @@ export class SimProcess implements EndOwner, Time {
     else if (this.isAlive) task();
   }
 
-  // The disk.
+  // Simulated disk I/O.
 
   #schedule(change: () => void): void {
     if (this.#isStarting) return change();
@@ -188,7 +188,7 @@ export class SimProcess implements EndOwner, Time {
     this.#hasCrashed();
   }
 
-  /** At a crash point the process ends. */
+  /** Stops the process and returns true if its disk has reached an injected crash point. */
   #hasCrashed(): boolean {
     const { crash } = this.#owner.disk;
     if (this.isAlive && crash !== undefined) this.#owner.stopped(crash.ending, crash.message);
@@ -224,13 +224,13 @@ export class SimProcess implements EndOwner, Time {
     for (const change of changes) this.#schedule(change);
   }
 
-  /** A message depends on disk operations, which must have been reported as done before it is sent. */
+  /** Reports a violation if a message is sent before disk operation `durable`, on which it depends, completes. */
   checkFence(durable: DiskOp): void {
     const pending = this.#shell.disk.oldestPending;
     if (pending <= durable) this.#world.auditor.brokenFence(this.sid, durable, pending);
   }
 
-  // Time.
+  // Clocks and timers.
 
   moment(): Moment {
     return this.#owner.clock.moment(this.#world.queue.now);
@@ -250,7 +250,7 @@ export class SimProcess implements EndOwner, Time {
     queue.after(scheduler.delay(this.sid, 'turn') + lateMs, () => this.isAlive && task());
   }
 
-  // The network.
+  // Outgoing and incoming connections.
 
   dial(dial: number, port: PeerPort, addresses: readonly PeerAddress[]): void {
     const { network } = this.#world;

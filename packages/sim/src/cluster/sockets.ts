@@ -7,7 +7,7 @@ import type { DiskOp } from '../machine/machine.ts';
 import type { Network } from '../network/network.ts';
 import type { Connection, End, NetPort, Pipe } from '../network/pipe.ts';
 
-/** The process that has these connections. */
+/** The simulated process or client thread that owns a socket. */
 export interface EndOwner {
   readonly isAlive: boolean;
   readonly peers: Numbers;

@@ -16,7 +16,7 @@ export interface MainThread extends EndOwner {
   readonly isPaused: boolean;
   readonly machine: Machine | undefined;
   moment(): Moment;
-  /** Runs a task now, or when the pause is over. */
+  /** Runs a task now or, if the main thread is paused, when it resumes. */
   whenRunning(task: () => void): void;
 }
 
@@ -30,7 +30,7 @@ export class SimThreads {
     this.#threads = Array.from({ length: world.knobs.threads }, () => new SimThread(world, main, this.hub, random));
   }
 
-  /** The owner of the next connection. */
+  /** Picks a random thread to serve a new client connection. */
   pick(): EndOwner {
     return this.#random.pick(this.#threads);
   }
@@ -78,7 +78,7 @@ class SimThread implements EndOwner {
     this.#world.queue.after(ms, () => this.isAlive && task());
   }
 
-  /** Each batch is delayed, and none overtakes another. */
+  /** Returns a sender that delivers batches between threads in order, after random delays. */
   #lane(deliver: (batch: Uint8Array) => void): (batch: Uint8Array) => void {
     const inFlight: Uint8Array[] = [];
     return (batch) => {
@@ -89,7 +89,7 @@ class SimThread implements EndOwner {
   }
 
   checkFence(): void {
-    // A client thread has no disk fence: it sends only what the main thread has released.
+    // Nothing to check: a client thread sends only data that the main thread has already cleared for sending.
   }
 
   input(input: InputBody): void {
@@ -115,7 +115,8 @@ class SimThread implements EndOwner {
     if (link.bytesSent === before) return;
     const { ghost } = this.#world.auditor;
     const { sid, machine, isPaused } = this.#main;
-    const fail = (when: string): void => ghost.fail(56, 'thread lease', `a thread of ${sid} replies ${when}`);
+    const fail = (when: string): void =>
+      ghost.fail(56, 'thread lease', `a client thread of server ${sid} replies ${when}`);
     const silentMs = this.#main.moment().now - this.#lastContactAt;
     const leaseMs = Math.min(leaseMsMax, this.#world.knobs.tickMs / 2);
     ghost.mark('a thread replies while the main thread stalls', isPaused);

@@ -1,4 +1,4 @@
-// The shared part of a simulation.
+// The environment that all simulated servers and clients share: event queue, network, settings and checkers.
 
 import type { Trace } from '../base/trace.ts';
 import type { EventQueue } from '../events.ts';
@@ -23,7 +23,7 @@ export interface World {
   configFor(sid: number): EnsembleConfig;
   readonly kind: MachineKind;
   readonly auditor: Auditor;
-  /** Draws whether a perturbation happens now, at the rate of its knob. */
+  /** Randomly decides if a rare behavior, such as a late timer, happens now. Its knob gives the percentage. */
   chance(name: Perturbation): boolean;
   /** Logs a line. Log lines do not affect the trace hash. */
   note(line: string, sid?: number): void;

@@ -15,11 +15,11 @@ export type DiskFault =
   | { readonly kind: 'syncFails'; readonly skip: number; readonly mode: SyncFailure }
   /** Every fsync succeeds but makes nothing durable. No protocol survives this, and the checkers report it. */
   | { readonly kind: 'lies' }
-  /** A primitive fails with EIO and changes nothing. */
+  /** The next disk operation of this type (after `skip` good ones) fails with EIO and changes nothing. */
   | { readonly kind: 'fails'; readonly primitive: Primitive; readonly skip: number }
   /** After `bytesLeft` more bytes, a write is cut short with ENOSPC. */
   | { readonly kind: 'full'; readonly bytesLeft: number }
-  /** Files whose path contains this cannot be read. */
+  /** Reads fail with EIO for every file whose path contains `path`. */
   | { readonly kind: 'unreadable'; readonly path: string };
 
 /** Thrown at a crash point and by every later change. The caller must stop the server. */
@@ -45,15 +45,15 @@ export class DiskError extends Error {
 
 /** Observer of data that has become durable, or may be lost. */
 export interface DiskWatcher {
-  /** More bytes of a file are durable. */
+  /** Called when an fsync has made appended bytes durable. */
   grown(path: string, file: SimFile): void;
-  /** Names, sizes or contents changed in any other way. */
+  /** Called for any change to a name, size or content other than a synced append. */
   changed(path: string): void;
   /** An operation failed. `full`: a short write with ENOSPC. */
   failed(what: Primitive | 'full'): void;
 }
 
-/** A change of names that the directory has not made durable. */
+/** A create, rename or remove that is not durable until the directory is synced. */
 interface NameChange {
   readonly names: readonly (readonly [path: string, file: SimFile | undefined])[];
 }
@@ -66,9 +66,9 @@ interface Armed {
 
 export class SimDisk implements PlainDisk {
   watcher: DiskWatcher | undefined;
-  /** Names as the running system sees them. */
+  /** Files by path as a running process sees them, including unsynced directory changes. */
   readonly names = new Map<string, SimFile>();
-  /** Names that survive a power failure. */
+  /** Files by path as of the last directory fsync, which survive a power loss. */
   readonly durableNames = new Map<string, SimFile>();
   readonly #pending: NameChange[] = [];
   readonly #random: Random;
@@ -76,7 +76,7 @@ export class SimDisk implements PlainDisk {
   #armed: Armed | undefined;
   /** A crash point was reached: nothing changes until the server has stopped. */
   crash: CrashSignal | undefined;
-  /** Number of primitives completed. */
+  /** Number of completed operations that changed the disk. */
   primitives = 0;
   /** Power fails when `primitives` reaches this value; 0 disables it. */
   crashAt = 0;
@@ -99,7 +99,7 @@ export class SimDisk implements PlainDisk {
     return this.#faults.some(({ kind }) => kind === 'lies');
   }
 
-  /** Whether a fault or a crash point is armed. */
+  /** True while an injected fault or crash is pending. */
   get isFaulty(): boolean {
     return this.#faults.length > 0 || this.#armed !== undefined;
   }
@@ -110,12 +110,12 @@ export class SimDisk implements PlainDisk {
     this.#armed = undefined;
   }
 
-  /** Arms a crash point after the k-th primitive from now. */
+  /** Schedules a crash right after the k-th matching disk operation from now. */
   crashAfter(k: number, primitive: Primitive | 'any' = 'any', ending: 'kill' | 'power' = 'power'): void {
     this.#armed = { primitive, ending, left: k };
   }
 
-  // Reading.
+  // Read operations.
 
   list(dir: string): string[] {
     const prefix = `${dir}/`;
@@ -149,7 +149,7 @@ export class SimDisk implements PlainDisk {
     return file;
   }
 
-  // Changing. Each method is one primitive.
+  // Write operations. Each method is one step, after which a crash can be injected.
 
   /** Creates an empty file. With `exclusive`, fails if the file exists. */
   create(path: string, mode: 'exclusive' | 'replace' = 'replace'): void {
@@ -235,7 +235,7 @@ export class SimDisk implements PlainDisk {
     for (const [path, file] of change.names) set(this.durableNames, path, file);
   }
 
-  /** Whether a power failure may leave no file of this name: a removal, or a move away, is not durable yet. */
+  /** True if a power loss may leave no file at `path`, because its creation or removal is unsynced. */
   mayVanish(path: string): boolean {
     const ends = this.#pending.some(({ names }) => names.some(([name, file]) => name === path && file === undefined));
     return ends || !this.durableNames.has(path);

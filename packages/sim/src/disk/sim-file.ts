@@ -8,7 +8,7 @@ export type SyncFailure = 'kept' | 'reverted' | 'garbage';
 
 /** A disk writes a sector whole or not at all. */
 export const sectorBytes = 512;
-/** Size of the system's write-back; the sectors may arrive in any order. */
+/** The kernel writes back whole pages, whose sectors may reach the disk in any order. */
 const sectorsPerPage = 8;
 
 const none = new Uint8Array(0);
@@ -30,7 +30,7 @@ export class SimFile {
     return copyOf(this.cached.subarray(offset, Math.min(this.size, offset + length)));
   }
 
-  /** Guaranteed to survive: durable, and not about to be cut off. */
+  /** Number of bytes sure to survive a power loss: synced, and not removed by an unsynced truncation. */
   get safeSize(): number {
     return Math.min(this.durableSize, this.size);
   }
@@ -100,9 +100,9 @@ export class SimFile {
   }
 
   /**
-   * Whether a torn write loses a sector but keeps a later one, with no readable durability mark before the gap. Such a
-   * write also keeps its own mark. This is a limit of the model: without either mark, the hole is indistinguishable
-   * from corruption, and the server deliberately reports it as such (durable-mark.test.ts).
+   * Detects a torn write that loses a sector but keeps a later one, with no readable durability mark (the log's
+   * trailer) before the gap. The simulation then keeps the write's own mark: without either, the hole looks like
+   * corruption, and the server deliberately reports it as such (durable-mark.test.ts).
    */
   #hasHole(kept: readonly number[]): boolean {
     const first = Math.min(...this.dirty);
@@ -152,10 +152,7 @@ export class SimFile {
   }
 }
 
-/**
- * The mark at the end of a log is overwritten by the next batch, so an append may change this many bytes before the
- * end.
- */
+/** Size of a log's trailer. Each batch overwrites it, so a write this far before the end is still an append. */
 const unsealedBytes = 28;
-/** Minimum bytes by which a server recognizes a durability mark. */
+/** Bytes of a log's trailer (its durability mark) that must survive for a server to recognize it. */
 const legibleBytesMin = 4;

@@ -23,7 +23,7 @@ class Caches {
   readonly #drill: Drill;
   readonly #node: SimNode;
   readonly #reads: readonly ModelRequest[];
-  /** Short enough to keep a thread's lease alive. */
+  /** Interval between reads: short enough that a client thread keeps its lease to reply from the cache. */
   readonly #slowMs: number;
   #reader: Probe | undefined;
 
@@ -37,14 +37,14 @@ class Caches {
     this.#slowMs = Math.ceil(drill.cluster.knobs.tickMs / 6);
   }
 
-  /** Cached reads alone keep a session alive (31). */
+  /** Invariant 31: a session must stay alive when all its requests are answered from a thread's cache. */
   outlastSession(): void {
     const { cluster, isSteady } = this.#drill;
     const { tickMs } = cluster.knobs;
     const reader = this.#drill.connect(this.#node, sessionTicks * tickMs);
     this.#poll(reader, (sessionTicks + 4) * tickMs, this.#slowMs);
     if (isSteady && reader.isStopped)
-      cluster.auditor.ghost.fail(31, 'session timeout', `${reader.user} keeps reading and loses its connection`);
+      cluster.auditor.ghost.fail(31, 'session timeout', `${reader.user} lost its connection although it kept reading`);
   }
 
   stall(): void {
@@ -60,7 +60,7 @@ class Caches {
     this.#poll(reader, 40, 1);
   }
 
-  /** The server misses writes. It returns by DIFF or SNAP, or by TRUNC if it has led. */
+  /** Partitions the server during writes, so that it rejoins by DIFF, SNAP or, if it was the leader, TRUNC. */
   fallBehind(): void {
     const { cluster, members, random } = this.#drill;
     const { sid, name } = this.#node;
@@ -79,7 +79,7 @@ class Caches {
     cluster.runUntil(() => writer.isSettled, 1000);
   }
 
-  /** Writes of the reader and of another client, between reads that do not wait for replies. */
+  /** Interleaves pipelined reads with writes from the same client and from another one. */
   change(): void {
     const drill = this.#drill;
     const { random, cluster } = drill;
@@ -103,7 +103,7 @@ class Caches {
     }
   }
 
-  /** A thread caches a reply after its second miss. */
+  /** Repeats the reads until they are cached: a client thread caches a reply after its second miss. */
   #warmUp(): Probe {
     if (this.#reader?.isConnected !== true) this.#reader = this.#drill.connect(this.#node);
     for (let i = 0; i < 7; i++) {

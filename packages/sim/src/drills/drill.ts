@@ -1,4 +1,5 @@
-// The tools of a drill: probes, their requests, and waiting. Everything that probes receive is compared with the model.
+// Helpers for drills, the targeted workloads at the start of a run: they connect test clients (probes), send requests
+// and wait. Every reply is compared with the tree model.
 
 import type { SentPacket } from '../checkers/wire.ts';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -10,7 +11,7 @@ import type { SimNode } from '../cluster/node.ts';
 import type { Random } from '../base/random.ts';
 import { Probe } from './probe.ts';
 
-/** No other client uses these nodes. */
+/** Root of the subtree that is reserved for the drill's clients. */
 export const root = '/d';
 export const leaves = ['/d/a', '/d/b'] as const;
 export const paths = [root, ...leaves] as const;
@@ -31,13 +32,13 @@ export class Drill {
     this.random = random;
   }
 
-  /** Whether all members are Corral servers, whose epochs end only when the drill ends them. */
+  /** True if no Apache member or small zxid counter can end an epoch unexpectedly, so stricter checks apply. */
   get isSteady(): boolean {
     const { apache, counterMax } = this.cluster.knobs;
     return apache === 0 && counterMax === plainKnobs.counterMax;
   }
 
-  /** Servers that are yet to join take no part. */
+  /** The servers of the initial configuration, without those that a reconfig may add later. */
   get members(): SimNode[] {
     return [...this.cluster.config.members.keys()].map((sid) => this.cluster.node(sid));
   }
@@ -69,7 +70,7 @@ export class Drill {
     return probe;
   }
 
-  /** Resumes a session at any server, and leaves the old connection open. Both count xids from 1, so only one may write. */
+  /** Resumes a session on a second connection. Both count xids from 1, so only one of them may write. */
   resume(old: Probe): Probe {
     const probe = this.connect();
     probe.takeSession(old);
@@ -78,7 +79,7 @@ export class Drill {
 
   drawWrite(path = this.random.pick(leaves)): ModelRequest {
     const { random } = this;
-    // Runs with reconfigurations skip all access checks.
+    // Runs with reconfigurations disable ACL checks, so they use only open ACLs.
     if (this.cluster.knobs.reconfigs === 0 && random.chance(10))
       return { kind: 'setAcl', path, isPrivate: random.chance(50), version: -1 };
     return random.chance(25) ? setRoot : { ...drawWrite(random, false), path };
@@ -88,7 +89,7 @@ export class Drill {
     return { kind: this.random.pick(['get', 'exists', 'children'] as const), path: this.random.pick(paths), watch };
   }
 
-  /** Runs until such a packet is sent; undefined when none is in time. */
+  /** Runs until a matching packet is sent, and returns it; undefined after `ms` without one. */
   awaitPacket(matches: (sent: SentPacket) => boolean, ms: number): SentPacket | undefined {
     const { listeners } = this.cluster.auditor.wire;
     let found: SentPacket | undefined;
@@ -106,7 +107,7 @@ export class Drill {
     for (const other of this.members) this.cluster.network.reset(sid, other.sid);
   }
 
-  /** Waits for all replies. A healthy ensemble answers each request or closes its connection (57). */
+  /** Waits for all replies. Invariant 57: a healthy ensemble answers each request or closes its connection. */
   settle(): void {
     const epoch = (): number | undefined => this.leader?.process?.machine?.epoch;
     const waiting = (): Probe | undefined => this.#probes.find(({ isSettled }) => !isSettled);
@@ -117,7 +118,7 @@ export class Drill {
     this.cluster.auditor.ghost.fail(57, 'no request is dropped', facts);
   }
 
-  /** Once a session was resumed, a write on its old connection is refused (58). */
+  /** Invariant 58: after a session has moved, a write on its old connection must be refused. */
   expectFenced(old: Probe, resumed: Probe): void {
     if (resumed.connections.length === 0 || resumed.session !== old.session || !old.isConnected) return;
     const { ghost } = this.cluster.auditor;
@@ -127,7 +128,11 @@ export class Drill {
     this.settle();
     // The server may close the connection instead of replying, so only the tree shows the outcome.
     if (this.members.some(({ process }) => process?.machine?.read(root) === value))
-      ghost.fail(58, 'one owner', `${old.user} writes at ${old.server} after its session moved to ${resumed.server}`);
+      ghost.fail(
+        58,
+        'one owner',
+        `${old.user} wrote through server ${old.server} after its session moved to server ${resumed.server}`,
+      );
   }
 
   /** Closes all connections. The sessions expire later. */

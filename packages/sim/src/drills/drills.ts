@@ -11,7 +11,7 @@ import { interruptFirstEpochs } from './first-epochs.ts';
 import { handOverRepeatedly } from './handovers.ts';
 import { provokeRaces } from './races.ts';
 
-/** The knob `drill` counts them from 1. */
+/** Targeted workloads and their share of runs. The `drill` knob is a 1-based index into this list; 0 means none. */
 const workloads = [
   { run: interruptFirstEpochs, percent: 4 },
   { run: handOverRepeatedly, percent: 4 },
@@ -26,7 +26,7 @@ const shortPlan = { events: 100, visitors: 0, writer: 0, idle: 0 };
 
 type Drawn = { readonly drill: number; readonly threads: number } & Partial<typeof shortPlan>;
 
-/** `isMixed`: the ensemble has Apache members, which changes how the history id is agreed. */
+/** Picks a run's targeted workload and client thread count. `isMixed`: the ensemble has Apache members. */
 export function drawDrill(random: Random, isMixed: boolean, isSmall: boolean): Drawn {
   const drill = lots.at(random.below(100)) ?? (isMixed && random.chance(25) ? 1 : 0);
   const hasThreads = drill === 0 ? random.chance(2) : workloads[drill - 1].run === exerciseCaches || random.chance(10);
@@ -38,7 +38,7 @@ export class Drills {
   readonly #random: Random;
   #fast: Scheduler | undefined;
 
-  /** `number`: 0 for no drill. */
+  /** `number`: 1-based index into `workloads`, or 0 to run none. */
   constructor(number: number, random: Random) {
     this.#number = number;
     this.#random = random;

@@ -10,7 +10,7 @@ import type { Probe } from './probe.ts';
 /** Requests are spread over this time, which covers an undisturbed handover. */
 const busyMs = 40;
 const stepMs = 400;
-/** The packet at which a server fails; undefined for the one that names the successor. */
+/** Packets at which a fault can be injected. Undefined stands for the announcement of the successor. */
 const moments = [undefined, undefined, 'followerInfo', 'ackEpoch', 'newLeader', 'upToDate'] as const;
 
 export function handOverRepeatedly(drill: Drill): void {
@@ -32,7 +32,7 @@ function handOver(drill: Drill, isCalm: boolean): void {
   if (leader === undefined || cluster.violation !== undefined) return;
   const resumed = drill.resume(old);
   if (random.chance(50)) drill.settle();
-  // A write in flight makes the leader wait, which would hide that it does not wait for a sync.
+  // Sometimes sends only syncs: a pending write would mask a leader that hands over before answering a sync.
   if (random.chance(20)) for (const probe of staying) probe.ask({ kind: 'sync' });
   else {
     for (const probe of staying) keepBusy(drill, probe);
@@ -60,7 +60,7 @@ function keepBusy(drill: Drill, probe: Probe): void {
   }
 }
 
-/** Another server leads the next epoch, and every client stays connected (59). */
+/** Invariant 59: after a handover without faults, another server leads and every client is still connected. */
 function undisturbed(drill: Drill, leader: SimNode, probes: readonly Probe[]): void {
   const { cluster, random } = drill;
   const { voters, groups, localSessions, tickMs } = cluster.knobs;
@@ -73,14 +73,15 @@ function undisturbed(drill: Drill, leader: SimNode, probes: readonly Probe[]): v
   if (stops) leader.kill();
   drill.heal();
   drill.settle();
-  // With weights there may be no successor, and local sessions end with their server's role.
+  // No guarantee in these cases: weights may rule out any successor, and a role change ends local sessions.
   if (!drill.isSteady || voters < 2 || groups > 0 || localSessions > 0) return;
   const fail = (facts: string): void => ghost.fail(59, 'seamless handover', facts);
   ghost.mark('an undisturbed handover');
   if ((ghost.established.get(next) ?? leader.sid) === leader.sid)
-    fail(`no successor of ${leader.sid} leads epoch ${next}`);
+    fail(`server ${leader.sid} handed over, but no other server leads epoch ${next}`);
   const lost = probes.find(({ isStopped, servers }) => isStopped && !(stops && servers.includes(leader.sid)));
-  if (lost !== undefined) fail(`${lost.user} loses its connection to ${lost.servers[0]} when ${leader.sid} hands over`);
+  if (lost !== undefined)
+    fail(`${lost.user} lost its connection to server ${lost.servers[0]} during the handover of leader ${leader.sid}`);
 }
 
 function disturbed(drill: Drill, leader: SimNode): void {
@@ -119,7 +120,7 @@ function missEpochs({ cluster, random, members }: Drill, successor: number): voi
   }
 }
 
-/** Requests and commits arrive around the time at which the leader stops waiting for them, or after it. */
+/** Delays disks and packets, so that requests and commits arrive near or after the handover's timeout. */
 function delayed(drill: Drill, leader: SimNode, probes: readonly Probe[]): void {
   const { cluster, random, members } = drill;
   const { network, knobs } = cluster;

@@ -8,7 +8,7 @@ export class Probe extends ModelClient {
     return this.connections.flat().filter((item) => item.kind === 'answer');
   }
 
-  /** The connection is closed, or the handshake and all requests are answered. */
+  /** True once the connection is closed, or the handshake and all requests are answered. */
   get isSettled(): boolean {
     return this.isStopped || (this.isConnected && this.isIdle);
   }
@@ -18,7 +18,7 @@ export class Probe extends ModelClient {
   }
 
   protected override expectAnswer(): void {
-    // The drill decides when a reply is overdue.
+    // Starts no reply timeout: `Drill.settle` reports overdue replies.
   }
 
   protected override lost(): void {

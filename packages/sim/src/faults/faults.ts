@@ -19,9 +19,9 @@ import type { SyncFailure } from '../disk/sim-file.ts';
 interface FaultContext {
   readonly cluster: Cluster;
   readonly random: Random;
-  /** A server that is up. */
+  /** The running server that the fault targets. */
   readonly node: SimNode;
-  /** A second server, or the same one if it is alone. */
+  /** Id of the peer for link faults; the target's own id in a single-server ensemble. */
   readonly other: number;
   /** The packet that triggered the fault. */
   readonly packet: PacketName | undefined;
@@ -31,7 +31,7 @@ type Fault = (context: FaultContext) => string | undefined;
 const primitives: readonly (Primitive | 'any')[] = [
   ...(['any', 'any', 'sync', 'rename', 'syncDir', 'truncate', 'remove', 'create', 'write'] as const),
 ];
-/** The disk operation that follows each of these packets on a server. */
+/** Disk operations that a learner performs in response to each packet, as targets for faults. */
 const answers: Partial<Record<PacketName, readonly (Primitive | 'any')[]>> = {
   trunc: ['remove', 'remove', 'truncate', 'any'],
   snap: ['create', 'write', 'rename', 'any'],
@@ -95,7 +95,7 @@ function untilHealed({ cluster, random }: FaultContext, what: string): string {
   return `${what} for ${ms} ms`;
 }
 
-/** Whether the ensemble can tolerate the loss of this server's data. */
+/** A server's data may be destroyed only if the other servers are intact and form a quorum. */
 function toleratesDataLoss({ nodes, knobs, auditor }: Cluster, node: SimNode): boolean {
   if (!auditor.ghost.hasQuorum(({ sid }) => sid !== node.sid)) return false;
   // A server that lost its data has no vote, so at least two intact voters must remain.
@@ -106,7 +106,7 @@ function toleratesDataLoss({ nodes, knobs, auditor }: Cluster, node: SimNode): b
 }
 
 const faults: Readonly<Record<Exclude<FaultKind, 'start'>, Fault>> = {
-  // Servers.
+  // Server faults.
   kill: ({ node }) => {
     node.kill();
     return `${node.name} is killed`;
@@ -157,7 +157,7 @@ const faults: Readonly<Record<Exclude<FaultKind, 'start'>, Fault>> = {
   },
   oldData: ({ cluster, random, node }) => {
     if (!toleratesDataLoss(cluster, node) || !hasFinalHistoryId(cluster)) return undefined;
-    // Apache servers have no history id.
+    // Apache servers have no history id, so they cannot detect another ensemble's data.
     if (cluster.knobs.apache > 0) return undefined;
     node.kill('its disk is replaced');
     node.hasInjectedDamage = true;
@@ -168,7 +168,7 @@ const faults: Readonly<Record<Exclude<FaultKind, 'start'>, Fault>> = {
   readOnly: ({ cluster, random, node }) => serveReadOnly(cluster, cluster.leaders.at(0) ?? node, random),
   moveSession: ({ cluster, random }) => moveSession(cluster, random),
 
-  // Disks.
+  // Disk faults.
   loseFile: ({ cluster, random, node, packet }) =>
     toleratesDataLoss(cluster, node) ? loseFile(cluster, node, random, packet === 'snap') : undefined,
   rot: ({ cluster, random, node }) =>
@@ -200,7 +200,7 @@ const faults: Readonly<Record<Exclude<FaultKind, 'start'>, Fault>> = {
     return `each operation of the disk of ${node.name} takes ${node.diskDelayMs} ms more`;
   },
 
-  // Links.
+  // Network faults.
   garble: ({ cluster, random, other }) => {
     if (cluster.auditor.ghost.apache.has(other)) return undefined;
     cluster.network.garbling = new Garbling(other, random.chance(50));

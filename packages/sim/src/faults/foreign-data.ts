@@ -8,7 +8,7 @@ import { dataDir } from '../base/addresses.ts';
 
 const waitMsMax = 30_000;
 
-/** Whether every member has the final history id on disk. Until then, foreign data cannot be detected. */
+/** Another ensemble's data can be detected only once every member has the final history id on disk. */
 export const hasFinalHistoryId = ({ members }: Cluster): boolean =>
   members.every(({ disk }) => {
     const file = disk.durableNames.get(`${dataDir}/historyId`);
@@ -23,7 +23,7 @@ export function installForeignData({ kind, knobs, seed, auditor }: Cluster, node
   client.start();
   for (let i = 1; i <= writes; i++) client.submit({ kind: 'create', path: `/old${i}`, value: 'old' });
   if (!old.runUntil(() => client.isIdle && old.isConverged && hasFinalHistoryId(old), waitMsMax))
-    throw new Error('the foreign ensemble did not converge');
+    throw new Error('the temporary ensemble that generates foreign data did not converge');
   old.node(node.sid).power();
   auditor.foreign(node.sid, () => node.disk.takeOver(old.node(node.sid).disk));
 }

@@ -59,7 +59,7 @@ export function corruptRecord({ auditor }: Cluster, node: SimNode, random: Rando
   if (node.start()) {
     if (!view.hasLostData)
       ghost.fail(47, 'rot', `server ${node.sid} started without detecting the corrupt record ${hex(zxid)}`);
-    // It has set its history aside, and must recover without an operator.
+    // The server has moved its corrupt files away, and must recover without an operator.
     view.isDamaged = false;
   }
   return `${node.name} restarts with a ${isBlanked ? 'blank sector' : 'flipped bit'} in its record of ${hex(zxid)}`;
@@ -79,7 +79,7 @@ function recordsIn(ghost: Ghost, { disk }: SimNode, path: string): Place[] {
   return records;
 }
 
-/** Returns 0 if the file has no valid durability mark. */
+/** Offset of a log's last write batch, read from its trailer; 0 if the trailer is invalid. */
 function lastBatchStart({ disk }: SimNode, { path, end }: Place): number {
   const bytes = disk.read(path, end, mark.bytes);
   if (bytes.length < mark.bytes || new JuteReader(bytes).int() !== mark.magic) return 0;

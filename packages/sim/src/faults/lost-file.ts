@@ -22,7 +22,7 @@ export function loseFile(cluster: Cluster, node: SimNode, random: Random, isAfte
   const { ghost } = auditor;
   const { sid, disk } = node;
   const view = ghost.server(sid);
-  // An accepted epoch is at stake only until it is the current one, so some runs provoke a discovery.
+  // Losing acceptedEpoch matters only while it exceeds currentEpoch, so some runs force a new election.
   const isInDiscovery = !isAfterSnap && random.chance(30);
   if (isInDiscovery)
     for (const leader of cluster.leaders) for (const other of nodes.keys()) network.reset(leader.sid, other);
@@ -30,14 +30,14 @@ export function loseFile(cluster: Cluster, node: SimNode, random: Random, isAfte
   if (isAfterSnap) cluster.runUntil(() => view.history.base !== base, knobs.initLimitMs);
   const isDue = (): boolean => !isInDiscovery || view.history.acceptedEpoch > view.history.currentEpoch;
   cluster.runUntil(() => node.process?.isDiskIdle !== false && isDue(), knobs.initLimitMs);
-  // With an idle disk, the server has acted on everything that the files hold.
+  // Requires an idle, healthy disk, so that the files reflect exactly what the server has acted on.
   if (node.process?.isDiskIdle !== true || disk.faultsStruck > 0 || ghost.apache.has(sid))
-    return `${node.name} keeps its files`;
+    return `no file of ${node.name} is destroyed: the fault does not apply now`;
   disk.heal();
   node.power();
   const before = factsOf(view);
   const pattern = isInDiscovery ? /acceptedEpoch$/ : isAfterSnap ? snapshots : random.pick(kindsOfFiles);
-  // A quorum without historyId draws a new one by design: that is how an operator restores a backup.
+  // Spares historyId until all servers have it: a quorum without one creates a new id, as after a restore.
   const othersHaveId = [...ghost.servers.values()].every(({ history }) => history.historyId > 0);
   const paths = [...disk.names.keys()].filter(
     (path) => pattern.test(path) && (othersHaveId || !path.endsWith('historyId')),
@@ -57,7 +57,7 @@ export function loseFile(cluster: Cluster, node: SimNode, random: Random, isAfte
   }
   disk.syncDir(dataDir);
 
-  // An operator empties the directory of a server that refuses to start.
+  // If the server refuses to start, wipes its data as an operator would.
   if (!node.start()) node.wipe();
   const votes = node.process?.machine?.hasVote === true;
   ghost.mark(votes ? 'a lost file is harmless' : 'a lost file costs the vote');

@@ -1,4 +1,5 @@
-// One session sends the same xid on two connections, as a client does that restarts its xids. Invariant 60 judges the replies.
+// One session sends the same xid on two connections, like a client that resets its xids on reconnect. Each connection
+// must get the reply to its own request (invariant 60).
 
 import { errorCodes } from '@corral/protocol';
 import { nameOf } from '../base/addresses.ts';
@@ -12,7 +13,7 @@ const existingPath = '/zookeeper';
 export function moveSession(cluster: Cluster, random: Random): string | undefined {
   const { queue, knobs, auditor } = cluster;
   const { ghost } = auditor;
-  // Apache's learners confuse these replies.
+  // Excludes Apache members, whose learners mix up replies with the same session and xid.
   const servers = cluster.members.filter(
     ({ sid, process }) => process?.machine?.isServing === true && !ghost.apache.has(sid),
   );
@@ -34,7 +35,7 @@ export function moveSession(cluster: Cluster, random: Random): string | undefine
   };
   first.connected = () => {
     first.connected = undefined;
-    // A learner that waits for its disk has both requests in flight at once.
+    // Stalls the server's disk, so that the requests of both connections are in flight at once.
     const { process } = ends[overlaps ? 0 : 1];
     process?.holdDisk();
     queue.after(random.between(4, 12) * knobs.delayMaxMs, () => process?.releaseDisk());

@@ -60,11 +60,15 @@ export function serveReadOnly(cluster: Cluster, node: SimNode, random: Random): 
   cluster.runUntil(isConnected, readOnlyAfterMs);
   snapshotOnDemand(cluster, node, random.pick([4, 8, 100]));
   if (cluster.runUntil(() => node.process?.machine?.isReadOnly !== true, readOnlyAfterMs) && reader.isReadOnly) {
-    // Replies to earlier requests may still be in flight.
+    // Checks only the reply to this new read: earlier replies may still be in flight.
     const probe = { kind: 'get', path: '/a' } as const;
     reader.answered = ({ op, outcome }) => {
       if (op === probe && outcome !== 'unknown')
-        cluster.auditor.ghost.fail(62, 'read-only mode', `a read-only session outlives the mode of ${node.sid}`);
+        cluster.auditor.ghost.fail(
+          62,
+          'read-only mode',
+          `server ${node.sid} left read-only mode but still serves a read-only session`,
+        );
     };
     reader.connected = () => reader.stop();
     reader.submit(probe);
@@ -80,7 +84,7 @@ function startReader(cluster: Cluster, { sid }: SimNode): SimClient {
   reader.connected = () => (reader.isReadOnly ? ghost.mark('a client is served read-only') : reader.stop());
   reader.answered = ({ op, outcome, error }) => {
     if (outcome !== 'unknown' && (error === errorCodes.NotReadOnly) === (op.kind === 'get'))
-      ghost.fail(62, 'read-only mode', `server ${sid} answers ${op.kind} with error ${error}`);
+      ghost.fail(62, 'read-only mode', `read-only server ${sid} wrongly answers ${op.kind} with error code ${error}`);
   };
   for (const kind of ['get', 'sync', 'delete'] as const) reader.submit({ kind, path: '/a' });
   reader.start();

@@ -4,7 +4,7 @@
 import { errorTable } from '@corral/protocol';
 
 export const marks = [
-  // Ensembles.
+  // Ensemble sizes and schedulers.
   ...['1 voter', '2 voters', '3 voters', '4 voters', '5 voters', '6 voters', '7 voters', 'observers', 'joiners'],
   ...['uniform order', 'priority order', 'delay-bounded order'],
   // Elections and discovery.
@@ -103,7 +103,7 @@ export const marks = [
   ...['power lost while looking', 'power lost while starting'],
   ...['halt while leading', 'halt while following', 'halt while looking'],
   'a server does not start on a failing disk',
-  // Faults, as they were planned.
+  // Injected faults, by kind.
   ...['fault kill', 'fault power', 'fault crashPoint', 'fault killPoint', 'fault allDown', 'fault wipe', 'fault pause'],
   'fault oldData',
   ...['fault garble', 'fault namesFail', 'fault snapshot', 'fault readOnly'],
@@ -172,7 +172,7 @@ export const marks = [
     'setWatches fires: changed',
     'setWatches fires: children',
   ],
-  // The end of a run.
+  // Liveness checks at the end of a run.
   'a majority alone is enough',
   'a majority alone is enough while the minority is down',
   'a majority alone is enough beside a bridge',
@@ -183,7 +183,7 @@ export type Mark = (typeof marks)[number];
 
 const known = new Set<string>(marks);
 
-/** Whether a computed name is a coverage point. */
+/** Narrows a name built at run time to a known coverage point. */
 export const isMark = (name: string): name is Mark => known.has(name);
 
 const names = new Map<number, string>(Object.entries(errorTable).map(([name, { code }]) => [code, name]));

@@ -15,7 +15,7 @@ export interface LoggedTxn {
 
 interface ParsedLog {
   readonly txns: LoggedTxn[];
-  /** End of the last record. */
+  /** File offset after the last parsed record. */
   at: number;
 }
 
@@ -47,16 +47,16 @@ export class DurableHistory {
   #epochs: { accepted: number; current: number } = { accepted: 0, current: 0 };
   /** Called with the transactions that are no longer durable. */
   shrunk: ((removed: readonly LoggedTxn[]) => void) | undefined;
-  /** Called with what has become durable, in order. */
+  /** Called for each transaction that becomes durable, in log order. */
   added: ((txn: LoggedTxn, previous: LoggedTxn | undefined) => void) | undefined;
 
   constructor(disk: SimDisk) {
     this.#disk = disk;
   }
 
-  // Facts.
+  // Queries of the durable state.
 
-  /** Zxid of the newest durable snapshot; 0 without. */
+  /** Zxid of the newest durable snapshot; 0 if there is none. */
   get base(): number {
     this.#refresh();
     return this.#base;
@@ -94,19 +94,19 @@ export class DurableHistory {
     return this.#epochs.current;
   }
 
-  /** Empty when there is none. */
+  /** The durable key from which session passwords are derived; empty if there is none. */
   get sessionKey(): string {
     const file = this.#disk.durableNames.get(rosterFile);
     return file === undefined ? '' : decodeText(file.durable, 0, file.safeSize).split(' ')[0];
   }
 
-  /** 0: none. Negative: accepted. Positive: final. */
+  /** The durable id of the ensemble's history. 0: none; negative: tentative; positive: final. */
   get historyId(): number {
     const file = this.#disk.durableNames.get(historyIdFile);
     return file === undefined ? 0 : Number(decodeText(file.durable, 0, file.safeSize)) || 0;
   }
 
-  // Changes of the disk.
+  // Notifications from the simulated disk.
 
   grown(path: string, file: SimFile): void {
     if (this.#isStale || this.#nameOf(path).log === undefined) {
@@ -183,7 +183,7 @@ export class DurableHistory {
   #replay(files: readonly SimFile[], before: readonly LoggedTxn[]): void {
     const txns: LoggedTxn[] = [];
     for (const file of files) for (const txn of this.#read(file).txns) txns.push(txn);
-    // Most changes are of other files, or add to the end.
+    // Fast path: the known transactions are unchanged, so only the new ones are appended.
     if (before.every(({ zxid, hash }, at) => at < txns.length && txns[at].zxid === zxid && txns[at].hash === hash)) {
       for (const txn of txns.slice(before.length)) this.#append(txn);
       return;
@@ -208,7 +208,7 @@ export class DurableHistory {
     return parsed;
   }
 
-  /** An epoch file: decimal digits. */
+  /** Reads the durable decimal number in an epoch file; 0 if the file is missing. */
   #number(path: string): number {
     const file = this.#disk.durableNames.get(path);
     if (file === undefined) return 0;
@@ -249,7 +249,7 @@ export function loggedTxn(bytes: Uint8Array, start: number, end: number): Logged
   return { zxid, hash: hashBytes(bytes, start, end) };
 }
 
-/** The records of an append, which are whole: [start, end) of each payload. */
+/** Yields the [start, end) offsets of each payload in a buffer of complete log records. */
 export function* payloadsIn(bytes: Uint8Array): Iterable<readonly [start: number, end: number]> {
   for (let at = 0; at + prefixBytes < bytes.length;) {
     const start = at + prefixBytes;

@@ -14,9 +14,9 @@ import type { Report } from './violation.ts';
 export interface Proposal {
   readonly zxid: number;
   readonly hash: number;
-  /** The transaction before it in its leader's history. */
+  /** Zxid of the preceding transaction in the leader's history. */
   readonly previous: number;
-  /** The newest reconfiguration in that history, this transaction included; 0 when there is none. */
+  /** Zxid of the newest reconfig up to and including this proposal; 0 if there is none. */
   readonly configVersion: number;
   readonly leader: number;
   readonly payload: Uint8Array;
@@ -37,7 +37,7 @@ export interface Attempt {
   /** Servers that sent ACKEPOCH, and servers that acknowledged NEWLEADER. Both include the leader. */
   readonly promises: Set<number>;
   readonly followers: Set<number>;
-  /** Configuration that takes effect when it is established; undefined without reconfigurations. */
+  /** Configuration that takes effect when this leader is established; undefined without reconfigurations. */
   config: EnsembleConfig | undefined;
   isEstablished: boolean;
   /** The last committed zxid when a quorum had acknowledged NEWLEADER; undefined until then. */
@@ -50,7 +50,7 @@ export interface Attempt {
 
 export interface ServerView {
   readonly sid: number;
-  /** According to the last committed configuration. */
+  /** True if the server votes in the last committed configuration. */
   isVoter: boolean;
   readonly history: DurableHistory;
   isUp: boolean;
@@ -66,7 +66,7 @@ export interface ServerView {
   hasForgotten: boolean;
   /** The disk was corrupted, so durable data may be lost. */
   isDamaged: boolean;
-  /** Its data comes from another ensemble. */
+  /** True if the server's disk holds the data of another ensemble. */
   isForeign?: boolean;
   /** Zxids of the snapshots that were requested in read-only mode, where the state may be uncommitted. */
   readonly readOnlySnapshots: Set<number>;
@@ -107,13 +107,13 @@ export class Ghost {
   readonly attempts = new Map<number, Map<number, Attempt>>();
   readonly established = new Map<number, number>();
   readonly promisedTo = new Map<number, number>();
-  /** No epoch has more transactions than this. */
+  /** The zxid counter value at which a leader must start a new epoch. */
   counterMax = Infinity;
   /** Allowance for requests in flight when a leader's zxid counter is nearly exhausted. */
   counterSlack = 30;
-  /** Digest of the tree at a zxid, and who had it first. */
+  /** Tree digest by zxid, with the first server that reported it. */
   readonly digests = new Map<number, { readonly value: bigint; readonly sid: number }>();
-  /** Open sessions in the state at a zxid, and who had them first. */
+  /** Open sessions by zxid, with the first server that reported them. */
   readonly sessions = new Map<number, { readonly text: string; readonly sid: number }>();
   readonly #report: Report;
   /** The first violation. */
@@ -121,7 +121,7 @@ export class Ghost {
 
   /** Coverage points that this run has reached. */
   readonly marks = new Set<Mark>();
-  /** Reads that client threads have answered. */
+  /** Number of reads that client threads answered from their caches. */
   cachedReads = 0;
 
   constructor(report?: Report) {
@@ -148,7 +148,7 @@ export class Ghost {
   config: EnsembleConfig | undefined;
   /** All committed configurations, oldest first. */
   readonly configs: EnsembleConfig[] = [];
-  /** The groups and weights in force. */
+  /** Quorum groups and weights of the active configuration. */
   hierarchy: Hierarchy = {};
   /** Proposed but uncommitted configurations, by zxid. */
   readonly pendingConfigs = new Map<number, EnsembleConfig>();
@@ -162,7 +162,7 @@ export class Ghost {
     return config !== undefined && config.version > (this.config?.version ?? 0);
   }
 
-  /** Uncommitted transactions up to this one, in the order of their proposals. */
+  /** The uncommitted proposals that lead up to and include `zxid`, oldest first. */
   uncommittedTo(zxid: number): Proposal[] {
     const chain: Proposal[] = [];
     for (let at = this.proposals.get(zxid); at !== undefined && at.zxid > this.lastCommitted;) {
@@ -231,7 +231,7 @@ export class Ghost {
 
   server(sid: number): ServerView {
     const view = this.servers.get(sid);
-    if (view === undefined) throw new Error(`no server ${sid}`);
+    if (view === undefined) throw new Error(`the simulated ensemble has no server ${sid}`);
     return view;
   }
 
@@ -254,7 +254,7 @@ export class Ghost {
     return this.hasQuorum(({ sid }) => sids.has(sid));
   }
 
-  /** Whether something is true of a quorum of the voters. */
+  /** True if the voters that satisfy `condition` form a quorum. */
   hasQuorum(condition: (view: ServerView) => boolean): boolean {
     if (this.hierarchy.groups !== undefined) return winsGroups(this.hierarchy, (sid) => condition(this.server(sid)));
     let lead = 0;
@@ -262,19 +262,19 @@ export class Ghost {
     return lead > 0;
   }
 
-  /** Whether a quorum has a transaction on disk. A server that has lost or damaged its disk since may have had it. */
+  /** True if a quorum has the transaction on disk. Wiped and corrupt disks count, since they may have had it. */
   isOnQuorum(zxid: number, hash: number): boolean {
     return this.hasQuorum((view) => view.hasLostData || view.isDamaged || this.has(view, zxid, hash));
   }
 
-  /** Whether a transaction is durable on a server. */
+  /** True if the transaction is in the server's durable log, or is committed and covered by its snapshot. */
   has(view: ServerView, zxid: number, hash: number): boolean {
     const logged = view.history.find(zxid);
     if (logged !== undefined) return logged.hash === hash;
     return zxid <= view.history.base && this.committedHash.get(zxid) === hash;
   }
 
-  /** Whether a server has the history that ends with this transaction. */
+  /** True if the server's durable log or snapshot covers the transaction `last`. */
   hasHistory(view: ServerView, last: number): boolean {
     if (last === 0 || counterOfZxid(last) === 0) return true;
     const proposal = this.proposals.get(last);

@@ -1,6 +1,6 @@
 // An invariant violation. The invariants are numbered as in ../../README.md.
 
-/** A broken rule. The simulation stops; its seed replays it. */
+/** A violated invariant. It stops the simulation, and the run's seed reproduces it. */
 export class Violation extends Error {
   override readonly name = 'Violation';
   readonly invariant: number;

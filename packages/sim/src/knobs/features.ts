@@ -1,13 +1,13 @@
-// Optional features of ZooKeeper as knobs. Each is off in most runs, so that it hides nothing and costs little.
+// Simulation parameters (knobs) for optional features. Each is off in most runs, so that it masks no bugs.
 
 import type { Random } from '../base/random.ts';
 
 export interface Features {
   /** 1: sessions are local, and cannot have ephemerals. 2: they become global with their first ephemeral. */
   readonly localSessions: number;
-  /** The voters are dealt into this many groups; 0 for a plain majority. */
+  /** Number of hierarchical quorum groups, filled round-robin with the voters; 0 for a plain majority. */
   readonly groups: number;
-  /** With groups: one decimal digit for each voter, the last for server 1. If all are 0, each weighs 1. */
+  /** Voter weights if there are groups: one decimal digit each, the last for server 1. All 0: each weighs 1. */
   readonly weights: number;
   /** Longest time to live of a node; 0: there are no TTL nodes. */
   readonly ttlMsMax: number;
@@ -18,7 +18,7 @@ export interface Features {
   readonly aclChanges: number;
   /** 1: the super user keeps changing the access rules for model clients. */
   readonly accessRules: number;
-  /** The tree begins with `wornPath`, whose sequence counter is this far from its end; 0: without that node. */
+  /** If positive, the tree starts with the node `wornPath`, which has only this many sequence numbers left. */
   readonly sequencesLeft: number;
   /** 1: a server without a quorum serves reads. */
   readonly readOnly: number;
@@ -47,7 +47,7 @@ export const noFeatures: Features = {
 
 export const wornPath = '/worn';
 export const sequenceMax = 2 ** 31 - 1;
-/** Leaves room for every request that is not meant to probe the limits. */
+/** Reduced size limit for requests and transactions. Ordinary simulated requests still fit. */
 const smallLimitBytes = 2048;
 
 export const upgradesSessions = ({ localSessions }: Features): boolean => localSessions === 2;

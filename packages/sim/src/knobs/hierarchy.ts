@@ -17,7 +17,7 @@ export function hierarchyOf(voters: readonly number[], knobs: Pick<Features, 'gr
   return { groups, weights: new Map(voters.map((sid) => [sid, isWeighted ? digit(sid) : 1])) };
 }
 
-/** More than half of the weight in more than half of the groups. Groups without any weight do not count. */
+/** A hierarchical quorum: over half the weight in over half the groups. Groups of weight 0 do not count. */
 export function winsGroups({ groups, weights }: Hierarchy, agrees: (sid: number) => boolean): boolean {
   const weigh = (sids: readonly number[]): number => sids.reduce((sum, sid) => sum + (weights?.get(sid) ?? 1), 0);
   const counting = [...(groups?.values() ?? [])].filter((group) => weigh(group) > 0);

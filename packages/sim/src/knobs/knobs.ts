@@ -13,11 +13,11 @@ export interface Knobs extends Features {
   readonly commitLogCount: number;
   /** Transactions between snapshots. */
   readonly snapCount: number;
-  /** Log bytes before a new file; 0 for never. */
+  /** Size in bytes at which the transaction log rolls to a new file; 0 for never. */
   readonly logBytesMax: number;
   /** Bytes in flight on a connection before the rest counts as backlog. */
   readonly windowBytes: number;
-  /** Longest ordinary delay. */
+  /** Maximum network or disk latency, apart from rare long stalls. */
   readonly delayMaxMs: number;
   /** Bytes of data in a client's write. */
   readonly dataBytes: number;
@@ -33,7 +33,7 @@ export interface Knobs extends Features {
   readonly reconfigs: number;
   /** Bit mask of the simulated Apache members: 1 for A, 2 for B, 4 for C, and so on. */
   readonly apache: number;
-  /** Their release: 35, 38 or 39. */
+  /** ZooKeeper release that the Apache members imitate: 35, 38 or 39 for 3.5, 3.8 or 3.9. */
   readonly apacheRelease: number;
   /** Client threads per server. With threads, model clients also poll nodes. */
   readonly threads: number;
@@ -80,7 +80,7 @@ export const plainKnobs: Knobs = {
   anyOrder: 0,
 };
 
-/** One line that `parseKnobs` reads back. */
+/** Formats knobs as `name=value,...`, the input of `parseKnobs`. */
 export const formatKnobs = (knobs: Knobs): string =>
   Object.entries(knobs)
     .map(([name, value]) => `${name}=${value}`)

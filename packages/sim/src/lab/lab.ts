@@ -20,8 +20,8 @@ export class Lab {
   #timeline: Timeline;
 
   /**
-   * @param boot - the servers, as the statement `boot` or `cluster` of a scenario names them
-   * @throws ScenarioError when it names none
+   * @param boot - a `boot` or `cluster` statement that lists the servers
+   * @throws ScenarioError if that statement is invalid
    */
   constructor(boot = 'boot A B C') {
     this.#timeline = new Timeline(boot);
@@ -53,7 +53,7 @@ export class Lab {
     return this.#transcribe(() => this.#timeline.step(() => condition(this.state) || queue.nextTime > end));
   }
 
-  /** The current position, for `back`. */
+  /** The current position in the run. Pass it to `back` to rewind. */
   get checkpoint(): number {
     return this.#timeline.head;
   }

@@ -5,17 +5,17 @@ import { readBoot } from '../scenario/boot.ts';
 import { ScenarioError, statementsOf } from '../scenario/script.ts';
 
 export const labLimits = {
-  /** Events and statements in one run. */
+  /** Maximum number of events and statements in one run. */
   moments: 100_000,
-  /** Characters of a scenario, comments aside. */
+  /** Maximum characters in a scenario, not counting comments. */
   scenario: 16_000,
-  /** Characters of a statement. */
+  /** Maximum characters in one statement. */
   statement: 200,
-  /** Any number but a seed. */
+  /** Largest number in a statement, except for seeds, `counterMax` and `put` arguments. */
   number: 1_000_000,
-  /** Bytes that one statement writes. */
+  /** Maximum bytes that one statement writes. */
   bytes: 20_000,
-  /** Writes in an `old` statement. */
+  /** Maximum writes in an `old` statement, which generates the data of another ensemble. */
   oldWrites: 100,
   clients: 12,
 } as const;
@@ -31,10 +31,10 @@ export function checkSize(text: string): void {
   const [, count, bytes] = /(?:puts|creates) (\d+) of (\d+) bytes/.exec(text) ?? [];
   if (Number(count) * Number(bytes) > labLimits.bytes) refuse(`a statement writes at most ${labLimits.bytes} bytes`);
   const [, writes] = /\bold [A-I] (\d+)/.exec(text) ?? [];
-  if (Number(writes) > labLimits.oldWrites) refuse(`another ensemble has at most ${labLimits.oldWrites} writes`);
+  if (Number(writes) > labLimits.oldWrites) refuse(`the "old" statement allows at most ${labLimits.oldWrites} writes`);
 }
 
-/** The statements of a text that has no loops. Throws a ScenarioError when they are too many or too large. */
+/** Splits a scenario into statements. Throws a ScenarioError for a loop, a second boot or an exceeded limit. */
 export function statementsIn(text: string): string[] {
   const tooLong = new ScenarioError(
     0,

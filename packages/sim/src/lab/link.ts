@@ -2,7 +2,7 @@
 
 import { ScenarioError } from '../scenario/script.ts';
 
-/** The parameter of a query or a fragment that holds these statements. */
+/** Encodes statements as a `scenario=...` parameter for a URL's query or fragment. */
 export function linkOf(statements: readonly string[]): string {
   const encoded = encodeURIComponent(statements.join(';')).replace(/'/g, '%27');
   return `scenario=${encoded.replace(/%20/g, '+').replace(/%(3B|40|2F)/g, decodeURIComponent)}`;

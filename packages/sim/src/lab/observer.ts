@@ -34,7 +34,7 @@ class Memo<T> {
 
 type Entry = Pick<LabCell, 'zxid' | 'epoch' | 'place' | 'summary'> & {
   readonly previous: number;
-  /** Its cells so far, which all servers and moments share. */
+  /** Cached display cells of this transaction, shared by all servers and captured states. */
   readonly cells: LabCell[];
 };
 
@@ -52,7 +52,7 @@ function cellOf(
 class Proposals {
   readonly byZxid = new Map<number, Entry>();
   readonly places = new Map<string, number>();
-  /** The nodes that were written last. */
+  /** Paths of the most recently created nodes, whose values are displayed. */
   readonly paths: string[] = [];
   readonly #all: Ghost['proposals'];
   readonly #unread: ReturnType<Ghost['proposals']['values']>;
@@ -81,7 +81,7 @@ class Proposals {
     }
   }
 
-  /** The last transaction of the same epoch up to this one that is known here; 0 when there is none. */
+  /** The newest recorded proposal at or below `zxid` in the same epoch; 0 if there is none. */
   knownUpTo(zxid: number): number {
     let known = zxid;
     while (counterOfZxid(known) > 0 && !this.byZxid.has(known)) known--;
@@ -134,7 +134,7 @@ class ServerObserver {
       clockSpeed: clock.speed,
       clockOffsetMs: clock.wallOffsetMs,
     } as const;
-    // A leader has a transaction in its history one turn before the checkers see it proposed.
+    // A leader logs a transaction one event loop turn before the checkers record its proposal.
     const logged = machine === undefined ? 0 : this.#proposals.knownUpTo(machine.logged);
     const held = this.#history.get([history.last, history.base, logged, machine?.applied, ghost.lastCommitted], () => ({
       applied: hex(machine?.applied ?? 0),
@@ -241,7 +241,7 @@ export class Observer {
     if (catchUps.has(packet.name)) this.#observers[this.#stage.node(packet.to).sid - 1].catchUp = packet;
   }
 
-  /** A statement is about to act. Nothing else changes the network. */
+  /** Invalidates the cached network state before a statement runs. Only statements cut or hold links. */
   acted(): void {
     this.#network = undefined;
   }

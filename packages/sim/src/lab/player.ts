@@ -15,7 +15,7 @@ import type { View, ViewOptions } from './view.ts';
  *
  * - `event`: one event.
  * - `change`: to the end of the next millisecond in which something other than a heartbeat happens.
- * - `beat`: the same, but no further than a quarter of a simulated second: a frame of an animation.
+ * - `beat`: like `change`, but at most about 250 simulated ms, for one frame of an animation.
  * - `leader`: until a leader of a new epoch serves.
  * - `commit`: until another transaction is committed.
  * - `quiet`: until only heartbeats were sent for three simulated seconds.
@@ -137,7 +137,7 @@ export class Player {
     this.seek(at);
   }
 
-  /** Puts the cursor on a moment, or on the nearest that is recorded. */
+  /** Moves the cursor to the given index of the recording, clamped to its range. */
   seek(moment: number): void {
     this.#cursor = Math.max(0, Math.min(Math.trunc(moment) || 0, this.#timeline.head));
   }
@@ -151,7 +151,7 @@ function performAll(timeline: Timeline, statements: readonly string[]): string |
   for (const statement of statements) commandOf(statement, 0);
   for (const statement of statements) {
     const problem = timeline.perform(statement);
-    // A broken rule is part of the state.
+    // An invariant violation is reported in the state, not as a failed statement.
     if (timeline.state.violation !== undefined) break;
     if (problem !== undefined) return `${statement}: ${problem}`;
   }

@@ -9,29 +9,29 @@ export interface LabCell {
   readonly epoch: number;
   /** Position in the history. Cells of different servers with the same position share a column. */
   readonly place: number;
-  /** `x=1`, `createSession`, ... */
+  /** Short label of the transaction, such as `x=1` or `createSession`. */
   readonly summary: string;
   /** writing: not durable yet. accepted: durable. applied: known to be committed, and in the tree. */
   readonly state: 'writing' | 'accepted' | 'applied';
-  /** The server has it in a snapshot only. */
+  /** True if the server has the transaction only in a snapshot, not in its log. */
   readonly isInSnapshot: boolean;
 }
 
 export interface LabServer {
-  /** `A`, `B`, ... */
+  /** The server's display name: `A` for id 1, `B` for id 2, and so on. */
   readonly name: string;
-  /** Its role in the last committed configuration. */
+  /** The server's role in the last committed configuration. */
   readonly membership: 'voter' | 'observer' | 'none';
   /** Undefined while the process is down. */
   readonly role: Role | undefined;
   /** The reason for the halt, if the process halted. */
   readonly halted: string | undefined;
-  /** Whether clients are served. */
+  /** True while the server has an established role and accepts client requests. */
   readonly isServing: boolean;
   readonly isPaused: boolean;
-  /** Epoch that it takes part in; 0 while it is down. */
+  /** The server's current epoch in memory; 0 while it is down. */
   readonly epoch: number;
-  /** The epoch files on its disk. */
+  /** The values of the server's epoch files on disk. */
   readonly acceptedEpoch: number;
   readonly currentEpoch: number;
   /** Last applied zxid. */
@@ -42,21 +42,21 @@ export interface LabServer {
   readonly vote: { readonly leader: string; readonly zxid: string; readonly round: number } | undefined;
   /** Number of pending disk operations. */
   readonly diskQueue: number;
-  /** lying: it loses every fsync. failing: an error or a crash point is armed. */
+  /** Disk health. `lying`: fsync succeeds but persists nothing. `failing`: an injected error or crash is pending. */
   readonly disk: 'sound' | 'slow' | 'stuck' | 'lying' | 'failing';
-  /** Percent of the true speed. */
+  /** Clock speed in percent: 100 is normal. */
   readonly clockSpeed: number;
   readonly clockOffsetMs: number;
-  /** The end of its history, oldest first. */
+  /** The server's most recent transactions, oldest first. */
   readonly log: readonly LabCell[];
   /** The last `DIFF`, `TRUNC` or `SNAP` received, with its zxid and that zxid's position in the history. */
   readonly catchUp: { readonly name: string; readonly zxid: string; readonly place: number } | undefined;
-  /** The nodes that were written last, as its tree has them: `x=1`. */
+  /** This server's values of the most recently created nodes, such as `x=1`. */
   readonly data: readonly string[];
 }
 
 export interface LabRequest {
-  /** As the scenario says it: `put x=1`. */
+  /** The request in scenario syntax, such as `put x=1`. */
   readonly text: string;
   /** unknown: the connection broke before the answer came. */
   readonly outcome: 'waiting' | 'ok' | 'refused' | 'unknown';
@@ -65,16 +65,16 @@ export interface LabRequest {
 }
 
 export interface LabClient {
-  /** `s`, or `@A` for the client of a server. */
+  /** The session's name in the scenario, such as `s`, or `@A` for the default client of server A. */
   readonly name: string;
-  /** The current server, or the last one. */
+  /** The server that the client is, or was last, connected to. */
   readonly server: string | undefined;
   readonly state: 'connected' | 'connecting' | 'stopped';
   /** The client has received SessionExpired. */
   readonly hasExpired: boolean;
-  /** The fencing token of the last lock that it got. */
+  /** The fencing token of the last lock that the client acquired. */
   readonly token: string | undefined;
-  /** The last few, oldest first. */
+  /** The client's most recent requests, oldest first. */
   readonly requests: readonly LabRequest[];
 }
 
@@ -88,14 +88,14 @@ export interface LabNetwork {
 export interface LabState {
   /** Simulated milliseconds since the beginning. */
   readonly now: number;
-  /** Events since the beginning. */
+  /** Number of events run so far. */
   readonly events: number;
   /** Hash of everything that has happened. Two runs with the same hash are the same run. */
   readonly trace: string;
   readonly servers: readonly LabServer[];
   readonly clients: readonly LabClient[];
   readonly network: LabNetwork;
-  /** The last writes to the store that the lock protects. */
+  /** Recent writes to the simulated external store, which checks fencing tokens. */
   readonly store: readonly { readonly client: string; readonly token: string; readonly isAccepted: boolean }[];
   /** The last committed zxid, and its position in the history. */
   readonly decided: string;

@@ -20,22 +20,22 @@ type Weight = (typeof weights)[keyof typeof weights];
 export interface Moment {
   readonly state: LabState;
   readonly weight: Weight;
-  /** No other event has the same simulated time, or a statement ends here. */
+  /** True where playback may stop: at the last event of a millisecond, or at the end of a statement. */
   readonly isPause: boolean;
   /** Number of packets sent so far. */
   readonly packets: number;
-  /** Packets before this one are delivered or lost. */
+  /** Id of the oldest packet still in flight; all earlier ones are delivered or lost. */
   readonly oldest: number;
 }
 
-/** A statement, and the moments that it made. */
+/** A scenario statement, and the index range of the states recorded while it ran. */
 export interface Passage {
   readonly text: string;
   readonly first: number;
   readonly last: number;
 }
 
-/** A packet, and the moments of its start and its end. */
+/** A packet, with the timeline indexes at which it was sent and then delivered or lost. */
 export interface Flight {
   readonly packet: WirePacket;
   readonly weight: Weight;
@@ -46,11 +46,11 @@ export interface Flight {
 const stepPattern = /^step (\d+)(?: of (.+))?$/;
 /** Statements that only let time pass. */
 const waitPattern = /^(run|settle|elect|await|expect|mark|step \d+$)/;
-/** Characters reserved for `step 100000 of ` and one more `step`. */
+/** Characters of the scenario limit reserved for a `step 100000 of ` prefix and one more `step` statement. */
 const stepRoom = 32;
 const fullMessage = `a run has at most ${labLimits.moments} events and ${labLimits.scenario} characters; go back, or start again`;
 
-/** The action of a statement on the ensemble; undefined when it only waits. */
+/** A statement without its `step N of` prefix; undefined if it only waits. */
 export function actionOf(text: string): string | undefined {
   const begun = stepPattern.exec(text)?.[2] ?? text;
   return waitPattern.test(begun) ? undefined : begun;
@@ -64,13 +64,13 @@ function cutShort(text: string, events: number): string {
 
 export class Timeline {
   readonly stage: Stage;
-  /** The first is the boot. */
+  /** The recorded states, starting with the one right after `boot`. */
   readonly moments: Moment[] = [];
   readonly passages: Passage[] = [];
-  /** By the id of the packet. */
+  /** Every packet sent so far, indexed by packet id. */
   readonly flights: Flight[] = [];
   readonly #observer: Observer;
-  /** The last packet in each direction since the last action. */
+  /** The last packet per sender and receiver, to detect retries. Cleared by statements that do more than wait. */
   readonly #lastSent = new Map<string, WirePacket>();
   #weight: Weight = weights.notable;
   #characters = 0;
@@ -92,7 +92,7 @@ export class Timeline {
     this.#write(boot, 0);
   }
 
-  /** The last moment. */
+  /** Index of the newest recorded state. */
   get head(): number {
     return this.moments.length - 1;
   }
@@ -126,7 +126,7 @@ export class Timeline {
     const problem = attempt(() => execute(this.stage, text));
     const events = this.head + 1 - first;
     if (problem instanceof Unmet) this.#weight = weights.none;
-    // A `step` ends exactly at an event, as does a statement that timed out.
+    // A `step` or a failed statement has no state of its own to record, so it is stored as its event count.
     if (problem instanceof Unmet || events === Number(stepPattern.exec(text)?.[1]) || /^step \d+$/.test(text)) {
       if (events > 0) this.#write(cutShort(text, events), first);
     } else {

@@ -27,19 +27,19 @@ export interface Instant {
     readonly isServing: boolean;
     readonly durable: string;
   }[];
-  /** Statements that acted in it, each with the number of packets that were sent before. */
+  /** Statements run in this millisecond, each with the number of packets sent before it. */
   readonly actions: readonly { readonly text: string; readonly packets: number }[];
 }
 
 export interface ViewOptions {
   /** Also show heartbeats, housekeeping and repeated votes. Default: false. */
   readonly showsAll?: boolean;
-  /** The id of a packet to look into. Default: the newest that is shown. */
+  /** Id of the packet to show in detail. Default: the newest visible packet. */
   readonly inspected?: number | undefined;
 }
 
 export interface View {
-  /** The moment shown, and the last that is recorded. */
+  /** Indexes of the displayed state (`moment`) and of the newest recorded state (`head`). */
   readonly moment: number;
   readonly head: number;
   readonly state: LabState;
@@ -47,9 +47,9 @@ export interface View {
   readonly quietMs: number;
   /** The statements that lead to this moment. */
   readonly scenario: readonly string[];
-  /** Oldest first. */
+  /** The rows of the sequence diagram, oldest first. */
   readonly instants: readonly Instant[];
-  /** The packets of those instants, and older ones that are still in flight; in the order in which they were sent. */
+  /** Packets of the displayed rows, and older ones still in flight, in send order. */
   readonly packets: readonly PacketView[];
   readonly inspected: InspectedPacket | undefined;
 }
@@ -106,7 +106,7 @@ function inspect({ flights, moments }: Timeline, id: number, moment: number): In
   };
 }
 
-/** Uses the objects of a neighboring instant where they are equal: a worker copies each object of a view once. */
+/** Summarizes the servers for one row. Reuses equal objects of `near`, so that postMessage copies less. */
 function glanceAt({ servers }: LabState, near: Instant['servers'] | undefined): Instant['servers'] {
   const glance = servers.map(({ role, isServing, durable }, at) => {
     const known = near?.[at];
@@ -131,7 +131,7 @@ function instantsTo({ moments, passages }: Timeline, last: number, least: number
     if (moments[moment].weight >= least) instantAt(moment);
     while (passages[passage].first > moment) passage--;
     const text = passages[passage].first === moment ? actionOf(passages[passage].text) : undefined;
-    // A statement acts at the time of the moment before its first.
+    // A statement is shown at the time of the last state recorded before it ran.
     const before = Math.max(moment - 1, 0);
     if (text !== undefined) instantAt(before).actions.unshift({ text, packets: moments[before].packets });
   }

@@ -6,5 +6,5 @@ import { encodeText } from '@corral/protocol';
 /** Id of the model client that authenticates as the super user. It only writes access rules. */
 export const superUserId = 59;
 
-/** Simulated servers use a credential as its own hash. */
+/** A user's digest ACL id. Simulated servers skip hashing, so it is just the encoded credential. */
 export const digestOf = (user: string): string => `${user}:${base64(encodeText(`${user}:secret`))}`;

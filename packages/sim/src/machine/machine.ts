@@ -32,26 +32,26 @@ export interface Machine {
   readonly role: Role;
   /** The server's currentEpoch. */
   readonly epoch: number;
-  /** Whether clients are served. */
+  /** True while the server has an established role and accepts client requests. */
   readonly isServing: boolean;
   readonly isReadOnly?: boolean;
   readonly hasVote?: boolean;
-  /** While it looks for a leader: the versions of the configurations whose quorums it needs. */
+  /** While the server is looking: the versions of the configurations whose quorums an election needs. */
   readonly electsBy: { readonly committed: number; readonly newest: number } | undefined;
   /** Last applied zxid. */
   readonly applied: Zxid;
-  /** Last transaction that it has handed to its log, durable or not. */
+  /** Last zxid appended to the server's log, durable or not. */
   readonly logged: Zxid;
   /** Digest of the tree in memory. */
   readonly digest: bigint;
   /** The data of a node in memory; undefined: there is none. */
   read(path: string): string | undefined;
-  /** Ephemeral nodes in memory. */
+  /** Number of ephemeral nodes in memory. */
   readonly ephemerals: number;
   /** Ids of the global sessions. */
   readonly sessions: readonly bigint[];
   readonly connections?: readonly ClientConnection[];
-  /** For client threads. */
+  /** The state on which client threads base their read caches; undefined while cached reads are not allowed. */
   readonly cacheSource?: CacheSource | undefined;
   /** The state as a snapshot file. */
   snapshotSource(): SnapshotSource;
@@ -60,7 +60,7 @@ export interface Machine {
 export interface MachineSetup {
   readonly sid: number;
   readonly config: EnsembleConfig;
-  /** Proposed before the server stopped, newer than `config`. */
+  /** A configuration newer than `config` that was proposed, but not activated, before the server stopped. */
   readonly nextConfig: EnsembleConfig | undefined;
   readonly isObserver: boolean;
   readonly knobs: Knobs;

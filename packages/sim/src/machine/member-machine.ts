@@ -1,4 +1,4 @@
-// Adapts the real core to `Machine`.
+// Adapts the production ensemble member to the simulator's `Machine` interface.
 
 import { Member, RestoredState } from '@corral/core';
 import type { EnsembleOptions, ReplicaOptions, SnapshotSource } from '@corral/core';
@@ -11,7 +11,7 @@ import type { Knobs } from '../knobs/knobs.ts';
 import type { ClientConnection, Machine, MachineKind, MachineSetup, Role } from './machine.ts';
 import { digestOf, superUserId } from './credentials.ts';
 
-/** Settings that a simulation may change; the rest is drawn or fixed. */
+/** Server settings that a scenario may override; the others come from knobs or are fixed. */
 export type MemberSettings = Partial<
   Pick<EnsembleOptions, 'readOnlyEnabled' | 'forceSnapshotSync' | 'reconfigEnabled'>
 >;
@@ -23,7 +23,7 @@ export const memberKindWith = (settings: MemberSettings): MachineKind => ({
 
 export const memberKind: MachineKind = memberKindWith({});
 
-/** For random runs, each process has its own seed. With one for all, every leader would draw the same history id. */
+/** Gives each process its own random seed. With a shared seed, all leaders would generate the same history id. */
 export const reseededMemberKind: MachineKind = {
   ...memberKind,
   create: (setup) =>

@@ -25,7 +25,7 @@ export function drawRuleChange(random: Random, users: readonly string[]): ModelR
   ];
 }
 
-/** Whether the rules give a user the permission `letter` (one of `cdrwa`) on a path. */
+/** Evaluates the rules for one permission `letter` of `cdrwa`. The longest matching path prefix decides. */
 export function isPermitted(document: string | undefined, user: string, letter: string, path: string): boolean {
   if (document === undefined) return true;
   const { enabled, roles } = JSON.parse(document) as AccessDocument;

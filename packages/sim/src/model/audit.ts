@@ -28,7 +28,7 @@ interface Requested {
 /** Fraction of its timeout that a session must survive after a request, allowing for the leader's clock drift. */
 const leastLifeFactor = 0.85;
 
-/** Returns the model after the last committed transaction. */
+/** Checks all replies and watch events against the tree model. Returns the model's final state. */
 export function audit(
   ghost: Ghost,
   visitors: readonly ModelClient[],
@@ -50,7 +50,11 @@ export function audit(
         if (item.kind !== 'answer') continue;
         ghost.markIfKnown(`visitor ${item.asked.question.kind} ${nameOfError(item.error)}`);
         if (item.error === errorCodes.EphemeralOnLocalSession && upgradesSessions(features))
-          ghost.fail(48, 'local sessions', `${client.user} is refused an ephemeral instead of being upgraded`);
+          ghost.fail(
+            48,
+            'local sessions',
+            `${client.user} got EphemeralOnLocalSession although session upgrades are enabled`,
+          );
         checkAnswer(ghost, model, client, item);
       }
       const problem = auditWatches(model, client.user, received, (name) => ghost.markIfKnown(name));
@@ -101,7 +105,8 @@ function replay(ghost: Ghost, visitors: readonly ModelClient[], features: Featur
 }
 
 function opened(ghost: Ghost, model: TreeModel, { clientId, zxid }: TxnHeader, features: Features): void {
-  if (model.isGlobal(clientId)) ghost.fail(48, 'local sessions', `session ${clientId} is opened again at ${hex(zxid)}`);
+  if (model.isGlobal(clientId))
+    ghost.fail(48, 'local sessions', `session ${clientId} has a second createSession at ${hex(zxid)}`);
   model.sessions.set(clientId, { from: zxid, to: Infinity });
   ghost.mark('a local session becomes global', upgradesSessions(features));
 }
@@ -120,7 +125,11 @@ function checkSize(ghost: Ghost, { question }: Asked, logged: number, { frameByt
   ghost.mark('a request of the largest size is committed', sent === frameBytesMax);
   ghost.mark('a transaction of the largest size is committed', logged === txnBytesMax);
   if (sent > frameBytesMax || logged > txnBytesMax)
-    ghost.fail(49, 'size limits', `a request of ${sent} bytes has become a transaction of ${logged} bytes`);
+    ghost.fail(
+      49,
+      'size limits',
+      `a committed write exceeds a limit: request ${sent} of ${frameBytesMax} bytes, transaction ${logged} of ${txnBytesMax}`,
+    );
 }
 
 /** Runs a request on the model, and describes the expected transaction. */
@@ -166,7 +175,7 @@ function describeTxn(txn: Txn): string {
   }
 }
 
-/** Transactions of other clients, and those that servers make themselves. */
+/** Applies a transaction that no model client requested: another client's write, an expiry or a reaped node. */
 function follow(ghost: Ghost, model: TreeModel, { clientId, zxid, time }: TxnHeader, txn: Txn): void {
   if (txn.kind === 'multi') {
     if (!txn.parts.some(({ kind }) => kind === 'error')) for (const part of txn.parts) applied(model, clientId, part);
@@ -183,7 +192,12 @@ function follow(ghost: Ghost, model: TreeModel, { clientId, zxid, time }: TxnHea
   } else if (txn.kind !== 'createSession') {
     if (txn.kind === 'delete' && txn.code === 20) {
       const node = model.at(txn.path);
-      if (!isDue(node, time)) return ghost.fail(38, 'reaping', `${txn.path} is reaped at ${hex(zxid)} and is not due`);
+      if (!isDue(node, time))
+        return ghost.fail(
+          38,
+          'reaping',
+          `${txn.path} is reaped at ${hex(zxid)}, but is no expired TTL node or emptied container`,
+        );
       ghost.mark('a TTL node is reaped', node?.isContainer === false);
     }
     applied(model, clientId, txn);
@@ -251,7 +265,7 @@ function describe(node: ModelNode | undefined): string {
   return `"${value}" ${counts} [${children.join()}] by ${owner} ${hex(czxid)} ${hex(mzxid)} ${hex(pzxid)}`;
 }
 
-/** Parts that a reply omits are taken from the model. */
+/** Formats a reply for comparison with the model. Fields that the reply lacks are taken from `node`. */
 function describeReply(node: ModelNode | undefined, { reply }: Answer): string {
   const { stat, value = node?.value ?? '', children = node?.children ?? [] } = reply;
   if (stat === undefined) return 'no Stat';

@@ -9,7 +9,7 @@ import type { ModelRequest, Write } from './requests.ts';
 const paths = ['/v', '/v/a', '/v/b', '/v/a/x', '/v/a/y'] as const;
 
 export function drawRequests(random: Random, knobs: Knobs): ModelRequest[] {
-  // Runs with reconfigurations skip all access checks.
+  // Runs with reconfigurations disable ACL checks, so they use only open ACLs.
   const mayBePrivate = knobs.reconfigs === 0;
   const draw = (): ModelRequest[] => {
     if (knobs.ttlMsMax > 0 && random.chance(25)) return drawTtl(random, knobs);
@@ -22,7 +22,7 @@ export function drawRequests(random: Random, knobs: Knobs): ModelRequest[] {
   return Array.from({ length: random.pick([1, 1, 2, 4]) }, draw).flat();
 }
 
-/** A read that a client thread may answer, of a node that is likely to be there. */
+/** Picks a cacheable read (no watch) of a node that probably exists. */
 export const drawPoll = (random: Random): ModelRequest => ({
   kind: random.pick(['get', 'exists', 'children'] as const),
   path: random.pick(['/v', '/v', '/v/a', '/v/b']),
@@ -69,7 +69,7 @@ function drawWorn(random: Random): ModelRequest[] {
   ]);
 }
 
-/** A write within one byte of a limit. */
+/** Picks a write whose size is within one byte of the request or transaction size limit. */
 function drawLarge(random: Random, { frameBytesMax, txnBytesMax }: Knobs): ModelRequest {
   const [over, isMulti] = [random.pick([-1, 0, 0, 1, 1]), random.chance(40)];
   return txnBytesMax <= frameBytesMax

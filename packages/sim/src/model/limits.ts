@@ -17,7 +17,7 @@ export function setQuota({ quotaNodes, quotaBytes }: Features): ModelRequest & {
 }
 
 const intBytes = 4;
-/** The header and the digest of a transaction. */
+/** Size of a transaction's header and digest. */
 const envelopeBytes = 32 + 12;
 
 /** Size of a request, including xid and opcode. */

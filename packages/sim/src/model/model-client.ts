@@ -30,7 +30,7 @@ export interface Event {
   readonly kind: 'event';
   readonly type: number;
   readonly path: string;
-  /** Negative for events that setWatches fires immediately. */
+  /** Zxid of the triggering change; negative for events that setWatches fires immediately. */
   readonly zxid: number;
 }
 

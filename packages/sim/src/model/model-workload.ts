@@ -16,9 +16,9 @@ import { drawRuleChange } from './access.ts';
 const firstId = 60;
 /** Limit on active clients, which would pile up while no session can be closed. */
 const presentMax = 8;
-/** An upgrade is held back for this many network delays: enough for its client to reconnect. */
+/** A local session's upgrade is held for this multiple of `delayMaxMs`, so that its client can reconnect. */
 const upgradeDelays = 6;
-/** Even a healed ensemble may drop a request, for example when its leader starts a new epoch. */
+/** Retry limit: even a healed ensemble may drop a request, for example when its leader starts a new epoch. */
 const attemptsMax = 20;
 const pollsMax = 30;
 
@@ -195,7 +195,11 @@ export class ModelWorkload {
       this.#cluster.runUntil(() => client.isIdle, waitMsMax);
       if (client.connections.flat().some((item) => item.kind === 'answer' && item.asked.question === largest)) return;
     }
-    auditor.ghost.fail(49, 'size limits', `a request of ${knobs.frameBytesMax} bytes is never answered`);
+    auditor.ghost.fail(
+      49,
+      'size limits',
+      `a request of the maximum size, ${knobs.frameBytesMax} bytes, is never answered`,
+    );
   }
 
   /** Invariant 38: a leader must make progress while a node is due for reaping by its clock. */
@@ -206,10 +210,10 @@ export class ModelWorkload {
     const progress = (): number => auditor.ghost.committed.length + auditor.ghost.established.size;
     const before = progress();
     if (due.length > 0 && !this.#cluster.runUntil(() => progress() > before, waitMsMax))
-      auditor.ghost.fail(38, 'reaping', `${due[0]} is due and is never reaped`);
+      auditor.ghost.fail(38, 'reaping', `the expired TTL node or emptied container ${due[0]} is never deleted`);
   }
 
-  /** Clients that only send pings keep their sessions, at whichever server they are, even right after an upgrade. */
+  /** Checks that pings alone keep a session alive at any server, even right after a local session's upgrade. */
   #rest(waitMsMax: number): void {
     const cluster = this.#cluster;
     const { knobs, queue, auditor } = cluster;
@@ -220,12 +224,12 @@ export class ModelWorkload {
       cluster.run(upgradeDelays * knobs.delayMaxMs);
     }
     const [since, leaders] = [queue.now, auditor.ghost.established.size];
-    // A prompt answer to a write shows that a session is alive now. After a slow one its client has been silent for too long.
+    // Only a promptly answered write proves the session alive: a waiting client sends no pings, and may expire.
     const isProof = (write?: Answer): boolean =>
       write !== undefined && write.asked.at >= since && write.at - write.asked.at <= this.#sessionMs / 6;
     const resting = this.#present.filter(({ isConnected }) => isConnected);
     for (const client of resting) client.ask({ kind: 'set', path: '/v', value: 'rest', version: -1 });
-    // Local sessions end with the role of their server, and global ones may while their clients look for another.
+    // Gives up if a server stops serving, because its clients' sessions may then expire legitimately.
     const hasStopped = ({ server }: ModelClient): boolean => cluster.node(server).process?.machine?.isServing !== true;
     if (cluster.runUntil(() => resting.some(hasStopped), 1.5 * this.#sessionMs)) return;
     const isLost = resting.some(({ lostSessions }) => lostSessions.some(({ written }) => isProof(written)));

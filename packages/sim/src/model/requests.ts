@@ -19,7 +19,7 @@ export type Write =
   | { readonly kind: 'set'; readonly path: string; readonly value: string; readonly version: number }
   | { readonly kind: 'delete' | 'check'; readonly path: string; readonly version: number };
 
-/** Cannot be part of a multi. */
+/** A setACL request. It is not a `Write`, because it cannot be part of a multi. */
 export interface SetAcl {
   readonly kind: 'setAcl';
   readonly path: string;
@@ -50,7 +50,7 @@ export interface Reply {
   readonly value?: string;
   readonly children?: readonly string[];
   readonly stat?: OpResponse<'exists'>['stat'];
-  /** Codes of the parts of a multi. */
+  /** The error code of each operation in a multi. */
   readonly parts?: readonly number[];
 }
 
@@ -184,6 +184,6 @@ function readParts(body: JuteReader): number[] {
   }
 }
 
-/** For reports; the padding of a large write is given by its length. */
+/** Formats a request for failure reports, replacing long padding with its length. */
 export const describeRequest = (question: ModelRequest): string =>
   JSON.stringify(question).replace(/\.{20,}/g, ({ length }) => `${length} bytes`);

@@ -19,7 +19,7 @@ export interface ModelNode {
   readonly mtime: number;
   /** 0 unless it is a TTL node. */
   readonly ttlMs: number;
-  /** Children created so far. */
+  /** Number of children ever created, which is the next sequence number. */
   readonly creates: number;
   readonly children: readonly string[];
   readonly czxid: number;
@@ -77,7 +77,7 @@ const blank: ModelNode = {
 
 export class TreeModel {
   readonly changes: Change[] = [];
-  /** Zxids of session ends without a list of ephemerals. Each server deletes them in an order of its own. */
+  /** Zxids of closeSessions that list no ephemerals, so that servers may delete them in any order. */
   readonly unordered = new Set<number>();
   /** Global sessions, with the zxids of their beginning and their end. */
   readonly sessions = new Map<bigint, { readonly from: number; to: number }>();
@@ -86,7 +86,7 @@ export class TreeModel {
   readonly #earlier: number[] = [];
   #zxid = 0;
   #time = 0;
-  /** Creates that found the sequence counter at its end. */
+  /** Number of creates under a parent whose sequence counter was already at its maximum. */
   #uncounted = 0;
 
   constructor(features = noFeatures) {
@@ -105,7 +105,7 @@ export class TreeModel {
     return isPermitted(this.at(rulesPath, zxid)?.value, user, letter, path);
   }
 
-  /** The next transaction. */
+  /** Starts a transaction: later changes are recorded under this zxid and time. */
   begin(zxid: number, time = 0): void {
     this.#earlier.push(this.#zxid);
     this.#time = time;
@@ -178,7 +178,7 @@ export class TreeModel {
     return actual?.error === errorCodes.SessionExpired ? actual.error : errorCodes.EphemeralOnLocalSession;
   }
 
-  /** As in Apache, the stored counter stops at its end, while the leader's count of creates in flight wraps around. */
+  /** Names a sequential node. As in Apache, the stored counter saturates, but creates in flight may wrap around. */
   #numbered(prefix: string, { creates }: ModelNode, actual?: Outcome): string {
     const length = creates === sequenceMax ? 1 + this.#uncounted : 1;
     const legal = Array.from({ length }, (_, ahead) => prefix + sequenceSuffix((creates + ahead) | 0));
@@ -200,7 +200,7 @@ export class TreeModel {
     return actual?.error === errorCodes.QuotaExceeded ? possible.some(isOver) : possible.every(isOver);
   }
 
-  /** Counts a subtree. */
+  /** Counts the nodes and data bytes of a subtree as of `zxid`. */
   usage(path: string, zxid: number): Usage {
     const node = this.at(path, zxid);
     if (node === undefined) return { nodes: 0, bytes: 0 };

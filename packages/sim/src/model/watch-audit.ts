@@ -42,11 +42,11 @@ class WatchedConnection {
     persistent: new Set(),
     recursive: new Set(),
   };
-  /** The next change to look at. */
+  /** Index of the next tree change to match against this connection's watches. */
   #next = 0;
-  /** Events that have to come now. */
+  /** Triggered watch events that the client must receive next, in order. */
   readonly #due: { readonly text: string; readonly zxid: number }[] = [];
-  /** Events of setWatches, which come before its answer. */
+  /** Events that setWatches fired immediately, collected until its reply arrives. */
   #atOnce: string[] = [];
 
   constructor(model: TreeModel, user: string, mark: (name: string) => void) {
@@ -92,7 +92,7 @@ class WatchedConnection {
     }
   }
 
-  /** Whether a change must send an event, which needs read permission. Consumes one-shot watches either way. */
+  /** True if a change sends an event: it is watched and readable. Consumes one-shot watches either way. */
   #fires({ type, path, user, zxid }: Change): boolean {
     const { data, child, persistent } = this.#armed;
     const isLine = type !== 'children';
@@ -121,7 +121,7 @@ class WatchedConnection {
     }
   }
 
-  /** Changes since then are reported at once; the other nodes are watched again. */
+  /** Models setWatches: watches on nodes changed after zxid `since` fire immediately; the rest are re-registered. */
   #rewatched(since: number, lists: WatchLists, zxid: number): string | undefined {
     const expected: string[] = [];
     this.#mark('watches are set again');

@@ -3,7 +3,7 @@
 import { JuteReader } from '@corral/protocol';
 import type { Pipe } from './pipe.ts';
 
-/** Offsets in a proposal. */
+/** Byte offsets of fields in a PROPOSAL packet. */
 const zxidAt = 4;
 const txnTypeAt = 16 + 28;
 const unknownType = 77;
@@ -13,13 +13,13 @@ export class Garbling {
   readonly #repeats: boolean;
   #zxid: number | undefined;
 
-  /** Affects the next proposal to `learner`. `repeats`: also whenever it is sent again, so that only a snapshot helps. */
+  /** Corrupts the next proposal to `learner`. With `repeats`, also every resend, so that only SNAP helps. */
   constructor(learner: number, repeats: boolean) {
     this.#learner = learner;
     this.#repeats = repeats;
   }
 
-  /** The bytes as they will arrive. The pipe's tap has seen them, and they are not in the pipe yet. */
+  /** Gives the targeted proposal an unknown type. Call it after `pipe.tap` has parsed `bytes`, before `pipe.add`. */
   apply(pipe: Pipe, bytes: Uint8Array): Uint8Array {
     if (pipe.to !== this.#learner || pipe.isOver || (this.#zxid !== undefined && !this.#repeats)) return bytes;
     for (const { name, start } of pipe.tap?.seen ?? []) {

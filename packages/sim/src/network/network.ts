@@ -22,9 +22,9 @@ export interface NetworkWatcher {
 export interface Wiretap {
   connected(connection: Connection): void;
   sent(pipe: Pipe, bytes: Uint8Array): void;
-  /** `pipe.delivered` has grown. */
+  /** Called when more bytes have reached the pipe's receiver. */
   delivered(pipe: Pipe): void;
-  /** The data in transit is lost. */
+  /** Called when the pipe's undelivered bytes are discarded. */
   dropped(pipe: Pipe): void;
 }
 

@@ -13,7 +13,7 @@ import {
 import type { Notification, PacketName, QuorumPacket } from '@corral/protocol';
 import { concat } from '../base/allocate.ts';
 
-/** The content of bytes [start, end) of the stream. */
+/** The type of the message at bytes [start, end) of the stream. */
 export interface Seen {
   readonly name: PacketName | 'notification' | 'greeting' | 'stream' | 'unknown';
   readonly start: number;
@@ -26,9 +26,9 @@ export interface TapEvents {
 }
 
 export interface Tap {
-  /** Takes the next bytes of the stream; what is in them is reported at once. */
+  /** Parses the next bytes of the stream, and reports each complete packet synchronously. */
   push(bytes: Uint8Array): void;
-  /** Packets that were found and not yet dropped, in order. */
+  /** Parsed packets in stream order. The consumer removes those that it has handled. */
   readonly seen: Seen[];
 }
 

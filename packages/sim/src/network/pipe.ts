@@ -44,14 +44,14 @@ export class Pipe {
   receiver: End | undefined;
   connection: Connection | undefined;
   tap: Tap | undefined;
-  /** The receiver knows of the connection. */
+  /** True once the receiver has been notified of the new connection. */
   isOpen = false;
   /** The sender has closed. Buffered bytes are still delivered. */
   isEnding = false;
   isScheduledToEnd = false;
   /** The receiver has seen the close, or has stopped. */
   isOver = false;
-  /** The receiver reads nothing at the moment. */
+  /** True while the receiver has paused reading. */
   isPaused = false;
   isScheduled = false;
   /** The sender lost power, so the connection is half-open. */
@@ -139,5 +139,5 @@ export class Pipe {
   }
 }
 
-/** In a hold: all receivers. */
+/** Wildcard for `Hold.to` that matches every receiver. */
 export const anyone = -1000;

@@ -54,7 +54,7 @@ interface Group {
   /** Maximum steps per 1,000 events. */
   readonly most: number;
   readonly least?: number;
-  /** Happens in the last quarter of the run, when there is some history. */
+  /** If true, the group's steps run in the last quarter of the run, when the logs have some content. */
   readonly isLate?: boolean;
 }
 
@@ -150,7 +150,7 @@ export interface Due {
 
 /** The steps of a run that are still to come. */
 export class Agenda {
-  /** Sorted by descending event number. */
+  /** Steps triggered by an event count, with the earliest last. */
   readonly #timed: { readonly at: number; readonly step: Step }[] = [];
   readonly #waiting = new Map<PacketName, Step[]>();
   readonly #soon: (Due & { readonly at: number })[] = [];
@@ -165,7 +165,7 @@ export class Agenda {
     this.#timed.sort((a, b) => b.at - a.at);
   }
 
-  /** A packet was sent; `near`: by whom and to whom. */
+  /** Counts a sent packet and schedules the steps that it triggers. `near`: its sender and receiver. */
   sent(name: PacketName, event: number, near: readonly number[]): void {
     const nth = (this.#counts.get(name) ?? 0) + 1;
     this.#counts.set(name, nth);

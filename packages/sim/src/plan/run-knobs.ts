@@ -9,19 +9,19 @@ import { plainKnobs } from '../knobs/knobs.ts';
 import type { Knobs, Perturbation } from '../knobs/knobs.ts';
 import type { Random } from '../base/random.ts';
 
-/** small: some hundred events, for thousands of runs. long: up to 200,000 events. */
+/** Length of a run. `small`: 100 to 1,200 events. `long`: up to 200,000 events. */
 export type Tier = 'small' | 'long';
 
 export interface RunKnobs extends Knobs {
-  /** Events for which the steps of the run are drawn. */
+  /** Number of events over which the run's faults and requests are spread. */
   readonly events: number;
   /** Number of events after which all faults are healed; 0 for `events`. */
   readonly endAt: number;
   /** 1: no faults until all clients are connected. */
   readonly calm: number;
-  /** The run begins with a drill. 1: first epochs; 2: handovers; 3: caches of client threads; 4: races; 0: none. */
+  /** Targeted workload to run first. 1: first epochs; 2: handovers; 3: read caches; 4: races; 0: none. */
   readonly drill: number;
-  /** Clients with one request at a time. */
+  /** Number of simple clients, which send one request at a time. */
   readonly clients: number;
   /** Model clients, which pipeline requests and use watches and ACLs. */
   readonly visitors: number;
@@ -31,7 +31,7 @@ export interface RunKnobs extends Knobs {
   readonly echoes: number;
   /** 1: after each leader change, one client writes at the new leader and the others sync and read. */
   readonly newsAsked: number;
-  /** Timeout of all sessions. */
+  /** Session timeout of all clients, in ticks. */
   readonly sessionTicks: number;
   /** 1: before healing, check that a bare quorum can serve (invariant 44). */
   readonly core: number;

@@ -4,7 +4,7 @@ import { runSeed } from './seed.ts';
 import type { SeedOptions } from './seed.ts';
 import type { RunReport } from './random-run.ts';
 
-/** Small enough to be run hundreds of times, and without anything that replaces disks or members. */
+/** Settings for a run that is short enough to repeat hundreds of times, with a fixed membership. */
 const small =
   'voters=3,observers=0,joiners=0,reconfigs=0,events=150,endAt=0,drill=0,idle=0,core=0,writer=0,sessionTicks=12';
 

@@ -28,7 +28,7 @@ export function healAndConverge(cluster: Cluster, workload: Workload): void {
   for (const client of workload.everyClient) client.servers = [...nodes.keys()];
   const deadline = queue.now + convergenceMs + catchUpMs(cluster);
   cluster.heal();
-  // Acts as the operator who wipes a member that reports a foreign history.
+  // Wipes each member that holds another ensemble's data, as an operator would.
   for (const node of nodes.values()) {
     if (cluster.auditor.ghost.server(node.sid).isForeign !== true) continue;
     cluster.startAll();
@@ -63,10 +63,10 @@ function describe(cluster: Cluster, workload: Workload): string {
     return `${node.name} ${machine.role} epoch ${machine.epoch} at ${machine.applied} ${serving}`;
   });
   const clients = workload.everyClient.map((client) => `client ${client.id} ${client.isIdle ? 'idle' : 'waits'}`);
-  return `${convergenceMs} ms after everything was healed: ${[...servers, ...clients].join('; ')}`;
+  return `no convergence ${convergenceMs} ms after everything was healed: ${[...servers, ...clients].join('; ')}`;
 }
 
-/** `isLeft`: all clients finally disconnect without closing, and their sessions must expire. */
+/** Checks client histories and disks. With `isLeft`, also abandons all sessions and expects them to expire. */
 export function finalChecks(cluster: Cluster, workload: Workload, isLeft: boolean): void {
   const { auditor, nodes, members } = cluster;
   const { ghost } = auditor;
@@ -136,7 +136,7 @@ function expectIdleSessionsToEnd(cluster: Cluster, workload: Workload): void {
   else checkIdle(ghost, late.sid, late.process?.machine?.sessions ?? [], idleMs);
 }
 
-/** A restart would find the state that the server has in memory (20, 21). */
+/** Invariants 20 and 21: recovery from a server's disk must give the state that it had in memory. */
 function scanDisk({ kind, knobs, auditor, violation }: Cluster, node: SimNode): void {
   const machine = node.process?.machine;
   if (machine === undefined || violation !== undefined) return;
@@ -147,7 +147,11 @@ function scanDisk({ kind, knobs, auditor, violation }: Cluster, node: SimNode): 
   // Number of replayed transactions whose recorded digest differs from the tree's.
   const { digestMismatches } = target;
   if (digestMismatches > 0)
-    auditor.ghost.fail(20, 'recovery', `server ${node.sid}: ${digestMismatches} recorded digests are not the tree's`);
+    auditor.ghost.fail(
+      20,
+      'recovery',
+      `server ${node.sid}: ${digestMismatches} logged digests differ from the recovered tree`,
+    );
   target.finish();
   checkRestart(auditor.ghost, node.sid, lastZxid, target.tree.digest.value);
 }

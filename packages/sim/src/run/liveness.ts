@@ -17,7 +17,7 @@ export function checkQuorumServes(cluster: Cluster, random: Random, workload: Wo
   const everyone = [...cluster.nodes.keys()];
   const { config, pendingConfigs } = ghost;
   const pending = [...pendingConfigs.keys()].at(-1);
-  // Pending requests may still change which servers are needed, even while disks and networks are being repaired.
+  // A queued reconfig may still change the voters, so the check holds only while the configurations are unchanged.
   const isCore = (): boolean => ghost.config === config && [...pendingConfigs.keys()].at(-1) === pending;
   const core = drawQuorum(cluster, random);
   if (core.length === 0) return;
@@ -62,7 +62,7 @@ function drawQuorum(cluster: Cluster, random: Random): number[] {
   const quorums = [ghost.config ?? cluster.config, ...ghost.pendingConfigsTo(Infinity), ...known];
   const voters = [...ghost.servers.keys()].filter((sid) => quorums.some((each) => votersIn(each).has(sid)));
   const core: number[] = [];
-  // Most often the minority is the servers that faults have stopped.
+  // Usually picks running servers for the quorum, which leaves the crashed ones in the minority.
   const prefersRunning = random.chance(75);
   const rank = (sid: number): number => Number(prefersRunning && !ghost.server(sid).isUp);
   const isEnough = (): boolean => quorums.every((each) => isQuorumOf(each, new Set(core)));
@@ -74,8 +74,8 @@ function drawQuorum(cluster: Cluster, random: Random): number[] {
 }
 
 /**
- * Whether all of `core` know its most up-to-date server as a voter. During a reconfiguration that may be a joiner
- * unknown to the others, and then they cannot elect a leader.
+ * The servers in `core` can elect a leader only if all know the most up-to-date one as a voter. During a
+ * reconfiguration that server may be a joiner unknown to the others.
  */
 function knowTheirLeader(cluster: Cluster, core: readonly number[]): boolean {
   const views = core.map((sid) => cluster.auditor.ghost.server(sid));
@@ -108,14 +108,13 @@ function waitForService(
   op: ClientOp,
 ): void {
   const deadline = cluster.queue.now + waitMsMax;
-  // A lost connection ends a request too, and proves nothing.
+  // Only a reply counts as service; a request that ended in connection loss does not.
   const isServed = ({ history }: SimClient): boolean =>
     history.some((done) => done.op === op && done.outcome !== 'unknown');
   const isDone = (): boolean => clients.every((client) => client.isIdle && (client.isStopped || isServed(client)));
   while (cluster.violation === undefined && isCore() && !isDone()) {
     if (cluster.queue.now >= deadline) {
-      // A leader outside the quorum may since have reached a joining voter through a partial partition, and put it
-      // ahead.
+      // Not a violation if a leader outside the quorum has meanwhile put a joining voter ahead of the others.
       if (!knowTheirLeader(cluster, core)) return;
       const facts = `servers ${core.join(', ')} are healthy and connected, but no ${op.kind} got a reply within ${waitMsMax} ms`;
       return cluster.auditor.ghost.fail(44, 'no unjustified unavailability', facts);

@@ -1,4 +1,5 @@
-// Attaches the checkers that only random runs have. Scenarios may replace a whole ensemble, which rule 54 would report.
+// Attaches the handover and history id checkers to a random run. Scenarios omit them, because they may replace all
+// data, which would violate invariant 54 (one history id).
 
 import { HandoverChecker } from '../checkers/handover.ts';
 import { HistoryIdChecker } from '../checkers/history-id.ts';
@@ -23,21 +24,21 @@ export class Monitors {
       handover.stepped(sid, machine, cluster.node(sid).clock.mono(queue.now));
       if (machine.epoch === epochs[sid]) return;
       epochs[sid] = machine.epoch;
-      // A server without a role has read its epoch at startup.
+      // A looking server has only loaded this epoch at startup, not newly entered it.
       if (machine.role !== 'looking') this.#historyId.entered(auditor.ghost.server(sid), machine.epoch);
     };
   }
 
-  /** In a healed ensemble, every member comes to have the final history id on disk. */
+  /** Checks that every member of the healed ensemble eventually stores the final history id. */
   finish(): void {
     const { auditor, knobs, members, scheduler } = this.#cluster;
     const views = members.map(({ sid }) => auditor.ghost.server(sid));
     const lacking = (): number | undefined => views.find(({ isUp, history }) => isUp && history.historyId <= 0)?.sid;
-    // A leader makes the id final when a learner joins it and a quorum of Corral servers is there.
+    // A leader finalizes the history id only when a learner joins and a quorum of Corral servers is connected.
     const isDue = knobs.apache === 0 && knobs.reconfigs === 0 && members.length > 1;
     scheduler.endStalls?.();
     if (isDue && !this.#cluster.runUntil(() => lacking() === undefined, waitMsMax))
-      auditor.ghost.fail(54, 'history id', `${lacking()} has no final id on disk after ${waitMsMax} ms`);
+      auditor.ghost.fail(54, 'history id', `server ${lacking()} has no final history id on disk after ${waitMsMax} ms`);
     for (const view of views) this.#historyId.checkDisk(view);
   }
 }

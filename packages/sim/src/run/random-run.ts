@@ -29,7 +29,7 @@ export interface RunOptions {
   readonly note?: (line: string) => void;
 }
 
-/** A step as it was carried out. */
+/** A fault or request of the plan that was executed, with its simulated time and description. */
 export interface StepRecord {
   readonly id: string;
   readonly at: number;
@@ -47,7 +47,7 @@ export interface RunReport {
   readonly elections: number;
   readonly syncs: { readonly DIFF: number; readonly TRUNC: number; readonly SNAP: number };
   readonly txns: number;
-  /** Reads that client threads have answered. */
+  /** Number of reads that client threads answered from their caches. */
   readonly cachedReads: number;
   readonly faults: Readonly<Record<string, number>>;
   readonly steps: readonly StepRecord[];
@@ -55,12 +55,12 @@ export interface RunReport {
   readonly marks: readonly Mark[];
   /** Number of disk operations before healing, per server in id order. */
   readonly diskOperations: readonly number[];
-  /** pass, invariant:n, or liveness. */
+  /** The result: `pass`, `invariant:N` for a violation, or `liveness` if the ensemble did not converge. */
   readonly verdict: string;
   readonly message?: string;
 }
 
-/** Simulated time that a first leader and its clients get to begin undisturbed. */
+/** Longest simulated wait for the first election and client connections before faults begin. */
 const calmMs = 5000;
 /** The continuous writer keeps writing for this long after the last fault, while servers recover. */
 const writingMs = 500;
@@ -140,14 +140,14 @@ class RandomRun {
     while (queue.count - begin < (endAt > 0 ? endAt : events)) {
       const now = queue.count - begin;
       for (let due = agenda.next(now); due !== undefined; due = agenda.next(now)) this.#act(due);
-      // Events that a step has waited for itself do not shorten the plan.
+      // Events that ran inside a step, while it waited, do not count toward the run's length.
       begin = queue.count - now;
       this.#workload.probeNewLeader();
       if (!this.#cluster.step()) return;
     }
   }
 
-  /** A joiner may start later. */
+  /** Initial members always start immediately; servers that a reconfig may add do so half of the time. */
   #startsAtOnce({ sid }: SimNode): boolean {
     return this.#cluster.config.members.has(sid) || this.#random.chance(50);
   }

@@ -9,13 +9,13 @@ import { Random } from '../base/random.ts';
 import { drawRunKnobs } from '../plan/run-knobs.ts';
 import type { RunKnobs, Tier } from '../plan/run-knobs.ts';
 
-/** Options of a run besides its seed. */
+/** Options of `runSeed`. */
 export interface SeedOptions {
   /** @default small */
   readonly tier?: Tier;
   /** `name=value,...`: overrides the knobs that the seed draws. */
   readonly knobs?: string;
-  /** Steps of the run, by the names that its report gives them: all others are left out. */
+  /** Ids of the faults and requests to run, as listed in `RunReport.steps`. Default: all. */
   readonly only?: readonly string[];
   /** Receives the log lines of the run. */
   readonly note?: (line: string) => void;
@@ -32,7 +32,7 @@ export function runSeed(seed: number, { tier = 'small', knobs = '', only, note }
   });
 }
 
-/** Checks `name=value,...` before a campaign begins. Throws a TypeError that says what is wrong. */
+/** Validates knob overrides (`name=value,...`). Throws a TypeError that names the invalid one. */
 export function checkKnobs(knobs: string): void {
   force(knobs, drawRunKnobs(new Random(0), 'small'));
 }
@@ -42,7 +42,7 @@ function force(knobs: string, drawn: RunKnobs): RunKnobs {
   return fitMixed(parseKnobs(knobs, drawn), names);
 }
 
-/** Everything about a run in one line. */
+/** Summarizes a run as one line of `name=value` fields. */
 export function seedLine(report: RunReport): string {
   const { seed, tier, knobs, scheduler, trace, events, simulatedMs, elections, syncs, txns, faults, verdict } = report;
   const struck = Object.entries(faults).map(([kind, count]) => `${kind}:${count}`);

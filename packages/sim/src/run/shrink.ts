@@ -18,10 +18,10 @@ export interface Shrunk {
 type Overrides = Partial<Record<keyof RunKnobs, number>>;
 
 const runsMax = 400;
-/** Never simplified, because the plan is drawn for this length. */
+/** Knobs that are not reset to their defaults, because the planned steps depend on the run's length. */
 const fixed = new Set<string>(['events', 'endAt']);
 
-/** The smallest run that still breaks the rule this one breaks; undefined when it breaks none. Throws what the run throws. */
+/** Minimizes a failing run while it violates the same invariant. Returns undefined if the run passes. */
 export function shrink(seed: number, options: SeedOptions = {}): Shrunk | undefined {
   const report = runSeed(seed, options);
   return report.verdict === 'pass' ? undefined : new Shrinker(seed, options, report).shrink();
@@ -63,7 +63,7 @@ class Shrinker {
     return { ...(tier && { tier }), only, knobs: [...(given === '' ? [] : [given]), ...changed].join(',') };
   }
 
-  /** Keeps a smaller run when it breaks the same rule. */
+  /** Tries a smaller run. Adopts it and returns true if it violates the same invariant. */
   #isEnough(knobs: Overrides, only: readonly string[]): boolean {
     if (this.#runs >= runsMax) return false;
     this.#runs++;
@@ -76,7 +76,7 @@ class Shrinker {
     return true;
   }
 
-  /** Half of the steps at a time, then quarters, and in the end one by one. */
+  /** Tries to remove steps in ever smaller chunks, down to single steps. */
   #dropSteps(): void {
     for (let size = this.#only.length; size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2)) {
       for (let at = 0; at < this.#only.length;) {
@@ -104,7 +104,7 @@ class Shrinker {
   }
 }
 
-/** The steps that are left of a run, a line for each. */
+/** Formats a minimized run: its failure, its remaining steps and the command that reproduces it. */
 export function reportShrunk({ seed, options, report, runs }: Shrunk): string {
   const { knobs, steps, scheduler, message } = report;
   const special = (Object.keys(plainRunKnobs) as (keyof RunKnobs)[])

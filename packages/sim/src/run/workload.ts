@@ -20,7 +20,7 @@ const writes = new Set<ClientOp['kind']>(['create', 'set', 'delete', 'multi']);
 type Draw = (random: Random, value: string) => readonly ClientOp[];
 type VisitKind = 'visit' | 'roam' | 'depart' | 'strand' | 'upgrade';
 
-/** Each `value` is unique within the run. */
+/** Generators for each kind of request. `value` is unique within the run, so it identifies its write. */
 const requests: Readonly<Record<Exclude<RequestKind, VisitKind | 'leave' | 'reconfigure' | 'reconfigureTwice'>, Draw>> =
   {
     create: (random, value) => [{ kind: 'create', path: random.pick(paths), value }],
@@ -65,7 +65,7 @@ export class Workload {
     if (knobs.writer > 0) this.#writer = this.#startWriter();
   }
 
-  /** All clients with one request at a time. */
+  /** The simple clients, administrators and continuous writer; excludes the model clients. */
   get everyClient(): SimClient[] {
     return [...this.clients, ...this.#administrators, ...(this.#writer ? [this.#writer] : [])];
   }
@@ -91,7 +91,7 @@ export class Workload {
     return client;
   }
 
-  // Requests.
+  // Planned requests.
 
   /** Runs a workload step and describes it. Returns undefined if the chosen client's queue is full. */
   act(kind: RequestKind, random: Random): string | undefined {
@@ -119,7 +119,7 @@ export class Workload {
     }
   }
 
-  /** A client that has left is replaced by a new one, unless there are many already. */
+  /** Returns `client` or, if it has stopped, a new client. At `clientsMax`, returns another active one. */
   #working(client: SimClient): SimClient {
     if (!client.isStopped) return client;
     const working = this.clients.filter(({ isStopped }) => !isStopped);

@@ -5,14 +5,14 @@ import type { PacketName } from '@corral/protocol';
 import { sidOfName } from '../base/addresses.ts';
 import type { Stage } from './stage.ts';
 
-/** The named groups of a command's pattern; those that were not written are undefined. */
+/** The named regex groups of a parsed statement. Omitted optional arguments are undefined. */
 export type Words = Readonly<Record<string, string | undefined>>;
 
 export interface Command {
   /** Syntax and description, for error messages and the guide. */
   readonly usage: string;
   readonly pattern: RegExp;
-  /** Describes invalid arguments, before anything runs. */
+  /** Validates the arguments before the scenario runs. Returns an error message if they are invalid. */
   readonly check?: (words: Words) => string | undefined;
   readonly act: (stage: Stage, words: Words) => void;
 }
@@ -43,6 +43,6 @@ export function checkPacket({ packet }: Words): string | undefined {
 /** Path of a key: `x` stands for `/x`. */
 export const pathOf = (key: string): string => (key.startsWith('/') ? key : `/${key}`);
 
-/** A server's number, or undefined for `*`. */
+/** Converts a server name to its id; undefined for the wildcard `*`. */
 export const sidOf = (word: string | undefined): number | undefined =>
   word === undefined || word === '*' ? undefined : sidOfName(word);

@@ -14,7 +14,7 @@ const key = '[a-z/][a-zA-Z0-9/]*';
 /** The client of an operation: `by NAME`, `@SERVER`, or by default one that uses any server. */
 const who = `( (?<who>@[A-I]|by [a-z][a-z0-9]*))?`;
 
-/** An operation, without its client. */
+/** Regex source for a client operation, without the `@A` or `by s` suffix. */
 const operations =
   `(?<op>put (?<key>${key})=(?<value>[a-zA-Z0-9]+)|create (?<made>${key})(?<ephemeral> ephemeral)?|` +
   `delete (?<deleted>${key})|get (?<got>${key})(?<linearizable> linearizable)?|lock|` +
@@ -40,7 +40,7 @@ function opOf(stage: Stage, words: Words): ClientOp {
   return { kind: op === 'sync' ? 'sync' : 'close', path: '/' };
 }
 
-/** Servers that join as voters or as observers, servers that leave, or a whole list of voters. */
+/** Builds the request for `reconfig add|observe|remove|to`; `to` replaces the whole member list. */
 function reconfigOf(how: string, names: string): ClientOp {
   const sids = (names.match(/[A-I]/g) ?? []).map((name) => sidOfName(name));
   const role = how === 'observe' ? 'observer' : 'participant';
@@ -66,7 +66,7 @@ function followUpOf({ key: put, got, linearizable }: Words): FollowUp | undefine
     op.kind === 'sync' && outcome === 'ok' ? { kind: 'get', path: pathOf(got!) } : undefined;
 }
 
-/** A set of a missing node creates it, a create of an existing one sets it. */
+/** Makes `put` an upsert: retries a set as a create after NoNode, and a create as a set after NodeExists. */
 function otherPut({ op, error }: Done): ClientOp | undefined {
   if (op.kind === 'set' && error === errorCodes.NoNode) return { ...op, kind: 'create' };
   if (op.kind === 'create' && error === errorCodes.NodeExists) return { ...op, kind: 'set' };
@@ -77,7 +77,7 @@ function writeToStore(stage: Stage, { who: whoever }: Words): void {
   const client = whoever!.replace(/^by /, '');
   const known = stage.clients.get(client);
   const token = known && stage.tokenOf(known);
-  if (token === undefined) throw new Unmet(`${client} has no token: write "lock ${whoever}" first`);
+  if (token === undefined) throw new Unmet(`${client} has no fencing token: write "lock ${whoever}" first`);
   const isAccepted = stage.store.every((earlier) => earlier.token <= token);
   stage.store.push({ client, token, isAccepted });
   stage.transcript.log(`the store ${isAccepted ? 'accepts' : 'refuses'} token ${hex(token)}`);
@@ -151,7 +151,7 @@ export const clientCommands: readonly Command[] = [
     act: (stage, words) => logOutcome(stage, stage.wait(ask(stage, words))),
   },
   {
-    usage: 'ask OPERATION: does not wait',
+    usage: 'ask OPERATION: does not wait for the reply',
     pattern: exactly(`ask ${operations}${who}`),
     act: (stage, words) => void ask(stage, words),
   },
@@ -171,7 +171,7 @@ export const clientCommands: readonly Command[] = [
     },
   },
   {
-    usage: 'creates 10 of 300 bytes ephemeral by s: nodes with names of that length',
+    usage: 'creates 10 of 300 bytes ephemeral by s: creates 10 nodes with 300-byte paths',
     pattern: exactly(`creates (?<count>[1-9][0-9]*) of (?<bytes>[0-9]+) bytes(?<ephemeral> ephemeral)?${who}`),
     act: (stage, words) => {
       for (let i = 1; i <= Number(words.count); i++) {
@@ -179,13 +179,14 @@ export const clientCommands: readonly Command[] = [
         const path = longName(i, Number(words.bytes));
         const op: ClientOp = { kind: 'create', path, value: '', ...(isEphemeral && { ephemeral: true }) };
         const done = stage.wait(stage.ask(`create ${i}`, clientOf(stage, words), op));
-        if (done.outcome !== 'ok') throw new Unmet(`create ${i}: ${done.outcome} (${done.error})`);
+        if (done.outcome !== 'ok')
+          throw new Unmet(`create number ${i} failed: outcome ${done.outcome}, error code ${done.error}`);
       }
     },
   },
 ];
 
-/** A name of this length, different from all others. */
+/** A path that starts with `number`, padded to `bytes` characters. */
 const longName = (number: number, bytes: number): string => `/${String(number).padEnd(Math.max(bytes - 1, 8), 'n')}`;
 
 function putAgain(stage: Stage, words: Words): void {

@@ -115,7 +115,7 @@ export const serverCommands: readonly Command[] = [
   },
 ];
 
-/** Whether all running members serve the same tree at the same zxid. */
+/** True once there is one leader, and all running members serve the same tree at the same zxid. */
 function isSettled({ cluster }: Stage): boolean {
   const machines = cluster.members.flatMap(({ process }) => process?.machine ?? []);
   const [first] = machines;
@@ -148,7 +148,7 @@ export const diskCommands: readonly Command[] = [
       stage.node(name!).disk.inject({ kind: 'syncFails', skip: Number(skip), mode: mode as SyncFailure }),
   },
   {
-    usage: 'disk A loses fsync: it reports success and makes nothing durable, which breaks a rule',
+    usage: 'disk A loses fsync: fsync succeeds but persists nothing, which can violate an invariant',
     pattern: exactly(`disk (?<name>${server}) loses fsync`),
     act: (stage, { name }) => stage.node(name!).disk.inject({ kind: 'lies' }),
   },
@@ -169,7 +169,7 @@ export const diskCommands: readonly Command[] = [
     pattern: exactly(`disk (?<name>${server}) (?<what>stuck|goes on)`),
     act: (stage, { name, what }) => {
       const { process } = stage.node(name!);
-      if (process === undefined) throw new Unmet(`${name} is down`);
+      if (process === undefined) throw new Unmet(`cannot stall or resume the disk: ${name} is down`);
       if (what === 'stuck') process.holdDisk();
       else process.releaseDisk();
     },
@@ -199,7 +199,8 @@ function rot(stage: Stage, { name, kind, nth, mode, sector }: Words): void {
     .filter((path) => path.startsWith(`/data/${kind}.`) && !path.endsWith('.tmp'))
     .sort((a, b) => numberOf(a) - numberOf(b));
   const path = files[Number(nth) - 1];
-  if (path === undefined) throw new Unmet(`${name} has ${files.length} files of kind ${kind}`);
+  if (path === undefined)
+    throw new Unmet(`cannot corrupt file ${nth}: ${name} has ${files.length} files of kind ${kind}`);
   node.hasInjectedDamage = true;
   stage.cluster.auditor.damaged(node.sid);
   node.disk.damage(path, Number(sector), mode as 'flip' | 'zero');

@@ -73,7 +73,7 @@ function checkClients(stage: Stage): void {
   stage.checked();
 }
 
-/** A restart would restore the state that the server has in memory (20, 21). */
+/** Invariants 20 and 21: recovery from a server's disk must give the state that it had in memory. */
 function checkDisk({ kind, knobs, auditor }: Cluster, node: SimNode): void {
   const options = { ...historyDirs, readOnly: true };
   const { target, lastZxid } = recover(new PlainFiles(node.disk), options, () => kind.emptyState(node.sid, knobs));

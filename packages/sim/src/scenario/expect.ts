@@ -13,7 +13,7 @@ import type { Stage } from './stage.ts';
 const within = `( within (?<ms>${time}))?`;
 const pair = `(?<key>[a-z/][a-zA-Z0-9/]*)=(?<value>[a-zA-Z0-9]+)`;
 
-/** A condition that may be waited for. */
+/** Builds an `expect` command, which checks `condition` at once or, with `within`, waits for it. */
 function wanted(
   usage: string,
   source: string,
@@ -85,13 +85,13 @@ export const expectCommands: readonly Command[] = [
       stage.nodes(names!).every((node) => isInState(node, wantedState!) === (not === undefined)),
   ),
   wanted(
-    'expect voters ABD in ABCD: as the configuration in memory says',
+    'expect voters ABD in ABCD: checks the configuration in memory',
     `voters (?<voters>[A-I]+) in (?<names>${servers})`,
     (stage, { voters, names }) =>
       stage.nodes(names!).every((node) => votersIn(machineOf(node)?.read(systemPaths.config)) === voters),
   ),
   wanted(
-    'expect voters ABD in force at ABCD [within 1s]: as their files say',
+    'expect voters ABD in force at ABCD [within 1s]: checks the active configuration on disk',
     `voters (?<voters>[A-I]+) in force at (?<names>${servers})`,
     (stage, { voters, names }) =>
       stage.nodes(names!).every(({ sid }) => {
@@ -102,7 +102,7 @@ export const expectCommands: readonly Command[] = [
   wanted('expect no leader [within 5s]', 'no leader', ({ cluster }) => cluster.leaders.length === 0),
   wanted('expect one leader [within 5s]', 'one leader', ({ cluster }) => cluster.leaders.length === 1),
   wanted(
-    'expect x=1 in AB | expect no x in AB: what is in memory',
+    'expect x=1 in AB | expect no x in AB: checks the tree in memory',
     `((?<no>no (?<absent>[a-z/][a-zA-Z0-9/]*))|${pair}) in (?<names>${servers})`,
     (stage, { no, absent, key, value, names }) =>
       stage.nodes(names!).every((node) => {
@@ -112,7 +112,7 @@ export const expectCommands: readonly Command[] = [
       }),
   ),
   wanted(
-    'expect A logs x=1 | expect A logs no x=1: what survives a loss of power',
+    'expect A logs x=1 | expect A logs no x=1: checks if the write is durable',
     `(?<names>${servers}) logs (?<no>no )?${pair}`,
     (stage, { names, no, key, value }) =>
       stage.nodes(names!).every((node) => stage.isLogged(node, pathOf(key!), value) === (no === undefined)),
@@ -128,7 +128,7 @@ export const expectCommands: readonly Command[] = [
     sameHistory,
   ),
   wanted(
-    'expect [no] A->B TRUNC [2]: at least that many were sent since the mark',
+    'expect [no] A->B TRUNC [2]: at least that many such packets were sent since `mark`',
     `(?<no>no )?(?<from>${server}|[*])->(?<to>${server}|[*]) (?<packet>[A-Z]+)( (?<count>[1-9][0-9]*))?`,
     (stage, { no, from, to, packet, count = '1' }) => {
       const { length } = stage.sent(sidOf(from), sidOf(to), packetOf(packet));
@@ -147,12 +147,12 @@ export const expectCommands: readonly Command[] = [
     },
   ),
   wanted(
-    'expect get x [linearizable] answers 1: the last such read',
+    'expect get x [linearizable] answers 1: checks the result of the last such read',
     '(?<op>get [a-z/][a-zA-Z0-9/]*( linearizable)?) answers (?<value>[a-zA-Z0-9]+)',
     (stage, { op, value }) => stage.asked.get(op!)?.done?.value === value,
   ),
   wanted(
-    'expect store accepts|refuses s: its last write',
+    'expect store accepts|refuses s: checks the last write of s to the external store',
     'store (?<how>accepts|refuses) (?<name>@[A-I]|[a-z][a-z0-9]*)',
     ({ store }, { how, name }) => store.findLast(({ client }) => client === name)?.isAccepted === (how === 'accepts'),
   ),
@@ -163,7 +163,7 @@ export const expectCommands: readonly Command[] = [
       stage.nodes(names!).every(({ sid }) => stage.cluster.auditor.wire.votes.get(sid)?.leader === sidOf(candidate)),
   ),
   wanted(
-    'expect AB promised epoch 2: as their disks say',
+    'expect AB promised epoch 2: checks acceptedEpoch on disk',
     `(?<names>${servers}) promised epoch (?<epoch>[0-9]+)`,
     (stage, { names, epoch }) =>
       stage
@@ -197,7 +197,7 @@ export const expectCommands: readonly Command[] = [
     `(?<count>[0-9]+) elections?`,
     ({ cluster }, { count }) => cluster.auditor.ghost.established.size === Number(count),
   ),
-  wanted('expect crash: an armed crash point has struck', 'crash', (stage) => stage.crashes > 0),
+  wanted('expect crash: a crash scheduled with `after` has happened', 'crash', (stage) => stage.crashes > 0),
 ];
 
 function sameHistory(stage: Stage, { names }: Words): boolean {

@@ -5,26 +5,26 @@ import { runScenario } from './run.ts';
 import type { ScenarioReport } from './run.ts';
 import type { Stage } from './stage.ts';
 
-/** One thing that happened. `at` is in simulated milliseconds. */
+/** A recorded statement, server log line or packet event. `at` is in simulated milliseconds. */
 export type Happening = { readonly at: number } & (
   | { readonly kind: 'statement'; readonly text: string }
   | { readonly kind: 'note'; readonly server: string; readonly text: string }
   | { readonly kind: 'sent' | 'delivered' | 'lost'; readonly packet: WirePacket }
 );
 
-/** A run, with the happenings of its last ensemble: that is the one that failed, if any did. */
+/** A scenario's report, plus the events of the last ensemble it booted (the failing one, if it failed). */
 export interface Recording extends ScenarioReport {
   /** Number of ensembles that the scenario booted. */
   readonly ensembles: number;
   readonly servers: readonly string[];
-  /** Up to the last statement, without heartbeats and housekeeping. */
+  /** Events up to the last statement, without heartbeat and housekeeping packets. */
   readonly happenings: readonly Happening[];
-  /** Statements, notes and packets that came after the limit. */
+  /** Number of statements, notes and packets dropped because the recording was full. */
   readonly omitted: number;
 }
 
 /**
- * Like `runScenario`.
+ * Runs a scenario and records its events.
  * @param limit how many statements, notes and packets to keep
  */
 export function recordScenario(text: string, limit: number): Recording {
@@ -64,7 +64,7 @@ function record(stage: Stage, limit: number): Scene {
   };
   const log = stage.recordPackets();
   log.changed = (packet) => {
-    // The log's own list would grow with every heartbeat of a long scenario.
+    // Clears the packet log, which would otherwise grow with every heartbeat of a long scenario.
     log.packets.length = 0;
     if (packet.phase === 'heartbeat' || packet.phase === 'housekeeping' || isOver) return;
     const kind = packet.lost !== undefined ? 'lost' : packet.delivered !== undefined ? 'delivered' : 'sent';

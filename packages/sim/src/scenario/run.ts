@@ -13,7 +13,7 @@ import { readBoot } from './boot.ts';
 export interface ScenarioReport {
   readonly story: string;
   readonly transcript: string;
-  /** Description of a deviation from the script; undefined when there is none. */
+  /** The failed statement's line number and error; undefined if the scenario passed. */
   readonly failure: string | undefined;
   /** Simulated time, of all ensembles that were booted. */
   readonly simulatedMs: number;
@@ -22,7 +22,7 @@ export interface ScenarioReport {
   readonly trace: string;
 }
 
-/** More crash points than any operation has. */
+/** Iteration limit of a `for k in crash points` loop, well above what any scenario needs. */
 const crashPointsMax = 300;
 
 /**
@@ -54,7 +54,7 @@ class ScenarioRun {
   #stage: Stage | undefined;
   #line = 0;
 
-  // Reading.
+  // Validation.
 
   /** Validates every statement before the first one runs. */
   checkAll(blocks: readonly Block[], values: ReadonlyMap<string, string>): void {
@@ -70,9 +70,9 @@ class ScenarioRun {
     }
   }
 
-  // Running.
+  // Execution.
 
-  /** Returns what went wrong, with its line. */
+  /** Runs the statements. Returns the first failure with its line number, or undefined on success. */
   play(blocks: readonly Block[]): string | undefined {
     try {
       this.#blocks(blocks, new Map());
@@ -101,7 +101,8 @@ class ScenarioRun {
       return;
     }
     for (let k = 1; ; k++) {
-      if (k > crashPointsMax) throw new ScenarioError(loop.line, `more than ${crashPointsMax} crash points`);
+      if (k > crashPointsMax)
+        throw new ScenarioError(loop.line, `the loop has more than ${crashPointsMax} crash points, which is the limit`);
       if (this.#turn(body, values, variable, String(k)) === 0) return;
     }
   }

@@ -22,7 +22,7 @@ export interface Loop {
   readonly kind: 'loop';
   readonly line: number;
   readonly variable: string;
-  /** `crash points` counts from 1 until an iteration hits no crash point. */
+  /** The loop's values. `crash points` counts from 1 until an iteration's injected crash no longer fires. */
   readonly values: readonly string[] | 'crash points';
   readonly body: readonly Block[];
 }
@@ -63,7 +63,7 @@ export function statementsOf(line: string, number: number): Statement[] {
     .map((text) => ({ kind: 'statement', line: number, text }));
 }
 
-/** `format 1` is the default. Links omit it, because older releases do not know the statement. */
+/** Recognizes the optional `format 1` version statement. Links omit it, because older releases reject it. */
 function isFormat(text: string, line: number): boolean {
   const format = /^format (\d{1,9})$/.exec(text)?.[1];
   if (format !== undefined && format !== '1')
@@ -108,7 +108,7 @@ function readLoop(reader: Reader, statement: Statement): Loop {
   return { kind: 'loop', line, variable, values, body: readBlocks(reader, statement) };
 }
 
-/** The statement with a value in the place of each `$name`. */
+/** Substitutes the value of each loop variable `$name` in a statement. */
 export function withValues({ line, text }: Statement, values: ReadonlyMap<string, string>): Statement {
   const filled = text.replace(/\$([a-z]+)/g, (_, name: string) => {
     const value = values.get(name);

@@ -25,14 +25,14 @@ class Interrupted extends Error {}
 export interface Asked {
   readonly text: string;
   readonly client: SimClient;
-  /** The answer to its last request. */
+  /** The outcome of the operation's final request; undefined while it is pending. */
   done: Done | undefined;
 }
 
 /** The request that has to follow an answer, when an operation takes more than one. */
 export type FollowUp = (done: Done) => ClientOp | undefined;
 
-/** A write to the store that a lock protects. */
+/** A write to the simulated external store, with the fencing token of the client's lock. */
 export interface StoreWrite {
   readonly client: string;
   readonly token: number;
@@ -57,12 +57,12 @@ export class Stage {
   /** The requests of each client, in order. */
   readonly requests = new Map<SimClient, Asked[]>();
   readonly #unanswered = new Map<ClientOp, readonly [Asked, FollowUp | undefined]>();
-  /** A store outside of the ensemble, which refuses tokens lower than one that it has seen. */
+  /** Writes to a simulated external store, which refuses fencing tokens lower than one that it has seen. */
   readonly store: StoreWrite[] = [];
-  /** Paths that a put has made. */
+  /** Paths used by an earlier `put`, for which the next `put` sends setData instead of create. */
   readonly made = new Set<string>();
   readonly #roles = new Map<number, string>();
-  /** `expect X->Y` ignores packets before this one. */
+  /** Packet index set by the `mark` statement. `expect X->Y` ignores earlier packets. */
   mark = 0;
   /** Number of crash points hit. */
   crashes = 0;
@@ -131,7 +131,7 @@ export class Stage {
     this.checked();
   }
 
-  // Time.
+  // Advancing simulated time.
 
   run(ms: number): void {
     this.cluster.run(ms);
@@ -180,7 +180,7 @@ export class Stage {
 
   // Clients.
 
-  /** The client a script means: `by NAME`, `@S`, or one that takes any server. */
+  /** Resolves a session name, `@S` (the default client of server S), or undefined (a client of any server). */
   client(who: string | undefined): SimClient {
     const key = who ?? 'any';
     const known = this.clients.get(key);
@@ -251,14 +251,14 @@ export class Stage {
     return 'client';
   }
 
-  /** Packets of a kind between two servers since the mark. */
+  /** Packets of one type between two servers since the last `mark` statement. */
   sent(from: number | undefined, to: number | undefined, name: string): SentPacket[] {
     return this.transcript.packets
       .slice(this.mark)
       .filter((p) => p.name === name && (from ?? p.from) === p.from && (to ?? p.to) === p.to);
   }
 
-  /** The transactions that wrote a value, as their zxids. */
+  /** Zxids of the proposals that write `value` to `path`; any value matches if it is undefined. */
   zxidsOf(path: string, value: string | undefined): number[] {
     const found: number[] = [];
     for (const { zxid, payload } of this.cluster.auditor.ghost.proposals.values()) {
@@ -269,7 +269,7 @@ export class Stage {
     return found;
   }
 
-  /** Whether a write is durable on a server. */
+  /** True if a write of `value` to `path` is in the server's durable log or snapshot. */
   isLogged(node: SimNode, path: string, value: string | undefined): boolean {
     const { ghost } = this.cluster.auditor;
     const { history } = ghost.server(node.sid);

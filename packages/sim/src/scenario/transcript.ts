@@ -79,7 +79,7 @@ export class Transcript implements NetworkWatcher {
     return this.linesFrom(0);
   }
 
-  /** Simultaneous events have no order and appear alphabetically. */
+  /** The lines from index `first` on. Simultaneous lines are sorted by server or connection. */
   linesFrom(first: number): string[] {
     const listed: string[] = [];
     for (let from = first, to = first; from < this.#lines.length; from = to) {
@@ -113,7 +113,7 @@ export class Transcript implements NetworkWatcher {
     range.line.text = `    ${what} ${hex(range.first)}${end}`;
   }
 
-  // The wire.
+  // NetworkWatcher callbacks.
 
   connected(connection: Connection): { readonly toAcceptor: Tap; readonly toDialer: Tap } {
     // The checkers ignore rogue peers.
@@ -157,7 +157,7 @@ export class Transcript implements NetworkWatcher {
       this.log(`${sender}>${receiver} ${wireName(name)} ${hex(zxid)}`);
   }
 
-  /** The second acknowledgment of the same epoch answers UPTODATE. */
+  /** True if an ACK of (epoch, 0) answers UPTODATE rather than NEWLEADER. */
   #isAnswer(from: number, to: number): boolean {
     const sync = this.packets.findLast((sent) => sent.from === to && sent.to === from && isOfSync(sent.name));
     return sync?.name === 'upToDate';

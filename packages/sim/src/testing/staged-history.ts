@@ -40,7 +40,7 @@ export class StagedHistory {
     return this.watch.ghost;
   }
 
-  /** Number of the first rule that was seen broken. */
+  /** Number of the first violated invariant, if any. */
   get broken(): number | undefined {
     return this.ghost.violation?.invariant;
   }
@@ -78,7 +78,7 @@ export class StagedHistory {
     proposals.proposed(this.ghost, leader, this.txn(at, content), this.payload(at, content), 'sent');
   }
 
-  /** Durable in the log of these servers. */
+  /** Durably appends the transaction with zxid `at` to the logs of servers `sids`. */
   log(sids: readonly number[], at: number, content?: Content): void {
     for (const sid of sids) {
       const w = new JuteWriter(64);
@@ -88,7 +88,7 @@ export class StagedHistory {
     }
   }
 
-  /** The log file of a server is gone; the next transaction starts a new one. */
+  /** Deletes a server's log file. Its next transaction starts a new one. */
   loseLog(sid: number, path: string): void {
     run(this.#logs.get(sid)!.close(), orThrow);
     this.files(sid).remove(path);

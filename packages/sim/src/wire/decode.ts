@@ -45,7 +45,7 @@ export interface Decoded {
   readonly phase: Phase;
   /** A short label that follows the name on an arrow: `1.2 x=1`. May be empty. */
   readonly summary: string;
-  /** In the order of the wire. A zxid is written as epoch and counter: `1.2`. */
+  /** Decoded fields in wire order. A zxid is written as epoch and counter: `1.2`. */
   readonly fields: Readonly<Record<string, string>>;
 }
 
@@ -58,7 +58,7 @@ const textOf = (data: Uint8Array | null): string =>
 const sessionOf = (id: bigint): string => `0x${BigInt.asUintN(64, id).toString(16)}`;
 export const errorOf = (code: number): string => errorName(code) ?? `error ${code}`;
 const zxidOf = (zxid: number): string => (zxid < 0 ? 'none' : hex(zxid));
-/** Scenarios write `x` for `/x`. */
+/** Drops the leading slash, because scenarios write `x` for `/x`. */
 const keyOf = (path: string | null): string => shortened(path?.slice(1) ?? '');
 const pairOf = (path: string | null, data: Uint8Array | null): string =>
   data === null || data.length === 0 ? keyOf(path) : `${keyOf(path)}=${textOf(data)}`;
@@ -167,7 +167,7 @@ const quorumPackets: Readonly<Record<PacketName, readonly [Phase, (packet: Quoru
   moved: ['housekeeping', bare],
 };
 
-/** A packet between a leader and a learner. */
+/** Decodes a packet between a leader and a learner. */
 export function decodePacket(packet: QuorumPacket, name: PacketName): Decoded {
   const [phase, read] = quorumPackets[name];
   // The acknowledgment of NEWLEADER or UPTODATE names the start of the epoch, which is no transaction.
@@ -176,7 +176,7 @@ export function decodePacket(packet: QuorumPacket, name: PacketName): Decoded {
   return { name: name.toUpperCase(), phase, ...read(packet) };
 }
 
-/** A vote. */
+/** Decodes a leader election notification. */
 export function decodeNotification({ state, leader, zxid, round, peerEpoch }: Notification): Decoded {
   const fields = {
     state,

@@ -12,39 +12,39 @@ import type { Decoded } from './decode.ts';
 
 /** One packet. Times are simulated milliseconds. */
 export interface WirePacket extends Decoded {
-  /** Its place in the log, from 0. */
+  /** The packet's 0-based index in the log. */
   readonly id: number;
-  /** A server (`A`), or a client as the scenario names it (`s`, `@A`, `any`). */
+  /** The sender: a server (`A`), or a client's name in the scenario (`s`, `@A`, `any`). */
   readonly from: string;
   readonly to: string;
   readonly port: NetPort;
   readonly sent: number;
-  /** When its last byte arrived; undefined while it is in flight, and when it is lost. */
+  /** Arrival time of the packet's last byte; undefined if it is in flight or lost. */
   delivered: number | undefined;
-  /** When it was lost with its connection or its receiver. */
+  /** Time at which the packet was dropped, because its connection broke or its receiver stopped. */
   lost: number | undefined;
-  /** As it is on the wire. */
+  /** The packet's raw bytes. */
   readonly bytes: Uint8Array;
 }
 
-/** Finds the packets that end in `unread`, whose last bytes are `added`. */
+/** Decodes the complete packets in the buffer `unread`, which ends with the newly sent bytes `added`. */
 type Splitter = (unread: Uint8Array, added: Uint8Array) => (Decoded & { readonly size: number })[];
 
 /** One direction of a connection. */
 interface Stream {
-  /** Undefined after a decoding error. */
+  /** Splits the stream into packets; undefined after a decoding error. */
   split: Splitter | undefined;
   unread: Uint8Array;
-  /** Bytes before `unread`. */
+  /** Stream offset of the first byte of `unread`. */
   at: number;
   readonly inFlight: { readonly packet: WirePacket; readonly end: number }[];
 }
 
 const nothing = new Uint8Array(0);
 
-/** Becomes the `wiretap` of a network before its first connection. */
+/** Records all packets. Assign it to `Network.wiretap` before the first connection opens. */
 export class PacketLog implements Wiretap {
-  /** In the order in which they were sent. */
+  /** All recorded packets, in send order. */
   readonly packets: WirePacket[] = [];
   /** Called when a packet is sent, and again when it is delivered or lost. */
   changed: ((packet: WirePacket) => void) | undefined;
@@ -80,7 +80,7 @@ export class PacketLog implements Wiretap {
       stream.split = undefined;
       this.#add(pipe, stream, undecoded('unknown'), stream.unread.length);
     }
-    // Its receiver is gone, and the sender does not know yet.
+    // The receiver has already closed or stopped, so these packets are lost at once.
     if (pipe.isOver) this.dropped(pipe);
   }
 
@@ -123,7 +123,7 @@ export class PacketLog implements Wiretap {
   }
 }
 
-/** An initial message, the raw snapshot after SNAP, or undecodable bytes. */
+/** Placeholder description for an election handshake, the raw snapshot after SNAP, or undecodable bytes. */
 const undecoded = (name: Seen['name']): Decoded => ({
   name: name === 'stream' ? 'snapshot' : name,
   phase: name === 'stream' ? 'synchronisation' : 'housekeeping',
