@@ -16,8 +16,7 @@ export interface OpenTelemetryOptions {
    */
   readonly tracer?: Tracer;
   /**
-   * Whether to send the context of sampled spans to Corral servers that have tracing on. Other servers never receive
-   * it.
+   * If true, sends the context of sampled spans to Corral servers that have tracing on. Other servers never receive it.
    * @default true
    */
   readonly propagate?: boolean;
@@ -26,7 +25,7 @@ export interface OpenTelemetryOptions {
 /**
  * Creates spans for all clients in this process. Call it before they connect: propagation is negotiated in the
  * handshake.
- * @returns a function that stops it
+ * @returns a function that stops tracing
  */
 export function traceWithOpenTelemetry(options: OpenTelemetryOptions = {}): () => void {
   const tracer = options.tracer ?? trace.getTracer('@corral/client');

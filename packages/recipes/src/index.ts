@@ -54,7 +54,7 @@ export type { ConfigPart, ConfigParts, ConfigSet, ConfigSetOptions, ConfigValues
 export { migrate, step } from './work/migrations.ts';
 export type { MigrateOptions, Migration, MigrationStep, StepBuilder } from './work/migrations.ts';
 
-// Holds, contenders and common options.
+// Types shared by locks, semaphores and elections, and common options.
 export type { Hold, HoldOptions, HoldState } from './kernel/hold.ts';
 export type { Contender, IdentityOptions } from './kernel/identity.ts';
 export type { LineOptions } from './kernel/wait-queue.ts';

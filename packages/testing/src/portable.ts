@@ -1,5 +1,5 @@
-// Servers and ensembles in memory, for any platform: nothing here leads to a module of Node. The caller supplies a
-// `Platform`, a global `setImmediate`, and a `@corral/client` that loads there. The documentation runs its examples on this.
+// In-memory servers and ensembles that import no Node module, used by the documentation's live examples. The caller
+// supplies a `Platform`, a global `setImmediate`, and a build of `@corral/client` for that platform.
 
 import { checkSize, ensembleInMemory, launchEnsemble } from './api/test-ensemble.ts';
 import type { EnsembleOptions, TestEnsemble } from './api/test-ensemble.ts';

@@ -26,8 +26,8 @@ export interface CorralFixtures {
 }
 
 /**
- * The `test` of vitest with fixtures of Corral. Clients of the test are closed at its end; other sessions that are still open
- * let it fail.
+ * Vitest's `test` with Corral fixtures. The test's clients are closed when it ends; any other session that is still
+ * open fails the test.
  * @example
  * test('creates an order', async ({ zk, server }) => {
  *   await placeOrder(zk);

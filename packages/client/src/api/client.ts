@@ -1,4 +1,4 @@
-// The public methods: one per operation, promises only. The work is done in the file that each method calls.
+// The Client class: one promise-based method per operation. Most delegate to a module in operations/.
 
 import { amended } from '../lib/util.ts';
 import type { Clock } from '../lib/clock.ts';
@@ -53,7 +53,7 @@ export interface ScopeOptions {
    */
   readonly callTimeout?: number | undefined;
   /**
-   * Whether `set`, `put` and `delete` are retried after a connection loss. See `RepeatOptions`.
+   * If true, `set`, `put` and `delete` are retried after a connection loss. See `RepeatOptions`.
    * @default false
    */
   readonly idempotent?: boolean | undefined;
@@ -186,7 +186,7 @@ export class Client implements AsyncDisposable {
     return this.#view.root.full(path);
   }
 
-  /** Whether both clients are scopes of the same session. */
+  /** True if `other` uses the same session as this client, as clients made with `scope` do. */
   shares(other: Client): boolean {
     return this.#shared === other.#shared;
   }

@@ -1,4 +1,4 @@
-// Options with their defaults, and the client that is built from them, on any platform.
+// Platform-independent `createClient` and `connect`, with the client options and their defaults.
 
 import { encodeText, limits } from '@corral/protocol';
 import { Connection } from '../connection/connection.ts';
@@ -42,7 +42,7 @@ export interface CommonClientOptions extends ScopeOptions {
   /** SASL mechanism to authenticate with: `digestMd5({ username, password })`. */
   readonly sasl?: SaslMechanism;
   /**
-   * Whether to accept a read-only server, which has lost its quorum. The client then keeps probing for a read-write
+   * With `allow`, the client accepts a read-only server, which has lost its quorum, and keeps probing for a read-write
    * server.
    * @default 'refuse'
    */
@@ -90,14 +90,14 @@ export interface TransportOption {
 const defaultSessionTimeoutMs = 15_000;
 const defaultCallTimeoutMs = 15_000;
 const defaultConnectTimeoutMs = 30_000;
-/** Attempts per session timeout. A server that is starting may accept a connection and never answer on it. */
+/** Minimum connection attempts per session timeout: a starting server may accept a connection and never answer. */
 const attemptsMin = 3;
 const attemptMsMin = 1000;
 const defaultQueue = { calls: 10_000, bytes: 64 << 20 };
-/** Apache's client has the same limit. */
+/** Default of `maxReplyBytes`: 4 MiB. */
 const defaultReplyBytesMax = 4 << 20;
 
-/** The options of a client and of `connect`, on every platform. */
+/** Validators for all options of `createClient` and `connect`. */
 const known: Readonly<Record<keyof CommonClientOptions | keyof ConnectLimits | 'transport' | 'tls', OptionCheck>> = {
   sessionTimeout: kinds.timeout,
   attemptTimeout: kinds.limit,

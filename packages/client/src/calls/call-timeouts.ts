@@ -11,7 +11,7 @@ import type { Call, Cancellation } from './call.ts';
 
 interface Limits {
   readonly signal?: AbortSignal | undefined;
-  /** In milliseconds. */
+  /** Timeout of the call in milliseconds. */
   readonly timeout?: number | undefined;
   /** The caller's timeout, for the error message, if `timeout` is only what is left of it. */
   readonly totalTimeout?: number | undefined;

@@ -32,9 +32,9 @@ export interface Call<T = unknown> extends CallSpec<T> {
   settled: boolean;
   /** Exempt from the limits of the offline queue, because it completes an operation that has already started. */
   readonly alwaysQueue: boolean;
-  /** Generation of the session that the call is pinned to; null if it may run in any session. */
+  /** Pins the call to one session, numbered by how many sessions ended before it; null allows any session. */
   readonly generation: number | null;
-  /** The caller's span, if it is sampled. */
+  /** W3C traceparent of the caller's tracing span, if the span is sampled. */
   readonly traceparent: string | undefined;
   xid: number;
   sentAt: number;
@@ -45,7 +45,7 @@ export interface Call<T = unknown> extends CallSpec<T> {
   reject(error: unknown): void;
 }
 
-/** Copies field by field, so that all calls share one V8 shape. A spread costs more than sending the call. */
+/** Creates a Call field by field, so that all calls share one V8 shape. A spread costs more than sending the call. */
 export const newCall = <T>(
   spec: CallSpec<T>,
   parts: {
@@ -77,7 +77,7 @@ export const newCall = <T>(
 
 const xidAt = 4;
 
-/** Frames are written here and copied out: most are small, and small arrays cost next to nothing when their size is exact. */
+/** Reused buffer for encoding requests. Each frame is copied out at its exact size, which is cheap when small. */
 const scratch = new JuteWriter(4096);
 const scratchBytesMax = 64 * 1024;
 
@@ -91,7 +91,7 @@ export function encodeFrame(code: number, write: (to: JuteWriter) => void, xid =
   return scratch.length > scratchBytesMax ? scratch.detach(4096) : scratch.toBytes();
 }
 
-/** Writes byte by byte: reading `buffer` of a small typed array makes V8 move it off the heap. */
+/** Writes the xid without a DataView: reading `buffer` of a small typed array makes V8 move it off the heap. */
 export function setXid(frame: Uint8Array, xid: number): void {
   for (let at = 0; at < 4; at++) frame[xidAt + at] = xid >> (24 - 8 * at);
 }

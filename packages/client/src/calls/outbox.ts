@@ -64,7 +64,7 @@ export class Outbox {
     return this.#inFlight.peek()?.xid === xid ? this.#inFlight.shift() : undefined;
   }
 
-  /** The calls in flight that have the same operation as the one with this xid, which is among them. */
+  /** Finds the in-flight call with this xid, and returns all in-flight calls that have its opcode. */
   withOperationOf(xid: number): Call[] {
     const calls = this.#inFlight.drain();
     this.#inFlight.replace(calls);
@@ -85,7 +85,7 @@ export class Outbox {
     return rejections;
   }
 
-  /** On session expiry, unsent calls that are pinned to the session fail. They are not ambiguous. */
+  /** On session expiry, rejects the unsent calls that are pinned to that session. */
   sessionEnded(generation: number): Rejection[] {
     const kept: Call[] = [];
     const rejections: Rejection[] = [];

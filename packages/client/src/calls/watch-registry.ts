@@ -34,7 +34,7 @@ export interface Watcher {
   /** An `exists` watch that found its node becomes a `data` watch. */
   kind: OneShotKind | PersistentKind;
   readonly listener: WatchListener;
-  /** Turns the server's path into the one the listener knows. */
+  /** Chroot and scope prefix, which is stripped from event paths before the listener sees them. */
   readonly root: Root;
   /**
    * True once the server has confirmed a persistent watch. Until then, a reconnect retries addWatch instead of
@@ -45,7 +45,7 @@ export interface Watcher {
   release: (() => void) | null;
 }
 
-/** Paths to set again on a new connection. */
+/** Watched paths by kind of watch, to send in setWatches after a reconnect. */
 export interface Rearm {
   readonly data: string[];
   readonly exists: string[];
@@ -62,7 +62,7 @@ const eventNames: Readonly<Record<EventType, NodeEventType>> = {
 };
 export const eventNameOf = (type: number): NodeEventType | undefined => eventNames[type as EventType];
 
-/** The one-shot watches that each event uses up. */
+/** The kinds of one-shot watch that each event type triggers and removes. */
 const consumedBy: Readonly<Record<NodeEventType, readonly OneShotKind[]>> = {
   created: ['data', 'exists'],
   changed: ['data', 'exists'],
@@ -129,7 +129,7 @@ export class WatchRegistry {
     return count;
   }
 
-  /** Whether a watcher of these kinds is registered, or its read under way. */
+  /** True if the path has a watcher of these kinds, either registered or waiting for the reply to its read. */
   has(path: string, kinds: readonly Watcher['kind'][]): boolean {
     if (kinds.some((kind) => this.#tables[kind].has(path))) return true;
     return [...this.#awaited].some((watcher) => watcher.path === path && kinds.includes(watcher.kind));

@@ -45,14 +45,14 @@ export interface CallOptions {
 
 /** Further options for operations that consist of several calls. */
 export interface SubmitOptions extends CallOptions {
-  /** Result of `generationOf`; takes precedence over `pin`. */
+  /** Pins the call to one session, by the number that `generationOf` returns. Takes precedence over `pin`. */
   readonly generation?: number | null | undefined;
   readonly alwaysQueue?: boolean | undefined;
-  /** Set by `sharedTimeout`. */
+  /** Timeout of the whole operation, for error messages, when `timeout` is only the remaining time. */
   readonly totalTimeout?: number | undefined;
 }
 
-/** A generation that no session has. */
+/** Matches no session, so a call pinned to it fails with SessionExpired. */
 const noGeneration = -1;
 
 /** Counters of a client. */
@@ -110,7 +110,7 @@ export class Connection {
   #connections = 0;
   #requests = 0;
   #idleWaiters: (() => void)[] = [];
-  /** Whether the client keeps the process alive. */
+  /** `held` keeps the process alive; `released`, set by `unref`, lets it exit. */
   #held: 'held' | 'released' = 'held';
 
   constructor(parts: {
@@ -221,8 +221,8 @@ export class Connection {
   }
 
   /**
-   * Inputs that come up while effects are being performed (a listener that calls the client, a link that breaks at once)
-   * wait until those are done: effects of two steps never mix.
+   * Feeds an input to the session machine and performs its effects. Inputs that arise meanwhile, such as a listener
+   * calling the client, are queued, so that the effects of two steps never interleave.
    */
   #step(input: Input): void {
     this.#inputs.push(input);
@@ -310,7 +310,7 @@ export class Connection {
     this.#step({ kind: 'writableFound' });
   }
 
-  // Links
+  // Opening and closing transport connections
 
   #dial(number: number): void {
     this.#open = null;
@@ -321,7 +321,7 @@ export class Connection {
   }
 
   #openLink(number: number, target: Target): void {
-    // The machine may have moved on, or closed, while the name was being resolved.
+    // The attempt may have timed out, or the client closed, during the DNS lookup.
     if (this.#open !== null || !this.machine.awaits(number)) return;
     const splitter = new FrameSplitter(this.#replyBytesMax);
     const open: OpenLink = { number, target, splitter, link: null, exchange: null, outcome: deferred<void>() };
@@ -357,7 +357,7 @@ export class Connection {
 
   #broken(number: number, cause: Error | null): void {
     if (this.#open?.number === number) {
-      // Data that arrived before the server closed the connection still counts.
+      // Process the frames that arrived before the server closed the connection.
       this.#inbox.drainAll();
       if (this.#open.number !== number) return;
       const why = cause ?? new Error('the server closed the connection');

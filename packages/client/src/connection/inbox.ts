@@ -32,8 +32,8 @@ export class Inbox {
   }
 
   /**
-   * Handles frames in order. An event that follows a reply in the same turn waits for the next one: the code that awaits
-   * the reply runs first, so a caller sees replies and events in the order of the wire.
+   * Handles frames in order. A watch event that follows a reply is deferred to the next event-loop turn, so that the
+   * code awaiting the reply runs first.
    */
   #drain(): void {
     this.#drainPlanned = false;

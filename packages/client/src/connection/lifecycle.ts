@@ -17,7 +17,7 @@ export interface SessionChange {
   /** Id of the new session. */
   readonly new: bigint;
 }
-/** An attempt to reconnect that is about to follow. */
+/** Argument of the `reconnecting` event: describes the next round of connection attempts. */
 export interface Reconnecting {
   /** Rounds over all servers since the connection broke. */
   readonly attempt: number;
@@ -60,7 +60,7 @@ export interface ConnectLimits {
   /** Signal that ends the wait. */
   readonly signal?: AbortSignal | undefined;
   /**
-   * Whether to give up as soon as every server has refused: nothing listens on the port, the host does not exist, the
+   * If true, gives up as soon as every server has refused: nothing listens on the port, the host does not exist, the
    * certificate is invalid. Servers that do not answer, or have no leader yet, are retried until the timeout.
    * @default true for `connect` without a `timeout`
    */
@@ -70,8 +70,8 @@ export interface ConnectLimits {
 /** Options of `client.close`. */
 export interface CloseOptions extends CallOptions {
   /**
-   * Whether to wait until all calls so far are answered, including those that wait for a connection. `timeout` and
-   * `signal` limit the wait.
+   * If true, `close` first waits for the replies to all pending calls, including those queued for a connection.
+   * `timeout` and `signal` limit the wait.
    * @default false
    */
   readonly drain?: boolean | undefined;
@@ -79,7 +79,7 @@ export interface CloseOptions extends CallOptions {
 
 const closedBy = (cause: Error | null): Error => makeError('Closing', { op: 'connect', cause });
 
-/** Unread status events of one loop; beyond that, the oldest are dropped. */
+/** Maximum unread events per `status()` iterator; beyond that, the oldest are dropped. */
 const statusMax = 1000;
 
 export class Emitter implements ConnectionListeners {
@@ -155,7 +155,7 @@ export class Lifecycle {
     }
   }
 
-  /** Whether every address has failed in a way that an immediate retry would not fix. */
+  /** True if every address has failed in a way that an immediate retry would not fix. */
   get #isRefused(): boolean {
     const failures = this.#connection.failures();
     return failures.length > 0 && failures.every(({ cause }) => isRefusal(cause));
@@ -235,7 +235,7 @@ export class Lifecycle {
 export class Background {
   readonly #tasks = new Set<Promise<void>>();
 
-  /** The task must handle its own errors. */
+  /** Starts a background task and tracks it until it ends. The task must handle its own errors. */
   run(task: () => Promise<void>): void {
     const running = task().finally(() => this.#tasks.delete(running));
     this.#tasks.add(running);

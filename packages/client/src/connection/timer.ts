@@ -16,7 +16,7 @@ export class ConnectionTimer {
 
   /** Fires at clock time `at`; Infinity cancels. `process` says whether the timer keeps the process alive. */
   set(at: number, process: 'held' | 'released'): void {
-    // Moving the timer for every request would cost more than one early wake-up now and then.
+    // Keep a timer that is due earlier: an occasional early wake-up is cheaper than a reset per request.
     if (at >= this.#at && at !== Infinity) return;
     this.#cancel();
     this.#at = at;

@@ -1,5 +1,5 @@
-// The public types of results, and the conversion from wire records. Bytes are copied here, once: a record only has a view
-// of the frame that it came in.
+// Public result types and their conversion from wire records. Node data is copied here, because a decoded record only
+// points into the received frame.
 
 import { decodeText, encodeText, perms, ProtocolError } from '@corral/protocol';
 import type { Acl as WireAcl, Stat as WireStat } from '@corral/protocol';
@@ -31,7 +31,7 @@ export interface Stat {
   readonly aversion: number;
   /** Id of the session that an ephemeral node belongs to; 0n for other nodes. */
   readonly ephemeralOwner: bigint;
-  /** Whether the node is ephemeral. */
+  /** True for an ephemeral node, which is deleted when its session ends. */
   readonly ephemeral: boolean;
   /** Size of the data in bytes. */
   readonly dataLength: number;
@@ -119,7 +119,7 @@ function namedAcl(name: AclName): readonly Acl[] {
 export const fromWireAcl = (acl: readonly WireAcl[] | null): Acl[] =>
   (acl ?? []).map(({ perms: bits, id }) => ({ scheme: id.scheme ?? '', id: id.id ?? '', perms: bits }));
 
-/** Accepts a Uint8Array of another realm as well: test runners give every file its own. */
+/** Type guard for Uint8Array. Unlike `instanceof`, it accepts arrays from another realm, such as a test sandbox. */
 export const isBytes = (value: unknown): value is Uint8Array =>
   ArrayBuffer.isView(value) && (value as Uint8Array)[Symbol.toStringTag] === 'Uint8Array';
 
@@ -140,9 +140,9 @@ const isInt32 = (value: number): boolean => (value | 0) === value;
 const anyVersion = -1;
 export function toWireVersion(version: Version): number {
   if (version === 'any') return anyVersion;
-  // More than 32 bits would be cut on the wire, and match another version or any.
+  // A version beyond 32 bits would be truncated on the wire, and could match the wrong version.
   if (!isInt32(version)) throw new TypeError(`a version must be a 32-bit integer or 'any', not ${String(version)}`);
-  // On the wire, -1 means "any". A caller who read the version -1 did not ask for that.
+  // On the wire, -1 means "any version", which would silently make a conditional write unconditional.
   if (version === anyVersion) throw new TypeError("version -1 cannot be matched; pass 'any' to match every version");
   return version;
 }

@@ -16,7 +16,7 @@ export class Root {
     const problem = pathProblem(sequential ? `${path}0` : path);
     if (problem !== undefined) throw new TypeError(`invalid path "${path}": ${problem}`);
     if (this.prefix === '') return path;
-    // The number of a sequential node with no other name follows the slash: it is a child of the prefix, not a sibling.
+    // A sequential create of "/" keeps the slash, so that the node becomes a child of the prefix, not a sibling.
     return path === '/' && !sequential ? this.prefix : this.prefix + path;
   }
 
@@ -25,7 +25,7 @@ export class Root {
     return this.prefix === '' || !this.holds(path) ? path : path.slice(this.prefix.length) || '/';
   }
 
-  /** Whether a server's path is inside the prefix. */
+  /** True if a server path is the prefix itself or lies below it. */
   holds(path: string): boolean {
     return this.prefix === '' || path === this.prefix || path.startsWith(`${this.prefix}/`);
   }

@@ -4,7 +4,7 @@
 export interface OptionCheck {
   /** Description of valid values, for the error message. */
   readonly expected: string;
-  /** Whether a value is valid. */
+  /** Returns true for a valid value. */
   readonly accepts: (value: unknown) => boolean;
   /**
    * Class of the error for an invalid value.
@@ -24,7 +24,7 @@ const range = (expected: string, accepts: (value: number) => boolean): OptionChe
 const isNumber = (value: unknown): value is number => typeof value === 'number' && !Number.isNaN(value);
 const intMax = 2 ** 31 - 1;
 
-/** About 30 years; more is probably a mistake in the unit. */
+/** Longest accepted duration in milliseconds, about 30 years. More is probably a mistake in the unit. */
 const spanMax = 1e12;
 const has = (value: unknown, ...methods: readonly string[]): boolean =>
   typeof value === 'object' &&
@@ -51,7 +51,7 @@ export const kinds = {
   port: range('a port from 0 to 65535', (v) => Number.isInteger(v) && v >= 0 && v <= 65_535),
   /** An upper limit. */
   most: range('a number of at least 0, or Infinity', (v) => v >= 0),
-  /** The entries of a list are checked when it is encoded. */
+  /** An ACL or its name. The entries are validated later, when the request is encoded. */
   acl: check(
     'a list of ACL entries, or the name of a predefined ACL',
     (v) => typeof v === 'string' || Array.isArray(v),

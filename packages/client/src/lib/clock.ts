@@ -37,8 +37,8 @@ export const systemClock: Clock = {
       timer = setTimeout(fired, Math.min(Math.max(0, Math.ceil(left)), timerMsMax));
       if (process === 'released' && typeof timer === 'object') timer.unref();
     };
-    // Node counts whole milliseconds on another clock, so a timer may fire almost one too early. Callers that compare with
-    // `now()` would then wait for a second call that never comes.
+    // Node's timers can fire up to 1 ms early relative to `performance.now()`. Wait for the remainder, or a caller that
+    // compares its deadline with `now()` would miss it.
     const fired = (): void => {
       const left = due - performance.now();
       if (left > 0) arm(left);

@@ -24,13 +24,13 @@ const meaningOf = (cause: Error): string | undefined => {
   return typeof code === 'string' && Object.hasOwn(meanings, code) ? meanings[code] : undefined;
 };
 
-/** Whether the failure is definite. A timeout, or a disconnect during leader election, may be transient. */
+/** True if an immediate retry cannot fix this connection error, unlike a timeout or a disconnect during election. */
 export const isRefusal = (cause: Error): boolean => meaningOf(cause) !== undefined;
 
 /** The error's message, followed by a hint if there is one. */
 export function explained(cause: Error): string {
   const meaning = meaningOf(cause);
-  // The messages of OpenSSL hold addresses and source files; their reason is the readable part.
+  // OpenSSL messages contain memory addresses and source file names, so show only their `reason`.
   const { reason, library } = cause as { readonly reason?: string; readonly library?: string };
   const text = library !== undefined && reason !== undefined ? reason : cause.message;
   return meaning === undefined ? text : `${text} (${meaning})`;

@@ -12,7 +12,7 @@ const localErrors: Readonly<Record<LocalErrorCode, string>> = {
   ConnectFailed: 'no server could be reached',
   InvalidData: 'the codec cannot decode the data',
   QueueFull: 'too many requests are waiting for a connection',
-  TooLarge: 'the frame exceeds its limit',
+  TooLarge: 'the request exceeds maxRequestBytes, or the reply exceeds maxReplyBytes',
 };
 
 /** Code of an error: a name of the protocol's error table, or one of the client's own. */
@@ -27,9 +27,9 @@ export interface ZkErrorDetails {
   readonly op: ZkErrorOp;
   /** Path that the operation was about. */
   readonly path?: string | null;
-  /** Whether the write may have happened. */
+  /** True if the write may have been committed despite the error. */
   readonly ambiguous?: boolean;
-  /** Explanation that replaces the usual one of the code. */
+  /** Replaces the default message for the error code. */
   readonly message?: string;
   /** Underlying error. */
   readonly cause?: unknown;
@@ -103,7 +103,7 @@ export class ZkError extends Error {
   readonly path: string | null;
   /** True if a write was sent and no reply arrived, so it may or may not have been committed. */
   readonly ambiguous: boolean;
-  /** Whether the same call may succeed later. If it is `ambiguous` too, a retry may apply the write twice. */
+  /** True if the same call may succeed later. If it is `ambiguous` too, a retry may apply the write twice. */
   readonly retryable: boolean;
   /** Index of the failed operation in its transaction; null outside transactions. */
   readonly opIndex: number | null;
@@ -111,7 +111,7 @@ export class ZkError extends Error {
   /** Creates an error as the client would, for tests. */
   constructor(code: ZkErrorCode, details: ZkErrorDetails) {
     const { op, path } = details;
-    // Recipes give their path with `connect` when no single request has failed.
+    // Recipes use the op `connect` for errors not tied to a request; the message then names only the path.
     const subject =
       path === undefined || path === null ? methodOf(op) : op === 'connect' ? path : `${methodOf(op)} ${path}`;
     const lossError = details.ambiguous === true ? ' (the request may have been applied)' : '';
@@ -129,7 +129,7 @@ export class ZkError extends Error {
   }
 
   /**
-   * Whether this is a ZkError, and has that code if one is given. Unlike `instanceof`, this also recognizes errors of
+   * True for a ZkError, with that code if one is given. Unlike `instanceof`, this also recognizes errors of
    * another copy of this package.
    */
   static is<C extends ZkErrorCode = ZkErrorCode>(error: unknown, code?: C): error is ZkError & { readonly code: C } {

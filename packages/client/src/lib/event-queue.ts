@@ -28,7 +28,7 @@ export class EventQueue<T> implements AsyncIterableIterator<T, undefined> {
     return this.#waiting.get(key);
   }
 
-  /** An event without a key is never coalesced. */
+  /** Adds an event. It replaces a buffered event with the same key; without a key, it replaces none. */
   push(item: T, key: unknown = {}): void {
     if (this.#ended) return;
     const reader = this.#readers.shift();
@@ -47,7 +47,7 @@ export class EventQueue<T> implements AsyncIterableIterator<T, undefined> {
     for (const reader of this.#readers.splice(0)) reader.resolve({ done: true, value: undefined });
   }
 
-  /** The loop throws after the buffered events. */
+  /** Ends the queue with an error, which the consumer's loop throws after the buffered events. */
   fail(error: unknown): void {
     if (this.#ended) return;
     const reader = this.#readers.shift();

@@ -22,7 +22,7 @@ export function deferred<T>(): Deferred<T> {
   return { promise, resolve, reject };
 }
 
-/** A listener that throws is the application's bug: it surfaces as an uncaught exception and leaves the client intact. */
+/** Calls an application's listener. If it throws, the error becomes an uncaught exception and the client continues. */
 export function guarded(listener: () => void): void {
   try {
     listener();

@@ -2,7 +2,7 @@
 
 import { BadVersionError, makeError, ZkError } from '../lib/errors.ts';
 
-/** Whether the connection was lost after a write was sent. A retry or a read can resolve this case. */
+/** True if the connection was lost after a write was sent. A retry or a read can resolve this case. */
 export const isAmbiguousLoss = (error: unknown): error is ZkError =>
   ZkError.is(error, 'ConnectionLoss') && error.ambiguous;
 

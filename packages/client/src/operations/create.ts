@@ -30,9 +30,9 @@ export interface ParentOptions {
 type Options = CreateOptions & ParentOptions & SubmitOptions;
 
 const wholeTree = new Root('');
-/** Up to this many missing ancestors are found with one attempt each, which needs no read permission. */
+/** Up to this many missing ancestors are found by retrying the create, which needs no read permission. */
 const stepsMax = 8;
-/** Half of the default jute.maxbuffer. */
+/** Size limit for one multi that creates ancestors: half of the default jute.maxbuffer. */
 const batchBytesMax = 512 * 1024;
 /** Upper bound for a create in a multi, without its path and custom ACL. */
 const createBytes = 64;
@@ -87,7 +87,7 @@ function ancestorsAfter(error: unknown, missing: readonly string[], path: string
   throw makeError(code, { op, path: blamed, ambiguous, cause: error });
 }
 
-/** Topmost first, without the root. */
+/** The ancestors of a path, topmost first, without the root. */
 const ancestorsOf = (path: string): string[] =>
   [...path.matchAll(/\//g)].slice(1).map(({ index }) => path.slice(0, index));
 
@@ -105,11 +105,11 @@ async function missingAmong(view: View, chain: readonly string[], limit: () => O
   return chain.slice(low);
 }
 
-/** Empty if the ancestors fit in one batch. The direct parent is always left for the node's own transaction. */
+/** Splits the missing ancestors above the direct parent into multis to send first. Empty if one multi suffices. */
 function leadingBatches(missing: readonly string[], { parentsAcl = 'open' }: Options): string[][] {
   if (missing.length < 2) return [];
   const parent = missing.at(-1)!;
-  // No ancestor has more multibyte characters than the parent.
+  // Upper bound on the bytes of each create beyond its path length; the parent has the most multibyte characters.
   const overhead = createBytes + encodeText(JSON.stringify(parentsAcl) + parent).length - parent.length;
   const batches: string[][] = [];
   let room = 0;

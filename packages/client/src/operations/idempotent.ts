@@ -17,7 +17,7 @@ import type { View } from './view.ts';
 /** Retry options of a write. */
 export interface RepeatOptions {
   /**
-   * Whether to retry the write if the connection is lost before the reply arrives. The retry may overwrite or delete
+   * If true, retries the write if the connection is lost before the reply arrives. The retry may overwrite or delete
    * what another client wrote in between.
    * @default false
    */
@@ -57,7 +57,7 @@ const readCall = (full: string, path: string) =>
     map: ({ data, stat }) => ({ data: data?.slice() ?? null, stat: toStat(stat) }),
   });
 
-/** `wasOurs` returns the result when a retry fails only because the first attempt succeeded. */
+/** Retries a write after connection loss. If a retry fails, `wasOurs` returns the first attempt's result, or null. */
 async function repeated<T>(
   view: View,
   call: CallSpec<T>,

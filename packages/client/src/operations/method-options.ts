@@ -54,7 +54,7 @@ const known = {
   'multi.delete': versioned,
 } satisfies Readonly<Record<string, Checks>>;
 
-/** A program may pass one object to several methods, so each ignores the options of the others. */
+/** The options of all methods. Most methods ignore those of the others, so callers can reuse one options object. */
 const shared = Object.assign({}, ...Object.values(known), made, {
   signal: { ...kinds.signal, ignored: true },
 }) as Checks;

@@ -18,9 +18,9 @@ import { submitFallback, isUnsupported } from './unsupported-op.ts';
 interface Part {
   readonly op: OpName;
   readonly path: string;
-  /** The record without its header. */
+  /** The encoded request of this operation, without its multi header. */
   readonly body: Uint8Array;
-  /** Reads the result of this part. */
+  /** Decodes the result of this operation from the multi response. */
   decode(from: JuteReader, answer: Answer): unknown;
   /** Fallback for servers before 3.5, whose create reply has no Stat. */
   readonly plain?: Part;

@@ -21,7 +21,7 @@ import type { View } from './view.ts';
 
 type Options = CreateOptions & ParentOptions & SubmitOptions;
 
-/** One attempt: where its node would be, and the session it belongs to. */
+/** One attempt at a protected create: where its node would be, and the session it belongs to. */
 interface Attempt {
   readonly parent: string;
   readonly mark: string;
@@ -42,7 +42,7 @@ export async function createProtected(view: View, path: string, data: DataInput,
       const made = await tryOnce(view, attempt, data, limit);
       if (made !== null) return made;
     } catch (error) {
-      // With `pin: false`, retry in the next session under a new mark.
+      // With `pin: false`, retry in the next session under a new unique name prefix.
       if (options.pin !== false || !ZkError.is(error, 'SessionExpired')) throw error;
     }
   }
@@ -87,7 +87,7 @@ async function lookUp(view: View, attempt: Attempt, lossError: ZkError, limit: (
   }
 }
 
-/** Finds the marked node. `sync` makes all earlier writes of the session visible first. */
+/** Finds the node with this attempt's name prefix. `sync` first makes the session's earlier writes visible. */
 async function find(view: View, attempt: Attempt, options: SubmitOptions): Promise<Created | null> {
   const { connection, root } = view;
   const request = { path: root.full(attempt.parent) };
@@ -98,7 +98,7 @@ async function find(view: View, attempt: Attempt, options: SubmitOptions): Promi
     request: { ...request, watch: false },
     map: ({ children }) => toNames(children),
   });
-  // Safe across a reconnect too: a server accepts the client only if it has seen the client's last zxid.
+  // The sync holds across a reconnect: a server accepts the client only if it has seen the client's last zxid.
   const names = await connection.submit(list, options).catch(unlessMissing<string[]>([]));
   const name = names.find((child) => child.startsWith(attempt.mark));
   if (name === undefined) return null;

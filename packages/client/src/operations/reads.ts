@@ -90,7 +90,7 @@ export async function ephemerals(view: View, prefix: string, options: CallOption
   const call = makeCall('getEphemerals', {
     request,
     path: prefix,
-    // The server compares text: for the scope `/a` it lists `/ab` as well.
+    // getEphemerals matches by string prefix, so filter out `/ab` when the client's root is `/a`.
     map: ({ ephemerals }) =>
       toNames(ephemerals)
         .filter((path) => view.root.holds(path))
@@ -150,7 +150,7 @@ function watcherOf(
   return watchManager.oneShot(root, path, kind, options.watch, options.signal);
 }
 
-/** Stops listening to the signal when the read fails, because then no watch is set. */
+/** Submits a read that may set a watch. If the read fails, no watch is set, so its abort listener is removed. */
 function watched<T>(view: View, call: CallSpec<T>, options: CallOptions): Promise<T> {
   const answer = view.connection.submit(call, options);
   const { watcher } = call;

@@ -36,7 +36,7 @@ export interface EnsurePathOptions extends CallOptions {
   readonly mode?: 'container' | 'persistent' | undefined;
 }
 
-/** Concurrent requests of one deletion. */
+/** Maximum concurrent requests of one `deleteTree`. */
 const inFlightMax = 100;
 
 export async function putData(view: View, path: string, data: DataInput, options: PutOptions): Promise<Stat> {
@@ -51,7 +51,7 @@ export async function putData(view: View, path: string, data: DataInput, options
       const { acl = 'open' } = options;
       return (await createNode(view, path, data, { ...limit(), acl })).stat;
     } catch (error) {
-      // Another client has created it, or our own attempt did: now it can be written to.
+      // If another client or our unanswered create has made the node, loop and set its data.
       const isDone = options.idempotent === true && isAmbiguousLoss(error);
       if (!isDone && !ZkError.is(error, 'NodeExists')) throw error;
     }
@@ -61,7 +61,7 @@ export async function putData(view: View, path: string, data: DataInput, options
 export async function ensurePath(view: View, path: string, options: EnsurePathOptions): Promise<void> {
   const { acl = 'open', mode = 'persistent', ...rest } = options;
   const limit = sharedTimeout(rest, view.clock);
-  // The check comes first: an existing path needs no permission to create nodes above it.
+  // Call `exists` first, so that an existing path does not require CREATE permission on its parent.
   while ((await exists(view, path, limit())) === null) {
     try {
       await createNode(view, path, '', { ...limit(), acl, mode, parents: mode, parentsAcl: acl });
@@ -81,7 +81,7 @@ export async function deleteTree(view: View, path: string, options: CallOptions)
       deleted += 1;
       return true;
     } catch (error) {
-      // Another client has deleted it, or added a child since the list was read.
+      // Another client has deleted the node, or added a child since the tree was listed.
       if (ZkError.is(error, 'NoNode')) return true;
       if (ZkError.is(error, 'NotEmpty')) return false;
       throw error;

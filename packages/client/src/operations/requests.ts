@@ -83,7 +83,7 @@ export function createCall(root: Root, path: string, data: DataInput, options: C
     : makeCall(made.op, { request: made.request, path, map });
 }
 
-/** The create of servers before 3.5; null for modes that they do not know. */
+/** Builds the legacy `create` request for servers before 3.5; null for container and TTL nodes. */
 export function plainCreateCall(root: Root, path: string, data: DataInput, options: CreateOptions) {
   const made = createRequest(root, path, data, options);
   if (made.op !== 'create2') return null;

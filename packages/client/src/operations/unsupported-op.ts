@@ -5,7 +5,7 @@ import type { CallSpec } from '../calls/call.ts';
 import type { SubmitOptions } from '../connection/connection.ts';
 import { ZkError } from '../lib/errors.ts';
 
-/** Whether the server does not support the operation, or one of the operations of a multi. */
+/** True if the error means that the server does not support the operation, or one of the operations of a multi. */
 export const isUnsupported = (error: unknown): boolean =>
   ZkError.is(error, 'Unimplemented') || (ZkError.is(error, 'MarshallingError') && error.op === 'multi');
 

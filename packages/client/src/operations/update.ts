@@ -12,7 +12,7 @@ import type { View } from './view.ts';
 /** Options of `client.update`. */
 export interface UpdateOptions extends CallOptions {
   /**
-   * Attempts before it gives up with a BadVersionError.
+   * Maximum read-modify-write attempts before `update` fails with a BadVersionError.
    * @default 10
    */
   readonly attempts?: number | undefined;
@@ -36,7 +36,7 @@ export async function update<T>(
       const written = { version: stat.version, idempotent: true };
       return { data, hasData: true, stat: await setData(view, path, codec.encode(data), { ...limit(), ...written }) };
     } catch (error) {
-      // If this change may have happened, applying it once more could count it twice.
+      // Retry only if the write definitely failed; otherwise the change could be applied twice.
       const overtaken = ZkError.is(error, 'BadVersion') && !error.ambiguous;
       if (!overtaken || attempt >= attempts) throw error;
     }

@@ -1,4 +1,4 @@
-// SASL DIGEST-MD5 as a mechanism of the client. The exchange itself is in the protocol package, beside the server's side.
+// Adapts the DIGEST-MD5 exchange of @corral/protocol to the client's SaslMechanism interface.
 
 import { digestInitiator, saslServices } from '@corral/protocol';
 import type { SaslMechanism } from './mechanism.ts';
@@ -14,7 +14,7 @@ export interface DigestMd5Options {
    * @default 'zookeeper/zk-sasl-md5'
    */
   readonly digestUri?: string;
-  /** Returns a new random text for every exchange, for tests. */
+  /** Generates the client nonce of each exchange. Override it in tests. */
   readonly clientNonce?: () => string;
 }
 

@@ -27,7 +27,7 @@ export class Authenticator {
     return this.#isExchanging;
   }
 
-  /** Whether the server has accepted all credentials and the SASL exchange is complete. */
+  /** True once the server has accepted all credentials and the SASL exchange is complete. */
   get isDone(): boolean {
     return !this.#isExchanging && !this.#identities.pending;
   }
@@ -61,7 +61,7 @@ export class Authenticator {
       return 'accepted';
     }
     if (!credential.awaited)
-      return makeError('AuthFailed', { op: 'auth', message: `scheme ${credential.scheme} was refused` });
+      return makeError('AuthFailed', { op: 'auth', message: `the ${credential.scheme} credentials were refused` });
     this.#identities.forget(credential);
     this.settle(credential, 'AuthFailed');
     return null;

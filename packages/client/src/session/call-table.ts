@@ -96,7 +96,7 @@ export class CallTable {
     return this.#outbox.takeNext(now, marksTraced);
   }
 
-  /** Whether the server may be about to disconnect because of an unsupported operation. */
+  /** True after an Unimplemented reply, until it is known if the server closes the connection because of it. */
   get expectsDisconnect(): boolean {
     return this.#unknown !== null;
   }

@@ -20,11 +20,11 @@ export class Dispatcher {
   readonly #calls: CallTable;
   readonly #liveness: Liveness;
   readonly #effects: EffectQueue;
-  /** Whether the current server accepts trace contexts. Negotiated in each handshake. */
+  /** True if the current server accepts trace contexts. Negotiated in each handshake. */
   sendsContext = false;
   #probeAt = Infinity;
   #probeDelay = 0;
-  /** The link that its server is about to close. */
+  /** Id of the connection that the server is about to close after rejecting an unknown opcode. */
   #closingLink: number | null = null;
 
   constructor(selection: ServerSelection, calls: CallTable, liveness: Liveness, effects: EffectQueue) {
@@ -120,7 +120,7 @@ export class Dispatcher {
     return Math.min(this.#liveness.pingAt, this.#liveness.readTimeoutAt, this.#probeAt);
   }
 
-  /** `isLate`: the timer fired late because this process was paused. */
+  /** Handles the timer for pings, probes and the read timeout. `isLate`: it fired late, as the process was paused. */
   wake(link: number, now: number, isLate: boolean): void {
     if (now >= this.#liveness.readTimeoutAt) {
       if (!isLate)

@@ -102,7 +102,7 @@ export const encodePing = (): Uint8Array => encodeFrame(opcodes.ping, () => unde
 /** Path characters in one setWatches frame: well below the smallest frame limit in use, whatever their encoding. */
 const batchCharactersMax = 128 * 1024;
 
-/** The frames that set all watches again. Without persistent watches the older form is used, which every server knows. */
+/** Encodes the requests that restore all watches: setWatches, or setWatches2 if there are persistent watches. */
 export function encodeRearm(rearm: Rearm, relativeZxid: bigint): Uint8Array[] {
   return batches(rearm).map((batch) => {
     const lists = { relativeZxid, data: batch.data, exist: batch.exists, child: batch.children };

@@ -31,7 +31,7 @@ export class ServerSelection {
     return this.#phase;
   }
 
-  /** The phase of this link; undefined if it is no longer the current one. */
+  /** The phase of the connection with id `link`; undefined if that connection is no longer the current one. */
   phaseOf(link: number): Extract<Phase, { readonly link: number }> | undefined {
     const phase = this.#phase;
     return 'link' in phase && phase.link === link ? phase : undefined;

@@ -40,9 +40,9 @@ export type Input =
 export type Effect =
   | { readonly kind: 'dial'; readonly link: number }
   | { readonly kind: 'send'; readonly link: number; readonly bytes: Uint8Array }
-  /** End the link. With a cause, report it as broken by that cause. */
+  /** Close the connection. If `cause` is set, report it back to the session machine as a `broken` input. */
   | { readonly kind: 'disconnect'; readonly link: number; readonly cause: Error | null }
-  /** Have the SASL mechanism answer this; an empty challenge starts the exchange. */
+  /** Pass the server's challenge to the SASL mechanism; an empty challenge starts the exchange. */
   | { readonly kind: 'challenge'; readonly link: number; readonly challenge: Uint8Array }
   /** Probe for a read-write server. */
   | { readonly kind: 'probe' }
@@ -63,14 +63,14 @@ export interface SessionOptions {
   readonly requestBytesMax: number;
   readonly replyBytesMax: number;
   readonly acceptReadOnly: boolean;
-  /** Whether a SASL exchange follows the auth packets. */
+  /** If true, a SASL exchange follows the auth packets. */
   readonly sasl: boolean;
   readonly sessionRecovery: 'renew' | 'fail';
   readonly retry: RetryDelay;
   readonly random: () => number;
 }
 
-// Effects that the session machine asks for, in order, until its host takes them.
+// Collects the I/O actions that the session machine requests, in order, until Connection performs them.
 
 export class EffectQueue {
   readonly #liveness: Liveness;

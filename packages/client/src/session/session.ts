@@ -33,7 +33,7 @@ export class SessionMachine {
   #state: ClientState = 'connecting';
   #session: SessionState | null = null;
   #previousId: bigint | null = null;
-  /** Whether a read-write server has accepted the current session. */
+  /** True once a read-write server has accepted the session. Only then can it be resumed after a reconnect. */
   #seenWritable = false;
   #closingSince: number | null = null;
   #wakeAt = Infinity;
@@ -64,7 +64,7 @@ export class SessionMachine {
   get deadline(): number {
     return this.#session === null ? -Infinity : this.#liveness.deadline;
   }
-  /** Generation of the current session, or of the next one while there is none. */
+  /** Number of sessions that have ended. It identifies the current session, or the next one while there is none. */
   get generation(): number {
     return this.#calls.generation;
   }
@@ -75,7 +75,7 @@ export class SessionMachine {
   awaits(link: number): boolean {
     return this.#selection.awaits(link);
   }
-  /** Monotonic moment at which a `wake` is due. */
+  /** Monotonic time of the next timer event, at which the caller must send the `wake` input. */
   get wakeAt(): number {
     return this.#wakeAt;
   }
@@ -174,7 +174,7 @@ export class SessionMachine {
     if (this.#closingSince !== null) return this.#closed(null);
     if (phase.kind === 'live') this.#suspend(cause);
     else if (!roundFinished) return this.#dial(now);
-    if (!this.#selection.backOff(cause, now)) this.#closed(cause ?? new Error('no server left to try'));
+    if (!this.#selection.backOff(cause, now)) this.#closed(cause ?? new Error('the retry policy gave up reconnecting'));
   }
 
   #suspend(cause: Error | null): void {
@@ -263,7 +263,7 @@ export class SessionMachine {
     this.#proceed(now);
   }
 
-  // Time
+  // Timers
 
   #nextWake(): number {
     const { phase } = this.#selection;

@@ -10,7 +10,7 @@ export interface Received {
   readonly xid: number;
   /** Request record, for the operations that have one. */
   readonly request: Record<string, unknown>;
-  /** The request record as it came, for the operations whose rows do not describe it. */
+  /** Raw bytes of the request, for operations such as multi that are not decoded into `request`. */
   readonly body: Uint8Array;
 }
 
@@ -18,7 +18,7 @@ export interface Received {
 export type Behavior =
   | 'serves'
   | 'refuses'
-  /** Refuses with this failure. */
+  /** The connection attempt fails with this error. */
   | Error
   | 'accepts and says nothing'
   | 'greets and says nothing'
@@ -31,7 +31,7 @@ export class FakeEnsemble implements Transport {
   readonly behaviors = new Map<string, Behavior>();
   readonly links: FakeServerLink[] = [];
   readonly dialed: string[] = [];
-  /** Service records. */
+  /** DNS SRV records by name. */
   readonly services = new Map<string, readonly Endpoint[]>();
   /** Addresses of read-only servers. */
   readonly readOnly = new Set<string>();
@@ -209,7 +209,7 @@ export class FakeServerLink implements Link {
   event(type: number, path: string): void {
     this.raw(xids.watchEvent, 0, (to) => records.watcherEvent.write(to, { type, state: 3, path }));
   }
-  /** Several frames in one delivery. */
+  /** Delivers several frames to the client as one chunk of bytes. */
   deliver(...frames: Uint8Array[]): void {
     const all = new Uint8Array(frames.reduce((sum, frame) => sum + frame.length, 0));
     let at = 0;

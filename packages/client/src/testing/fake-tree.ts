@@ -10,7 +10,7 @@ interface FakeNode {
   nextSequence: number;
 }
 
-/** Cuts the link around this request, or lets it pass. */
+/** Drops the connection before or after a request is applied; undefined means no fault. */
 export type Fault = 'cut before' | 'cut after' | undefined;
 
 class Refusal extends Error {
@@ -52,9 +52,9 @@ export class FakeTree {
   readonly containers = new Set<string>();
   /** Unsupported operations. The server rejects them and disconnects. */
   readonly unknown = new Set<OpName>();
-  /** When the server closes the connection after the refusal; at once by default. */
+  /** Closes the connection after an unsupported operation. Tests replace it to delay the disconnect. */
   disconnect: (link: FakeServerLink) => void = (link) => link.fail();
-  /** Called for every request. */
+  /** Chooses the fault to inject for each request; none by default. */
   fault: (received: Received, link: FakeServerLink) => Fault = () => undefined;
 
   get paths(): string[] {
@@ -124,7 +124,7 @@ export class FakeTree {
     let failedWith = 0;
     for (let at = records.multiHeader.read(reader); !at.done; at = records.multiHeader.read(reader)) {
       const op = opName(at.type)!;
-      // Undecodable as a whole, for a server that does not know the operation.
+      // A server that does not know one operation cannot decode the multi at all.
       if (this.unknown.has(op)) throw new Refusal('MarshallingError');
       const request = (ops[op] as OpRow).request.read(reader) as object;
       if (failedWith !== 0) results.push(failure(errorCodes.RuntimeInconsistency));

@@ -35,7 +35,7 @@ const hasSubscribers = <C extends object>({
 
 function traced<C extends object, T>(channel: TracingChannel<object, C>, trace: C, run: () => Promise<T>): Promise<T> {
   if (!hasSubscribers(channel)) return run();
-  // The channel publishes the result of its promise, and traces must not contain data.
+  // `tracePromise` publishes its result to subscribers, so keep the real result, which has node data, out of it.
   let outcome!: Promise<T>;
   const shown = channel.tracePromise(() => {
     outcome = run();

@@ -16,7 +16,7 @@ export interface Address {
   readonly chroot: string;
   /** `user:password` for the scheme `digest`, or null. */
   readonly credentials: string | null;
-  /** Whether to use TLS. */
+  /** True if the connection string asks for TLS. */
   readonly tls: boolean;
 }
 
@@ -29,7 +29,7 @@ const schemePattern = /^(zks?)(\+srv)?:\/\//;
  * @throws TypeError that names the invalid part
  */
 export function parseAddress(input: string | readonly string[]): Address {
-  // In JavaScript, this is often an environment variable that is not set.
+  // JavaScript callers often pass undefined here, from an environment variable that is not set.
   if (typeof input !== 'string' && !Array.isArray(input)) {
     throw new TypeError(`an address must be a string, a list of hosts or a function, not ${String(input)}`);
   }
@@ -41,7 +41,7 @@ export function parseAddress(input: string | readonly string[]): Address {
   const text = typeof input === 'string' ? input : input.join(',');
   const scheme = schemePattern.exec(text);
   const unknown = scheme === null ? /^[^/?]*:\/\//.exec(text) : null;
-  if (unknown !== null) throw new TypeError(`"${unknown[0]}" is not zk://, zks://, zk+srv:// or zks+srv://`);
+  if (unknown !== null) throw new TypeError(`the scheme "${unknown[0]}" is not zk://, zks://, zk+srv:// or zks+srv://`);
   const [rest, query] = scheme === null ? [text, ''] : cut(text.slice(scheme[0].length), '?');
   const slash = rest.indexOf('/');
   const authority = slash < 0 ? rest : rest.slice(0, slash);
@@ -81,7 +81,7 @@ function parseCredentials(text: string): string {
 function parseTls(query: string): boolean {
   if (query === '') return false;
   const known = /^tls=(?:(1|true)|0|false)$/.exec(query);
-  if (known === null) throw new TypeError(`"?${query}" is not ?tls=1: other options are not part of an address`);
+  if (known === null) throw new TypeError(`invalid query "?${query}" in the address: expected ?tls=1 or ?tls=0`);
   return known[1] !== undefined;
 }
 
@@ -92,7 +92,7 @@ function parseService(hosts: readonly string[]): string {
   const [name] = hosts;
   if (hosts.length > 1 || name.includes(':'))
     throw new TypeError(`a zk+srv address must have one name and no port, not "${hosts.join()}"`);
-  if (!isName(name)) throw new TypeError(`"${name}" is not the name of a service`);
+  if (!isName(name)) throw new TypeError(`"${name}" is not the name of a service (DNS SRV record) or domain`);
   return name.startsWith('_') ? name : `_zookeeper._tcp.${name}`;
 }
 
@@ -102,7 +102,7 @@ function parseEndpoint(text: string): Endpoint {
     if (!isIPv6(bracketed[1])) throw new TypeError(`"${bracketed[1]}" is not an IPv6 address`);
     return { host: bracketed[1], port: parsePort(bracketed[2], text) };
   }
-  if (/[[\]]/.test(text)) throw new TypeError(`no address in brackets in "${text}"`);
+  if (/[[\]]/.test(text)) throw new TypeError(`no address in brackets in "${text}": expected [IPv6] or [IPv6]:port`);
   const parts = text.split(':');
   // More than one colon without brackets: a plain IPv6 address, which cannot have a port.
   if (parts.length > 2) {
@@ -138,14 +138,18 @@ function isIPv6(text: string): boolean {
 function parsePort(digits: string | undefined, text: string): number {
   if (digits === undefined) return defaultPort;
   const port = Number(digits);
-  if (!/^\d+$/.test(digits) || port < 1 || port > 65535) throw new TypeError(`no valid port in "${text}"`);
+  if (!/^\d+$/.test(digits) || port < 1 || port > 65535)
+    throw new TypeError(`no valid port in "${text}": expected 1 to 65535`);
   return port;
 }
 
-/** Equal for the hosts of a numbered series, such as zk1 and zk2. */
+/** Normalizes the numbers in a host name, so that zk1 and zk2 compare equal. */
 const seriesOf = (host: string): string => host.toLowerCase().replace(/\d+/g, '0');
 
-/** A comma is legal in a path, so the text after it must look like an address, repeat the chroot or continue a host series. */
+/**
+ * Detects a host misplaced after the chroot, as in `zk1/app,zk2`. Commas are legal in paths, so the text must look like
+ * an address, repeat the chroot, or differ from a listed host only in its numbers.
+ */
 function containsHost(chroot: string, endpoints: readonly Endpoint[]): boolean {
   const [first, ...others] = chroot.split(/[,;\s]+/).map((part) => part.replace(/\/$/, ''));
   const address = /^([^/]+:\d+|\[[^/]*:[^/]*\]|\d+(\.\d+){3}|localhost)(\/|$)/;
@@ -157,11 +161,12 @@ function containsHost(chroot: string, endpoints: readonly Endpoint[]): boolean {
 
 function parseChroot(path: string, hasScheme: boolean, endpoints: readonly Endpoint[]): string {
   // Without a scheme, `?tls=1` would become part of the chroot and leave the connection unencrypted.
-  if (!hasScheme && /\?(tls|ssl)=/.test(path)) throw new TypeError(`options need the form zk://: "${path}"`);
+  if (!hasScheme && /\?(tls|ssl)=/.test(path))
+    throw new TypeError(`"${path}" contains a TLS option, but options need the form zk://host/chroot?tls=1`);
   const trimmed = path.replace(/\/+$/, '');
   if (trimmed === '') return '';
   if (/,\s*$/.test(trimmed)) throw new TypeError(`the chroot "${hidePassword(path)}" ends with a comma: ${chrootRule}`);
-  // Java's client takes all of it for one path and may have stored data there, so guessing the intent is not safe.
+  // Reject instead of guessing: the Java client reads `/app,h2:2181` as one chroot, and may have stored data there.
   if (containsHost(trimmed, endpoints))
     throw new TypeError(`the chroot "${hidePassword(path)}" contains a host: ${chrootRule}`);
   const problem = pathProblem(trimmed);

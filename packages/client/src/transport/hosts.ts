@@ -56,7 +56,7 @@ export class HostRound {
     return (this.#tried = await this.#next(this.#calls));
   }
 
-  /** Abandons a call of `next` that still waits, so that it takes no host from a later one. */
+  /** Cancels a pending `next()`, so that it does not consume a host meant for a later call. */
   cancel(): void {
     this.#calls += 1;
     this.#waiting?.cancel();
@@ -88,7 +88,7 @@ export class HostRound {
 
   #begin(endpoints: readonly Endpoint[]): void {
     this.#visited = [];
-    // Hosts that are tried again share the deadline of the round, so that it ends.
+    // Retried hosts keep the start time of the round, so that slow DNS lookups cannot prolong it forever.
     const since = this.#hosts.at(0)?.since ?? this.#clock.now();
     for (const endpoint of endpoints) {
       const visit: Lookup = { endpoint, since };
@@ -114,7 +114,7 @@ export class HostRound {
     return late.length > 0;
   }
 
-  /** Waits for the condition, at most `ms`. Never settles for an abandoned call. */
+  /** Waits up to `ms` for `isMet`. Never settles if the `next()` numbered `call` has been canceled. */
   #until(call: number, ms: number, isMet: () => boolean): Promise<void> {
     return new Promise((resolve) => {
       if (call !== this.#calls) return;

@@ -36,7 +36,7 @@ export function tcpTransport(options: TcpOptions = {}): Transport {
       const { addresses, error } = await new Promise<NameAnswer>((done, failed) =>
         systemNames(process).resolve(host, done, failed),
       );
-      // The last address of a deleted host may drop packets, so hosts that still resolve go first.
+      // The lookup failed, so these cached addresses may be dead. Delay them, so that hosts that resolve go first.
       if (error !== undefined) await new Promise<void>((resolve) => systemClock.after(2 * lookupWaitMs, resolve));
       return addresses;
     },
@@ -99,7 +99,7 @@ let readBuffer: Uint8Array | undefined;
 function dialTcp({ address, port }: Target, received: (bytes: Uint8Array) => void): Socket {
   const buffer = (readBuffer ??= new Uint8Array(64 * 1024));
   const callback = (count: number): boolean => {
-    // Not from Node's pool: results are views of these bytes, and each would keep a whole slab alive.
+    // Avoid Node's Buffer pool: any result that points into these bytes would keep a whole pool slab alive.
     const bytes = Buffer.allocUnsafeSlow(count);
     bytes.set(buffer.subarray(0, count));
     received(bytes);

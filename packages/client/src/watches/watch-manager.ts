@@ -12,7 +12,7 @@ import { EmulatedWatch } from './emulated-watch.ts';
 /** Kind of watch to remove. */
 export type RemoveKind = 'data' | 'children' | 'any' | PersistentKind;
 
-/** Local kinds that share one table of the server. */
+/** Maps each watcher type of removeWatches to the kinds of client-side watcher that it covers. */
 const localKinds: Readonly<Record<RemoveKind, readonly Watcher['kind'][]>> = {
   data: ['data', 'exists'],
   children: ['children'],
@@ -110,7 +110,7 @@ export class WatchManager {
     // Without a connection there is nothing to remove: servers drop the watches of a closed connection.
     if (stillNeeded || (machine.state !== 'connected' && machine.state !== 'readonly')) return;
     this.#forget(watcher.path, table).catch((error: unknown) => {
-      // A watch that stays costs at most one useless frame; only a bug is worth a crash.
+      // Ignore a failed removeWatches: the client discards events of the leftover watch. Rethrow only bugs.
       if (!ZkError.is(error)) throw error;
     });
   }

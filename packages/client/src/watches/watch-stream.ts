@@ -12,7 +12,7 @@ import type { WatchManager } from './watch-manager.ts';
 /** Options of `client.watch`. */
 export interface WatchStreamOptions {
   /**
-   * Whether a new event replaces an unread one of the same path.
+   * If true, a new event replaces an unread one of the same path.
    * @default true
    */
   readonly coalesce?: boolean | undefined;
@@ -99,7 +99,7 @@ export interface StreamParts {
   slow(stream: { readonly path: string; readonly dropped: number }): void;
 }
 
-/** Changes of a node and of its list of children do not replace each other. */
+/** Key for coalescing events. A child event never replaces an event of the node itself, or the reverse. */
 const keyOf = ({ type, path }: WatchEvent): string => (type === 'children' ? `children ${path}` : `node ${path}`);
 
 export function openWatchStream(

@@ -44,7 +44,7 @@ export class Barrier {
     while (await this.#isUp(waiter)) await waiter.wait();
   }
 
-  /** Uses `get`, because `exists` would leave a watch on a missing barrier. */
+  /** Checks for the barrier node and watches it. Uses `get`, because `exists` would leak a watch on a missing node. */
   async #isUp({ notify, signal }: Waiter): Promise<boolean> {
     try {
       await withoutTimeout(this.#zk).get(this.path, { watch: notify, signal });

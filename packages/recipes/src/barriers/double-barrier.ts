@@ -35,7 +35,7 @@ export interface DoubleBarrierOptions extends LineOptions {
 
 interface Round {
   readonly number: number;
-  /** Version of the root that holds the number. */
+  /** Data version of the barrier's root node, which stores the round number. */
   readonly version: number;
   readonly path: string;
   readonly members: string;
@@ -63,7 +63,7 @@ export class Entered implements AsyncDisposable {
     this.#hold.throwIfLost();
   }
 
-  /** Makes a transaction conditional: it fails unless this process is still inside. */
+  /** Makes a transaction conditional: it fails unless this process is still inside the barrier. */
   guard: Hold['guard'] = (tx) => this.#hold.guard(tx);
 
   /** Waits until all parties call `leave`. */
@@ -80,7 +80,7 @@ export class Entered implements AsyncDisposable {
 export class DoubleBarrier {
   /** Path of the barrier. */
   readonly path: string;
-  /** Has the caller's timeout, for joining a round. Later calls have none, so that they survive an outage. */
+  /** Client with the caller's timeout, for joining a round. `#zk` has none, so that later calls survive an outage. */
   readonly #caller: Client;
   readonly #zk: Client;
   readonly #options: DoubleBarrierOptions;
@@ -236,7 +236,7 @@ export class DoubleBarrier {
       const { data } = await this.#zk.get(ready, { signal });
       return (JSON.parse(new TextDecoder().decode(data)) as unknown[]).includes(own.name);
     } catch (error) {
-      // The round is over. It would have waited for us if we had been one of its parties.
+      // NoNode means that the round has ended, so we were not one of its parties: it would have waited for us.
       if (ZkError.is(error, 'NoNode')) return false;
       throw error;
     }

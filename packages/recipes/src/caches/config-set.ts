@@ -100,11 +100,11 @@ export class ConfigSet<P extends ConfigParts> implements AsyncDisposable {
     yield* endOnAbort(options, this.#task.notifier.each(this.#zk, '/', signal, poll));
   }
 
-  /** Waits for the first read. That has already happened when the function that opened it has resolved. */
+  /** Waits until the values have been read once. `openConfigSet` already awaits this. */
   async ready(signal?: AbortSignal): Promise<this> {
     for await (const _ of this.changes({ signal })) return this;
     signal?.throwIfAborted();
-    throw this.#task.failure ?? new Error('the configuration was closed');
+    throw this.#task.failure ?? new Error('the configuration was closed before its first read');
   }
 
   /** Stops following the nodes. */

@@ -97,11 +97,11 @@ export class Config<T> implements AsyncDisposable {
     yield* endOnAbort(options, this.#task.notifier.each(this.#zk, this.path, signal, poll));
   }
 
-  /** Waits for the first read. That has already happened when the function that opened it has resolved. */
+  /** Waits until the value has been read once. `openConfig` already awaits this. */
   async ready(signal?: AbortSignal): Promise<this> {
     for await (const _ of this.changes({ signal })) return this;
     signal?.throwIfAborted();
-    throw this.#task.failure ?? new Error(`${this.path} was closed`);
+    throw this.#task.failure ?? new Error(`the configuration at ${this.path} was closed before its first read`);
   }
 
   /** Stops following the node. */

@@ -15,14 +15,14 @@ import { Notifier, Waiter, abortable } from '../kernel/waiter.ts';
 /** Options of a tree cache. */
 export interface CacheOptions {
   /**
-   * Whether to cache the whole subtree, or only the node and its children.
+   * If true, caches the whole subtree; if false, only the node and its children.
    * @default true
    */
   readonly recursive?: boolean | undefined;
   /** Returns false for a node that is left out, together with everything below it. */
   readonly filter?: ((path: string) => boolean) | undefined;
   /**
-   * Whether to cache the data, or only the metadata.
+   * `keep` caches the data and Stat of each node; `skip` caches only the Stat.
    * @default 'keep'
    */
   readonly data?: 'keep' | 'skip' | undefined;
@@ -105,7 +105,7 @@ export class TreeCache implements AsyncDisposable {
     return abortable(this.ready, signal);
   }
 
-  /** Whether the cache may be outdated, because there is no connection or missed changes are still being read. */
+  /** True if the cache may be outdated, because there is no connection or missed changes are still being read. */
   get stale(): boolean {
     return !this.#isFresh || (this.#zk.state !== 'connected' && this.#zk.state !== 'readonly');
   }
@@ -235,7 +235,7 @@ export class TreeCache implements AsyncDisposable {
       level = next;
     }
     for (const path of [...this.#nodes.keys()]) {
-      // Nodes that appeared during the scan are in the list of nodes to read again.
+      // Drop nodes that the scan did not find. One created meanwhile is read later, because of its watch event.
       if (!seen.has(path)) this.#apply(path, null);
     }
   }
@@ -272,7 +272,7 @@ export class TreeCache implements AsyncDisposable {
     if (old !== undefined && isOlder(node.stat, old.stat)) return;
     this.#nodes.set(path, node);
     if (this.#nodes.size > (this.#options.maxNodes ?? defaultMaxNodes)) {
-      throw new RangeError(`the cache of ${this.path} would hold more than ${this.#nodes.size - 1} nodes`);
+      throw new RangeError(`the cache of ${this.path} would hold more than ${this.#nodes.size - 1} nodes (maxNodes)`);
     }
     if (path === this.path) return;
     const names = this.#names.get(parentOf(path));

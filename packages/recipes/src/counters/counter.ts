@@ -58,13 +58,13 @@ interface Read {
   /** Identifies the node: it changes when the node is deleted and created again. */
   readonly czxid: bigint;
   readonly marks: readonly Mark[];
-  /** Version of the node with the marks; null when it does not exist yet. */
+  /** Version of the child node that lists the ids of recent writes; null if it does not exist yet. */
   readonly marksVersion: number | null;
 }
 
 const defaultAttempts = 5;
 const racePauseMs = 10;
-/** On the wire, this version would mean "any". */
+/** A node version that compare-and-set cannot check, because -1 means "any version" on the wire. */
 const unmatchable = -1;
 
 const known: Checks<CounterOptions> = {
@@ -175,7 +175,7 @@ export class Counter {
     }
   }
 
-  /** Writes number and mark, provided that nothing has changed since they were read. */
+  /** Builds the multi that writes the value and records this write's id (`mark`), if the versions still match. */
   #write({ version, marks, marksVersion }: Read, value: bigint, mark: Mark, held: HeldLock | null): Multi<unknown[]> {
     const data = encodeCounter(this.#format, value);
     const more = encodeMarks(addMark(marks, mark));
@@ -189,7 +189,7 @@ export class Counter {
     for (;;) {
       const session = this.#zk.session?.id;
       const [number, marks] = await Promise.all([this.#get(this.path, signal), this.#get(this.#marks, signal)]);
-      // After a change of session, the two replies may come from two servers, and the marks could be older.
+      // Read again after a session change: the list of recent writes may come from a server that lags.
       if (session === undefined || session !== this.#zk.session?.id) continue;
       if (number === null) return null;
       return {
@@ -228,7 +228,7 @@ export class Counter {
 function resolveAmbiguous(ambiguousWrites: AmbiguousWrite[], now: Read | null): CounterChange | null {
   for (const ambiguousWrite of [...ambiguousWrites]) {
     if (now?.czxid !== ambiguousWrite.read.czxid) throw ambiguousWrite.error;
-    // Nothing was written since. The lost write may still arrive, but fails after our next one.
+    // The version is unchanged. The unanswered write may still arrive, but only it or our retry can succeed.
     if (now.version === ambiguousWrite.read.version) continue;
     const made = wasCommitted(now.marks, ambiguousWrite.mark);
     if (made === 'yes') return ambiguousWrite.change;
@@ -257,7 +257,8 @@ function encodeCounter(format: CounterFormat, value: bigint): Uint8Array {
   if (format === 'text') return new TextEncoder().encode(String(value));
   const width = widths[format];
   const bits = width * 8;
-  if (BigInt.asIntN(bits, value) !== value) throw new RangeError(`${value} does not fit into ${bits} bits`);
+  if (BigInt.asIntN(bits, value) !== value)
+    throw new RangeError(`counter value ${value} does not fit into ${bits} bits`);
   const bytes = new Uint8Array(width);
   const view = new DataView(bytes.buffer);
   if (format === 'int64') view.setBigInt64(0, value);
@@ -270,7 +271,7 @@ function decodeCounter(format: CounterFormat, data: Uint8Array, path: string): b
   if (data.length === 0) return 0n;
   if (format === 'text') return decodeText(data, path);
   if (data.length !== widths[format]) {
-    throw new ConflictError(`${path} holds ${data.length} bytes, which is not ${format}`);
+    throw new ConflictError(`${path} holds ${data.length} bytes, but an ${format} counter has ${widths[format]}`);
   }
   const view = new DataView(data.buffer, data.byteOffset, data.byteLength);
   return format === 'int64' ? view.getBigInt64(0) : BigInt(view.getInt32(0));
@@ -291,7 +292,7 @@ interface Mark {
   readonly version: number;
 }
 
-/** Number of marks to keep. An ambiguous write can be resolved until this many writes have followed it. */
+/** Number of recent write ids to keep. A write whose reply was lost can be looked up until this many follow it. */
 const marksMax = 16;
 
 const newMark = ({ clock }: Client, versionBefore: number): Mark => ({
@@ -299,7 +300,7 @@ const newMark = ({ clock }: Client, versionBefore: number): Mark => ({
   version: (versionBefore + 1) | 0,
 });
 
-/** Marks are ordered newest first. */
+/** Prepends a write to the list of recent writes, and drops the oldest beyond `marksMax`. */
 const addMark = (marks: readonly Mark[], mark: Mark): Mark[] => [mark, ...marks].slice(0, marksMax);
 
 const encodeMarks = (marks: readonly Mark[]): string => marks.map(({ id, version }) => `${version} ${id}`).join('\n');
@@ -309,7 +310,7 @@ function decodeMarks(data: Uint8Array): Mark[] {
   return lines.map((line) => line.split(' ')).map(([version, id]) => ({ version: Number(version), id }));
 }
 
-/** Whether an ambiguous write was committed. `marks` must have been read after the counter's version changed. */
+/** Looks up an unanswered write among the recent writes, which must be read after the counter's version changed. */
 function wasCommitted(marks: readonly Mark[], { id, version }: Mark): 'yes' | 'no' | 'unknown' {
   if (marks.some((mark) => mark.id === id)) return 'yes';
   // Marks are dropped oldest first, so a write at least as new as the oldest mark would still be listed.

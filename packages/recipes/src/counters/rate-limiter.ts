@@ -32,7 +32,7 @@ export type RateLimiterInput = Omit<RateLimiterOptions, 'interval'> &
 
 interface Bucket {
   readonly tokens: number;
-  /** Servers' time to which `tokens` refers. */
+  /** Server time, in milliseconds since 1970, at which `tokens` was computed. */
   readonly at: number;
 }
 
@@ -152,8 +152,8 @@ export class RateLimiter implements AsyncDisposable {
   }
 
   /**
-   * Compare-and-set. An ambiguous take is retried and an ambiguous return is not, so tokens may be lost but the limit
-   * holds.
+   * Updates the bucket by compare-and-set. After a lost reply, taking tokens is retried and returning them is not, so
+   * tokens may be lost but the limit is never exceeded.
    */
   async #change(next: (bucket: Bucket) => number, inDoubt: 'again' | 'done', signal?: AbortSignal): Promise<void> {
     for (let round = 0; ; round++) {
@@ -203,7 +203,7 @@ export class RateLimiter implements AsyncDisposable {
 function parseBucket(text: string, path: string): Bucket {
   const { tokens, at } = storedFields(text, path);
   if (typeof tokens === 'number' && typeof at === 'number') return { tokens, at };
-  throw new ConflictError(`${path} does not hold a rate limiter`);
+  throw new ConflictError(`${path} does not hold a rate limiter: expected JSON with "tokens" and "at"`);
 }
 
 /**

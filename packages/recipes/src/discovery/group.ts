@@ -36,7 +36,7 @@ export interface GroupMember<T> {
   readonly id: string;
   /** Data that the member joined with; null when the codec rejects it. */
   readonly data: T | null;
-  /** When it joined, by the servers' clock. */
+  /** When the member joined, by the servers' clock. */
   readonly since: Date;
 }
 

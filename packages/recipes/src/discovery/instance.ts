@@ -23,11 +23,11 @@ export interface ServiceInstance<P = unknown> {
   readonly serviceType: 'DYNAMIC' | 'STATIC' | 'PERMANENT' | 'DYNAMIC_SEQUENTIAL';
   /** Curator's template of a URI. */
   readonly uriSpec: unknown;
-  /** Whether the instance accepts requests; absent if it was registered without this field. */
+  /** True if the instance accepts requests; absent if it was registered without this field. */
   readonly enabled?: boolean;
 }
 
-/** Validates payloads; `json(schema)` of the client is one. */
+/** Decodes and validates instance payloads, for example the client's `json(schema)`. */
 export type PayloadCodec<P> = Pick<Codec<P>, 'decode'>;
 
 export function encodeInstance(instance: ServiceInstance): string {

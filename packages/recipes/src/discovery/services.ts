@@ -34,11 +34,11 @@ export interface InstanceInput<P> {
   readonly payload?: P;
   /** Curator's template of a URI. */
   readonly uriSpec?: unknown;
-  /** Whether the instance accepts requests. Older versions of Curator cannot read this field, so it is written only if given. */
+  /** False keeps the instance out of `pick`. Written only if given, because older Curator versions cannot read it. */
   readonly enabled?: boolean;
 }
 
-// `registration.instance` is valid input too. It has null for what is unset, and two more fields.
+// These checks also accept `registration.instance` as input, which has nulls for unset fields and two extra fields.
 const port = { ...kinds.port, ...kinds.either(kinds.port, kinds.just(null)) };
 const changeable = {
   registeredAt: kinds.anything,

@@ -5,7 +5,7 @@ import { toError } from './errors.ts';
 import { Notifier, Waiter } from './waiter.ts';
 
 export class BackgroundTask {
-  /** The step notifies after each change. The notifier finishes when the task ends. */
+  /** Wakes callers that wait for the task to change the recipe's state. Finished when the task ends. */
   readonly notifier = new Notifier();
   readonly #stop = new AbortController();
   readonly #done: Promise<void>;
@@ -22,7 +22,7 @@ export class BackgroundTask {
     return this.#failure;
   }
 
-  /** Wakes the waiting step. */
+  /** Interrupts the task's current wait, so that its next iteration runs now. */
   wake(): void {
     this.#wake();
   }

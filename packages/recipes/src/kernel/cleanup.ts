@@ -22,7 +22,7 @@ export async function awaitCleanup(zk: Client, cleanup: PromiseLike<unknown>, si
   }
 }
 
-/** For `await using`: disposes of `held` by the rule of `awaitCleanup`. */
+/** For `await using`: disposes of `held`, but stops waiting once `signal` has aborted and the client is offline. */
 export const releasing = <H extends AsyncDisposable>(
   zk: Client,
   held: H,

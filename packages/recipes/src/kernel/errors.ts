@@ -20,7 +20,7 @@ export abstract class RecipeError extends Error {
   }
 
   /**
-   * Whether this is an error of a recipe, and has that code if one is given. Unlike `instanceof`, this also recognizes errors
+   * True for a RecipeError, with that code if one is given. Unlike `instanceof`, this also recognizes errors
    * of another copy of this package.
    * @example
    * if (RecipeError.is(error, 'Lost')) return; // another process continues
@@ -52,9 +52,9 @@ const reasons: Readonly<Record<LossReason, string>> = {
 export class LostError extends RecipeError {
   override name = 'LostError';
   override readonly code = 'Lost';
-  /** Path of the node that represents the hold. */
+  /** Path of the node behind the lost lock, lease or permit. */
   readonly path: string;
-  /** Why it was lost. */
+  /** Why the lock, lease or permit was lost. */
   readonly reason: LossReason;
   /** The same as `reason`. */
   override readonly cause: LossReason;
@@ -92,18 +92,18 @@ export class AmbiguousError extends RecipeError {
   override readonly code = 'Ambiguous';
 }
 
-/** The client is closed. */
+/** Creates the error for a recipe whose client has been closed. */
 export const closedError = (path: string): ZkError => new ZkError('Closing', { op: 'connect', path });
 
-/** Whether the same request may succeed later in this session. */
+/** True if the same request may succeed later in this session. */
 export const isRetryable = (error: unknown): boolean => ZkError.is(error) && error.retryable;
 
-/** Whether a failed write may have happened. */
+/** True if a failed write may have been committed anyway. */
 export const isAmbiguous = (error: unknown): boolean => ZkError.is(error) && error.ambiguous;
 
 const raceCodes = ['BadVersion', 'NodeExists', 'NoNode', 'SessionExpired', 'SessionMoved', 'ThrottledOp'] as const;
 
-/** Whether a compare-and-set did not happen, and may succeed with the current state. */
+/** True if a compare-and-set was not applied, and may succeed after the node is read again. */
 export const isLostRace = (error: unknown): boolean => raceCodes.some((code) => ZkError.is(error, code));
 
 export const toError = (thrown: unknown): Error => (thrown instanceof Error ? thrown : new Error(String(thrown)));

@@ -11,7 +11,7 @@ import type { OwnNode } from './own-node.ts';
 import { withoutTimeout } from './timeouts.ts';
 import { watchesCanceled } from './waiter.ts';
 
-/** Behavior of a hold while the connection is broken. */
+/** Behavior of a held lock, permit or leadership while the client is disconnected. */
 export interface HoldOptions {
   /**
    * When to give the hold up:
@@ -22,7 +22,7 @@ export interface HoldOptions {
   readonly onSuspend?: 'lose' | 'keep' | undefined;
 }
 
-/** State of a hold. */
+/** State of a lock, permit or leadership that this process has acquired. */
 export type HoldState = 'unconfirmed' | 'held' | 'lost' | 'releasing' | 'released';
 
 /**
@@ -36,9 +36,9 @@ export class Hold implements AsyncDisposable {
    * a former holder.
    */
   readonly token: bigint;
-  /** Path of the node that represents the hold. */
+  /** Path of the ephemeral node behind this lock or permit. */
   readonly path: string;
-  /** Id of the session that the hold belongs to. */
+  /** Id of the session that owns the ephemeral node. */
   readonly session: bigint;
   readonly #zk: Client;
   readonly #paths: readonly string[];
@@ -126,12 +126,12 @@ export class Hold implements AsyncDisposable {
   }
 
   /**
-   * Asks a server whether it is still held. Useful after a guarded write has failed: `signal` may abort only later.
+   * Asks a server if the lock or permit is still held. Useful after a guarded write fails: `signal` may abort later.
    */
   async verify(): Promise<boolean> {
     if (this.#state !== 'held') return false;
     try {
-      // After the deadline, the answer would not matter.
+      // Wait only until the session may have expired; after that, the lock counts as lost anyway.
       const timeout = Math.max(0, this.#deadline() - this.#zk.clock.now());
       const stats = await Promise.all(this.#paths.map((path) => this.#zk.exists(path, { timeout })));
       if (!stats.every((stat) => this.#isOurs(stat))) this.lose('deleted');
@@ -144,7 +144,7 @@ export class Hold implements AsyncDisposable {
   }
 
   /**
-   * Makes a transaction conditional: it fails unless this is still held.
+   * Makes a transaction conditional: it fails unless the lock or permit is still held.
    * @example
    * await held.guard(zk.multi().set('/value', 'new')).commit();
    * @throws LostError when it is lost already
@@ -209,7 +209,7 @@ export class Hold implements AsyncDisposable {
     return stat !== null && stat.ephemeralOwner === this.session;
   }
 
-  /** An event only triggers another check, which also sets the watch again. */
+  /** Handles a watch event on one of our nodes: checks that it still exists, and watches it again. */
   #touched(path: string): void {
     if (this.#state === 'held' || this.#state === 'unconfirmed') this.#checkAndWatch(path);
   }
@@ -242,7 +242,7 @@ export class Hold implements AsyncDisposable {
     return this.#zk.clock.now() < this.#deadline() ? null : 'no server has confirmed its session in time';
   }
 
-  /** Time from which the session may have expired. */
+  /** Time at which the lock counts as lost: the session deadline, or earlier while disconnected (see `onSuspend`). */
   #deadline(): number {
     const { state, session, sessionDeadline } = this.#zk;
     if (this.#onSuspend === 'keep' || state === 'connected' || state === 'readonly') return sessionDeadline;

@@ -13,11 +13,11 @@ export interface Contender {
   readonly host?: string;
   /** Process id. */
   readonly pid?: number;
-  /** When it began to wait, by its own clock, in ISO 8601. */
+  /** When the contender began to wait, by its own clock, in ISO 8601. */
   readonly since?: string;
-  /** The `data` of its options. */
+  /** The value that the contender passed as its `data` option. */
   readonly data?: unknown;
-  /** Name of its node. */
+  /** Name of the contender's ephemeral node. */
   readonly node: string;
 }
 
@@ -43,7 +43,7 @@ const platform = (globalThis as { readonly process?: ProcessFacts }).process;
 export const builtin = <T>(name: string): T | undefined => platform?.getBuiltinModule?.(name) as T | undefined;
 
 let knownHost: string | undefined;
-/** Read once, because it is a system call. */
+/** The host name, cached because reading it is a system call. */
 const hostName = (): string | undefined => (knownHost ??= builtin<{ hostname(): string }>('node:os')?.hostname());
 
 export function identityOf({ clock }: Client, options: IdentityOptions): Omit<Contender, 'node'> {
@@ -64,7 +64,7 @@ export function readContender(node: string, data: Uint8Array): Contender {
     const parsed: unknown = JSON.parse(text);
     if (isFacts(parsed)) return { ...parsed, node };
   } catch {
-    // The node of another client: its text is the name.
+    // Another client library wrote this node, so use its whole text as the id.
   }
   return { id: text, node };
 }

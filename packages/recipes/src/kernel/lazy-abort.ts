@@ -13,7 +13,7 @@ export class LazyAbortController {
     return this.#controller.signal;
   }
 
-  /** Only the first call counts. */
+  /** Aborts the signal. Later calls have no effect. */
   abort(reason: () => unknown = () => undefined): void {
     if (this.#reason !== null) return;
     this.#reason = reason;

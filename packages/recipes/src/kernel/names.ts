@@ -14,7 +14,7 @@ export interface ContenderNames {
 export const protectedName = (id: string, base: string): string => `_c_${id}-${base}`;
 
 const lineOf = (own: string, bases: readonly string[] = [own]): ContenderNames => ({ own, bases });
-/** kazoo compares only the end of a name. */
+/** Node naming of kazoo's Lock, which recognizes contenders by `__lock__` before the sequence number. */
 const kazooLine = lineOf('__lock__');
 
 export const lockNames = (names: NodeNames = 'curator'): ContenderNames =>

@@ -18,7 +18,7 @@ export const contenderChecks: Checks<LineOptions> = { ...aclChecks, ...holdCheck
 export const signalChecks: Checks<CallSignal> = { signal: kinds.signal };
 export const namesCheck = kinds.oneOf('curator', 'kazoo');
 
-/** A program may pass one object to several recipes and methods, so each ignores the options of the others. */
+/** Option names of all recipes. Each recipe ignores those of the others, so callers can reuse one options object. */
 const sharedNames = new Set(
   `acl attempts base batch block codec concurrency data delay dryRun filter first format id idempotent initial interval
   key limit maxAttempts maxItems maxNodes mode names onConflict onInvalid onSuspend parties parts perMs permits priority
@@ -78,7 +78,7 @@ export function checked<O extends object>(method: string, options: O, known: Che
   return options;
 }
 
-/** The signal of a method without other options. */
+/** Validates the options of a method that takes only `signal`, and returns the signal. */
 export const signalOf = (method: string, options: CallSignal): AbortSignal | undefined =>
   checked(method, options, signalChecks).signal;
 
@@ -87,5 +87,5 @@ export function checkCount(name: string, value: number): void {
   checkOptions('this call', { [name]: value }, { [name]: kinds.count });
 }
 
-/** For options that are passed on to an inner recipe, which would repeat the warning about an ignored signal. */
+/** Removes `signal` from options passed to an inner recipe, which would warn again that it ignores the signal. */
 export const withoutSignal = <O extends object>(options: O): O => ({ ...options, signal: undefined });

@@ -44,7 +44,7 @@ export async function createOwn(zk: Client, spec: OwnSpec, signal?: AbortSignal)
   }
 }
 
-/** Whether the server rejected the request with a transient error, without applying it. */
+/** True if the server rejected the request with a transient error, without applying it. */
 const isTransientRejection = (error: unknown): boolean =>
   ZkError.is(error, 'SessionMoved') || ZkError.is(error, 'ThrottledOp');
 
@@ -74,7 +74,7 @@ export const ownNode = (dir: string, name: string, stat: Stat): OwnNode => ({
 
 // Cleaning up
 
-/** Deletes what an attempt may have left behind, in the background, until that is done or the session is over. */
+/** Deletes, in the background, any nodes of an unanswered create. Retries until it succeeds or the session ends. */
 export function abandonAttempt(client: Client, dir: string, id: string, session: bigint | null): void {
   if (session === null) return;
   const zk = withoutTimeout(client);

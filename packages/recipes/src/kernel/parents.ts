@@ -20,7 +20,7 @@ export interface AclOption {
   readonly acl?: AclName | readonly Acl[] | undefined;
 }
 
-/** The server does not remove a container that often in a row; more failures mean that the chroot does not exist. */
+/** Maximum retries when parent containers vanish concurrently. More failures mean that the chroot does not exist. */
 const roundsMax = 10;
 
 /** Servers before 3.5.3 have no containers; parents are persistent nodes there. */

@@ -38,7 +38,7 @@ function current(): AsyncStorage<Frame> | null {
   return storage;
 }
 
-/** Returns the hold of the calling code under this key; undefined when there is none. */
+/** Returns the lock that an enclosing `run` call holds under this key; undefined if there is none. */
 export function heldHere(zk: Client, key: string): object | undefined {
   for (let frame = current()?.getStore(); frame !== undefined; frame = frame.outer) {
     if (frame.key === key && frame.zk.shares(zk)) return frame.held;

@@ -1,8 +1,8 @@
-// The JSON object in the node of a recipe.
+// Parses the JSON object that a recipe stores in its node.
 
 import { ConflictError } from './errors.ts';
 
-/** No fields for invalid JSON. Throws ConflictError unless `format` is absent or 1. */
+/** Returns the parsed fields, or none for invalid JSON. Throws ConflictError unless `format` is absent or 1. */
 export function storedFields(text: string, path: string): Readonly<Record<string, unknown>> {
   let fields: Record<string, unknown>;
   try {

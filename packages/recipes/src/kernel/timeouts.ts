@@ -7,7 +7,7 @@ import type { CallSignal } from './parents.ts';
 
 const untimedScopes = new WeakMap<Client, Client>();
 
-/** The same client without a timeout. */
+/** Returns a client on the same session whose calls never time out. */
 export function withoutTimeout(zk: Client): Client {
   if (zk.callTimeout === Infinity) return zk;
   const scope = untimedScopes.get(zk) ?? zk.scope('/', { callTimeout: Infinity });
@@ -57,10 +57,10 @@ export async function withOutageTimeout<T>(
   }
 }
 
-/** Options of a loop. */
+/** Options of the methods that return an async iterator. */
 export interface LoopOptions extends CallSignal {
   /**
-   * Whether the loop throws when `signal` aborts, instead of ending.
+   * If true, the `for await` loop throws when `signal` aborts; otherwise it ends normally.
    * @default false
    */
   readonly throwOnAbort?: boolean | undefined;

@@ -27,7 +27,7 @@ export interface WaitQueueSpec<H extends Hold = Hold> extends LineOptions {
   readonly names: ContenderNames;
   /** Returns the contender to wait for, given all contenders and our index. Defaults to the predecessor. */
   readonly blocker?: (line: readonly Ranked[], mine: number) => Ranked | undefined;
-  /** Creates the hold for the caller. */
+  /** Wraps our node in the object that the caller gets on acquiring, such as a HeldLock. */
   readonly hold: (zk: Client, own: OwnNode) => H;
 }
 
@@ -92,7 +92,7 @@ async function enter<H extends Hold>(zk: Client, spec: WaitQueueSpec<H>, signal?
   const { dir, names, acl, hold } = spec;
   const data = JSON.stringify(identityOf(zk, spec));
   const creating = createOwn(zk, { dir, base: names.own, data, mode: 'ephemeralSequential', acl }, signal);
-  // The session processes this right after the create, so an uncontended lock takes one round trip.
+  // Pipeline getChildren behind the create, so that an uncontended lock takes one round trip.
   const listing = namesIn(withoutTimeout(zk), dir, signal);
   listing.catch(() => undefined); // handled later, or irrelevant because the create failed
   const own = await creating;
@@ -112,7 +112,7 @@ async function waitForTurn<H extends Hold>(
 ): Promise<boolean> {
   const listed = await names;
   signal?.throwIfAborted();
-  // Fast path: the only contender needs no Waiter. The hold checks the session.
+  // Fast path: our node is the only contender, so acquire at once. `confirmSeen` checks the session.
   if (listed.length === 1 && listed[0] === own.name) return hold.confirmSeen();
   using waiter = new Waiter(zk, own.path, signal);
   for (let known: Promise<readonly string[]> | null = names; ; known = null) {

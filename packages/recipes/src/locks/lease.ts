@@ -197,14 +197,14 @@ export class Lease {
   }
 }
 
-/** The servers' time is rounded down to milliseconds. */
+/** Server time at which the lease ends. Adds 1 ms, because mtime is rounded down. */
 const endOf = ({ ms }: Written, { mtime }: Stat): number => mtime.getTime() + 1 + ms;
 
 function parse(text: string, path: string): Written | null {
   if (text === '') return null;
   const { holder, ms } = storedFields(text, path);
   if (typeof holder === 'string' && typeof ms === 'number') return { holder, ms };
-  throw new ConflictError(`${path} does not hold a lease`);
+  throw new ConflictError(`${path} does not hold a lease: expected JSON with "holder" and "ms"`);
 }
 
 /**

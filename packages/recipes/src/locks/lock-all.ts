@@ -24,7 +24,7 @@ export class HeldLocks implements AsyncDisposable {
   /** Fencing token of one of the locks. */
   tokenOf(path: string): bigint {
     const held = this.#held.get(path);
-    if (held === undefined) throw new TypeError(`${path} is not among these locks`);
+    if (held === undefined) throw new TypeError(`${path} is not among the paths passed to lockAll`);
     return held.token;
   }
 

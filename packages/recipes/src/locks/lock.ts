@@ -42,7 +42,7 @@ export class HeldLock extends Hold {
       const seen = zk.get(own.path, { timeout: Infinity }).then(({ data }) => {
         if (new TextDecoder().decode(data) === revokeMark) asked.abort();
       });
-      // Ignore a failed read: the hold detects its own loss.
+      // Ignore a failed read of the revoke request: the base class detects a lost lock by itself.
       seen.catch((error: unknown) => {
         if (!ZkError.is(error)) throw error;
       });

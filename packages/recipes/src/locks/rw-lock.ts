@@ -63,7 +63,7 @@ export class HeldWrite extends Hold {
     const name = protectedName(this.#zk.clock.uuid(), this.#names.read.own) + formatSequence(sequence);
     const path = join(dir, name);
     const data = JSON.stringify(identityOf(this.#zk, this.#options));
-    // The reader keeps the writer's place and token; the next holder has a larger one.
+    // The read lock keeps the write lock's queue position and fencing token.
     const node = { dir, name, path, session, czxid: this.token };
     const replaced = this.releaseWith(() => this.#replace(path, data));
     await abortable(replaced, signal).catch((error: unknown) => {

@@ -154,7 +154,7 @@ export class Semaphore {
     }
   }
 
-  /** Checks for free permits, and watches permits and size. */
+  /** True if enough permits are free. Watches the lease nodes and the root, which stores the total. */
   async #areFree(zk: Client, permits: number, waiter: Waiter): Promise<boolean> {
     const watched = { watch: waiter.notify, signal: waiter.signal };
     const size = sizeFrom((await zk.get(this.path, watched)).data) ?? this.#options.permits;

@@ -27,7 +27,7 @@ export interface PersistentNodeOptions extends AclOption {
   readonly onConflict?: 'wait' | 'takeOver' | 'fail' | undefined;
 }
 
-/** Failures after which the loop checks the node again. */
+/** Error codes after which the background task retries instead of failing. */
 const transient = [
   'ConnectionLoss',
   'SessionExpired',
@@ -48,7 +48,7 @@ const known: Checks<PersistentNodeOptions> = {
 export class PersistentNode implements AsyncDisposable {
   /** Resolves when the node exists for the first time; rejects when it cannot be created. */
   readonly ready: Promise<void>;
-  /** Has the caller's timeout. The background task uses `#zk`, which has none. */
+  /** Client with the caller's timeout. The background task uses `#zk`, which has none. */
   readonly #caller: Client;
   readonly #zk: Client;
   readonly #options: PersistentNodeOptions;
@@ -83,7 +83,7 @@ export class PersistentNode implements AsyncDisposable {
     return this.#path;
   }
 
-  /** Whether the node exists, as far as this client knows. */
+  /** True if the node exists, as far as this client knows. */
   get exists(): boolean {
     return this.#written !== undefined;
   }
@@ -131,7 +131,7 @@ export class PersistentNode implements AsyncDisposable {
     throw new ConflictError(`${this.#path} was closed before its data was written`);
   }
 
-  /** Checks the node and takes one step. True when there is nothing to do until something changes. */
+  /** Moves the node one step toward the wanted owner and data. True if nothing is left to do until it changes. */
   async #step(waiter: Waiter): Promise<boolean> {
     const { signal } = waiter;
     try {

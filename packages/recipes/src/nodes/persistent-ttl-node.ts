@@ -27,7 +27,7 @@ export class PersistentTtlNode implements AsyncDisposable {
   readonly path: string;
   /** Resolves when the node exists for the first time; rejects when it cannot be created. */
   readonly ready: Promise<void>;
-  /** Has the caller's timeout. The background task uses `#zk`, which has none. */
+  /** Client with the caller's timeout. The background task uses `#zk`, which has none. */
   readonly #caller: Client;
   readonly #zk: Client;
   readonly #options: PersistentTtlNodeOptions;
@@ -90,7 +90,7 @@ export class PersistentTtlNode implements AsyncDisposable {
     cancel();
   }
 
-  /** Writes to the child, and to the node if its data is new; creates both if they are gone. */
+  /** Refreshes the TTL child, and writes the container's data if it changed. Creates both if they are gone. */
   async #keep(data: DataInput, signal: AbortSignal): Promise<void> {
     const { ttl, acl = 'open' } = this.#options;
     for (;;) {

@@ -22,8 +22,7 @@ interface Candidate {
 }
 
 /**
- * When other consumers are active, start with one of the first items at random, so that they do not all try the same
- * one.
+ * With competing consumers, each starts at a random item among the first this many, to reduce conflicts.
  */
 const spreadMax = 100;
 
@@ -121,7 +120,7 @@ export class Consumer implements AsyncDisposable {
       const envelope = decodeEnvelope(data);
       const { version } = stat;
       if (envelope.attempts >= maxAttempts) {
-        // No attempts are left. Make it a dead letter unless it is still claimed; the version check catches a race.
+        // No attempts are left. Dead-letter the item unless it is still claimed; the version check catches a race.
         if ((await zk.exists(join(layout.taken, name), { signal: this.#waiter.signal })) !== null) return null;
         await moveToDeadLetters(zk.multi(), layout, { dir, name, version, envelope }, acl).commit({
           signal: this.#waiter.signal,
@@ -183,7 +182,7 @@ async function findClaim(zk: Client, dir: string, name: string, id: string): Pro
   }
 }
 
-/** Deletes, in the background, a claim whose creation was ambiguous. */
+/** Deletes, in the background, the claim node that an unanswered create may have left. */
 function removeClaim(zk: Client, dir: string, name: string, id: string): void {
   const remove = async (): Promise<void> => {
     for (;;) {

@@ -5,7 +5,7 @@ export interface ItemName {
   readonly name: string;
   /** 0 to 999; smaller ones come first. */
   readonly priority: number;
-  /** Milliseconds since 1970 by the servers' clock; 0 for at once. */
+  /** Earliest delivery, in milliseconds since 1970 by the servers' clock; 0 for no delay. */
   readonly due: number;
   readonly sequence: number;
 }
@@ -63,7 +63,7 @@ export function decodeEnvelope(data: Uint8Array): Envelope {
       return { attempts: head.attempts!, key: head.key ?? null, payload: data.subarray(end + 1) };
     }
   } catch {
-    // No JSON.
+    // The first line is not a JSON header, so all data is payload.
   }
   return { attempts: 0, key: null, payload: data };
 }

@@ -16,7 +16,7 @@ import type { QueueLayout } from './layout.ts';
 export interface Delivery {
   readonly dir: string;
   readonly name: string;
-  /** Version of the item since this delivery. */
+  /** Version of the item's node after this delivery wrote to it. */
   readonly version: number;
   readonly envelope: Envelope;
   readonly hold: Hold;
@@ -44,7 +44,7 @@ const nackChecks: Checks<NackOptions> = { delay: kinds.delay };
 
 /** An item that this process has taken from a queue. */
 export class Message<T> {
-  /** The item. */
+  /** The decoded payload of the item. */
   readonly value: T;
   /** Number of deliveries, including this one. */
   readonly attempts: number;
@@ -80,7 +80,7 @@ export class Message<T> {
   /** Makes a transaction conditional: it fails unless this process still has the item. */
   guard: Hold['guard'] = (tx) => this.#delivery.hold.guard(tx);
 
-  /** Whether the item is acknowledged, returned or lost. */
+  /** True once the item is acknowledged, returned or lost. */
   get isSettled(): boolean {
     return this.#isSettled;
   }
@@ -153,7 +153,7 @@ export class Message<T> {
   }
 }
 
-/** Makes an item a dead letter, and frees its key. */
+/** Adds operations that move an item to the dead letters and delete its deduplication key. */
 export function moveToDeadLetters(
   tx: Multi,
   layout: QueueLayout,

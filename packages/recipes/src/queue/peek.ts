@@ -10,7 +10,7 @@ import type { QueueLayout } from './layout.ts';
 
 /** An item in a queue, as `peek` returns it. */
 export interface WaitingItem<T> {
-  /** Name of its node. */
+  /** Name of the item's node. */
   readonly name: string;
   /** The item; null when the codec rejects it. */
   readonly value: T | null;
@@ -20,7 +20,7 @@ export interface WaitingItem<T> {
   readonly priority: number;
   /** Earliest delivery, by the servers' clock; null if it is not delayed. */
   readonly due: Date | null;
-  /** Whether a consumer has it now. */
+  /** True while a consumer has claimed the item. */
   readonly taken: boolean;
 }
 

@@ -51,7 +51,7 @@ export class Producer {
     }
   }
 
-  /** Creates this producer's receipt node for a session. */
+  /** Creates the ephemeral node that records this producer's last committed put in a session. */
   async #begin(path: string, session: bigint, signal: AbortSignal | undefined): Promise<void> {
     const options = { mode: 'ephemeral', acl: this.#acl, pin: session, signal } as const;
     try {
@@ -90,7 +90,7 @@ export class Producer {
 
 const done = Promise.resolve(null);
 
-/** Whether the request definitely was not applied, and can be retried. */
+/** True if the request definitely was not applied, and can be retried. */
 const wasNotApplied = (error: unknown): boolean =>
   ZkError.is(error) &&
   !error.ambiguous &&

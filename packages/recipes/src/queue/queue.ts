@@ -145,7 +145,7 @@ export class Queue<T> {
     const timeOf = (client: Client): ServerTime =>
       new ServerTime(client, () => retry(client, () => client.set(path, '')));
     this.#time = timeOf(zk);
-    // Consumers outlast an outage, and keep their items for as long as their session lasts.
+    // Consumers use no call timeout, so that they survive an outage and keep their items while the session lasts.
     const inBackground = withoutTimeout(zk);
     const time = timeOf(inBackground);
     const { acl = 'open', maxAttempts = defaults.maxAttempts } = options;
@@ -232,7 +232,7 @@ export class Queue<T> {
         await work(message);
         if (!message.isSettled) await message.ack();
       } catch {
-        // The item is delivered again or becomes a dead letter, which is where to look for failures.
+        // Swallow the error: the item is delivered again, and repeated failures show up as a dead letter.
         if (!message.isSettled) await message.nack().catch(() => undefined);
       }
     };
@@ -306,7 +306,8 @@ export class Queue<T> {
     const dir = items[Math.floor(this.#zk.clock.random() * items.length)];
     const max = this.#options.maxItems ?? defaults.maxItems;
     const waiting = (await this.#zk.exists(dir, { signal }))?.numChildren ?? 0;
-    if (waiting + count > max) throw new QueueFullError(`${dir} holds ${waiting} items of at most ${max}`);
+    if (waiting + count > max)
+      throw new QueueFullError(`cannot add ${count} item(s): ${dir} has ${waiting}, and maxItems is ${max}`);
     return dir;
   }
 

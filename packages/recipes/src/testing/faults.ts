@@ -1,4 +1,4 @@
-// The faults of the matrix. Each hits the nth request of an operation, and a scenario runs once for every n.
+// Faults for recipe tests. Each hits the nth request of an operation, and a scenario runs once for every n.
 
 import { ZkError } from '@corral/client';
 import { LostError } from '../kernel/errors.ts';
@@ -8,7 +8,7 @@ export interface MatrixFault {
   readonly name: string;
   /** Injects the fault into the nth request of `stage.zk`. */
   inject(stage: Stage, nth: number): void;
-  /** Whether the operation may fail like this, unless its scenario says otherwise. */
+  /** True if this fault may make the operation fail with `error`. A scenario can permit further errors. */
   mayFailWith(error: unknown, stage: Stage): boolean;
 }
 
@@ -45,7 +45,7 @@ export const faults: readonly MatrixFault[] = whens.flatMap((when): MatrixFault[
   },
 ]);
 
-/** Also accepts a SuppressedError, thrown when both the work and its disposal fail. */
+/** True for errors expected after an ACL denial. A SuppressedError means that both work and disposal failed. */
 function isDenied(error: unknown): boolean {
   if (error instanceof Error && error.name === 'SuppressedError') {
     const both = error as Error & { readonly error: unknown; readonly suppressed: unknown };

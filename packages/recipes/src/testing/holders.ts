@@ -1,4 +1,4 @@
-// Every kind of hold, for fault tests that start with one acquired.
+// Acquires each kind of lock, permit and leadership, for fault tests that start with one held.
 
 import type { Client } from '@corral/client';
 import { doubleBarrier } from '../barriers/double-barrier.ts';
@@ -17,7 +17,7 @@ export interface AnyHeld {
 
 export interface Holder {
   readonly recipe: string;
-  /** The hold's node is the session's only ephemeral node below this path. */
+  /** Path below which the session owns exactly one ephemeral node: that of the held recipe. */
   readonly path: string;
   readonly hold: (zk: Client, onSuspend?: 'lose' | 'keep') => Promise<AnyHeld>;
 }

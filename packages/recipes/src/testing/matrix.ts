@@ -78,7 +78,7 @@ async function play(scenario: Scenario, fault: MatrixFault | null, nth: number):
     }
     if (fault === denied) {
       expect(requests).toBeLessThan(scenario.requestsMax ?? requestsMaxDefault);
-      // Nodes that it may not delete disappear with its session.
+      // Close the session to remove the ephemeral nodes that the client was not allowed to delete.
       await stage.until(stage.zk.close());
     }
     await stage.until(Promise.resolve(scenario.check(stage, outcome, fault ?? denied)));

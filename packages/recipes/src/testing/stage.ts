@@ -12,9 +12,9 @@ export class Stage implements AsyncDisposable {
   readonly zk: Client;
   /** A client without faults. */
   readonly other: Client;
-  /** The caller's signal, which the fault `abort` aborts. */
+  /** Supplies the signal of the operation under test, so that a fault can abort it. */
   readonly controller = new AbortController();
-  /** Notes of a scenario for its final check. */
+  /** Values that a scenario saves for its final check. */
   readonly notes = new Map<string, unknown>();
 
   private constructor(server: TestServer, zk: Client, other: Client) {
@@ -55,7 +55,7 @@ export class Stage implements AsyncDisposable {
   /** The caller's signal, combined with a timeout of `ms`. */
   limited(ms: number): AbortSignal {
     const limit = new AbortController();
-    this.after(ms, () => limit.abort(new DOMException('waited long enough', 'TimeoutError')));
+    this.after(ms, () => limit.abort(new DOMException(`timed out after ${ms} ms`, 'TimeoutError')));
     return AbortSignal.any([this.signal, limit.signal]);
   }
 

@@ -43,7 +43,7 @@ export interface MigrateOptions extends AclOption, CallSignal {
    */
   readonly base?: string | undefined;
   /**
-   * Whether to return the pending steps without applying them.
+   * If true, returns the pending steps without applying them.
    * @default false
    */
   readonly dryRun?: boolean | undefined;

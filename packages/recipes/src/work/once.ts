@@ -23,7 +23,7 @@ export interface OnceOptions<R> extends CallSignal {
    */
   readonly ttl?: number | undefined;
   /**
-   * Whether the work is safe to repeat. If so, it runs again when an earlier attempt has an unknown outcome.
+   * Declares the work safe to repeat: it then runs again if an earlier attempt has an unknown outcome.
    * @default false
    */
   readonly idempotent?: boolean | undefined;
@@ -69,8 +69,8 @@ export class Once {
     const done = join(join(this.path, 'done'), name);
     const stored = await this.#stored(done, codec, signal);
     if (stored !== null) return stored.value;
-    // An abort must not leave the work marked as begun, so marking and unmarking finish under the lock, if need be in the
-    // background. Work that has started is awaited, and so is the storing of its result.
+    // An abort must not leave the in-progress marker node behind, so its create and delete finish under the lock, if
+    // necessary in the background. Once `work` has started, wait for it and for its result to be stored.
     const givenUp = new AbortController();
     let forget = onAbort(signal, () => givenUp.abort(signal?.reason));
     const unlessAborted = async (held: HeldLock): Promise<R> => {
@@ -118,7 +118,7 @@ export class Once {
     // Codecs cannot encode undefined, which most work returns.
     const data = result === undefined ? null : codec.encode(result);
     if (data !== null && data.length > resultBytesMax)
-      throw new RangeError(`a result of ${data.length} bytes exceeds the limit of ${resultBytesMax}`);
+      throw new RangeError(`cannot store a result of ${data.length} bytes: the limit is ${resultBytesMax} bytes`);
     const { acl = 'open' } = this.#options;
     const mode = ttl === undefined ? { acl } : ({ acl, mode: 'ttl', ttl } as const);
     // Keep trying to store the result for as long as the lock is held.

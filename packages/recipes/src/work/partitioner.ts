@@ -118,7 +118,7 @@ export class Partitions {
     }
   }
 
-  // The member
+  // Member role: lock and release partitions as the assignment changes
 
   async *#follow(signal: AbortSignal, fail: (error: unknown) => void): AsyncGenerator<Assignment, void> {
     using waiter = new Waiter(this.#zk, this.path, signal);
@@ -141,7 +141,7 @@ export class Partitions {
         }
         for (const { name, lock: each, over } of lost) {
           held.delete(name);
-          over.abort(new LostError(each.path, 'released', 'another member gets it'));
+          over.abort(new LostError(each.path, 'released', 'the partition was reassigned'));
         }
         const gained = arrived.splice(0);
         for (const part of gained) {
@@ -212,7 +212,7 @@ export class Partitions {
     return join(this.path, 'assign');
   }
 
-  // The coordinator
+  // Coordinator role: the elected member writes the assignment
 
   async #coordinate(signal: AbortSignal): Promise<void> {
     const { acl, id, onSuspend } = this.#options;
@@ -221,7 +221,7 @@ export class Partitions {
       try {
         await this.#assignWhile(term, AbortSignal.any([signal, term.signal]));
       } catch (error) {
-        // The next coordinator continues, and we are a candidate again.
+        // If we lost leadership, ignore the error and campaign again; the next coordinator takes over.
         if (await term.verify()) throw error;
       }
     }

@@ -23,7 +23,7 @@ export interface SessionFacts {
   readonly id: bigint;
   /** Session timeout in milliseconds. */
   readonly timeoutMs: number;
-  /** Whether its client is connected to this server. */
+  /** True if the session's client is connected to this server. */
   readonly isConnected: boolean;
   /** Paths of its ephemeral nodes. */
   readonly ephemerals: readonly string[];
@@ -123,7 +123,7 @@ export interface LeakReport {
 /** Reaction to open sessions when the server is closed: emit a process warning, throw, ignore them, or call back. */
 export type LeakPolicy = 'warn' | 'throw' | 'ignore' | ((report: LeakReport) => void);
 
-/** Undefined when there are no leaks. */
+/** Formats the message about sessions that a test left open; undefined if there are none. */
 export function describeLeaks({ sessions, watchers }: LeakReport): string | undefined {
   if (sessions.length === 0) return undefined;
   const lines = sessions.map(({ id, isConnected, ephemerals }) => {

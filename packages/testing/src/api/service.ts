@@ -56,7 +56,7 @@ export abstract class TestService implements AsyncDisposable {
     return { ca: this.world.tls.ca };
   }
 
-  /** Connects a client without a port. It is closed together with the server at the latest. */
+  /** Connects a client in-process, without TCP. If still open, the client is closed with the server. */
   async connect(options: WithOptionalUuid<ConnectOptions> & { readonly chroot?: string } = {}): Promise<Client> {
     this.#refuseWhenClosed();
     const { chroot = '', ...rest } = options;
@@ -110,7 +110,7 @@ export abstract class TestService implements AsyncDisposable {
     return streamOf((listener) => this.world.on(listener), options.signal);
   }
 
-  // State.
+  // Inspecting server state.
 
   /**
    * The state of the server or of the leader.
@@ -140,7 +140,7 @@ export abstract class TestService implements AsyncDisposable {
     return this.world.servers.flatMap(({ engine }) => engine ?? []);
   }
 
-  // Nodes.
+  // Setting up nodes.
 
   /** Creates nodes with their missing parents, or replaces the data of existing ones. */
   async seed(nodes: Seed): Promise<void> {

@@ -56,7 +56,7 @@ export async function startEnsemble(options: EnsembleOptions = {}): Promise<Test
   return launchEnsemble(ensemble, all);
 }
 
-/** The real server is loaded only for a test that wants files: loading modules is most of what the first start costs. */
+/** Creates a server with real files. Imports its code lazily, because loading modules dominates startup time. */
 async function serverOnDisk(world: World, options: ServerOptions, { dir, remove }: DataDirectory): Promise<TestServer> {
   world.cleanUps.push(remove);
   const { DiskServer } = await import('../servers/disk-server.ts');
@@ -96,7 +96,7 @@ interface SecurityOptions {
   readonly config?: FlatSettings;
 }
 
-/** Makes the certificate and the users file, and returns the options with what these imply. */
+/** Creates the certificate for `tls` and the password file for `users`, and returns options that enable them. */
 async function secured<Options extends SecurityOptions>(world: World, options: Options): Promise<Options> {
   const { tls, users, tcp = tls !== undefined, config } = options;
   if (tls === 'self-signed') world.tls = await (await import('@corral/server/authority')).localCredentials();

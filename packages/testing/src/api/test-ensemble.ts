@@ -41,7 +41,7 @@ const sidOf = (member: MemberRef): number => (typeof member === 'number' ? membe
 export class TestEnsemble extends TestService {
   /** All members, ordered by id: `members[0]` is server 1. */
   readonly members: readonly TestMember[];
-  /** Undefined if the members use real sockets. */
+  /** Simulated network between the members; undefined if they use real sockets. */
   readonly #peers: PeerNetwork | undefined;
 
   /** @internal */
@@ -112,7 +112,7 @@ export class TestEnsemble extends TestService {
   /** Returns a member by its id. */
   member(member: MemberRef): TestMember {
     const found = this.members.find(({ id }) => id === sidOf(member));
-    if (found === undefined) throw new Error(`there is no server ${sidOf(member)}`);
+    if (found === undefined) throw new Error(`there is no server ${sidOf(member)} in this ensemble`);
     return found;
   }
 
@@ -257,7 +257,7 @@ export async function ensembleInMemory(world: World, options: EnsembleOptions): 
     peers.add(sid, server.machine);
     return server;
   });
-  // Ports come first, because tools read them from the configuration.
+  // Open the client ports first, so that the `server.N` lines, which tools read, can name them.
   const ports = tcp ? await Promise.all(servers.map((server) => server.listen(world.tls))) : [];
   const clientOf = (host: string): string => (tcp ? `127.0.0.1:${ports[hosts.indexOf(host)]}` : '2181');
   plans = plansOf(options, hosts, (host, role) => `${host}:2888:3888:${role};${clientOf(host)}`, ports);

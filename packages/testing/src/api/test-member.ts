@@ -24,15 +24,15 @@ export class TestMember {
   get role(): ServerRole {
     return this.#server.role;
   }
-  /** Whether the server is running. */
+  /** True while the server runs, even if it does not serve clients yet. */
   get isUp(): boolean {
     return this.role !== 'down';
   }
-  /** Whether it serves clients: as the leader, or in sync with the leader. */
+  /** True if the member serves clients: it is the leader, or has synced with the leader. */
   get isServing(): boolean {
     return this.#server.isServing;
   }
-  /** Last zxid that it has applied, in hexadecimal; undefined while it is down. */
+  /** Last zxid that the member has applied, in hexadecimal; undefined while it is down. */
   get lastZxid(): string | undefined {
     const { engine } = this.#server;
     return engine && formatZxid(engine.inspect().tree.lastZxid);

@@ -23,7 +23,7 @@ export interface ServerOptions {
    */
   readonly storage?: 'memory' | 'tmp' | (string & {});
   /**
-   * Whether to open a TCP port, for clients in other processes: see `connectString`.
+   * If true, opens a TCP port, for clients in other processes: see `connectString`.
    * @default false
    */
   readonly tcp?: boolean;
@@ -88,7 +88,7 @@ export class TestServer extends TestService {
 
   // Starting and stopping.
 
-  /** Whether the server is running. */
+  /** True while the server runs; false after `stop` or `kill`. */
   get isUp(): boolean {
     return this.#server.role !== 'down';
   }

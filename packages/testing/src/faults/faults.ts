@@ -23,27 +23,28 @@ const groups = {
 /** A fault to inject: which requests it affects, and how. */
 export interface Fault {
   /**
-   * Operations that it affects. A transaction is also affected by the name of any of its operations.
+   * Operations that the fault affects. A multi also matches if any of its operations does.
    * @default all requests
    */
   readonly op?: FaultOp | readonly FaultOp[];
   /** Path on the server, chroot included: exact, a prefix such as `/app/*`, or a pattern. */
   readonly path?: string | RegExp;
-  /** Id of the only session that it affects. */
+  /** Restricts the fault to the session with this id. */
   readonly session?: bigint;
   /**
-   * First matching request that it affects, counted from now.
+   * The fault starts at the nth matching request after `inject`, counted from 1.
    * @default 1
    */
   readonly nth?: number;
   /**
-   * Number of requests that it affects in a row; `Infinity` for all.
+   * Number of consecutive matching requests that the fault affects; `Infinity` for all.
    * @default 1
    */
   readonly times?: number;
   /**
-   * When it happens: before the server gets the request, or after the server has applied it and before the client gets
-   * the reply. For `connect`, the same applies to the session. Watch events are always affected before they are sent.
+   * When the fault occurs: before the server gets the request, or after it is applied and before the client gets the
+   * reply. For `connect`, that is before or after the session is established. Watch events are always affected before
+   * they are sent.
    * @default 'beforeApply'
    */
   readonly when?: 'beforeApply' | 'afterApply';
@@ -89,9 +90,9 @@ export type Action =
 export class InjectedFault {
   /** Description of the fault. */
   readonly fault: Fault;
-  /** Resolves with the first request that it affects. */
+  /** Resolves with the first request that the fault affects. */
   readonly struck: Promise<FaultHit>;
-  /** All requests that it has affected. */
+  /** All requests that the fault has affected. */
   readonly hits: FaultHit[] = [];
   readonly #remove: (fault: InjectedFault) => void;
   readonly #released: Promise<void>;
@@ -107,7 +108,7 @@ export class InjectedFault {
     this.#released = new Promise((resolve) => (this.#release = resolve));
   }
 
-  /** Continues the requests that it holds. */
+  /** Releases the requests and replies that a `hold` fault has blocked. */
   release(): void {
     this.#release();
   }
@@ -153,7 +154,7 @@ export class InjectedFault {
   }
 }
 
-/** Validated on injection, because a later error would not reach the test. */
+/** Validates `fault.do` in `inject`, because an error thrown later inside the server would not reach the test. */
 const isAction = (action: unknown): boolean =>
   typeof action === 'function' ||
   ['disconnect', 'expire', 'hold'].includes(action as string) ||
@@ -198,7 +199,7 @@ export class Faults implements FaultInjector {
     for (const fault of [...this.#faults]) fault.remove();
   }
 
-  /** Returns the fault that affects this frame. Every matching fault counts it. */
+  /** Returns the fault to apply to this frame. The frame counts toward `nth` of every fault that matches. */
   meet(facts: FrameFacts, where: Pick<FaultHit, 'session' | 'server'>): InjectedFault | undefined {
     let met: InjectedFault | undefined;
     for (const fault of [...this.#faults]) met = fault.meet(facts, where) ?? met;

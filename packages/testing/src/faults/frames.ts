@@ -37,11 +37,11 @@ export type FrameOp = OpName | 'connect' | 'watchEvent';
 export interface FrameFacts {
   /** Id of the request. */
   readonly xid: number;
-  /** Its operation. */
+  /** Operation of the request. */
   readonly op: FrameOp;
   /** Operations of a multi or multiRead; otherwise the operation itself. */
   readonly parts: readonly FrameOp[];
-  /** Paths that it names. */
+  /** Node paths in the request. */
   readonly paths: readonly string[];
 }
 

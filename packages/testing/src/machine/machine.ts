@@ -75,7 +75,7 @@ export class Machine {
     this.#host = host;
     this.#time = host.time;
     this.latency = new DiskLatency(host.time);
-    // The ensemble is new, so an empty disk means no loss.
+    // Write the `initialize` marker, so that the server treats its empty disk as new, not as data loss.
     this.#files.writeDurably(initializeFile, new Uint8Array(0));
   }
 
@@ -160,7 +160,7 @@ export class Machine {
     return { now: this.#time.now(), wall: this.#time.wall() };
   }
 
-  /** Handles an input. Never call it from inside an effect. */
+  /** Passes an event to the server core. Not reentrant: never call it while the core's output is being handled. */
   input(body: InputBody): void {
     if (this.engine === undefined) return;
     if (this.isPaused) this.#deferred.push('bytes' in body ? { ...body, ...copied(body) } : body);

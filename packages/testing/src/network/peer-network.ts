@@ -20,7 +20,7 @@ class End {
   readonly incoming: Pipe;
   other: End = this;
   isClosed = false;
-  /** The sender has seen a backlog and waits for `peerDrained`. */
+  /** True if the sender has hit backpressure and waits for a `peerDrained` event. */
   isAwaited = false;
 
   constructor(
@@ -54,7 +54,7 @@ export class PeerNetwork {
 
   // Faults.
 
-  /** Servers of different groups do not reach each other. */
+  /** Partitions the network: servers in different groups cannot reach each other. */
   partition(groups: readonly (readonly number[])[]): void {
     this.#groupOf = new Map(groups.flatMap((sids, group) => sids.map((sid) => [sid, group] as const)));
     for (const { sid, other, incoming } of this.#ends) {

@@ -1,6 +1,6 @@
 // One direction of a connection: delivers chunks in order, and buffers them while it is held.
 
-/** Reasons to hold a pipe. `server` is backpressure; the test causes the others. */
+/** Reasons to stall delivery: server backpressure, an injected fault, a partition, or a paused server. */
 export type Holder = 'server' | 'fault' | 'cut' | 'pause';
 
 /** null is the end of the connection. */

@@ -24,15 +24,15 @@ export interface ClientEnd {
   /** Address without port. */
   readonly address: string;
   received(bytes: Uint8Array): void;
-  /** The server's side is gone. */
+  /** Called when the server has closed the connection. */
   closed(): void;
 }
 
-/** The server's end. */
+/** The server's end of a proxied client connection. */
 export interface ServerEnd {
   received(bytes: Uint8Array): void;
   drained(): void;
-  /** The client's side is gone. */
+  /** Called when the client has closed the connection. */
   closed(): void;
 }
 
@@ -71,7 +71,7 @@ export class ServedConnection implements Link {
   #isFirstRequest = true;
   #hasConnectResponse = false;
   #isOver = false;
-  /** The server has seen a backlog and waits for `drained`. */
+  /** True if the server has hit backpressure and waits for a `drained` event. */
   #isAwaited = false;
 
   constructor(traffic: Traffic, client: ClientEnd, owner: object | undefined) {

@@ -20,8 +20,8 @@ export interface Platform {
   warn(problem: string): void;
 }
 
-/** A platform as the servers use it. Only Node has TCP ports, so they are not part of the public interface. */
+/** Internal extension of `Platform` with TCP ports, which only Node provides. */
 export interface PlatformWithPorts extends Platform {
-  /** Makes a TCP port. Throws where there are none. */
+  /** Creates a TCP listener for a server. Throws on platforms without TCP. */
   portFor(acceptor: Acceptor, srvr: (() => string) | undefined, tls: Credentials | undefined): Port;
 }

@@ -39,19 +39,18 @@ export type ClientRef = Client | bigint;
 /** Current role of a server. `alone` is a standalone server. */
 export type ServerRole = 'down' | 'alone' | 'looking' | 'leading' | 'following' | 'observing';
 
-/** A server of this test, wherever it keeps its data. */
+/** Common interface of the in-memory and on-disk test servers. */
 export interface TestedServer extends Reachable {
   readonly role: ServerRole;
-  /** Whether it serves clients. */
   readonly isServing: boolean;
   /** State of the server; undefined while it is down. */
   readonly engine: Engine | undefined;
-  /** Its TCP port, if it has one. */
+  /** The server's TCP client port, if one is open. */
   readonly port: number | undefined;
   start(): Promise<void>;
   /** `finish` is a graceful shutdown; `drop` is like kill -9. */
   end(how: 'finish' | 'drop'): Promise<void>;
-  /** Empties its disk, while it is down. */
+  /** Erases the server's data. Call it only while the server is down. */
   wipe(): void;
   pause(): void;
   resume(): void;
@@ -59,7 +58,7 @@ export interface TestedServer extends Reachable {
   slowDown(delayMs: number): void;
   /** Expires a session now. Returns false if this server cannot, for example because it is not the leader. */
   expire(session: bigint): boolean;
-  /** Opens a TCP port; the same one as long as the test lasts. */
+  /** Opens the TCP client port. Its number stays the same across restarts. */
   listen(tls: Credentials | undefined): Promise<number>;
   /** Stops the server permanently and releases its ports. */
   dispose(): Promise<void>;
@@ -164,7 +163,8 @@ export class World {
 
   ownerOf(client: Client): object {
     const owner = this.clients.get(client);
-    if (owner === undefined) throw new Error('not an open client of this test: make it with connect()');
+    if (owner === undefined)
+      throw new Error('the client is closed, or was not created by this test server or ensemble');
     return owner;
   }
 

@@ -25,7 +25,7 @@ export function milliseconds(duration: Duration): number {
 export class Turns {
   #waiting = 0;
 
-  /** Whether no task waits. */
+  /** True if no posted task is waiting to run. */
   get isIdle(): boolean {
     return this.#waiting === 0;
   }
@@ -40,7 +40,7 @@ export class Turns {
   }
 }
 
-/** Time for servers. */
+/** Clock and timers of the test servers, either real or virtual. */
 export interface Time {
   readonly turns: Turns;
   /** The clock for clients. */
@@ -83,7 +83,7 @@ export class RealTime implements Time {
   async until(condition: () => boolean, limitMs: number, what: string): Promise<void> {
     const end = this.now() + limitMs;
     while (!condition()) {
-      if (this.now() > end) throw new Error(`${what}: not within ${limitMs} ms`);
+      if (this.now() > end) throw new Error(`timed out after ${limitMs} ms waiting for ${what}`);
       await new Promise<void>((resolve) => setTimeout(resolve, pollMs));
     }
   }
@@ -106,7 +106,7 @@ export class VirtualClock implements Clock {
   readonly turns = new Turns();
   readonly #queue = new EventQueue();
   readonly #wallAtStart: number;
-  /** Minimum time of the clock after a jump. */
+  /** Lower bound of `now()`. `advance` and `jump` raise it to move the time past the last timer that fired. */
   #floor = 0;
   /** A timer of a client or of the test has fired in this step, so promises may need to settle. */
   #hasFiredUserTimer = false;
@@ -166,14 +166,14 @@ export class VirtualClock implements Clock {
     return ((mixed ^ (mixed >>> 16)) >>> 0) / 2 ** 32;
   }
 
-  /** New UUID, the same in every run. */
+  /** Returns a pseudo-random UUID. The sequence is the same in every run. */
   uuid(): string {
     const digit = (): string => Math.floor(this.random() * 16).toString(16);
     const digits = (count: number): string => Array.from({ length: count }, digit).join('');
     return `${digits(8)}-${digits(4)}-4${digits(3)}-8${digits(3)}-${digits(12)}`;
   }
 
-  /** Waits until everything has happened that needs no time: messages arrive, promises settle. */
+  /** Waits for pending messages and promise callbacks, without advancing the time. */
   async settle(): Promise<void> {
     for (let quiet = 0; quiet < quietTurns; quiet = this.turns.isIdle ? quiet + 1 : 0) await turn();
   }
@@ -220,7 +220,7 @@ export class VirtualClock implements Clock {
       const end = this.now() + milliseconds(limit);
       await this.settle();
       while (!condition()) {
-        if (this.#queue.nextTime > end) throw new Error(`${name}: not within ${limit} of virtual time`);
+        if (this.#queue.nextTime > end) throw new Error(`timed out after ${limit} of virtual time waiting for ${name}`);
         await this.#step();
       }
     });

@@ -74,7 +74,9 @@ describe('virtual time', () => {
     server.clock.after(5000, () => void zk.create('/late'));
     await server.clock.until(() => server.dump()['/late'] !== undefined);
     expect(server.clock.now()).toBe(5000);
-    await expect(server.clock.until(() => false, '10s', 'nothing')).rejects.toThrow('nothing: not within 10s');
+    await expect(server.clock.until(() => false, '10s', 'nothing')).rejects.toThrow(
+      '10s of virtual time waiting for nothing',
+    );
   });
 
   it('jumps without firing timers, like a paused process', async () => {
