@@ -13,7 +13,7 @@ export const accessPath = '/zookeeper/access';
  */
 export const accessSeal: readonly Acl[] = [{ perms: perms.all, id: { scheme: sealScheme, id: 'rules' } }];
 
-/** Every server parses the document in one step, and may try each of its patterns for one request. */
+/** Limits of the rules document: servers parse it synchronously, and may try every pattern for one request. */
 export const accessLimits = { bytesMax: 256 << 10, patternsMax: 256 } as const;
 
 export interface AccessRole {
@@ -32,7 +32,7 @@ export interface AccessDocument {
 
 export class AccessError extends Error {}
 
-/** Whether a role member is an IP range or a wildcard. */
+/** True for a role member that is an IP range or a wildcard. */
 export const isPattern = (member: string): boolean => member.startsWith('ip:') || member.endsWith('*');
 
 /**

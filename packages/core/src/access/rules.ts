@@ -64,7 +64,7 @@ export class AccessRules {
     }
   }
 
-  /** Whether the rules give one of the permissions in `mask`, regardless of whether they are enabled. */
+  /** True if the rules give one of the permissions in `mask`, even while they are disabled. */
   grants(identities: readonly Identity[], mask: number, path: string): boolean {
     return this.#callerOf(identities).isSuper || ((this.decide(identities, path)?.perms ?? 0) & mask) !== 0;
   }

@@ -21,7 +21,7 @@ export class IdentityIndex {
     this.isSuper = this.#byScheme.has('super');
   }
 
-  /** Whether one of the identities matches an ACL entry. */
+  /** True if one of the identities matches the ACL entry `scheme:id`. */
   matches(scheme: string, id: string, rules: Scheme): boolean {
     const ids = this.#byScheme.get(scheme) ?? noIds;
     if (rules.isByName) return ids.has(id);

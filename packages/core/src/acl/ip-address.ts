@@ -78,7 +78,7 @@ export function parseRange(text: string): AddressRange | undefined {
   return bits <= bytes.length * 8 ? { bytes, bits } : undefined;
 }
 
-/** Whether an IP address is in a range of the same family. */
+/** An IPv4 address never matches an IPv6 range, nor the reverse. */
 export function inRange(address: string, range: string): boolean {
   const a = parseAddress(address);
   const r = parseRange(range);

@@ -32,7 +32,7 @@ export class Permissions {
     this.#skip = skipAcl;
   }
 
-  /** Whether one of the identities holds one of the permission bits in `mask`. */
+  /** Access is allowed if any of the identities holds any of the permission bits in `mask`. */
   allows(acl: readonly Acl[], mask: number, identities: readonly Identity[]): boolean {
     if (this.#skip || acl.length === 0) return true;
     const first = acl[0];
@@ -98,7 +98,7 @@ export class Permissions {
     return grants;
   }
 
-  /** Whether an entry other than `world` grants the permission, or the caller is a superuser. */
+  /** True if an ACL entry other than `world` grants the permission, or the caller is a superuser. */
   names(acl: readonly Acl[], mask: number, identities: readonly Identity[]): boolean {
     if (identities.some((identity) => identity.scheme === 'super')) return true;
     return acl.some(

@@ -27,10 +27,10 @@ export interface Grant {
 }
 
 export interface Scheme {
-  /** Whether `auth` entries of an ACL expand to identities of this scheme. */
+  /** If set, `auth` entries of an ACL expand to identities of this scheme. */
   readonly authenticated: boolean;
   isValidId(id: string): boolean;
-  /** Whether `matches` is plain equality, so that a set lookup can replace it. */
+  /** Set if `matches` is plain equality, so that a set lookup can replace it. */
   readonly isByName: boolean;
   matches(identity: string, aclId: string): boolean;
   /** Indexes the entries of a long ACL. The result must agree with `matches`. */
@@ -74,7 +74,7 @@ const ipScheme: Scheme = {
   userName: (identity) => identity,
 };
 
-/** Whether `a:b` has two parts the way Java splits: empty parts at the end do not count. */
+/** Checks for the form `a:b` as Java's String.split does: empty parts at the end do not count. */
 function hasTwoParts(id: string): boolean {
   let end = id.length;
   while (end > 0 && id[end - 1] === ':') end--;
@@ -130,7 +130,7 @@ function isDistinguishedName(id: string): boolean {
 const x509Scheme: Scheme = {
   ...provenNames,
   isValidId: isDistinguishedName,
-  // The packet adds nothing: it only asks whether the certificate was accepted.
+  // An x509 auth packet adds no identity. It succeeds if the TLS certificate has already provided one.
   authenticate: (_, { identities }) => (identities.some(({ scheme }) => scheme === 'x509') ? [] : undefined),
 };
 

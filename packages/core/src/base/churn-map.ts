@@ -4,7 +4,7 @@
 /** Deletions between two copies; far fewer than fill V8's young generation. */
 const copiedAfter = 256;
 
-/** An iteration that is interleaved with `set` may go on in the entries as they were at that call. */
+/** `set` may replace the underlying Map, so an iterator created before it may miss later changes. */
 export class ChurnMap<K, V> implements ReadonlyMap<K, V> {
   #map = new Map<K, V>();
   #deleted = 0;

@@ -91,7 +91,7 @@ export interface Host {
   rollLog(): void;
   /** Writes a snapshot and answers with the input `snapshotDone`. */
   writeSnapshot(source: SnapshotSource): void;
-  /** Requests the input `turn`, after the inputs that are already pending. */
+  /** Asks the host for a `turn` input (a new event loop turn), after the pending inputs. */
   requestTurn(): void;
   /** Stops the server after a fatal error. Nothing more may be acknowledged. */
   halt(reason: string): void;
@@ -163,7 +163,7 @@ export interface ClientOrigin {
   readonly address: string;
   /** Identities that need no credentials: the client's address, and those that its certificate proves. */
   readonly identities: readonly Identity[];
-  /** Whether the transport is safe from eavesdropping and tampering. */
+  /** The transport is safe from eavesdropping and tampering. */
   readonly isSecure: boolean;
 }
 
@@ -185,7 +185,7 @@ export type Input =
   | (Moment & { readonly kind: 'endSession'; readonly session: SessionId })
   /** `connection` is a small integer, which may be reused after `closed`. */
   | (Moment & { readonly kind: 'opened'; readonly connection: number; readonly link: Link } & ClientOrigin)
-  /** bytes[start, end) arrived; the memory is only borrowed. */
+  /** bytes[start, end) arrived on a connection. The buffer is valid only during this step. */
   | (Moment & {
       readonly kind: 'received';
       readonly connection: number;
@@ -199,7 +199,7 @@ export type Input =
   /** `wasCutOff`: a client thread closed the connection for holding too much memory. */
   | (Moment & { readonly kind: 'closed'; readonly connection: number; readonly wasCutOff?: boolean })
   | (Moment & { readonly kind: 'turn' })
-  /** At least once per tickTime. */
+  /** Timer input, which the host sends at least once per tickTime. */
   | (Moment & { readonly kind: 'tick' })
   | (Moment & { readonly kind: 'appended'; readonly op: DiskOp })
   /** A log write failed: the replica halts. */
@@ -221,7 +221,7 @@ export type EnsembleInput =
       readonly dial: number | undefined;
     })
   | (Moment & { readonly kind: 'dialFailed'; readonly dial: number; readonly reason: string })
-  /** bytes[start, end) arrived; the memory is only borrowed. */
+  /** bytes[start, end) arrived on a connection. The buffer is valid only during this step. */
   | (Moment & {
       readonly kind: 'peerReceived';
       readonly connection: number;

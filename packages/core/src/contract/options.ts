@@ -13,7 +13,7 @@ interface SaslOptions {
   readonly superUsers: readonly string[];
   /** An ACL entry with this id matches every user. */
   readonly anyUser: string | undefined;
-  /** A client that fails stays connected, without the identity. */
+  /** If set, a client that fails SASL authentication stays connected, without a SASL identity. */
   readonly allowsFailed: boolean;
 }
 
@@ -74,7 +74,7 @@ export interface ReplicaOptions {
   readonly snapBytes: number;
   /** Roll the log at this size; 0 is never. */
   readonly logBytesMax: number;
-  /** Whether snapshots end with the last zxid, as in ZooKeeper 3.9. */
+  /** If set, snapshots end with the last zxid, as in ZooKeeper 3.9. */
   readonly serializeLastZxid: boolean;
   readonly digestEnabled: boolean;
   /** A faster CRC-32 for the digest of long values, if the host has one. */

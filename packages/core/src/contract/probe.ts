@@ -14,7 +14,7 @@ export interface AuditEvent {
   readonly session?: SessionId | undefined;
   /** The client's address. Absent for the server's own actions. */
   readonly address?: string;
-  /** As whoAmI shows them. */
+  /** The client's identities, without secrets, as whoAmI shows them. */
   readonly identities?: readonly Identity[];
   /** Error code, 0 for success. Undefined when this server lost its role before it learned the outcome. */
   readonly code: number | undefined;
@@ -157,6 +157,6 @@ export interface Probe {
   learned?(header: TxnHeader, txn: Txn): void;
   /** A client has sent the trace context of request `xid`. Without this hook, the extension is not negotiated. */
   readonly traceContext?: (caller: Caller, xid: number, traceparent: string) => void;
-  /** `key`: the learner's id, for per-learner metrics. */
+  /** Reports a sample of a Zab metric. `key` is the learner's id, for per-learner metrics. */
   measured?(name: ZabMeasure, value: number, key?: string): void;
 }

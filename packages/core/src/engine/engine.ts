@@ -108,7 +108,7 @@ export abstract class Engine {
       case 'snapshotDone':
         return this.snapshots.done(input.zxid, input.wall, input.error);
       default:
-        throw new Error(`${input.kind} is for members of an ensemble`);
+        throw new Error(`${input.kind} input needs an ensemble member, but this server is standalone`);
     }
   }
 
@@ -157,17 +157,16 @@ export abstract class Engine {
   /** True from the start of a handover until the role ends. */
   abstract readonly isHandingOver: boolean;
 
-  /** Whether clients can write here. */
   get isServing(): boolean {
     return this.zab?.isServing ?? true;
   }
 
-  /** Whether access rules are in force, which an Apache member would ignore. */
+  /** True while access rules are enforced. An Apache member would ignore them. */
   get hasAccessRules(): boolean {
     return this.state.access.isEnabled;
   }
 
-  /** For client threads; undefined while they have to pass every read on. */
+  /** The source of the replies that client threads cache; undefined while caching is not allowed. */
   get cacheSource(): CacheSource | undefined {
     const { cachedReads } = this.pipeline;
     return !this.#isHalted && cachedReads.areAllowed ? cachedReads : undefined;

@@ -341,7 +341,7 @@ export class Member extends Engine implements Application {
     return {
       makeTarget: () => (target = new RestoredState(this.options, this.#ensemble.commitLogCount)),
       adopt: () => {
-        if (target === undefined) throw new Error('the state was not restored');
+        if (target === undefined) throw new Error('reloading from disk produced no state');
         this.#adopt(target);
         return historyOf(target);
       },

@@ -28,7 +28,7 @@ export class StepDown {
     this.#answersUntil = now + Math.min(answerMsMax, syncLimitMs / 4);
   }
 
-  /** Whether learners may still forward requests that must be answered. */
+  /** True while learners may still forward requests, which must be answered before stepping down. */
   isAwaitingLearners(now: number): boolean {
     return this.plan.handOver?.isAnswered === false && now < this.#answersUntil;
   }

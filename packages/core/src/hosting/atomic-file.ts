@@ -55,5 +55,5 @@ function* sealed(source: SnapshotSource): Iterable<Uint8Array> {
     end = [...end, ...chunk.subarray(-seal.length)].slice(-seal.length);
     yield chunk;
   }
-  if (seal.some((byte, at) => end[at] !== byte)) throw new Error('a snapshot does not end with its seal');
+  if (seal.some((byte, at) => end[at] !== byte)) throw new Error('the snapshot lacks its final checksum');
 }

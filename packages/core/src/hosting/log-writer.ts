@@ -15,7 +15,7 @@ import { writeAtomically } from './atomic-file.ts';
 export class LogWriter {
   readonly #storage: Storage;
   readonly #dir: string;
-  /** Reused, since one write is in flight at a time. */
+  /** Buffer for the durability mark. It is reused, since one write is in flight at a time. */
   readonly #mark = new JuteWriter(markBytes);
   #file: LogFile | undefined;
   #path = '';

@@ -24,7 +24,7 @@ import type { StoredFile } from './atomic-file.ts';
 export interface Observer extends Probe {
   appending?(records: Uint8Array, count: number): void;
   truncated?(zxid: Zxid): void;
-  /** Not called for a snapshot that failed: the log still holds everything. */
+  /** A snapshot file was written. Failures go to `snapshotFailed` or halt the server. */
   stored?(kind: 'snapshot' | 'installed', file: StoredFile, ms: number): void;
   snapshotFailed?(zxid: Zxid, reason: string): void;
   configured?(which: 'next' | 'active', config: EnsembleConfig): void;
@@ -163,7 +163,7 @@ export class Shell implements EnsembleHost {
     return (file) => this.probe.stored?.(kind, file, this.#time.moment().now - began);
   }
 
-  // Effects: time and the rest.
+  // Effects other than disk operations.
 
   requestTurn(): void {
     if (this.#isTurnRequested) return;
@@ -176,7 +176,7 @@ export class Shell implements EnsembleHost {
 
   /** Nearly every input postpones a deadline, so a timer that is too early is rearmed only when it fires. */
   wakeAt(now: number): void {
-    invariant(Number.isFinite(now), 'a timer has a time');
+    invariant(Number.isFinite(now), 'a timer deadline is finite');
     // Closing connections still causes steps after `stop`. They must not start timers.
     if (this.#isOver) return;
     this.#wakeWanted = now;

@@ -59,7 +59,7 @@ export class SnapshotFence {
   }
 
   endRewrite(): void {
-    invariant(this.#rewrites > 0, 'a rewrite ends once');
+    invariant(this.#rewrites > 0, 'only a running history rewrite can end');
     this.#rewrites--;
   }
 }

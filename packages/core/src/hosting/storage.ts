@@ -21,14 +21,14 @@ export interface Storage {
   remove(path: string): Task;
   /** Makes the names in a directory durable. */
   syncDir(dir: string): Task;
-  /** Whether all checksums of a snapshot match. Fails on an I/O error. */
+  /** Verifies all checksums of a snapshot. The result is false for a mismatch; an I/O error fails the task. */
   verifySnapshot(path: string): Task<boolean>;
 }
 
 export interface LogFile {
   /** Writes the parts consecutively and durably. Does not sync the directory. */
   write(position: number, parts: readonly Uint8Array[]): Task;
-  /** Whether the path still refers to this file, with at least `size` bytes. It may have been replaced by a copy. */
+  /** Checks that the path still refers to this file, not to a copy, and that it has at least `size` bytes. */
   isInPlace(size: number): Task<boolean>;
   /**
    * The first `size` bytes, or fewer if the file was truncated. Works on a deleted file too. Each chunk is valid until

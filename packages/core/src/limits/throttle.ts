@@ -124,7 +124,7 @@ export class Throttle {
     return true;
   }
 
-  /** Whether an address may try another password. Session and SASL attempts are limited separately. */
+  /** False once an address has sent too many wrong passwords. Session and SASL attempts are limited separately. */
   admitsAttempt(kind: 'session' | 'sasl', address: string, now: number): boolean {
     return this.#failures.has(`${kind} ${address}`, now);
   }

@@ -6,7 +6,7 @@
 import { JuteReader, JuteWriter } from '@corral/protocol';
 import { adler32 } from '@corral/protocol';
 
-/** `CRLM`; the checksum of a record starts with zeros instead. */
+/** Magic number of a durability mark: ASCII "CRLM". A log record starts with zeros instead. */
 const magic = 0x43524c4d;
 export const markFirstByte = magic >>> 24;
 export const markBytes = 28;
@@ -28,7 +28,7 @@ export function durableMark(position: number, durableTo: number, w = new JuteWri
   return w.bytes;
 }
 
-/** Whether `bytes`, which are fewer than a mark has, could be a prefix of the mark at `position`. */
+/** True if `bytes` could be the start of a durability mark at file offset `position`. */
 export function isMarkStart(bytes: Uint8Array, position: number): boolean {
   const hasDurableOffset = bytes.length >= positionFrom;
   const durableTo = hasDurableOffset ? new JuteReader(bytes, checkedFrom, positionFrom).longNumber() : 0;

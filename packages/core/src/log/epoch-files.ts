@@ -119,7 +119,7 @@ export function restoreEpochs(files: Files, dir: string, lastZxid: Zxid, isEmpty
   for (const name of files.list(dir)) if (epochFiles.includes(name)) files.sync(`${dir}/${name}`);
   files.syncDir(dir);
   if (!isNew) {
-    // Once acceptedEpoch is rewritten, only this marker shows that an accepted epoch may be lost.
+    // Store the no-vote marker first: once acceptedEpoch is rewritten, nothing else shows that an epoch may be lost.
     const isRecorded = found.mark === copyMarks.noVote || (acceptedFile !== undefined && currentFile === undefined);
     if (loss !== undefined && !isRecorded) writeCopy(files, dir, 'currentEpoch', copyMarks.noVote);
     if (acceptedFile !== accepted || acceptedCopy !== accepted) writeEpochFile(files, dir, 'acceptedEpoch', accepted);

@@ -9,7 +9,7 @@ import type { DigestHalves } from '@corral/protocol';
 import type { Txn, TxnHeader } from './txn.ts';
 import { writeTxnPayload } from './txn-codec.ts';
 
-/** `ZKLG`. */
+/** Magic number that starts a transaction log: ASCII "ZKLG". */
 const magic = 0x5a4b4c47;
 const formatVersion = 2;
 export const logHeaderBytes = 16;

@@ -8,7 +8,7 @@ import type { RefusalFacts } from './recovery-refused.ts';
 /** Suffix for the advice when the history before the fault can be saved. */
 export const orRepair = 'or accept the loss: `corral doctor --repair --dry-run` shows what would be lost';
 
-/** `last`: the transaction before this record. */
+/** Describes missing transactions between the zxid `last` and this record. */
 export const gap = (file: string, { offset, zxid }: LogRecord, last: Zxid): RefusalFacts => ({
   file,
   offset,
@@ -66,7 +66,7 @@ export const damaged = (
     'in an ensemble: empty this directory and let the server fetch its data; standalone: restore a backup, ' + orRepair,
 });
 
-/** `first`: the transaction that the file is named after. */
+/** Describes a newest log that has lost all its records. `first` is the zxid in its file name. */
 export const emptied = (file: string, first: Zxid): RefusalFacts => ({
   file,
   offset: 0,

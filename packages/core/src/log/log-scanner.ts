@@ -46,13 +46,13 @@ export type LogEnd =
   | { readonly kind: 'header'; readonly offset: 0; readonly reason: string };
 
 const windowBytes = 1 << 20;
-/** Four times the largest request. A corrupt length must not cause a read of gigabytes. */
+/** Record size limit, four times the largest request, so that a corrupt length cannot cause a read of gigabytes. */
 const recordBytesMax = 1 << 28;
 /** A disk persists whole sectors; a hole left by power loss starts and ends at their borders. */
 export const sectorBytes = 512;
 /** Minimum bytes that identify a durability mark. With fewer, a later mark must show that the range was not durable. */
 const keptBytesMin = 4;
-/** Shorter runs of zeros occur inside intact payloads and prove nothing. */
+/** Minimum run of zeros that counts as an unwritten sector. Shorter runs occur in intact payloads. */
 const holeBytesMin = 16;
 
 /** The reason why no record could be parsed at an offset. */
@@ -152,7 +152,7 @@ export class LogScanner {
     if (offset === size) return { kind: 'clean', offset };
     const dataEnd = this.#dataEnd(offset);
     if (dataEnd === offset) return { kind: 'padding', offset };
-    // A mark that is still there was not overwritten: the first sector of the next batch never arrived.
+    // An intact durability mark here means that the first sector of the next batch never reached the disk.
     const isWhole = readMark(this.#view(offset, markBytes), 0, offset) !== undefined;
     if (isWhole && dataEnd <= offset + markBytes) return { kind: 'padding', offset };
     const marked = isWhole || this.#startsAsMark(offset);
@@ -164,14 +164,14 @@ export class LogScanner {
     return next === undefined ? { kind: 'damaged', offset, reason } : { kind: 'damaged', offset, reason, next };
   }
 
-  /** Whether a mark straddles a sector boundary here, and the next batch overwrote only its second part. */
+  /** Detects a durability mark across a sector boundary, of which the next batch overwrote only the second part. */
   #startsAsMark(offset: number): boolean {
     const kept = sectorBytes - (offset % sectorBytes);
     if (kept >= markBytes || !isMarkStart(this.#view(offset, kept), offset)) return false;
     return kept >= keptBytesMin || this.#wasUnconfirmed(offset);
   }
 
-  /** Whether a mark proves that nothing at or after `offset` was reported durable. */
+  /** True if a durability mark proves that nothing at or after `offset` was reported durable. */
   #wasUnconfirmed(offset: number): boolean {
     const durableTo = this.#confirmedTo(offset);
     return durableTo >= 0 && durableTo <= offset;
@@ -226,8 +226,8 @@ export class LogScanner {
   }
 
   /**
-   * Whether an interrupted write explains the bad record: the file ends inside it, it ends in zeros, or a whole sector
-   * is missing. A flipped bit causes none of these. `dataEnd` is the start of the trailing zeros.
+   * A bad record counts as a torn write if the file ends inside it, it ends in zeros, or a whole sector is missing. A
+   * flipped bit causes none of these. `dataEnd` is the start of the trailing zeros.
    */
   #looksTorn(offset: number, dataEnd: number, found: NoRecord): boolean {
     // Every record is longer than a mark, so this is the start of a write over the remains of the last mark.
@@ -246,11 +246,11 @@ export class LogScanner {
   }
 }
 
-/** Whether the payload in bytes[12, payloadEnd) matches the record's checksum. */
+/** Verifies the payload in bytes[12, payloadEnd) against the record's checksum. */
 const checksumFits = (bytes: Uint8Array, payloadEnd: number): boolean =>
   int(bytes, 0) === 0 && adler32(bytes, recordPrefixBytes, payloadEnd) === int(bytes, 4) >>> 0;
 
-/** Whether payload and checksum are intact and only the length field is wrong. That is always corruption. */
+/** Detects a record in which only the length field is wrong. That is always corruption, never a torn write. */
 function fitsAnotherLength(bytes: Uint8Array): boolean {
   if (bytes.length < recordPrefixBytes || int(bytes, 0) !== 0) return false;
   const checksum = int(bytes, 4) >>> 0;
@@ -265,7 +265,7 @@ function fitsAnotherLength(bytes: Uint8Array): boolean {
   return false;
 }
 
-/** Whether the bytes that fall into some sector are all zero, as when that sector was never written. */
+/** Detects a sector that was never written: all of the record's bytes in it are zero. */
 function hasHole(bytes: Uint8Array, offset: number): boolean {
   let start = 0;
   while (start < bytes.length) {

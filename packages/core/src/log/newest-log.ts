@@ -59,11 +59,11 @@ export function forgetNewestLog(files: Files, { snapDir }: HistoryDirs): void {
 export const isListed = (files: Files, snapDir: string, path: string): boolean =>
   readPaths(files, snapDir).map(nameOf).includes(nameOf(path));
 
-/** Whether this is the latest log whose first batch was durable, in whichever directory it is now. */
+/** Compares `path` with the newest log on record, by file name only: the directory may have changed. */
 export const isNewestLog = (files: Files, snapDir: string, path: string): boolean =>
   readNewestLog(files, snapDir).endsWith(path.slice(path.lastIndexOf('/')));
 
-/** Empty when none is recorded. */
+/** Path of the newest log on record; empty if there is none. */
 const readNewestLog = (files: Files, snapDir: string): string => readPaths(files, snapDir).at(-1) ?? '';
 
 function readPaths(files: Files, snapDir: string): string[] {

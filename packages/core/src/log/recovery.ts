@@ -51,7 +51,7 @@ export interface RecoveryResult<T> {
   readonly target: T;
   /** 0 when there is no transaction at all. */
   readonly lastZxid: Zxid;
-  /** Undefined when there was none: an empty directory, or a log trusted without one. */
+  /** The snapshot that was loaded. Undefined for an empty directory, or a log replayed with snapshot.trust.empty. */
   readonly snapshotFile: string | undefined;
   readonly snapshotZxid: Zxid | undefined;
   readonly replayed: number;
@@ -361,7 +361,6 @@ function decode(path: string, record: LogRecord): TxnRecord {
   }
 }
 
-/** Whether `zxid` leaves a gap after `last` within one epoch. */
 const leavesOut = (zxid: Zxid, last: number): boolean => epochOf(zxid) === epochOf(last as Zxid) && zxid > last + 1;
 
 /** Zxids are consecutive within an epoch, and each epoch's counter starts at 1. */

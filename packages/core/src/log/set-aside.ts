@@ -37,7 +37,7 @@ export function finishSettingAside(files: Files, dirs: HistoryDirs, name: string
   return true;
 }
 
-/** Whether the history was set aside, and no leader has synchronized this server since. */
+/** True from the moment a damaged history is moved aside until a leader has synchronized this server. */
 export const isSetAside = (files: Files, snapDir: string): boolean => (currentOf(files, snapDir) ?? 0) < 0;
 
 function move(files: Files, dirs: HistoryDirs, name: string): void {

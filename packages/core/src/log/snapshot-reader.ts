@@ -30,10 +30,7 @@ export interface SnapshotSummary {
 const sealBytes = 13;
 const digestSectionBytes = 20 + sealBytes;
 const lastZxidSectionBytes = 8 + sealBytes;
-/**
- * No path and no data is longer, so a larger length means damage. Waiting for that many bytes would only fill the
- * memory.
- */
+/** Size limit of a path or node data. A larger length means corruption, and buffering it would fill the memory. */
 const fieldBytesMax = 1 << 28;
 const twoTo32 = 4294967296;
 /** High half of the largest zxid or time that a number holds exactly. */
@@ -152,7 +149,7 @@ export class SnapshotReader {
         return this.#firstSeal();
       case 'sections':
         if (this.#end - this.#at > digestSectionBytes + lastZxidSectionBytes) {
-          throw new ProtocolError('bytes after the end of the snapshot');
+          throw new ProtocolError('unexpected bytes after the end of the snapshot');
         }
         return false;
       case 'done':
@@ -162,7 +159,7 @@ export class SnapshotReader {
 
   #header(): boolean {
     if (this.#end - this.#at < snapshotHeaderBytes) return false;
-    if (this.#int(this.#at) !== snapshotMagic) throw new ProtocolError('this is not a snapshot');
+    if (this.#int(this.#at) !== snapshotMagic) throw new ProtocolError('this is not a snapshot: no ZKSN header');
     this.#at += snapshotHeaderBytes;
     this.#part = 'sessionCount';
     return true;
@@ -171,7 +168,7 @@ export class SnapshotReader {
   #count(next: 'sessions' | 'acls'): boolean {
     if (this.#end - this.#at < 4) return false;
     this.#left = this.#int(this.#at);
-    if (this.#left < 0) throw new ProtocolError(`impossible number of ${next}`);
+    if (this.#left < 0) throw new ProtocolError(`impossible number of ${next} in the snapshot: ${this.#left}`);
     this.#at += 4;
     this.#part = next;
     return true;
@@ -205,7 +202,7 @@ export class SnapshotReader {
     return true;
   }
 
-  /** Whether a whole entry of the ACL table is in the buffer: id, count, then permissions and two strings each. */
+  /** Checks that a whole ACL is buffered: id, count, then permissions and two strings per entry. */
   #aclIsHere(): boolean {
     let at = this.#at + 8;
     if (at + 4 > this.#end) return false;
@@ -223,11 +220,11 @@ export class SnapshotReader {
 
   #length(at: number): number {
     const length = this.#int(at);
-    if (length < -1 || length > fieldBytesMax) throw new ProtocolError(`unreasonable length ${length}`);
+    if (length < -1 || length > fieldBytesMax) throw new ProtocolError(`unreasonable length ${length} in the snapshot`);
     return length;
   }
 
-  /** All complete nodes in the buffer; true when the list has ended. */
+  /** Parses all complete nodes in the buffer. Returns true at the end of the node list. */
   #readNodes(): boolean {
     const b = this.#buffer;
     const node = this.#node;
@@ -238,7 +235,7 @@ export class SnapshotReader {
       const at = this.#at;
       if (at + 5 > end) return this.#endOfNodes();
       const pathLength = this.#length(at);
-      if (pathLength < 0) throw new ProtocolError('a node without a path');
+      if (pathLength < 0) throw new ProtocolError('a node in the snapshot has a null path');
       if (pathLength === 1 && b[at + 4] === slash) return this.#endOfNodes();
       const dataAt = at + 4 + pathLength;
       if (dataAt + 4 > end) return false;

@@ -6,7 +6,7 @@ import type { Acl, SessionId, Zxid } from '@corral/protocol';
 import { adler32 } from '@corral/protocol';
 import type { SnapshotNode } from './snapshot-node.ts';
 
-/** `ZKSN`. */
+/** Magic number that starts a snapshot: ASCII "ZKSN". */
 export const snapshotMagic = 0x5a4b534e;
 const formatVersion = 2;
 export const snapshotHeaderBytes = 16;
@@ -16,7 +16,7 @@ export const nodeTailBytes = 68;
 export const nodeFixedBytes = nodeTailBytes + 8;
 /** Version of the tree digest, as in transactions. */
 export const treeDigestVersion = 2;
-/** Ends the stream between servers. */
+/** ZooKeeper's signature at the end of the snapshot that follows a SNAP packet. */
 export const streamSignature = 'BenWasHere';
 
 /** file: header, tree, seals. stream: tree and signature, as after a SNAP packet. */

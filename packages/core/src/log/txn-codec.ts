@@ -261,7 +261,7 @@ function readPaths(r: JuteReader): string[] | undefined {
   return paths;
 }
 
-/** A part before its body is interpreted, which depends on the other parts. */
+/** An undecoded operation of a multi. How its body is read depends on the failure of any other operation. */
 interface RawPart {
   readonly type: number;
   readonly body: JuteReader;
@@ -300,7 +300,7 @@ function readFailed(raw: readonly RawPart[]): SingleTxn[] {
 
 function readPath(r: JuteReader): string {
   const path = r.text();
-  if (path === null) throw new ProtocolError('a transaction without a path');
+  if (path === null) throw new ProtocolError('the transaction has a null path');
   return path;
 }
 

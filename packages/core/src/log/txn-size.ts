@@ -10,7 +10,6 @@ const intBytes = 4;
 /** Largest number of bytes for one UTF-16 unit. */
 const unitBytesMax = 3;
 
-/** Whether the payload has at most this many bytes. */
 export function fitsInto(bytesMax: number, txn: Txn): boolean {
   // Try a cheap upper bound first. Only transactions near the limit need their exact UTF-8 length.
   return sizeOf(txn, atMost) <= bytesMax || sizeOf(txn, exactly) <= bytesMax;
@@ -31,7 +30,7 @@ const exactly: TextSize = (text) => {
   return bytes;
 };
 
-/** Whether a UTF-16 unit is part of a surrogate pair. A lone surrogate is encoded as U+FFFD. */
+/** True for half of a valid surrogate pair. A lone surrogate is encoded as U+FFFD. */
 function isPaired(text: string, at: number, unit: number): boolean {
   if (unit < 0xd800 || unit > 0xdfff) return false;
   const other = text.charCodeAt(unit < 0xdc00 ? at + 1 : at - 1);

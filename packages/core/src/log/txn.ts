@@ -4,7 +4,7 @@
 import type { Acl, SessionId, Zxid } from '@corral/protocol';
 
 export interface TxnHeader {
-  /** Session that asked for it; 0 for the server's own. */
+  /** Session that sent the request; 0 for a transaction that the server made itself. */
   readonly clientId: SessionId;
   /** The client's xid. */
   readonly cxid: number;
@@ -25,12 +25,12 @@ export interface CreateTxn {
   readonly ephemeral: boolean;
   /** The parent's stored cversion after this create; -1 in very old logs stands for "one more". */
   readonly parentCversion: number;
-  /** Code 21 only, else 0. */
+  /** The TTL of a createTTL (opcode 21); otherwise 0. */
   readonly ttlMs: number;
 }
 export interface DeleteTxn {
   readonly kind: 'delete';
-  /** 2 by a client, 20 by the reaper of containers and TTL nodes. */
+  /** Opcode: 2 is a client's delete, 20 is deleteContainer for an expired container or TTL node. */
   readonly code: 2 | 20;
   readonly path: string;
 }
@@ -80,6 +80,6 @@ export type Txn = SingleTxn | CreateSessionTxn | CloseSessionTxn | MultiTxn;
 /** Tree digest after a transaction. Servers with digest.enabled append it to the body. */
 export interface TxnDigest {
   readonly version: number;
-  /** Unsigned 64 bits. */
+  /** The digest as an unsigned 64-bit integer. */
   readonly value: bigint;
 }

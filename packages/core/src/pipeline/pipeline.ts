@@ -42,7 +42,7 @@ export interface Before {
   readonly pipeline: Pipeline;
   /** Connections that continue in the new role, with their watches. */
   readonly kept?: readonly Connection[];
-  /** See SessionOwners. */
+  /** After a handover: the previous leader's map from session to owning server. */
   readonly owners?: ReadonlyMap<SessionId, number> | undefined;
 }
 
@@ -163,7 +163,7 @@ export class Pipeline implements Next {
     return this.#holders.owners;
   }
 
-  // Time.
+  // Periodic and deferred work.
 
   /** Called at every tick: expires sessions, and connections without a handshake. */
   expire(): void {

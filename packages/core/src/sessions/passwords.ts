@@ -7,7 +7,7 @@ import { apachePassword, isKeyedId } from './session-id.ts';
 
 /** A roster (zab/roster.ts) as the pipeline sees it. */
 export interface RosterView {
-  /** Empty when there is none. */
+  /** The secret from which session passwords are derived; empty if there is none. */
   readonly key: string;
   readonly isAllCorral: boolean;
 }
@@ -33,7 +33,7 @@ export class SessionPasswords {
     this.#roster = roster;
   }
 
-  /** Whether a session that begins now gets a keyed id. */
+  /** New sessions get passwords from the secret key only if there is one and every member runs Corral. */
   get areKeyed(): boolean {
     return this.#mode !== 'apache' && this.#roster.key !== '' && this.#roster.isAllCorral;
   }

@@ -116,7 +116,7 @@ export class SessionTable {
 
   /** Advances the clock to `now` (monotonic ms). A gap beyond a tick and a half is a pause: it counts as one tick. */
   observe(now: number): void {
-    invariant(Number.isFinite(now), 'every input has a time');
+    invariant(Number.isFinite(now), 'every input has a finite timestamp');
     const elapsed = now - (this.#lastNow ?? now);
     this.#lastNow = now;
     this.#clock += elapsed > this.#tickMs * 1.5 ? this.#tickMs : Math.max(0, elapsed);

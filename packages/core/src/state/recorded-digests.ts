@@ -36,7 +36,7 @@ export class RecordedDigests {
     if (this.comparableFrom === Infinity) this.comparableFrom = last + 1;
   }
 
-  /** Whether the tree matches a transaction's digest; undefined if there is nothing to compare. Counts mismatches. */
+  /** Compares the tree with a transaction's digest, and counts mismatches. Undefined if they are not comparable. */
   agree(zxid: Zxid, digest: TxnDigest | undefined, { tree, stats }: Replicated): boolean | undefined {
     if (!this.#isEnabled || digest?.version !== digestVersion || zxid < this.comparableFrom) return undefined;
     if (digest.value === tree.digest.value) return true;
@@ -45,8 +45,8 @@ export class RecordedDigests {
   }
 
   /**
-   * Whether this leader should step down because its tree did not match a digest that it proposed. Following another
-   * leader shows which of the two was wrong, and repairs the tree.
+   * A leader steps down if its tree did not match a digest that it proposed. Following another leader shows if the tree
+   * or the digest was wrong, and repairs the tree.
    */
   mustStepDown({ stats }: Pick<Replicated, 'stats'>, now: number): boolean {
     const isNew = stats.wrongDigestsSent > this.#counted;

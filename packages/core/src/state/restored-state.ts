@@ -10,8 +10,8 @@ import { State } from './state.ts';
 import type { StateOptions } from './state.ts';
 
 /**
- * Whether an ephemeralOwner looks like a TTL: top byte 0xff, or in 3.5.3 0x80 followed by zeros where a session id has
- * its timestamp.
+ * An ephemeralOwner looks like a TTL if its top byte is 0xff or, as in 3.5.3, 0x80 followed by zeros where a session id
+ * has its timestamp.
  */
 function looksLikeTtl(owner: bigint): boolean {
   const bits = BigInt.asUintN(64, owner);

@@ -112,7 +112,7 @@ export class Snapshots {
     this.#host.rollLog();
   }
 
-  /** Servers that started together should not all write their snapshots at the same moment. */
+  /** Randomizes the next snapshot's thresholds, so that servers do not all write snapshots at the same moment. */
   drawThresholds(): void {
     const { snapBytes } = this.#options;
     this.#dueShare = (1 + this.#random()) / 2;

@@ -7,35 +7,35 @@ import { JuteWriter, opcodes } from '@corral/protocol';
 
 /** Records for the main thread. Each is its kind in one byte, then the fields that are named here. */
 export const toMain = {
-  /** Serial, bytes from the client. */
+  /** Data from a client. Fields: connection serial, bytes. */
   received: 1,
-  /** Serial, bytes that the socket has accepted, whether they had to wait for the client. */
+  /** Output was sent. Fields: connection serial, byte count, flag for having waited for the client. */
   taken: 2,
-  /** Serial, then the fields of `CachedAnswers`. */
+  /** Reads were served from the cache. Fields: connection serial, then those of `CachedAnswers`. */
   answered: 3,
-  /** Serial. The client sends no more, and may still read. */
+  /** The client has half-closed, and may still read. Field: connection serial. */
   ended: 4,
-  /** Serial, whether the thread closed the connection for its unread replies. */
+  /** A connection has closed. Fields: its serial, flag for an eviction because of unread replies. */
   closed: 5,
   /** A request without length and xid, whose reply the thread wants to cache. */
   lookUp: 6,
-  /** The time on the thread's clock, whether it requests a lease renewal. Ends every batch. */
+  /** Ends every batch. Fields: time on the thread's clock, flag that requests a renewal of its cache lease. */
   end: 7,
 } as const;
 
 /** Records for a client thread. */
 export const toThread = {
-  /** Serial, bytes for the client. */
+  /** Data for a client. Fields: connection serial, bytes. */
   output: 1,
-  /** Serial, client bytes handled so far (modulo 2^32), whether to pause, whether no request is pending. */
+  /** Flow control. Fields: connection serial, bytes handled (modulo 2^32), pause flag, flag for no pending request. */
   progress: 2,
-  /** Serial. Closes the connection after its output. */
+  /** Closes a connection after sending its output. Field: connection serial. */
   close: 3,
-  /** Serial. Closes the connection at once. */
+  /** Closes a connection at once. Field: connection serial. */
   cut: 4,
-  /** The request of a `lookUp`, slot and version of its node, the body of its reply. */
+  /** A reply to cache. Fields: the request from `lookUp`, slot and version of its node, reply body. */
   reply: 5,
-  /** Number of the new generation, and the thread's share of the limit on unread bytes. */
+  /** Invalidates the cache. Fields: new generation number, the thread's share of the limit on unread bytes. */
   generation: 6,
   /** The last zxid, and the time of the last `end` that the main thread has read. Ends a batch. */
   end: 7,

@@ -60,7 +60,7 @@ const reportsPerLease = 4;
  * Limit on cached reply bytes per socket read. The remaining requests go to the main thread, which schedules fairly.
  */
 const chunkOutputMax = 1 << 20;
-/** Xid, opcode, length of the path, watch. */
+/** Size of a read request without its path: xid, opcode, path length and watch flag. */
 const readBytesMin = 13;
 
 const intAt = (b: Uint8Array, at: number): number => (b[at] << 24) | (b[at + 1] << 16) | (b[at + 2] << 8) | b[at + 3];
@@ -93,7 +93,7 @@ export class ClientThread {
     });
   }
 
-  // From the sockets.
+  // Socket events.
 
   opened(serial: number, link: Link): Served {
     const client = new Served(serial, link);
@@ -101,7 +101,7 @@ export class ClientThread {
     return client;
   }
 
-  /** bytes[start, end) arrived; the memory is only borrowed. */
+  /** Handles bytes[start, end) from the client. The buffer is valid only during the call. */
   received(client: Served, bytes: Uint8Array, start: number, end: number): void {
     if (client.isHungUp) return;
     const rest = this.#mayAnswer(client) ? this.#answerCached(client, bytes, start, end) : start;
@@ -220,7 +220,7 @@ export class ClientThread {
     this.#parts.after(this.#leaseMs / reportsPerLease, () => this.#reportAll());
   }
 
-  /** The reports keep sessions alive, and their acknowledgement renews the lease. */
+  /** Reports cached reads to the main thread. That keeps their sessions alive, and its reply renews the cache lease. */
   #reportAll(): void {
     const watched = [...this.#watched];
     this.#watched.clear();

@@ -23,7 +23,7 @@ const sizeOf = ({ request, body }: Entry): number => entryBytes + request.length
 export class ReplyCache {
   readonly #versions: Versions;
   readonly #seed: number;
-  /** By hash. Two requests with the same hash displace each other. */
+  /** Cached replies by request hash. Two requests with the same hash displace each other. */
   readonly #entries = new Map<number, Entry>();
   /** Hashes of recent misses. */
   readonly #missed = new Int32Array(missesKept);

@@ -13,7 +13,7 @@ import { Versions } from './versions.ts';
 /** A server in one role, as the caches see it. */
 export interface CacheSource {
   readonly tree: DataTree;
-  /** Whether a connection may be served from a cache: it is established, admitted, and has no pending request. */
+  /** A connection may be served from a cache only if it is established, admitted, and has no pending request. */
   isQuiet(connection: number): boolean;
   /** Writes the body of the reply to a request if it may be cached and is short enough. Returns its node, or -1. */
   writeReply(request: JuteReader, to: JuteWriter, bytesMax: number): number;

@@ -8,7 +8,7 @@ import type { Outbox } from './batches.ts';
 
 /** Events of a connection, which the host turns into inputs. */
 export interface LinkEvents {
-  /** The memory is only borrowed. */
+  /** Handles bytes[start, end) from the client. The buffer is valid only during the call. */
   received(bytes: Uint8Array, start: number, end: number): void;
   /** `hadToWait`: the network did not take everything at once, so the client has been reading. */
   drained(hadToWait: boolean): void;

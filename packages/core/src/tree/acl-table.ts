@@ -44,7 +44,7 @@ export class AclTable {
     return id;
   }
 
-  /** One more reference to a known id. */
+  /** Increments the reference count of an existing ACL. */
   retain(id: number): void {
     if (id === openAclId) return;
     const entry = this.#byId.get(id);

@@ -62,7 +62,7 @@ export class DataTree extends ReadView {
     return node;
   }
 
-  /** Applies one change; returns the node it concerns, or -1 when there is none (left). */
+  /** Applies one transaction. Returns the affected node, or -1 if there is none or it was deleted. */
   apply(header: TxnHeader, txn: SingleTxn): number {
     switch (txn.kind) {
       case 'create':
@@ -88,7 +88,7 @@ export class DataTree extends ReadView {
     this.ephemerals.delete(header.clientId);
   }
 
-  /** The leader's order usually matches the local one, which saves the path lookups. */
+  /** Deletes the ephemerals that a closeSession lists. They are usually in the order of `own`, which saves lookups. */
   #deleteListed(header: TxnHeader, paths: readonly string[], own: readonly number[]): void {
     for (let i = 0; i < paths.length; i++) {
       const path = paths[i];
@@ -302,7 +302,7 @@ export class DataTree extends ReadView {
     this.digest.contentChanged(node);
   }
 
-  /** Throws ProtocolError when a node was loaded twice. */
+  /** Adds the loaded nodes to the path index. Throws ProtocolError for a duplicate path. */
   listLoaded(): void {
     this.#loader.list();
   }

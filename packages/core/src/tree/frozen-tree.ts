@@ -72,7 +72,7 @@ export class FrozenTree implements ChangeGuard {
   }
 
   #writeOne(node: number): void {
-    invariant(this.#tree.isLive(node), 'a snapshot takes a node before it is deleted');
+    invariant(this.#tree.isLive(node), 'a node is written to the snapshot before its deletion');
     this.#done[node] = 1;
     this.#emit(this.#tree.copyTo(this.#node, node));
   }

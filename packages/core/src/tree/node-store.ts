@@ -20,7 +20,7 @@ export const int = {
   ownerLow: 14,
   aclId: 15,
   dataAddress: 16,
-  /** -1 stands for null. */
+  /** Length of the node's data in bytes; -1 for null data. */
   dataLength: 17,
   childCount: 18,
   pathAddress: 19,
@@ -127,12 +127,10 @@ export class NodeStore {
     return this.#index.find(hashPath(this.#seed, bytes, start, end), this, bytes, start, end);
   }
 
-  /** Whether bytes[start, end) is the path of a node. */
   isAt(node: number, bytes: Uint8Array, start: number, end: number): boolean {
     return this.get(node, int.pathLength) === end - start && this.startsWith(node, bytes, start, end);
   }
 
-  /** Whether the path of a node begins with bytes[start, end). */
   startsWith(node: number, bytes: Uint8Array, start: number, end: number): boolean {
     if (this.get(node, int.pathLength) < end - start) return false;
     const address = this.get(node, int.pathAddress);
@@ -179,7 +177,7 @@ export class NodeStore {
     return (unlisted.nodes[unlisted.count++] = this.#link(parent, address, length, hash));
   }
 
-  /** Whether `list` has to come before the next `addUnlisted`. */
+  /** True when the batch of unindexed nodes is full: call `list` before the next `addUnlisted`. */
   get mustList(): boolean {
     return this.#unlisted.count === unlistedMax;
   }

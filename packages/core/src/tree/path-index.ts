@@ -60,7 +60,7 @@ export class PathIndex {
     this.#warmed = sum;
   }
 
-  /** Returns whether another node has the same hash. */
+  /** Inserts a node. Returns true if another node has the same hash. */
   add(hash: number, node: number): boolean {
     if (this.#shards.length === 1 && this.#counts[0] === shardedFrom) this.#cut();
     const shard = this.#shardOf(hash);

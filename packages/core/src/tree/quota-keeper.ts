@@ -19,18 +19,17 @@ export interface Quota {
   limits: QuotaLimits | 'malformed' | undefined;
   /** Index of the statistics node, -1 while it is missing: nothing is enforced then. */
   statsNode: number;
-  /** Whether `count` and `bytes` are those of the subtree. */
+  /** False until the subtree has been walked; `count` and `bytes` are valid only afterwards. */
   isCounted: boolean;
   count: number;
   bytes: number;
-  /** Whether usage exceeds a soft limit. */
   isExceeded: boolean;
   /** Number of writes rejected by a hard limit. */
   refusals: number;
 }
 
 const none: readonly string[] = [];
-/** Four limits need about 100 bytes. Parsing a megabyte of digits would block the event loop. */
+/** Size limit of a quota's limits node. Valid data needs about 100 bytes; parsing 1 MB would block the event loop. */
 const limitsBytesMax = 4096;
 
 export class QuotaKeeper implements TreeObserver {
@@ -126,7 +125,7 @@ export class QuotaKeeper implements TreeObserver {
     if (this.#byPath.size === 0) return;
     for (const quota of this.#byPath.values()) {
       quota.isCounted = true;
-      // Even if the subtree is gone: a snapshot taken during its deletion may hold stale usage.
+      // Refresh the statistics node even if the subtree is gone: the snapshot may hold stale usage.
       this.#changed.add(quota);
     }
     this.#walk(0, (node) => this.#add(node, 1, this.#bytesOf(node)));

@@ -48,7 +48,7 @@ export abstract class ReadView {
     return this.nodes.count;
   }
 
-  /** All indexes are below this. */
+  /** Exclusive upper bound of the node indexes. */
   get indexEnd(): number {
     return this.nodes.used;
   }
@@ -151,7 +151,6 @@ export abstract class ReadView {
     return this.nodes.get(node, int.pathLength);
   }
 
-  /** Whether the path begins with these bytes. */
   pathStartsWith(node: number, wanted: Uint8Array): boolean {
     return this.nodes.startsWith(node, wanted, 0, wanted.length);
   }
@@ -168,7 +167,7 @@ export abstract class ReadView {
     return this.nodes.slab.bytes(this.nodes.get(node, int.dataAddress), length).slice();
   }
 
-  /** -1 for null. */
+  /** Length of the node's data in bytes; -1 for null data. */
   dataLength(node: number): number {
     return this.nodes.get(node, int.dataLength);
   }
@@ -181,7 +180,7 @@ export abstract class ReadView {
     return this.acls.get(this.nodes.get(node, int.aclId));
   }
 
-  /** Whether the node has the open ACL (world:anyone, all permissions). */
+  /** True for the open ACL (world:anyone, all permissions). */
   isOpen(node: number): boolean {
     return this.nodes.get(node, int.aclId) === openAclId;
   }

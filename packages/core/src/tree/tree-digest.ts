@@ -9,7 +9,7 @@ import type { NodeStore } from './node-store.ts';
 const excludedPrefix = '/zookeeper/';
 const excludedBytes = encodeText(excludedPrefix);
 const statFieldsBytes = 60;
-/** Below this, the call of a native function costs more than it saves. */
+/** Minimum data size for the native CRC-32. For less, the call costs more than it saves. */
 const nativeFromBytes = 512;
 const twoTo16 = 65536;
 const twoTo32 = 4294967296;
@@ -29,7 +29,7 @@ export class DigestSum {
     this.#low = other.#low;
   }
 
-  /** Unsigned 64 bits. */
+  /** The digest as an unsigned 64-bit integer. */
   get value(): bigint {
     return BigInt.asUintN(64, (BigInt(this.#high) << 16n) + BigInt(this.#low));
   }
@@ -74,7 +74,6 @@ export function digestOfNode(
   return crc32OfView(fields, 0, statFieldsBytes, content);
 }
 
-/** Whether the digest covers the node at this path. */
 export const isDigested = (path: string): boolean => !path.startsWith(excludedPrefix);
 
 /** Continues a CRC-32, which is unsigned, as `crc32` of Node's zlib does. */
@@ -92,7 +91,7 @@ export class TreeDigest {
     this.#nodes = nodes;
   }
 
-  /** Unsigned 64 bits. */
+  /** The digest as an unsigned 64-bit integer. */
   get value(): bigint {
     return this.sum.value;
   }
@@ -106,7 +105,7 @@ export class TreeDigest {
     return halves.high === high && halves.low === low;
   }
 
-  /** The contribution of a node. */
+  /** The CRC-32 that a node contributes to the tree digest. */
   of(node: number): number {
     return this.#nodes.get(node, int.digest);
   }

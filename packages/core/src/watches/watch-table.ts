@@ -15,7 +15,7 @@ const dataTable = data | persistent | recursive;
 const childTable = child | persistent;
 const kindBits = 4;
 
-/** Memory of an entry besides its path, in bytes: measured, rounded up. */
+/** Memory of a watch entry without its path, in bytes: measured, rounded up. */
 const entryBytes = 100;
 /** Entries of closed connections removed per event loop turn. */
 export const sweptPerTurn = 5000;
@@ -58,7 +58,7 @@ export class WatchTable {
   readonly #recursivePaths = new PathSet();
   /** Registrations that sit in the data table, as the four-letter words count them. */
   dataCount = 0;
-  /** Every registration, once per table. */
+  /** Number of watches. A persistent watch counts twice: as a data watch and as a child watch. */
   count = 0;
   /** Estimated memory of all entries, in bytes. */
   bytes = 0;
@@ -71,7 +71,7 @@ export class WatchTable {
     return this.#byPath.size;
   }
 
-  /** Whether any child or persistent watch exists. Recursive watches get no child events. */
+  /** True if any child or persistent watch exists. Recursive watches get no child events. */
   get hasChildWatches(): boolean {
     return this.count > this.dataCount;
   }
@@ -118,7 +118,7 @@ export class WatchTable {
     return this.#byConnection.get(connection)?.bytes ?? 0;
   }
 
-  /** Registrations of a connection, once per table. */
+  /** Number of a connection's watches, in which a persistent watch counts twice. */
   countOf(connection: number): number {
     return this.#byConnection.get(connection)?.count ?? 0;
   }

@@ -60,7 +60,7 @@ export class DecisionTrace {
   }
 
   #measure(step: 'accepted' | 'decided', sid: number, to: Zxid, now: number): void {
-    // Most acknowledgements are about one of the latest batches.
+    // Search from the newest batch backwards, because most ACKs are for recent proposals.
     let proposed: { readonly to: Zxid; readonly now: number } | undefined;
     for (let i = this.#proposals.length - 1; i >= 0 && this.#proposals[i].to >= to; i--) proposed = this.#proposals[i];
     if (proposed !== undefined) this.#probe[step]?.(sid, now - proposed.now, to);

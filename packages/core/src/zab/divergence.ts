@@ -28,7 +28,7 @@ export class Divergence {
   #loggedAt = -Infinity;
   /** Voters that reported divergence from this leader, and have not taken its snapshot since. */
   readonly #divergedVoters = new Set<number>();
-  /** Whether the next SNAP moves the old files aside for diagnosis instead of deleting them. */
+  /** If set, the next SNAP moves the old files aside for diagnosis instead of deleting them. */
   mustKeep = false;
 
   constructor(known: MemberState, term: Term) {

@@ -28,7 +28,7 @@ export class HistoryIdentity {
   readonly #disk: ZabDisk;
   readonly #term: Term;
   readonly #random: () => number;
-  /** 0: none. Negative: accepted. Positive: committed. */
+  /** The history id: 0 if there is none, negative while only accepted, positive once committed. */
   #id: number;
   /** Voters that this server rejected as a prospective leader, with their history id and the time. */
   readonly #others = new Map<number, { readonly number: number; readonly at: number }>();
@@ -55,8 +55,8 @@ export class HistoryIdentity {
   }
 
   /**
-   * Whether a peer's committed id conflicts with ours. An id that is only accepted yields to a committed one, unless
-   * this leader has already chosen it with a quorum (`isChosen`).
+   * True if a peer's committed history id conflicts with ours. An id that is only accepted yields to a committed one,
+   * unless this leader has already chosen it with a quorum (`isChosen`).
    */
   contradicts(signedId: number, isChosen = false): boolean {
     return signedId > 0 && signedId !== this.number && (this.isCommitted || (isChosen && this.#id !== 0));
@@ -99,8 +99,8 @@ export class HistoryIdentity {
   }
 
   /**
-   * Whether a voter was rejected recently. Its vote would only make this server wait for a quorum again, and two
-   * healthy servers could alternate in that forever. The period covers the initLimit of both.
+   * True for two initLimits after a voter was rejected for its history id. Counting its vote would only make this
+   * server wait for a quorum again, and two healthy servers could alternate in that forever.
    */
   wasRefused(sid: number): boolean {
     const { now, options } = this.#known;
@@ -141,7 +141,7 @@ export class HistoryIdentity {
     this.#log(what, facts);
   }
 
-  /** Rate-limited, because the mismatch recurs at every reconnect. */
+  /** Logs a history id mismatch. Rate-limited, because it recurs at every reconnect. */
   #log(what: string, facts: Readonly<Record<string, string | number>>): void {
     const ids = 'own' in facts ? ` (ours ${facts.own}, theirs ${facts.history})` : '';
     this.#known.repeated.write(this.#known.now, what, 'error', `${what}${ids}. ${whatToDo}`, facts);

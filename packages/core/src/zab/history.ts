@@ -128,7 +128,7 @@ export class History {
     return this.at(this.indexAfter(zxid) - 1)?.zxid ?? this.base;
   }
 
-  /** Whether a history that ends at `zxid` is a prefix of this one, with all later entries still in memory. */
+  /** True if a history that ends at `zxid` is a prefix of this one, with all later entries in memory for a DIFF. */
   continues(zxid: Zxid): boolean {
     if (zxid === this.base) return true;
     const index = this.indexAfter(zxid) - 1;

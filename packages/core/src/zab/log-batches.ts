@@ -8,7 +8,7 @@ import { invariant } from '../base/invariant.ts';
 import type { Probe } from '../contract/probe.ts';
 import { LogSegments } from './log-segments.ts';
 
-/** Effects of logging. */
+/** The host functions that group commit needs. */
 export interface LogHost {
   readonly probe?: Probe | undefined;
   append(op: DiskOp, firstZxid: Zxid, bytes: Uint8Array, count: number): void;
@@ -48,7 +48,7 @@ export class LogBatches {
   /** Returns the open batch, to which the caller must append the record of `zxid` at once. Zxids must increase. */
   log(zxid: Zxid): JuteWriter {
     if (this.#gathered++ === 0) this.#batchFirst = zxid;
-    else invariant(zxid > this.#batchLast, 'a batch is in order', { zxid, last: this.#batchLast });
+    else invariant(zxid > this.#batchLast, 'zxids in a log batch increase', { zxid, last: this.#batchLast });
     this.#batchLast = zxid;
     if (!this.#isAppending) this.#requestTurn();
     this.#segments.begin(zxid);

@@ -49,11 +49,11 @@ export class LogSegments {
   seal(): Uint8Array {
     this.#batch++;
     const { out } = this;
-    // Moving now spares the copy when the next batch is as large as this one.
+    // If a batch of this size would not fit again, switch to a new segment now, which avoids a copy later.
     return out.bytes.length < 2 * out.length ? out.detach(Math.min(2 * out.length, freeBytesMax / 4)) : out.take();
   }
 
-  /** Every sealed batch is durable, and no record up to `unneeded` will be read again. */
+  /** Frees full segments whose records are all at or below `unneeded`. Every closed batch must be durable. */
   release(unneeded: Zxid): void {
     const retired = this.#retired;
     while (retired.length > 0 && retired[0].highest <= unneeded && retired[0].batch < this.#batch) {

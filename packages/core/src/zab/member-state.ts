@@ -18,7 +18,7 @@ import type { EnsembleOptions, Epochs, RestoredHistory } from './zab.ts';
 export interface ZabStart {
   readonly history: RestoredHistory;
   readonly epochs: Epochs;
-  /** For roster.ts. */
+  /** The stored list of members that run Corral, and the key for session passwords (roster.ts). */
   readonly roster?: RosterRecord;
   readonly newKey?: string | undefined;
   readonly isUnknown: boolean;
@@ -40,7 +40,7 @@ export class MemberState {
   wall = 0;
   /** This server may have lost acknowledged state. It counts toward no quorum until a leader has synchronized it. */
   isUnknown: boolean;
-  /** Whether the next synchronization must be a SNAP. */
+  /** Records that the next synchronization must be a SNAP, and why. */
   readonly replacement = new Replacement();
   readonly claims: EpochClaims;
   readonly trace: DecisionTrace;

@@ -11,7 +11,7 @@ type ConnectionInput = Extract<EnsembleInput, { kind: 'peerOpened' | 'peerReceiv
 export interface PortsOwner {
   readonly mesh: ElectionMesh;
   readonly role: () => Role | undefined;
-  /** Whether this server may lead soon, without knowing it yet. */
+  /** True while this server may soon become leader, so connections from learners are kept waiting. */
   readonly mayLead: () => boolean;
   /** Longest wait of an early learner for this server to lead. */
   readonly waitMs: number;

@@ -16,9 +16,9 @@ interface Group {
 
 export class QuorumVerifier {
   readonly config: EnsembleConfig;
-  /** Ascending. */
+  /** Server ids of the voters, ascending. */
   readonly voters: readonly number[];
-  /** Ascending. */
+  /** Server ids of the observers, ascending. */
   readonly observers: readonly number[];
   readonly #isVoter: ReadonlySet<number>;
   /** Hierarchical groups, without those of weight 0. Undefined for a simple majority. */
@@ -95,7 +95,7 @@ function groupsOf(
 /** The committed configuration and the proposed one, if any. Immutable. */
 export class Quorums {
   readonly committed: QuorumVerifier;
-  /** Always newer than `committed`. */
+  /** The proposed configuration (ZooKeeper's lastSeenQuorumVerifier). Always newer than `committed`. */
   readonly lastSeen: QuorumVerifier | undefined;
   /** The voters of both configurations, ascending. */
   readonly voters: readonly number[];

@@ -120,7 +120,7 @@ export interface Clients {
 export interface Application {
   /** Last zxid applied to the tree. */
   readonly applied: Zxid;
-  /** Whether any node has an mzxid or pzxid strictly between the two zxids. Scans the whole tree. */
+  /** Scans the whole tree for a node with an mzxid or pzxid strictly between the two zxids. */
   hasChangesBetween(after: Zxid, before: Zxid): boolean;
   /** Applies the next committed transaction. Returns whether its digest matches; undefined if it is not comparable. */
   deliver(entry: Entry): boolean | undefined;
@@ -171,7 +171,7 @@ export interface Application {
 
 /** The calls from a role to its `ZabNode`. */
 export interface Term {
-  /** Requests the input `turn`. */
+  /** Asks the host for a `turn` input (a new event loop turn), after the pending inputs. */
   requestTurn(): void;
   /** Connects to a member's quorum port. Returns the dial id that `opened` or `dialFailed` will carry. */
   dial(addresses: readonly PeerAddress[]): number;
@@ -197,7 +197,6 @@ export interface Term {
 /** A leader, follower or observer, for the duration of one term. */
 export interface Role {
   readonly kind: 'leading' | 'following' | 'observing';
-  /** Whether clients are served in this role. */
   readonly isServing: boolean;
   start(): void;
   opened(connection: number, link: PeerLink, dial: number | undefined): void;

@@ -22,7 +22,7 @@ export class CachedReads implements CacheSource {
     this.#connections = connections;
   }
 
-  /** Access rules and budgets have to see every request. */
+  /** Caching is off while access rules or request rate limits apply, because those must see every request. */
   get areAllowed(): boolean {
     return this.#connections.isAnswering && !this.#ctx.access.guardsReads && !this.#ctx.throttle.hasBudgets;
   }

@@ -126,7 +126,6 @@ export class Connections {
     return this.#isHeld;
   }
 
-  /** Whether requests are admitted and replies are sent. */
   get isAnswering(): boolean {
     const { ordering } = this.#parts;
     if (this.#isHeld || this.isWithheld || ordering.kind === 'closed') return false;
@@ -192,7 +191,7 @@ export class Connections {
     if (!this.#ctx.stalled.delete(connection)) return;
     connection.stalled = 'no';
     this.#parts.admission.resume(connection);
-    // Under overload most stall again on their buffered requests, and resuming a socket costs a system call.
+    // Resume the socket only if the connection has not stalled again: that costs a system call.
     if (!this.#ctx.stalled.has(connection)) connection.link.resume();
   }
 

@@ -13,7 +13,6 @@ import { createsEphemeral } from '../writes/prepare.ts';
 import { multiCreatesEphemeral } from '../writes/prepare-multi.ts';
 import { replyToHandshake } from '../context/reply.ts';
 
-/** Whether a request creates an ephemeral node. Does not advance `body`. */
 export function asksForEphemeral(opcode: number, body: JuteReader): boolean {
   const at = body.at;
   try {

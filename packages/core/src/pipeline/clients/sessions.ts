@@ -27,8 +27,8 @@ export interface SessionParts {
 }
 
 /**
- * Whether a client has seen a later zxid than this server. The start of a known epoch (counter 0) is not later: Apache
- * reports it to clients until the first commit of that epoch.
+ * A client is refused if it has seen a later zxid than this server. The start of a known epoch (counter 0) is not
+ * later: Apache reports it to clients until the first commit of that epoch.
  */
 const isAhead = ({ tree, epoch }: Context, seen: bigint): boolean =>
   seen > BigInt(tree.lastZxid) && !(BigInt.asUintN(32, seen) === 0n && seen >> 32n <= epoch);

@@ -24,7 +24,7 @@ export interface Write {
   /** Opcodes of a multi's parts, in order. */
   readonly partOpcodes: readonly number[] | undefined;
   readonly receivedAt: number;
-  /** See `Probe.stamp`. */
+  /** Time of admission, for latency measurements; 0 if unused (see `Probe.stamp`). */
   readonly admittedAt: number;
   readonly preparedAt: number;
   /** Tree digest after this write, as sent in its proposal. */
@@ -62,7 +62,7 @@ export interface Forwarded {
   /** Opcodes of a multi's parts, in order. */
   readonly partOpcodes: readonly number[] | undefined;
   readonly receivedAt: number;
-  /** See `Probe.stamp`. */
+  /** Time of admission, for latency measurements; 0 if unused (see `Probe.stamp`). */
   readonly admittedAt: number;
   /** True for the createSession that upgrades a local session. The client gets no reply to it. */
   readonly isUpgrade: boolean;
@@ -79,7 +79,7 @@ export interface WaitingSync {
 }
 export type Waiting = Write | Forwarded | WaitingSync | DeferredFrame | DeferredError | LocalClose;
 
-/** Whether a queue entry still awaits a commit or the leader, and so blocks the later entries. */
+/** A queue entry that still awaits a commit or the leader blocks the later entries. */
 export const blocks = (waiting: Waiting): boolean =>
   waiting.kind === 'write' || waiting.kind === 'forwarded' || (waiting.kind === 'sync' && !waiting.isDone);
 
@@ -94,9 +94,9 @@ export class Connection {
   /** greeting: before the handshake. ending: closeSession is in flight, nothing more is read. gone: closed. */
   state: 'greeting' | 'open' | 'ending' | 'gone' = 'greeting';
   session: Session | undefined;
-  /** Whether the client sent the read-only byte and expects it back. */
+  /** If the ConnectRequest had the read-only byte, the ConnectResponse must have it too. */
   knowsReadOnly = false;
-  /** Whether the handshake has negotiated trace contexts. */
+  /** The client may send trace context frames, as negotiated in the handshake. */
   sendsContext = false;
   /** True while the leader revalidates the session. No request is admitted meanwhile. */
   isRevalidating = false;
@@ -147,12 +147,11 @@ export class Connection {
     this.identities = identities;
   }
 
-  /** Whether the connection still accepts requests. */
   get isOpen(): boolean {
     return this.state === 'open' || this.state === 'greeting';
   }
 
-  /** Whether the connection can survive a handover: nothing is in flight, and its session is global and committed. */
+  /** A connection survives a leader handover if nothing is in flight and its session is global and committed. */
   get canSurviveHandover(): boolean {
     if (this.state === 'greeting') return true;
     if (this.state !== 'open' || this.waiting.length > 0 || this.isRevalidating) return false;

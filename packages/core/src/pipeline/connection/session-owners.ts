@@ -59,7 +59,7 @@ export class SessionOwners {
   }
 
   /**
-   * Whether `server` owns the session. Only a handshake assigns an owner, never a request: learners keep their
+   * Checks that `server` owns the session. Only a handshake assigns an owner, never a request: learners keep their
    * connections across a handover, stale ones included, even if the new leader has lost the table.
    */
   claim(session: SessionId, server: number): boolean {

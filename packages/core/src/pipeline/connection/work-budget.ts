@@ -33,7 +33,7 @@ export const costs = {
 /** Copying 64 bytes costs one unit. */
 export const bytesShift = 6;
 
-/** About 5 ms. */
+/** Work budget of one event loop turn: about 5 ms. */
 const unitsPerTurn = 250_000;
 /** A connection with less recent work is served even over budget, so that pings do not wait for heavy clients. */
 const lightClientUnits = unitsPerTurn / 32;
@@ -52,7 +52,7 @@ export class WorkBudget {
   #turn = 0;
   /** Value of `spent` at which the current connection must yield; Infinity outside `slice`. */
   #sliceEnd = Infinity;
-  /** Units since the last turn. */
+  /** Work units used in the current event loop turn. */
   spent = 0;
 
   /** `askForTurn` requests the `turn` input, which resets the budget. */
@@ -62,7 +62,7 @@ export class WorkBudget {
 
   spend(units: number): void {
     this.spent += units;
-    // After little work, an extra turn would cost more than it saves.
+    // Request a budget reset only once half is used, because an extra event loop turn has a cost too.
     if (this.spent >= unitsPerTurn / 2) this.ask();
   }
 
@@ -94,7 +94,6 @@ export class WorkBudget {
     this.#sliceEnd = Infinity;
   }
 
-  /** Whether a worker's requests must wait for the next turn. */
   mustWait(worker: Worker): boolean {
     if (this.spent >= this.#sliceEnd) return true;
     if (this.spent < unitsPerTurn) return false;

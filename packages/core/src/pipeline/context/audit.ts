@@ -168,7 +168,7 @@ export class Audit {
   }
 }
 
-/** In every other scheme, a mistyped one included, a password or its hash may follow the first colon. */
+/** Schemes whose ids are safe to log. In any other, even a mistyped one, a secret may follow the first colon. */
 const publicSchemes = new Set<string | null>(['world', 'ip', 'x509', 'sasl', 'super']);
 
 /** An identity without its password or the hash of it. */

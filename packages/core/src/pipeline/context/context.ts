@@ -60,7 +60,7 @@ export interface Context {
   touchSession(session: Session): void;
   /** Holds the data of writes in flight. */
   readonly arena: Arena;
-  /** For results that are assembled before they are sent. */
+  /** Reusable buffer for results that are assembled before they are sent. */
   readonly scratch: JuteWriter;
   /** Monotonic and wall-clock time of the current input. */
   now: number;

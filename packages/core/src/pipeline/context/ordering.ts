@@ -41,7 +41,7 @@ export interface ReconfigurationRequest {
 
 /** Requests of a learner to its leader. */
 export interface LeaderAccess {
-  /** The request's body and the identities are only borrowed. */
+  /** Sends a request to the leader. Its body and the identities are valid only during the call. */
   forward(request: ForwardedRequest, identities: readonly Identity[] | null): void;
   revalidate(session: SessionId, timeoutMs: number): void;
 }

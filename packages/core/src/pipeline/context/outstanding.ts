@@ -11,7 +11,7 @@ import type { DigestedNode, Stamp, StoredOwner } from './pending-digest.ts';
 
 /** Pending state of a node. Only the write in `stamp` mutates it, so that a failed multi can be rolled back. */
 export interface PendingNode extends DigestedNode {
-  /** The write in flight that changed it last; undefined when none did. */
+  /** The last write in flight that changed this node, if any. */
   stamp: Stamp | undefined;
   exists: boolean;
   version: number;
@@ -197,7 +197,7 @@ export class Outstanding {
     this.#changed.set(path, node);
     if (before?.stamp === this.#stamp) return;
     const at = this.#paths.length;
-    // The list lives as long as its write, and in V8 the first `push` allocates 17 slots.
+    // Start with an array literal to save memory: in V8, the first `push` allocates 17 slots.
     if (at === 0) this.#paths = [path];
     else this.#paths.push(path);
     this.#before[at] = before;
@@ -272,7 +272,7 @@ export class Outstanding {
   }
 }
 
-/** Field by field: a spread of this many fields takes a tenth of the time of a whole write. */
+/** Copies a node field by field, because an object spread would take a tenth of the time of a whole write. */
 const copyOf = (node: PendingNode): PendingNode => ({
   stamp: node.stamp,
   index: node.index,

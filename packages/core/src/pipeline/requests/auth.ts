@@ -93,7 +93,7 @@ function replyToken(ctx: Context, connection: Connection, xid: number, code: num
   endReply(ctx, connection, frame, 0);
 }
 
-/** Whether the connection has authenticated with one of the required schemes, if any are configured. */
+/** If authentication schemes are required, a connection needs an identity in one of them. */
 export function isAdmitted(ctx: Context, connection: Connection): boolean {
   const { requiredSchemes } = ctx.options;
   return requiredSchemes.length === 0 || connection.identities.some(({ scheme }) => requiredSchemes.includes(scheme));

@@ -8,9 +8,7 @@ import { costs } from '../connection/work-budget.ts';
 /** Packets within which a client is expected to authenticate and restore its watches. */
 const openingPackets = 2000;
 
-/**
- * Client libraries send these automatically and never retry them, so throttling would lose a session or its watches.
- */
+/** Requests exempt from throttling: clients never retry them, so they would lose a session or its watches. */
 const isExempt = ({ packetsReceived }: Connection, opcode: number): boolean =>
   opcode === opcodes.ping ||
   opcode === opcodes.closeSession ||
@@ -35,7 +33,7 @@ export function refusesFrame(
   return true;
 }
 
-/** Whether a request has waited too long, or its client has used up a budget. */
+/** Throttles a request that has waited too long, or whose client has exceeded a rate limit. */
 export function refusesRequest(ctx: Context, connection: Connection, opcode: number): boolean {
   const { throttle, now } = ctx;
   const { stalledAt, address, identities } = connection;

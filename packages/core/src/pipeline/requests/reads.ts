@@ -33,7 +33,7 @@ const answerBytesMax = 48 << 20;
 
 /** Reserves `bytes` plus a Stat at once, because growing the buffer stepwise would cost more than the writing. */
 function makeRoom(out: JuteWriter, bytes: number): void {
-  if (out.length + bytes > answerBytesMax) throw new ProtocolError('the reply exceeds the size limit');
+  if (out.length + bytes > answerBytesMax) throw new ProtocolError(`the reply exceeds ${answerBytesMax} bytes`);
   out.reserve(bytes + records.statBytes);
 }
 
@@ -85,7 +85,6 @@ export function mayRead(request: Request, node: number, mask: number): boolean {
   return ctx.permissions.allows(acl, mask, request.identities);
 }
 
-/** Whether the access rules forbid the path at [start, end) of the request. */
 function isForbidden({ ctx, body, identities }: Request, start: number, end: number, mask: number): boolean {
   return ctx.access.guardsReads && !ctx.access.mayRead(identities, decodeText(body.bytes, start, end), mask);
 }
@@ -106,7 +105,7 @@ function watch(request: Request, start: number, end: number, kind: number): void
   request.ctx.watches.add(path, request.connection.id, kind);
 }
 
-/** Whether a client may set another watch; when it has too many, the request is answered with an error. */
+/** Checks the memory limits for watches. If one is exceeded, replies with an error and returns false. */
 export function mayWatch(request: Request): boolean {
   const { watches, options, stats } = request.ctx;
   const { watchBytesMax = 0, watchTotalBytesMax = 0 } = options;

@@ -109,7 +109,7 @@ function restoreWatches(request: Request, lists: number): void {
   const since = body.longNumber();
   const paths = registrations.slice(0, lists).map(() => body.vector((r) => r.text()));
   for (const [i, list] of paths.entries()) {
-    // The lists before a null list have taken effect, as in ZooKeeper.
+    // A null list or path fails setWatches. Earlier lists stay registered, as in ZooKeeper.
     if (list === null || list.includes(null)) return fail(request, errorCodes.MarshallingError);
     if (list.length > 0 && !mayWatch(request)) return;
     request.ctx.work.spend(list.length * costs.watch);

@@ -15,7 +15,7 @@ import { findParts } from './prepare-multi.ts';
 const canBecome = (opcode: number, { kind }: Txn): boolean => kind === 'error' || kind === txnKinds.get(opcode);
 const partsOf = (txn: Txn): readonly Txn[] => (txn.kind === 'multi' ? txn.parts : [txn]);
 
-/** Whether the transaction has the shape of this request's result. The servers' own transactions have a cxid too. */
+/** Checks that a transaction's type fits the request. The cxid is not enough: server-made transactions have one too. */
 export function suits({ connection, opcode, partOpcodes, body }: Forwarded, txn: Txn): boolean {
   // An early release of Corral, which counts as a mixed ensemble, may commit a write before it answers the barrier.
   if ((connection.barrier === 'sent' && body === undefined) || !canBecome(opcode, txn)) return false;
@@ -23,7 +23,7 @@ export function suits({ connection, opcode, partOpcodes, body }: Forwarded, txn:
   return txn.parts.length === partOpcodes?.length && txn.parts.every((part, i) => canBecome(partOpcodes[i], part));
 }
 
-/** Whether a suitable transaction may come from another connection of the session. Then the client must get no reply. */
+/** True if a matching transaction may stem from another connection of the session. The client then gets no reply. */
 export function mayBeForeign({ connection, body }: Forwarded, txn: Txn): boolean {
   if (connection.hasMoved || connection.barrier === 'sent') return true;
   if (txn.kind === 'error') return txn.code === errorCodes.SessionMoved;

@@ -92,7 +92,6 @@ export function multiOpcodes(body: JuteReader): readonly number[] | undefined {
   }
 }
 
-/** Whether one of the parts creates an ephemeral. */
 export function multiCreatesEphemeral(body: JuteReader): boolean {
   const { starts, opcodes: asked } = findParts(body);
   return asked.some((opcode, i) => {

@@ -82,7 +82,7 @@ export function createsEphemeral(body: JuteReader): boolean {
 /** Clients may not send deleteContainer. True means Unimplemented; false, for a system node, means BadArguments. */
 export function isClientsDeleteContainer(body: JuteReader): boolean {
   const path = body.text();
-  if (path === null) throw new ProtocolError('no path');
+  if (path === null) throw new ProtocolError('the deleteContainer request has no path');
   return !undeletable.has(path);
 }
 
@@ -94,7 +94,6 @@ const otherWrites: ReadonlySet<number> = new Set([
   opcodes.closeSession,
 ]);
 
-/** Whether an operation becomes a transaction. */
 export const isWrite = (opcode: number): boolean => preparations.has(opcode) || otherWrites.has(opcode);
 
 /** Throws ProtocolError when the body cannot be decoded. */
@@ -157,7 +156,7 @@ function planCreate(ctx: Context, by: Requester, request: CreateArguments): Prep
 const quotaRefusal = (ctx: Context, path: string, nodes: number, bytes: number): number =>
   ctx.options.enforceQuota ? ctx.state.quotas.check(path, nodes, bytes) : 0;
 
-/** The access rules must not vanish with a session or a timer. */
+/** Validates a create of the access rules node. It must be persistent, so that the rules cannot expire. */
 function newRulesRefusal(ctx: Context, by: Requester, { opcode, flags, data }: CreateArguments): number {
   const isPersistent = flags === createModes.persistent && opcode !== opcodes.createContainer;
   return isPersistent ? rulesRefusal(ctx, by, data, true) : errorCodes.BadArguments;
@@ -182,7 +181,7 @@ function fixedAcl(ctx: Context, by: Requester, acl: readonly Acl[] | null): read
   return errorCodes.BadArguments;
 }
 
-/** Whether the request ends with an expected czxid that is not the node's. */
+/** True if the request carries an expected czxid that differs from the node's. */
 function hasOtherCzxid(ctx: Context, node: PendingNode, body: JuteReader): boolean {
   const expected = readExpectedCzxid(body);
   return expected !== undefined && expected !== (node.createdBy?.zxid ?? ctx.tree.czxid(node.index));

@@ -160,7 +160,7 @@ export class Proposals {
     return { bytes: this.#ctx.options.fieldBytesMax };
   }
 
-  /** Whether an unknown session can be a local one of another server; those have no ephemerals. */
+  /** An unknown session may be a local session of another server, which can write but cannot own ephemerals. */
   #mayBeLocal(id: SessionId): boolean {
     const { localSessionsEnabled, serverId } = this.#ctx.options;
     if (localSessionsEnabled !== true || this.#ended.has(id)) return false;
@@ -209,7 +209,7 @@ export class Proposals {
 
   // Preparing.
 
-  /** False for an operation that clients may not send. */
+  /** Prepares and proposes a write. Returns false for an operation that clients may not send. */
   #propose(connection: Connection | undefined, xid: number, opcode: number, by: Requester, body: JuteReader): boolean {
     this.#begin();
     if (opcode === opcodes.multi) {

@@ -13,7 +13,7 @@ export class Candidacy {
   #isNewEnsemble = false;
   #end: HistoryEnd | undefined;
   #canLead = false;
-  /** Whether this server's vote counts. */
+  /** This server's vote counts toward a quorum. */
   isCounted = false;
 
   constructor(options: ElectionOptions) {
@@ -37,12 +37,12 @@ export class Candidacy {
     this.isCounted = this.#canLead = true;
   }
 
-  /** Whether this server is configured as a voter but may not vote. */
+  /** True if this server is configured as a voter, but abstains because it may have lost data. */
   get isUnknown(): boolean {
     return !this.isCounted && this.#o.quorums().isVoter(this.#o.sid);
   }
 
-  /** Whether this server has ever been in an epoch. */
+  /** True if this server's currentEpoch is above 0, so it has had a leader before. */
   get hasPast(): boolean {
     return (this.#end?.peerEpoch ?? 0) > 0;
   }

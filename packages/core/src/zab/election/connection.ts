@@ -21,7 +21,9 @@ export const meshLimits = {
   backlogMax: 1 << 20,
   backoffMinMs: 50,
   backoffMaxMs: 5000,
-  /** A callback request is ignored if a connection younger than this, and still silent, has crossed with it. */
+  /**
+   * A request to dial a peer back is ignored if a silent connection to it is younger than this: both dialed at once.
+   */
   crossingMs: 250,
   /** A server counts as reachable for this long after a successful dial. */
   reachedMs: 30_000,
@@ -40,7 +42,7 @@ export class Connection {
   readonly number: number;
   readonly link: PeerLink;
   readonly openedAt: number;
-  /** Whether this server opened the connection. */
+  /** True for an outgoing connection, false for an accepted one. */
   readonly isDialed: boolean;
   /** The peer's id. Undefined on an accepted connection until its initial message arrives. */
   sid: number | undefined;

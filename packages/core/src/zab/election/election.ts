@@ -60,7 +60,7 @@ export class Election {
     return this.#poll.round;
   }
 
-  /** Whether the current leader already had followers when this server found it. */
+  /** True if the current leader already had followers when this server found it. */
   get hasJoinedOthers(): boolean {
     return this.#poll.hasJoinedOthers;
   }

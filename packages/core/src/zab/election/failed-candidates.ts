@@ -13,7 +13,7 @@ interface Failures {
   readonly times: number;
   /** End of the backoff. */
   readonly until: number;
-  /** Whether the last failure was a failure to connect. */
+  /** The last failure was a failure to connect. */
   readonly isUnreachable: boolean;
 }
 
@@ -62,17 +62,17 @@ export class FailedCandidates {
     return now < (this.#failures.get(sid)?.until ?? -Infinity);
   }
 
-  /** Whether a candidate is in backoff as unreachable, which more votes would not fix. */
+  /** True during a backoff for an unreachable candidate, which more votes would not fix. */
   isUnreachable(sid: number, now: number): boolean {
     return this.isInBackoff(sid, now) && this.#failures.get(sid)!.isUnreachable;
   }
 
-  /** Whether a candidate is in a backoff that may be ended early. */
+  /** A candidate's backoff may end early unless the candidate was unreachable. */
   mayEndBackoff(sid: number, now: number): boolean {
     return this.isInBackoff(sid, now) && !this.isUnreachable(sid, now);
   }
 
-  /** Whether this server may vote for a candidate that it knows only from the votes of others. */
+  /** Votes for candidates known only through other voters stop after a split vote or repeated unreachable winners. */
   get allowsIndirectVotes(): boolean {
     return !this.#wasSplit && this.#unreachable < unreachableMax;
   }

@@ -17,7 +17,7 @@ const logIntervalMs = 60_000;
 export interface Progress {
   /** This server serves clients, or is being synchronized. */
   readonly hasQuorum: boolean;
-  /** While it tries to lead: the connected voters that do not count. */
+  /** While this server tries to lead: the connected voters that do not count toward its quorum. */
   readonly uncounted: readonly number[];
 }
 
@@ -41,7 +41,7 @@ export class Guards {
   /** The current epoch at startup, if the server started without a vote. Synchronization raises it. */
   readonly #unverifiedEpoch: number | undefined;
   #checkAt: number | undefined;
-  /** Kept from one attempt to lead until the next. */
+  /** Connected voters that did not count toward a quorum in this server's last attempt to lead. */
   #uncounted: { readonly sids: readonly number[]; until: number } = { sids: [], until: -Infinity };
 
   constructor(options: GuardsOptions) {
@@ -73,7 +73,9 @@ export class Guards {
     }
   }
 
-  /** Does nothing if `whyNotInitialize` or `offered` refuses. */
+  /**
+   * Applies an operator's override (initialize or accept-config), unless `whyNotInitialize` or `offered` refuses it.
+   */
   lift(input: Extract<EnsembleInput, { kind: 'initialize' | 'acceptConfig' }>): void {
     if (input.kind === 'initialize') {
       if (!this.#known.isUnknown || this.whyNotInitialize(input.emptyObservers) !== undefined) return;
@@ -87,7 +89,7 @@ export class Guards {
     this.#o.look();
   }
 
-  /** Data that was set aside counts too. */
+  /** True if this server has any history, even a damaged one that was moved aside. */
   get hasData(): boolean {
     return this.#known.history.last !== zxidZero || this.#known.epochs.current !== 0;
   }
@@ -120,9 +122,9 @@ export class Guards {
     return isSuspect ? 'differs' : 'foreignHistory';
   }
 
-  // A new ensemble.
+  // Checks for `corral cluster initialize`.
 
-  /** Includes voters that have gone down since, because their data still exists. */
+  /** Voters whose notifications show that they have data, including those that have gone down since. */
   get #votersWithData(): number[] {
     return this.#known.quorums.voters.filter((sid) => {
       const received = this.#lastReceived.get(sid);

@@ -8,7 +8,7 @@ export class KnownLeader {
   /** Members to notify again once the leader is established. */
   readonly #askers = new Set<number>();
 
-  /** Undefined without a leader. */
+  /** This server's state and its vote for the current leader; undefined without a leader. */
   get ballot(): Ballot | undefined {
     return this.#found && { state: this.#found.state, ...this.#found.vote };
   }

@@ -25,7 +25,7 @@ import type { DialOptions, Peer } from './peers.ts';
 export interface ElectionMeshOptions extends DialOptions {
   readonly sid: number;
   readonly message: (from: number, notification: Notification) => void;
-  /** Whether an election is running, so that replies are expected. */
+  /** True during an election, when peers are expected to reply. */
   readonly isLooking: () => boolean;
   /** Called for each new connection, to send the current vote. */
   readonly connected: (sid: number, now: number) => void;
@@ -80,7 +80,7 @@ export class ElectionMesh {
     this.tick(now);
   }
 
-  /** Does nothing if the server is not connected. It gets the current vote when it connects. */
+  /** Sends a notification, or drops it if the peer is not connected: a new connection gets the current vote anyway. */
   send(to: number, notification: OwnNotification, now: number): void {
     const connection = this.#peers.get(to)?.connection;
     if (connection === undefined) return;

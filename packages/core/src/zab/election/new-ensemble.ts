@@ -41,7 +41,7 @@ export class EmptyVoters {
   }
 }
 
-/** Whether the sender has exactly these voters. Old releases of ZooKeeper send no configuration. */
+/** Checks that the sender's configuration has exactly these voters. Old ZooKeeper releases send none, and pass. */
 export function listsVoters({ config }: Notification, expected: readonly number[]): boolean {
   if (config === undefined) return true;
   try {

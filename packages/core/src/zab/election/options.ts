@@ -11,7 +11,7 @@ export type OwnNotification = Ballot & { readonly config: string };
 
 /** Last zxid and current epoch of a history. */
 export interface HistoryEnd {
-  /** -1: this server may have lost what it acknowledged. */
+  /** Last logged zxid; -1 if this server may have lost transactions that it acknowledged. */
   readonly zxid: Zxid;
   readonly peerEpoch: number;
 }

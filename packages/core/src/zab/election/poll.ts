@@ -1,5 +1,5 @@
-// One election, from this server's first vote to its result. It may take several rounds. Within a round, the vote only
-// changes to a better one.
+// One election, like ZooKeeper's FastLeaderElection.lookForLeader. It may take several rounds. Within a round, this
+// server's vote only changes to a better one, as ordered by totalOrderPredicate (`isBetter` in vote.ts).
 
 import { zxidNone } from '@corral/protocol';
 import type { Ballot, Notification } from '@corral/protocol';
@@ -25,7 +25,7 @@ export interface ElectionMemory {
   readonly failed: FailedCandidates;
   readonly validator: VoteValidator;
   readonly split: SplitVote;
-  /** Whether this server has had an established leader since it started, so that its connections already exist. */
+  /** This server has had an established leader since it started, so its election connections already exist. */
   wasEstablished: boolean;
   /** Elections since the last established leader, including the current one. */
   elections: number;
@@ -174,7 +174,7 @@ export class Poll {
     return isCounted && own !== undefined && isEqualVote({ ...own, state: 'looking', version: 2 }, vote);
   }
 
-  /** Whether to adopt a vote. It must be better, or equally recent if the current candidate is in backoff. */
+  /** A received vote is adopted if it is better, or equally recent while the current candidate is in backoff. */
   #prefers(from: number, vote: Vote, now: number): boolean {
     const { failed } = this.#memory;
     const own = this.#proposal;
@@ -219,7 +219,7 @@ export class Poll {
     this.#check(now);
   }
 
-  // Termination.
+  // Deciding the election.
 
   #check(now: number): void {
     if (this.decision !== undefined || this.#proposal === undefined) return;
@@ -231,9 +231,9 @@ export class Poll {
   }
 
   /**
-   * Whether the finalize wait can be skipped because every voter agrees. After the loss of a leader, disconnected
-   * voters are not waited for; at a cold start they may still connect. After a failed election the wait always applies,
-   * or a server that finishes early would keep starting new rounds before the others finish.
+   * The wait for a better vote (finalizeWait) is skipped if every voter agrees. After a leader is lost, disconnected
+   * voters are ignored; at a cold start they may still connect. After a failed election the wait always applies, or a
+   * server that finishes early would keep starting new rounds before the others finish.
    */
   #isUnanimous(vote: Vote, supporters: (sid: number) => boolean): boolean {
     const { elections, wasEstablished } = this.#memory;
@@ -246,8 +246,8 @@ export class Poll {
   }
 
   /**
-   * Resolves a split vote. This server drops its candidate if only its vote is missing for another one, or if it is its
-   * turn. That needs a new round, because within a round a vote may only improve.
+   * Breaks a deadlock in which no candidate has a quorum. This server abandons its candidate if its vote would elect a
+   * rival, or when split-vote.ts picks it to yield. It starts a new round, since votes within a round may only improve.
    */
   #endSplit(now: number): void {
     const { failed, split } = this.#memory;

@@ -9,7 +9,7 @@ import type { Quorums } from '../quorum.ts';
  */
 export const splitMs = 2000;
 
-/** Staggers the servers by more than a round trip, so that two of them cannot swap votes forever. */
+/** Delay between the servers' attempts to resolve a split. It exceeds a round trip, or two could swap votes forever. */
 const apartMs = 100;
 
 export class SplitVote {

@@ -36,14 +36,12 @@ export class VoteTally {
     };
   }
 
-  /** Whether the other servers that have cast this vote are a quorum. */
+  /** True if this vote has a quorum without counting this server. */
   hasQuorum(vote: ReceivedVote): boolean {
     return this.#quorums().isQuorum(this.supporters(vote, false));
   }
 
-  /**
-   * Whether a quorum has this vote and the candidate reports LEADING. For this server, `mayLead` replaces the report.
-   */
+  /** True if a quorum has this vote and its candidate reports LEADING, or is this server and `mayLead` is set. */
   isLed(vote: ReceivedVote, isOwn: boolean, mayLead: boolean): boolean {
     const isSelf = vote.leader === this.#self;
     const isLeader = isSelf ? mayLead : this.#votes.get(vote.leader)?.state === 'leading';

@@ -47,7 +47,7 @@ export class VoteValidator {
     return false;
   }
 
-  /** Whether a non-voter is an observer. Warns if it is in no configuration. */
+  /** Checks that a non-voting sender is an observer. Warns if it is in no configuration. */
   isMember(from: number): boolean {
     const isMember = this.#quorums().knows(from);
     if (!isMember)

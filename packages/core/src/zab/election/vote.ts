@@ -1,5 +1,5 @@
-// A vote names a candidate with its epoch and last zxid. Votes are totally ordered, so servers that receive the same
-// votes choose the same candidate.
+// A vote, as in ZooKeeper's FastLeaderElection, names a candidate with its epoch and last zxid. Votes are totally
+// ordered, so servers that receive the same votes choose the same candidate.
 
 import type { ElectionState, Zxid } from '@corral/protocol';
 
@@ -21,8 +21,8 @@ export interface ReceivedVote extends Vote {
 }
 
 /**
- * Orders votes by epoch, then zxid, then server id. A candidate with weight 0 never wins. Both votes must be from the
- * same round.
+ * ZooKeeper's totalOrderPredicate: orders votes by epoch, then zxid, then server id. A candidate with weight 0 never
+ * wins. Both votes must be from the same round.
  */
 export function isBetter(vote: Vote, than: Vote | undefined, weight: (sid: number) => number): boolean {
   if (weight(vote.leader) === 0) return false;
@@ -33,7 +33,7 @@ export function isBetter(vote: Vote, than: Vote | undefined, weight: (sid: numbe
 }
 
 /**
- * Whether two votes count as the same. Among servers that follow or lead, zxid and round may differ: each has them from
+ * Vote equality for counting a quorum. Among servers that follow or lead, zxid and round may differ: each has them from
  * the election it took part in.
  */
 export function isEqualVote(a: ReceivedVote, b: ReceivedVote): boolean {

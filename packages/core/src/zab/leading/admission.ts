@@ -21,11 +21,11 @@ export const admissionLimits = {
   unfinishedBytesMax: 96 << 20,
 } as const;
 
-/** Smaller incomplete packets are not counted. */
+/** Minimum size at which an incomplete packet counts toward `unfinishedBytesMax`. */
 const largeBytes = 1 << 20;
 
 if (admissionLimits.unfinishedBytesMax <= limits.learnerFieldBytesMax)
-  throw new Error('the longest request of a learner must fit');
+  throw new Error('unfinishedBytesMax must exceed learnerFieldBytesMax');
 
 interface Waiting {
   readonly handshake: Handshake;
@@ -49,7 +49,7 @@ export class Admission {
     return Math.min(admissionLimits.handshakeTimeoutMs, this.#leading.known.options.initLimitMs);
   }
 
-  /** Call before adding a connection. */
+  /** Before a connection is added: evicts the oldest one without a handshake, if their limit is reached. */
   makeRoom(): void {
     const unidentified = this.#all(({ state }) => state === 'greeting');
     if (unidentified.length >= admissionLimits.handshakesMax)

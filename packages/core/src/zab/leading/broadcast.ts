@@ -42,7 +42,7 @@ export class Broadcast implements Ordering {
   #awaitedSince = Infinity;
   readonly #confirmations: Confirmations;
   readonly #pending: PendingConfig;
-  /** Whether the current step has committed anything. */
+  /** Set when the current step commits, so that `flush` sends the COMMITs at once. */
   #hasCommitted = false;
   /** Set once a reconfiguration designates another leader. Nothing is proposed or committed afterwards. */
   #isOver = false;
@@ -83,7 +83,7 @@ export class Broadcast implements Ordering {
   // Propose.
 
   begin(zxid: Zxid): JuteWriter {
-    invariant(zxid === nextZxid(this.#proposed), 'proposals follow each other', { zxid, last: this.#proposed });
+    invariant(zxid === nextZxid(this.#proposed), 'proposal zxids have no gap', { zxid, last: this.#proposed });
     invariant(!this.#isOver, 'a leader that has named its successor proposes nothing', { zxid });
     return this.#disk.batches.log(zxid);
   }

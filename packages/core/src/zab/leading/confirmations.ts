@@ -37,7 +37,7 @@ export class Confirmations {
     else this.#syncs.push({ after, done: [done], needed: undefined });
   }
 
-  /** Whether a sync is waiting for a ping to be sent. */
+  /** True while a sync is waiting for a round of pings to be sent. */
   get isPingWanted(): boolean {
     return this.#syncs.at(-1)?.needed === undefined && this.#syncs.length > 0;
   }

@@ -32,7 +32,7 @@ export class Discovery {
     this.#promises.add(self);
   }
 
-  /** Whether a claimed accepted epoch is near enough to be counted. */
+  /** A learner's accepted epoch counts only if it is at most `epochStepMax` ahead. */
   isPlausible(accepted: number): boolean {
     return accepted >= 0 && accepted <= this.#start + epochStepMax && accepted < epochMax;
   }
@@ -48,7 +48,7 @@ export class Discovery {
     return true;
   }
 
-  /** Whether the highest accepted epoch is the last possible one. */
+  /** True if no new epoch can be chosen, because the maximum is already accepted. */
   get isUsedUp(): boolean {
     return this.epoch === undefined && this.#highest >= epochMax;
   }
@@ -70,6 +70,6 @@ export class Discovery {
   }
 }
 
-/** Whether a learner's history is more recent than the leader's, by current epoch and then last zxid. */
+/** Compares a learner's history with the leader's: by current epoch, then by last zxid. */
 export const isAhead = (epoch: number, zxid: number, ownEpoch: number, ownZxid: Zxid): boolean =>
   epoch > ownEpoch || (epoch === ownEpoch && zxid > ownZxid);

@@ -33,7 +33,7 @@ export class HandOver {
     if (this.#asked.has(learner)) this.#holding.add(learner);
   }
 
-  /** Whether all learners have confirmed or disconnected, and no sync is pending. */
+  /** True once all learners have confirmed the handover or disconnected, and no sync is pending. */
   get isAnswered(): boolean {
     for (const learner of this.#asked) if (!learner.isGone && !this.#holding.has(learner)) return false;
     return this.#broadcast.pendingSyncs === 0;
@@ -61,7 +61,7 @@ export class HandOver {
 
   /** Announces the successor. False if the session owners do not fit into a packet. */
   finish(successor: number, owners: ReadonlyMap<SessionId, number>): boolean {
-    invariant(this.#known.quorums.isVoter(successor), 'a voter leads next', { successor });
+    invariant(this.#known.quorums.isVoter(successor), 'the successor in a handover is a voter', { successor });
     if (owners.size > ownersMax) return false;
     for (const learner of this.#holding) {
       this.#broadcast.sendTo(learner, (out) => {

@@ -107,9 +107,7 @@ export class LeaderDiscovery {
     else if (this.#discovery.isUsedUp) this.#usedUp();
   }
 
-  /**
-   * Whether the connected voters that can accept this epoch are a quorum. If so, a higher claim is no reason to quit.
-   */
+  /** True if the connected voters that can accept this epoch are a quorum without those that claim a higher one. */
   #canDoWithout(): boolean {
     const { options, quorums } = this.#known;
     const may = new Set([options.sid]);

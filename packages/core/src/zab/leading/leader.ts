@@ -239,7 +239,7 @@ export class Leader implements Role, Leading {
     return (this.#handOver ??= new HandOver(this.known, this.#broadcast!, this.#learners.values()));
   }
 
-  // Time.
+  // Timeouts and pings.
 
   restartClock(): void {
     this.#phaseDeadline = this.known.now + this.known.options.initLimitMs;

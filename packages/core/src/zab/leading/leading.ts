@@ -7,7 +7,7 @@ export interface Leading {
   readonly known: MemberState;
   /** Keyed by connection number. */
   readonly learners: ReadonlyMap<number, LearnerProgress>;
-  /** Whether a quorum has acknowledged NEWLEADER. */
+  /** True once a quorum has acknowledged NEWLEADER. */
   readonly isServing: boolean;
   /** Ends the connection to a learner. */
   drop(learner: LearnerProgress, reason: string): void;

@@ -81,7 +81,7 @@ export class LearnerProgress {
     this.deadline = deadline;
   }
 
-  /** Whether the learner receives the broadcast. */
+  /** A learner receives the broadcast from NEWLEADER on. */
   get isForwarded(): boolean {
     return this.state === 'synchronised' || this.state === 'serving';
   }
@@ -103,7 +103,7 @@ export class LearnerProgress {
   }
 }
 
-/** Whether server `sid` is a synchronized follower. A joining voter that is still connected as an observer is not. */
+/** A joining voter that is still connected as an observer does not count as a synchronized follower. */
 export function isSyncedFollower(learners: ReadonlyMap<number, LearnerProgress>, sid: number): boolean {
   for (const learner of learners.values())
     if (learner.sid === sid && learner.hasHistory && !learner.isObserver) return true;

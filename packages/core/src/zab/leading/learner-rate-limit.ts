@@ -10,7 +10,7 @@ const unitsPerTurn = 400_000;
 const unitsMin = 20_000;
 /** A request costs more than other packets, because it is prepared, logged and applied. */
 const costs = { packet: 60, request: 2000 } as const;
-/** One unit for 8 bytes. */
+/** Converts bytes to units of the read budget: 8 bytes cost one unit. */
 const bytesShift = 3;
 
 export class LearnerRateLimit {

@@ -41,7 +41,7 @@ export class LearnerRequests {
     for (const { session } of touches) app.pipeline.sessions.touched(session);
   }
 
-  /** `broadcast` is undefined during discovery. */
+  /** Handles a client request that a learner has forwarded. `broadcast` is undefined during discovery. */
   request(learner: LearnerProgress, { data, authinfo }: QuorumPacket, broadcast: Broadcast | undefined): void {
     if (learner.state !== 'serving' || broadcast === undefined) throw new ProtocolError('REQUEST before UPTODATE');
     const request = readRequest(data);

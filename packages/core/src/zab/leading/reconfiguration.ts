@@ -48,7 +48,7 @@ function changed(current: EnsembleConfig, joining: readonly string[], leaving: r
   return members;
 }
 
-/** Two members at one address would answer for each other. */
+/** Rejects a joining member that has the address of another member. */
 function checkAddresses(members: ReadonlyMap<number, Member>, joining: Member): void {
   for (const { sid, addresses } of members.values()) {
     if (sid === joining.sid) continue;

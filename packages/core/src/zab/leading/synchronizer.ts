@@ -59,7 +59,7 @@ export class Synchronizer {
 
   /** Starts synchronization, after a quorum has accepted the epoch. */
   begin(epoch: Epoch): void {
-    invariant(epoch === this.#known.epochs.current, 'a leader orders in the epoch that is on its disk', { epoch });
+    invariant(epoch === this.#known.epochs.current, 'currentEpoch is durable before synchronization', { epoch });
     const { app } = this.#parts;
     const { history } = this.#known;
     this.#leading.restartClock();

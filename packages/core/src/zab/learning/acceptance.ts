@@ -75,7 +75,7 @@ export class Acceptance {
   /** Throws ProtocolError if `zxid` was not proposed. */
   commit(zxid: Zxid): void {
     if (zxid > this.#known.history.last)
-      throw new ProtocolError(`commit of ${formatZxid(zxid)}, which was not proposed`);
+      throw new ProtocolError(`received a commit of ${formatZxid(zxid)}, which was not proposed`);
     this.#known.stats.commitsReceived++;
     this.share(zxid);
   }

@@ -38,7 +38,7 @@ export class Discovery {
   /** Handles LEADERINFO, and calls `promised` once ACKEPOCH is written. Throws ProtocolError. */
   announced(packet: QuorumPacket, promised: () => void): void {
     if (readLeaderInfo(packet.data) < learnerProtocolVersion)
-      throw new ProtocolError('the protocol version of the leader is too old');
+      throw new ProtocolError(`the protocol version of the leader is too old (minimum: ${learnerProtocolVersion})`);
     const { known, disk } = this.#parts;
     const { epochs } = known;
     const epoch = epochOf(packet.zxid);

@@ -33,7 +33,7 @@ export class Intake {
     this.#stream = { snapshot, complete };
   }
 
-  /** Throws ProtocolError. */
+  /** Consumes bytes from the leader, or buffers them during a disk operation. Throws ProtocolError. */
   take(bytes: Uint8Array, start: number, end: number): void {
     if (this.isBusy) return this.#kept.raw(bytes.subarray(start, end));
     if (this.#stream === undefined) return this.#packets(bytes, start, end);

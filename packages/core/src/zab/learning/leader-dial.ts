@@ -6,7 +6,7 @@ import type { Term } from '../zab.ts';
 
 const triesMax = 5;
 const againMs = 100;
-/** Allows for one lost SYN, which is retransmitted after a second. */
+/** Minimum connect timeout. It allows for one lost SYN, which is retransmitted after a second. */
 const answerMinMs = 1500;
 
 export class LeaderDial {

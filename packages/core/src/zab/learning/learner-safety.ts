@@ -91,7 +91,7 @@ export function whyClosed({ epochs, quorums, history }: MemberState, leader: num
 }
 
 /**
- * Whether the configuration in NEWLEADER is uncommitted. An Apache leader sends the last one that it proposed, and a
+ * Detects an uncommitted configuration in NEWLEADER. An Apache leader sends the last one that it proposed, and a
  * learner that activated it would wrongly announce that the old voters no longer count.
  */
 export function isOnlyProposed(version: Zxid, epoch: Epoch, committed: Zxid): boolean {

@@ -51,7 +51,7 @@ export class Learner implements Role {
   readonly sync: Synchronization;
   phase: Phase = 'connecting';
   #deadline: number;
-  /** Whether UPTODATE has arrived. If the role ends without it, the election penalizes the leader. */
+  /** Set at UPTODATE. If the role ends before that, the election penalizes the leader. */
   #hasServed = false;
   readonly #acceptance: Acceptance;
   readonly #state: LearnerState;
@@ -107,7 +107,7 @@ export class Learner implements Role {
   }
 
   drained(): void {
-    // The pipeline bounds the writes in flight, and so the bytes that a learner sends.
+    // Nothing to resume: the limit on writes in flight already bounds the bytes that a learner sends.
   }
 
   received(connection: number, bytes: Uint8Array, start: number, end: number): void {

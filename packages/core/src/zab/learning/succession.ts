@@ -33,7 +33,7 @@ export class Succession {
     const entry = history.at(history.indexAfter(zxid) - 1);
     if (entry?.zxid !== zxid) return undefined;
     const config = app.configOf(entry);
-    if (config === undefined) throw new ProtocolError('a reconfiguration without a configuration');
+    if (config === undefined) throw new ProtocolError('the reconfig transaction contains no configuration');
     return config;
   }
 

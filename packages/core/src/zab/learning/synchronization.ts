@@ -48,7 +48,7 @@ export class Synchronization {
     this.#begin('TRUNC');
     const { known, disk } = this.#parts;
     checkKeepsCommitted(this.#parts, this.#leader, to);
-    // A second try would restore the whole state from the disk again, which may take longer than the leader waits.
+    // Do not retry a failed TRUNC: it reloads the whole state from disk, which may take longer than the leader waits.
     if (known.replacement.uncut?.at === to) return this.#truncFailed(to);
     this.#intake.waitFor((done) =>
       disk.truncate(to, () => {
