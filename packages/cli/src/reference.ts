@@ -10,9 +10,9 @@ const nowhere: Context = {
   stdout: { write: () => true },
   stderr: { write: () => true },
   stdin: (async function* nothing() {
-    // No command is run.
+    // Empty stdin: this context only generates help text.
   })(),
-  readFile: () => Promise.reject(new Error('no command is run')),
+  readFile: () => Promise.reject(new Error('cannot read files while generating the CLI reference')),
   interrupted: () => new AbortController().signal,
   written: () => Promise.resolve(),
 };

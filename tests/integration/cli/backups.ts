@@ -63,7 +63,7 @@ export class Scene {
     return this.corral(['backup', verb, this.location, ...args]);
   }
 
-  /** A run that has to succeed. */
+  /** Runs `corral backup run`, and expects it to succeed. */
   async ship(...args: readonly string[]): Promise<Ran> {
     const ran = await this.backup('run', '--admin', this.admin, ...args);
     expect(ran.code, ran.err).toBe(0);

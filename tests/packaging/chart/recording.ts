@@ -27,17 +27,17 @@ export function steady(objects: readonly Manifest[], version: string): Tree {
 
 const isTree = (value: unknown): value is Tree => typeof value === 'object' && value !== null && !Array.isArray(value);
 
-/** The items of a text of several lines or of a list. */
+/** The elements of an array, or the lines of a multi-line string. */
 const itemsOf = (value: unknown): readonly unknown[] | undefined =>
   Array.isArray(value) ? value : typeof value === 'string' && value.includes('\n') ? value.split('\n') : undefined;
 
-/** A list whose items all have names, as a tree. */
+/** Converts an array of named items to an object keyed by name. */
 const byName = (value: unknown): unknown =>
   Array.isArray(value) && value.every((item) => isTree(item) && typeof item.name === 'string')
     ? Object.fromEntries((value as Tree[]).map((item) => [String(item.name), item]))
     : value;
 
-/** Only what differs, with a chain of single keys as one path. Undefined when nothing does. */
+/** The differences between two values, with nested single keys joined into one path. Undefined if they are equal. */
 export function changes(before: unknown, after: unknown): unknown {
   if (isDeepStrictEqual(before, after)) return undefined;
   if (after === undefined) return '(gone)';

@@ -64,7 +64,7 @@ export class Release {
     return Object.fromEntries((await this.api.list('secrets')).map((one) => [one.metadata.name, dataOf(one)]));
   }
 
-  /** An error includes the log of a hook that failed. */
+  /** Runs Helm. If a hook fails, the error includes its log. */
   async helm(args: readonly string[], values?: Values): Promise<string> {
     const before = this.#pods;
     return helm(args, values, this.api.env).catch((cause: unknown) => {
@@ -78,7 +78,7 @@ export class Release {
     await this.helm(['upgrade', 'corral', chart, '--install', '--reuse-values', ...flags], values);
   }
 
-  /** Also waits until every pod is up to date and ready. */
+  /** Installs or upgrades the release, and waits until every pod is up to date and ready. */
   async upgrade(values: Values): Promise<void> {
     await this.apply(values);
     await this.rolledOut();
@@ -99,7 +99,7 @@ export class Release {
     expect(first).toMatchObject({ isStopped: false, restarts: 0 });
   }
 
-  /** Also deletes the volumes of the servers. */
+  /** Uninstalls the release, and deletes the volumes of the servers. */
   async uninstall(): Promise<void> {
     await this.helm(['uninstall', 'corral']);
     await until(() => this.servers.length === 0);
@@ -148,7 +148,7 @@ export class Release {
     await this.#workload.during(work, await Promise.all(range(5).map((ordinal) => this.endpoint(ordinal))));
   }
 
-  /** Under load, and fails if fewer than `count` servers ever run. Sessions alone would outlast a short outage. */
+  /** Runs `work` under client load, and fails if fewer than `count` servers are running at any time. */
   async keeping(count: number, work: () => Promise<unknown>): Promise<void> {
     let fewest = Infinity;
     const isUp = ({ log }: Pod): boolean => log.includes('admin server ready') && !log.includes('stopping: writes');

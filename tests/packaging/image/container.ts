@@ -26,7 +26,7 @@ export interface ContainerOptions {
   readonly host?: number;
   readonly env?: Readonly<Record<string, string>>;
   readonly user?: string;
-  /** Instead of the image's command. */
+  /** Arguments that replace the image's CMD. */
   readonly args?: readonly string[];
   /** Further volumes that start empty. */
   readonly volumes?: readonly string[];

@@ -40,7 +40,7 @@ if (isLong)
     await verify();
   });
 
-/** Members use TLS and SASL. Clients have a port for TLS beside the plain one, and the operator has a context for it. */
+/** Members use TLS and SASL. Clients have a TLS and a plaintext port; the operator has a saved context for TLS. */
 async function secure(move: Move): Promise<void> {
   const { dir, members } = move.ensemble;
   const [own, ca, jaas] = ['member.pem', 'ca.pem', 'jaas.conf'].map((name) => join(dir, name));

@@ -1,4 +1,4 @@
-// The single executable with its exit code, and the unit that it writes as a command line.
+// Helpers that run the corral executable, and turn its generated systemd unit into a command line.
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,7 +8,7 @@ import { ended, start } from '../../harness/process.ts';
 import type { Command } from '../../harness/server.ts';
 import { executable } from '../one-file/build.ts';
 
-/** Fails unless it ends with this code and prints all of these. Returns the standard output. */
+/** Runs corral, checks its exit code and the expected texts, and returns its standard output. */
 export async function expectCorral(
   args: readonly string[],
   code: number,

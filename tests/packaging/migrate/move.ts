@@ -51,7 +51,7 @@ export class Move {
     return next === null ? null : this.ensemble.member(next);
   }
 
-  /** Does not wait for the new server: that is the job of the next check. */
+  /** Switches a member between ZooKeeper and Corral. The next `migrate check` waits for it to start. */
   async swap(member: Server): Promise<void> {
     const unit = join(member.dir, 'unit');
     const isGoingBack = member.kind === 'corral';

@@ -16,7 +16,7 @@ const onNode = {
 };
 const bundler = { module: 'esnext', moduleResolution: 'bundler' };
 const browser = { ...bundler, customConditions: ['browser'], types: [], lib: ['es2023', 'dom', 'esnext.disposable'] };
-// The first and the last one check the declarations themselves too, which takes most of the time.
+// TypeScript configurations to test. The first and last also type-check the .d.ts files, which is slow.
 const configurations = {
   'node16, from ESM and by import() from CommonJS': [{ ...onNode, module: 'node16' }, 'all.mts', 'dynamic.cts'],
   'nodenext, from CommonJS': [{ ...onNode, module: 'nodenext', skipLibCheck: true }, 'all.cts'],

@@ -22,7 +22,7 @@ export async function prefixFlags(dir: string): Promise<string[]> {
   return [`--prefix=${dir}`, `--globalconfig=${config}`];
 }
 
-/** Call it outside a test. The project lives as long as the suite. */
+/** Creates a temporary project that lasts as long as the suite. Call it outside a test. */
 export function emptyProject(): string {
   const dir = mkdtempSync(join(tmpdir(), 'corral-project-'));
   writeFileSync(join(dir, 'package.json'), '{ "private": true }');

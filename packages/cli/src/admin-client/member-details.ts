@@ -16,7 +16,7 @@ export interface Details {
   readonly settings: readonly ReviewedSetting[];
   /** True if the system properties were read. A property missing from `settings` then has its default value. */
   readonly hasProperties: boolean;
-  /** Null if the member does not report them. */
+  /** The member's client connections; null if it does not report them. */
   readonly connections: readonly Connection[] | null;
   /** Keyed by metric name without `zk_`. Null if the member does not report them. */
   readonly metrics: Fields | null;
@@ -64,7 +64,7 @@ export async function askDetails(asked: MemberQuery): Promise<Details> {
   };
 }
 
-/** Null when the word is not allowed or not answered. */
+/** Sends a four-letter word. Returns null if it is not whitelisted or the member does not respond. */
 async function word(name: string, { endpoint, queryMs }: MemberQuery): Promise<string | null> {
   const text = await fourLetterWord(name, endpoint, queryMs).catch(() => null);
   return text === null || /not in the whitelist|not currently serving/.test(text) ? null : text;
@@ -77,7 +77,7 @@ interface AdminFacts {
   readonly monitor: Fields | null;
 }
 
-/** No credentials are sent: the port may be a guess, and anything may listen there. */
+/** Queries the member's AdminServer without credentials: the port may be a guess, and anything may listen there. */
 async function askAdmin({ id, endpoint, admins, adminMs }: MemberQuery): Promise<AdminFacts | null> {
   const ask = async (admin: Port, command: string): Promise<(Answer & Fields) | null> => {
     const { answer } = await askByWord(admin, command, adminMs);

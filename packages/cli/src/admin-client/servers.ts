@@ -18,7 +18,7 @@ export const defaultPort = 8080;
 export function adminAddresses(text: string | undefined, { endpoints }: Servers): AdminPort[] {
   if (text === undefined)
     return [...new Set(endpoints.map(({ host }) => host))].map((host) => ({ host, port: defaultPort }));
-  // Checked before splitting, because a password may contain a comma.
+  // Reject user:password@ before splitting the list, because a password may contain a comma.
   if (text.includes('@'))
     throw new UsageError('--admin takes no user or password; pass an identity with --auth or CORRAL_AUTH');
   return text.split(',').map((part) => {

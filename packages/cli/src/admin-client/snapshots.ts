@@ -27,12 +27,12 @@ interface SnapshotRequest {
   readonly endpoint: Port;
   /** The value of the Authorization header. */
   readonly authorization: string;
-  /** For a download, limits only the time until the response starts. */
+  /** Request timeout. For a download, it limits only the time until the response starts. */
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
 }
 
-/** `code` selects the exit code. */
+/** A failed snapshot request. `code` selects the exit code of the CLI. */
 class Refused extends Error {
   override readonly name = 'Refused';
   readonly code: 'ConnectFailed' | 'NoAuth' | 'Refused';
@@ -80,7 +80,7 @@ export async function saveSnapshot(
 
 const isWhole = (file: string): boolean => existsSync(file) && inspectSnapshot(new NodeFiles(), file).valid;
 
-/** Unlike rename, fails if `file` exists. Falls back to a copy on file systems without hard links. */
+/** Gives the download `partial` the name `file`, failing if that exists. Copies if hard links are unsupported. */
 const keepAs = (file: string, partial: string): Promise<void> =>
   link(partial, file).catch((error: unknown) => {
     if (hasCode(error, 'EEXIST')) throw error;
@@ -171,6 +171,6 @@ export async function restoreSnapshot(adminRequest: SnapshotRequest, file: strin
     throw new Refused('ConnectFailed', `${at}: ${reason ?? 'no answer'}; name the AdminServer with --admin`);
   const zxid = hexOf(answer.last_zxid);
   if (zxid !== null) return zxid;
-  const error = answer.error ?? 'no zxid in the answer';
+  const error = answer.error ?? 'the restore response contains no zxid';
   throw refusal(at, /^(Auth|Not auth)/.test(error) ? 401 : 500, error);
 }

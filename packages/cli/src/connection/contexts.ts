@@ -76,7 +76,7 @@ export function checkedContext(name: string, entry: SavedContext, context: Conte
   });
 }
 
-/** Whether an unknown key is a note of the user, and cannot be a misspelled setting. */
+/** Returns true if an unknown key is a user's note and may be ignored. Other unknown keys are rejected as typos. */
 type AnnotationTest = (key: string, owner: Record<string, unknown>) => boolean;
 
 const isFileAnnotation: AnnotationTest = (key, { contexts, [key]: value }) =>
@@ -89,11 +89,11 @@ const connectionWords = /^ca(file)?$|^port|server|host|root|path|user|pass|^auth
 
 const isEntryAnnotation: AnnotationTest = (key, { user, passwordEnv, passwordCommand, [key]: value }) => {
   const lacksUser = user === undefined && (passwordEnv ?? passwordCommand) !== undefined;
-  // A boolean may be meant for sasl, and an object for tls.
+  // A boolean or an object is never a note: its key may be a misspelling of `sasl` or `tls`.
   return !lacksUser && !connectionWords.test(key) && typeof value !== 'boolean' && !isRecord(value);
 };
 
-/** Not the client's checkOptions: commands that never load the client read this file too. */
+/** Validates keys and value types. Avoids the client's checkOptions, so that the client need not be loaded. */
 function checkKeys(value: unknown, types: Readonly<Record<string, JsonType>>, isAnnotation?: AnnotationTest): void {
   if (!isRecord(value)) throw new UsageError('expected a JSON object');
   for (const [key, field] of Object.entries(value)) {
@@ -114,6 +114,6 @@ export async function writeContexts(context: Context, saved: SavedContexts): Pro
   const file = contextsFile(context);
   await mkdir(dirname(file), { recursive: true });
   await writeAtomically(file, `${JSON.stringify(saved, null, 2)}\n`, { mode: ownerOnly });
-  // `mode` applies only to a new file.
+  // Restrict an existing file too: the `mode` of the write applies only to a new one.
   await chmod(file, ownerOnly);
 }

@@ -24,7 +24,7 @@ interface TargetFlags {
   /** Undefined unless --server was given. */
   readonly server: string | undefined;
   readonly context: string | undefined;
-  /** `scheme:id` */
+  /** The values of --auth, each as `scheme:id`. */
   readonly auth: readonly string[];
 }
 
@@ -135,7 +135,7 @@ async function javaTls(file: string, context: Context): Promise<ClientOptions['t
   return tls;
 }
 
-/** Checked up front, because OpenSSL would fail only on connect, without a file name. */
+/** Checks that the key matches the certificate. OpenSSL would fail only on connect, without a file name. */
 async function checkPair(cert: Buffer, key: Buffer, certFile: string, keyFile: string): Promise<void> {
   if (!cert.includes('-----BEGIN CERTIFICATE')) throw new UsageError(`${certFile} holds no certificate in PEM`);
   if (!key.includes('PRIVATE KEY-----'))

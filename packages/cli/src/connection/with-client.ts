@@ -8,7 +8,7 @@ import type { Target } from './target.ts';
 export interface GlobalOptions {
   readonly server: string;
   readonly output: OutputFormat;
-  /** Milliseconds. */
+  /** Timeout for connecting and for each request, in milliseconds. */
   readonly timeout: number;
   /** Skips confirmation prompts. */
   readonly yes: boolean;
@@ -20,7 +20,7 @@ export interface GlobalOptions {
 
 export const globalsOf = (command: Command): GlobalOptions => command.optsWithGlobals<GlobalOptions>();
 
-/** Far above the client's defaults, so that the server's jute.maxbuffer decides. */
+/** Packet size limits far above the client's defaults, so that only the server's jute.maxbuffer applies. */
 export const frameLimits = { maxRequestBytes: 256 << 20, maxReplyBytes: 256 << 20 };
 
 /** Reconnect attempts of a short command. Even a healthy server disconnects on an oversized or unknown request. */
@@ -59,6 +59,6 @@ export async function withClient<T>(
   }
 }
 
-/** Keeps the query string of a URL. */
+/** Strips the chroot from a connection string, but keeps the query string of a URL. */
 const removeChroot = (server: string): string =>
   server.includes('://') ? server.replace(/(:\/\/[^/?]*)[^?]*/, '$1') : server.split('/')[0];

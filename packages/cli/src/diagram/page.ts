@@ -5,7 +5,7 @@ import { inChinese, inEnglish, phaseName } from './diagram.ts';
 import type { Diagram, Localize, Step } from './diagram.ts';
 import { drawHead, drawSteps, drawingStyle, headHeight, heightOf, markup, widthOf } from './svg.ts';
 
-/** Text lengths, in characters. */
+/** Maximum lengths of the displayed texts, in characters. */
 const titleMax = 200;
 const statementMax = 80;
 const remarkMax = 2000;

@@ -4,7 +4,7 @@ import type { Happening, Recording, WirePacket } from '@corral/sim';
 import { inEnglish, lanesOf } from './diagram.ts';
 import type { Arrow, Diagram, Step } from './diagram.ts';
 
-/** Keeps the slider responsive in a browser. */
+/** Maximum number of steps to draw, which keeps the page's slider responsive. */
 export const stepsMax = 2000;
 
 interface OpenArrow {

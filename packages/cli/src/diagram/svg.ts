@@ -9,7 +9,7 @@ const laneWidth = 170;
 const phaseWidth = 100;
 const rowHeight = 34;
 export const headHeight = 48;
-/** Text lengths, in characters. */
+/** Maximum lengths of the drawn texts, in characters. */
 const labelMax = 40;
 const laneNameMax = 16;
 

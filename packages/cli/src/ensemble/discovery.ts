@@ -65,7 +65,7 @@ async function askMembers(
   const ports = asked.map(({ endpoint }) => endpoint.port);
   const endpoints = new Map(members.map((member) => [member, clientEndpoint(member, members, ports)]));
   const isUnclear = [...endpoints.values()].includes(null);
-  // A member with both ports has only its plaintext port in the configuration.
+  // A member with a TLS and a plaintext client port lists only the latter in the configuration.
   const isUnlisted = ({ endpoint: { tls, port } }: Queried): boolean =>
     tls !== undefined && members.every(({ client }) => client?.port !== port);
   const known =

@@ -6,7 +6,7 @@ import Table from 'cli-table3';
 /** The borders and the padding of one cell. */
 const frameWidth = 4;
 
-/** A flag, or a code point with the marks, modifiers and joined characters that can make it one emoji. */
+/** Matches one glyph: a flag emoji, or a code point with its marks, modifiers and joined characters. */
 const glyphs = /\p{RI}{2}|.(?:\p{M}|\p{Emoji_Modifier}|[\u{e0020}-\u{e007f}]|\u200d.)*/gsu;
 
 /** Measuring is slow, so `known` caches the width of each glyph. */

@@ -9,7 +9,7 @@ import type { Writable } from 'node:stream';
 /** Time between SIGTERM and SIGKILL. */
 export const graceMs = 5000;
 
-/** A failed read means that corral has died. The guard runs in a separate session, out of reach of Ctrl-C. */
+/** A watchdog that kills the child if corral dies (`read` fails). It has its own session, so Ctrl-C misses it. */
 const guardScript = `read -r child || exit; echo ready; read -r ended && exit; kill -s TERM -- "$child" && sleep ${graceMs / 1000} && kill -s KILL -- "$child"`;
 const gateScript = 'read -r go <&3 && exec 3<&- "$@"';
 const gate = 3;

@@ -53,7 +53,7 @@ export function parseCount(text: string): number {
 
 const unitBytes: Readonly<Record<string, number>> = { '': 1, k: 1000, m: 1_000_000, g: 1_000_000_000 };
 
-/** `100`, `64k`, `1.5M`. */
+/** Parses a size such as `100`, `64k` or `1.5M` into bytes. */
 export function parseBytes(text: string): number {
   const match = /^(\d+(?:\.\d+)?)([kmg]?)b?$/i.exec(text);
   const bytes = match === null ? NaN : Math.round(Number(match[1]) * unitBytes[match[2].toLowerCase()]);

@@ -14,7 +14,7 @@ import type { Task } from '../connection/with-client.ts';
 export async function probeSize(task: Task, write: Subject, bytes: number): Promise<void> {
   const tooLarge = (limit: string): Error => refusal(write, 'TooLarge', `a request of ${bytes} bytes exceeds ${limit}`);
   if (bytes > frameLimits.maxRequestBytes) throw tooLarge(`the limit of this command, ${frameLimits.maxRequestBytes}`);
-  // Twice, because one lost connection may be a coincidence.
+  // Probe twice, because one lost connection may be unrelated to the request size.
   if (!(await accepts(task, bytes)) && !(await accepts(task, bytes))) throw tooLarge("the server's jute.maxbuffer");
 }
 
@@ -38,14 +38,14 @@ export function plainWrite(op: Write['op'], path: string, data: Uint8Array | str
   return { op, path, node: { ...emptyNode, data: typeof data === 'string' ? Buffer.from(data) : data } };
 }
 
-/** Probes only above the default jute.maxbuffer. */
+/** Throws TooLarge if the write is too large for the server. Sizes within the default jute.maxbuffer are not tested. */
 export async function checkSize(task: Task, write: Write): Promise<void> {
   const bytes = requestBytes(task.client, write);
   if (bytes > limits.frameBytesMax) await probeSize(task, write, bytes);
 }
 
 export async function checkMultiSize(task: Task, writes: readonly Write[]): Promise<void> {
-  // The header of a request has 8 bytes. That of an operation has 9, and one more ends the list.
+  // A multi has an 8-byte request header, a 9-byte header per operation, and a 9-byte terminator.
   const bytes = writes.reduce((sum, write) => sum + requestBytes(task.client, write) + 1, 8 + 9);
   if (bytes > limits.frameBytesMax) await probeSize(task, { op: 'multi', path: writes[0].path }, bytes);
 }

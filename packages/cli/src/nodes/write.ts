@@ -28,7 +28,7 @@ export function requestBytes(client: Client, { op, path, node }: Write): number 
   // The path is not validated here: the prefix of a sequential node may end in a slash.
   const chroot = client.fullPath('/');
   const fullPath = absolutePath(chroot, path === '/' ? '' : path);
-  // The header, and the flags or the version.
+  // 8 bytes for the request header, and 4 for the create flags or the expected version.
   return 8 + 4 + field(fullPath) + body[op];
 }
 

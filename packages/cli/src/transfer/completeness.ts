@@ -11,13 +11,13 @@ export const withEndMarker = (header: string, nodes: string): string => `${heade
 
 /** Always an error: YAML that is cut inside a value still parses, with the wrong data or ACL. */
 export function checkEndMarker(yaml: string): void {
-  // An indented line may be the data of a node.
+  // Match only unindented comments: an indented `#` line may be the data of a node.
   const comments = yaml.match(/(?<=^|\n)#.*\S/g) ?? ([] as string[]);
   if (comments.includes(yamlNotice) && !comments.includes(yamlEnd))
     throw new UsageError(`the export is truncated: its last line, "${yamlEnd}", is missing`);
 }
 
-/** For the header of ndjson. There is no trailer, because programs read every later line as a node. */
+/** Fields of the ndjson header that reveal truncation. A trailer line would be misread as a node. */
 export const lengthMarkers = (rows: readonly { path: string }[]): object => ({
   'x-node-count': rows.length,
   'x-last-path': rows.at(-1)?.path,

@@ -68,7 +68,7 @@ interface Export {
 
 /** An export that may lack nodes is an error, unless the caller deletes nothing and passes `onIncomplete`. */
 export async function parseExport(text: string, onIncomplete: (problem: string) => void = refuse): Promise<Export> {
-  // Earlier releases wrote this for an empty ndjson export. A truncated one looks the same.
+  // Earlier releases wrote only this header line for an empty ndjson export, but truncation can leave it too.
   if (/^\{"corral":1,"root":"[^"]*"\}\r?\n$/.test(text)) {
     onIncomplete('the export has a header but no "nodes", so it may be truncated');
     return { root: '/', nodes: [] };
@@ -176,7 +176,7 @@ async function read(text: string): Promise<unknown> {
   const where = 'the export cannot be read';
   // A leading `//` comment counts as JSON, so that it gets a JSON error rather than a YAML one.
   const isJson = /^\s*[{/]/.test(text);
-  // Counted before parsing, which is what needs the memory.
+  // Check the node count before parsing, because parsing too many nodes would exhaust the heap.
   const pathKeys = isJson ? /"path"\s*:/g : /^ {0,4}(?:- )?(?:\{ ?)?path:/gm;
   for (let count = 1; pathKeys.test(text); count++) checkNodeCount(isJson ? 'export' : 'YAML export', count);
   if (isJson) return located(where, () => readJson(text));

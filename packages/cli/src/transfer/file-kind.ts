@@ -6,10 +6,10 @@ import { exportBytesMax, exportTooLong } from '../nodes/capacity.ts';
 
 const compressions = { '.gz': '\x1f\x8b', '.snappy': '\x82SNAPPY' };
 
-/** Throws if the file can be read as neither. */
+/** Detects if a file is a snapshot or an export. Throws if it can be read as neither. */
 export async function kindOfFile(file: string): Promise<'snapshot' | 'export'> {
   const byName = /(^|\/)snapshot\.[0-9a-f]+(\.gz|\.snappy)?$/i.test(file) ? 'snapshot' : 'export';
-  // The reader reports a missing file. A pipe can be read only once.
+  // Decide by name unless it is a regular file: a pipe can be read only once, and a missing file fails later.
   const facts = file === '-' ? null : await stat(file).catch(() => null);
   if (facts?.isFile() !== true) return byName;
   const head = await headOf(file);
@@ -19,7 +19,7 @@ export async function kindOfFile(file: string): Promise<'snapshot' | 'export'> {
     if (file.toLowerCase().endsWith(extension) && !/(json|ya?ml)\.\w+$/i.test(file)) return 'snapshot';
     throw new UsageError(`${file} is compressed: decompress an export, or give a snapshot the extension ${extension}`);
   }
-  // So that a damaged snapshot is reported as one.
+  // Trust a snapshot's file name, so that a corrupt header is reported as a damaged snapshot.
   if (byName === 'snapshot' && !/^(\{|corral:)/.test(head)) return 'snapshot';
   if (facts.size > exportBytesMax) throw exportTooLong(file);
   return 'export';

@@ -34,7 +34,7 @@ export async function plan(
       throw refusal(excess.write, 'QuotaExceeded', excess.problem);
     warn(context, `${excess.problem}; with enforceQuota, they stop at ${JSON.stringify(excess.write.path)}`);
   }
-  // The preflight check is exact for a single write.
+  // Warn about unreadable quotas only for several writes: the server's dry run is exact for a single one.
   for (const top of writes.length > 1 ? unreadable : [])
     warn(
       context,

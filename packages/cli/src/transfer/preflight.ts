@@ -14,13 +14,13 @@ import { unthrottled } from './throttle.ts';
 import { refusal, requestBytes } from '../nodes/write.ts';
 import type { Write } from '../nodes/write.ts';
 
-/** Small, because a server may have a low jute.maxbuffer. */
+/** Target size of one dry-run multi. It is small because a server may have a low jute.maxbuffer. */
 const batchBytes = 3000;
 /** Each batch repeats the creates of its ancestors. Beyond this size (hundreds of levels), a write is not checked. */
 const ancestorBytesMax = 64 << 10;
 /** Leaves room for the headers of a multi and its final checks. */
 const multiBytesMax = limits.frameBytesMax - 4096;
-/** Versions count up from 0, and -1 matches any. */
+/** A version that never matches: node versions count up from 0, and -1 matches any. */
 const wrongVersion = -2;
 
 /**
@@ -54,7 +54,7 @@ export async function preflight(
     judge(failed.write, failed.code);
     for (const rest of batchesOf(task, members.slice(failed.index + 1), creates)) await check(rest);
   };
-  // No batch commits, so they are independent.
+  // The dry-run multis never commit, so they can be sent concurrently.
   for (const window of windows(batchesOf(task, queue, creates), ({ bytes }) => bytes))
     for (const result of await Promise.allSettled(window.map(check)))
       if (result.status === 'rejected') throw result.reason;
@@ -67,10 +67,10 @@ async function probeLargest(task: Task, writes: readonly Write[]): Promise<void>
   if (bytes > batchBytes) await unthrottled(task, () => probeSize(task, writes[sizes.indexOf(bytes)], bytes));
 }
 
-/** Whether the client may make none of the writes. */
+/** True if the server would deny all of the writes to this client. A dry run then warns instead of failing. */
 export async function isReadOnly(task: Task, writes: readonly Write[]): Promise<boolean> {
   const created = new Set(writes.filter(({ op }) => op === 'create').map(({ path }) => path));
-  // One write for each permission and existing ACL.
+  // Test only one sample write for each combination of required permission and existing ACL.
   const samples = new Map<string, Write>();
   for (const write of writes) {
     const owner = write.op === 'create' || write.op === 'delete' ? parentPath(write.path) : write.path;
@@ -89,7 +89,7 @@ export async function errorOf(task: Task, write: Write): Promise<ZkErrorCode | u
 const mayUnlock = ({ node }: Write, { op }: Write): boolean =>
   (op === 'create' || op === 'delete') && node.acl.some((entry) => (entry.perms & perms[op]) !== 0);
 
-/** Errors that the real run does not get, or ignores. */
+/** True for a dry-run error that the real write would not get, or would ignore. */
 function isHarmless({ op, path, isImplied }: Write, code: ZkErrorCode): boolean {
   // The deletes of the children were in another batch. The server checks permissions before NotEmpty.
   if (op === 'delete') return code === 'NotEmpty' || code === 'NoNode';
@@ -99,13 +99,13 @@ function isHarmless({ op, path, isImplied }: Write, code: ZkErrorCode): boolean 
 
 interface Step {
   readonly write: Write;
-  /** The position, among the members of the batch, of the write that needs this step. */
+  /** Index, within the batch, of the planned write that needs this operation. */
   readonly index: number;
 }
 
 interface Batch {
   readonly members: Write[];
-  /** The members, each preceded by the creates of its missing ancestors. */
+  /** The operations of the multi: each planned write, preceded by the creates of its missing ancestors. */
   readonly steps: Step[];
   bytes: number;
 }
@@ -156,7 +156,7 @@ async function tryBatch(
     else if (op === 'setData') multi.set(path, node.data);
     else multi.delete(path);
   }
-  // No node has two versions, so this never commits.
+  // The root cannot match both versions, so the multi always fails and changes nothing.
   multi.check('/', wrongVersion).check('/', wrongVersion - 1);
   const error: unknown = await multi.commit(call).then(
     () => new Error('the server committed a transaction with a failing check'),

@@ -15,20 +15,20 @@ interface QuotaSum {
   readonly excess?: { readonly write: Write; readonly problem: string };
 }
 
-/** All paths are those on the server, with the chroot. */
+/** The quotas that affect the planned writes. All paths include the chroot. */
 export interface Quotas {
-  /** One for each readable quota that covers a write. */
+  /** The projected usage of each readable quota that covers a write. */
   readonly sums: readonly QuotaSum[];
   /** Subtrees that may have a quota which the client cannot read. */
   readonly unreadable: readonly string[];
 }
 
-/** Quotas are outside every chroot. */
+/** Runs `work` in a session without a chroot, because /zookeeper/quota lies outside the chroot. */
 export const atRoot = <T>(task: Task, work: (task: Task) => Promise<T>): Promise<T> =>
   task.client.fullPath('/') === '/' || task.withoutChroot === undefined ? work(task) : task.withoutChroot(work);
 
 export async function sumQuotas(task: Task, writes: readonly Write[]): Promise<Quotas> {
-  // Deletes come last, so they make no room.
+  // Ignore deletes: they run last, so they free no quota for the other writes.
   const growing = writes
     .filter(({ op }) => op === 'create' || op === 'setData')
     .map((write) => ({ ...write, path: task.client.fullPath(write.path) }));

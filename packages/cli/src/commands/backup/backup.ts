@@ -74,7 +74,7 @@ export function registerBackup(program: Command, context: Context): void {
   );
 }
 
-/** Elsewhere a bare number means milliseconds. Here `--keep 7` would remove a week of backups. */
+/** Parses a duration and requires a unit: read as 7 ms, `--keep 7` would remove a week of backups. */
 function parseSpan(text: string): number {
   if (/^[\d.]+$/.test(text)) throw new UsageError(`"${text}" needs a unit, as in 10s, 30m, 24h or 7d`);
   return parseDuration(text);

@@ -6,13 +6,13 @@ import type { Manifest, Position, Segment } from './objects.ts';
 import { Damaged, partialPrefix } from './store.ts';
 import type { Store } from './store.ts';
 
-/** The objects of one chain, which may be unfinished or damaged. */
+/** The directory of one chain (a snapshot and the log after it), which may be unfinished or damaged. */
 export interface ChainDir {
   readonly id: string;
   /** Shared by chains that continue each other. A restored or replaced ensemble starts a new history. */
   readonly history: string;
   readonly time: number;
-  /** Only keys that follow the backup's naming scheme. */
+  /** The object keys in this directory that follow the backup's naming scheme. */
   readonly keys: readonly string[];
   /** Set if the chain cannot be restored in full. */
   readonly problem?: string | undefined;
@@ -20,14 +20,14 @@ export interface ChainDir {
 
 export interface Chain extends ChainDir, Manifest {
   readonly manifestKey: string;
-  /** Contiguous: each segment starts where the previous one ends. */
+  /** The log segments after the snapshot. Each starts where the previous one ends. */
   readonly segments: Segment[];
   /** Segments not in `segments`. Concurrent backup runs may split the same transactions differently. */
   readonly spare: readonly Segment[];
 }
 
 export interface Catalog {
-  /** Oldest first. */
+  /** The backup's chains (each a snapshot and the log after it), oldest first. */
   readonly chains: readonly Chain[];
   /** Directories without a valid manifest. Those without a `problem` are running or interrupted uploads. */
   readonly others: readonly ChainDir[];

@@ -116,7 +116,7 @@ export async function getChecked(store: Store, key: string): Promise<Uint8Array>
   });
 }
 
-/** Throws Damaged. */
+/** Reads and validates a manifest. Throws Damaged if it is missing, corrupt or of an unknown format. */
 export async function getManifest(store: Store, key: string): Promise<Manifest> {
   const text = Buffer.from(await getChecked(store, key)).toString();
   const { source, time, parts, ...rest } = fieldsOf(text);

@@ -43,7 +43,7 @@ function orDamaged<T>(key: string, decode: () => T): T {
   }
 }
 
-/** The state at the beginning of a chain. Throws Damaged. */
+/** Loads the snapshot that starts a backup chain. Throws Damaged if it is missing or corrupt. */
 export async function loadSnapshot(reading: Reading, chain: Chain): Promise<RestoredState> {
   const types = { extendedTypes: chain.ttlNodes !== 'off', emulate353: chain.ttlNodes === '3.5.3' };
   // No session expires during a replay, so the tick time is arbitrary.

@@ -8,7 +8,7 @@ import type { Catalog, Chain, ChainDir } from './catalog.ts';
 /** The restore point. Without `zxid` and `time`, it is the newest state. */
 export interface Point {
   readonly zxid?: number | undefined;
-  /** Unix milliseconds. */
+  /** The time to restore to, in Unix milliseconds. */
   readonly time?: number | undefined;
   readonly history?: string | undefined;
 }
@@ -42,7 +42,7 @@ function mayGoBeyond(one: Chain | ChainDir, chosen: Chain | undefined): boolean 
   return 'spare' in one ? one.spare.some(({ to }) => to.zxid > endOf(chosen).zxid) : one.time > chosen.time - 1000;
 }
 
-/** Whether a chain has every transaction up to the snapshot of a later one. */
+/** True if the log of `chain` reaches the snapshot of `next`, so that a replay can continue there. */
 export const leadsTo = (chain: Chain, next: Chain): boolean =>
   chain.from.zxid <= next.from.zxid && endOf(chain).zxid >= next.from.zxid;
 

@@ -48,7 +48,7 @@ export async function restore(restoring: Restoring, options: RestoreOptions) {
   const zxid = zxidOf(epoch, 1 + Number.parseInt(hashOf(`${chain.history} ${reached}`, 6), 16));
   const sessionsEnded = resetSessionsAndConfig(state, zxid, time);
   const file = join(directory, snapshotFileName(zxid));
-  // The parents are not private: the server may run as another user.
+  // Parent directories get the default mode, not 0700, because the server may run as another user.
   await mkdir(dirname(options.dataDir), { recursive: true });
   for (const path of [options.dataDir, directory]) await makeDirectory(path);
   await writePrivately(file, chunksOf(state, zxid));

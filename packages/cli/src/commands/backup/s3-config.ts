@@ -42,7 +42,7 @@ export async function s3Config(env: Env): Promise<S3ClientConfig> {
     ...(credentials !== undefined && { credentials }),
     forcePathStyle: style === 'auto' ? !needsVirtual : style === 'path',
     followRegionRedirects: true,
-    // Many compatible stores lack these features. Uploads carry Content-MD5 instead.
+    // Many S3-compatible stores lack the SDK's default checksums. Uploads carry Content-MD5 instead.
     requestChecksumCalculation: 'WHEN_REQUIRED',
     responseChecksumValidation: 'WHEN_REQUIRED',
     expectContinueHeader: false,

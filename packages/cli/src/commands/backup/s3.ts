@@ -74,14 +74,14 @@ async function openClient(env: Context['env']): Promise<S3Client> {
         const result = await next(args);
         const response = result.response as { readonly statusCode: number; body: Readable };
         const bytes = await bounded(response.body);
-        if (bytes === undefined) throw new Damaged('the response is too large');
-        // The SDK would parse any other page as an empty bucket.
+        if (bytes === undefined) throw new Damaged('the response is too large for a backup object');
+        // Check that the body is an object listing: the SDK would parse any other response as an empty bucket.
         if (
           commandName === 'ListObjectsV2Command' &&
           response.statusCode < 300 &&
           !bytes.includes('</ListBucketResult>')
         )
-          throw new Error('the response is not a list of objects');
+          throw new Error('the response is not a list of objects; check that the endpoint is an S3 service');
         response.body = Readable.from([bytes]);
         return result;
       },

@@ -120,7 +120,7 @@ async function firstSuccess(servers: readonly Source[], work: (server: Source) =
   throw together(failures);
 }
 
-/** One member may have the logs that another one has purged. */
+/** Tries `work` on the servers in turn, because one may still have logs that another has purged. */
 async function bestOutcome(servers: readonly Source[], work: (server: Source) => Promise<Outcome>): Promise<Outcome> {
   const failures: SourceFailed[] = [];
   let verdict: Outcome | undefined;

@@ -34,7 +34,7 @@ export const failure = ({ endpoint }: Source, why: string, code?: SourceFailed['
   new SourceFailed(`${formatHostPort(endpoint)}: ${why}`, code);
 
 const reaches = ['follows', 'behind', 'lost', 'foreign'] as const;
-/** A server writes a snapshot to its disk before it sends the first byte. */
+/** Time allowed for a snapshot download to start: the server first writes the snapshot to its disk. */
 const snapshotMsMax = 300_000;
 
 export interface Page extends Pick<Manifest, 'source' | 'time' | 'ttlNodes'> {
@@ -54,7 +54,7 @@ export const txnOf = ({ bytes, start, payloadEnd }: LogRecord): TxnRecord => rea
 /** Zxids are consecutive within an epoch, and each epoch's counter starts at 1. */
 export const follows = (zxid: Zxid, last: Zxid): boolean => zxid === last + 1 || (zxid > last && counterOf(zxid) === 1);
 
-/** Without `after`, the page has no transactions. Throws SourceFailed. */
+/** Fetches a batch of transactions after zxid `after`; without it, only the server's state. Throws SourceFailed. */
 export async function readPage(server: Source, after?: Zxid): Promise<Page> {
   const query = after === undefined ? '' : `?after=${formatZxid(after)}`;
   const { headers, body } = await request(server, `txn_log${query}`, server.timeoutMs);

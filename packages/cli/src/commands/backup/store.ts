@@ -5,12 +5,12 @@ import { mkdir, open, readFile, readdir, rename, rm, rmdir, stat, writeFile } fr
 import { dirname, join } from 'node:path';
 import { hasCode } from '../../lib/exit-codes.ts';
 
-/** Keys are `chain-…/name`. */
+/** The object store that holds a backup: a directory or S3. Keys have the form `chain-…/name`. */
 export interface Store {
   list(): Promise<string[]>;
   /** Undefined if the object does not exist. Throws Damaged if it exceeds `objectBytesMax`. */
   get(key: string): Promise<Uint8Array | undefined>;
-  /** Atomic and durable. */
+  /** Writes an object atomically and durably. */
   put(key: string, bytes: Uint8Array): Promise<void>;
   /** Succeeds if the object does not exist. */
   remove(key: string): Promise<void>;

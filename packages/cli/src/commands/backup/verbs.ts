@@ -27,7 +27,7 @@ export interface Call {
   readonly context: Context;
 }
 
-/** Times are in ms. */
+/** The options of `corral backup run`. Durations are in milliseconds. */
 interface RunFlags {
   readonly admin?: string;
   readonly follow?: boolean;
@@ -49,9 +49,9 @@ export async function run({ location, globals, context }: Call, flags: RunFlags)
   const { follow = false, interval = defaultIntervalMs, keep } = flags;
   if (!follow && flags.interval !== undefined) throw new UsageError('--interval needs --follow');
   const authorization = authorizationOf(globals, serversOf(globals.target)).trim();
-  // Checked here, because the HTTP client's error would quote the password.
+  // Validate the Authorization header here, because the HTTP client's error would quote the password.
   if (!/^[ -~\xa0-\xff]+$/.test(authorization))
-    throw new UsageError('the identity has a character that HTTP cannot carry, such as a line break');
+    throw new UsageError('the credentials have a character that HTTP cannot carry in a header, such as a line break');
   const endpoints = await adminServers(flags.admin, globals, 'named');
   const signal = context.interrupted();
   const store = await openStore(location, context.env, { create: true, signal });
@@ -123,7 +123,7 @@ const rowOf = (chain: Chain) => ({
   problem: chain.problem ?? null,
 });
 
-/** Returns the number of problems. */
+/** Prints the backup's catalog, and returns the number of entries that have a problem. */
 async function show({ location, globals, context }: Call, { chains, others }: Catalog): Promise<number> {
   const unreadable = others.flatMap(({ id, history, problem }) => (problem ? [{ chain: id, history, problem }] : []));
   const rows = [...chains.map(rowOf), ...unreadable];

@@ -170,7 +170,7 @@ async function status({ adminPort }: StatusOptions, command: Command, context: C
 function parsePort(text: string): number {
   const port = /^\d{1,5}$/.test(text) ? Number(text) : 0;
   if (port >= 1 && port <= 65535) return port;
-  throw new UsageError(`"${text}" is not a port`);
+  throw new UsageError(`"${text}" is not a port number`);
 }
 
 interface ReconfigFlags extends ReconfigureFlags {

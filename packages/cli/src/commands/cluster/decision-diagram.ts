@@ -25,7 +25,7 @@ export function decisionDiagram(path: string, answer: DecisionAnswer, localize =
     phase: Phase,
     text: string,
   ) => {
-    // `at` has whole milliseconds, and a write often takes less than one.
+    // Prefer `after_ms`: the timestamp `at` has whole milliseconds, and a write often takes less than one.
     const ms = typeof when.after_ms === 'number' ? when.after_ms : when.at - startedAt;
     return { ms, lane, to, phase, text, detail: new Date(when.at).toISOString() };
   };

@@ -103,7 +103,7 @@ const unknown = (name: string): UsageError =>
 function entryOf(server: string, flags: AddFlags): SavedContext {
   const { user, sasl, passwordEnv, passwordCommand, ca, cert, key, clientConfiguration } = flags;
   // An unset shell variable must not replace a working context.
-  if (server.trim() === '') throw new UsageError('the list of hosts is empty');
+  if (server.trim() === '') throw new UsageError('the list of hosts is empty: expected host:port,...');
   if ((ca ?? cert) !== undefined && `${ca ?? ''}${cert ?? ''}` === '')
     throw new UsageError(
       `${ca === '' ? '--ca' : '--cert'} is empty: name a PEM file, or omit the option to connect without TLS`,

@@ -54,7 +54,7 @@ async function importFile(file: string, path: string, command: Command, context:
     const { nodes, skipped } = await readTree(task, path, context);
     const chosen = choose(keepingParents(compare(source, nodes, { acls: false }), source), path, flags);
     const extra = chosen.filter(({ kind }) => kind === 'extra').length;
-    // A forgotten path, or an empty shell variable, would replace the whole tree with one subtree.
+    // Require an explicit path: if it was forgotten, --prune would replace the whole tree with one subtree.
     if (extra > 0 && command.args.length < 2 && root !== '/' && task.client.fullPath('/') === '/')
       throw new UsageError(
         `this is an export of ${root === '' ? 'an unknown root' : JSON.stringify(root)}, but without a path --prune deletes from the whole tree: name the target, even if it is /`,

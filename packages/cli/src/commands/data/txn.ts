@@ -58,7 +58,8 @@ function writeOfSameSize({ text }: Operation): Write {
 function parse(text: string): Operation[] {
   const written = text.split('\n').map((line) => line.trim());
   const found = written.filter((line) => line !== '' && !line.startsWith('#'));
-  if (found.length === 0) throw new UsageError('the transaction is empty');
+  if (found.length === 0)
+    throw new UsageError('the transaction is empty: expected one check, create, set or delete per line');
   return found.map((line) => ({ text: line, add: operation(line) }));
 }
 

@@ -50,7 +50,7 @@ export function registerWatch(program: Command, context: Context): void {
   examples(watching, 'watch -R /config', 'watch /config --exec ./reload.sh', 'watch -R / -o ndjson | jq .path');
 }
 
-/** One at a time: the next event waits. A failed command is reported, and the watch continues. */
+/** Runs the --exec command for one event, while later events wait. A failure is reported, and the watch continues. */
 async function execute(
   script: string,
   client: Client,

@@ -28,7 +28,7 @@ export async function startPersistent(options: Options, context: Context): Promi
   const members = layout.map((each) => new ProcessMember(each, context));
   const consoleUrls = await Promise.all(members.map((member) => member.restart()));
   const poll = setInterval(() => members.forEach((member) => void member.poll()), pollMs).unref();
-  // Without a quorum it continues after the timeout, so that the user can repair and restart a server.
+  // Wait for a leader, but continue after the timeout, so that the user can repair and restart a server.
   const deadline = performance.now() + electionMs;
   while (performance.now() < deadline && !context.interrupted().aborted) {
     if (members.every(({ role }) => role === 'stopped')) throw new Error('no server could be started');

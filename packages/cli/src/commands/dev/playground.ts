@@ -17,9 +17,9 @@ const electionMsMax = 120_000;
 
 export interface Playground {
   readonly connectString: string;
-  /** One for each server. */
+  /** The AdminServer URL of each server. */
   readonly adminUrls: readonly string[];
-  /** One for each server, with a one-time login token that allows writes. */
+  /** The web console URL of each server, with a one-time login token that allows writes. */
   readonly consoleUrls: readonly string[];
   /** The CA certificate that clients must trust. Set only with TLS. */
   readonly caFile?: string;
@@ -156,7 +156,7 @@ async function freePortFrom(wanted: number): Promise<number> {
   if (wanted === 0) return 0;
   if (wanted > portMax) throw new UsageError(`${wanted} is not a port: the maximum is ${portMax}`);
   for (let port = wanted; port < Math.min(wanted + 100, portMax + 1); port++) if (await isFree(port)) return port;
-  throw new UsageError(`no port from ${wanted} on is free`);
+  throw new UsageError(`no free port at or above ${wanted}`);
 }
 
 export function isFree(port: number): Promise<boolean> {

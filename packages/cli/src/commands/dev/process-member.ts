@@ -30,7 +30,7 @@ export class ProcessMember implements Member {
     this.#context = context;
   }
 
-  /** As of the last `poll`. */
+  /** The server's role as of the last `poll`, or `stopped`. */
   get role(): string {
     return this.#child === undefined ? 'stopped' : (this.#serving ?? 'looking');
   }

@@ -47,13 +47,13 @@ export function registerDoctor(program: Command, context: Context): void {
     .action((options: DoctorOptions, command: Command) => {
       const { dataDir, config } = options;
       if (config !== undefined && dataDir !== undefined)
-        throw new UsageError('--config and --data-dir cannot be combined: run one after the other');
+        throw new UsageError('--config and --data-dir cannot be combined: run corral doctor once with each');
       if (options.restoreVote === true && dataDir === undefined)
-        throw new UsageError('--restore-vote needs --data-dir, and the server stopped');
+        throw new UsageError('--restore-vote needs --data-dir with the dataDir of a stopped server');
       if (config !== undefined) return reviewAndPrint(config, outputOf(options, command), context);
       if (dataDir !== undefined) return doctor({ ...options, dataDir }, outputOf(options, command), context);
       const needy = options.repair === true ? '--repair' : options.fix === true ? '--fix' : undefined;
-      if (needy !== undefined) throw new UsageError(`${needy} needs --data-dir, and the server stopped`);
+      if (needy !== undefined) throw new UsageError(`${needy} needs --data-dir with the dataDir of a stopped server`);
       return live(globalsOf(command), options.admin, context);
     });
   examples(

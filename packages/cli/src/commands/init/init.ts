@@ -36,7 +36,10 @@ export function registerInit(program: Command, context: Context): void {
     .option('--data-dir <path>', 'dataDir on the machines', '/var/lib/corral')
     .option('--data-log-dir <path>', 'dataLogDir on the machines, for a dedicated log disk')
     .option('--conf-dir <path>', 'directory of zoo.cfg on the machines', '/etc/corral')
-    .option('--install-dir <path>', 'a clone that the machines run instead of the installed command')
+    .option(
+      '--install-dir <path>',
+      'a built Git clone of Corral that the machines run instead of the installed command',
+    )
     .option('--user <name>', 'the user that runs the server', 'corral')
     .option('--reconfig', 'enable dynamic reconfiguration (reconfigEnabled=true)')
     .option('--tls', 'require TLS and a certificate from clients too')

@@ -74,7 +74,7 @@ ${indented(prepareScript(plan.reconfig), 4)}  # For a pod of an older image that
 
 const configFile = (reconfig: boolean): string => (reconfig ? '/data/conf/zoo.cfg' : '/etc/corral/zoo.cfg');
 
-/** The server id is the ordinal plus one. */
+/** The shell script that prepares a pod's volume. The server id is the pod's ordinal plus one. */
 function prepareScript(reconfig: boolean): string[] {
   const config = configFile(reconfig);
   return [

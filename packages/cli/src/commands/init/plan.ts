@@ -38,15 +38,15 @@ export interface Plan {
   readonly voters: number;
   readonly ports: Ports;
   readonly dataDir: string;
-  /** The same as dataDir unless the logs go elsewhere. */
+  /** The transaction log directory: --data-log-dir, or else dataDir. */
   readonly dataLogDir: string;
   readonly confDir: string;
-  /** A clone that the machines run instead of the installed command. */
+  /** Path of a built Git clone of Corral on the servers (--install-dir). If undefined, they run `corral`. */
   readonly installDir: string | undefined;
   readonly user: string;
-  /** Members may be changed while the ensemble runs; the server rewrites its configuration then. */
+  /** Sets reconfigEnabled=true. The server then rewrites its configuration when the members change. */
   readonly reconfig: boolean;
-  /** The connections that use TLS. */
+  /** Which connections use TLS: those between members, those from clients, or both. */
   readonly tls: readonly Purpose[];
   /** True without --hosts: the files then contain placeholder names. */
   readonly hasPlaceholderHosts: boolean;

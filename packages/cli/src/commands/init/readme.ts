@@ -100,7 +100,7 @@ function certificateLines({ tls, confDir }: Plan): string[] {
   ];
 }
 
-/** Optional steps, not in zoo.cfg, because they open a port and need a secret. */
+/** Instructions for cross-member session diagnosis in the web console. Optional: it opens a port and needs a secret. */
 function autopsyLines({ members, tls }: Plan): string[] {
   const urls = members.map(({ id, host }) => `${id}=https://${formatHostPort({ host, port: adminPort })}`).join();
   const hosts = members.map(({ host }) => host);

@@ -6,7 +6,7 @@ export const unknown = '\0';
 
 const substitution = String.raw`\$\([^()]{0,1000}\)|\x60[^\x60]{0,1000}\x60|\$\{[^}]{0,1000}\}`;
 const piece = String.raw`'[^']*'|"(?:[^"\\]|\\[^])*"|\\[^]|${substitution}|\$\w+|[^\s;'"\\\x60&|<>()]`;
-/** Blanks, a comment, a word, or one other character. */
+/** Matches one shell token: blanks, a comment, a word, or any other single character. */
 const token = new RegExp(String.raw`[ \t\r]+|\\\n|#.*|((?:${piece})+)|([^])`, 'g');
 const pieces = new RegExp(piece, 'g');
 const inQuotes = new RegExp(String.raw`\\[\n"\\$\x60]|${substitution}|\$\w+|\$[({]|\x60`, 'g');

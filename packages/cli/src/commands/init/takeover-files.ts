@@ -7,7 +7,7 @@ import { UsageError } from '../../lib/exit-codes.ts';
 import { lines } from '../../lib/verb.ts';
 import type { Host } from './zookeeper-host.ts';
 
-/** A separate file, because the properties may hold passwords, which a unit or command line would expose to all users. */
+/** The file for the system properties. They may hold passwords, which a unit file would expose to all users. */
 export const secretFile = 'corral.env';
 
 export function hostFiles(host: Host): Files {

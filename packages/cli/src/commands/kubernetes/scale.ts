@@ -34,7 +34,7 @@ export async function scale(
   const wanted = membersIn(lines.join('\n'), 'the servers');
   const mounted = new Mounted(config);
   const notify = (text: string): void => void context.stderr.write(`${text}\n`);
-  // Tools that render the chart themselves run this hook before the first installation too.
+  // Tools that render the chart themselves run this hook before the first install, when no member list is mounted.
   const present = downOnly && !mounted.has('members') ? [] : mounted.members();
   refuseRenaming(present, wanted);
   // Do not contact the ensemble: it may be down, and this upgrade may be the repair.

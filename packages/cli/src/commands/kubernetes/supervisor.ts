@@ -55,7 +55,7 @@ export async function supervise(
 
   async function run(): Promise<void> {
     while (!stop.signal.aborted) {
-      // Read before the pause, so that pods that are deleted together see each other at their first poll.
+      // Read the SIGTERM state before the pause, so that pods deleted together see each other at their first poll.
       const current = termination;
       await pause(pollMs, stop.signal);
       if (stop.signal.aborted) return;
@@ -70,7 +70,7 @@ export async function supervise(
   await serveState(self, statePort, listenAddress, () =>
     stop.signal.aborted ? 'stopping' : (termination?.state ?? 'running'),
   );
-  // A kubelet that restarts sends the signal again.
+  // Only the first SIGTERM counts: a kubelet that restarts sends the signal again.
   process.on('SIGTERM', () => (termination ??= new Termination(view)));
   void run();
 }

@@ -28,7 +28,7 @@ const togetherMs = 30_000;
 /** If all pods were deleted together and none returns within this time, the StatefulSet was scaled to 0 or deleted. */
 const shutdownMs = 300_000;
 
-/** Created at SIGTERM. */
+/** Created when the pod receives SIGTERM, and polled to decide when its server may stop. */
 export class Termination {
   state: PodState = 'terminating';
   readonly #view: PodView;
@@ -45,7 +45,7 @@ export class Termination {
   /** Resolves to why the pod may stop now, or to undefined. */
   async poll(): Promise<string | undefined> {
     if ((await this.#reasonToStop()) === undefined) return undefined;
-    // Announces, then checks again: of two pods that decide at once, at least one sees the other.
+    // Announce `stopping`, then check again: of two pods that decide at once, at least one sees the other.
     this.state = 'stopping';
     const reason = await this.#reasonToStop();
     if (reason === undefined) this.state = 'terminating';
@@ -74,7 +74,7 @@ export class Termination {
     return this.#reasonToGiveUp(own, serving, quorum);
   }
 
-  /** One or two voters lose the quorum at every restart. After scaling from two to one, it would never return. */
+  /** Why a pod may stop among 1 or 2 voters. Scaling from 2 to 1 must reconfigure first, or the quorum is lost. */
   #reasonWithoutRedundancy(peers: readonly Member[]): string | undefined {
     const { self, now, log } = this.#view;
     if (peers.every(({ sid }) => sid > self.sid) || now() - this.#startedAt >= removalMs)

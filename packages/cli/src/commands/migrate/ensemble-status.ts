@@ -19,7 +19,7 @@ import type { Details } from '../../admin-client/member-details.ts';
 export type Product = 'ZooKeeper' | 'Corral';
 
 export interface Member extends MemberStatus, Details {
-  /** Null while the member is not serving. */
+  /** The software that the member runs, ZooKeeper or Corral; null while it is not serving. */
   readonly runs: Product | null;
   /** True if the member has reached the zxid that the leader reported just before. */
   readonly isCaughtUp: boolean;
@@ -29,7 +29,7 @@ export interface Facts extends Pick<ClusterStatus, 'quorum' | 'problems'> {
   readonly members: readonly Member[];
   /** A --server value without credentials. Lists the members reachable with the caller's TLS setting. */
   readonly connectString: string;
-  /** This and `hasKeyedSessions` are checked only with --back, while every member runs Corral. */
+  /** Corral's access rules exist. Like `hasKeyedSessions`, checked only with --back while all members run Corral. */
   readonly hasAccessRules: boolean;
   readonly hasKeyedSessions: boolean;
 }

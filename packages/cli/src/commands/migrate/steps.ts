@@ -41,7 +41,7 @@ const shared = ['jute.maxbuffer', 'extendedTypesEnabled'];
 
 function healthProblems(member: Member): string[] {
   const { id, state, role, isCaughtUp } = member;
-  // Already reported in the `problems` of the ensemble.
+  // A member that is not serving is already reported in the `problems` of the ensemble.
   if (state !== 'serving') return [];
   if (id === null) return [`${nameOf(member)} is not known as a member of the ensemble`];
   if (!['leader', 'follower', 'observer'].includes(role ?? '')) return [`${nameOf(member)} is ${role}`];

@@ -89,7 +89,7 @@ export async function check(member: string | undefined, options: Options, contex
   }
 }
 
-/** Checked locally and only once: servers do not report their files, and waiting cannot fix them. */
+/** Checks the local zoo.cfg, only once: servers do not report their files, and waiting cannot fix them. */
 async function checkFile(file: string, context: Context): Promise<void> {
   const found = await reviewFile(file, context);
   const texts = (wanted: string): string[] => found.filter(({ level }) => level === wanted).map(({ text }) => text);
@@ -112,5 +112,5 @@ async function conclude(facts: Facts, goal: Goal, blockers: string[], { output }
       : line(`not checked: the system properties of ${unread.join(', ')}; no AdminServer reported them`);
   const text = (): string => (isSafe ? line(verdict) + caveat : lines(blockers.map((reason) => `! ${reason}`)));
   await report(context, output, { value: { ...status, isSafe, obstacles: blockers }, text });
-  if (!isSafe) throw new ProblemsFound('this step is not safe');
+  if (!isSafe) throw new ProblemsFound('this step is not safe: do not stop a member yet');
 }

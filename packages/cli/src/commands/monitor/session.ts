@@ -53,7 +53,7 @@ async function why(id: string, { admin }: Options, globals: GlobalOptions, conte
       const askedAt = Date.now();
       const result = await askAsAdmin(endpoint, 'GET', `session?id=${id}`, globals);
       const { data: view } = sessionView.safeParse(result.answer?.view);
-      // Two names may lead to the same server.
+      // Deduplicate by server id and recording start, because two addresses may reach the same server.
       if (view !== undefined)
         byServer.set(`${view.server} ${view.recordingSince}`, onOwnClock(view, askedAt, Date.now()));
       else failed.push(result);
@@ -70,7 +70,7 @@ async function why(id: string, { admin }: Options, globals: GlobalOptions, conte
 /** Tries the members in turn: any member in the quorum can close a global session, but only its owner a local one. */
 async function end(id: string, { admin }: Options, globals: GlobalOptions, context: Context): Promise<void> {
   if (!(await confirmed(context, globals, `end the session ${id} and delete its ephemeral nodes`)))
-    throw new UsageError('nothing was ended');
+    throw new UsageError('not confirmed, so the session was not closed');
   const failed: AdminResult[] = [];
   for (const endpoint of await adminServers(admin, globals, 'all members')) {
     const result = await askAsAdmin(endpoint, 'POST', `end_session?id=${id}`, globals);

@@ -101,7 +101,7 @@ async function sampleServer(endpoint: Endpoint, timeout: number, samples: Map<st
   };
 }
 
-/** `0/3.8438/74` as `0/3.8/74`. */
+/** Rounds a min/avg/max latency to one decimal: `0/3.8438/74` becomes `0/3.8/74`. */
 const rounded = (latency: string): string =>
   latency
     .split('/')

@@ -23,7 +23,7 @@ interface TakeFlags {
   readonly loop?: boolean;
 }
 
-/** Larger items are probed first, because a server may also have a low jute.maxbuffer. */
+/** Above this item size, first test that the server accepts the request: its jute.maxbuffer may be low. */
 const safeBytes = 8192;
 
 /** The identity codec. Items that programs enqueue as JSON are read as JSON text. */

@@ -60,7 +60,7 @@ export async function waitFor<T>(
 interface Held {
   readonly signal: AbortSignal;
   readonly token?: bigint;
-  /** For the standard input of the command. */
+  /** Data to write to the command's standard input. */
   readonly input?: Uint8Array;
 }
 

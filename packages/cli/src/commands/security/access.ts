@@ -197,7 +197,7 @@ async function explain(context: Context, command: Command): Promise<void> {
   if (odd !== undefined)
     throw new UsageError(`"${odd}": expected world, digest:USER, sasl:NAME, x509:SUBJECT or ip:ADDRESS`);
   if (pathProblem(path) !== undefined) throw new UsageError(`invalid path "${path}": ${pathProblem(path)}`);
-  if (permsOf(words) === 0) throw new UsageError('name a permission to ask about');
+  if (permsOf(words) === 0) throw new UsageError('name a permission to ask about: one or more letters of cdrwa');
   const wanted = path === accessPath ? perms.admin : permsOf(words);
   const { document } = await withClient(globalsOf(command), 'one command', readRules);
   const verdict = new AccessRules(document).decide(identitiesNamed(document, names), path);

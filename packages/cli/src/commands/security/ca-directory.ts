@@ -62,7 +62,7 @@ export class CaDirectory {
   certificateOf(name: string): X509Certificate {
     const [certificate] = readCertificates({ file: this.fileOf(name) });
     if (this.#issuedTo(name).some(({ raw }) => raw.equals(certificate.raw))) return certificate;
-    throw new UsageError(`${this.fileOf(name)} was not issued here; move it away`);
+    throw new UsageError(`${this.fileOf(name)} was not issued by this CA; move it out of the directory`);
   }
 
   /** Writes or replaces the key store, and returns its path. */

@@ -19,7 +19,7 @@ interface Flags {
   readonly passwordEnv?: string;
 }
 
-/** Resolves to the files whose certificates are shown. */
+/** A subcommand of `corral certs`. Resolves to the files whose certificates are then printed. */
 type Verb = (
   directory: CaDirectory,
   names: readonly string[],

@@ -33,7 +33,7 @@ export async function patchedSimulator(defects: readonly string[]): Promise<Simu
 }
 
 interface DefectScenario {
-  /** The other statements, on their original lines. */
+  /** The scenario without its `defect` and `expect violation` statements. Line numbers are preserved. */
   readonly text: string;
   readonly defects: readonly string[];
   /** Matches the failure that the scenario expects. */

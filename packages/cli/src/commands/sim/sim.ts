@@ -116,7 +116,7 @@ async function playScenario(file: string, { html, defect }: SimOptions, context:
   if (violation !== undefined) throw new Error(`${name}: expected a violation, but no rule was broken`);
 }
 
-/** The scenario in a link of the explorer; undefined for the name of a file. */
+/** Extracts the scenario from a URL of the simulator's web explorer. Undefined if `link` is a file name. */
 function linkedScenario(link: string): string | undefined {
   const scenario = scenarioIn(link);
   if (scenario === undefined && /^(https?|file):/.test(link))

@@ -25,7 +25,7 @@ export function registerImportZk(program: Command, context: Context): void {
     .command('import-zk')
     .argument('<dataDir>', 'the dataDir of a stopped ZooKeeper')
     .argument('<to>', 'a new dataDir, for corral server')
-    .option('--data-log-dir <dir>', 'its dataLogDir, when that is another directory')
+    .option('--data-log-dir <dir>', 'the dataLogDir of that ZooKeeper, if it differs from dataDir')
     .option('--to-log-dir <dir>', 'a new dataLogDir, if it should be another directory')
     .option('-n, --dry-run', 'validate and list the files without copying them')
     .description('copy the snapshots and logs of ZooKeeper, and check that a server starts on the copy')

@@ -24,7 +24,7 @@ export function registerPurge(program: Command, context: Context): void {
   const command = program
     .command('purge')
     .argument('<dataDir>', 'the dataDir of a server, which may be running')
-    .option('--data-log-dir <dir>', 'its dataLogDir, when that is another directory')
+    .option('--data-log-dir <dir>', 'the dataLogDir of the server, if it differs from dataDir')
     .option('--keep <n>', 'valid snapshots to keep, with the logs after them; at least 3', '3')
     .option('-n, --dry-run', 'list the files without deleting them')
     .description('delete old snapshots and logs; snapshots that cannot be read do not count as kept')
