@@ -23,7 +23,7 @@ import type { CreateOptions, VersionOptions } from '../operations/requests.ts';
 import { text } from '../data/codec.ts';
 import { toStat, toWireAcl, toWireVersion } from '../data/results.ts';
 import type { Acl, AclName, AclResult, Children, Created, Data, DataInput, Identity, Stat } from '../data/results.ts';
-import type { Root } from '../data/root.ts';
+import type { Root } from '../data/chroot.ts';
 import type { ClientState } from '../session/session-events.ts';
 import { update } from '../operations/update.ts';
 import { deleteTree, ensurePath, putData } from '../operations/recursive-ops.ts';

@@ -4,7 +4,7 @@ import { encodeText, limits } from '@corral/protocol';
 import { Connection } from '../connection/connection.ts';
 import { Emitter, Lifecycle, Background } from '../connection/lifecycle.ts';
 import type { ConnectLimits } from '../connection/lifecycle.ts';
-import { Root } from '../data/root.ts';
+import { Root } from '../data/chroot.ts';
 import { checkOptions, kinds } from '../lib/check-options.ts';
 import type { OptionCheck } from '../lib/check-options.ts';
 import { completeClock, systemClock } from '../lib/clock.ts';

@@ -3,7 +3,7 @@
 
 import { eventTypes } from '@corral/protocol';
 import type { EventType } from '@corral/protocol';
-import type { Root } from '../data/root.ts';
+import type { Root } from '../data/chroot.ts';
 
 /**
  * Change of a node: created, deleted, its data changed, or its list of children.

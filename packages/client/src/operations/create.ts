@@ -5,7 +5,7 @@
 import { encodeText, parentPath } from '@corral/protocol';
 import type { SubmitOptions } from '../connection/connection.ts';
 import type { Acl, AclName, Created, DataInput } from '../data/results.ts';
-import { Root } from '../data/root.ts';
+import { Root } from '../data/chroot.ts';
 import { makeError, MultiError, ZkError } from '../lib/errors.ts';
 import { amended } from '../lib/util.ts';
 import { Multi } from './multi.ts';

@@ -7,7 +7,7 @@ import type { Answer, CallSpec } from '../calls/call.ts';
 import type { CallOptions, SubmitOptions } from '../connection/connection.ts';
 import { toData, toNames, toStat } from '../data/results.ts';
 import type { Created, Data, DataInput, Stat, Version } from '../data/results.ts';
-import type { Root } from '../data/root.ts';
+import type { Root } from '../data/chroot.ts';
 import { MultiError, serverError } from '../lib/errors.ts';
 import type { ZkError } from '../lib/errors.ts';
 import { checkMethod } from './method-options.ts';

@@ -5,7 +5,7 @@ import { makeCall } from '../calls/call.ts';
 import type { CallOptions } from '../connection/connection.ts';
 import { toStat, toText } from '../data/results.ts';
 import type { Stat } from '../data/results.ts';
-import { Root } from '../data/root.ts';
+import { Root } from '../data/chroot.ts';
 import { getData } from './reads.ts';
 import type { WatchOption } from './reads.ts';
 import type { View } from './view.ts';

@@ -6,7 +6,7 @@ import { makeCall } from '../calls/call.ts';
 import type { Answer, CallSpec } from '../calls/call.ts';
 import { present, toBytes, toStat, toWireAcl, toWireVersion } from '../data/results.ts';
 import type { Acl, AclName, Created, DataInput, Version } from '../data/results.ts';
-import type { Root } from '../data/root.ts';
+import type { Root } from '../data/chroot.ts';
 
 /** Options for creating a node, alone or in a transaction. */
 export type CreateOptions = {

@@ -2,7 +2,7 @@
 
 import type { Connection, SubmitOptions } from '../connection/connection.ts';
 import type { Background } from '../connection/lifecycle.ts';
-import type { Root } from '../data/root.ts';
+import type { Root } from '../data/chroot.ts';
 import type { Clock } from '../lib/clock.ts';
 import { amended } from '../lib/util.ts';
 import type { ClientState } from '../session/session-events.ts';

@@ -5,7 +5,7 @@ import { makeCall } from '../calls/call.ts';
 import type { NodeEventType, OneShotKind, WatchEvent, WatchListener, Watcher } from '../calls/watch-registry.ts';
 import type { Connection } from '../connection/connection.ts';
 import { toNames } from '../data/results.ts';
-import { Root } from '../data/root.ts';
+import { Root } from '../data/chroot.ts';
 import { ZkError } from '../lib/errors.ts';
 
 /** Source of one-shot watchers. */

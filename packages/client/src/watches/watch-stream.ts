@@ -3,7 +3,7 @@
 
 import type { WatchEvent, WatchEventType, WatchListener } from '../calls/watch-registry.ts';
 import type { Emitter } from '../connection/lifecycle.ts';
-import type { Root } from '../data/root.ts';
+import type { Root } from '../data/chroot.ts';
 import { onAbort } from '../lib/abort.ts';
 import { EventQueue } from '../lib/event-queue.ts';
 import type { ClientState } from '../session/session-events.ts';

@@ -15,7 +15,7 @@ import {
 } from '@corral/protocol';
 import type { InitialMessage, Notification } from '@corral/protocol';
 import type { DiskOp, EnsembleNote, PeerLink } from '../../contract/effects.ts';
-import { LogThrottle, hostOf } from './log-throttle.ts';
+import { LogThrottle, hostOf } from './port-warnings.ts';
 import { Connection, meshLimits } from './connection.ts';
 import type { OwnNotification } from './options.ts';
 import type { Proof } from './received-configs.ts';

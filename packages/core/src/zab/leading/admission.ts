@@ -5,7 +5,7 @@
 
 import { ProtocolError, epochOf, limits, readLearnerInfo } from '@corral/protocol';
 import type { QuorumPacket } from '@corral/protocol';
-import type { Handshake, Leading } from './leading.ts';
+import type { Handshake, Leading } from './leader-interface.ts';
 import type { LearnerProgress } from './learner-progress.ts';
 
 export const admissionLimits = {

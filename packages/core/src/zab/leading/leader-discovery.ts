@@ -1,5 +1,5 @@
 // The packet exchange of discovery on the leader: FOLLOWERINFO, LEADERINFO, ACKEPOCH. Learners that connect later go
-// through it too. discovery.ts picks the epoch and counts the quorums.
+// through it too. epoch-quorum.ts picks the epoch and counts the quorums.
 
 import {
   ProtocolError,
@@ -18,10 +18,10 @@ import {
 } from '@corral/protocol';
 import type { Epoch, QuorumPacket, Zxid } from '@corral/protocol';
 import { invariant } from '../../base/invariant.ts';
-import { Discovery, isAhead } from './discovery.ts';
+import { Discovery, isAhead } from './epoch-quorum.ts';
 import { historyIdStatus } from '../history-identity.ts';
 import { epochStart } from '../history.ts';
-import type { Handshake, Leading } from './leading.ts';
+import type { Handshake, Leading } from './leader-interface.ts';
 import type { LearnerProgress, LearnerState } from './learner-progress.ts';
 import type { MemberState } from '../member-state.ts';
 import type { RoleParts } from '../role-parts.ts';

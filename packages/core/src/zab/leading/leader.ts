@@ -11,7 +11,7 @@ import { Admission } from './admission.ts';
 import type { Broadcast } from './broadcast.ts';
 import { HandOver } from './handover.ts';
 import { LeaderDiscovery } from './leader-discovery.ts';
-import type { Leading } from './leading.ts';
+import type { Leading } from './leader-interface.ts';
 import { logDisconnect } from './learner-log.ts';
 import { LearnerProgress } from './learner-progress.ts';
 import { LearnerRequests } from './learner-requests.ts';

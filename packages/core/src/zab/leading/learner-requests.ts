@@ -19,7 +19,7 @@ import type { RoleParts } from '../role-parts.ts';
 import type { Broadcast } from './broadcast.ts';
 import { logLearner } from './learner-log.ts';
 import type { LearnerProgress } from './learner-progress.ts';
-import type { Leading } from './leading.ts';
+import type { Leading } from './leader-interface.ts';
 
 /** Allowance for sessions in a ping reply that are already closed on the leader, or not yet committed. */
 const sessionsSpare = 10_000;

@@ -18,7 +18,7 @@ import { Broadcast } from './broadcast.ts';
 import { invariant } from '../../base/invariant.ts';
 import { historyIdStatus } from '../history-identity.ts';
 import { epochStart } from '../history.ts';
-import type { Leading } from './leading.ts';
+import type { Leading } from './leader-interface.ts';
 import { logLearner } from './learner-log.ts';
 import { isSyncedFollower } from './learner-progress.ts';
 import type { LearnerProgress } from './learner-progress.ts';

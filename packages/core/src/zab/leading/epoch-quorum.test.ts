@@ -1,6 +1,6 @@
 import { zxidOf } from '@corral/protocol';
 import { expect, test } from 'vitest';
-import { Discovery, epochStepMax, isAhead } from './discovery.ts';
+import { Discovery, epochStepMax, isAhead } from './epoch-quorum.ts';
 
 const twoOfThree = (has: (sid: number) => boolean): boolean => [1, 2, 3].filter((sid) => has(sid)).length >= 2;
 
