@@ -1,3 +1,3 @@
-// Exports under the names of earlier releases. The renamed method `Client.read` must stay in its class.
+// Deprecated aliases for renamed exports. The deprecated method `Client.read` is defined in its class.
 
 export type { CommonClientOptions as ClientOptions } from './api/create-client.ts';

@@ -75,5 +75,5 @@ export {
 } from './kernel/errors.ts';
 export type { LossReason, RecipeErrorCode } from './kernel/errors.ts';
 
-// Names of earlier releases.
+// Deprecated aliases for exports that this package has renamed.
 export * from './aliases.ts';

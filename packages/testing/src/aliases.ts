@@ -1,4 +1,4 @@
-// Types of earlier releases, and the types of their low-level members.
+// Deprecated type aliases, and the low-level types that earlier releases of this package exposed.
 
 export type { /** @deprecated Use `TestScope`. */ TestScope as Scope } from './api/scope.ts';
 export type { /** @deprecated Use `ServerRole`. */ ServerRole as Role } from './servers/world.ts';

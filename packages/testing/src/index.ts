@@ -5,15 +5,15 @@ export type { ServerOptions, TestServer } from './api/test-server.ts';
 export type { EnsembleOptions, MemberRef, TestEnsemble } from './api/test-ensemble.ts';
 export type { TestMember } from './api/test-member.ts';
 
-// The common part of server and ensemble.
+// Types that TestServer and TestEnsemble share.
 export type { Seed, TestService } from './api/service.ts';
 export type { FlatSettings } from '@corral/server/embedded';
 
-// Time.
+// Virtual time for tests.
 export { VirtualClock } from './time/time.ts';
 export type { Duration } from './time/time.ts';
 
-// Faults.
+// Types for fault injection.
 export type { Fault, FaultHit, FaultInjector, FaultOp, InjectedFault } from './faults/faults.ts';
 
 // The state of servers and clients.
@@ -23,5 +23,5 @@ export type { LeakPolicy, LeakReport } from './api/inspect.ts';
 export type { TestScope } from './api/scope.ts';
 export type { FrameOp } from './faults/frames.ts';
 
-// Names of earlier releases.
+// Deprecated aliases for types that this package has renamed.
 export type * from './aliases.ts';

@@ -10,7 +10,7 @@ import { startEnsemble, startServer } from './api/start.ts';
 import type { EnsembleOptions, TestEnsemble } from './api/test-ensemble.ts';
 import type { ServerOptions, TestServer } from './api/test-server.ts';
 
-/** The part of the test context of node:test that is needed here. */
+/** The part of node:test's test context that `serverFor` and `ensembleFor` use. */
 export interface TestLife {
   /** Registers a function that runs after the test. */
   after(work: () => Promise<void>): void;

@@ -223,7 +223,7 @@ export class Client implements AsyncDisposable {
     return idempotent === undefined || options.idempotent !== undefined ? options : amended(options, { idempotent });
   }
 
-  // Reading
+  // Reading nodes
 
   /**
    * Reads the data of a node.
@@ -298,7 +298,7 @@ export class Client implements AsyncDisposable {
     return await reads.whoAmI(this.#view, this.#limited('whoAmI', options));
   }
 
-  // Writing
+  // Writing nodes
 
   /**
    * Creates a node.
@@ -468,7 +468,7 @@ export class Client implements AsyncDisposable {
     );
   }
 
-  // The ensemble
+  // Operations on the ensemble
 
   /** Reads the configuration of the ensemble. */
   async getConfig(options: CallOptions & WatchOption = {}): Promise<EnsembleConfiguration> {

@@ -16,7 +16,7 @@ export interface CallSpec<T> {
   readonly op: OpName;
   /** Path for error messages, as the caller wrote it. */
   readonly path: string | null;
-  /** Length, xid (filled in when sent), opcode and request record. */
+  /** The encoded request: length, xid (filled in when sent), opcode and request record. */
   readonly frame: Uint8Array;
   /** Reads the response record. May throw a ZkError of its own. */
   readonly decode: (from: JuteReader, answer: Answer) => T;
@@ -30,7 +30,7 @@ export interface CallSpec<T> {
 
 export interface Call<T = unknown> extends CallSpec<T> {
   settled: boolean;
-  /** Exempt from the limits of the offline queue, because it completes an operation that has already started. */
+  /** If true, the call bypasses the offline queue's limits, because it completes an operation already in progress. */
   readonly alwaysQueue: boolean;
   /** Pins the call to one session, numbered by how many sessions ended before it; null allows any session. */
   readonly generation: number | null;

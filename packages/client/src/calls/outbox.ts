@@ -12,7 +12,7 @@ export interface Rejection {
   readonly error: ZkError;
 }
 
-/** Higher xids are reserved for traced calls. */
+/** Largest xid of an untraced call. Higher xids mark calls that carry a trace context. */
 const xidMax = traceContext.firstXid - 1;
 const tracedXids = 2 ** 31 - traceContext.firstXid;
 

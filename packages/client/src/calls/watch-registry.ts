@@ -156,7 +156,7 @@ export class WatchRegistry {
     }
   }
 
-  /** Persistent watchers that the server had set: they may have missed events. */
+  /** Returns the persistent watchers that a server has confirmed. After a reconnect, they may have missed events. */
   armedPersistent(): Watcher[] {
     const armed: Watcher[] = [];
     for (const kind of ['persistent', 'persistentRecursive'] as const) {

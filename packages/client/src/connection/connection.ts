@@ -381,7 +381,7 @@ export class Connection {
 
   #onFire(): void {
     const now = this.#clock.now();
-    // If the timer fired late, still handle the deadlines in order.
+    // The timer may have fired late: first expire only the calls that were due before the session's own timer.
     this.#timeouts.expire(Math.min(now, this.machine.wakeAt));
     if (now >= this.machine.wakeAt) this.#step({ kind: 'wake' });
     else this.#setTimer();
@@ -389,5 +389,5 @@ export class Connection {
 }
 
 function unreachable(value: never): never {
-  throw new Error(`unhandled case ${JSON.stringify(value)}`);
+  throw new Error(`internal error in the client connection: unhandled case ${JSON.stringify(value)}`);
 }

@@ -19,11 +19,11 @@ export interface SessionChange {
 }
 /** Argument of the `reconnecting` event: describes the next round of connection attempts. */
 export interface Reconnecting {
-  /** Rounds over all servers since the connection broke. */
+  /** Number of passes through the server list since the connection broke. */
   readonly attempt: number;
-  /** Milliseconds until the next round. */
+  /** Milliseconds until the client tries the server list again. */
   readonly delay: number;
-  /** Why the last attempt failed. */
+  /** Why the last connection attempt failed. */
   readonly cause: Error | null;
 }
 /** A `for await` loop over a watch that did not keep up. */
@@ -55,9 +55,9 @@ export type StatusEvent =
 
 /** Limits on how long `connect` tries. */
 export interface ConnectLimits {
-  /** Timeout in milliseconds. */
+  /** Maximum time to wait for a connection, in milliseconds. */
   readonly timeout?: number | undefined;
-  /** Signal that ends the wait. */
+  /** Aborts the wait for a connection. */
   readonly signal?: AbortSignal | undefined;
   /**
    * If true, gives up as soon as every server has refused: nothing listens on the port, the host does not exist, the
@@ -174,7 +174,7 @@ export class Lifecycle {
     }
     if (this.state === 'closed') return;
     const closed = this.#next(['closed'], new AbortController().signal);
-    // Abort first, so that lock holders stop before the session ends.
+    // Abort the `closing` signal first, so that lock holders stop before the session ends.
     this.#closing.abort(closedBy(null));
     this.#connection.close();
     await closed;

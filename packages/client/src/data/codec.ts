@@ -40,7 +40,7 @@ export interface SchemaIssue {
 /** Data that violates the schema of its codec; the `cause` of an InvalidDataError. */
 export class SchemaError extends Error {
   override readonly name = 'SchemaError';
-  /** All violations. */
+  /** All violations of the schema that were found in the data. */
   readonly issues: readonly SchemaIssue[];
 
   /** Creates an error as a codec would, for tests. */

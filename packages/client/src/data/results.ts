@@ -75,14 +75,14 @@ export interface Data<T = Uint8Array> {
 }
 /** Children of a node. */
 export interface Children {
-  /** Names, not paths, in no particular order. */
+  /** Names (not full paths) of the children, in no particular order. */
   readonly children: readonly string[];
   /** Metadata of the parent. */
   readonly stat: Stat;
 }
 /** Access control list of a node. */
 export interface AclResult {
-  /** Entries of the list. */
+  /** The node's ACL entries. */
   readonly acl: readonly Acl[];
   /** Metadata of the node. */
   readonly stat: Stat;
@@ -96,7 +96,7 @@ export interface Identity {
 }
 /** Data to write: bytes, text that is sent as UTF-8, or null for no data. */
 export type DataInput = Uint8Array | string | null;
-/** A version to compare with, or `any`. */
+/** Version that a node must have for a write to succeed; `any` skips the check. */
 export type Version = number | 'any';
 
 const namedAcls: Readonly<Record<AclName, readonly Acl[]>> = {
@@ -148,7 +148,7 @@ export function toWireVersion(version: Version): number {
 }
 
 export function toStat(wire: WireStat): Stat {
-  // Field by field, because a spread takes several times as long, and nearly every reply has a Stat.
+  // Copy the Stat field by field: a spread takes several times as long, and nearly every reply has a Stat.
   return {
     czxid: wire.czxid,
     mzxid: wire.mzxid,

@@ -11,7 +11,7 @@ const callbacksOf = new WeakMap<AbortSignal, Set<() => void>>();
 export function onAbort(signal: AbortSignal | undefined, callback: () => void): () => void {
   if (signal === undefined) return () => undefined;
   const callbacks = callbacksOf.get(signal) ?? listen(signal);
-  // A new function each time, because the same callback may be registered twice.
+  // Wrap the callback in a new function, so that registering it twice creates two separate entries.
   const entry = (): void => callback();
   callbacks.add(entry);
   return () => {

@@ -11,7 +11,7 @@ export interface OptionCheck {
    * @default TypeError
    */
   readonly refusal?: new (message: string) => Error;
-  /** True for an option that is accepted but has no effect here, such as a `signal`. Passing it causes one warning. */
+  /** True for an option that the method accepts but ignores, such as a `signal`. Passing it causes one warning. */
   readonly ignored?: boolean;
 }
 
@@ -58,7 +58,7 @@ export const kinds = {
   ),
   /** A duration that is sent as a 32-bit integer. */
   timeout: check(`a number of milliseconds from 1 to ${intMax}`, (v) => isNumber(v) && v > 0 && v <= intMax),
-  /** A timeout. */
+  /** A timeout in milliseconds; Infinity means no limit. */
   limit: check('a number of milliseconds, or Infinity for no limit', (v) => isNumber(v) && v >= 0),
   bytes: check('a positive number of bytes', (v) => isNumber(v) && v > 0),
   boolean: check('true or false', (v) => typeof v === 'boolean'),

@@ -138,7 +138,7 @@ export class ZkError extends Error {
   }
 }
 
-/** The node does not exist, or the parent of a node to create. */
+/** The node does not exist. For a create, its parent does not exist. */
 export class NoNodeError extends ZkError {
   override name = 'NoNodeError';
   declare readonly code: 'NoNode';
@@ -206,7 +206,7 @@ export class ClosedError extends ZkError {
 export interface AttemptFailure {
   /** Address as `host:port`. */
   readonly endpoint: string;
-  /** Why it failed. */
+  /** Why the connection attempt to this address failed. */
   readonly cause: Error;
 }
 

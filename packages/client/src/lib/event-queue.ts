@@ -41,7 +41,7 @@ export class EventQueue<T> implements AsyncIterableIterator<T, undefined> {
     this.#waiting.clear();
   }
 
-  /** No further events: the loop ends after the buffered ones. */
+  /** Ends the queue: the consumer's `for await` loop finishes after the buffered events. */
   end(): void {
     this.#ended = true;
     for (const reader of this.#readers.splice(0)) reader.resolve({ done: true, value: undefined });

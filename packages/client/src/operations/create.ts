@@ -76,7 +76,7 @@ async function createAlone(view: View, path: string, data: DataInput, options: O
   }
 }
 
-/** The ancestors to create in the next attempt. Others may have created some meanwhile, or a container was removed. */
+/** Ancestors to create on retry: another client may have created some, or the server deleted an empty container. */
 function ancestorsAfter(error: unknown, missing: readonly string[], path: string): string[] {
   if (!ZkError.is(error)) throw error;
   const at = error.opIndex ?? 0;

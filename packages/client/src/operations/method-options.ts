@@ -54,7 +54,7 @@ const known = {
   'multi.delete': versioned,
 } satisfies Readonly<Record<string, Checks>>;
 
-/** The options of all methods. Most methods ignore those of the others, so callers can reuse one options object. */
+/** Options of all client methods. Most methods ignore other methods' options, so callers can reuse one object. */
 const shared = Object.assign({}, ...Object.values(known), made, {
   signal: { ...kinds.signal, ignored: true },
 }) as Checks;

@@ -100,7 +100,7 @@ export class Multi<Results extends unknown[] = []> {
    * @throws MultiError when the server refuses an operation; then nothing has changed
    */
   async commit(options: CallOptions = {}): Promise<Results> {
-    // Only the caller's options are checked: the retry for old servers adds an internal one.
+    // Validate the options here, before the fallback for servers older than 3.5 adds an internal option.
     this.#check?.(options);
     const parts = [...this.#parts];
     try {

@@ -57,7 +57,7 @@ function newAttempt(view: View, path: string, options: Options): Attempt {
   return { parent, mark, path: childPath(parent, mark + baseName(path)), generation, ephemeral };
 }
 
-/** Returns the node, or null if it definitely was not created and the caller should retry. */
+/** Attempts the protected create once. Returns null if the node definitely was not created: the caller retries. */
 async function tryOnce(view: View, attempt: Attempt, data: DataInput, limit: () => Options): Promise<Created | null> {
   const { generation } = attempt;
   try {
@@ -98,7 +98,7 @@ async function find(view: View, attempt: Attempt, options: SubmitOptions): Promi
     request: { ...request, watch: false },
     map: ({ children }) => toNames(children),
   });
-  // The sync holds across a reconnect: a server accepts the client only if it has seen the client's last zxid.
+  // No new `sync` is needed after a reconnect: a server accepts the client only if it has the client's last zxid.
   const names = await connection.submit(list, options).catch(unlessMissing<string[]>([]));
   const name = names.find((child) => child.startsWith(attempt.mark));
   if (name === undefined) return null;
@@ -109,7 +109,7 @@ async function find(view: View, attempt: Attempt, options: SubmitOptions): Promi
   return stat === null ? null : { path, stat };
 }
 
-/** For `catch`: NoNode becomes this value. */
+/** Builds a `catch` handler that returns the given value for NoNode, and rethrows other errors. */
 const unlessMissing =
   <T>(value: T) =>
   (error: unknown): T => {

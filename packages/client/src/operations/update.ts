@@ -1,4 +1,4 @@
-// Read, change, write back; start over when another client wrote in between.
+// Optimistic read-modify-write of a node, retried when another client wrote in between.
 
 import type { CallOptions } from '../connection/connection.ts';
 import type { Codec } from '../data/codec.ts';

@@ -5,7 +5,7 @@
 export interface SaslMechanism {
   /**
    * Starts an exchange; called for every connection.
-   * @param host name of the server as the address has it
+   * @param host the server's host name, as written in the connection string
    */
   start(host: string): SaslExchange;
 }

@@ -33,7 +33,7 @@ export class CallTable {
   #lastZxid = 0n;
   /** An operation that got Unimplemented, until a ping reply or a disconnect shows whether the connection survives. */
   #unknown: OpName | null = null;
-  /** Operations that made a server disconnect. They fail locally for the rest of the session. */
+  /** Unimplemented operations that made a server disconnect. The client rejects them for the rest of the session. */
   readonly #unsupported = new Set<OpName>();
 
   constructor(options: SessionOptions, effect: (effect: Effect) => void) {
@@ -52,7 +52,7 @@ export class CallTable {
     return { waiting, waitingBytes, inFlight };
   }
 
-  // Sending
+  // Queueing and sending calls
 
   /** Queues a call, or rejects it. */
   submit(call: Call, link: 'live' | 'disconnected' | 'closed'): void {
@@ -116,7 +116,7 @@ export class CallTable {
     this.#effect({ kind: 'reject', call, error });
   }
 
-  // Receiving
+  // Matching replies to the calls in flight
 
   /** Removes and returns the oldest call in flight, if it has this xid. */
   answered(xid: number): Call | undefined {

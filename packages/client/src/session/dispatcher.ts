@@ -74,7 +74,7 @@ export class Dispatcher {
         this.flush(now);
         return true;
       case xids.setWatches:
-        // An older server may not support setWatches2. Try another one instead of losing the watches.
+        // An older server may not support setWatches2. Try another server instead of losing the watches.
         if (err !== 0) this.#effects.disconnect(link, serverError(err, { op: 'setWatches2' }));
         return true;
       default:

@@ -22,7 +22,7 @@ export interface Credential {
   readonly auth: Uint8Array;
 }
 
-/** `awaited` is true while a caller of `addAuth` waits for the server's reply. */
+/** A credential of the session. `awaited` is true while a caller of `addAuth` waits for the server's reply. */
 export interface AddedCredential extends Credential {
   awaited: boolean;
 }

@@ -90,7 +90,7 @@ export class EffectQueue {
     this.#effects.push({ kind: 'send', link, bytes });
   }
 
-  /** Closes a connection. If there is a cause, the host follows with the input `broken`, which starts the reconnect. */
+  /** Closes a connection. With a cause, Connection then feeds back the input `broken`, which starts the reconnect. */
   disconnect(link: number, cause: Error | null): void {
     this.#effects.push({ kind: 'disconnect', link, cause });
   }

@@ -15,7 +15,7 @@ import { ServerSelection } from './server-selection.ts';
 import { EffectQueue } from './session-events.ts';
 import type { ClientState, Effect, Input, SessionOptions } from './session-events.ts';
 
-/** A timer this late means that the process was paused, so the read timeout is extended. */
+/** If a timer fires this many milliseconds late, the process was probably paused, and the read timeout is extended. */
 const lateMs = 100;
 /** Time that `close` waits for the reply to closeSession. */
 const closeMs = 1000;
@@ -201,7 +201,7 @@ export class SessionMachine {
     else this.#selection.skipBackoff(now);
   }
 
-  // Frames
+  // Handling frames from the server
 
   #received(link: number, bytes: Uint8Array, now: number): void {
     const phase = this.#selection.phaseOf(link);
@@ -282,7 +282,7 @@ export class SessionMachine {
     if (phase.kind === 'live') return this.#dispatcher.wake(phase.link, now, now - this.#wakeAt > lateMs);
     if (this.#session !== null && now >= this.deadline) {
       this.#sessionEnded(new Error('no server confirmed the session within its timeout'), now);
-      // A handshake in progress still uses the expired session, so start a new one.
+      // A handshake in progress is trying to resume the expired session, so start a new handshake.
       if ((phase.kind === 'handshaking' || phase.kind === 'authenticating') && this.#selection.phase === phase) {
         this.#effects.disconnect(phase.link, null);
         return this.#dial(now);
@@ -291,7 +291,7 @@ export class SessionMachine {
     this.#selection.wake(now);
   }
 
-  // Closing
+  // Closing the session
 
   #close(now: number): void {
     if (this.#linkState() === 'closed') return;
@@ -319,5 +319,5 @@ export class SessionMachine {
 }
 
 function unreachable(value: never): never {
-  throw new Error(`unhandled case ${JSON.stringify(value)}`);
+  throw new Error(`internal error in the session state machine: unhandled case ${JSON.stringify(value)}`);
 }

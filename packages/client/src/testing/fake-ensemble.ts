@@ -118,7 +118,7 @@ export class FakeServerLink implements Link {
     this.#events.closed(cause);
   }
 
-  // The client's end
+  // Methods that the client calls on its end of the connection
 
   send(bytes: Uint8Array): void {
     if (this.#over) return;
@@ -137,7 +137,7 @@ export class FakeServerLink implements Link {
     this.closedByClient = true;
   }
 
-  // The server's end
+  // The fake server's handling of the client's requests
 
   #handshake(bytes: Uint8Array): void {
     const { sessionId, timeOut } = records.connectRequest.read(new JuteReader(bytes));

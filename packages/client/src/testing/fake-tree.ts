@@ -48,7 +48,7 @@ export class FakeTree {
   #nodes = new Map<string, FakeNode>([['/', { stat: blankStat(0n, 0n), data: null, nextSequence: 0 }]]);
   #zxid = 100n;
   #watches: { readonly table: 'data' | 'children'; readonly path: string; readonly link: FakeServerLink }[] = [];
-  /** Paths made as containers. */
+  /** Paths of the nodes that were created as container nodes. */
   readonly containers = new Set<string>();
   /** Unsupported operations. The server rejects them and disconnects. */
   readonly unknown = new Set<OpName>();

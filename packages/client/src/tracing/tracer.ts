@@ -21,7 +21,7 @@ export interface RequestTrace {
 export interface ConnectTrace {
   /** Host name from the connection string. */
   readonly host: string;
-  /** IP address. */
+  /** IP address of the server. */
   readonly address: string;
   /** Client port. */
   readonly port: number;

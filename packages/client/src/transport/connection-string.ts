@@ -37,7 +37,7 @@ export function parseAddress(input: string | readonly string[]): Address {
     typeof input !== 'string' &&
     input.slice(0, -1).some((host) => String(host).replace(schemePattern, '').includes('/'))
   )
-    throw new TypeError(`a host of the list is followed by a path: ${chrootRule}`);
+    throw new TypeError(`an entry of the host list is followed by a path: ${chrootRule}`);
   const text = typeof input === 'string' ? input : input.join(',');
   const scheme = schemePattern.exec(text);
   const unknown = scheme === null ? /^[^/?]*:\/\//.exec(text) : null;
@@ -195,7 +195,7 @@ export function readAddress(input: AddressInput): Address {
   return address;
 }
 
-/** `useTls` is called when a provider returns an address that asks for TLS. */
+/** Builds the source of the server list. `useTls` is called when an address provider's result asks for TLS. */
 export function hostSource(
   input: AddressInput,
   address: Address,

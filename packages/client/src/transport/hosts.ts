@@ -8,16 +8,18 @@ import type { Endpoint, Target, Transport } from './transport.ts';
 export const formatEndpoint = ({ host, port }: Endpoint): string =>
   host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 
-/** Supplies the server list. It is queried for every round, because servers may move. */
+/** Supplies the server list. It is queried before every round of connection attempts, because servers may move. */
 export interface HostSource {
-  /** Name for error messages. */
+  /** Describes the server list in error messages. */
   readonly name: string;
   list(): Promise<readonly Endpoint[]>;
 }
 
-/** Time to wait for the next host's lookup before skipping it. Otherwise all clients would pick the fastest name. */
+/**
+ * Wait this long for a host's DNS lookup before skipping it, or all clients would pick the host that resolves first.
+ */
 export const lookupWaitMs = 100;
-/** While only slow names are left in a round, the other hosts are tried again at this interval. */
+/** While only hosts with pending DNS lookups remain to be tried, the resolved hosts are retried at this interval. */
 const revisitMs = 500;
 
 interface Lookup {

@@ -3,10 +3,10 @@
 
 import type { Link, LinkEvents, Target, Transport } from './transport.ts';
 
-/** Values of `Target.tls` that `tcpTransport` has applied. A transport that wraps its links may drop `Link.secure`. */
+/** TLS options that `tcpTransport` has applied. They prove TLS even if a wrapping transport omits `Link.secure`. */
 export const appliedTls = new WeakSet<object>();
 
-/** `wanted` returns the TLS options, or undefined if plain text is allowed. */
+/** Wraps a transport to check that it uses TLS. `wanted` returns the TLS options, or undefined for plain text. */
 export function requireTls(transport: Transport, wanted: () => object | undefined): Transport {
   let hasWarned = false;
   return {

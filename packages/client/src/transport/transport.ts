@@ -13,11 +13,11 @@ export interface Endpoint {
 export interface Target {
   /** Host name from the connection string. TLS checks the certificate against it. */
   readonly host: string;
-  /** IP address that the name resolved to. */
+  /** IP address that `host` resolved to. */
   readonly address: string;
   /** Client port. */
   readonly port: number;
-  /** The client's option `tls`, if it or the address asks for TLS. The link must then be `secure`. */
+  /** TLS options, set if the client's `tls` option or its connection string asks for TLS. The link must be `secure`. */
   readonly tls?: object;
 }
 

@@ -8,7 +8,7 @@ import { toNames } from '../data/results.ts';
 import { Root } from '../data/chroot.ts';
 import { ZkError } from '../lib/errors.ts';
 
-/** Source of one-shot watchers. */
+/** Creates the one-shot watchers that emulate a persistent watch. */
 interface OneShots {
   oneShot(root: Root, path: string, kind: OneShotKind, listener: WatchListener, signal?: AbortSignal): Watcher;
 }
@@ -88,7 +88,7 @@ export class EmulatedWatch {
 
   async #list(path: string, mode: 'silent' | 'emit'): Promise<void> {
     const watcher = this.#watch(path, 'children', ({ type }) => {
-      // The node's data watch reports its deletion.
+      // Only child changes matter here: the node's deletion is reported by its data watch.
       if (type !== 'children') return;
       if (!this.#recursive) this.#event('children', path);
       this.#again(() => this.#list(path, 'emit'));

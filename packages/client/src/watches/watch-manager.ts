@@ -101,7 +101,7 @@ export class WatchManager {
   /** Removes a watcher, and the server's watch if no other watcher needs it. */
   remove(watcher: Watcher): void {
     const { machine } = this.#connection;
-    // A canceled read may still set its watch. The removal follows it on the same connection.
+    // A canceled read may still set its watch on the server, so removeWatches is sent after that read.
     const isUnderWay = machine.watches.unexpect(watcher);
     watcher.release?.();
     if (!machine.watches.remove(watcher) && !isUnderWay) return;

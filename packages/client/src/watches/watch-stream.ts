@@ -51,7 +51,7 @@ export class WatchStream implements AsyncIterable<StreamEvent> {
     this.#parts = parts;
     this.#queue = new EventQueue(() => parts.stop());
     this.ready = parts.start(this).then(() => void (this.#set = true));
-    // A caller who ignores `ready` gets the error in the loop.
+    // A caller that never awaits `ready` gets its error from the `for await` loop instead.
     this.ready.catch((error: unknown) => this.#queue.fail(error));
   }
 

@@ -54,11 +54,11 @@ export class Entered implements AsyncDisposable {
     this.#leave = leave;
   }
 
-  /** Aborts with a LostError when this process has lost its place: the others no longer wait for it. */
+  /** Aborts with a LostError when this process loses its barrier node: other participants no longer wait for it. */
   get signal(): AbortSignal {
     return this.#hold.signal;
   }
-  /** Throws a LostError if this process has lost its place. Reliable even after the event loop was blocked. */
+  /** Throws a LostError if this process has lost its barrier node. Reliable even after the event loop was blocked. */
   throwIfLost(): void {
     this.#hold.throwIfLost();
   }
@@ -76,7 +76,7 @@ export class Entered implements AsyncDisposable {
   }
 }
 
-/** A barrier at the beginning and the end of common work, see `doubleBarrier`. */
+/** A barrier that processes enter together and leave together, see `doubleBarrier`. */
 export class DoubleBarrier {
   /** Path of the barrier. */
   readonly path: string;
@@ -181,7 +181,7 @@ export class DoubleBarrier {
     }
   }
 
-  /** Creates the nodes of a round. False when it is no longer the current one. */
+  /** Creates the nodes of a barrier round. Returns false if that round is no longer the current one. */
   async #open(round: Round, signal?: AbortSignal): Promise<boolean> {
     const { acl = 'open' } = this.#options;
     const tx = this.#zk.multi().check(this.path, round.version);
@@ -202,7 +202,7 @@ export class DoubleBarrier {
     return isCurrent;
   }
 
-  /** Waits until the round is full. `surplus`: it is full without us. null: our session has expired. */
+  /** Waits until all parties have joined. Returns `surplus` if we are not among them, null if our session expired. */
   async #untilReady(round: Round, own: OwnNode, signal?: AbortSignal): Promise<Hold | 'surplus' | null> {
     using waiter = new Waiter(this.#zk, this.path, signal);
     const ready = join(round.path, 'ready');
@@ -236,13 +236,13 @@ export class DoubleBarrier {
       const { data } = await this.#zk.get(ready, { signal });
       return (JSON.parse(new TextDecoder().decode(data)) as unknown[]).includes(own.name);
     } catch (error) {
-      // NoNode means that the round has ended, so we were not one of its parties: it would have waited for us.
+      // NoNode means that the barrier round has ended without us: it could not have ended had we been a participant.
       if (ZkError.is(error, 'NoNode')) return false;
       throw error;
     }
   }
 
-  /** Completes the round with these parties, if all of them still exist. */
+  /** Opens the barrier for the participants in `first`, provided that all their nodes still exist. */
   async #fill(round: Round, first: readonly string[], signal: AbortSignal): Promise<void> {
     const { acl = 'open' } = this.#options;
     const tx = this.#zk.multi();
@@ -259,7 +259,7 @@ export class DoubleBarrier {
         const [first] = names;
         const isIn = names.includes(own.name) && hold.state === 'held';
         if (isIn && names.length > 1 && first === own.name) {
-          // The first party leaves last, so that the others watch only its node.
+          // The participant that joined first leaves last, so all other participants need to watch only its node.
           await this.#untilGone(join(round.members, names.at(-1)!), waiter);
           continue;
         }

@@ -16,7 +16,7 @@ import type { Waiter } from '../kernel/waiter.ts';
 export interface ConfigPart<T> {
   /** Path of the node. */
   readonly path: string;
-  /** Format of its value. */
+  /** Codec for the data of this node. */
   readonly codec: Codec<T>;
 }
 /** The nodes of a configuration set, by value name. */

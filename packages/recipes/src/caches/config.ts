@@ -64,7 +64,7 @@ export class Config<T> implements AsyncDisposable {
     return this.#current.version;
   }
   get #current(): Seen<T> {
-    if (this.#seen === null) throw new Error(`${this.path} has not been read yet`);
+    if (this.#seen === null) throw new Error(`the configuration at ${this.path} has not been read yet`);
     return this.#seen;
   }
 
@@ -123,7 +123,7 @@ export class Config<T> implements AsyncDisposable {
       if (!ZkError.is(error, 'NoNode')) throw error;
     }
     const { seed, acl = 'open' } = this.#options;
-    // The seed applies only at the start: a node that is deleted later is not created again.
+    // The initial value `seed` is written only on the first read: a node deleted later is not created again.
     if (seed === undefined || this.#seen !== null) {
       return (await zk.exists(this.path, { watch: notify, signal })) === null;
     }

@@ -46,7 +46,7 @@ export interface CounterChange {
 /** A write that was sent and got no reply. */
 interface AmbiguousWrite {
   readonly mark: Mark;
-  /** State that the write was based on. */
+  /** The counter as it was read before the write. */
   readonly read: Read;
   readonly change: CounterChange;
   readonly error: unknown;
@@ -119,7 +119,7 @@ export class Counter {
         this.#update(next, ambiguousWrites, inner),
       );
     } catch (error) {
-      // No server answered, so it is still unknown whether the write happened.
+      // No server answered, so it is still unknown whether the counter update was committed.
       if (ambiguousWrites.length > 0 && ZkError.is(error, 'OperationTimeout'))
         throw timedOut(this.#zk, this.path, ambiguousWrites[0].error);
       throw error;
@@ -148,7 +148,7 @@ export class Counter {
     );
   }
 
-  /** One compare-and-set. Returns null to try again, `locked` if that needs the lock. */
+  /** Tries one compare-and-set. Returns null to retry, or `locked` if the retry must hold the counter's lock. */
   async #attempt(
     next: (value: bigint) => bigint,
     ambiguousWrites: AmbiguousWrite[],
@@ -280,7 +280,7 @@ function decodeCounter(format: CounterFormat, data: Uint8Array, path: string): b
 function decodeText(data: Uint8Array, path: string): bigint {
   const text = new TextDecoder().decode(data);
   if (/^-?\d+$/.test(text)) return BigInt(text);
-  throw new ConflictError(`${path} holds "${text.slice(0, 40)}", which is not a number`);
+  throw new ConflictError(`the counter ${path} holds "${text.slice(0, 40)}", which is not a number`);
 }
 
 // Marks identify the latest writes. They are lines in a child node, because Curator's compareAndSet and kazoo require
@@ -313,7 +313,7 @@ function decodeMarks(data: Uint8Array): Mark[] {
 /** Looks up an unanswered write among the recent writes, which must be read after the counter's version changed. */
 function wasCommitted(marks: readonly Mark[], { id, version }: Mark): 'yes' | 'no' | 'unknown' {
   if (marks.some((mark) => mark.id === id)) return 'yes';
-  // Marks are dropped oldest first, so a write at least as new as the oldest mark would still be listed.
+  // `marks` lists recent writes and drops the oldest first, so a write no older than its last entry would be in it.
   if (marks.length < marksMax || ((version - marks[marksMax - 1].version) | 0) >= 0) return 'no';
   return 'unknown';
 }

@@ -47,7 +47,7 @@ export class Ids {
     const signal = signalOf('next', options);
     signal?.throwIfAborted();
     while (this.#next === this.#end) {
-      // Other calls may wait for the same block, so an abort ends only this wait.
+      // Concurrent calls share one request for the next block of ids, so an abort cancels only this caller's wait.
       this.#fetching ??= this.#fetch().finally(() => (this.#fetching = null));
       await abortable(this.#fetching, signal);
     }

@@ -17,10 +17,10 @@ export interface RateLimiterOptions extends AclOption {
   readonly limit: number;
   /** Length of the interval in milliseconds. */
   readonly interval: number;
-  /** Earlier name of `interval`. */
+  /** Earlier name of the `interval` option. */
   readonly perMs?: number;
   /**
-   * Operations that a process reserves with one request.
+   * Number of tokens that a process takes from the shared bucket in one request.
    * @default a tenth of `limit`
    */
   readonly batch?: number | undefined;
@@ -128,7 +128,7 @@ export class RateLimiter implements AsyncDisposable {
     }
   }
 
-  /** Takes tokens from the local reserve, and refills it if necessary. Returns the milliseconds to wait if it is too low. */
+  /** Takes tokens from this process's reserve, refilled from the shared bucket. Returns the ms to wait if short. */
   async #fill(count: number, signal?: AbortSignal): Promise<number> {
     signal?.throwIfAborted();
     const missing = count - this.#local;
@@ -188,7 +188,7 @@ export class RateLimiter implements AsyncDisposable {
     try {
       const { data, stat } = await this.#zk.get(this.path, { signal });
       const text = new TextDecoder().decode(data);
-      // The node was created empty, as the parent of the clock node. The bucket starts full.
+      // The limiter's node has no data yet: it was created only as a parent node. Start with a full token bucket.
       if (text === '') return { bucket: { tokens: limit, at: now }, version: stat.version };
       const { tokens, at } = parseBucket(text, this.path);
       const refilled = Math.min(limit, tokens + (Math.max(0, now - at) * limit) / this.#interval);

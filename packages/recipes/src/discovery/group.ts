@@ -44,7 +44,7 @@ export interface GroupMember<T> {
 export interface GroupChange<T> {
   /** New members. A member whose data changed appears here and in `left`. */
   readonly joined: readonly GroupMember<T>[];
-  /** Former members. */
+  /** Members that have left the group since the previous change. */
   readonly left: readonly GroupMember<T>[];
   /** All current members. */
   readonly members: readonly GroupMember<T>[];

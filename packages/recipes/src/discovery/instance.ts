@@ -11,17 +11,17 @@ export interface ServiceInstance<P = unknown> {
   readonly id: string;
   /** Host name or IP address. */
   readonly address: string | null;
-  /** Port without TLS. */
+  /** Port on which the instance accepts connections without TLS. */
   readonly port: number | null;
-  /** Port with TLS. */
+  /** Port on which the instance accepts TLS connections. */
   readonly sslPort: number | null;
-  /** Further data of the instance. */
+  /** Application data that the instance was registered with. */
   readonly payload: P | null;
-  /** When it was registered, by the clock of the instance. */
+  /** When the instance was registered, by the clock of the process that registered it. */
   readonly registeredAt: Date;
   /** Curator's type of the registration; `DYNAMIC` for instances that end with their session. */
   readonly serviceType: 'DYNAMIC' | 'STATIC' | 'PERMANENT' | 'DYNAMIC_SEQUENTIAL';
-  /** Curator's template of a URI. */
+  /** URI template of the instance, in the format of Curator's `UriSpec`. */
   readonly uriSpec: unknown;
   /** True if the instance accepts requests; absent if it was registered without this field. */
   readonly enabled?: boolean;
@@ -37,7 +37,7 @@ export function encodeInstance(instance: ServiceInstance): string {
   return JSON.stringify(enabled === undefined ? fields : { ...fields, enabled });
 }
 
-/** Null when the data is not an instance, or its payload is invalid. */
+/** Decodes a service instance from node data. Returns null if the data or its payload is invalid. */
 export async function decodeInstance<P>(
   data: Uint8Array,
   payloads?: PayloadCodec<P>,

@@ -23,7 +23,7 @@ const strategies = kinds.either(kinds.oneOf('roundRobin', 'random', 'sticky'), k
 
 /** An up-to-date list of the instances of one service, see `services(…).of`. */
 export class ServiceView<P> implements AsyncDisposable {
-  /** Resolves when the list is complete for the first time. Before that it is empty. */
+  /** Resolves once the list of instances has been read for the first time. Until then, the list is empty. */
   readonly ready: Promise<void>;
   readonly #zk: Client;
   readonly #path: string;
@@ -75,14 +75,14 @@ export class ServiceView<P> implements AsyncDisposable {
 
   /**
    * Temporarily excludes an instance that you could not reach.
-   * @param options `ttl` is the time in milliseconds, 30 000 by default
+   * @param options `ttl` is the duration of the exclusion in milliseconds, 30 000 by default
    */
   markDown({ id }: Pick<ServiceInstance, 'id'>, options: { readonly ttl?: number } = {}): void {
     const { ttl = defaultDownMs } = checked('markDown', options, { ttl: kinds.limit });
     this.#downUntil.set(id, this.#zk.clock.now() + ttl);
   }
 
-  /** Yields the list now and after every change, until `signal` aborts. */
+  /** Yields the service's instances now and after every change, until `signal` aborts. */
   changes(options: LoopOptions = {}): AsyncGenerator<readonly ServiceInstance<P>[], void> {
     const signal = signalOf('changes', options);
     return endOnAbort(options, this.#changes(signal));

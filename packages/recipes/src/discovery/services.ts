@@ -26,13 +26,13 @@ export interface InstanceInput<P> {
   readonly id?: string;
   /** Host name or IP address. */
   readonly address?: string;
-  /** Port without TLS. */
+  /** Port on which the instance accepts connections without TLS. */
   readonly port?: number;
-  /** Port with TLS. */
+  /** Port on which the instance accepts TLS connections. */
   readonly sslPort?: number;
-  /** Further data, stored as JSON. */
+  /** Application data of the instance, stored as JSON. */
   readonly payload?: P;
-  /** Curator's template of a URI. */
+  /** URI template of the instance, in the format of Curator's `UriSpec`. */
   readonly uriSpec?: unknown;
   /** False keeps the instance out of `pick`. Written only if given, because older Curator versions cannot read it. */
   readonly enabled?: boolean;
@@ -77,7 +77,7 @@ export class Registration<P> implements AsyncDisposable {
     await this.#node.set(encodeInstance(this.#instance), options);
   }
 
-  /** Removes the instance. */
+  /** Unregisters the service instance. */
   close(): Promise<void> {
     return this.#node.close();
   }

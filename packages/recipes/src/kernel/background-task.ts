@@ -17,7 +17,7 @@ export class BackgroundTask {
     this.#done = this.#run(zk, path, step);
   }
 
-  /** The error that ended the work; null while it runs, and after a regular end. */
+  /** The error that ended the background task; null while it runs, and after it ends normally. */
   get failure(): Error | null {
     return this.#failure;
   }

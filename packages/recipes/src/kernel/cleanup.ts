@@ -1,5 +1,5 @@
-// Cleanup after an abort. With a connection the caller waits for it, and so finds its nodes gone. During an outage it
-// continues in the background.
+// Deleting a recipe's nodes after the caller aborts. While connected, the caller waits until the nodes are gone; during
+// an outage, the deletion continues in the background.
 
 import { onAbort } from '@corral/client/core';
 import type { Client } from '@corral/client/core';

@@ -56,7 +56,7 @@ export class LostError extends RecipeError {
   readonly path: string;
   /** Why the lock, lease or permit was lost. */
   readonly reason: LossReason;
-  /** The same as `reason`. */
+  /** Why the lock, lease or permit was lost: `reason`, exposed as the standard `Error.cause`. */
   override readonly cause: LossReason;
 
   /** Creates an error as a recipe would, for tests. */

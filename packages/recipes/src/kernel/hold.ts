@@ -1,5 +1,5 @@
-// A lock, permits of a semaphore, a term as leader: each is one or more ephemeral nodes of one session. A hold counts
-// as lost as soon as the existence of its nodes can no longer be proved.
+// A hold is an acquired lock, set of semaphore permits or term as leader: one or more ephemeral nodes of one session.
+// It counts as lost as soon as the existence of its nodes can no longer be proved.
 
 import { ZkError, onAbort } from '@corral/client/core';
 import type { Client, Multi, Stat } from '@corral/client/core';
@@ -14,7 +14,7 @@ import { watchesCanceled } from './waiter.ts';
 /** Behavior of a held lock, permit or leadership while the client is disconnected. */
 export interface HoldOptions {
   /**
-   * When to give the hold up:
+   * When a disconnected client treats its lock, permit or leadership as lost:
    * - `lose`: after two thirds of the session timeout without a reply, well before others can get it
    * - `keep`: after the whole session timeout
    * @default 'lose'
@@ -51,12 +51,13 @@ export class Hold implements AsyncDisposable {
   #state: HoldState = 'unconfirmed';
 
   /**
-   * The hold begins with `confirm` or `confirmSeen`. `onChange` is called when the data of the first node changes.
+   * Tracks the ephemeral nodes `own`, which count as held after `confirm` or `confirmSeen`. `onChange` is called when
+   * the data of the first node changes.
    * @internal
    */
   constructor(zk: Client, own: OwnNode | readonly OwnNode[], options: HoldOptions = {}, onChange?: () => void) {
     const nodes: readonly OwnNode[] = 'path' in own ? [own] : own;
-    // These reads need no timeout: during an outage, the session deadline ends the hold.
+    // Requests about the held nodes need no timeout: during an outage, they count as lost at the session deadline.
     this.#zk = withoutTimeout(zk);
     this.#paths = nodes.map(({ path }) => path);
     this.path = nodes[0].path;
@@ -66,7 +67,7 @@ export class Hold implements AsyncDisposable {
     this.#onChange = onChange;
   }
 
-  /** Aborts with a LostError when the hold is lost or released. */
+  /** Aborts with a LostError when the lock or permit is lost or released. */
   get signal(): AbortSignal {
     return this.#over.signal;
   }
@@ -119,7 +120,7 @@ export class Hold implements AsyncDisposable {
     return this.state === 'held';
   }
 
-  /** Throws a LostError if the hold has ended. Checks the clock, so it is reliable even after the event loop was blocked. */
+  /** Throws a LostError unless the lock is still held. Checks the clock, so it works after a blocked event loop too. */
   throwIfLost(): void {
     this.#check();
     this.#over.throwIfAborted();
@@ -137,7 +138,7 @@ export class Hold implements AsyncDisposable {
       if (!stats.every((stat) => this.#isOurs(stat))) this.lose('deleted');
     } catch (error) {
       if (!ZkError.is(error)) throw error;
-      // If no server answers, the local deadline decides.
+      // Ignore the failed request: without a reply, the client's own session deadline decides when the hold is lost.
     }
     this.#check();
     return this.state === 'held';
@@ -155,8 +156,8 @@ export class Hold implements AsyncDisposable {
   }
 
   /**
-   * Releases the hold. Resolves when the nodes are deleted or the session has expired. If the server refuses, it rejects, and
-   * can be called again.
+   * Releases the lock or permit. Resolves when its nodes are deleted or the session has expired. If the server refuses
+   * the delete, `release` rejects and can be called again.
    */
   async release(): Promise<void> {
     if (this.#state === 'released') return;
@@ -167,9 +168,7 @@ export class Hold implements AsyncDisposable {
     this.#end();
   }
 
-  /**
-   * Releases the hold with a transaction of the caller, which must delete the nodes.
-   */
+  /** Releases the lock or claim by running `commit`, a transaction that must delete the held ephemeral nodes. */
   async releaseWith(commit: () => Promise<unknown>): Promise<void> {
     this.throwIfLost();
     this.#state = 'releasing';
@@ -179,9 +178,7 @@ export class Hold implements AsyncDisposable {
     this.#over.abort(() => new LostError(this.path, 'released'));
   }
 
-  /**
-   * Releases the hold in the background.
-   */
+  /** Starts releasing the held lock, permit or claim, without waiting for its nodes to be deleted. */
   abandon(): void {
     this.release().catch((error: unknown) => {
       this.#end();
@@ -193,7 +190,7 @@ export class Hold implements AsyncDisposable {
     return this.release();
   }
 
-  /** Marks the hold as lost, and aborts its signal. */
+  /** Marks the lock or permit as lost, and aborts `signal` with a LostError. */
   lose(reason: LossReason, why?: string): void {
     if (this.#state !== 'held' && this.#state !== 'unconfirmed') return;
     this.#state = 'lost';

@@ -7,7 +7,7 @@ import type { Client } from '@corral/client/core';
  * set.
  */
 export interface Contender {
-  /** Name of the process; for other clients, the text in its node. */
+  /** Name of the contending process; for other client libraries, the data of the contender's node as text. */
   readonly id: string;
   /** Host name. */
   readonly host?: string;
@@ -28,7 +28,7 @@ export interface IdentityOptions {
    * @default host name and process id
    */
   readonly id?: string | undefined;
-  /** Further information for others. It is stored as JSON. */
+  /** Application data that other processes see when they list the contenders. It is stored as JSON. */
   readonly data?: unknown;
 }
 

@@ -18,7 +18,7 @@ export const contenderChecks: Checks<LineOptions> = { ...aclChecks, ...holdCheck
 export const signalChecks: Checks<CallSignal> = { signal: kinds.signal };
 export const namesCheck = kinds.oneOf('curator', 'kazoo');
 
-/** Option names of all recipes. Each recipe ignores those of the others, so callers can reuse one options object. */
+/** Option names of all recipes. A recipe ignores other recipes' options, so callers can reuse one options object. */
 const sharedNames = new Set(
   `acl attempts base batch block codec concurrency data delay dryRun filter first format id idempotent initial interval
   key limit maxAttempts maxItems maxNodes mode names onConflict onInvalid onSuspend parties parts perMs permits priority
@@ -35,16 +35,16 @@ function checkOwn(what: string, options: unknown, known: Readonly<Record<string,
   checkOptions(what, options, ignored.length === 0 ? known : { ...Object.fromEntries(ignored), ...known });
 }
 
-/** Accepts the earlier name of an option. */
+/** Maps the deprecated name of an option to its current name. */
 export function renameOption<O extends object>(options: O, earlier: keyof O & string, name: keyof O & string): O {
   const value = (options as O | undefined)?.[earlier];
   if (value === undefined) return options;
   if (!Object.is(options[name] ?? value, value))
-    throw new TypeError(`${earlier} and ${name} differ: give only ${name}`);
+    throw new TypeError(`the options ${earlier} and ${name} differ: give only ${name}`);
   return { ...options, [name]: value };
 }
 
-/** Arguments of a recipe. */
+/** Arguments that a recipe was constructed with, for validation. */
 interface Made<O> {
   readonly zk: Client;
   readonly path: string;

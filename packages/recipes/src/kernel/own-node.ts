@@ -17,7 +17,7 @@ export interface OwnSpec extends AclOption {
   readonly mode: Extract<CreateMode, 'ephemeral' | 'ephemeralSequential'>;
 }
 
-/** An ephemeral node of ours. */
+/** An ephemeral node that a recipe created in this client's session. */
 export interface OwnNode {
   readonly dir: string;
   readonly name: string;
@@ -29,7 +29,7 @@ export interface OwnNode {
 
 const retryPauseMs = 50;
 
-/** Creates the node exactly once. If the session expires meanwhile, creates it in the next one. */
+/** Creates a recipe's ephemeral node exactly once. If the session expires meanwhile, creates it in the next one. */
 export async function createOwn(zk: Client, spec: OwnSpec, signal?: AbortSignal): Promise<OwnNode> {
   const { dir, base, data, mode, acl = 'open' } = spec;
   const options = { mode, acl, protected: true, parents: 'container', parentsAcl: acl, pin: false, signal } as const;
@@ -72,7 +72,7 @@ export const ownNode = (dir: string, name: string, stat: Stat): OwnNode => ({
   czxid: stat.czxid,
 });
 
-// Cleaning up
+// Deleting the nodes that a recipe created
 
 /** Deletes, in the background, any nodes of an unanswered create. Retries until it succeeds or the session ends. */
 export function abandonAttempt(client: Client, dir: string, id: string, session: bigint | null): void {
@@ -101,7 +101,7 @@ function inBackground(zk: Client, work: () => Promise<void>): void {
 export const removeOwn = (zk: Client, { path, session }: Pick<OwnNode, 'path' | 'session'>): Promise<void> =>
   repeatWhileOurs(zk, () => zk.delete(path, { pin: session, timeout: Infinity }));
 
-/** Retries a pinned delete until it succeeds, the node is gone, or the session has ended and the server deletes the node. */
+/** Retries a delete in the session that owns the node, until the node is gone or that session has ended. */
 async function repeatWhileOurs(zk: Client, work: () => Promise<void>): Promise<void> {
   for (;;) {
     try {

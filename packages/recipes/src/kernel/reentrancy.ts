@@ -1,5 +1,5 @@
-// Remembers what the calling code already holds, so that `run` inside `run` does not wait for itself. Uses Node's
-// AsyncLocalStorage or a substitute.
+// Tracks the locks that the calling code already holds, so that `run` inside `run` does not wait for itself. Uses
+// Node's AsyncLocalStorage or a substitute.
 
 import type { Client } from '@corral/client/core';
 import { builtin } from './identity.ts';

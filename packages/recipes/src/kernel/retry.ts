@@ -18,7 +18,7 @@ export async function retry<T>(zk: Client, work: () => Promise<T>, signal?: Abor
       signal?.throwIfAborted();
       if (!isTransient(error)) throw error;
       if (zk.clock.now() >= end) throw timedOut(zk, (error as ZkError).path ?? '/', error);
-      // Only these errors need a pause. After the others, the retry waits for the next connection anyway.
+      // Back off only after the errors below. After a connection loss, the retry already waits for the reconnect.
       if (ZkError.is(error, 'ThrottledOp') || ZkError.is(error, 'SessionMoved')) await pause(zk, retryPauseMs, signal);
     }
   }

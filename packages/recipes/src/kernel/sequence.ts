@@ -1,7 +1,7 @@
 // Ordering of sequential nodes. The sequence number is the parent's counter, a signed 32-bit integer that can wrap from
 // 2147483647 to -2147483648. So nodes are compared by the wrapped difference, not by text or value.
 
-/** A parent's counter can get stuck at this value. Later nodes then share the number, and their order is unknown. */
+/** A parent's sequence counter can get stuck at this value. Later children then share a number and have no order. */
 export const sequenceMax = 2 ** 31 - 1;
 
 /** The sequence number after the last `base` in a name; null if the name has another format. */

@@ -5,12 +5,12 @@ import type { Client, Stat } from '@corral/client/core';
 import type { AclOption } from './parents.ts';
 import { retry } from './retry.ts';
 
-/** Maximum age of an estimate, because clocks drift. */
+/** Maximum age of a server time estimate. It must be renewed because client and server clocks drift apart. */
 const freshMs = 60_000;
 
 interface Seen {
   readonly wall: number;
-  /** Client time before and after the write whose mtime is `wall`. */
+  /** Client clock readings before and after the write that sampled the server's time (its mtime, `wall`). */
   readonly before: number;
   readonly after: number;
 }

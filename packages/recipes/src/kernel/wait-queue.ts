@@ -94,7 +94,7 @@ async function enter<H extends Hold>(zk: Client, spec: WaitQueueSpec<H>, signal?
   const creating = createOwn(zk, { dir, base: names.own, data, mode: 'ephemeralSequential', acl }, signal);
   // Pipeline getChildren behind the create, so that an uncontended lock takes one round trip.
   const listing = namesIn(withoutTimeout(zk), dir, signal);
-  listing.catch(() => undefined); // handled later, or irrelevant because the create failed
+  listing.catch(() => undefined); // a getChildren error is handled later, unless the create fails
   const own = await creating;
   if (sequenceOf(own.name, names.own) === sequenceMax) {
     abandon(zk, own);

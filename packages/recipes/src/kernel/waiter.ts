@@ -56,7 +56,7 @@ export class Waiter implements Disposable {
   }
 }
 
-/** Waits; rejects when the signal aborts or the client is closed. */
+/** Sleeps for `ms` milliseconds; rejects when the signal aborts or the client is closed. */
 export async function pause(zk: Client, ms: number, signal?: AbortSignal): Promise<void> {
   using waiter = new Waiter(zk, '/', signal);
   const until = zk.clock.now() + ms;
@@ -93,7 +93,7 @@ export class Notifier {
     for (const listener of [...this.#listeners]) listener();
   }
 
-  /** Ends all loops. They throw `error` if there is one. */
+  /** Ends all `for await` loops that wait on this notifier. They throw `error` if there is one. */
   finish(error: Error | null = null): void {
     this.#end ??= { error };
     this.notify();

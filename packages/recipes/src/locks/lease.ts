@@ -61,7 +61,8 @@ export class HeldLease {
   readonly #cancelTimer: () => void;
 
   /**
-   * `sentAt` is the local time before the request, so that the lease ends here before it ends at the servers.
+   * `sentAt` is the local time before the request, so that the lease ends in this process before it ends at the
+   * servers.
    * @internal
    */
   constructor(zk: Client, path: string, stat: Stat, { ms, sentAt }: { readonly ms: number; readonly sentAt: number }) {
@@ -96,7 +97,7 @@ export class HeldLease {
     return tx.check(this.#path, this.#version);
   }
 
-  /** Ends the lease early, unless it was taken again since. */
+  /** Ends the lease early. Does nothing if the lease has been acquired again in the meantime. */
   async release(options: CallSignal = {}): Promise<void> {
     const signal = signalOf('release', options);
     this.#end('it was released');

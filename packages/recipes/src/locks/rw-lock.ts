@@ -67,7 +67,7 @@ export class HeldWrite extends Hold {
     const node = { dir, name, path, session, czxid: this.token };
     const replaced = this.releaseWith(() => this.#replace(path, data));
     await abortable(replaced, signal).catch((error: unknown) => {
-      // The transaction may still commit, which would leave an orphaned read lock.
+      // The downgrade may still commit after an abort. If it does, delete the read-lock node, which nobody holds.
       replaced.then(
         () => abandon(this.#zk, node),
         () => undefined,
@@ -84,7 +84,7 @@ export class HeldWrite extends Hold {
     }
   }
 
-  /** Replaces the writer's node by the reader's, exactly once. */
+  /** Downgrades the lock: replaces our write-lock node with a read-lock node, exactly once. */
   async #replace(path: string, data: string): Promise<void> {
     const { session } = this.#own;
     for (let isInDoubt = false; ; isInDoubt = true) {

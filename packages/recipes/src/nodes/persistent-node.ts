@@ -20,8 +20,8 @@ export interface PersistentNodeOptions extends AclOption {
    */
   readonly mode?: Extract<CreateMode, 'ephemeral' | 'ephemeralSequential'> | undefined;
   /**
-   * Reaction to the node of another client: wait until it is gone, replace it, or fail with a ConflictError. A
-   * node of an earlier session of this client is always replaced.
+   * Behavior if another client's node is at the path: wait until it is gone, replace it, or fail with a
+   * ConflictError. A node of an earlier session of this client is always replaced.
    * @default 'wait'
    */
   readonly onConflict?: 'wait' | 'takeOver' | 'fail' | undefined;
@@ -57,7 +57,7 @@ export class PersistentNode implements AsyncDisposable {
   #path: string;
   #isNamed: boolean;
   #wanted: DataInput;
-  /** Data of the node as far as we know; undefined while it is not ours. */
+  /** Last known data of the node; undefined while our session does not own the node. */
   #written: DataInput | undefined;
 
   /** @internal */
@@ -116,7 +116,7 @@ export class PersistentNode implements AsyncDisposable {
   async #remove(zk: Client): Promise<void> {
     await this.#task.end();
     if (zk.state === 'closed') return;
-    // An aborted create may still have happened. This check follows it on the same connection.
+    // An aborted create may still have been applied. This `exists` is ordered after it, so it sees the node.
     const stat = await zk.exists(this.#path);
     if (stat === null || !this.#isOurs(stat)) return;
     await removeOwn(this.#zk, { path: this.#path, session: stat.ephemeralOwner });
@@ -128,10 +128,10 @@ export class PersistentNode implements AsyncDisposable {
   async #untilWritten(signal: AbortSignal | undefined): Promise<void> {
     const poll = (): true[] => (this.#written === this.#wanted ? [true] : []);
     for await (const _ of this.#task.notifier.each(this.#zk, this.#path, signal, poll)) return;
-    throw new ConflictError(`${this.#path} was closed before its data was written`);
+    throw new ConflictError(`the persistent node ${this.#path} was closed before its data was written`);
   }
 
-  /** Moves the node one step toward the wanted owner and data. True if nothing is left to do until it changes. */
+  /** Takes one step to give the node our session and data. Returns true if nothing is left to do until it changes. */
   async #step(waiter: Waiter): Promise<boolean> {
     const { signal } = waiter;
     try {

@@ -1,5 +1,6 @@
-// A node that outlasts its process by a time to live: a container with a TTL child that is written to at intervals. Without
-// that, the server deletes the child and then the container. Compatible with Curator's PersistentTtlNode.
+// A node that outlasts its process by a time to live: a container with a TTL child that is written to at intervals.
+// Once the writes stop, the server deletes the child and then the container. Compatible with Curator's
+// PersistentTtlNode.
 
 import { kinds, ZkError } from '@corral/client/core';
 import type { Client, DataInput } from '@corral/client/core';
@@ -77,7 +78,7 @@ export class PersistentTtlNode implements AsyncDisposable {
   async #untilWritten(signal: AbortSignal | undefined): Promise<void> {
     const poll = (): true[] => (this.#written === this.#wanted ? [true] : []);
     for await (const _ of this.#task.notifier.each(this.#zk, this.path, signal, poll)) return;
-    throw new Error(`${this.path} was closed before its data was written`);
+    throw new Error(`the TTL node ${this.path} was closed before its data was written`);
   }
 
   async #step(waiter: Waiter): Promise<void> {

@@ -21,9 +21,7 @@ interface Candidate {
   readonly item: ItemName;
 }
 
-/**
- * With competing consumers, each starts at a random item among the first this many, to reduce conflicts.
- */
+/** To reduce conflicts, each competing consumer starts at a random one of the first `spreadMax` due items. */
 const spreadMax = 100;
 
 export class Consumer implements AsyncDisposable {
@@ -120,7 +118,7 @@ export class Consumer implements AsyncDisposable {
       const envelope = decodeEnvelope(data);
       const { version } = stat;
       if (envelope.attempts >= maxAttempts) {
-        // No attempts are left. Dead-letter the item unless it is still claimed; the version check catches a race.
+        // Out of delivery attempts: dead-letter the item unless it is claimed; the version check catches a race.
         if ((await zk.exists(join(layout.taken, name), { signal: this.#waiter.signal })) !== null) return null;
         await moveToDeadLetters(zk.multi(), layout, { dir, name, version, envelope }, acl).commit({
           signal: this.#waiter.signal,

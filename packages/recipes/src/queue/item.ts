@@ -3,7 +3,7 @@
 
 export interface ItemName {
   readonly name: string;
-  /** 0 to 999; smaller ones come first. */
+  /** Priority from 0 to 999; smaller numbers are delivered first. */
   readonly priority: number;
   /** Earliest delivery, in milliseconds since 1970 by the servers' clock; 0 for no delay. */
   readonly due: number;

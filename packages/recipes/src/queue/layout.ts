@@ -26,7 +26,7 @@ export class QueueLayout {
     this.producers = join(root, 'producers');
   }
 
-  /** Creates the missing nodes. */
+  /** Creates those of the queue's parent nodes that do not exist yet. */
   async create(zk: Client, acl: AclName | readonly Acl[], { signal }: CallSignal = {}): Promise<void> {
     const make = async (path: string): Promise<void> => {
       try {

@@ -27,7 +27,7 @@ export interface QueueContext {
   readonly layout: QueueLayout;
   readonly acl: AclName | readonly Acl[];
   readonly maxAttempts: number;
-  /** The servers' clock. */
+  /** Returns the current time by the servers' clock, in milliseconds since 1970. */
   now(): Promise<number>;
 }
 
@@ -115,7 +115,7 @@ export class Message<T> {
     await this.#finish(put, 'keep the key');
   }
 
-  /** Commits the change together with the release of the item, in the session that took it. */
+  /** Commits `change` and deletes the item's claim node in one transaction, in the session that claimed the item. */
   async #finish(change: (tx: Multi) => Multi<unknown[]>, then: 'remove the key' | 'keep the key'): Promise<void> {
     const { hold } = this.#delivery;
     try {
@@ -138,8 +138,7 @@ export class Message<T> {
         await tx.commit({ pin: hold.session, timeout: Infinity });
         return;
       } catch (error) {
-        // On a retry, these errors mean that the first attempt was committed: no other consumer can pass the version
-        // check.
+        // On a retry, the errors below mean that our first attempt committed: only we can pass the version check.
         if (isInDoubt && (ZkError.is(error, 'NoNode') || ZkError.is(error, 'BadVersion'))) return;
         if (!ZkError.is(error, 'ConnectionLoss') || zk.state === 'closed') throw error;
         isInDoubt = true;

@@ -14,7 +14,7 @@ export interface WaitingItem<T> {
   readonly name: string;
   /** The item; null when the codec rejects it. */
   readonly value: T | null;
-  /** Number of deliveries so far. */
+  /** Number of times that the item has been delivered to a consumer. */
   readonly attempts: number;
   /** Priority; smaller numbers are delivered first. */
   readonly priority: number;

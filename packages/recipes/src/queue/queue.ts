@@ -91,9 +91,9 @@ export interface PeekOptions extends CallSignal {
 export interface DeadLetter<T> {
   /** Name of the item, for `revive`. */
   readonly name: string;
-  /** The item; null when the codec rejects it, which may be why it failed. */
+  /** The decoded payload; null if the codec rejects it, which may be why the item became a dead letter. */
   readonly value: T | null;
-  /** Number of deliveries. */
+  /** Number of times that the item was delivered to a consumer. */
   readonly attempts: number;
 }
 
@@ -232,14 +232,14 @@ export class Queue<T> {
         await work(message);
         if (!message.isSettled) await message.ack();
       } catch {
-        // Swallow the error: the item is delivered again, and repeated failures show up as a dead letter.
+        // `work` or `ack` failed: the item is delivered again, and becomes a dead letter if it keeps failing.
         if (!message.isSettled) await message.nack().catch(() => undefined);
       }
     };
     for await (const message of this.consume(options)) void handle(message);
   }
 
-  /** Returns the number of items, including those that a consumer has. */
+  /** Returns the number of items, including those that are delivered but not yet acknowledged. */
   async size(options: CallSignal = {}): Promise<number> {
     const signal = signalOf('size', options);
     const lists = await Promise.all(this.#layout.items.map((dir) => namesIn(this.#zk, dir, signal)));

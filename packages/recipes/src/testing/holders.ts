@@ -17,7 +17,7 @@ export interface AnyHeld {
 
 export interface Holder {
   readonly recipe: string;
-  /** Path below which the session owns exactly one ephemeral node: that of the held recipe. */
+  /** Parent of the ephemeral node that represents the lock or permit. The session owns no other node below it. */
   readonly path: string;
   readonly hold: (zk: Client, onSuspend?: 'lose' | 'keep') => Promise<AnyHeld>;
 }

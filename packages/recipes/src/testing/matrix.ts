@@ -14,7 +14,7 @@ export interface Scenario {
   readonly prepare?: (stage: Stage) => Promise<void>;
   /** The operation under test. Each run injects the fault into a different request of `stage.zk`. */
   readonly run: (stage: Stage) => Promise<void>;
-  /** Checks the state at the end, after whatever happened. `outcome` is the error of `run`, or null. */
+  /** Checks the final state, even if `run` failed. `outcome` is the error that `run` threw, or null. */
   readonly check: (stage: Stage, outcome: unknown, fault: MatrixFault) => Promise<void> | void;
   /** Errors that this scenario permits, in addition to those of the fault. */
   readonly mayFailWith?: (error: unknown, fault: MatrixFault) => boolean;

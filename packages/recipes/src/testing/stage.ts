@@ -47,7 +47,7 @@ export class Stage implements AsyncDisposable {
   /** Polls a condition for up to 30 s of virtual time. The caller must advance the clock. */
   async eventually(condition: () => boolean): Promise<void> {
     for (let looks = 0; !condition(); looks++) {
-      if (looks === 300) throw new Error('the condition did not hold within 30 s');
+      if (looks === 300) throw new Error('the condition passed to eventually() stayed false for 30 s of virtual time');
       await new Promise<void>((resolve) => this.server.clock.after(100, resolve));
     }
   }

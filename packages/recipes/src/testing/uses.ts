@@ -1,4 +1,4 @@
-// One complete use of each recipe. Each finishes unless another client contends.
+// Test scenarios that each use one recipe from start to end. Each finishes unless another client contends.
 
 import { json, text } from '@corral/client';
 import type { Client } from '@corral/client';

@@ -53,7 +53,7 @@ export interface MigrateOptions extends AclOption, CallSignal {
 export interface Migration {
   /** Ids of the steps that were applied, or are pending in a dry run. */
   readonly steps: readonly string[];
-  /** Descriptions of the operations of these steps, such as `create /shop`. */
+  /** Descriptions of the operations of the migration steps, such as `create /shop`. */
   readonly changes: readonly string[];
 }
 
@@ -96,7 +96,7 @@ export async function migrate(
   checkRecipe('migrate', { zk, path: '/', options }, known);
   const dir = join(base, childName('a migration', name));
   const twice = steps.find(({ id }, at) => steps.findIndex((other) => other.id === id) !== at);
-  if (twice !== undefined) throw new RangeError(`two steps have the id ${twice.id}`);
+  if (twice !== undefined) throw new RangeError(`invalid migration: two steps have the id ${twice.id}`);
   const recorded = await Promise.all(steps.map(record));
   if (options.dryRun === true) return describe(await missing(zk, dir, recorded, signal));
   return await lock(zk, join(dir, 'lock'), { acl }).run((held) => apply(zk, dir, recorded, held, { acl, signal }), {

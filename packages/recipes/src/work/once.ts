@@ -115,7 +115,7 @@ export class Once {
       await this.#ignoringNoNode(() => held.guard(this.#zk.multi().delete(begun)).commit());
       throw error;
     }
-    // Codecs cannot encode undefined, which most work returns.
+    // Store no data if `work` returned undefined, which codecs cannot encode.
     const data = result === undefined ? null : codec.encode(result);
     if (data !== null && data.length > resultBytesMax)
       throw new RangeError(`cannot store a result of ${data.length} bytes: the limit is ${resultBytesMax} bytes`);
@@ -140,7 +140,7 @@ export class Once {
     return result;
   }
 
-  /** Creates the marker before the work starts. Another caller's marker means that its attempt was interrupted. */
+  /** Creates the in-progress marker node. If another caller's marker exists, that caller's work was interrupted. */
   async #begin(begun: string, held: HeldLock, idempotent: boolean): Promise<void> {
     const { acl = 'open' } = this.#options;
     const id = this.#zk.clock.uuid();

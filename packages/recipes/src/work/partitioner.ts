@@ -24,7 +24,7 @@ import { rendezvous } from './rendezvous.ts';
 
 /** Options of `partitions`. */
 export interface PartitionOptions extends AclOption, HoldOptions {
-  /** Names of all partitions. If members disagree, the list of the coordinator counts. */
+  /** Names of all partitions. If members pass different lists, the elected coordinator's list is used. */
   readonly parts: readonly string[];
   /** Unique id of this member. */
   readonly id: string;
@@ -33,7 +33,7 @@ export interface PartitionOptions extends AclOption, HoldOptions {
    * @default 1000
    */
   readonly settleDelay?: number | undefined;
-  /** Earlier name of `settleDelay`. */
+  /** Earlier name of the `settleDelay` option. */
   readonly settleMs?: number | undefined;
 }
 
@@ -52,9 +52,9 @@ interface OwnPart extends Partition {
 
 /** A change of this member's partitions. */
 export interface Assignment {
-  /** New partitions. */
+  /** Partitions that this member has gained since its previous assignment. */
   readonly gained: readonly Partition[];
-  /** Names of partitions that go to other members. They get them when the loop asks for the next assignment. */
+  /** Partitions reassigned to other members. Their locks are released when the caller requests the next assignment. */
   readonly lost: readonly string[];
   /** All partitions of this member, by name. */
   readonly parts: ReadonlyMap<string, Partition>;
@@ -92,7 +92,7 @@ export class Partitions {
   }
 
   /**
-   * Joins the members, and yields whenever the partitions of this one change. Leaving the loop gives all of them up.
+   * Joins the group, and yields whenever this member's partitions change. Leaving the loop gives all of them up.
    * @example
    * for await (const { gained } of partitions(zk, '/shards', { parts, id }).assignments({ signal }))
    *   for (const partition of gained) void work(partition.name, partition.signal);

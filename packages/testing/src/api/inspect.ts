@@ -25,7 +25,7 @@ export interface SessionFacts {
   readonly timeoutMs: number;
   /** True if the session's client is connected to this server. */
   readonly isConnected: boolean;
-  /** Paths of its ephemeral nodes. */
+  /** Paths of the session's ephemeral nodes. */
   readonly ephemerals: readonly string[];
 }
 

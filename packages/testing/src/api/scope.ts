@@ -9,7 +9,7 @@ interface Shared {
 
 /** A random path for one test, see `scope()`. The end of `await using` closes its clients and deletes its nodes. */
 export class TestScope implements AsyncDisposable {
-  /** Path of the scope on the server. */
+  /** Server path that the scope's clients use as their root. */
   readonly path: string;
   readonly #shared: Shared;
   readonly #clients = new Set<Client>();
@@ -35,7 +35,7 @@ export class TestScope implements AsyncDisposable {
     return client;
   }
 
-  /** Closes the clients and deletes the path. */
+  /** Closes the scope's clients, and deletes its root node with all descendants. */
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all([...this.#clients].map((client) => client.close()));
     await using client = await this.#shared.connect();

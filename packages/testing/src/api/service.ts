@@ -14,7 +14,7 @@ import { TestScope } from './scope.ts';
 /** Data of nodes by path. */
 export type Seed = Readonly<Record<string, DataInput>>;
 
-/** Time to wait for clients to close. One whose server is down cannot close its session. */
+/** Maximum wait for clients to close. A client whose server is down cannot close its session. */
 const closingMsMax = 2000;
 
 /** The common part of a test server and a test ensemble. */
@@ -30,9 +30,12 @@ export abstract class TestService implements AsyncDisposable {
     this.#leakPolicy = leaks;
   }
 
-  // Clients.
+  // Creating and connecting clients.
 
-  /** Address for clients that the test creates itself. It needs `clientOptions`, because the names do not exist in DNS. */
+  /**
+   * Address for clients that the test creates itself. It needs `clientOptions`, because its host names do not exist in
+   * DNS.
+   */
   get address(): string {
     return this.world.servers.map(({ host }) => `${host}:2181`).join(',');
   }
@@ -175,7 +178,7 @@ export abstract class TestService implements AsyncDisposable {
     return TestScope.open(this);
   }
 
-  // Closing.
+  // Closing the clients and servers.
 
   /** Lists the open sessions of this test's clients, and their watches. */
   leaks(): LeakReport {

@@ -1,4 +1,4 @@
-// Starts servers and ensembles on Node, which adds files, TCP ports, TLS and all settings to the servers in memory.
+// Starts test servers and ensembles on Node, with support for real files, TCP ports, TLS and all server settings.
 
 import { mkdirSync, writeFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -64,7 +64,7 @@ async function serverOnDisk(world: World, options: ServerOptions, { dir, remove 
   return new TestServer(world, new DiskServer(world, { ...standalone, dir, settings, held: new Map() }), options);
 }
 
-/** Reserves all ports before it writes the configuration, so that no other process can take them in between. */
+/** Creates an ensemble with real files. Binds all ports up front, so that no other process can take them. */
 async function ensembleOnDisk(
   world: World,
   options: EnsembleOptions,
@@ -115,7 +115,7 @@ async function secured<Options extends SecurityOptions>(world: World, options: O
   return { ...options, tcp, config: { ...config, 'sasl.usersFile': file } };
 }
 
-// The option `storage`.
+// Data directories for the `storage` option.
 
 interface StorageOptions {
   readonly storage?: string;

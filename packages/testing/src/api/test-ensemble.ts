@@ -160,7 +160,7 @@ export class TestEnsemble extends TestService {
     return found && this.member(found.server.sid);
   }
 
-  // The network.
+  // Partitioning and healing the network.
 
   /**
    * Partitions the network into groups of members and of clients of this test. Members that are in no group form one
@@ -192,7 +192,7 @@ export class TestEnsemble extends TestService {
     this.world.network.cut(this.world.ownerOf(client), from.map(sidOf));
   }
 
-  /** Repairs the network. */
+  /** Ends all simulated network partitions. */
   heal(): void {
     this.#peers?.partition([this.members.map(({ id }) => id)]);
     this.world.network.heal();
@@ -203,7 +203,7 @@ export class TestEnsemble extends TestService {
     const { servers } = this.world;
     const leading = servers.find(({ role, isServing }) => role === 'leading' && isServing);
     const engine = leading?.engine ?? servers.flatMap((each) => each.engine ?? [])[0];
-    if (engine === undefined) throw new Error('every server is down');
+    if (engine === undefined) throw new Error('cannot inspect the ensemble: every server is down');
     return engine;
   }
 }
@@ -217,14 +217,14 @@ interface Plan {
 /** Ids of servers are 1 to 255. */
 const serversMax = 255;
 
-/** The settings of each member, given the addresses of all. */
+/** Builds the settings of each ensemble member from the addresses of all members. */
 export function plansOf(
   { size = 3, observers = 0, config }: EnsembleOptions,
   addresses: readonly string[],
   lineOf: (address: string, role: string) => string,
   clientPorts: readonly number[] = [],
 ): Plan[] {
-  if (addresses.length !== size + observers) throw new Error('each member needs an address');
+  if (addresses.length !== size + observers) throw new Error('each ensemble member needs exactly one address');
   const roleOf = (at: number): string => (at < size ? 'participant' : 'observer');
   const lines = addresses.map((address, at) => [`server.${at + 1}`, lineOf(address, roleOf(at))] as const);
   const common = { ...testSettings, standaloneEnabled: false, ...Object.fromEntries(lines), ...config };

@@ -73,7 +73,7 @@ export class TestMember {
   lag(by: Duration | 'hold'): void {
     this.#server.slowDown(by === 'hold' ? Infinity : milliseconds(by));
   }
-  /** Ends `lag`. */
+  /** Restores normal disk speed after `lag`, so that this member can catch up with the leader. */
   catchUp(): void {
     this.#server.slowDown(0);
   }

@@ -6,8 +6,8 @@ import type { Duration } from '../time/time.ts';
 import type { FrameFacts, FrameOp } from './frames.ts';
 
 /**
- * Operation for a fault: one of the protocol, or a group of them. `create` stands for every way to create a node, `write` for
- * every change.
+ * Operation that a fault applies to: a protocol operation, or a group of them. `create` stands for every way to create
+ * a node, `write` for every change.
  */
 export type FaultOp = FrameOp | 'get' | 'set' | 'children' | 'write' | 'read';
 
@@ -129,7 +129,7 @@ export class InjectedFault {
     return this;
   }
 
-  /** Called by the server: records the hit, and returns its effect. */
+  /** Called by the server when a frame matches this fault: records the match, and returns the action to apply. */
   strike(facts: FrameFacts, where: Pick<FaultHit, 'session' | 'server'>): Action {
     const hit: FaultHit = { op: facts.op, paths: facts.paths, ...where };
     this.hits.push(hit);

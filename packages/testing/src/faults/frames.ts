@@ -3,7 +3,7 @@
 import { JuteReader, JuteWriter, errorCodes, opName, ops, records } from '@corral/protocol';
 import type { ErrorName, OpName, OpRow } from '@corral/protocol';
 
-/** A longer frame means that the sender speaks another protocol. */
+/** Maximum frame length, 64 MiB. A larger length prefix means that the sender does not speak ZooKeeper's protocol. */
 const lengthMax = 64 << 20;
 
 /** Cuts a stream into frames, lengths included. Invalid data is passed on unchanged. */
@@ -35,7 +35,7 @@ export type FrameOp = OpName | 'connect' | 'watchEvent';
 
 /** Summary of a request. */
 export interface FrameFacts {
-  /** Id of the request. */
+  /** Xid of the request. */
   readonly xid: number;
   /** Operation of the request. */
   readonly op: FrameOp;
@@ -57,7 +57,7 @@ export function requestFacts(frame: Uint8Array): FrameFacts | undefined {
     if (op === 'multi' || op === 'multiRead') return { xid, op, ...partsOf(body) };
     return { xid, op, parts: [op], paths: pathOf(op, body) };
   } catch {
-    return undefined; // the server rejects it
+    return undefined; // a malformed request is left for the server to reject
   }
 }
 

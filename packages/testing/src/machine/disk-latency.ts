@@ -40,7 +40,7 @@ export class DiskLatency {
     if (wasStuck) for (const change of this.#waiting) this.#await(change);
   }
 
-  /** Ends startup: operations are asynchronous from now on. */
+  /** Ends the server's startup phase: durable disk operations complete asynchronously from now on. */
   begin(): void {
     this.#isAtOnce = false;
   }

@@ -32,7 +32,7 @@ import { DiskLatency } from './disk-latency.ts';
 
 /** The options of `@corral/core` for one run of a server. */
 export interface CoreOptions {
-  /** The options that every server has. */
+  /** Core options that apply to both standalone servers and ensemble members. */
   readonly replica: ReplicaOptions;
   /** The options of a member; undefined for a standalone server. */
   readonly ensemble: EnsembleOptions | undefined;
@@ -41,7 +41,7 @@ export interface CoreOptions {
 /** Services and callbacks that a machine needs from the test. */
 export interface MachineHost {
   readonly time: Time;
-  /** Returns the options for each start. */
+  /** Returns the options of `@corral/core`. Called each time the server starts. */
   options(startedAt: number): CoreOptions;
   /** Connects to another member: `peerOpened` or `dialFailed` will follow. */
   dial(dial: number, port: PeerPort, address: PeerAddress): void;
@@ -66,7 +66,7 @@ export class Machine {
   readonly #content = new MemoryDisk();
   readonly #files = new PlainFiles(this.#content);
   readonly #configs = new ConfigFiles(this.#files, dataDir);
-  /** Replaced at every start and stop, so that callbacks of an earlier run can be ignored. */
+  /** Identifies the current server run. Replaced at every start and stop, so that stale callbacks can be ignored. */
   incarnation: object = {};
   #shell: Shell | undefined;
   #deferred: InputBody[] = [];
@@ -154,7 +154,7 @@ export class Machine {
     this.#content.content.clear();
   }
 
-  // Inputs.
+  // Feeding input events to the server core.
 
   #moment(): Moment {
     return { now: this.#time.now(), wall: this.#time.wall() };

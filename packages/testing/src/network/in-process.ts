@@ -29,7 +29,9 @@ export class InProcessNetwork {
     return {
       resolve: async (host) => {
         if (this.#servers.some((server) => server.host === host)) return [host];
-        throw new Error(`${host} is not a server of this test: ${this.#servers.map((each) => each.host).join(', ')}`);
+        throw new Error(
+          `${host} is not a server of this test, which has: ${this.#servers.map((each) => each.host).join(', ')}`,
+        );
       },
       open: (target, events) => this.#open(owner, target, events),
     };
@@ -98,7 +100,7 @@ class InProcessEnd implements Link, ClientEnd {
     this.#events.closed(cause);
   }
 
-  // The server's side.
+  // Methods that the server calls on its end of the connection.
 
   received(bytes: Uint8Array): void {
     this.#turns.post(() => {
@@ -114,7 +116,7 @@ class InProcessEnd implements Link, ClientEnd {
     });
   }
 
-  // The client's side.
+  // The client's end of an in-process connection.
 
   send(bytes: Uint8Array): void {
     const copy = bytes.slice();

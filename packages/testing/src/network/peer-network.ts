@@ -52,7 +52,7 @@ export class PeerNetwork {
     this.#machines.set(sid, machine);
   }
 
-  // Faults.
+  // Injecting network faults between members.
 
   /** Partitions the network: servers in different groups cannot reach each other. */
   partition(groups: readonly (readonly number[])[]): void {

@@ -3,7 +3,7 @@
 /** Reasons to stall delivery: server backpressure, an injected fault, a partition, or a paused server. */
 export type Holder = 'server' | 'fault' | 'cut' | 'pause';
 
-/** null is the end of the connection. */
+/** Bytes in transit; null marks the end of the connection. */
 type Chunk = Uint8Array | null;
 
 export class Pipe {

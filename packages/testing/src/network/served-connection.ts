@@ -21,7 +21,7 @@ import type { Holder } from './pipe.ts';
 
 /** The client's end. Its methods are called from inside the server, so an implementation must defer their effects. */
 export interface ClientEnd {
-  /** Address without port. */
+  /** IP address of the client, without the port. */
   readonly address: string;
   received(bytes: Uint8Array): void;
   /** Called when the server has closed the connection. */
@@ -86,7 +86,7 @@ export class ServedConnection implements Link {
     this.#server = server;
   }
 
-  // Controls for the test.
+  // Methods with which a test disrupts this connection.
 
   hold(holder: Holder): void {
     this.#toServer.hold(holder);
@@ -113,7 +113,7 @@ export class ServedConnection implements Link {
     this.#traffic.ended(this);
   }
 
-  // The client's end.
+  // Methods that the client calls on its end of the connection.
 
   received(bytes: Uint8Array): void {
     if (this.#isOver) return;
@@ -176,7 +176,7 @@ export class ServedConnection implements Link {
     }
   }
 
-  // The server's end.
+  // Methods that the server calls on its end of the connection.
 
   get backlog(): number {
     const { bytes } = this.#toClient;

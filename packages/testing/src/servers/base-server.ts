@@ -17,7 +17,7 @@ export abstract class BaseServer {
     this.#platform = platform;
   }
 
-  /** Undefined while the server is down. */
+  /** The server's state engine; undefined while the server is down. */
   abstract get engine(): Engine | undefined;
 
   get role(): ServerRole {

@@ -19,7 +19,7 @@ export interface DiskServerParts {
   readonly host: string;
   readonly dir: string;
   readonly settings: FlatSettings;
-  /** The quorum and election ports of its `server.N` line, already bound. */
+  /** The quorum and election ports from this member's `server.N` line, already bound. */
   readonly held: HeldPorts;
 }
 
@@ -99,7 +99,7 @@ export class DiskServer extends BaseServer implements TestedServer {
     throw unsupported('pause()');
   }
   resume(): void {
-    // Nothing to do, because `pause` is unsupported.
+    // There is nothing to resume: a server with real files cannot be paused.
   }
   slowDown(delayMs: number): void {
     if (delayMs > 0) throw unsupported('lag()');

@@ -1,4 +1,4 @@
-// The shared part of the servers of one test: time, faults, clients and listeners.
+// State that all servers of one test share: time, faults, clients and listeners.
 
 import { connect, createClient } from '@corral/client';
 import type { Client, ClientOptions, ConnectOptions, WithOptionalUuid } from '@corral/client';
@@ -48,7 +48,7 @@ export interface TestedServer extends Reachable {
   /** The server's TCP client port, if one is open. */
   readonly port: number | undefined;
   start(): Promise<void>;
-  /** `finish` is a graceful shutdown; `drop` is like kill -9. */
+  /** Stops the server: `finish` is a graceful shutdown; `drop` is like kill -9. */
   end(how: 'finish' | 'drop'): Promise<void>;
   /** Erases the server's data. Call it only while the server is down. */
   wipe(): void;
@@ -127,7 +127,7 @@ export class World {
     };
   }
 
-  // Clients.
+  // Tracking the test's clients.
 
   optionsOf(owner: object): Pick<ClientOptions, 'transport'> & { readonly clock?: Client['clock'] } {
     return { transport: this.network.transport(owner), clock: this.time.clients };

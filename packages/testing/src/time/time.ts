@@ -30,7 +30,7 @@ export class Turns {
     return this.#waiting === 0;
   }
 
-  /** Runs the task in a later turn. */
+  /** Runs the task in a later turn of the event loop. */
   post(task: () => void | Promise<void>): void {
     this.#waiting++;
     setImmediate(() => {
@@ -121,7 +121,7 @@ export class VirtualClock implements Clock {
     this.#wallAtStart = (options.startAt ?? new Date()).getTime();
   }
 
-  /** The clock for clients, which is this one. */
+  /** The clock to give to clients: this VirtualClock itself. */
   get clients(): Clock {
     return this;
   }
@@ -148,7 +148,7 @@ export class VirtualClock implements Clock {
     return () => event.cancel();
   }
 
-  /** Like `after`, for the periodic tasks of a server. */
+  /** Schedules a server's timer task to run in `ms` of virtual time. Returns a function that cancels it. */
   later(ms: number, task: () => void): () => void {
     const event = this.#queue.at(this.now() + Math.max(0, ms), task);
     return () => event.cancel();
