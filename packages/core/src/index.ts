@@ -1,7 +1,7 @@
 export type * from './log/txn.ts';
 export type { Files } from './log/files.ts';
 export { SnapshotNode } from './log/snapshot-node.ts';
-// log
+// Transaction logs, snapshots and recovery.
 export { peekZxid, readTxnPayload, txnHeaderBytes, txnType, writeTxnPayload } from './log/txn-codec.ts';
 export { txnKinds } from './log/txn-kinds.ts';
 export type { TxnRecord } from './log/txn-codec.ts';
@@ -31,7 +31,7 @@ export { rosterFile } from './log/roster-file.ts';
 export { isNewestLog, newestLogFile } from './log/newest-log.ts';
 export { decidePurge } from './log/purge.ts';
 export type { PurgeDecision, PurgeInput } from './log/purge.ts';
-// hosting
+// Startup, and the code that connects the core to a disk, a clock and a network.
 export { bootMember, bootStandalone, secureStart } from './hosting/boot.ts';
 export type { MemberBoot, Restored, StandaloneBoot } from './hosting/boot.ts';
 export { ConfigFiles } from './hosting/config-files.ts';
@@ -50,7 +50,7 @@ export type { Steps, Task } from './hosting/steps.ts';
 export type { LogFile, Net, NewFile, Storage, Time } from './hosting/storage.ts';
 export { writeSnapshot } from './hosting/atomic-file.ts';
 export type { Compression, StoredFile } from './hosting/atomic-file.ts';
-// replica
+// The server engines.
 export type { Engine, EngineView } from './engine/engine.ts';
 export { Replica } from './engine/replica.ts';
 export { Member } from './engine/member.ts';
@@ -110,7 +110,7 @@ export type { ReplicaStats, Spread } from './contract/stats.ts';
 export { shownIdentity } from './pipeline/context/audit.ts';
 export { watchKinds } from './watches/watch-table.ts';
 export type { Connection } from './pipeline/connection/connection.ts';
-// threads
+// Client threads, which own sockets and cache replies.
 export { ClientThread, Versions } from './threads/index.ts';
 export type { Served } from './threads/index.ts';
 export { ThreadHub } from './threads/thread-hub.ts';

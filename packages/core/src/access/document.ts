@@ -8,8 +8,9 @@ import { sealScheme } from '../acl/schemes.ts';
 export const accessPath = '/zookeeper/access';
 
 /**
- * The ACL of the rules node. No server accepts it from a client, so it proves that a Corral leader has checked the
- * document and its author. A node without it, which any client could create under an Apache leader, is ordinary data.
+ * The ACL that marks the node with the access rules as genuine. No server accepts this ACL from a client, so it proves
+ * that a Corral leader checked the document and its author. A node without it, which any client could create under an
+ * Apache leader, is ordinary data.
  */
 export const accessSeal: readonly Acl[] = [{ perms: perms.all, id: { scheme: sealScheme, id: 'rules' } }];
 
@@ -19,14 +20,14 @@ export const accessLimits = { bytesMax: 256 << 10, patternsMax: 256 } as const;
 export interface AccessRole {
   /** `world`, `digest:user:hash`, `ip:range`, `sasl:name` or `x509:subject`; the last two may end with `*`. */
   readonly members: readonly string[];
-  /** Letters of `cdrwa` by path. An empty text denies everything. */
+  /** Permissions by path, as letters of `cdrwa`. An empty string denies everything. */
   readonly rules: Readonly<Record<string, string>>;
 }
 
 export interface AccessDocument {
   readonly enabled: boolean;
   readonly roles: Readonly<Record<string, AccessRole>>;
-  /** Accepts this version even if its author could not change it again. */
+  /** If set, these rules are accepted even if they would deny their author any further change to them. */
   readonly allowLockOut?: boolean;
 }
 
@@ -36,16 +37,17 @@ export class AccessError extends Error {}
 export const isPattern = (member: string): boolean => member.startsWith('ip:') || member.endsWith('*');
 
 /**
- * Throws AccessError, which says what is wrong. A stored document may come from a later release, with `format` and
- * optional `x-` keys. A new one must have neither: a member of release 8e65f7d would deny all access.
+ * Parses the access rules, or throws an AccessError that says what is wrong. A stored document may come from a later
+ * release, with `format` and optional `x-` keys. A new one must have neither: a member of release 8e65f7d would deny
+ * all access.
  */
 export function parseAccess(data: Uint8Array, origin: 'new' | 'stored' = 'new'): AccessDocument {
   const { bytesMax, patternsMax } = accessLimits;
-  demand(data.length <= bytesMax, `the rules take ${data.length} bytes; the limit is ${bytesMax}`);
+  demand(data.length <= bytesMax, `the access rules take ${data.length} bytes; the limit is ${bytesMax}`);
   const { enabled, roles, allowLockOut = false, format, ...unknown } = objectOf(jsonOf(data), 'the document');
   if (format !== undefined) {
     demand(typeof format === 'number', '"format" must be a number');
-    demand(format === 1, `the rules have format ${format}; this release reads format 1`);
+    demand(format === 1, `the access rules have format ${format}; this release reads format 1`);
     demand(origin === 'stored', 'remove "format": 1 is the default, and older members cannot read the key');
   }
   refuseKeys(Object.keys(unknown).filter((key) => origin === 'new' || !key.startsWith('x-')));
@@ -73,7 +75,7 @@ function roleOf(name: string, role: unknown): AccessRole {
 }
 
 function memberOf(member: unknown): string {
-  demand(typeof member === 'string', 'a member must be a string');
+  demand(typeof member === 'string', 'each member of a role must be a string');
   // A digest user needs its hash, because any client can authenticate under any user name.
   if (member.startsWith('digest:'))
     demand(
@@ -94,7 +96,7 @@ function jsonOf(data: Uint8Array): unknown {
   try {
     return JSON.parse(decodeText(data, 0, data.length));
   } catch (cause) {
-    throw new AccessError('the rules are not valid JSON', { cause });
+    throw new AccessError('the access rules are not valid JSON', { cause });
   }
 }
 

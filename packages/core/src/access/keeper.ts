@@ -9,7 +9,7 @@ import { AccessRules } from './rules.ts';
 export class AccessKeeper implements TreeObserver {
   readonly #tree: ReadView;
   #node = -1;
-  /** Undefined when the tree has none. */
+  /** The parsed access rules; undefined if the tree holds none. */
   rules: AccessRules | undefined;
 
   constructor(tree: ReadView) {
@@ -20,7 +20,7 @@ export class AccessKeeper implements TreeObserver {
     return this.rules?.document.enabled ?? false;
   }
 
-  /** A snapshot was loaded. */
+  /** Reads the access rules from the tree after a snapshot was loaded. */
   loaded(): void {
     this.#read(this.#tree.find(accessPath));
   }

@@ -34,7 +34,7 @@ export class AccessRules {
   readonly #root = newBranch();
   readonly #rolesByName = new Map<string, string[]>();
   readonly #patterns: { readonly pattern: string; readonly role: string }[] = [];
-  /** Cached per identity list, which is safe because those are immutable. */
+  /** Each caller's roles, cached by identity list. That is safe because the lists are immutable. */
   readonly #callers = new WeakMap<readonly Identity[], Caller>();
 
   /** Returns undefined when the data is no valid document. */

@@ -6,7 +6,7 @@ import { IdentityIndex } from './identity-index.ts';
 import type { Grant, Grants, Identity, SchemeTable } from './schemes.ts';
 import { sealScheme } from './schemes.ts';
 
-/** Longer ACLs are indexed once. Scanning a shorter one is cheaper. */
+/** ACLs with more entries than this are indexed once. Scanning a shorter ACL is cheaper. */
 const shortListMax = 8;
 /** Up to this many comparisons are cheaper than using the identity index. */
 const comparisonsMax = 16;
@@ -51,7 +51,7 @@ export class Permissions {
     return (granted & mask) !== 0;
   }
 
-  /** Cached per identity list, which is safe because those are immutable. */
+  /** Returns the index of an identity list. Caching it is safe because the lists are immutable. */
   #indexOf(identities: readonly Identity[]): IdentityIndex {
     let index = this.#indexes.get(identities);
     if (index === undefined) this.#indexes.set(identities, (index = new IdentityIndex(identities)));

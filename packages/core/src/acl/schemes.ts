@@ -55,7 +55,7 @@ export interface SchemeOptions {
   readonly sasl?: { readonly anyUser: string | undefined } | undefined;
 }
 
-/** Marks the node of the access rules, which those rules protect instead of an ACL. Clients cannot use this scheme. */
+/** ACL scheme that marks the znode with the access rules, which protect it themselves. Clients cannot use it. */
 export const sealScheme = 'corral-access';
 
 export const superIdentity: Identity = { scheme: 'super', id: '' };

@@ -16,12 +16,12 @@ export interface Entry {
   readonly payload: Uint8Array;
 }
 
-/** Sequence number of a disk operation. A send that depends on durability names the last completed one. */
+/** Sequence number of a disk operation. Network sends pass the last completed one, to show what they may rely on. */
 export type DiskOp = number;
 
 /** The host's side of one client connection. */
 export interface Link {
-  /** Frames are written here; `flush` sends them. */
+  /** Output buffer for frames to the client; `flush` sends them. */
   readonly out: JuteWriter;
   /** Bytes queued for sending that the socket has not accepted yet. */
   readonly backlog: number;
@@ -29,9 +29,9 @@ export interface Link {
   readonly isRelayed?: boolean;
   /** Sends the content of `out`, which depends only on the completed disk operations up to `durable`. */
   flush(durable: DiskOp): void;
-  /** Closes after sending the backlog. */
+  /** Closes the connection after sending its queued output. */
   close(): void;
-  /** Closes at once, and discards the backlog. */
+  /** Closes the connection immediately, discarding unsent output. */
   cut(): void;
   /** Pauses reading from the socket. */
   pause(): void;
@@ -76,7 +76,7 @@ export interface PeerLink {
    * Sends bytes, which are valid only during the call. They depend only on completed disk operations up to `durable`.
    */
   send(bytes: Uint8Array, durable: DiskOp): void;
-  /** Closes after sending the backlog. */
+  /** Closes the connection after sending its queued output. */
   close(): void;
   /** Pauses reading from the socket. */
   pause(): void;
@@ -107,7 +107,7 @@ export interface EnsembleHost extends Host {
   wakeAt(now: number): void;
   /** Durably replaces an epoch file, including its directory entry. */
   writeEpoch(op: DiskOp, file: EpochFile, value: number): void;
-  /** Durably replaces the roster file. */
+  /** Durably replaces the roster file (see zab/roster.ts). */
   writeRoster(op: DiskOp, text: string): void;
   /** Removes the transactions after `zxid` from the disk, with `truncateHistory`. */
   truncate(op: DiskOp, zxid: Zxid): void;

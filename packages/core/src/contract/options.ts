@@ -7,9 +7,9 @@ import type { PasswordOptions } from '../sessions/passwords.ts';
 import type { NativeCrc32 } from '../tree/tree-digest.ts';
 
 interface SaslOptions {
-  /** Begins an exchange; the host supplies users and nonces. Undefined when this server knows no users. */
+  /** Starts a SASL exchange; the host supplies users and nonces. Undefined when this server knows no users. */
   readonly accept: (() => SaslAcceptor) | undefined;
-  /** Users who pass every check. */
+  /** SASL users who pass every permission check. */
   readonly superUsers: readonly string[];
   /** An ACL entry with this id matches every user. */
   readonly anyUser: string | undefined;
@@ -70,7 +70,7 @@ export interface ReplicaOptions {
   readonly containerNeverUsedMs: number;
   /** Transactions between snapshots; undefined lets the size of the tree decide. */
   readonly snapCount: number | undefined;
-  /** Log bytes between snapshots; 0 switches this off. */
+  /** Log bytes between snapshots; 0 means that log size never triggers a snapshot. */
   readonly snapBytes: number;
   /** Roll the log at this size; 0 is never. */
   readonly logBytesMax: number;

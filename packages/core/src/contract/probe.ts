@@ -42,7 +42,7 @@ export interface Caller {
   readonly session: { readonly id: SessionId } | undefined;
 }
 
-/** A request that was answered without a transaction. The core uses the object again for the next one. */
+/** A request that was answered without a transaction. The core reuses this object for the next request. */
 export interface AnsweredRead {
   readonly connection: Caller;
   readonly xid: number;
@@ -54,7 +54,7 @@ export interface AnsweredRead {
 
 /** A write that this server has prepared or forwarded, and has now applied. Times are on the clock of `Moment.now`. */
 export interface AppliedWrite {
-  /** Undefined if its client is connected to another server, or if it has none. */
+  /** The connection that sent the write. Undefined if the client is on another server, or no client sent it. */
   readonly connection: Caller | undefined;
   readonly opcode: number;
   readonly header: TxnHeader;
@@ -87,7 +87,7 @@ export type ClientRefusal =
 
 export type RefusalFacts = Readonly<Record<string, string | number>>;
 
-/** The life of sessions as one server sees it. `connection` is the host's number; `now` is on the host's monotonic clock. */
+/** Hooks for session events on one server. `connection` is a connection id; `now` is the host's monotonic time. */
 export interface SessionProbe {
   /** A createSession is about to be applied. `wall` is the time in its header. */
   created(session: SessionId, timeoutMs: number, wall: number): void;
@@ -115,7 +115,7 @@ export interface SessionProbe {
 
 /** Hooks that a host may provide. An absent method costs nothing. All durations are in ms. */
 export interface Probe {
-  /** This memory has no reader left and will be overwritten. The simulator poisons it. */
+  /** Called when `memory` is released for reuse. The simulator overwrites it to expose late reads. */
   readonly recycled?: (memory: Uint8Array) => void;
   readonly sessions?: SessionProbe;
   /** A request from a client of this server has passed authentication and throttling. */
@@ -124,7 +124,7 @@ export interface Probe {
   readonly audited?: (event: AuditEvent) => void;
   /** This server has proposed a request as the transaction `zxid`. */
   proposed?(session: SessionId, xid: number, zxid: Zxid): void;
-  /** `count` transactions are durable here. The duration includes the disk operations before them. */
+  /** `count` transactions are durable in the local log. `ms` includes the wait for earlier disk operations. */
   appended?(ms: number, first: Zxid, count: number): void;
   /** A write from a client of this server was answered, `ms` after it arrived. */
   replied?(ms: number, session: SessionId | undefined, xid: number): void;
@@ -132,7 +132,7 @@ export interface Probe {
   released?(reads: number): void;
   /** A client was disconnected for announcing a frame of `bytes`, which exceeds the limit. */
   tooLong?(address: string, bytes: number): void;
-  /** A client at this address is disconnected, and may not learn why. */
+  /** The client at `address` is being disconnected, possibly without being told `reason`. */
   refused?(address: string, reason: ClientRefusal, facts?: RefusalFacts): void;
   /** A transaction was applied `ms` after it was prepared: by a learner, or by a leader for another server's client. */
   applied?(by: 'leader' | 'learner', ms: number, zxid: Zxid): void;
@@ -142,11 +142,14 @@ export interface Probe {
   accepted?(sid: number, ms: number, last: Zxid): void;
   /** A batch was committed, `ms` after its proposal. */
   decided?(sid: number, ms: number, last: Zxid): void;
-  /** Returns the time in the middle of a step, or 0 if it is not needed. The core only passes it on to `wrote`. */
+  /** Reads the clock as a write reaches `point`; may return 0 if unused. The core only passes the time to `wrote`. */
   stamp?(point: 'admitted' | 'prepared'): number;
   /** A read is about to run; `read` follows. */
   reading?(xid: number): void;
-  /** A read has run after `waited` ms in the queue. Its body starts at `bodyAt`; `cost` is in work budget units. */
+  /**
+   * A read has run after `waited` ms in the queue. The request's body starts at `bodyAt`. `cost` is what the read used
+   * of the work budget for one event-loop turn.
+   */
   read?(read: AnsweredRead, waited: number, bodyAt: number, cost: number): void;
   /** A client thread has served `count` reads from its cache. */
   cachedReads?(opcode: number, count: number): void;

@@ -62,7 +62,7 @@ export class ReplicaStats {
   watchesRefused = 0;
   /** Throttled handshakes and requests, by limit. */
   readonly throttled = { handshakes: 0, failures: 0, budget: 0, wait: 0, largeRequests: 0 };
-  /** Times that a client had to wait for `inFlightMax`. */
+  /** Number of times that a client was stalled because `inFlightMax` writes were in flight. */
   throttleWaits = 0;
   lastReplyBytes = -1;
   minReplyBytes = -1;

@@ -27,7 +27,7 @@ import { rosterFile } from '../log/roster-file.ts';
 export type Done<T = void> = (error: Error | undefined, value?: T) => void;
 
 interface Job {
-  /** Undefined for work that the core has not asked for. */
+  /** Number of the disk operation. Undefined for work that the core did not request. */
   readonly op: DiskOp | undefined;
   readonly begin: () => void;
 }
@@ -53,10 +53,10 @@ class Lane {
   add<T>(op: DiskOp | undefined, steps: Steps<T>, done: Done<T>): void {
     // After a restore, a new engine numbers its operations from the start.
     if (this.oldest === undefined) this.#newest = 0;
-    invariant((op ?? Infinity) > this.#newest, 'the operations of a disk are numbered in their order', { op });
+    invariant((op ?? Infinity) > this.#newest, 'disk operations have increasing sequence numbers', { op });
     this.#newest = op ?? this.#newest;
     const ended: Done<T> = (error, value) => {
-      invariant(this.#isBusy && this.#jobs[0].op === op, 'a disk operation ends once, and in its turn');
+      invariant(this.#isBusy && this.#jobs[0].op === op, 'disk operations complete once each, in order');
       this.#jobs.shift();
       this.#isBusy = false;
       done(error, value);
@@ -92,7 +92,7 @@ export class Disk {
   readonly #compression: Compression;
   readonly #log: LogWriter;
   readonly #lane = new Lane();
-  /** Background snapshots, which do not change the history. */
+  /** Queue for background snapshots, which do not change the transaction history. */
   readonly #background = new Lane();
   readonly #fence = new SnapshotFence();
   /** Content of the metadata files (epochs, roster, newestLog), to restore them if they are deleted. */
@@ -240,7 +240,7 @@ export class Disk {
 
   /** Replaces the history by a snapshot. The old files are deleted, or moved to the directory `aside`. */
   install(op: DiskOp, source: SnapshotSource, aside: string | undefined, done: Done<StoredFile>): void {
-    // Older snapshots stay, unless the history is set aside.
+    // Pending snapshots older than `source` may finish, unless the old files are being moved to `aside`.
     this.#rewrite(op, aside === undefined ? source.zxid - 1 : -Infinity, this.#install(source, aside), done);
   }
 
@@ -255,7 +255,8 @@ export class Disk {
   /** Writes a snapshot in the background. A failure is not fatal, because the log still holds everything. */
   snapshot(source: SnapshotSource, done: Done<StoredFile>, compression = this.#compression): void {
     const snapshot = this.#fence.admit(source);
-    // A leader applies a reconfiguration without waiting for its own disk, and must not restart with it in a snapshot only.
+    // Wait for pending configuration writes: a leader applies a reconfig before its own disk has it, and must not
+    // restart with the new configuration only in a snapshot.
     if (this.#configWrites > 0 && !snapshot.isCancelled) this.#background.waitFor(this.#lane, this.storage.pause);
     this.#background.add(undefined, this.#snapshot(snapshot, compression), (error, file) => {
       this.#fence.release(snapshot);
@@ -265,7 +266,7 @@ export class Disk {
 
   *#snapshot(snapshot: PendingSnapshot, compression: Compression): Steps<StoredFile> {
     if (!snapshot.isCancelled) return yield* writeSnapshot(this.storage, this.dirs.snapDir, snapshot, compression);
-    // Creates no temporary file, because an install may be writing one of the same name.
+    // Creates no temporary file, because installing a leader's snapshot may be writing one of the same name.
     yield this.storage.pause;
     snapshot.abandon();
     throw new SnapshotCancelled(snapshot.zxid);
@@ -273,7 +274,7 @@ export class Disk {
 
   /** Deletes the files that the newest `keep` valid snapshots do not need. Verifying them blocks no other operation. */
   purge(keep: number, done: Done<readonly string[]>): void {
-    invariant(keep >= 1, 'a purge leaves a snapshot', { keep });
+    invariant(keep >= 1, 'a purge keeps at least one snapshot', { keep });
     const inTurn = (removal: Steps<string | undefined>): Steps<string | undefined> =>
       wait<string | undefined>((ended) => this.#lane.add<string | undefined>(undefined, removal, ended));
     run(purge(this.storage, this.dirs, keep, inTurn), done);
@@ -297,12 +298,12 @@ export class Disk {
     this.#lane.add(undefined, this.#restoreDeleted(), done);
   }
 
-  /** A failure of the check itself, such as EMFILE, does not mark the disk as failed. */
+  /** Rewrites data files that were deleted externally. A failed check, as with EMFILE, is not a disk failure. */
   *#restoreDeleted(): Steps<readonly string[]> {
     const { snapDir } = this.dirs;
     const names = yield* wait(this.storage.names(snapDir));
     const isLogInPlace = yield* this.#log.isInPlace();
-    // If the log was replaced, the metadata files may be stale copies too.
+    // If another process deleted or replaced the open log file, the metadata files may be stale copies too.
     const lost = [...this.#metadata.keys()].filter((name) => !isLogInPlace || !names.includes(name));
     const paths = lost.map((name) => `${snapDir}/${name}`);
     if (this.#hasSnapshot && snapshotsIn(names).length === 0) paths.push(`${snapDir}/snapshot.*`);

@@ -38,7 +38,7 @@ export class LogWriter {
    * path.
    */
   *append(firstZxid: Zxid, records: Uint8Array): Steps<string | undefined> {
-    invariant(records.length > 0, 'an append has records');
+    invariant(records.length > 0, 'a log append has at least one record');
     if (this.#isFull) yield* this.close();
     if (this.#file !== undefined) {
       yield* this.#write(this.#file, [records], records.length);

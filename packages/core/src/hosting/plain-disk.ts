@@ -96,7 +96,7 @@ export class PlainStorage implements Storage {
     this.#schedule = schedule;
   }
 
-  /** One change as a task. */
+  /** Wraps the file system change `make` in a task. */
   #change<T>(effort: Effort, make: () => T): Task<T> {
     return (done) =>
       this.#schedule(() => {

@@ -12,7 +12,7 @@ import type { Storage } from './storage.ts';
 export function* goodSnapshots(storage: Storage, { snapDir }: HistoryDirs, keep: number): Steps<ReadonlySet<string>> {
   const good = new Set<string>();
   const snapshots = snapshotsIn(storage.files.list(snapDir));
-  // With too few to delete any, skip the verification.
+  // With at most `keep` snapshots, none will be deleted, so skip verifying them.
   if (snapshots.length <= keep) return good;
   for (const { name } of snapshots.reverse()) {
     if (good.size >= keep) break;

@@ -40,7 +40,7 @@ export interface ShellParts {
   readonly keepConfig: (which: 'next' | 'active', config: EnsembleConfig) => void;
   /** Hands an input to the core. */
   readonly feed: (input: InputBody) => void;
-  /** Called from inside of a step when the core cannot continue. */
+  /** Called on a fatal error, while the core is still handling an input. */
   readonly halted: (reason: string) => void;
   readonly noted: (note: Note) => void;
   readonly options: Pick<ReplicaOptions, 'tickMs' | 'containerCheckMs'>;
@@ -72,7 +72,7 @@ export class Shell implements EnsembleHost {
     this.probe = parts.observer ?? {};
   }
 
-  /** Begins to tick. */
+  /** Starts the timer that feeds periodic `tick` inputs to the core. */
   start(): void {
     const { tickMs, containerCheckMs } = this.#parts.options;
     const due = this.#time.moment().now + Math.min(tickMs, tickMsMax, Math.max(containerCheckMs, reapMsMin));
@@ -90,10 +90,10 @@ export class Shell implements EnsembleHost {
     this.#stopWake?.();
   }
 
-  // Effects: the disk.
+  // Effects that are disk operations.
 
   append(op: DiskOp, firstZxid: Zxid, records: Uint8Array, count: number): void {
-    invariant(count > 0, 'an append has transactions');
+    invariant(count > 0, 'a log append has at least one transaction');
     this.probe.appending?.(records, count);
     const began = this.#time.moment().now;
     this.disk.append(op, firstZxid, records, (error) => {
@@ -177,7 +177,7 @@ export class Shell implements EnsembleHost {
   /** Nearly every input postpones a deadline, so a timer that is too early is rearmed only when it fires. */
   wakeAt(now: number): void {
     invariant(Number.isFinite(now), 'a timer deadline is finite');
-    // Closing connections still causes steps after `stop`. They must not start timers.
+    // After `stop`, closing connections still feeds inputs to the core, which must not start new timers.
     if (this.#isOver) return;
     this.#wakeWanted = now;
     if (this.#stopWake !== undefined && this.#wakeSetFor <= now) return;

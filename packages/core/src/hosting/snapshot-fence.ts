@@ -6,7 +6,7 @@ import type { Zxid } from '@corral/protocol';
 import { invariant } from '../base/invariant.ts';
 import type { SnapshotSource } from '../contract/effects.ts';
 
-/** The history changed under a snapshot. A new attempt can succeed. */
+/** The history was truncated or replaced while a snapshot was pending. A new attempt can succeed. */
 export class SnapshotCancelled extends Error {
   constructor(zxid: Zxid) {
     super(`snapshot ${formatZxid(zxid)} cancelled: the server is synchronizing with a leader`);
@@ -50,7 +50,10 @@ export class SnapshotFence {
     this.#pending.delete(snapshot);
   }
 
-  /** Cancels the snapshots after `lastKept`. If there are any, the caller must wait for them: one may be past its last chunk. */
+  /**
+   * Cancels pending snapshots newer than zxid `lastKept`. Returns true if there were any. The caller must then wait for
+   * them, because one that has written its last chunk can no longer be stopped.
+   */
   beginRewrite(lastKept: number): boolean {
     this.#rewrites++;
     const stale = [...this.#pending].filter(({ zxid }) => zxid > lastKept);

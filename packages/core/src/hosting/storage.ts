@@ -41,7 +41,7 @@ export interface LogFile {
 
 /** A temporary file. Recovery ignores it until it is renamed. */
 export interface NewFile {
-  /** Adds bytes, which must not change until this is done. */
+  /** Appends to the file. `bytes` must not change until the task completes. */
   write(bytes: Uint8Array): Task;
   /** Makes the content durable, and returns its size in bytes. */
   sync(): Task<number>;

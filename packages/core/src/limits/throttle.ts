@@ -14,11 +14,11 @@ export interface HandshakeLimits {
   readonly tokensPerMs: number;
   /** Tokens that a handshake takes. */
   readonly costs: Readonly<Record<'global' | 'local' | 'renewal', number>>;
-  /** Minimum time between two changes of the shed share; Infinity disables shedding. */
+  /** Minimum time between two adjustments of the share of handshakes to drop; Infinity disables dropping. */
   readonly adjustMs: number;
   readonly shareUp: number;
   readonly shareDown: number;
-  /** The shed share shrinks while at most this fraction of the tokens is used. */
+  /** The share of handshakes that are dropped shrinks while at most this fraction of the tokens is used. */
   readonly calmDeficit: number;
 }
 
@@ -73,9 +73,9 @@ export class Throttle {
   #addresses = new Buckets(0, 0);
   #identities = new Buckets(0, 0);
   #adjustedAt = 0;
-  /** Accumulates the shed share, and sheds a handshake at each whole 1. Unlike random drops, this is deterministic. */
+  /** Grows by `shedShare` per handshake; each time it reaches 1, a handshake is dropped. This avoids randomness. */
   #toShed = 0;
-  /** Share of the handshakes that is shed, from 0 to 1. */
+  /** Fraction of new handshakes that are dropped to shed load, from 0 to 1. */
   shedShare = 0;
   hasBudgets = false;
 
@@ -87,7 +87,7 @@ export class Throttle {
   configure({ budgets, handshakes, failuresPerMinute = 0 }: ThrottleOptions = {}): void {
     const { perAddress = 0, perIdentity = 0 } = budgets ?? {};
     this.#limits = handshakes;
-    // Shedding is now off, so nothing else would reset the share.
+    // If handshake shedding is now off, reset the share to drop: nothing else would.
     if (handshakes === undefined || handshakes.adjustMs === Infinity) this.shedShare = 0;
     this.#handshakes = this.#handshakes.resized(handshakes?.tokens ?? 0, handshakes?.tokensPerMs ?? 0);
     this.#failures = this.#failures.resized(failuresPerMinute, failuresPerMinute / 60_000);

@@ -11,7 +11,7 @@ const magic = 0x43524c4d;
 export const markFirstByte = magic >>> 24;
 export const markBytes = 28;
 const checksumFrom = 4;
-/** The content under the checksum: the end of the durable part, and the position of the mark. */
+/** Offset in a mark of the checksummed fields: the log's durable length, then the mark's own file offset. */
 const checkedFrom = 12;
 const positionFrom = 20;
 
@@ -22,7 +22,7 @@ export function durableMark(position: number, durableTo: number, w = new JuteWri
   w.int(0);
   w.int(0);
   w.longNumber(durableTo);
-  // Including the position makes the same bytes invalid elsewhere, as in a log that is stored as node data.
+  // The mark includes its file offset, so that a copy elsewhere, such as inside node data, is not taken for a mark.
   w.longNumber(position);
   w.setInt(4, adler32(w.bytes, checkedFrom, markBytes));
   return w.bytes;
@@ -51,8 +51,8 @@ export function readMark(bytes: Uint8Array, at: number, position: number): numbe
 }
 
 /**
- * Reads a mark truncated by the end of the file, as on a full disk. If its durable offset is cut off too, the remaining
- * bytes are compared with a mark for `expected`.
+ * Reads a durability mark truncated by the end of the file, as on a full disk. If its durable offset is cut off too,
+ * the remaining bytes are compared with a mark for `expected`.
  */
 export function readCutMark(bytes: Uint8Array, at: number, position: number, expected: number): number | undefined {
   const left = bytes.subarray(at);
@@ -63,7 +63,7 @@ export function readCutMark(bytes: Uint8Array, at: number, position: number, exp
   return durableTo <= position && left.every((byte, i) => byte === mark[i]) ? durableTo : undefined;
 }
 
-/** Zeroes the remainder of a mark at bytes[0], of which the next batch overwrote only `covered` bytes. */
+/** Zeroes the remainder of a durability mark at bytes[0], of which the next batch overwrote only `covered` bytes. */
 export function blankRestOfMark(bytes: Uint8Array, position: number, covered: number): void {
   const from = Math.max(covered, positionFrom);
   const placed = durableMark(position, 0).subarray(from);

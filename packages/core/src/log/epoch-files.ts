@@ -32,13 +32,13 @@ export const epochMarks = { isSetAside: -1, isBeingSetAside: -2 } as const;
 
 export interface EpochNumbers {
   readonly accepted: number;
-  /** Negative if the history was damaged and set aside. */
+  /** The value of currentEpoch. Negative if damaged snapshots and logs were moved aside (see `epochMarks`). */
   readonly current: number;
   /** This server may have lost acknowledged state, or never finished its first synchronization, so it must not vote. */
   readonly isUnknown: boolean;
-  /** 0 if there is no history, or no leader has sent its id. */
+  /** Id of the ensemble's transaction history. 0 if this server has no data, or no leader has sent the id. */
   readonly historyId: number;
-  /** For the log: one line for each file that was missing or stale. */
+  /** Log messages: one for each epoch file that was missing or stale. */
   readonly notes: readonly string[];
 }
 
@@ -56,13 +56,13 @@ export function readEpochFile(files: Files, dir: string, name: EpochFileName): n
   });
 }
 
-/** 0 if the file is missing or unreadable. A leader will send the id again. */
+/** Reads the historyId file. Returns 0 if it is missing or malformed; a leader will send the id again. */
 export function readHistoryIdFile(files: Files, dir: string): number {
   const text = readText(files, dir, historyIdFile) ?? '';
   return /^-?\d{1,15}$/.test(text) ? Number(text) : 0;
 }
 
-/** Writes a file durably, including its directory entry, and then the copy of an epoch file. */
+/** Durably writes the file `name`. For acceptedEpoch and currentEpoch, then writes the backup `<name>.copy` too. */
 export function writeEpochFile(
   files: Files,
   dir: string,
@@ -77,13 +77,13 @@ function writeCopy(files: Files, dir: string, name: EpochFileName, value: number
   files.writeDurably(`${dir}/${copyOf(name)}`, encodeText(String(value)));
 }
 
-/** Undefined when the copy is missing or holds no epoch. */
+/** Reads the epoch in the backup file `<name>.copy`. Undefined if that file is missing or holds no epoch. */
 export function readEpochCopy(files: Files, dir: string, name: EpochFileName): number | undefined {
   const text = readText(files, dir, copyOf(name)) ?? '';
   return /^\d{1,10}$/.test(text) && Number(text) <= epochMax ? Number(text) : undefined;
 }
 
-/** For a standalone server, whose epoch files were deleted on purpose. */
+/** Removes the `.copy` of each epoch file that is missing. On a standalone server it was deleted on purpose. */
 export function removeEpochCopies(files: Files, dir: string): void {
   const names = files.list(dir);
   for (const name of ['acceptedEpoch', 'currentEpoch'] as const)
@@ -115,7 +115,7 @@ export function restoreEpochs(files: Files, dir: string, lastZxid: Zxid, isEmpty
   const notes =
     loss === undefined ? [] : [`${dir}/${loss}: this server has no vote until a leader has synchronized it`];
 
-  // No copy may become durable before its original.
+  // Sync the epoch files first: a backup copy must not become durable before its original.
   for (const name of files.list(dir)) if (epochFiles.includes(name)) files.sync(`${dir}/${name}`);
   files.syncDir(dir);
   if (!isNew) {

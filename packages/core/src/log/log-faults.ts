@@ -5,7 +5,7 @@ import type { Zxid } from '@corral/protocol';
 import type { LogEnd, LogRecord } from './log-scanner.ts';
 import type { RefusalFacts } from './recovery-refused.ts';
 
-/** Suffix for the advice when the history before the fault can be saved. */
+/** Ends the advice in a recovery error if a repair can keep the transactions before the damage. */
 export const orRepair = 'or accept the loss: `corral doctor --repair --dry-run` shows what would be lost';
 
 /** Describes missing transactions between the zxid `last` and this record. */

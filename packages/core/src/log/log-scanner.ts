@@ -50,7 +50,10 @@ const windowBytes = 1 << 20;
 const recordBytesMax = 1 << 28;
 /** A disk persists whole sectors; a hole left by power loss starts and ends at their borders. */
 export const sectorBytes = 512;
-/** Minimum bytes that identify a durability mark. With fewer, a later mark must show that the range was not durable. */
+/**
+ * Minimum surviving bytes that identify a partly overwritten durability mark. With fewer, a later mark must show that
+ * the damaged range was never durable.
+ */
 const keptBytesMin = 4;
 /** Minimum run of zeros that counts as an unwritten sector. Shorter runs occur in intact payloads. */
 const holeBytesMin = 16;
@@ -102,7 +105,7 @@ export class LogScanner {
     return record;
   }
 
-  /** Available once `next` has returned undefined. */
+  /** How the log file ended. Available once `next` has returned undefined. */
   get ending(): LogEnd {
     if (this.#end === undefined) throw new Error('the ending of a log is known only after its last record');
     return this.#end;
@@ -117,7 +120,7 @@ export class LogScanner {
     return true;
   }
 
-  /** Up to `length` bytes at `offset` as a view on the window, which moves when they are not inside. */
+  /** Returns up to `length` bytes at `offset` as a view of the read buffer, which is refilled if necessary. */
   #view(offset: number, length: number): Uint8Array {
     const wanted = Math.min(length, this.#source.size - offset);
     if (offset < this.#windowAt || offset + wanted > this.#windowAt + this.#window.length) {
@@ -132,7 +135,7 @@ export class LogScanner {
     const prefix = this.#view(offset, recordPrefixBytes);
     if (prefix.length < recordPrefixBytes) return { problem: 'the file ends inside a record', cutOff: true };
     const length = int(prefix, 8);
-    if (length === 0) return { problem: 'a record has no length' };
+    if (length === 0) return { problem: 'a record has length 0' };
     if (length < txnHeaderBytes) return { problem: `a record has the impossible length ${length}` };
     const payloadEnd = recordPrefixBytes + length;
     const end = offset + payloadEnd + 1;
@@ -177,7 +180,7 @@ export class LogScanner {
     return durableTo >= 0 && durableTo <= offset;
   }
 
-  /** The highest durable offset in any mark at or after `offset`; -1 if there is no mark. */
+  /** The highest durable offset in any durability mark at or after `offset`; -1 if there is no mark. */
   #confirmedTo(offset: number): number {
     let durableTo = -1;
     for (let block = offset; block < this.#source.size; block += windowBytes) {
@@ -230,12 +233,12 @@ export class LogScanner {
    * flipped bit causes none of these. `dataEnd` is the start of the trailing zeros.
    */
   #looksTorn(offset: number, dataEnd: number, found: NoRecord): boolean {
-    // Every record is longer than a mark, so this is the start of a write over the remains of the last mark.
+    // Data that fits in a durability mark is too short for a record: it is a torn write over the previous mark.
     if (dataEnd <= offset + markBytes) return true;
     const { end } = found;
     const bytes = this.#source.read(offset, Math.max(Math.min(dataEnd, offset + recordBytesMax), end ?? 0) - offset);
     if (end !== undefined && checksumFits(bytes, end - offset - 1)) {
-      // Only the end byte is wrong. That is a torn write if it starts a sector or a short write stopped just before it.
+      // Only the end byte is wrong. The write was torn if that byte starts a sector or the written data ends before it.
       return bytes[end - offset - 1] === 0 && ((end - 1) % sectorBytes === 0 || dataEnd < end);
     }
     if (fitsAnotherLength(bytes)) return false;

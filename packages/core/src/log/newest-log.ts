@@ -15,7 +15,7 @@ export const newestLogFile = 'newestLog';
 const nameOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 export const newestLogContent = (...paths: readonly string[]): Uint8Array => encodeText(`${paths.join('\n')}\n`);
 
-/** The content of the list with `created` added, and without the logs that no snapshot needs any more. */
+/** Returns the content of the `newestLog` file with `created` added, minus the logs that no snapshot needs. */
 export function withNewLog(files: Files, { snapDir }: HistoryDirs, created: string): Uint8Array {
   const paths = [...readPaths(files, snapDir).filter((path) => path !== created), created];
   const logs = logFilesIn(paths.map(nameOf));
@@ -24,7 +24,7 @@ export function withNewLog(files: Files, { snapDir }: HistoryDirs, created: stri
   return newestLogContent(...paths.filter((path) => !purged.has(nameOf(path))));
 }
 
-/** Lists the newest snapshot and the logs, all of which must be durable. */
+/** Records the newest snapshot and the logs in the `newestLog` file. All of them must be durable. */
 export function recordHistory(files: Files, { snapDir, logDir }: HistoryDirs): void {
   const snapshot = snapshotsIn(files.list(snapDir)).at(-1);
   if (snapshot === undefined) return;
@@ -35,11 +35,11 @@ export function recordHistory(files: Files, { snapDir, logDir }: HistoryDirs): v
     files.writeDurably(`${snapDir}/${newestLogFile}`, newestLogContent(...paths));
 }
 
-/** The listed snapshot, if it is newer than the one that was loaded. */
+/** The snapshot named in the `newestLog` file, if its zxid is after `loaded`. */
 export const newerSnapshot = (files: Files, snapDir: string, loaded: Zxid): NamedFile | undefined =>
   snapshotsIn(readPaths(files, snapDir).map(nameOf)).find(({ zxid }) => zxid > loaded);
 
-/** A listed log that is not among `present`, and may have held transactions after the snapshot `loaded`. */
+/** Finds a log named in `newestLog` that is not `present` and may have held transactions after snapshot `loaded`. */
 export function missingLog(
   files: Files,
   snapDir: string,

@@ -6,7 +6,7 @@ import type { Txn } from './txn.ts';
 
 export const reconfigType = 16;
 
-/** Undefined for any other transaction. Throws EnsembleConfigError. */
+/** Parses the configuration in a reconfig transaction; undefined for other types. Throws EnsembleConfigError. */
 export function configIn(txn: Txn): EnsembleConfig | undefined {
   if (txn.kind !== 'setData' || txn.code !== reconfigType || txn.data === null) return undefined;
   return parseEnsembleConfig(decodeText(txn.data, 0, txn.data.length));

@@ -32,7 +32,7 @@ export interface RecoveryTarget {
   nodesRead?(): void;
   /** Called once the snapshot is verified. `zxid` is from its file name, and replay starts after it. */
   snapshotDone(snapshot: { readonly zxid: Zxid; readonly digest?: SnapshotSummary['digest'] }): void;
-  /** `payload` is valid only during the call. */
+  /** Replays one logged transaction. `payload` is valid only during the call. */
   txn(header: TxnHeader, txn: Txn, digest?: TxnDigest, payload?: Uint8Array): void;
 }
 
@@ -140,7 +140,7 @@ class Recovery<T extends RecoveryTarget> {
   #retireCoveredLogs(logs: readonly NamedFile[], { snapshot, skipped }: Loaded<T>): void {
     if (snapshot === undefined || this.#replayed > 0 || skipped.length > 0 || this.#lastInLog >= snapshot.zxid) return;
     if (this.#lastInLog === zxidZero) return;
-    const why = `ends before the snapshot ${snapshot.name}, which holds all of it`;
+    const why = `ends before the snapshot ${snapshot.name}, which covers all of its transactions`;
     for (const { name } of [...logs].reverse()) this.#repairs.remove(`${this.#options.logDir}/${name}`, why);
   }
 
@@ -173,7 +173,7 @@ class Recovery<T extends RecoveryTarget> {
       } catch (error) {
         if (!isDamage(error)) throw error;
         if (!(error instanceof ProtocolError)) this.#diskFailed = true;
-        this.#repairs.notes.push(`snapshot ${path} cannot be used (${error.message}); trying the one before`);
+        this.#repairs.notes.push(`snapshot ${path} cannot be used (${error.message}); trying an older snapshot`);
         skipped.push(snapshot);
       }
     }
@@ -243,7 +243,9 @@ class Recovery<T extends RecoveryTarget> {
     this.#settleEnding(path, log, following, scanner.ending);
   }
 
-  /** A log is listed as the newest only once it has durable records. If it is empty, a snapshot must cover them. */
+  /**
+   * The `newestLog` file names a log only once it has durable records. If it is now empty, a snapshot must cover them.
+   */
   #checkWasEmpty(path: string, log: NamedFile): void {
     this.#empty.add(log);
     if (log.zxid > this.#last && isNewestLog(this.#files, this.#options.snapDir, path))

@@ -27,13 +27,14 @@ export class Repairs {
   }
 
   /**
-   * The log ends at `end`. If a mark follows, the disk may never have confirmed the last batch. After a failed fsync the
-   * cache still shows that batch and treats it as written, so another fsync alone would not make it durable.
+   * The log ends at `end`. If a durability mark follows, the disk may never have confirmed the last batch. After a
+   * failed fsync the cache still shows that batch and treats it as written, so another fsync alone would not make it
+   * durable.
    */
   confirmLastBatch(path: string, end: number): void {
     const start = readMark(this.#files.read(path, end, markBytes), 0, end);
     if (start !== undefined) this.#rewrites.push(() => this.#files.rewrite(path, start, end + markBytes - start));
-    // The page cache may have dropped just the page with the mark. Truncating rewrites the whole file.
+    // The page cache may have dropped just the page with the durability mark. Truncating rewrites the whole file.
     else if (end % sectorBytes === 0 && end < this.#files.size(path)) this.cut(path, end);
   }
 

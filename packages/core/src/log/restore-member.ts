@@ -14,7 +14,7 @@ import { finishSettingAside, isSetAside, setAside } from './set-aside.ts';
 export interface MemberRecovery extends RecoveryOptions {
   /** The ensemble was declared new, so an empty directory does not mean data loss. */
   readonly mayBegin: boolean;
-  /** A damaged history may be set aside: the other voters are a quorum without this server. */
+  /** If set, damaged snapshots and logs may be moved aside: the other voters form a quorum without this server. */
   readonly maySetAside: boolean;
   /** Name of the subdirectory for damaged files. */
   readonly asideName: string;
@@ -25,7 +25,7 @@ export interface MemberRecovery extends RecoveryOptions {
 export interface RestoredMember<T> {
   readonly result: RecoveryResult<T>;
   readonly epochs: EpochNumbers;
-  /** There is no history, and the ensemble was not declared new. */
+  /** True if the server has no snapshot or log, and no operator has declared the ensemble new. */
   readonly isEmpty: boolean;
 }
 
@@ -57,7 +57,7 @@ function restore<T extends RecoveryTarget>(
   const epochs = restoreEpochs(files, options.snapDir, result.lastZxid, isEmpty);
   if (!hasNothing) return { result, epochs, isEmpty };
   const { snapDir } = options;
-  // A history that was set aside keeps its id, because it may be moved back. A new history has none yet.
+  // Keep the historyId file if damaged data was moved aside, since it may be moved back. New data has no id yet.
   if (!isSetAside(files, snapDir) && files.list(snapDir).includes(historyIdFile))
     files.remove(`${snapDir}/${historyIdFile}`);
   return { result, epochs: { ...epochs, historyId: readHistoryIdFile(files, snapDir) }, isEmpty };

@@ -7,8 +7,8 @@ import type { Files } from './files.ts';
 export const rosterFile = 'roster';
 
 /**
- * A damaged file counts as missing, with a note. That may cost sessions, but never data. `newKey` is for a standalone
- * server, which stores it if it finds no other.
+ * Reads the roster file, which holds the key for session passwords. A damaged file is logged and treated as missing,
+ * which may cost sessions, but never data. A standalone server passes `newKey`, to be stored if no key is found.
  */
 export function restoreRoster(files: Files, dir: string, newKey = ''): { roster: RosterRecord; notes: string[] } {
   const path = `${dir}/${rosterFile}`;

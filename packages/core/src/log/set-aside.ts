@@ -50,7 +50,7 @@ function move(files: Files, dirs: HistoryDirs, name: string): void {
   writeEpochFile(files, snapDir, 'currentEpoch', epochMarks.isSetAside);
 }
 
-/** Creates the subdirectory `name` in both directories, with a numeric suffix if it is in use. Returns its name. */
+/** Creates the subdirectory `name` in snapDir and logDir, with a numeric suffix if it is in use. Returns its name. */
 export function directoriesAside(files: Files, { snapDir, logDir }: HistoryDirs, name: string): string {
   const isFree = (candidate: string): boolean =>
     files.list(`${snapDir}/${candidate}`).length === 0 && files.list(`${logDir}/${candidate}`).length === 0;

@@ -11,7 +11,7 @@ import type { SnapshotForm } from './snapshot-writer.ts';
 export interface SnapshotSink {
   session(id: SessionId, timeoutMs: number): void;
   acl(id: number, acl: readonly Acl[]): void;
-  /** Valid during the call only. */
+  /** Receives one znode. The `node` object is valid only during the call. */
   node(node: SnapshotNode): void;
   /** Called after each chunk. The sink must finish any deferred work. */
   nodesRead?(): void;
@@ -77,7 +77,7 @@ export class SnapshotReader {
     return this.#part === 'done';
   }
 
-  /** Bytes after the signature of a stream. They belong to the next packets. */
+  /** Bytes after the "BenWasHere" signature that ends a SNAP stream. They belong to the next quorum packets. */
   leftover(): Uint8Array {
     return this.#buffer.slice(this.#at, this.#end);
   }
@@ -130,7 +130,7 @@ export class SnapshotReader {
     this.#summed = 0;
   }
 
-  /** Consumes one piece; false when more bytes are needed. */
+  /** Parses the next element of the snapshot. Returns false if more bytes are needed. */
   #step(): boolean {
     switch (this.#part) {
       case 'header':

@@ -19,15 +19,15 @@ export const treeDigestVersion = 2;
 /** ZooKeeper's signature at the end of the snapshot that follows a SNAP packet. */
 export const streamSignature = 'BenWasHere';
 
-/** file: header, tree, seals. stream: tree and signature, as after a SNAP packet. */
+/** file: header, tree, checksums. stream: tree and signature, as after a SNAP packet. */
 export type SnapshotForm = 'file' | 'stream';
 
 export interface SnapshotEnding {
   /** Zxid of the state that was written; with exact snapshots the one in the file name. */
   readonly zxid: Zxid;
-  /** Tree digest of that state; left out when the server keeps none. */
+  /** Digest of the tree in the snapshot; omitted when digest.enabled is false. */
   readonly digest?: bigint;
-  /** Last zxid applied; left out for readers before 3.9 that keep no digest. */
+  /** Last zxid applied; omitted when the setting serializeLastProcessedZxid.enabled is false. */
   readonly lastZxid?: Zxid;
 }
 
@@ -145,7 +145,7 @@ export class SnapshotWriter {
     this.#summed = this.#w.length;
   }
 
-  /** A checksum of everything so far, earlier seals included. */
+  /** Writes a checksum of all bytes so far, including earlier checksums. */
   #seal(): void {
     this.#sum();
     this.#w.int(0);
@@ -154,7 +154,7 @@ export class SnapshotWriter {
   }
 }
 
-/** Copies into memory that was reserved before. */
+/** Appends `count` bytes to `w`, in which the caller has already reserved the space. */
 function copy(w: JuteWriter, from: Uint8Array, start: number, count: number): void {
   const to = w.bytes;
   let at = w.length;

@@ -224,7 +224,7 @@ function readCreate(r: JuteReader, code: CreateTxn['code']): CreateTxn {
   const data = r.buffer();
   const acl = readAcl(r);
   const ephemeral = code === 1 || code === 15 ? r.bool() : false;
-  // Servers before 3.3 ended the record here.
+  // ZooKeeper before 3.3 wrote no parentCversion in a create transaction.
   const parentCversion = code === 1 && r.remaining < 4 ? -1 : r.int();
   const ttlMs = code === 21 ? r.longNumber() : 0;
   return { kind: 'create', code, path, data, acl, ephemeral, parentCversion, ttlMs };
@@ -280,8 +280,8 @@ function readMulti(r: JuteReader): MultiTxn {
 }
 
 /**
- * The parts of a multi that failed change nothing, whatever they hold. A part that had passed when another one failed may
- * keep its type, or Apache's leader has turned it into an error and left the old body in place.
+ * Decodes a failed multi, whose operations change nothing. An operation that passed its checks may keep its type, or
+ * Apache's leader may have retyped it as an error and left the old body in place.
  */
 function readFailed(raw: readonly RawPart[]): SingleTxn[] {
   const parts = raw.map(({ type, body }): SingleTxn => {

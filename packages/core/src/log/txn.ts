@@ -21,9 +21,9 @@ export interface CreateTxn {
   readonly path: string;
   data: Uint8Array | null;
   readonly acl: readonly Acl[];
-  /** Owned by header.clientId. Always false for codes 19 and 21. */
+  /** True for an ephemeral node, owned by header.clientId. Always false for containers and TTL nodes. */
   readonly ephemeral: boolean;
-  /** The parent's stored cversion after this create; -1 in very old logs stands for "one more". */
+  /** The parent's stored cversion after this create; -1 in very old logs means: increment it. */
   readonly parentCversion: number;
   /** The TTL of a createTTL (opcode 21); otherwise 0. */
   readonly ttlMs: number;
@@ -36,7 +36,7 @@ export interface DeleteTxn {
 }
 export interface SetDataTxn {
   readonly kind: 'setData';
-  /** 16 is a reconfiguration: setData on /zookeeper/config. */
+  /** Opcode: 5 is setData; 16 is reconfig, which sets the data of /zookeeper/config. */
   readonly code: 5 | 16;
   readonly path: string;
   data: Uint8Array | null;

@@ -5,7 +5,7 @@ import { limits, sameSecret } from '@corral/protocol';
 import type { SessionId } from '@corral/protocol';
 import { apachePassword, isKeyedId } from './session-id.ts';
 
-/** A roster (zab/roster.ts) as the pipeline sees it. */
+/** Which members run Corral, and their shared key for session passwords (zab/roster.ts). */
 export interface RosterView {
   /** The secret from which session passwords are derived; empty if there is none. */
   readonly key: string;
@@ -14,13 +14,14 @@ export interface RosterView {
 
 export interface PasswordOptions {
   /**
-   * `keyed`: a session with a keyed id needs its keyed password. `either`: Apache's is accepted as well. `apache`: both are
+   * Which session passwords are valid. `keyed`: a session whose id is marked as keyed needs the password derived from
+   * the ensemble's secret key. `either`: Apache's predictable password is accepted as well. `apache`: both are
    * accepted, and clients are given Apache's.
    */
   readonly mode: 'keyed' | 'either' | 'apache';
-  /** 64 random hexadecimal digits, for a server that finds no key. */
+  /** Secret for session passwords, used if the server has none stored: 64 random hexadecimal digits. */
   readonly newKey: string;
-  /** A message authentication code of at least 16 bytes. */
+  /** Derives a session's password: a message authentication code of its id, at least 16 bytes long. */
   readonly mac: (key: string, id: SessionId) => Uint8Array;
 }
 

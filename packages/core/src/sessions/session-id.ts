@@ -19,8 +19,8 @@ export function nextSessionId(id: SessionId): SessionId {
 }
 
 /**
- * The top four bits of an id's timestamp are 7 if its password is keyed. Apache issues no such ids: that would take
- * fifteen years of uptime or, in old releases, a start between February 2020 and April 2022.
+ * The top four bits of an id's timestamp are 7 if its password is derived from a secret key. Apache issues no such ids:
+ * that would take fifteen years of uptime or, in old releases, a start between February 2020 and April 2022.
  */
 const markMask = 0xfn << 52n;
 const keyedMark = 0x7n << 52n;
@@ -73,7 +73,7 @@ const secret = 0xb3415c00n;
 const multiplier = 0x5deece66dn;
 const mask48 = (1n << 48n) - 1n;
 
-/** The 16 bytes that java.util.Random gives for this id. */
+/** The session password as Apache computes it: 16 bytes of java.util.Random, seeded from the session id. */
 export function apachePassword(id: SessionId): Uint8Array {
   const password = new Uint8Array(limits.passwordBytes);
   let state = (BigInt.asUintN(64, id) ^ secret ^ multiplier) & mask48;

@@ -51,7 +51,7 @@ export class SessionTable {
     return this.#byId.size;
   }
 
-  /** The table's own clock, ms. */
+  /** Current time on the clock by which sessions expire, in ms. */
   get clock(): number {
     return this.#clock;
   }
@@ -89,7 +89,7 @@ export class SessionTable {
     return session;
   }
 
-  /** For a new role: restarts all timeouts, and forgets uncommitted creations and closes. */
+  /** Called when the server changes role: restarts all timeouts, and forgets uncommitted session creates and closes. */
   restart(): void {
     for (const session of [...this.#byId.values()]) {
       if (!session.persisted) {
@@ -166,14 +166,14 @@ export class SessionTable {
     else sessions.add(session);
   }
 
-  /** Expires or moves the sessions of a bucket. False if it stopped at the limit. */
+  /** Expires or reschedules the sessions of a bucket. Returns false if it stopped early at `expiredMax`. */
   #empty(bucket: number, expired: Session[]): boolean {
     const sessions = this.#buckets.get(bucket);
     if (sessions === undefined) return true;
     for (const session of sessions) {
       if (expired.length >= expiredMax) return false;
       sessions.delete(session);
-      invariant(session.bucket === bucket, 'a session waits in one bucket');
+      invariant(session.bucket === bucket, 'a session is in only one expiry bucket');
       if (session.deadline > bucket) {
         this.#enter(session, session.deadline);
         continue;

@@ -22,7 +22,7 @@ export class Reaper {
     const elapsed = now - this.#lastCheck;
     if (elapsed < this.#options.containerCheckMs) return [];
     this.#lastCheck = now;
-    // A check may run late if ticks are rare, so the allowance follows the elapsed time.
+    // This check may run late, so the number of deletions allowed grows with the time actually elapsed.
     const gained = (this.#options.containersPerMinuteMax * elapsed) / 60_000;
     this.#credit = Math.min(this.#credit, 1) + gained;
     const paths: string[] = [];

@@ -19,9 +19,9 @@ function looksLikeTtl(owner: bigint): boolean {
 }
 
 export class RestoredState extends State implements RecoveryTarget {
-  /** Logged digests that did not match the replayed tree. Each is a defect, here or in the server that wrote it. */
+  /** Logged digests that did not match the replayed tree. Each means a bug in this server or the leader. */
   digestMismatches = 0;
-  /** The last recorded digest did not match. An earlier mismatch alone was a wrong digest, not a wrong tree. */
+  /** True if the last digest in the log did not match the tree. If only earlier ones differ, the tree is right. */
   hasDiverged = false;
   /** TTL nodes found while TTL support is off. They are kept for the operator to deal with. */
   keptTtlNodes = 0;

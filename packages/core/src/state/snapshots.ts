@@ -43,7 +43,7 @@ export function snapshotOf(
         const chunk = writer.drain();
         if (chunk !== undefined) return chunk;
         if (!isOpen) return null;
-        // One node at a time, because each may be a megabyte.
+        // Serialize one node at a time, because a single node may hold a megabyte.
         if (frozen.advance(1)) continue;
         isOpen = false;
         writer.finish(ending);

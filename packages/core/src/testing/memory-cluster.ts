@@ -103,7 +103,7 @@ export class MemoryCluster {
     if (own.isClosed) return;
     own.isClosed = true;
     own.node.feed({ kind: 'peerClosed', connection: own.connection });
-    // Bytes that were sent before arrive first.
+    // Deliver the bytes already sent before the peer sees the close.
     this.tasks.push(() => {
       this.#deliver(other);
       if (other.isClosed) return;
@@ -136,7 +136,7 @@ export class MemoryCluster {
   }
 
   settle(): void {
-    for (let steps = 0; this.advance(); steps++) if (steps > 100_000) throw new Error('the cluster does not settle');
+    for (let steps = 0; this.advance(); steps++) if (steps > 100_000) throw new Error('cluster busy after 100k events');
   }
 
   /** Advances the time, and runs all timers that come due. */
@@ -153,7 +153,7 @@ export class MemoryCluster {
 
   /** Runs events until the condition holds. */
   settleUntil(isSo: () => boolean): void {
-    while (!isSo()) if (!this.advance()) throw new Error('the condition was never met');
+    while (!isSo()) if (!this.advance()) throw new Error('settleUntil ran out of events before its condition held');
   }
 
   /** Breaks all connections of a server. */
@@ -218,7 +218,7 @@ export class ClusterNode extends ClientHost implements Time, Net {
     this.sid = sid;
   }
 
-  /** Everything before the first operation that is not done. */
+  /** Number of the last disk operation up to which all have completed. */
   get durable(): DiskOp {
     return this.#shell!.disk.oldestPending - 1;
   }
@@ -235,7 +235,7 @@ export class ClusterNode extends ClientHost implements Time, Net {
     return this.member.zab;
   }
 
-  /** Starts from what the disk holds. */
+  /** Starts the server from the contents of its in-memory disk. */
   start(): void {
     this.#generation++;
     let isStarting = true;
@@ -293,7 +293,7 @@ export class ClusterNode extends ClientHost implements Time, Net {
     };
   }
 
-  /** The process ends; what was written stays. */
+  /** Stops the server, and keeps the contents of its disk. */
   stop(): void {
     this.isUp = false;
     this.#generation++;
@@ -332,7 +332,7 @@ export class ClusterNode extends ClientHost implements Time, Net {
     for (const change of this.#heldChanges.splice(0)) change();
   }
 
-  // Parts of its shell.
+  // The clock, timers and network that this server's `Shell` uses.
 
   moment(): Moment {
     return { now: this.cluster.now, wall: this.cluster.now + plainOptions.startedAt };

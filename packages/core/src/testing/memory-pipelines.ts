@@ -16,12 +16,12 @@ import { plainOptions } from './memory-replica.ts';
 import { ClientHost } from './client-host.ts';
 import type { Greeting, TestClient } from './test-client.ts';
 
-/** Messages in one direction. */
+/** A one-way message queue between the leader and a learner. */
 export class Channel {
   readonly messages: (() => void)[] = [];
   isHeld = false;
 
-  /** Delivers one message; false when there is none, or none may pass. */
+  /** Delivers one message. Returns false if none is queued or the test is holding them back. */
   advance(): boolean {
     if (this.isHeld) return false;
     const message = this.messages.shift();
@@ -54,13 +54,13 @@ export class PipelineNode extends ClientHost implements Host {
   }
 
   append(): void {
-    throw new Error('there is no disk');
+    throw new Error('MemoryPipelines does not support disk operations');
   }
   rollLog(): void {
-    throw new Error('there is no disk');
+    throw new Error('MemoryPipelines does not support disk operations');
   }
   writeSnapshot(): void {
-    throw new Error('there is no disk');
+    throw new Error('MemoryPipelines does not support disk operations');
   }
   requestTurn(): void {
     this.#turnRequested = true;
@@ -88,7 +88,7 @@ export class PipelineNode extends ClientHost implements Host {
     while (this.pipeline.connections.resumeDrained() || this.#turned());
   }
 
-  /** The next turn of the loop, when one was asked for. */
+  /** Runs the event-loop turn that the pipeline requested. Returns false if it requested none. */
   #turned(): boolean {
     if (!this.#turnRequested) return false;
     this.#turnRequested = false;
@@ -112,7 +112,7 @@ export class PipelineNode extends ClientHost implements Host {
     this.world.settle();
   }
 
-  /** The session of a client, on a new connection to this server. */
+  /** Resumes the session of `client` on a new connection to this server. */
   reconnect(client: TestClient, options: Greeting = {}): TestClient {
     const { sessionId, password } = client.welcome!;
     return this.connect({ sessionId, password, ...options });
@@ -138,7 +138,7 @@ export class MemoryPipelines {
   readonly learners: PipelineNode[] = [];
   /** While true, nothing is committed. */
   isHeld = false;
-  /** While true no leadership is confirmed. */
+  /** While true, requests to confirm that the leader still has a quorum stay unanswered. */
   areConfirmationsHeld = false;
   /** Everything that was proposed. */
   readonly log: Proposal[] = [];
@@ -207,7 +207,7 @@ export class MemoryPipelines {
           const { header, txn, digest } = readTxnPayload(payload, 0, payload.length);
           learner.run(() => learner.pipeline.deliver(header, txn));
           if (digest !== undefined && digest.value !== learner.tree.digest.value)
-            throw new Error(`the tree differs from the leader's after ${header.zxid}`);
+            throw new Error(`the tree differs from the leader's after zxid ${header.zxid}`);
         });
     this.leader.run(() => this.leader.pipeline.committed(last.zxid));
   }
@@ -227,7 +227,7 @@ export class MemoryPipelines {
     for (const { up } of this.learners) if (up.advance()) return true;
     if (!this.isHeld && this.#uncommitted.length > 0) {
       if (this.#confirm()) return true;
-      // Like a leader, it answers a sync before it commits later proposals.
+      // Like a real leader, answer a pending sync before committing later proposals.
       const ahead = (this.#confirmations.at(0)?.after ?? 0) - (this.log.length - this.#uncommitted.length);
       this.decide(ahead > 0 ? ahead : this.#uncommitted.length);
       return true;
@@ -236,7 +236,8 @@ export class MemoryPipelines {
   }
 
   settle(): void {
-    for (let steps = 0; this.advance(); steps++) if (steps > 100_000) throw new Error('the pipelines do not settle');
+    for (let steps = 0; this.advance(); steps++)
+      if (steps > 100_000) throw new Error('pipelines busy after 100k events');
   }
 
   /** Reports each learner's active sessions to the leader. */
@@ -246,7 +247,7 @@ export class MemoryPipelines {
         this.leader.run(() => this.leader.pipeline.sessions.touched(session));
   }
 
-  /** Time passes, with ticks everywhere and an answered ping in each. */
+  /** Advances time by `ms`. Every half tick, each server gets a tick and the learners answer the leader's ping. */
   pass(ms: number): void {
     const step = plainOptions.tickMs / 2;
     for (let left = ms; left > 0; left -= step) {

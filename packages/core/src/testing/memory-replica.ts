@@ -8,7 +8,7 @@ import { Replica } from '../engine/replica.ts';
 import { RestoredState } from '../state/restored-state.ts';
 import { ClientHost } from './client-host.ts';
 
-/** Not a hash at all, but the core does not care. */
+/** Stand-in for the hash function of the digest ACL scheme: it just reverses the bytes. */
 const reversed = (bytes: Uint8Array): Uint8Array => bytes.slice().reverse();
 
 export const plainOptions: ReplicaOptions = {
@@ -79,7 +79,7 @@ export class MemoryReplica extends ClientHost implements Host {
     return this.state.tree;
   }
 
-  // Host.
+  // Effects that the core calls on its host.
 
   append(op: DiskOp, firstZxid: Zxid, bytes: Uint8Array): void {
     const append = { op, firstZxid, bytes: bytes.slice() };
@@ -140,11 +140,11 @@ export class MemoryReplica extends ClientHost implements Host {
 
   failLog(): void {
     const failed = this.#appends.shift();
-    if (failed === undefined) throw new Error('the disk has nothing to do');
+    if (failed === undefined) throw new Error('no log append is pending, so none can be made to fail');
     this.step({ kind: 'diskFailed', op: failed.op, reason: 'no space left on device' });
   }
 
-  /** Time passes, with a tick every tickTime as a host gives it. */
+  /** Advances time by `ms`, and feeds the server a tick every half tickTime. */
   pass(ms: number): void {
     const step = this.replica.pipeline.ctx.options.tickMs / 2;
     for (let left = ms; left > 0; left -= step) {

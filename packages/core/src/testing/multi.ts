@@ -33,7 +33,8 @@ export function multiResults(reply: Reply): PartResult[] {
   for (;;) {
     const { type, done, err } = records.multiHeader.read(body);
     if (done) {
-      if (type !== -1 || err !== -1 || body.remaining !== 0) throw new Error('the end marker is wrong');
+      if (type !== -1 || err !== -1 || body.remaining !== 0)
+        throw new Error('the multi reply has an invalid end marker or trailing bytes');
       return results;
     }
     results.push({ type, err, ...partBody(type, err, body) });
@@ -43,7 +44,8 @@ export function multiResults(reply: Reply): PartResult[] {
 function partBody(type: number, err: number, body: JuteReader): Omit<PartResult, 'type' | 'err'> {
   switch (type) {
     case -1:
-      if (records.errorResponse.read(body).err !== err) throw new Error('two different codes in one result');
+      if (records.errorResponse.read(body).err !== err)
+        throw new Error('the header and body of a multi result have different error codes');
       return {};
     case opcodes.create:
       return { path: body.text() };

@@ -1,4 +1,4 @@
-// Histories that could have happened: every transaction fits the state that the ones before it left, as a leader's do.
+// Generates random but valid transaction histories: each transaction fits the state left by its predecessors.
 
 import type { Acl, SessionId, Zxid } from '@corral/protocol';
 import type { SingleTxn, Txn, TxnHeader } from '../log/txn.ts';
@@ -9,7 +9,7 @@ export interface HistoryEntry {
   readonly txn: Txn;
 }
 
-/** Small, fast numbers from a seed; good enough to mix cases. */
+/** A seeded pseudo-random generator of integers in [0, below), for generating test cases. */
 export function randomOf(seed: number): (below: number) => number {
   let state = seed * 2654435761 + 1;
   return (below) => {
@@ -29,7 +29,7 @@ const names = ['a', 'b', 'c', 'ä', '__proto__', 'longer-name-of-a-node'];
 const sizes = [-1, 0, 1, 7, 8, 9, 100, 3000, 70_000];
 
 export interface HistoryOptions {
-  /** Create codes to draw from. */
+  /** Opcodes that random create transactions may use. */
   readonly codes?: readonly (1 | 15 | 19 | 21)[];
 }
 

@@ -1,5 +1,4 @@
-// A client without a socket: what it sends reaches the core when that reads, and what the core sends is taken apart into
-// replies and events.
+// A test client without a socket. It feeds requests to the core, and decodes the output into replies and events.
 
 import { JuteReader, JuteWriter, eventTypes, opcodes, ops, records, xids } from '@corral/protocol';
 import type { Acl, OpName, OpRequest, OpResponse, OpRow, SessionId } from '@corral/protocol';
@@ -10,7 +9,7 @@ export const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(te
 export const textOf = (bytes: Uint8Array | null): string | null =>
   bytes === null ? null : new TextDecoder().decode(bytes);
 
-/** Surroundings of a client and its connection to the replica. */
+/** The interface through which a test client drives its in-memory server. */
 export interface World {
   readonly durable: DiskOp;
   step(input: InputBody): void;
@@ -39,7 +38,7 @@ export class MemoryLink implements Link {
   }
 
   flush(durable: DiskOp): void {
-    if (durable > this.#world.durable) throw new Error('sent before the disk was done');
+    if (durable > this.#world.durable) throw new Error('the server sent output that depends on a pending disk write');
     this.#send();
   }
 
@@ -64,7 +63,7 @@ export class MemoryLink implements Link {
     this.resumes++;
   }
 
-  /** The network takes what has piled up. */
+  /** Ends a simulated stall: the queued output reaches the client. */
   unstick(): void {
     this.isStuck = false;
     this.arrived.raw(this.#unsent.view());
@@ -72,7 +71,7 @@ export class MemoryLink implements Link {
   }
 
   #send(): void {
-    if (this.isClosed) throw new Error('sent after the end of a connection');
+    if (this.isClosed) throw new Error('the server sent data on a closed connection');
     (this.isStuck ? this.#unsent : this.arrived).raw(this.out.view());
     this.out.clear();
   }
@@ -181,7 +180,7 @@ export class TestClient {
     this.#inbound.push(bytes);
   }
 
-  /** Hands the next bytes to the replica, unless it does not read. */
+  /** Passes the client's next bytes to the server, unless the server has paused reading. */
   deliver(): boolean {
     if (this.link.isClosed) return this.drop();
     if (this.link.isPaused) return false;
@@ -194,7 +193,7 @@ export class TestClient {
     return true;
   }
 
-  /** The connection breaks; true when it was still there. */
+  /** Breaks the connection. Returns false if it was already closed. */
   drop(): boolean {
     if (this.#isClosed) return false;
     this.#isClosed = true;
@@ -206,7 +205,7 @@ export class TestClient {
     this.send(greetingFrame(greeting));
   }
 
-  /** The answer to `greet`; undefined when the connection was closed without one. */
+  /** The server's ConnectResponse; undefined if the connection was closed without one. */
   greeting(): Welcome | undefined {
     this.#world.settle();
     const frame = this.#nextFrame();
@@ -232,7 +231,7 @@ export class TestClient {
     return xid;
   }
 
-  /** Sends a request and returns its answer; what else came before it stays in `events`. */
+  /** Sends a request and returns its reply. Watch events that arrived first are kept for `events`. */
   call<N extends OpName>(op: N, request: OpRequest<N>, xid?: number): Reply & { readonly result: OpResponse<N> } {
     const reply = this.callRaw(opcodes[op], encodeRequest(op, request), xid);
     return Object.assign(reply, { result: this.decode(op, reply) });
@@ -242,7 +241,7 @@ export class TestClient {
     this.submitRaw(opcode, body, xid);
     this.#world.settle();
     const replies = this.take().filter((message) => message.kind === 'reply');
-    if (replies.length !== 1) throw new Error(`${replies.length} replies to one request`);
+    if (replies.length !== 1) throw new Error(`expected one reply to the request, got ${replies.length}`);
     return replies[0];
   }
 
@@ -282,12 +281,12 @@ export class TestClient {
     if (length - this.#read < 4) return undefined;
     const size = new JuteReader(bytes, this.#read, length).int();
     const start = this.#read + 4;
-    if (start + size > length) throw new Error('half a frame was sent');
+    if (start + size > length) throw new Error('the server sent an incomplete frame');
     this.#read = start + size;
     return new JuteReader(bytes.slice(start, start + size));
   }
 
-  // Shorthands.
+  // Shorthands for common requests.
 
   create(path: string, options: { data?: string | null; acl?: readonly Acl[] | null; flags?: number } = {}): Reply {
     const { data = '', acl = open, flags = 0 } = options;

@@ -1,4 +1,4 @@
-// A memory replica with client threads, whose batches move when a test lets them.
+// An in-memory server with simulated client threads. The test decides when batches pass between threads.
 
 import { originOf } from '../contract/effects.ts';
 import type { InputBody } from '../contract/effects.ts';
@@ -12,7 +12,7 @@ import { MemoryReplica } from './memory-replica.ts';
 import { TestClient } from './test-client.ts';
 import type { Greeting } from './test-client.ts';
 
-/** One direction between two threads. */
+/** A one-way message channel between two simulated threads. */
 export class Lane implements Post {
   readonly #tasks: (() => void)[] = [];
   readonly #deliver: (batch: Uint8Array) => void;
@@ -95,7 +95,7 @@ export class ThreadedReplica extends MemoryReplica {
     return client;
   }
 
-  /** A client reads again. */
+  /** Makes a stalled client read from its socket again. */
   unstick(client: TestClient): void {
     const { thread, served } = this.#clients.get(client)!;
     client.link.unstick();

@@ -29,7 +29,7 @@ export function dumpTree(tree: DataTree): PlainTree {
     const children: string[] = [];
     for (let child = tree.firstChild(node); child >= 0; child = tree.nextSibling(child))
       children.push(tree.path(child));
-    if (children.length !== tree.childCount(node)) throw new Error('a node miscounts its children');
+    if (children.length !== tree.childCount(node)) throw new Error('a childCount differs from the child list');
     const path = tree.path(node);
     if (tree.find(path) !== node) throw new Error('a node is not found by its path');
     nodes.set(path, {
@@ -40,7 +40,7 @@ export function dumpTree(tree: DataTree): PlainTree {
       children: children.sort(),
     });
   }
-  if (nodes.size !== tree.count) throw new Error('the tree miscounts its nodes');
+  if (nodes.size !== tree.count) throw new Error('tree.count differs from the number of nodes found');
   return inOrder(nodes);
 }
 
@@ -70,7 +70,7 @@ export class SnapshotDump {
 
   add(from: SnapshotNode): void {
     const path = decodeText(from.bytes, from.pathStart, from.pathEnd) || '/';
-    if (this.#nodes.has(path)) throw new Error(`${path} comes twice`);
+    if (this.#nodes.has(path)) throw new Error(`${path} appears twice in the snapshot`);
     const parent = this.#nodes.get(path.slice(0, path.lastIndexOf('/')) || '/');
     if (path !== '/' && parent === undefined) throw new Error(`${path} comes before its parent`);
     if (path !== '/') (parent!.children as string[]).push(path);

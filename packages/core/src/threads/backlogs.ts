@@ -4,7 +4,7 @@
 import type { Link } from '../contract/effects.ts';
 
 export class Backlogs<T extends { readonly link: Link }> {
-  /** 0 means no limit. */
+  /** Limit on the total unsent output of the connections, in bytes. 0 means no limit. */
   bytesMax = 0;
   /** Backlog of each client at its last write. */
   readonly #bytes = new Map<T, number>();

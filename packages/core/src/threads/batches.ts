@@ -5,7 +5,7 @@
 
 import { JuteWriter, opcodes } from '@corral/protocol';
 
-/** Records for the main thread. Each is its kind in one byte, then the fields that are named here. */
+/** Kinds of record that a client thread sends to the main thread. A record is its kind byte, then its fields. */
 export const toMain = {
   /** Data from a client. Fields: connection serial, bytes. */
   received: 1,
@@ -17,13 +17,13 @@ export const toMain = {
   ended: 4,
   /** A connection has closed. Fields: its serial, flag for an eviction because of unread replies. */
   closed: 5,
-  /** A request without length and xid, whose reply the thread wants to cache. */
+  /** Asks for a reply that the client thread wants to cache. Field: the request without its length and xid. */
   lookUp: 6,
   /** Ends every batch. Fields: time on the thread's clock, flag that requests a renewal of its cache lease. */
   end: 7,
 } as const;
 
-/** Records for a client thread. */
+/** Kinds of record that the main thread sends to a client thread. */
 export const toThread = {
   /** Data for a client. Fields: connection serial, bytes. */
   output: 1,
@@ -37,13 +37,13 @@ export const toThread = {
   reply: 5,
   /** Invalidates the cache. Fields: new generation number, the thread's share of the limit on unread bytes. */
   generation: 6,
-  /** The last zxid, and the time of the last `end` that the main thread has read. Ends a batch. */
+  /** Ends a batch. Fields: the last applied zxid, and the echoed timestamp of the client thread's latest batch. */
   end: 7,
-  /** Ends a batch that had to be sent in the middle of a step. */
+  /** Ends a batch that grew too large and was sent while the core was still handling an input. */
   toBeContinued: 8,
 } as const;
 
-/** The reads that a thread may answer. All have a path and a watch flag, and nothing else. */
+/** Opcodes that a client thread may answer from its cache. Each request has only a path and a watch flag. */
 export const cachedOpcodes: readonly number[] = [
   opcodes.getData,
   opcodes.exists,
@@ -51,7 +51,7 @@ export const cachedOpcodes: readonly number[] = [
   opcodes.getChildren2,
 ];
 
-/** Less unconfirmed output than this gets no `taken` record, and does not count as a backlog. */
+/** A client thread reports sent output (a `taken` record) from this many bytes on. Less counts as no backlog. */
 export const untakenBytesMin = 16_384;
 /** Flow control window: a thread pauses a client that has this many bytes unhandled by the main thread. */
 export const windowBytes = 131_072;
@@ -68,7 +68,7 @@ export interface Post {
   soon(task: () => void): void;
 }
 
-/** The records of the next batch. */
+/** Collects records for the next batch to another thread. */
 export class Outbox {
   readonly #out = new JuteWriter(firstCapacity);
   readonly post: Post;

@@ -26,14 +26,14 @@ export interface ClientThreadParts {
   readonly seed: number;
 }
 
-/** One connection, as its thread knows it. */
+/** The state that a client thread keeps for one connection. */
 export class Served {
   readonly serial: number;
   readonly link: Link;
-  /** Bytes of the client that were passed on, and those that the main thread has handled; both modulo 2^32. */
+  /** Client bytes forwarded to the main thread, and how many of them it has handled; both modulo 2^32. */
   passed = 0;
   handled = 0;
-  /** The cache generation in which the main thread reported no pending request. Reset when bytes are passed on. */
+  /** Cache generation in which the main thread last reported this connection idle. Forwarding a request clears it. */
   quietIn: number | undefined;
   isPausedByMain = false;
   isPaused = false;
@@ -41,7 +41,7 @@ export class Served {
   wasCutOff = false;
   /** Output bytes not yet confirmed to the main thread by a `taken` record. */
   untaken = 0;
-  // Reads that were answered here and are not reported yet.
+  // Counts, by opcode, of reads answered from the cache and not yet reported to the main thread.
   readonly counts = cachedOpcodes.map(() => 0);
   lastOpcode = 0;
   lastXid = 0;
@@ -134,7 +134,7 @@ export class ClientThread {
     this.lost(client.serial, client.wasCutOff);
   }
 
-  /** A socket is gone, perhaps before it could be opened here. */
+  /** Tells the main thread that a socket has closed, possibly before this thread began to serve it. */
   lost(serial: number, wasCutOff = false): void {
     const out = this.#outbox.record(toMain.closed);
     out.int(serial);
@@ -151,7 +151,7 @@ export class ClientThread {
     }
   }
 
-  // Reads from the cache.
+  // Answering read requests from the reply cache.
 
   #mayAnswer({ quietIn }: Served): boolean {
     return quietIn === this.#parts.versions.generation && this.#parts.now() < this.#leaseEnd;
@@ -233,7 +233,7 @@ export class ClientThread {
     this.#outbox.sendSoon();
   }
 
-  // From the main thread.
+  // Handling of batches from the main thread.
 
   read(batch: Uint8Array): void {
     const from = this.#batch.reset(batch, 0, batch.length);
@@ -288,7 +288,7 @@ export class ClientThread {
     client.link[isPaused ? 'pause' : 'resume']();
   }
 
-  /** A socket emits no drain event for a short backlog, so the timer polls it. */
+  /** A socket emits no drain event for a short send backlog, so a timer calls this to check if the output was sent. */
   #confirmIfTaken(client: Served): void {
     if (client.untaken < untakenBytesMin) return;
     if (client.link.backlog === 0) this.#confirm(client, false);

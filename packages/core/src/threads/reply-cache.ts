@@ -3,7 +3,7 @@
 import { hashPath } from '../tree/path-index.ts';
 import type { Versions } from './versions.ts';
 
-/** Longer requests and replies are left to the main thread, which accounts for the memory that a client holds. */
+/** Size limit of a cached request or reply. The main thread serves longer ones, as it tracks memory per client. */
 export const cachedBytesMax = 65_536;
 /** Total size limit. A full cache is cleared. */
 export const cacheBytesMax = 32 << 20;
@@ -34,7 +34,7 @@ export class ReplyCache {
     this.#seed = seed;
   }
 
-  /** Reduced to 30 bits, so that V8 does not box it as a Map key. */
+  /** Hashes a request to 30 bits, so that V8 does not box the hash as a Map key. */
   #hash(bytes: Uint8Array, start: number, end: number): number {
     return hashPath(this.#seed, bytes, start, end) >> 2;
   }

@@ -10,7 +10,7 @@ import { ThreadLink } from './thread-link.ts';
 import type { LinkEvents, LinkOwner } from './thread-link.ts';
 import { Versions } from './versions.ts';
 
-/** A server in one role, as the caches see it. */
+/** Supplies replies for the caches of client threads. It is replaced when the server changes role. */
 export interface CacheSource {
   readonly tree: DataTree;
   /** A connection may be served from a cache only if it is established, admitted, and has no pending request. */
@@ -19,12 +19,12 @@ export interface CacheSource {
   writeReply(request: JuteReader, to: JuteWriter, bytesMax: number): number;
 }
 
-/** Forces a batch at this many links. Connections that close without a reply trigger none, and would accumulate. */
+/** Send a batch once this many connections have pending updates. Those that close without a reply would pile up. */
 const touchedMax = 1024;
 
 export class ThreadHub {
   readonly versions: Versions;
-  /** Undefined while no read may be answered from a cache. */
+  /** Supplies the replies that client threads cache. Undefined while no read may be answered from a cache. */
   source: CacheSource | undefined;
   /** Limit on the bytes that all clients together have not read; 0 for none. */
   #unreadBytesMax = 0;
@@ -35,7 +35,7 @@ export class ThreadHub {
     this.versions = versions;
   }
 
-  /** A channel to one more thread. */
+  /** Creates the channel to a new client thread. */
   connect(post: Post): ThreadChannel {
     const channel = new ThreadChannel(this, post);
     this.#channels.push(channel);
@@ -82,7 +82,9 @@ export class ThreadChannel implements LinkOwner {
   readonly #batch = new JuteReader(new Uint8Array(0), 0, 0, Infinity);
   readonly #body = new JuteWriter();
   #touched: ThreadLink[] = [];
-  /** Timestamp of the thread's last batch, on its clock. Echoing it renews the thread's lease. */
+  /**
+   * Timestamp of the client thread's last batch. Echoing it extends the time for which that thread may use its cache.
+   */
   #threadTime = 0;
 
   constructor(hub: ThreadHub, post: Post) {
@@ -101,7 +103,7 @@ export class ThreadChannel implements LinkOwner {
     if (this.#touched.push(link) === touchedMax) this.outbox.sendSoon();
   }
 
-  /** Handles a batch of the thread. */
+  /** Handles a batch of records from the client thread. */
   read(batch: Uint8Array): void {
     const from = this.#batch.reset(batch, 0, batch.length);
     for (let kind = from.byte(); kind !== toMain.end; kind = from.byte()) {
@@ -131,7 +133,7 @@ export class ThreadChannel implements LinkOwner {
     to.buffer(this.#body.view());
   }
 
-  /** Runs between two steps, so that every event up to the zxid is in this batch or an earlier one. */
+  /** Runs between two inputs to the core, so all watch events up to the reported zxid are sent by this batch's end. */
   #finishBatch(): void {
     const { source } = this.#hub;
     const touched = this.#touched;

@@ -19,10 +19,10 @@ export interface LinkEvents {
   closed(wasCutOff: boolean): void;
 }
 
-/** The part of a channel that its links use. */
+/** The part of a ThreadChannel (to one client thread) that its ThreadLinks use. */
 export interface LinkOwner {
   readonly outbox: Outbox;
-  /** Includes the progress of a link in the next batch. */
+  /** Schedules a `progress` record for `link` in the next batch to its client thread. */
   touched(link: ThreadLink): void;
 }
 
@@ -32,7 +32,7 @@ const keptCapacity = 65_536;
 export class ThreadLink implements Link {
   readonly out = new JuteWriter(firstCapacity);
   readonly isRelayed = true;
-  /** The core's number of the connection. */
+  /** The id by which the core knows this connection. */
   readonly id: number;
   readonly #serial: number;
   readonly #owner: LinkOwner;
@@ -55,7 +55,7 @@ export class ThreadLink implements Link {
     this.#events = events;
   }
 
-  /** Includes bytes in transit to the thread. */
+  /** Output bytes not yet sent to the client, including those in transit to its client thread. */
   get backlog(): number {
     return this.#untaken < untakenBytesMin ? 0 : this.#untaken;
   }

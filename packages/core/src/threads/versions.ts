@@ -1,7 +1,7 @@
 // The only shared memory between threads: version counters that invalidate cached replies. The main thread increments a
 // node's counter before changing the node, so no cache serves an old value once the change is visible.
 
-/** Nodes share slots. A collision only invalidates cached replies unnecessarily. */
+/** Number of version counters. Nodes may share one, which at worst invalidates a cached reply needlessly. */
 const slots = 1 << 16;
 const generationSlot = slots;
 
@@ -22,7 +22,7 @@ export class Versions {
     return Atomics.load(this.#counters, slot);
   }
 
-  /** Invalidates all caches when the tree is replaced, or the server's role or the access rules change. */
+  /** A counter whose change invalidates all reply caches: after a new tree, server role or set of access rules. */
   get generation(): number {
     return this.of(generationSlot);
   }

@@ -46,7 +46,7 @@ export class DataTree extends ReadView {
     this.ensureConfigNode();
   }
 
-  /** Trees of old servers lack the configuration node. */
+  /** Creates /zookeeper/config if it is missing, as in snapshots from before ZooKeeper 3.5. */
   ensureConfigNode(): void {
     const parent = this.find(systemPaths.zookeeper);
     if (parent < 0 || this.find(systemPaths.config) >= 0) return;
@@ -88,7 +88,7 @@ export class DataTree extends ReadView {
     this.ephemerals.delete(header.clientId);
   }
 
-  /** Deletes the ephemerals that a closeSession lists. They are usually in the order of `own`, which saves lookups. */
+  /** Deletes the ephemerals that a closeSession lists. `own`, the session's nodes, usually has the same order. */
   #deleteListed(header: TxnHeader, paths: readonly string[], own: readonly number[]): void {
     for (let i = 0; i < paths.length; i++) {
       const path = paths[i];

@@ -9,7 +9,7 @@ import type { ChangeGuard, DataTree } from './data-tree.ts';
 export class FrozenTree implements ChangeGuard {
   readonly #tree: DataTree;
   readonly #emit: (node: SnapshotNode) => void;
-  /** 1 for nodes that are written or did not exist at the moment of the freeze. */
+  /** By node index: 1 if the node is already written, or did not exist when the snapshot began. */
   readonly #done: Uint8Array;
   readonly #node = new SnapshotNode();
   #cursor = 0;
@@ -37,7 +37,7 @@ export class FrozenTree implements ChangeGuard {
     if (node < this.#done.length) this.#done[node] = 1;
   }
 
-  /** Writes up to `count` more nodes; false when all are written, which thaws the tree. */
+  /** Writes up to `count` more nodes. When all are written, stops tracking tree changes and returns false. */
   advance(count: number): boolean {
     const end = this.#done.length;
     for (let written = 0; written < count && this.#cursor < end; this.#cursor++) {

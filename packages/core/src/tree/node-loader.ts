@@ -22,7 +22,7 @@ export class NodeLoader {
     this.#nodes = nodes;
   }
 
-  /** Returns the new node, which cannot be found until `list`. Throws ProtocolError. */
+  /** Adds a snapshot node and returns its index. Path lookups miss it until `list` is called. Throws ProtocolError. */
   load(from: SnapshotNode): number {
     const n = this.#nodes;
     const { bytes, pathStart, pathEnd, dataLength } = from;

@@ -27,7 +27,7 @@ export const int = {
   pathLength: 20,
   nextSibling: 21,
   firstChild: 22,
-  /** -1 for the root, -2 for an index that is free. */
+  /** Index of the parent node: -1 for the root, -2 for an unused row. */
   parent: 23,
   previousSibling: 24,
   hash: 25,
@@ -83,7 +83,7 @@ export class NodeStore {
     this.#makePage(0, firstRows);
   }
 
-  // Fields.
+  // Access to the fields of a node's row.
 
   get(node: number, field: Int): number {
     return this.ints(node)[intRow(node) + field];
@@ -119,7 +119,7 @@ export class NodeStore {
     return this.#free;
   }
 
-  // Paths.
+  // Access to the paths of nodes.
 
   /** Index of the node with this path, or -1. The root is found under `/` and under the empty path. */
   find(bytes: Uint8Array, start: number, end: number): number {
@@ -155,7 +155,7 @@ export class NodeStore {
     return lengthA - lengthB;
   }
 
-  // Changes.
+  // Adding, changing and removing nodes.
 
   /** Adds a node with this path as a child of `parent` (-1 for the root). Its Stat starts at zero. */
   add(parent: number, bytes: Uint8Array, start: number, end: number): number {
@@ -182,7 +182,10 @@ export class NodeStore {
     return this.#unlisted.count === unlistedMax;
   }
 
-  /** Indexes the unlisted nodes. Returns -1, or a node with a duplicate path, which leaves the store unusable. */
+  /**
+   * Adds the nodes from `addUnlisted` to the path index. Returns -1, or a node with a duplicate path, which leaves the
+   * store unusable.
+   */
   list(): number {
     const unlisted = this.#unlisted;
     const { count, nodes, hashes } = unlisted;

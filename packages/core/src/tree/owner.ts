@@ -8,7 +8,7 @@ export type OwnerKind = 'persistent' | 'ephemeral' | 'container' | 'ttl';
 export interface OwnerOptions {
   /** When false, TTL encodings are read as session ids, as in ZooKeeper. */
   readonly extendedTypes: boolean;
-  /** Also read the TTL encoding of 3.5.3. */
+  /** Also accept the way ZooKeeper 3.5.3 encoded a TTL in ephemeralOwner. */
   readonly emulate353: boolean;
 }
 

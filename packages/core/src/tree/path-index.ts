@@ -76,7 +76,7 @@ export class PathIndex {
     for (let at = 0; at < slots.length; at += 2) if (slots[at + 1] !== 0) this.add(slots[at], slots[at + 1] - 1);
   }
 
-  /** The node must be in the index, under this hash. */
+  /** Removes a node, which must have been added with the same `hash`. */
   remove(hash: number, node: number): void {
     const shard = this.#shardOf(hash);
     const slots = this.#shards[shard];

@@ -13,11 +13,11 @@ import { parseLimits, quotaNodeOf } from './quota.ts';
 import type { QuotaLimits } from './quota.ts';
 
 export interface Quota {
-  /** Subtree it applies to. */
+  /** Root of the subtree that the quota limits. */
   readonly path: string;
   /** Undefined while the limits node is missing. */
   limits: QuotaLimits | 'malformed' | undefined;
-  /** Index of the statistics node, -1 while it is missing: nothing is enforced then. */
+  /** Index of the zookeeper_stats node. -1 while that node is missing, in which case the quota is not enforced. */
   statsNode: number;
   /** False until the subtree has been walked; `count` and `bytes` are valid only afterwards. */
   isCounted: boolean;
@@ -35,9 +35,11 @@ const limitsBytesMax = 4096;
 export class QuotaKeeper implements TreeObserver {
   readonly #tree: DataTree;
   readonly #byPath = new Map<string, Quota>();
-  /** Quotas whose node exists, by its index. */
+  /** Quotas by the node index of their subtree's root, if that node exists. */
   readonly #byNode = new Map<number, Quota>();
-  /** Statistics nodes. Usage counts them as empty, or it would depend on itself. */
+  /**
+   * Indexes of the zookeeper_stats nodes. They count as 0 bytes, or the usage stored in them would depend on itself.
+   */
   readonly #statsNodes = new Set<number>();
   /** Quotas whose statistics node is out of date. */
   readonly #changed = new Set<Quota>();
@@ -51,7 +53,7 @@ export class QuotaKeeper implements TreeObserver {
     return this.#byPath.values();
   }
 
-  // Changes of the tree.
+  // Handlers for changes of the tree.
 
   created(path: string, node: number): void {
     const place = quotaNodeOf(path);
@@ -132,7 +134,7 @@ export class QuotaKeeper implements TreeObserver {
     this.settle();
   }
 
-  // Limits.
+  // Enforcement of quota limits.
 
   /** Checks a write against the hard limits that cover `path`. Returns an error code, or 0. */
   check(path: string, countAdded: number, bytesAdded: number): number {
@@ -165,7 +167,7 @@ export class QuotaKeeper implements TreeObserver {
     return data === null || data.length > limitsBytesMax ? 'malformed' : parseLimits(decodeText(data, 0, data.length));
   }
 
-  // Usage.
+  // Counting of the nodes and bytes under each quota.
 
   /** Gets or creates the quota of exactly this path. */
   #at(path: string): Quota {
@@ -205,7 +207,7 @@ export class QuotaKeeper implements TreeObserver {
     this.#write(quota);
   }
 
-  /** Adds to every quota above a node. */
+  /** Adds `count` nodes and `bytes` to the usage of every quota at or above `node`. */
   #add(node: number, count: number, bytes: number): void {
     for (let at = node; at >= 0; at = this.#tree.parent(at)) {
       const quota = this.#byNode.get(at);

@@ -105,17 +105,17 @@ export abstract class ReadView {
     return this.ephemerals.entries();
   }
 
-  /** -1 for the root. */
+  /** Index of the node's parent; -1 for the root. */
   parent(node: number): number {
     return this.nodes.get(node, int.parent);
   }
 
-  /** -1 when there is none. */
+  /** Index of the node's first child, or -1 if it has no children. */
   firstChild(node: number): number {
     return this.nodes.get(node, int.firstChild);
   }
 
-  /** -1 after the last sibling. */
+  /** Index of the node's next sibling, or -1 if it is the last child. */
   nextSibling(node: number): number {
     return this.nodes.get(node, int.nextSibling);
   }
@@ -245,7 +245,7 @@ export abstract class ReadView {
     to.setLongNumber(at + 16, longs[l + long.ctime]);
     to.setLongNumber(at + 24, longs[l + long.mtime]);
     to.setInt(at + 32, ints[i + int.version]);
-    // The stored counter counts creates; clients see creates and deletes.
+    // The stored cversion counts only child creations; the cversion that clients see counts deletions too.
     to.setInt(at + 36, 2 * ints[i + int.cversion] - ints[i + int.childCount]);
     to.setInt(at + 40, ints[i + int.aversion]);
     to.setInt(at + 44, isOwned ? high : 0);
@@ -255,7 +255,7 @@ export abstract class ReadView {
     to.setLongNumber(at + 60, longs[l + long.pzxid]);
   }
 
-  /** The data as a buffer field. */
+  /** Writes a node's data as a Jute buffer. */
   writeData(node: number, to: JuteWriter): void {
     const length = this.dataLength(node);
     to.int(length);
@@ -278,7 +278,7 @@ export abstract class ReadView {
     return bytes;
   }
 
-  /** The names of the children as a vector of texts. */
+  /** Writes the names of a node's children as a Jute vector of strings. */
   writeChildren(node: number, to: JuteWriter): void {
     const prefix = this.pathLength(node) + 1;
     to.int(this.childCount(node));

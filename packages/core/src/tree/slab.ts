@@ -87,7 +87,7 @@ export class Slab {
     const at = to.skip(4 + length);
     to.setInt(at, length);
     for (let i = 0; i < length - 4; i += 4) to.setInt(at + 4 + i, view.getInt32(start + i));
-    // The last word may overlap the one before.
+    // Copy the last 4 bytes, which may overlap bytes already copied.
     to.setInt(at + length, view.getInt32(start + length - 4));
   }
 
@@ -101,7 +101,7 @@ export class Slab {
     return address >= 0 ? this.#views[address >> chunkUnitShift] : new DataView(this.#large[~address].buffer);
   }
 
-  /** Room for `size` bytes, content undefined. Size 0 needs no memory and has address 0. */
+  /** Allocates `size` uninitialized bytes and returns their address. Size 0 needs no memory and has address 0. */
   allocate(size: number): number {
     if (size === 0) return 0;
     if (size > classBytesMax) return this.#allocateLarge(size);
@@ -160,9 +160,7 @@ export class Slab {
     return address;
   }
 
-  /**
-   * False when the address space is exhausted. Throwing would stop every server on the same write, and at each replay.
-   */
+  /** Grows the slab. False if addresses have run out: throwing would crash every server on the write and its replay. */
   #makeRoom(): boolean {
     if (this.#chunks[0].length < chunkBytes) this.#doubleFirst();
     else if (this.#chunks.length < this.#chunksMax) this.#startChunk(chunkUnits);

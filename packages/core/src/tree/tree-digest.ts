@@ -35,7 +35,7 @@ export class DigestSum {
   }
 
   get halves(): DigestHalves {
-    // The bit operators are exact up to 2^53, and `%` on such numbers would call the C library.
+    // Carry with bit operators: they are exact up to 2^53, and `%` on such large numbers would call the C library.
     const low = (this.#high & 0xffff) * twoTo16 + this.#low;
     const high = Math.floor(this.#high / twoTo16) + Math.floor(low / twoTo32);
     return { high: high >>> 0, low: low >>> 0 };
@@ -132,7 +132,7 @@ export class TreeDigest {
     if (this.#parents.at(-1) !== node) this.#parents.push(node);
   }
 
-  /** Call at the end of each transaction. */
+  /** Rehashes the nodes whose children have changed. Call at the end of each transaction. */
   settle(): void {
     if (this.#parents.length === 0) return;
     for (const node of this.#parents) if (this.#nodes.isLive(node)) this.refresh(node);

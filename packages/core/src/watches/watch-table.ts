@@ -22,9 +22,7 @@ export const sweptPerTurn = 5000;
 /** A watcher's path list is compacted when its stale entries outnumber the live ones by more than this. */
 const staleMax = 16;
 
-/**
- * The watches of one connection. It has a separate id, so that the connection number can be reused before the sweep.
- */
+/** The watches of one connection. Its id differs from the connection number, which may be reused before `sweep`. */
 interface Watcher {
   readonly id: number;
   readonly connection: number;
@@ -41,11 +39,11 @@ interface Watcher {
 
 /** Several watchers of one path: kind bits by watcher id. */
 class WatcherMap extends Map<number, number> {
-  /** Number of entries with a kind in the data table. */
+  /** Number of this path's watchers that count as data watches. */
   dataCount = 0;
 }
 
-/** One watcher is `id << 4 | kinds`. */
+/** The watchers of a path. A single watcher is packed into the number `id << 4 | kinds`. */
 type Watchers = number | WatcherMap;
 
 export class WatchTable {
@@ -56,17 +54,17 @@ export class WatchTable {
   /** Watchers whose connection is gone and whose entries are not all removed. */
   readonly #gone: Watcher[] = [];
   readonly #recursivePaths = new PathSet();
-  /** Registrations that sit in the data table, as the four-letter words count them. */
+  /** Number of data watches (including exists, persistent and recursive), as the four-letter words count them. */
   dataCount = 0;
   /** Number of watches. A persistent watch counts twice: as a data watch and as a child watch. */
   count = 0;
   /** Estimated memory of all entries, in bytes. */
   bytes = 0;
-  /** Connections with a data watch, and paths that have one. */
+  /** Numbers of connections and of paths that have a data watch. */
   dataConnections = 0;
   dataPaths = 0;
 
-  /** Paths with an entry. */
+  /** Number of watched paths. */
   get size(): number {
     return this.#byPath.size;
   }
@@ -93,7 +91,7 @@ export class WatchTable {
     return watcher;
   }
 
-  /** Removes kinds; false when none of them was registered. */
+  /** Removes a connection's watches of the given kinds from `path`. Returns false if it had none of them. */
   remove(path: string, connection: number, kinds: number): boolean {
     const watcher = this.#byConnection.get(connection);
     const before = this.kindsOf(path, connection);
@@ -163,7 +161,7 @@ export class WatchTable {
     if (this.hasChildWatches) this.#fire(path, childTable, alreadyNotified, deliver);
   }
 
-  /** The children of path changed. */
+  /** Fires the child watches on `path`. */
   fireChildren(path: string, deliver: (connection: number) => void): void {
     this.#fire(path, childTable, undefined, deliver);
   }
@@ -279,7 +277,7 @@ export class WatchTable {
     if (hadData !== watcher.dataCount > 0) this.dataConnections += hadData ? -1 : 1;
   }
 
-  /** Every registration. */
+  /** Iterates over all registered watches. */
   *all(): IterableIterator<{ readonly path: string; readonly connection: number; readonly kinds: number }> {
     for (const [path, watchers] of this.#byPath)
       for (const [id, kinds] of entriesOf(watchers)) {
@@ -317,7 +315,7 @@ export class WatchTable {
   }
 }
 
-/** 1 when one of the kinds is in the table. */
+/** Returns 1 if the watch kinds in the bit mask `kinds` overlap those of `table`, otherwise 0. */
 const isIn = (table: number, kinds: number): number => ((kinds & table) === 0 ? 0 : 1);
 
 const hasData = (watchers: Watchers | undefined): boolean => {

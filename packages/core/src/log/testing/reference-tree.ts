@@ -16,10 +16,10 @@ export interface ReferenceNode {
   ctime: number;
   mtime: number;
   version: number;
-  /** Stored form. */
+  /** The cversion as snapshots store it: it counts child creations, but not deletions. */
   cversion: number;
   aversion: number;
-  /** Stored 64 bits, signed. */
+  /** The ephemeralOwner as snapshots store it: a signed 64-bit integer. */
   owner: bigint;
   pzxid: number;
   readonly children: Set<string>;
@@ -213,7 +213,7 @@ export class ReferenceTree implements RecoveryTarget {
     this.digest = BigInt.asIntN(64, this.digest + sign * nodeDigest(path, this.#get(path)));
   }
 
-  /** Usage below a quota is kept by every replica in the data of a node, without a transaction. */
+  /** Updates the usage in the quota's stats node. Every replica does so locally, without a transaction. */
   #quota(path: string, bytes: number, count: number): void {
     let limited = path;
     while (limited !== '' && !this.nodes.has(`${quotaRoot}${limited}/zookeeper_limits`)) limited = parentOf(limited);
