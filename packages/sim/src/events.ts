@@ -12,11 +12,11 @@ export interface SimEvent {
 export class EventQueue {
   readonly #heap: SimEvent[] = [];
   #sequence = 0;
-  /** Simulated milliseconds. */
+  /** The current simulated time, in milliseconds. */
   now = 0;
   /** Number of events run. */
   count = 0;
-  /** Draws how many simultaneous events may overtake a new one. Undefined: none. */
+  /** Picks how many later events with the same due time may run before a new event. If undefined, none may. */
   placesBack: (() => number) | undefined;
 
   /**

@@ -7,10 +7,10 @@ export type { RunReport } from './run/random-run.ts';
 // Minimization of a failing run.
 export { shrink, reportShrunk } from './run/shrink.ts';
 export type { Shrunk } from './run/shrink.ts';
-// One run with a loss of power after each operation of each disk.
+// Repeats a run once per disk operation, with a power loss right after that operation.
 export { crashPoints } from './run/crash-points.ts';
 export type { CrashPoint } from './run/crash-points.ts';
-// Coverage points.
+// Coverage points: named situations that random runs must reach.
 export { marks } from './ghost/coverage-points.ts';
 export type { Mark } from './ghost/coverage-points.ts';
 // Scripted scenarios.

@@ -36,7 +36,7 @@ export class ApacheBroadcast implements Ordering {
   #beginsWithCreate = false;
   lastProposed: Zxid;
 
-  /** `listeners`: the learners that were sent the history. */
+  /** `listeners` returns the learners that get proposals and commits: those already sent DIFF, TRUNC or SNAP. */
   constructor(parts: Parts, epochStart: Zxid, listeners: () => Peer[]) {
     this.#parts = parts;
     this.#listeners = listeners;
@@ -77,16 +77,16 @@ export class ApacheBroadcast implements Ordering {
   }
 
   reconfigure(): void {
-    // Never called, because `plan` rejects every reconfig.
+    // Never called: the simulated Apache leader rejects every reconfig request in `plan`.
   }
 
   moved(): void {
-    // Apache does not notify the previous owner of a session.
+    // Nothing to do: when a session moves, Apache does not notify the server that owned it before.
   }
 
   confirm(done: () => void): void {
     // Apache does not confirm a sync with a quorum, so a deposed leader replies from a stale state. The model avoids
-    // that known fault by consulting the ghost state.
+    // that known fault by consulting the simulator's global record of commits.
     const { ghost, term } = this.#parts;
     if (epochOf(ghost.lastCommitted as Zxid) > epochOf(this.epochStart)) return;
     (this.#outstanding.at(-1)?.syncs ?? this.#dueSyncs).push(done);

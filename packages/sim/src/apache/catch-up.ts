@@ -45,7 +45,7 @@ function choose({ app: { applied }, known: { history } }: Parts, last: Zxid): 'd
   if (last <= 0 || last < history.base) return 'snap';
   if (counterOf(last) === 0) return last <= applied ? 'diff' : 'snap';
   if (last <= applied) return history.continues(last) ? 'diff' : 'snap';
-  // Apache truncates every longer history. That is safe only if both histories agree up to the truncation point.
+  // Apache truncates every learner that is ahead. That is safe only if both histories agree up to the truncation point.
   return epochOf(last) === epochOf(applied) || history.continues(last) ? 'trunc' : 'snap';
 }
 

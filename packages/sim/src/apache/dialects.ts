@@ -7,11 +7,11 @@ import type { Random } from '../base/random.ts';
 
 export interface Dialect {
   readonly name: '3.5' | '3.8' | '3.9';
-  /** Optional parts of transactions and snapshots. */
+  /** The optional parts of transactions and snapshots that this Apache release writes. */
   readonly formats: Pick<ReplicaOptions, 'digestEnabled' | 'closeSessionPaths' | 'serializeLastZxid'>;
   /**
-   * At NEWLEADER the follower logs all pending proposals and forgets them. It therefore acknowledges them all, even
-   * before NEWLEADER itself, and cannot process a COMMIT for one of them until it serves.
+   * If true, at NEWLEADER this release's follower logs all pending proposals and forgets them. It therefore
+   * acknowledges them all, even before NEWLEADER itself, and cannot process a COMMIT for one of them until it serves.
    */
   readonly acknowledgesEarly: boolean;
 }

@@ -161,7 +161,7 @@ export class ApacheLeader implements Role {
     this.#drop((other) => other.sid === sid);
     Object.assign(peer, { sid, isObserver, stage: 'greeted' });
     if (this.#phase === 'greetings') this.#epoch = Math.max(this.#epoch, epochOf(zxid) + 1);
-    // Apache excludes such a server until the next election. The model steps down, because every run must converge.
+    // Apache excludes a learner with a later epoch until the next election. The model steps down, so runs converge.
     else if (epochOf(zxid) > this.#epoch) this.#parts.term.leave(`server ${sid} has accepted a later epoch`);
   }
 
@@ -219,7 +219,7 @@ export class ApacheLeader implements Role {
     for (const { line } of this.#at('sent', 'serving')) line.send('ping', this.#broadcast.lastProposed);
   }
 
-  // Connections.
+  // Events of the leader's connections to its learners.
 
   opened(connection: number, link: PeerLink, dial: number | undefined): void {
     if (dial !== undefined) return link.close();
@@ -246,7 +246,7 @@ export class ApacheLeader implements Role {
   }
 
   drained(): void {
-    // Apache's send queues are unbounded.
+    // Nothing to resume when a link drains: Apache's send queues are unbounded.
   }
 
   dialFailed(): void {

@@ -222,7 +222,7 @@ export class ApacheLearner implements Role {
   }
 
   drained(): void {
-    // Apache's send queues are unbounded.
+    // Nothing to resume when a link drains: Apache's send queues are unbounded.
   }
 
   turn(): void {

@@ -1,14 +1,14 @@
-// Schedulers order effects by assigning their delays. Each strategy finds different bugs: uniform random delays,
-// priorities that change a few times (PCT), and short delays with a few long stalls.
+// Schedulers order network, disk and event loop steps by assigning their delays. Each strategy finds different bugs:
+// uniform random delays, priorities that change a few times (PCT), and short delays with a few long stalls.
 
 import type { Random } from './random.ts';
 
-/** Effects with a duration: bytes on the network, a step of a disk, a turn of the event loop. */
+/** Kinds of activity that take simulated time, such as a network delivery, disk operation or event loop turn. */
 export type Activity = 'network' | 'disk' | 'turn' | 'client';
 
 export interface Scheduler {
   readonly name: string;
-  /** Milliseconds until an effect of this actor (a link, a disk) happens. */
+  /** The delay in milliseconds of the next `activity` of `actor`, such as a link's delivery or a disk's write. */
   delay(actor: number, activity: Activity): number;
   /** Disables long stalls for the rest of the run. */
   endStalls?(): void;
@@ -17,7 +17,7 @@ export interface Scheduler {
 /** The id under which the scheduler assigns delays to one direction of a link. */
 export const linkActor = (from: number, to: number): number => 1000 + ((from & 0xff) << 8) + (to & 0xff);
 
-/** Every effect takes one millisecond: for scenarios, where order is part of the script. */
+/** Gives network and disk operations a fixed delay of 1 ms, so that a scenario's script controls their order. */
 export const steadyScheduler: Scheduler = {
   name: 'steady',
   delay: (_actor, activity) => (activity === 'turn' ? 0 : 1),
@@ -51,7 +51,7 @@ export function priorityScheduler(random: Random, maxMs: number, changes: number
   };
 }
 
-/** All effects take 1 ms, except for a few long stalls. */
+/** A scheduler under which each network or disk operation takes 1 ms, except for a few long stalls. */
 export function delayBoundedScheduler(random: Random, maxMs: number, delays: number, events: number): Scheduler {
   const late = new Set(Array.from({ length: delays }, () => random.below(events)));
   let asked = 0;

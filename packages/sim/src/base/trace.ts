@@ -26,7 +26,7 @@ export class Trace {
 
 const hex = (value: number): string => (value >>> 0).toString(16).padStart(8, '0');
 
-/** A 32-bit hash. */
+/** A non-cryptographic 32-bit hash of `bytes` from `start` to `end`. */
 export function hashBytes(bytes: Uint8Array, start = 0, end: number = bytes.length): number {
   let hash = 0x811c9dc5 ^ (end - start);
   for (let i = start; i < end; i++) hash = Math.imul(hash ^ bytes[i], 0x01000193);

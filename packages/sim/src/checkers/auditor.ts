@@ -167,10 +167,10 @@ export class Auditor {
 
   /** Updates the durable history, and schedules a check of the server for the end of the event. */
   #diskChanged(view: ServerView, path: string, change: () => void): void {
-    // Temporary files count only after their rename.
+    // Ignore a .tmp file: the checkers treat its content as stored only after the rename.
     if (path.endsWith('.tmp')) return;
     change();
-    // During truncation and recovery, every intermediate state must be valid. Reading `last` triggers the check.
+    // Reading `last` rescans and checks the disk: during TRUNC and recovery, every intermediate state must be valid.
     if (view.committedAtTrunc !== undefined || !view.isUp) void view.history.last;
     if (view.isUp) this.#pendingLooks.add(view);
   }

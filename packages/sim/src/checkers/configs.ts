@@ -34,7 +34,7 @@ function inferCommit(ghost: Ghost, view: ServerView, config: EnsembleConfig): vo
   const epoch = Math.max(epochOf(config.version), view.history.currentEpoch);
   const alone = counterOf(config.version) === 0 ? leadsAlone(ghost, view.sid, epoch) : undefined;
   if (alone !== undefined) alone.config = config;
-  // The leader's first transaction may be observed before the configuration is on its disk.
+  // A one-server quorum may log a transaction, and so count as established, before its configuration is on disk.
   if (alone?.isEstablished === true) ghost.configure(config);
   for (const attempts of ghost.attempts.values())
     for (const attempt of attempts.values())
@@ -61,7 +61,7 @@ export function checkElectorate(
   // After an interrupted synchronization, a server has transactions beyond its currentEpoch and cannot be elected.
   if (hasLostData || isDamaged || epochOfZxid(last) > currentEpoch) return;
   const logged = ghost.proposals.get(last)?.configVersion ?? 0;
-  // While the newest configuration is uncommitted, its predecessor counts as well.
+  // While the newest logged configuration is uncommitted, an election also needs a quorum of the one before it.
   const before = ghost.proposals.get(ghost.proposals.get(logged)?.previous ?? 0)?.configVersion ?? 0;
   if (logged > (ghost.config?.version ?? 0) && committed < before)
     ghost.fail(
@@ -73,7 +73,7 @@ export function checkElectorate(
     ghost.fail(
       53,
       'electorate',
-      `server ${sid} has configuration ${hex(logged)} in its history, but elects with ${hex(newest)}`,
+      `server ${sid} has configuration ${hex(logged)} in its history, but runs its election with configuration ${hex(newest)}`,
     );
   else if (newest > Math.max(committed, logged) && counterOfZxid(newest) > 0)
     ghost.fail(53, 'electorate', `server ${sid} waits for configuration ${hex(newest)}, which is not in its history`);

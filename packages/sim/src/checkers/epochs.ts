@@ -75,7 +75,11 @@ export function promised(
 ): void {
   const { sid, history } = view;
   if (history.acceptedEpoch < epoch) {
-    ghost.fail(4, 'epoch promise', `server ${sid} promises epoch ${epoch}, with ${history.acceptedEpoch} on disk`);
+    ghost.fail(
+      4,
+      'epoch promise',
+      `server ${sid} sends ACKEPOCH for epoch ${epoch}, but acceptedEpoch on its disk is ${history.acceptedEpoch}`,
+    );
   }
   checkClaim(ghost, view, 'ACKEPOCH', last);
   ghost.mark('a follower has promised this epoch before', current === undefined);
@@ -122,7 +126,7 @@ export function sentNewLeader(ghost: Ghost, attempt: Attempt): void {
   if (attempt.hasSentNewLeader) return;
   attempt.hasSentNewLeader = true;
   ghost.mark('a follower is ahead of the elected leader', ahead.size > 0);
-  // Skipped in runs with reconfigurations, where the quorum may have changed since the ACKEPOCHs.
+  // Skip the quorum check in runs with reconfigurations: the voters may have changed since the ACKEPOCHs.
   if (ghost.config !== undefined || ghost.pendingConfigs.size > 0) return;
   const eligible = [...promises].filter((sid) => !ahead.has(sid));
   if (ghost.isQuorum(new Set(eligible))) return;
@@ -137,7 +141,11 @@ export function checkClaim(ghost: Ghost, view: ServerView, where: string, claime
   if (view.hasLostData) currentEpochChanged(ghost, view, currentEpoch);
   if (view.hasLostData) {
     if (claimed > 0 || (claimed === 0 && view.hasForgotten))
-      ghost.fail(24, 'amnesia', `server ${view.sid} has lost its disk and claims ${hex(claimed)} in ${where}`);
+      ghost.fail(
+        24,
+        'amnesia',
+        `server ${view.sid} has lost its disk but reports last zxid ${hex(claimed)} in ${where}`,
+      );
     return;
   }
   if (claimed === last || claimed < 0) return;
@@ -146,7 +154,7 @@ export function checkClaim(ghost: Ghost, view: ServerView, where: string, claime
   ghost.fail(
     18,
     'memory is disk at the vote',
-    `server ${view.sid} claims ${hex(claimed)} in ${where}, its disk ends at ${hex(last)}`,
+    `server ${view.sid} claims zxid ${hex(claimed)} in ${where}, but the last durable zxid on its disk is ${hex(last)}`,
   );
 }
 
@@ -162,7 +170,7 @@ export function voted(ghost: Ghost, view: ServerView, round: number, zxid: numbe
     ghost.fail(
       18,
       'memory is disk at the vote',
-      `server ${view.sid} votes with epoch ${peerEpoch}, its disk has ${view.history.currentEpoch}`,
+      `server ${view.sid} votes with epoch ${peerEpoch}, but currentEpoch on its disk is ${view.history.currentEpoch}`,
     );
   }
 }
@@ -173,7 +181,11 @@ export function hasHistory(ghost: Ghost, view: ServerView, leader: number, epoch
   if (attempt === undefined) return;
   const { history, sid } = view;
   if (view.isVoter && history.currentEpoch < epoch) {
-    ghost.fail(7, 'NEWLEADER ack', `server ${sid} accepts epoch ${epoch}, with ${history.currentEpoch} on disk`);
+    ghost.fail(
+      7,
+      'NEWLEADER ack',
+      `server ${sid} accepts epoch ${epoch}, but currentEpoch on its disk is ${history.currentEpoch}`,
+    );
   }
   if (view.isVoter && (history.last < attempt.initialLast || !ghost.hasHistory(view, attempt.initialLast))) {
     ghost.fail(
@@ -183,7 +195,7 @@ export function hasHistory(ghost: Ghost, view: ServerView, leader: number, epoch
     );
   }
   if (view.isForeign === true)
-    ghost.fail(51, 'one history', `server ${sid} has the data of another ensemble, and follows ${leader}`);
+    ghost.fail(51, 'one history', `server ${sid} has the data of another ensemble, and follows leader ${leader}`);
   checkLearnerKey(ghost, view, attempt);
   view.hasLostData = false;
   view.committedAtTrunc = undefined;
@@ -203,7 +215,7 @@ export function establish(ghost: Ghost, attempt: Attempt): void {
   checkQuorums(ghost, attempt);
   const before = ghost.established.get(epoch);
   if (before !== undefined && before !== leader) {
-    ghost.fail(3, 'one leader per epoch', `epoch ${epoch} is led by ${leader} and by ${before}`);
+    ghost.fail(3, 'one leader per epoch', `epoch ${epoch} is led by server ${leader} and by server ${before}`);
   }
   checkOrder(ghost, attempt);
   ghost.established.set(epoch, leader);
@@ -221,7 +233,7 @@ export function establish(ghost: Ghost, attempt: Attempt): void {
     ghost.fail(
       15,
       'leader completeness',
-      `server ${leader} leads epoch ${epoch} from ${hex(initialLast)}, but ${hex(needed)} was committed`,
+      `server ${leader} leads epoch ${epoch} with last zxid ${hex(initialLast)}, but ${hex(needed)} was committed`,
     );
   }
   // Establishing a leader commits its whole history, including the part that it has only as a snapshot.
@@ -290,11 +302,15 @@ function checkQuorums(
   ghost: Ghost,
   { epoch, leader, initialLast, followers, committedAtQuorum, config }: Attempt,
 ): void {
-  // Uses the quorum at the time of the ACKs: the voters may have changed since.
+  // Checks the quorum as of the NEWLEADER ACKs, because the voters may have changed since.
   if (committedAtQuorum === undefined) {
-    ghost.fail(3, 'one leader per epoch', `server ${leader} leads epoch ${epoch} with ${followers.size} servers`);
+    ghost.fail(
+      3,
+      'one leader per epoch',
+      `server ${leader} leads epoch ${epoch} with ${followers.size} servers, but no quorum acknowledged NEWLEADER`,
+    );
   }
-  // Earlier proposals that this leader does not have will never be committed.
+  // Forget the pending reconfigs of earlier epochs that the new leader lacks: they will never be committed.
   for (const at of [...ghost.pendingConfigs.keys()]) {
     if (at > initialLast && epochOfZxid(at) < epoch) ghost.pendingConfigs.delete(at);
   }

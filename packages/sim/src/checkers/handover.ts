@@ -22,7 +22,7 @@ const isOpen = ({ state, session }: ClientConnection): boolean => state !== 'gon
 export class HandoverChecker {
   readonly #ghost: Ghost;
   readonly #terms = new WeakMap<Machine, Term>();
-  /** The announced successor, by the epoch that ends. */
+  /** The next leader that a handover announced, keyed by the epoch that the handover ends. */
   readonly #successors = new Map<number, number>();
   /** Learners that have confirmed a handover and must forward no more requests, by connection id. */
   readonly #holding = new Map<number, { readonly sid: number; readonly epoch: number }>();
@@ -42,7 +42,9 @@ export class HandoverChecker {
     if (successor === undefined) return;
     this.#successors.set(epoch, successor);
     if (!this.#holding.has(connection))
-      this.#fail(`server ${leader.sid} names its successor to ${learner.sid}, which has not confirmed the handover`);
+      this.#fail(
+        `server ${leader.sid} names its successor to server ${learner.sid}, which has not confirmed the handover`,
+      );
     // The quorum checks are skipped after a reconfiguration, because the leader's voter list may be stale.
     if (this.#ghost.config !== undefined) return;
     const confirmed = [...this.#holding.values()].filter((one) => one.epoch === epoch).map(({ sid }) => sid);
@@ -79,8 +81,8 @@ export class HandoverChecker {
     const successor = this.#successors.get(before.epoch) ?? (before.isLeader ? leader : 'none');
     this.#ghost.mark('a connection continues under the successor');
     if (leader === successor && epoch === before.epoch + 1) return;
-    const facts = `server ${sid} continues a connection of epoch ${before.epoch} in epoch ${epoch} under ${leader}`;
-    this.#fail(`${facts}; the successor was ${successor}`);
+    const facts = `server ${sid} continues a connection of epoch ${before.epoch} in epoch ${epoch} under leader ${leader}`;
+    this.#fail(`${facts}; the announced successor was ${successor}`);
   }
 
   #fail(facts: string): void {

@@ -70,7 +70,7 @@ export class HistoryIdChecker {
     this.#finalized(sid, history.historyId);
   }
 
-  /** An id is final only after a quorum has accepted it in one epoch, and no other id ever is. */
+  /** Checks that a history id becomes final only after a quorum accepted it in one epoch, and that only one id does. */
   #finalized(sid: number, id: number): void {
     if (id <= 0 || id === this.#final) return;
     if (this.#final !== 0)
@@ -108,8 +108,8 @@ export class HistoryIdChecker {
     const hasRival = claims.some((claim) => claim.id < 0 && claim.id !== -id);
     this.#ghost.mark('a leader chooses between two history ids', hasRival);
     if (yielding.has(claims[0].sid) && this.#isQuorum(yielding)) return;
-    const facts = claims.map((claim) => `${claim.sid} has ${claim.id} in epoch ${claim.epoch}`).join(', ');
-    this.#fail(`${claims[0].sid} chooses history id ${id}, although ${facts}`);
+    const facts = claims.map((claim) => `server ${claim.sid} has id ${claim.id} in epoch ${claim.epoch}`).join(', ');
+    this.#fail(`server ${claims[0].sid} chooses history id ${id}, although ${facts}`);
   }
 
   #acknowledged({ id, acceptors }: Round, { sid, history }: ServerView): void {

@@ -31,7 +31,7 @@ export interface Search {
 }
 
 const placesMax = 20_000;
-/** Number of operations shown before the first that cannot be placed. */
+/** Number of operations that a failure report shows before the first one that cannot be linearized. */
 const contextCount = 3;
 
 /** Searches for a linearization. The node is initially absent. */
@@ -50,7 +50,7 @@ export function findOrder(operations: readonly Operation[]): Search {
     if (tried.size === placesMax) return { verdict: 'undecided', window: [] };
     tried.add(key);
     const { next, latest } = nextOf(answered, place);
-    // This is a stack: answered operations are pushed last, so they are tried first.
+    // The search uses a stack: push unanswered operations first, so that the answered ones are tried before them.
     for (const [at, operation] of open.entries()) {
       if (operation.calledAt > latest || place.open.includes(at)) continue;
       const node = operation.step(place.node);

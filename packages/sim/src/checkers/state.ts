@@ -137,7 +137,7 @@ export function unreadable(ghost: Ghost, view: ServerView, zxid: number, problem
   ghost.fail(21, 'a durable state', `the snapshot of server ${view.sid} at ${hex(zxid)} cannot be read: ${problem}`);
 }
 
-/** The log continues without a gap after the latest snapshot, so the purged files were not needed. */
+/** Checks that the log continues without a gap after the latest snapshot, so that no purged file was needed. */
 export function checkRestorable(ghost: Ghost, view: ServerView): void {
   const { base, txns } = view.history;
   if (view.isDamaged || view.hasLostData) return;
@@ -172,7 +172,7 @@ export function truncated(
 ): void {
   const { history } = view;
   if (isCutTooFar(view)) return lost(ghost, view, view.heldAtTrunc);
-  // A snapshot cannot be truncated. The server then keeps its history, and must not follow with it (invariant 7).
+  // TRUNC cannot undo part of a snapshot: the server then keeps its history, and must not follow (invariant 7).
   const hasBase = history.snapshots.some((zxid) => zxid <= to);
   const isReachable = history.snapshots.includes(to) || (hasBase && history.find(to) !== undefined);
   if (history.base > to && !isReachable) return;
@@ -196,5 +196,9 @@ export function checkRestart(ghost: Ghost, sid: number, zxid: number, digest: bi
 /** Invariant 17: a server starts with its whole durable history. */
 export function checkStart(ghost: Ghost, view: ServerView, last: number): void {
   if (view.isDamaged || last === view.history.last) return;
-  ghost.fail(17, 'no hole', `server ${view.sid} starts with ${hex(last)}, its disk ends at ${hex(view.history.last)}`);
+  ghost.fail(
+    17,
+    'no hole',
+    `server ${view.sid} recovered to zxid ${hex(last)}, but the last durable zxid on its disk is ${hex(view.history.last)}`,
+  );
 }

@@ -41,7 +41,7 @@ export class WireAuditor implements NetworkWatcher {
   readonly votes = new Map<number, Notification>();
   /** Synchronization state of each leader-learner connection, by connection id. */
   readonly #learning = new Map<number, LearnerSync>();
-  /** Votes that were sent to their own candidate, which may echo them back. */
+  /** Votes that peers sent to the server they voted for, which may echo them back as its own vote. */
   readonly #relayed = new Set<string>();
 
   constructor(ghost: Ghost, disks: ReadonlyMap<number, SimDisk>) {
@@ -124,8 +124,8 @@ export class WireAuditor implements NetworkWatcher {
     if (senderState !== 'looking' || zxid === undefined || (leader !== sid && leader !== to)) return;
     const vote = `${leader} ${round} ${zxid} ${peerEpoch}`;
     if (leader === to) this.#relayed.add(vote);
-    // Peers may still vote for a history that the candidate has since lost. Echoing their vote claims nothing about its
-    // disk.
+    // Peers may still vote for this server with a zxid that it has since lost. When it only echoes such a vote, the
+    // zxid is not checked against its disk.
     if (this.#relayed.has(vote)) return;
     epochs.voted(this.ghost, this.ghost.server(sid), round, zxid, peerEpoch ?? 0);
   }
@@ -170,7 +170,7 @@ export class WireAuditor implements NetworkWatcher {
         checkLeaderKey(ghost, attempt);
         return epochs.sentNewLeader(ghost, attempt);
       case 'snap':
-        // Only an established leader has a zxid in its own epoch. If it alone is a quorum, this is the first evidence.
+        // A zxid of the leader's own epoch proves it established. For a one-server quorum, no earlier packet does.
         if (attempt?.isEstablished === false && epochOfZxid(packet.zxid) === attempt.epoch)
           epochs.establish(ghost, attempt);
         return;

@@ -40,7 +40,7 @@ export abstract class ClientSession {
   #frames = new FrameReader();
   #timeout: SimEvent | undefined;
   #attempt = 0;
-  /** The server of the last handshake. */
+  /** Id of the server with which this client last completed a handshake. */
   #server = 0;
 
   constructor(world: World, id: number, servers: readonly number[], timeoutMs: number) {

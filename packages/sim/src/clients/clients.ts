@@ -30,7 +30,7 @@ export type ClientOp =
 
 export type Reconfig = ClientOp & { readonly kind: 'reconfig' };
 
-/** Suffix of the second node's name in a multi. */
+/** A test multi writes two nodes; the second node's path is the first one's plus this suffix. */
 export const twin = '-too';
 
 /** Outcome of an operation. Unknown: the connection broke before the answer came. */

@@ -10,7 +10,7 @@ export class FrameReader {
     this.#bytes = concat(this.#bytes, bytes.subarray(start, end));
   }
 
-  /** The next complete frame, without its length. */
+  /** Returns the next complete frame without its length prefix, or undefined if more bytes are needed. */
   next(): JuteReader | undefined {
     if (this.#bytes.length < 4) return undefined;
     const end = 4 + new JuteReader(this.#bytes).int();

@@ -16,7 +16,7 @@ const isWrite = ({ op }: Done): boolean => writes.has(op.kind);
 /** The final value that a path must have. */
 export interface Expected {
   readonly path: string;
-  /** null: no such node. */
+  /** The node's expected data; null if the node must not exist. */
   readonly value: string | null;
 }
 
@@ -49,7 +49,7 @@ function checkOrder(ghost: Ghost, writes: readonly Done[]): void {
 function checkNodes(ghost: Ghost, histories: readonly (readonly Done[])[]): void {
   for (const [path, operations] of nodeHistories(histories)) {
     const { verdict, window } = findOrder(operations);
-    // If the search hits its limit, only the other checkers apply.
+    // A linearizability search that hits its state limit is undecided, and is not reported as a violation.
     ghost.mark('a long node history is linearizable', verdict === 'ordered' && operations.length >= 10);
     if (verdict !== 'disordered') continue;
     ghost.fail(25, 'linearizability', `the history of ${path} is not linearizable:\n${drawOperations(window)}`);
@@ -78,7 +78,7 @@ function checkRead(ghost: Ghost, done: Done): void {
   const isWritten = txn.kind === 'create' || txn.kind === 'setData';
   const value = isWritten && txn.data !== null ? String.fromCharCode(...txn.data) : '';
   if (!isWritten || txn.path !== done.op.path || value !== done.value) {
-    ghost.fail(29, 'read exactness', `${facts}, which wrote ${value}`);
+    ghost.fail(29, 'read exactness', `${facts}, but that transaction wrote ${value}`);
   }
 }
 

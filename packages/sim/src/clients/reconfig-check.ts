@@ -21,7 +21,7 @@ export function checkReconfiguration(ghost: Ghost, op: Reconfig, { zxid, error }
   if (before === undefined || (error !== 0 && error !== errorCodes.BadVersion)) return;
   const { version = before.version } = op;
   if ((version === before.version) !== (error === 0)) {
-    const facts = `a reconfig for version ${hex(version)} returned ${error} while version ${hex(before.version)} is active`;
+    const facts = `a reconfig for version ${hex(version)} returned error code ${error} while version ${hex(before.version)} is active`;
     return ghost.fail(23, 'configuration', facts);
   }
   if (error !== 0) return;

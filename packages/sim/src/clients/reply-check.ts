@@ -5,7 +5,7 @@ import { decodeText } from '@corral/protocol';
 import type { Ghost } from '../ghost/ghost.ts';
 import { hex } from '../ghost/ghost.ts';
 
-/** `asked`: the xid of the oldest pending request, and the last zxid that the client has seen. */
+/** Checks a reply's order. `asked`: the xid of the oldest pending request, and the client's last seen zxid. */
 export function checkAnswer(
   ghost: Ghost,
   client: number,

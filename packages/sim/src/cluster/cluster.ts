@@ -92,14 +92,14 @@ export class Cluster implements World {
     const manualConfigs = this.manualConfigs.get(sid);
     if (manualConfigs !== undefined) return manualConfigs;
     if (this.config.members.has(sid)) return this.config;
-    // A voter outside all groups would make the configuration invalid.
+    // With quorum groups, a joining server starts as an observer: a voter outside all groups would be invalid.
     const role = this.config.groups === undefined ? 'participant' : 'observer';
     return { ...this.config, members: new Map([...this.config.members, [sid, memberOf(sid, role)]]) };
   }
 
   node(sid: number): SimNode {
     const node = this.nodes.get(sid);
-    if (node === undefined) throw new Error(`there is no server ${sid}`);
+    if (node === undefined) throw new Error(`the simulated ensemble has no server ${sid}`);
     return node;
   }
 

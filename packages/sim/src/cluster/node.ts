@@ -50,7 +50,7 @@ export class SimNode implements Place, ProcessOwner {
     if (this.state === 'up') return true;
     this.starts++;
     this.#world.trace.number(0x5000 + this.sid);
-    // Drops a page cache that a failed fsync has garbled: the ensemble may not tolerate another corrupt server.
+    // Drops unsynced data that a failed fsync has garbled: the ensemble may not tolerate one more corrupt server.
     if (this.disk.isCacheGarbled) this.disk.power();
     this.process = new SimProcess(this.#world, this);
     try {

@@ -53,7 +53,7 @@ export class PeerEnd implements End {
     return this.#process.isAlive;
   }
 
-  // Incoming bytes.
+  // Bytes that the socket receives from the simulated network.
 
   opened(connection: Connection): void {
     this.#connection = connection;
@@ -72,7 +72,7 @@ export class PeerEnd implements End {
     this.#process.peers.free(this.#number);
   }
 
-  // Outgoing bytes.
+  // Bytes that the socket sends into the simulated network.
 
   get #out(): Pipe {
     const { toAcceptor, toDialer } = this.#connection!;

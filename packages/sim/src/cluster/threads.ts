@@ -1,5 +1,5 @@
-// The client threads of a simulated server. Each keeps running while the main thread is paused, and batches between the
-// two are delayed. All end with the process.
+// The client threads of a simulated server. Each keeps running while the main thread is paused, and message batches to
+// and from the main thread are delayed. All threads end with the process.
 
 import { ClientThread, ThreadHub, Versions } from '@corral/core';
 import type { InputBody, Moment, Served, ThreadChannel } from '@corral/core';
@@ -46,7 +46,7 @@ class SimThread implements EndOwner {
   readonly #channel: ThreadChannel;
   readonly #served = new Map<number, Served>();
   #serial = 0;
-  /** When the main thread last read a batch of this thread, on the server's clock. */
+  /** When the main thread last read a message batch from this client thread, on the server's clock. */
   #lastContactAt = 0;
 
   constructor(world: World, main: MainThread, hub: ThreadHub, random: Random) {

@@ -7,7 +7,7 @@ import type { Random } from '../base/random.ts';
 import { SimFile } from './sim-file.ts';
 import type { SyncFailure } from './sim-file.ts';
 
-/** The operations that change the disk. A crash point can follow each. */
+/** The operations that change the disk. A crash can be injected after each. */
 export type Primitive = 'create' | 'write' | 'sync' | 'truncate' | 'rename' | 'remove' | 'syncDir';
 
 export type DiskFault =
@@ -22,7 +22,7 @@ export type DiskFault =
   /** Reads fail with EIO for every file whose path contains `path`. */
   | { readonly kind: 'unreadable'; readonly path: string };
 
-/** Thrown at a crash point and by every later change. The caller must stop the server. */
+/** Thrown at an injected crash and by every later change to the disk. The caller must stop the server. */
 export class CrashSignal extends Error {
   override readonly name = 'CrashSignal';
   readonly ending: 'kill' | 'power';
@@ -74,7 +74,7 @@ export class SimDisk implements PlainDisk {
   readonly #random: Random;
   #faults: DiskFault[] = [];
   #armed: Armed | undefined;
-  /** A crash point was reached: nothing changes until the server has stopped. */
+  /** Set by an injected crash: the disk rejects every change until the server has stopped. */
   crash: CrashSignal | undefined;
   /** Number of completed operations that changed the disk. */
   primitives = 0;
@@ -82,14 +82,14 @@ export class SimDisk implements PlainDisk {
   crashAt = 0;
   /** Number of injected faults that have fired. */
   faultsStruck = 0;
-  /** A failed fsync has left garbage in the cache. */
+  /** True if a failed fsync has left garbage in the page cache. */
   isCacheGarbled = false;
 
   constructor(random: Random) {
     this.#random = random;
   }
 
-  // Faults.
+  // Disk fault injection.
 
   inject(fault: DiskFault): void {
     this.#faults.push(fault);
@@ -215,7 +215,7 @@ export class SimDisk implements PlainDisk {
     this.#done('remove');
   }
 
-  /** Makes every change of a name in the directory durable. */
+  /** Simulates a directory fsync: makes every create, rename and remove in `dir` durable. */
   syncDir(dir: string): void {
     this.#maybeFail('syncDir', dir);
     const hasChanged = this.#pending.length > 0;
@@ -245,9 +245,9 @@ export class SimDisk implements PlainDisk {
     return this.#pending.length > 0;
   }
 
-  // Crashes.
+  // Effects of a process kill and of a power loss on the disk.
 
-  /** A kill keeps the page cache. */
+  /** Simulates a process kill: unsynced data stays in the page cache. */
   kill(): void {
     this.#armed = this.crash = undefined;
   }

@@ -3,7 +3,7 @@
 import { copyOf } from '../base/allocate.ts';
 import type { Random } from '../base/random.ts';
 
-/** The state of the cache after a failed fsync. In every mode the data never becomes durable. */
+/** The state of the page cache after a failed fsync. In every mode the data never becomes durable. */
 export type SyncFailure = 'kept' | 'reverted' | 'garbage';
 
 /** A disk writes a sector whole or not at all. */
@@ -22,7 +22,7 @@ export class SimFile {
   durableSize = 0;
   /** Sectors whose cached content was not written back. */
   readonly dirty = new Set<number>();
-  /** Lowest byte that was written since the last sync. */
+  /** Lowest file offset that was written since the last fsync. */
   #writtenFrom = Infinity;
   #wasCut = false;
 
@@ -65,7 +65,7 @@ export class SimFile {
     return onlyGrew;
   }
 
-  /** An fsync fails: the pages count as clean from now on, whatever is in them. */
+  /** Simulates a failed fsync: dirty pages are marked clean without being written; `mode` decides their content. */
   failSync(mode: SyncFailure): void {
     if (mode === 'reverted') {
       this.cached = copyOf(this.durable);
@@ -78,7 +78,7 @@ export class SimFile {
     this.#wasCut = true;
   }
 
-  /** Power fails: every unsynced page is old, new or torn, the size old or new. */
+  /** Simulates a power loss: each unsynced page ends up old, new or torn, and the file size old or new. */
   power(random: Random): void {
     if (this.dirty.size > 0 || this.size !== this.durableSize) {
       const size = random.chance(50) ? this.size : this.durableSize;
@@ -126,7 +126,7 @@ export class SimFile {
     this.durable[offset] = this.cached[offset] ^= 1 << bit;
   }
 
-  /** Replaces the durable content by the chosen sectors of the cached one; what was never written reads as zeros. */
+  /** Copies the sectors selected by `isWritten` from the page cache to disk; never-written bytes read as zeros. */
   #writeBack(size: number, isWritten: (sector: number) => boolean): void {
     if (size > this.durable.length) this.durable = copyOf(this.durable, Math.max(size, 2 * this.durable.length));
     else if (size < this.durableSize) this.durable.fill(0, size, this.durableSize);

@@ -11,7 +11,7 @@ import type { SimNode } from '../cluster/node.ts';
 import type { Random } from '../base/random.ts';
 import { Probe } from './probe.ts';
 
-/** Root of the subtree that is reserved for the drill's clients. */
+/** Root of the subtree that is reserved for the clients of a drill (a targeted workload). */
 export const root = '/d';
 export const leaves = ['/d/a', '/d/b'] as const;
 export const paths = [root, ...leaves] as const;

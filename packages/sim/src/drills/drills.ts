@@ -21,7 +21,7 @@ const workloads = [
 const lots = workloads.flatMap(({ percent }, index) => Array<number>(percent).fill(index + 1));
 const delayMaxMs = 2;
 
-/** Shortens the rest of the run, to offset the time of a long drill. */
+/** Knob overrides that shorten the rest of a run, to offset the time of a long targeted workload (drill). */
 const shortPlan = { events: 100, visitors: 0, writer: 0, idle: 0 };
 
 type Drawn = { readonly drill: number; readonly threads: number } & Partial<typeof shortPlan>;
@@ -44,7 +44,7 @@ export class Drills {
     this.#random = random;
   }
 
-  /** A scheduler that is fast during the drill, and `usual` after it. */
+  /** A scheduler with short delays while the targeted workload (drill) runs; afterwards it defers to `usual`. */
   pace(usual: Scheduler): Scheduler {
     if (this.#number === 0) return usual;
     return { ...usual, delay: (actor, activity) => (this.#fast ?? usual).delay(actor, activity) };

@@ -18,7 +18,7 @@ export function interruptFirstEpochs(drill: Drill): void {
     drill.disconnect(victim);
     if (random.chance(70)) victim.kill();
     else victim.power();
-    // The victim usually misses the next epoch, and the previous victim returns for it.
+    // The crashed server usually stays down for the next epoch, while the server crashed before it restarts.
     const staysDown = random.chance(80) && cluster.auditor.ghost.hasQuorum(({ sid }) => sid !== victim.sid);
     for (const node of members) if (node !== victim || !staysDown) node.start();
   }

@@ -7,7 +7,7 @@ import { root } from './drill.ts';
 import type { Drill } from './drill.ts';
 import type { Probe } from './probe.ts';
 
-/** Requests are spread over this time, which covers an undisturbed handover. */
+/** Period over which client requests are spread: long enough for a leader handover without faults. */
 const busyMs = 40;
 const stepMs = 400;
 /** Packets at which a fault can be injected. Undefined stands for the announcement of the successor. */
@@ -73,7 +73,7 @@ function undisturbed(drill: Drill, leader: SimNode, probes: readonly Probe[]): v
   if (stops) leader.kill();
   drill.heal();
   drill.settle();
-  // No guarantee in these cases: weights may rule out any successor, and a role change ends local sessions.
+  // Skip the seamless-handover check: weights may rule out every successor, and a role change ends local sessions.
   if (!drill.isSteady || voters < 2 || groups > 0 || localSessions > 0) return;
   const fail = (facts: string): void => ghost.fail(59, 'seamless handover', facts);
   ghost.mark('an undisturbed handover');
@@ -108,7 +108,7 @@ function disturbed(drill: Drill, leader: SimNode): void {
   cluster.run(fault === 'disconnect' || fault === 'restart' ? busyMs : random.between(busyMs, 4 * stepMs));
 }
 
-/** One server's disk stalls while the others hand over again. */
+/** Stalls one server's disk while the other servers hand over leadership again, so that it misses epochs. */
 function missEpochs({ cluster, random, members }: Drill, successor: number): void {
   const slow = random.pick(members.filter(({ sid }) => sid !== successor));
   cluster.note(`* the disk of ${slow.name} stalls during further handovers`);

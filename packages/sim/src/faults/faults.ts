@@ -84,7 +84,7 @@ function crashPoint(ending: 'kill' | 'power'): Fault {
   };
 }
 
-/** Most network faults heal after a random time. */
+/** Schedules the healing of a network fault in 60 % of cases. `what` is the fault's description for the log. */
 function untilHealed({ cluster, random }: FaultContext, what: string): string {
   if (!random.chance(60)) return what;
   const ms = random.between(50, 5000);

@@ -11,7 +11,7 @@ import { dataDir } from '../base/addresses.ts';
 import type { Random } from '../base/random.ts';
 import { sectorBytes } from '../disk/sim-file.ts';
 
-/** The place of a record in a log file, with its checksum, length and end mark. */
+/** The byte range of a record in a log file, with its checksum, length and end mark. */
 interface Place {
   readonly path: string;
   readonly zxid: number;
@@ -37,7 +37,7 @@ export function corruptRecord({ auditor }: Cluster, node: SimNode, random: Rando
   const records = logs.flatMap((path) => recordsIn(ghost, node, path));
   const needed = records.filter(isNeeded);
   if (needed.length === 0) return `${node.name} loses its power`;
-  // A blank sector in the last batch is indistinguishable from a torn write.
+  // A zeroed sector in a log's last write batch looks like a torn write, so only earlier records may be zeroed.
   const lastOf = new Map(records.map((record) => [record.path, record]));
   const early = needed.filter(
     (record) => (sectorOf(record) + 1) * sectorBytes <= lastBatchStart(node, lastOf.get(record.path)!),

@@ -37,7 +37,7 @@ export function loseFile(cluster: Cluster, node: SimNode, random: Random, isAfte
   node.power();
   const before = factsOf(view);
   const pattern = isInDiscovery ? /acceptedEpoch$/ : isAfterSnap ? snapshots : random.pick(kindsOfFiles);
-  // Spares historyId until all servers have it: a quorum without one creates a new id, as after a restore.
+  // Spares the historyId file until all servers have it: a quorum without it creates a new id, as after a restore.
   const othersHaveId = [...ghost.servers.values()].every(({ history }) => history.historyId > 0);
   const paths = [...disk.names.keys()].filter(
     (path) => pattern.test(path) && (othersHaveId || !path.endsWith('historyId')),

@@ -24,7 +24,7 @@ export function moveSession(cluster: Cluster, random: Random): string | undefine
   const overlaps = random.chance(50);
 
   const create = (client: SimClient): void => {
-    // Under an Apache leader, a stale connection may get the error code of the other one.
+    // Avoid failing creates with Apache members: their leader may send one connection's error code to the other.
     const path = knobs.apache === 0 && random.chance(25) ? existingPath : `/moved${client.id}`;
     client.submit({ kind: 'create', path, value: '' });
     client.answered = (done) => {

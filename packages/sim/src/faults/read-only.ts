@@ -9,7 +9,7 @@ import type { SimNode } from '../cluster/node.ts';
 import type { Random } from '../base/random.ts';
 
 const readerId = 200;
-/** Read-only mode begins after two seconds, on a clock that may be slow. */
+/** How long to wait for read-only mode: it begins after two seconds, on a server clock that may be slow. */
 const readOnlyAfterMs = 2300;
 
 /** Writes a snapshot as the admin command does. Small chunks make it as slow as that of a large tree. */
@@ -38,7 +38,7 @@ function inChunks(source: SnapshotSource, chunkBytes: number): SnapshotSource {
   return { zxid: source.zxid, next, abandon: () => source.abandon() };
 }
 
-/** Restarts a server in isolation until it is read-only, uses it, and lets it rejoin during a snapshot. */
+/** Restarts a server in isolation until it is read-only, sends it requests, and lets it rejoin during a snapshot. */
 export function serveReadOnly(cluster: Cluster, node: SimNode, random: Random): string | undefined {
   const { network, knobs } = cluster;
   if (knobs.readOnly === 0) return undefined;

@@ -4,10 +4,10 @@
 import { errorTable } from '@corral/protocol';
 
 export const marks = [
-  // Ensemble sizes and schedulers.
+  // Coverage points for ensemble sizes and schedulers.
   ...['1 voter', '2 voters', '3 voters', '4 voters', '5 voters', '6 voters', '7 voters', 'observers', 'joiners'],
   ...['uniform order', 'priority order', 'delay-bounded order'],
-  // Elections and discovery.
+  // Coverage points for leader election and discovery.
   'a server votes in its fifth round',
   'two servers try to lead the same epoch',
   'an epoch is promised and never led',
@@ -23,7 +23,7 @@ export const marks = [
   'a leader begins with no history at all',
   'a leader begins after an epoch without transactions',
   "a leader begins and other servers' proposals are discarded",
-  // Synchronization.
+  // Coverage points for the synchronization of a learner with its leader.
   ...['DIFF without transactions', 'DIFF with transactions', 'TRUNC'],
   ...['SNAP', 'an observer gets a DIFF', 'an observer gets a SNAP'],
   'TRUNC over several log files',
@@ -33,7 +33,7 @@ export const marks = [
   'a proposal between NEWLEADER and UPTODATE',
   'a commit between NEWLEADER and UPTODATE',
   'a follower synchronizes with an established leader',
-  // Broadcast.
+  // Coverage points for Zab's broadcast phase.
   'committed by a bare majority',
   'committed by more than a majority',
   'committed without the disk of its leader',
@@ -45,7 +45,7 @@ export const marks = [
   'a sync through a follower',
   'a sync reaches a follower with unapplied commits',
   'a session is validated by its leader',
-  // Reconfiguration.
+  // Coverage points for reconfiguration.
   ...['a voter joins', 'a voter leaves', 'an observer gets a vote', 'a voter becomes an observer', 'an observer joins'],
   'the leader is voted out',
   'a proposed configuration is discarded with its leader',
@@ -57,20 +57,20 @@ export const marks = [
   'a conditional reconfiguration is carried out',
   'a whole list of members replaces the old one',
   'a reconfiguration brings groups',
-  // Groups and weights.
+  // Coverage points for quorum groups and weights.
   'a leader begins with several groups',
   'a voter of weight 0 follows',
   'committed by a minority with enough weight',
-  // Handovers, history ids, client threads and races.
+  // Coverage points for leader handovers, history ids, client threads and races.
   ...['an undisturbed handover', 'a successor fails', 'a connection continues under the successor'],
   'a leader chooses between two history ids',
   'a thread replies while the main thread stalls',
   ...['a write on a connection that its session has left', 'a session is resumed while it closes'],
-  // Corruption.
+  // Coverage points for corrupt data on disk.
   'the last record of a log is corrupted',
   'a record in the middle of a log is corrupted',
   'a confirmed sector of a log turns blank',
-  // Mixed ensembles.
+  // Coverage points for ensembles with both Corral and Apache servers.
   ...['Apache 3.5 leads Corral', 'Apache 3.8 leads Corral', 'Apache 3.9 leads Corral'],
   ...['Corral leads Apache 3.5', 'Corral leads Apache 3.8', 'Corral leads Apache 3.9', 'Apache observes'],
   ...['diff from Apache', 'snap from Apache', 'diff to Apache', 'snap to Apache'],
@@ -81,7 +81,7 @@ export const marks = [
   'Apache skips a packet that it does not know',
   'Apache leaves old bodies in the errors of a multi',
   'Apache leaves a change in a multi that failed',
-  // Disks and starts.
+  // Coverage points for disks and server startup.
   ...['a start with nothing', 'a start with a snapshot alone', 'a start with both'],
   'a start with several log files',
   'a start between two epochs',
@@ -103,7 +103,7 @@ export const marks = [
   ...['power lost while looking', 'power lost while starting'],
   ...['halt while leading', 'halt while following', 'halt while looking'],
   'a server does not start on a failing disk',
-  // Injected faults, by kind.
+  // Coverage points for injected faults, one per kind.
   ...['fault kill', 'fault power', 'fault crashPoint', 'fault killPoint', 'fault allDown', 'fault wipe', 'fault pause'],
   'fault oldData',
   ...['fault garble', 'fault namesFail', 'fault snapshot', 'fault readOnly'],
@@ -115,13 +115,13 @@ export const marks = [
   ...['fault cut', 'fault oneWay', 'fault isolate', 'fault reset', 'fault stall', 'fault hold', 'fault narrow'],
   ...['fault syncFails', 'fault ioError', 'fault full', 'fault stuckDisk', 'fault slowDisk', 'fault wallClock'],
   ...['fault handOver', 'fault retire', 'fault start', 'fault healNetwork'],
-  // Transactions.
+  // Coverage points for the types and outcomes of transactions.
   ...['txn create', 'txn delete', 'txn setData', 'txn multi', 'txn error', 'txn createSession', 'txn closeSession'],
   'a multi fails at its first part',
   'a multi fails at a later part',
   'a session ends with ephemerals',
   'a container is reaped',
-  // Sessions and clients.
+  // Coverage points for sessions and client requests.
   ...['create ok', 'create refused', 'create unknown', 'set ok', 'set refused', 'set unknown'],
   ...[
     'delete ok',
@@ -139,7 +139,7 @@ export const marks = [
   'a client finds a server behind what it has seen',
   'a request through a server that its session has left is refused',
   'a long node history is linearizable',
-  // Model clients: requests and their results.
+  // Coverage points for the requests of model clients ("visitors") and their results.
   ...['visitor create Ok', 'visitor create NodeExists', 'visitor create NoNode', 'visitor create NoAuth'],
   'visitor create NoChildrenForEphemerals',
   ...['visitor set Ok', 'visitor set NoNode', 'visitor set BadVersion', 'visitor set NoAuth'],
@@ -149,18 +149,18 @@ export const marks = [
   ...['visitor children NoAuth', 'visitor multi Ok', 'visitor sync Ok', 'visitor watch Ok', 'visitor close Ok'],
   ...['an access rule forbids a read', 'an access rule withholds an event', 'visitor watch NoAuth'],
   ...['visitor setAcl Ok', 'visitor setAcl NoNode', 'visitor setAcl BadVersion', 'visitor setAcl NoAuth'],
-  // Local sessions.
+  // Coverage points for local sessions.
   'a local session writes',
   'a local session becomes global',
   'a client reconnects while its session becomes global',
   'visitor create EphemeralOnLocalSession',
-  // Times to live, quotas and other limits.
+  // Coverage points for TTL nodes, quotas and other limits.
   ...['a TTL node is reaped', 'a TTL node is renewed'],
   ...['visitor create QuotaExceeded', 'visitor set QuotaExceeded', 'the usage of a quota is read'],
   ...['the last sequence number is given', 'a sequence number wraps'],
   ...['a request of the largest size is committed', 'a request is too long'],
   ...['a transaction of the largest size is committed', 'a transaction is too long'],
-  // Watches.
+  // Coverage points for watches.
   ...['data watch: created', 'data watch: deleted', 'data watch: changed', 'child watch: children'],
   ...['child watch: deleted', 'persistent watch: changed', 'persistent watch: created', 'persistent watch: deleted'],
   ...['persistent watch: children', 'recursive watch: created', 'recursive watch: deleted', 'recursive watch: changed'],
@@ -172,7 +172,7 @@ export const marks = [
     'setWatches fires: changed',
     'setWatches fires: children',
   ],
-  // Liveness checks at the end of a run.
+  // Coverage points for the liveness checks at the end of a run.
   'a majority alone is enough',
   'a majority alone is enough while the minority is down',
   'a majority alone is enough beside a bridge',

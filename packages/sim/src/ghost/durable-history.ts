@@ -1,6 +1,6 @@
 // The part of a server's history that certainly survives a power failure, as recovery would replay it: the latest
 // durable snapshot and the transactions of all durable log files. It is updated with every record, and reads a file
-// again only after cuts and renames. It shares nothing with recovery except the checksum.
+// again only after truncations and renames. It shares nothing with recovery except the checksum.
 
 import { adler32, decodeText } from '@corral/protocol';
 import type { SimDisk } from '../disk/disk.ts';

@@ -116,7 +116,7 @@ export class Ghost {
   /** Open sessions by zxid, with the first server that reported them. */
   readonly sessions = new Map<number, { readonly text: string; readonly sid: number }>();
   readonly #report: Report;
-  /** The first violation. */
+  /** The first invariant violation of the run, if any. */
   violation: Violation | undefined;
 
   /** Coverage points that this run has reached. */

@@ -24,7 +24,7 @@ export interface Features {
   readonly readOnly: number;
   /** 1: clients count their xids from 1 on each connection, as kazoo does. */
   readonly xidsRestart: number;
-  /** Longest request and longest transaction. Model clients probe these limits when they are small. */
+  /** Size limits of a request and a transaction, in bytes. Model clients test these limits when they are small. */
   readonly frameBytesMax: number;
   readonly txnBytesMax: number;
 }

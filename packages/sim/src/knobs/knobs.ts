@@ -15,13 +15,13 @@ export interface Knobs extends Features {
   readonly snapCount: number;
   /** Size in bytes at which the transaction log rolls to a new file; 0 for never. */
   readonly logBytesMax: number;
-  /** Bytes in flight on a connection before the rest counts as backlog. */
+  /** Bytes in flight on a connection before further bytes queue up as the sender's backlog. */
   readonly windowBytes: number;
   /** Maximum network or disk latency, apart from rare long stalls. */
   readonly delayMaxMs: number;
   /** Bytes of data in a client's write. */
   readonly dataBytes: number;
-  /** Snapshots kept; 0 for all. */
+  /** Number of snapshots that a purge retains; 0 retains all. */
   readonly keepSnapshots: number;
   /** Maximum clock drift, in thousandths. */
   readonly driftPermille: number;
@@ -45,7 +45,7 @@ export interface Knobs extends Features {
   readonly lateTimer: number;
   /** Percentage of appends that roll the log. */
   readonly newLogFile: number;
-  /** Percentage of events that simultaneous events may overtake. */
+  /** Percentage of events that may be overtaken by other events scheduled for the same simulated time. */
   readonly anyOrder: number;
 }
 
@@ -87,7 +87,7 @@ export const formatKnobs = (knobs: Knobs): string =>
     .join(',');
 
 const positive = new Set(['voters', 'tickMs', 'initLimitMs', 'syncLimitMs', 'windowBytes', 'counterMax']);
-/** Upper bounds of switches, modes and percentages. */
+/** Maximum values of the knobs that are switches, modes or percentages. */
 const most = new Map([
   ...['aclChanges', 'accessRules', 'calm', 'writer', 'newsAsked', 'core', 'idle', 'readOnly', 'xidsRestart'].map(
     (name) => [name, 1] as const,

@@ -36,7 +36,7 @@ export class Lab {
     return this.#transcribe(() => this.#timeline.perform(statement));
   }
 
-  /** Runs the next events. */
+  /** Runs the next `events` simulated events, and returns the transcript lines that they produce. */
   step(events = 1): readonly string[] {
     let left = events;
     return this.until(() => left-- <= 0, Infinity);

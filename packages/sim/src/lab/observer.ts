@@ -96,7 +96,7 @@ class Proposals {
 class ServerObserver {
   /** The last DIFF, TRUNC or SNAP that the server received. */
   catchUp: WirePacket | undefined;
-  /** The server's state without the disk queue, which changes too often to count as a step of the player. */
+  /** The server's state without the disk queue length, which changes too often for playback to stop at it. */
   standing!: Omit<LabServer, 'diskQueue'>;
   readonly #stage: Stage;
   readonly #node: SimNode;
@@ -219,7 +219,7 @@ const stateOf = ({ isStopped, isConnected }: SimClient): LabClient['state'] =>
   isStopped ? 'stopped' : isConnected ? 'connected' : 'connecting';
 
 export class Observer {
-  /** Incremented by each server or client change at which the player stops. */
+  /** Counts the changes of server or client state; playback stops at each of them. */
   changes = 0;
   readonly #stage: Stage;
   readonly #proposals: Proposals;

@@ -30,7 +30,7 @@ const waitMsMax = 30_000;
 const leadingEpoch = ({ servers }: LabState): number =>
   Math.max(0, ...servers.filter(({ role, isServing }) => role === 'leading' && isServing).map(({ epoch }) => epoch));
 
-/** Returns a predicate that is called for each moment after `from`, and is true once the goal is reached. */
+/** Returns a predicate that is called for each recorded state after `from`, and is true once the goal is reached. */
 function watchFor(goal: Goal, from: LabState): (moment: Moment) => boolean {
   let changedAt: number | undefined;
   return ({ state, weight, isPause }) => {
@@ -72,7 +72,11 @@ export class Player {
    */
   load(scenario: string): string | undefined {
     const [boot, ...statements] = statementsIn(scenario);
-    if (boot === undefined) throw new ScenarioError(0, 'the scenario is empty: write boot A B C');
+    if (boot === undefined)
+      throw new ScenarioError(
+        0,
+        'the scenario is empty: it must first name its servers; for example, write boot A B C',
+      );
     const timeline = new Timeline(boot);
     const problem = performAll(timeline, statements);
     this.#timeline = timeline;
@@ -81,7 +85,7 @@ export class Player {
   }
 
   /**
-   * Runs statements at the cursor, and advances it by one moment. The remaining events are recorded ahead of it.
+   * Runs statements at the playback position, and moves one recorded state forward. Later states are only recorded.
    *
    * @throws ScenarioError if a statement is invalid or exceeds a limit; the run is then unchanged
    */
@@ -122,13 +126,13 @@ export class Player {
     return hasReached;
   }
 
-  /** Moves the cursor back to where `advance('change')` would have stopped before. */
+  /** Rewinds playback to the previous visible change: the reverse of `advance('change')`. */
   back(): void {
     const { moments } = this.#timeline;
     const isStop = (moment: number): boolean => moments[moment].isPause;
     const isNotable = (moment: number): boolean => moments[moment].weight === weights.notable;
     let at = this.#cursor;
-    // Undo the last change, and then the quiet time before it.
+    // Rewind past the last visible change, and then past the uneventful states before that change.
     while (at > 0 && !isNotable(at)) at--;
     do at--;
     while (at > 0 && !isStop(at));

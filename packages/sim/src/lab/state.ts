@@ -7,7 +7,7 @@ import type { Role } from '../machine/machine.ts';
 export interface LabCell {
   readonly zxid: string;
   readonly epoch: number;
-  /** Position in the history. Cells of different servers with the same position share a column. */
+  /** The transaction's position in the history, which selects its column when the servers' logs are displayed. */
   readonly place: number;
   /** Short label of the transaction, such as `x=1` or `createSession`. */
   readonly summary: string;
@@ -22,7 +22,7 @@ export interface LabServer {
   readonly name: string;
   /** The server's role in the last committed configuration. */
   readonly membership: 'voter' | 'observer' | 'none';
-  /** Undefined while the process is down. */
+  /** The server's current role; undefined while its process is down. */
   readonly role: Role | undefined;
   /** The reason for the halt, if the process halted. */
   readonly halted: string | undefined;
@@ -58,7 +58,7 @@ export interface LabServer {
 export interface LabRequest {
   /** The request in scenario syntax, such as `put x=1`. */
   readonly text: string;
-  /** unknown: the connection broke before the answer came. */
+  /** The request's outcome. `unknown`: the connection broke before the reply arrived. */
   readonly outcome: 'waiting' | 'ok' | 'refused' | 'unknown';
   /** The value that was read, `ok` with the zxid of a write, or the name of an error. */
   readonly result: string;
@@ -81,12 +81,12 @@ export interface LabClient {
 export interface LabNetwork {
   /** Cut links, by direction: `A>B`. */
   readonly cuts: readonly string[];
-  /** Held packet types: `A->B PROPOSAL`. */
+  /** The packet types that the network is holding back, by link, such as `A->B PROPOSAL`. */
   readonly holds: readonly string[];
 }
 
 export interface LabState {
-  /** Simulated milliseconds since the beginning. */
+  /** Simulated milliseconds since the start of the run. */
   readonly now: number;
   /** Number of events run so far. */
   readonly events: number;

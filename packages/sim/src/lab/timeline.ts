@@ -13,7 +13,7 @@ import { checkSize, labLimits } from './limits.ts';
 import { Observer } from './observer.ts';
 import type { LabState } from './state.ts';
 
-/** The importance of a moment for display. */
+/** How important a recorded state is for display, from invisible to notable. */
 export const weights = { none: 0, background: 1, notable: 2 } as const;
 type Weight = (typeof weights)[keyof typeof weights];
 
@@ -79,7 +79,11 @@ export class Timeline {
   constructor(boot: string) {
     checkSize(boot);
     const wanted = readBoot(boot, 0, plainKnobs);
-    if (wanted === undefined) throw new ScenarioError(0, `"${boot}": write boot A B C`);
+    if (wanted === undefined)
+      throw new ScenarioError(
+        0,
+        `"${boot}" is not a boot statement that names the servers; for example, write boot A B C`,
+      );
     this.stage = openStage(wanted);
     this.#observer = new Observer(this.stage);
     this.stage.recordPackets().changed = (packet) => this.#packetChanged(packet);
@@ -126,7 +130,7 @@ export class Timeline {
     const problem = attempt(() => execute(this.stage, text));
     const events = this.head + 1 - first;
     if (problem instanceof Unmet) this.#weight = weights.none;
-    // A `step` or a failed statement has no state of its own to record, so it is stored as its event count.
+    // Records a `step` or a failed statement by the number of events that it ran, so that a replay stops there too.
     if (problem instanceof Unmet || events === Number(stepPattern.exec(text)?.[1]) || /^step \d+$/.test(text)) {
       if (events > 0) this.#write(cutShort(text, events), first);
     } else {
@@ -147,7 +151,7 @@ export class Timeline {
     return problem?.message;
   }
 
-  /** The statements that lead to a moment. */
+  /** The scenario statements that reproduce the recorded state with index `moment`. */
   scenarioTo(moment: number): string[] {
     return this.passages
       .filter(({ first }) => first <= moment)

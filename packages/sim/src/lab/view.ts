@@ -7,27 +7,27 @@ import { actionOf, weights } from './timeline.ts';
 import type { Flight, Timeline } from './timeline.ts';
 import type { LabState } from './state.ts';
 
-/** A packet as it was at the moment of the view: what happens to it later is left out. */
+/** A packet as of the displayed time: a later delivery or loss is left out. */
 export type PacketView = Readonly<Omit<WirePacket, 'bytes' | 'fields'>>;
 
 export interface InspectedPacket extends PacketView, Pick<WirePacket, 'fields'> {
   /** The packet's first bytes, and its full size. */
   readonly bytes: readonly number[];
   readonly size: number;
-  /** Number of packets of the same type ahead of it on its link. */
+  /** Number of packets of the same type ahead of this packet on its link. */
   readonly ahead: number;
 }
 
 /** A simulated millisecond in which something happened. */
 export interface Instant {
   readonly now: number;
-  /** Each server at the end of the millisecond. `isServing` is true once its role is established. */
+  /** Each server's state at the end of this diagram row's millisecond. `isServing`: its role is established. */
   readonly servers: readonly {
     readonly role: Role | undefined;
     readonly isServing: boolean;
     readonly durable: string;
   }[];
-  /** Statements run in this millisecond, each with the number of packets sent before it. */
+  /** Scenario statements run in this row's millisecond, each with the number of packets sent before it. */
   readonly actions: readonly { readonly text: string; readonly packets: number }[];
 }
 
@@ -43,9 +43,9 @@ export interface View {
   readonly moment: number;
   readonly head: number;
   readonly state: LabState;
-  /** Simulated time since the last notable event. */
+  /** Simulated time since the last event that the explorer rates as notable; heartbeats do not count. */
   readonly quietMs: number;
-  /** The statements that lead to this moment. */
+  /** The scenario statements that reproduce the displayed state. */
   readonly scenario: readonly string[];
   /** The rows of the sequence diagram, oldest first. */
   readonly instants: readonly Instant[];
@@ -106,7 +106,7 @@ function inspect({ flights, moments }: Timeline, id: number, moment: number): In
   };
 }
 
-/** Summarizes the servers for one row. Reuses equal objects of `near`, so that postMessage copies less. */
+/** Summarizes the servers for a diagram row. Reuses equal objects of the row `near`, so postMessage copies less. */
 function glanceAt({ servers }: LabState, near: Instant['servers'] | undefined): Instant['servers'] {
   const glance = servers.map(({ role, isServing, durable }, at) => {
     const known = near?.[at];

@@ -44,7 +44,7 @@ export interface Machine {
   readonly logged: Zxid;
   /** Digest of the tree in memory. */
   readonly digest: bigint;
-  /** The data of a node in memory; undefined: there is none. */
+  /** Returns a znode's data from the in-memory tree; undefined if there is none. */
   read(path: string): string | undefined;
   /** Number of ephemeral nodes in memory. */
   readonly ephemerals: number;
@@ -53,7 +53,7 @@ export interface Machine {
   readonly connections?: readonly ClientConnection[];
   /** The state on which client threads base their read caches; undefined while cached reads are not allowed. */
   readonly cacheSource?: CacheSource | undefined;
-  /** The state as a snapshot file. */
+  /** Returns a source that serializes the server's in-memory state in the snapshot file format. */
   snapshotSource(): SnapshotSource;
 }
 
@@ -67,7 +67,7 @@ export interface MachineSetup {
   readonly seed: number;
   readonly startedAt: number;
   readonly host: EnsembleHost;
-  /** Simulated Apache members report violations and coverage points here. */
+  /** The checkers' global state, to which simulated Apache members report violations and coverage points. */
   readonly ghost: Ghost;
   /** State that was found on the disk. */
   readonly recovered: Recovered;
@@ -75,6 +75,6 @@ export interface MachineSetup {
 
 export interface MachineKind {
   create(setup: MachineSetup): Machine;
-  /** An empty state to restore into. */
+  /** Creates an empty server state, into which recovery loads a snapshot and the log. */
   emptyState(sid: number, knobs: Knobs): RestoredState;
 }

@@ -10,7 +10,7 @@ export const rulesPath = '/zookeeper/access';
 const ruledPaths = ['/v', '/v/a', '/v/a', '/v/b', '/v/a/x'];
 const letters = ['', '', 'r', 'rw', 'cd', 'cdwa', 'cdrwa'];
 
-/** Changes the rules below /v. Everything else stays open, for the other clients. */
+/** Picks a random change to the access rules for /v, the model clients' subtree. All other paths stay open. */
 export function drawRuleChange(random: Random, users: readonly string[]): ModelRequest[] {
   if (random.chance(10)) return [{ kind: 'delete', path: rulesPath, version: -1 }];
   const role = () => ({

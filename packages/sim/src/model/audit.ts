@@ -196,7 +196,7 @@ function follow(ghost: Ghost, model: TreeModel, { clientId, zxid, time }: TxnHea
         return ghost.fail(
           38,
           'reaping',
-          `${txn.path} is reaped at ${hex(zxid)}, but is no expired TTL node or emptied container`,
+          `${txn.path} is reaped at ${hex(zxid)}, but is neither an expired TTL node nor an emptied container`,
         );
       ghost.mark('a TTL node is reaped', node?.isContainer === false);
     }
@@ -227,7 +227,7 @@ function checkSyncs(ghost: Ghost, visitors: readonly ModelClient[]): void {
       ghost.fail(
         30,
         'sync',
-        `a sync sent at ${asked.at} ms returned at ${hex(zxid)}, but ${hex(missed.zxid)} was acknowledged earlier`,
+        `a sync sent at ${asked.at} ms returned zxid ${hex(zxid)}, but ${hex(missed.zxid)} was acknowledged earlier`,
       );
   }
 }

@@ -52,7 +52,7 @@ function drawSetAcl(random: Random): ModelRequest {
   return { kind: 'setAcl', path, isPrivate: random.chance(50), version: drawVersion(random) };
 }
 
-/** Changes the usage of the quota, and reads it. */
+/** Picks requests that change how much of the quota on /v is used, and then read the quota's usage node. */
 const drawGrowth = (random: Random): ModelRequest[] => [
   { kind: 'set', path: random.pick(['/v', '/v/a']), value: '.'.repeat(random.below(16)), version: -1 },
   { kind: 'get', path: usagePath, watch: false },

@@ -4,7 +4,7 @@ import type { Features } from '../knobs/features.ts';
 import { bodyOf } from './requests.ts';
 import type { ModelRequest, Write } from './requests.ts';
 
-/** The subtree of the model clients. */
+/** Root of the subtree used by the model clients, whose replies are checked against the reference tree model. */
 export const home = '/v';
 export const quotaRoot = '/zookeeper/quota';
 export const usagePath = `${quotaRoot}${home}/zookeeper_stats`;

@@ -37,7 +37,7 @@ export interface Event {
 /** Everything that arrived on one connection, in order. */
 export type Received = readonly (Answer | Event)[];
 
-/** Maximum number of requests in flight. */
+/** Maximum number of requests that a model client has in flight. */
 const windowMax = 8;
 
 /** The watches that a client has set, as far as it knows. */

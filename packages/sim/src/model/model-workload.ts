@@ -202,7 +202,7 @@ export class ModelWorkload {
     );
   }
 
-  /** Invariant 38: a leader must make progress while a node is due for reaping by its clock. */
+  /** Invariant 38: if a TTL node or container is due for deletion, a commit or a new leader must follow. */
   #awaitReaper(model: TreeModel, waitMsMax: number): void {
     const { leaders, queue, auditor } = this.#cluster;
     if (leaders.length !== 1) return;

@@ -17,7 +17,7 @@ export interface ModelNode {
   readonly aclVersion: number;
   /** The leader's wall clock at the last write. */
   readonly mtime: number;
-  /** 0 unless it is a TTL node. */
+  /** The node's time to live; 0 if it is not a TTL node. */
   readonly ttlMs: number;
   /** Number of children ever created, which is the next sequence number. */
   readonly creates: number;
@@ -25,7 +25,7 @@ export interface ModelNode {
   readonly czxid: number;
   readonly mzxid: number;
   readonly pzxid: number;
-  /** Session of an ephemeral; 0 for others. */
+  /** Id of the session that owns an ephemeral node; 0 if the node is not ephemeral. */
   readonly owner: bigint;
   readonly isContainer: boolean;
   /** The only user that the ACL admits; undefined for an open ACL. */

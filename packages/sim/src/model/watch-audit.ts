@@ -71,7 +71,7 @@ class WatchedConnection {
   answer({ asked: { question }, zxid, error }: Answer): string | undefined {
     this.#advance(zxid);
     const missed = this.#due.at(0)?.text;
-    if (missed !== undefined) return `no event "${missed}" before an answer of ${hex(zxid)}`;
+    if (missed !== undefined) return `no event "${missed}" before a reply with zxid ${hex(zxid)}`;
     if (question.kind === 'rewatch') return this.#rewatched(question.since, question.lists, zxid);
     if (question.kind === 'watch' && this.#model.permits(this.#user, 'r', question.path, zxid))
       this.#armed[question.isRecursive ? 'recursive' : 'persistent'].add(question.path);

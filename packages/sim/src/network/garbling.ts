@@ -13,7 +13,7 @@ export class Garbling {
   readonly #repeats: boolean;
   #zxid: number | undefined;
 
-  /** Corrupts the next proposal to `learner`. With `repeats`, also every resend, so that only SNAP helps. */
+  /** Corrupts the next proposal to `learner`; with `repeats`, every resend too, so it can only catch up by SNAP. */
   constructor(learner: number, repeats: boolean) {
     this.#learner = learner;
     this.#repeats = repeats;

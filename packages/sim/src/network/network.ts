@@ -30,7 +30,7 @@ export interface Wiretap {
 
 /** A server as a network host. */
 export interface Place {
-  /** off: connection attempts time out. down: they are refused. */
+  /** State of the host. off: connection attempts time out. down: they are refused. */
   readonly state: 'up' | 'down' | 'off';
   accept(connection: Connection, port: NetPort): End;
 }
@@ -64,14 +64,14 @@ export class Network {
     this.windowBytes = windowBytes;
   }
 
-  // Faults.
+  // Network fault injection.
 
   /** Cuts one direction of a link. */
   cut(from: number, to: number): void {
     this.#cuts.add(`${from}>${to}`);
   }
 
-  /** Undoes `cut`. */
+  /** Undoes `cut`: traffic flows from host `from` to host `to` again. */
   restore(from: number, to: number): void {
     this.#cuts.delete(`${from}>${to}`);
     this.pumpAll();
@@ -82,7 +82,7 @@ export class Network {
     this.#stalls.add(`${from}>${to}`);
   }
 
-  /** Limits the bytes per delivery. */
+  /** Limits each delivery on the link `from` -> `to` to at most `bytes` bytes. */
   narrow(from: number, to: number, bytes: number): void {
     this.#narrow.set(`${from}>${to}`, bytes);
   }
@@ -155,7 +155,7 @@ export class Network {
     this.wiretap?.dropped(pipe);
   }
 
-  // Connecting.
+  // Opening connections.
 
   /** Opens a connection. Calls either `end.opened` or `failed`, asynchronously. */
   dial(from: number, to: number, port: NetPort, end: End, failed: (reason: string) => void): void {
@@ -186,7 +186,7 @@ export class Network {
     this.#pump(toDialer);
   }
 
-  // Sending.
+  // Sending bytes over a connection.
 
   send(pipe: Pipe, bytes: Uint8Array): void {
     if (pipe.isEnding || bytes.length === 0) return;
@@ -242,7 +242,7 @@ export class Network {
     }
   }
 
-  // Delivering.
+  // Delivery of buffered bytes to their receivers.
 
   resumed(pipe: Pipe): void {
     this.#pump(pipe);

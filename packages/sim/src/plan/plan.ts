@@ -5,7 +5,7 @@ import type { PacketName } from '@corral/protocol';
 import type { Random } from '../base/random.ts';
 import type { RunKnobs } from './run-knobs.ts';
 
-/** Faults, and repairs. */
+/** The kinds of faults that a random run can inject, and of the steps that repair them. */
 export type FaultKind =
   | (
       | 'kill'
@@ -25,7 +25,7 @@ export type FaultKind =
   | ('loseFile' | 'garble' | 'namesFail' | 'snapshot' | 'readOnly' | 'moveSession')
   | ('start' | 'healNetwork');
 
-/** Requests of clients. */
+/** The kinds of client requests that the plan of a random run can contain. */
 export type RequestKind =
   | ('create' | 'set' | 'delete' | 'get' | 'sync' | 'ephemeral' | 'sequential' | 'multi')
   | ('syncedGet' | 'close' | 'leave')
@@ -47,11 +47,11 @@ export type Trigger =
 interface Group {
   readonly name: string;
   readonly kinds: readonly Step['kind'][];
-  /** Percentage of runs that enable the group. Each kind is then enabled with a chance of 50 %. */
+  /** Percentage of runs that enable this group of steps. Each of its `kinds` then has a 50 % chance to be enabled. */
   readonly runs: number;
-  /** Packets that trigger a step immediately. Default: any packet or event. */
+  /** Packet types that trigger this group's steps immediately. Default: any packet or event. */
   readonly at?: readonly PacketName[];
-  /** Maximum steps per 1,000 events. */
+  /** Maximum number of this group's steps (faults or requests) per 1,000 simulated events. */
   readonly most: number;
   readonly least?: number;
   /** If true, the group's steps run in the last quarter of the run, when the logs have some content. */
@@ -127,7 +127,7 @@ function drawGroup(random: Random, group: Group, events: number): Step[] {
   const count = random.between(least, Math.max(least, Math.ceil((most * events) / 1000)));
   let at = 0;
   return Array.from({ length: count }, (_, i) => {
-    // Some steps come in bursts.
+    // A quarter of the steps follow the previous step within 8 events, to form bursts.
     at = i > 0 && random.chance(25) ? at + random.below(8) : random.between(first, events - 1);
     const isAtPacket = packets !== undefined || (isFault(kinds[0]) && !isLate && random.chance(50));
     const trigger: Trigger = isAtPacket ? drawPacket(random, events, packets) : { kind: 'event', at };

@@ -23,7 +23,7 @@ export interface RunKnobs extends Knobs {
   readonly drill: number;
   /** Number of simple clients, which send one request at a time. */
   readonly clients: number;
-  /** Model clients, which pipeline requests and use watches and ACLs. */
+  /** Number of model clients, which pipeline requests, use watches and ACLs, and are checked against a tree model. */
   readonly visitors: number;
   /** 1: one client writes continuously, also while servers recover. */
   readonly writer: number;
@@ -118,7 +118,7 @@ function drawLimits(
   const delayMaxMs = random.pick([2, 5, 10, 30]);
   return {
     tickMs,
-    // initLimit must cover a phase of about twenty consecutive delays.
+    // initLimit must cover a synchronization phase, which takes about twenty network or disk delays in a row.
     initLimitMs: Math.max(tickMs * random.between(5, 10), 40 * delayMaxMs),
     syncLimitMs: tickMs * random.between(4, 8),
     commitLogCount: random.chance(35) ? random.below(4) : random.between(4, 40),

@@ -37,7 +37,7 @@ export function healAndConverge(cluster: Cluster, workload: Workload): void {
   }
   for (const node of nodes.values()) node.process?.releaseDisk();
   while (queue.now < deadline && cluster.violation === undefined) {
-    // The slowest disks take longer to roll a log than the shortest syncLimit, so no leader would survive on them.
+    // Halfway to the deadline, end long disk stalls: a log roll slower than syncLimit would depose every leader.
     if (deadline - queue.now < convergenceMs / 2) cluster.scheduler.endStalls?.();
     network.release();
     network.heal();
@@ -94,7 +94,7 @@ function readBack(
   const { ghost } = cluster.auditor;
   const multis = workload.everyClient.flatMap(({ history }) => history.filter(({ op }) => op.kind === 'multi'));
   const reader = workload.addClient(readerId);
-  // A global session begins with a transaction, which brings its server up to date. A local one does not.
+  // A local session starts with no transaction to bring its server up to date, so demand the last committed zxid.
   if (cluster.knobs.localSessions > 0) reader.requireZxid(ghost.lastCommitted);
   const all = [...expected.map(({ path }) => path), ...multis.flatMap(({ op }) => [op.path, op.path + twin])];
   // Retries, because an epoch rollover may drop the reads.
@@ -123,7 +123,7 @@ function valueIn(reader: SimClient, path: string): string | null {
 function expectIdleSessionsToEnd(cluster: Cluster, workload: Workload): void {
   const { ghost } = cluster.auditor;
   workload.stop();
-  // The closeSession must also be committed, on disks and links that may still be slow.
+  // Wait for the session timeout, plus time to commit the closeSession on disks and links that may be slow.
   const idleMs = 2 * workload.sessionMs + convergenceMs;
   const left = (): SimNode | undefined =>
     cluster.members.find(({ process }) => process?.machine === undefined || process.machine.sessions.length > 0);

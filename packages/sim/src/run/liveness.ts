@@ -8,7 +8,7 @@ import type { Cluster } from '../cluster/cluster.ts';
 import type { Workload } from './workload.ts';
 import type { Random } from '../base/random.ts';
 
-/** Simulated time a healthy majority gets to serve. */
+/** Simulated time within which a healthy quorum must answer a request. */
 const waitMsMax = 60_000;
 
 export function checkQuorumServes(cluster: Cluster, random: Random, workload: Workload): void {
@@ -17,7 +17,7 @@ export function checkQuorumServes(cluster: Cluster, random: Random, workload: Wo
   const everyone = [...cluster.nodes.keys()];
   const { config, pendingConfigs } = ghost;
   const pending = [...pendingConfigs.keys()].at(-1);
-  // A queued reconfig may still change the voters, so the check holds only while the configurations are unchanged.
+  // A queued reconfig may change the voters, so the liveness check applies only while no configuration changes.
   const isCore = (): boolean => ghost.config === config && [...pendingConfigs.keys()].at(-1) === pending;
   const core = drawQuorum(cluster, random);
   if (core.length === 0) return;
@@ -45,7 +45,7 @@ export function checkQuorumServes(cluster: Cluster, random: Random, workload: Wo
     client.servers = core;
     if (!client.isConnected || !core.includes(client.server)) client.reconnect();
   }
-  // After a write in a new epoch the minority would get no TRUNC, so some runs only sync.
+  // Half of the runs test liveness with a sync: after a write in a new epoch, the minority would never get TRUNC.
   const op: ClientOp = random.chance(50) ? { kind: 'set', path: '/a', value: 'core' } : { kind: 'sync', path: '/a' };
   waitForService(cluster, core, clients, isCore, op);
   for (const client of clients) client.servers = everyone;
@@ -114,7 +114,7 @@ function waitForService(
   const isDone = (): boolean => clients.every((client) => client.isIdle && (client.isStopped || isServed(client)));
   while (cluster.violation === undefined && isCore() && !isDone()) {
     if (cluster.queue.now >= deadline) {
-      // Not a violation if a leader outside the quorum has meanwhile put a joining voter ahead of the others.
+      // Not a liveness violation if a leader outside the tested quorum has put a joining voter ahead of that quorum.
       if (!knowTheirLeader(cluster, core)) return;
       const facts = `servers ${core.join(', ')} are healthy and connected, but no ${op.kind} got a reply within ${waitMsMax} ms`;
       return cluster.auditor.ghost.fail(44, 'no unjustified unavailability', facts);

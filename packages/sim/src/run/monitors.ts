@@ -24,7 +24,7 @@ export class Monitors {
       handover.stepped(sid, machine, cluster.node(sid).clock.mono(queue.now));
       if (machine.epoch === epochs[sid]) return;
       epochs[sid] = machine.epoch;
-      // A looking server has only loaded this epoch at startup, not newly entered it.
+      // A looking server has only loaded its currentEpoch at startup, not newly entered it.
       if (machine.role !== 'looking') this.#historyId.entered(auditor.ghost.server(sid), machine.epoch);
     };
   }

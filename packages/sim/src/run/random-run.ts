@@ -21,7 +21,7 @@ import { drawScheduler } from '../base/scheduler.ts';
 export interface RunOptions {
   readonly kind: MachineKind;
   readonly seed: number;
-  /** @default small */
+  /** Length of the run: `small` or `long`. @default small */
   readonly tier?: Tier;
   readonly knobs?: (drawn: RunKnobs) => RunKnobs;
   /** Ids of the plan steps to run. Default: all. */
@@ -95,7 +95,7 @@ class RandomRun {
       scheduler: (stream) => drills.pace(drawScheduler(stream, delayMaxMs, events * 2)),
       ...(note && { note }),
     });
-    // In a long run, clients pile up more requests while there is no leader.
+    // Allow more overrun of the zxid counter limit: in a long run, more requests pile up while there is no leader.
     if (tier === 'long') this.#cluster.auditor.ghost.counterSlack *= 10;
     const plan = drawPlan(random.stream('plan'), this.#knobs);
     this.#agenda = new Agenda(only === undefined ? plan : plan.filter(({ id }) => only.has(id)));
@@ -140,7 +140,7 @@ class RandomRun {
     while (queue.count - begin < (endAt > 0 ? endAt : events)) {
       const now = queue.count - begin;
       for (let due = agenda.next(now); due !== undefined; due = agenda.next(now)) this.#act(due);
-      // Events that ran inside a step, while it waited, do not count toward the run's length.
+      // Events that ran while a planned fault or request was waiting do not count toward the run's length.
       begin = queue.count - now;
       this.#workload.probeNewLeader();
       if (!this.#cluster.step()) return;

@@ -11,7 +11,7 @@ import type { RunKnobs, Tier } from '../plan/run-knobs.ts';
 
 /** Options of `runSeed`. */
 export interface SeedOptions {
-  /** @default small */
+  /** Length of the run: `small` or `long`. @default small */
   readonly tier?: Tier;
   /** `name=value,...`: overrides the knobs that the seed draws. */
   readonly knobs?: string;

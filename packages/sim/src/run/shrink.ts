@@ -89,7 +89,7 @@ class Shrinker {
   #makePlain(): void {
     for (const [name, plain] of Object.entries(plainRunKnobs) as [keyof RunKnobs, number][]) {
       const value = this.#report.knobs[name];
-      // A small ensemble is not made larger.
+      // Skip knobs that are at their default or must not change, and never raise `voters` to its default.
       if (value === plain || fixed.has(name) || (name === 'voters' && value < plain)) continue;
       this.#isEnough({ ...this.#knobs, [name]: plain }, this.#only);
     }

@@ -91,7 +91,7 @@ export class Workload {
     return client;
   }
 
-  // Planned requests.
+  // Requests from the run's pre-drawn plan of steps.
 
   /** Runs a workload step and describes it. Returns undefined if the chosen client's queue is full. */
   act(kind: RequestKind, random: Random): string | undefined {
@@ -155,7 +155,7 @@ export class Workload {
     return `an administrator: ${asked.join('; another: ')}`;
   }
 
-  // Requests that react to the run instead of following the plan.
+  // Requests that are triggered by events in the run, not by the pre-drawn plan of steps.
 
   /** After an acknowledged write, another client syncs and reads, preferably at a lagging server. */
   #echo(client: SimClient, { op, outcome, zxid }: Done): void {
@@ -211,7 +211,7 @@ export class Workload {
     return writer;
   }
 
-  /** Stops the continuous writer. */
+  /** Stops the background client that writes continuously. */
   rest(): void {
     this.#isResting = true;
   }

@@ -52,7 +52,8 @@ function readSettings(text: string, line: number, base: Knobs): Pick<Boot, 'knob
   const others: string[] = [];
   for (const word of text.split(' ').filter((part) => part !== '')) {
     const [name, value] = word.split('=');
-    if (!/^\d+$/.test(value ?? '')) throw new ScenarioError(line, `"${word}": a setting is NAME=NUMBER`);
+    if (!/^\d+$/.test(value ?? ''))
+      throw new ScenarioError(line, `"${word}": a setting must have the form NAME=NUMBER`);
     if (name === 'seed') seed = Number(value);
     else if (name === 'readOnly') settings = { ...settings, readOnlyEnabled: value === '1' };
     else if (name === 'reconfig') settings = { ...settings, reconfigEnabled: value === '1' };

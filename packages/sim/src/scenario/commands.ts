@@ -10,7 +10,7 @@ import { rogueCommands } from './rogue.ts';
 import { ScenarioError } from './script.ts';
 import type { Stage } from './stage.ts';
 
-/** `step` can address any moment of a run, even one in the middle of a statement. */
+/** The `step` command, which can stop a run after any event, even in the middle of another statement. */
 const step: Command = {
   usage: 'step 20: runs 20 events | step 20 of settle: runs the first 20 events of a statement',
   pattern: exactly('step (?<events>[1-9][0-9]*)( of (?<begun>(?!step ).+))?'),
@@ -50,7 +50,7 @@ export function commandOf(text: string, line: number): { readonly command: Comma
   if (verbOf(text) === 'boot')
     throw new ScenarioError(
       line,
-      'the servers are booted already; to have others, begin again with --play "boot A B C D E"',
+      'the servers are booted already; to change them, begin again with --play "boot A B C D E"',
     );
   const meant = commands.filter(({ usage }) => usage.split(' | ').some((form) => verbOf(form) === verbOf(text)));
   if (meant.length > 0) {

@@ -14,7 +14,7 @@ import type { Stage } from './stage.ts';
 import { Unmet } from './stage.ts';
 
 const convergenceMs = 60_000;
-/** The ensemble must still be converged after this time. */
+/** How long the ensemble must stay converged at the end of a scenario. */
 const staysMs = 2_000;
 
 export function finishScenario(stage: Stage): void {

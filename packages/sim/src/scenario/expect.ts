@@ -43,7 +43,7 @@ function valuesFound(stage: Stage, { key, absent, names }: Words): string {
   return ` (${asked} is ${values.join(', ')})`;
 }
 
-/** Names of the voters in a configuration as text. */
+/** Extracts the voters' names from the text of an ensemble configuration. */
 function votersIn(text: string | undefined): string | undefined {
   if (text === undefined) return undefined;
   const members = [...parseEnsembleConfig(text).members.values()].filter(({ role }) => role === 'participant');

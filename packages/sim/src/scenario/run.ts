@@ -15,7 +15,7 @@ export interface ScenarioReport {
   readonly transcript: string;
   /** The failed statement's line number and error; undefined if the scenario passed. */
   readonly failure: string | undefined;
-  /** Simulated time, of all ensembles that were booted. */
+  /** Total simulated time of all ensembles that the scenario booted. */
   readonly simulatedMs: number;
   readonly events: number;
   /** Trace hash of the last ensemble after its last statement, before it is healed. */
@@ -54,7 +54,7 @@ class ScenarioRun {
   #stage: Stage | undefined;
   #line = 0;
 
-  // Validation.
+  // Validation of the scenario before it runs.
 
   /** Validates every statement before the first one runs. */
   checkAll(blocks: readonly Block[], values: ReadonlyMap<string, string>): void {
@@ -70,7 +70,7 @@ class ScenarioRun {
     }
   }
 
-  // Execution.
+  // Execution of the scenario's statements.
 
   /** Runs the statements. Returns the first failure with its line number, or undefined on success. */
   play(blocks: readonly Block[]): string | undefined {

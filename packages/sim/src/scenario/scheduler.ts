@@ -1,4 +1,4 @@
-// The scheduler of scenarios: every effect takes 1 ms unless the script slows it down.
+// The scheduler of scenarios: each network or disk operation takes 1 ms unless the script slows it down.
 
 import { linkActor } from '../base/scheduler.ts';
 import type { Activity, Scheduler } from '../base/scheduler.ts';

@@ -35,7 +35,7 @@ export interface Script {
   readonly blocks: readonly Block[];
 }
 
-/** Maximum number of values in a range. */
+/** Maximum number of values in the range of a `for` loop, such as `1..20`. */
 const valuesMax = 1000;
 const forUsage = 'for NAME in 1..20, for NAME in one two three, or for NAME in crash points';
 
@@ -63,7 +63,7 @@ export function statementsOf(line: string, number: number): Statement[] {
     .map((text) => ({ kind: 'statement', line: number, text }));
 }
 
-/** Recognizes the optional `format 1` version statement. Links omit it, because older releases reject it. */
+/** Recognizes the optional `format 1` version statement. Explorer URLs omit it, because older releases reject it. */
 function isFormat(text: string, line: number): boolean {
   const format = /^format (\d{1,9})$/.exec(text)?.[1];
   if (format !== undefined && format !== '1')
@@ -93,7 +93,7 @@ function readBlocks(reader: Reader, opened: Statement | undefined): Block[] {
 function readLoop(reader: Reader, statement: Statement): Loop {
   const { line, text } = statement;
   const match = /^for ([a-z]+) in (.+)$/.exec(text);
-  if (match === null) throw new ScenarioError(line, `"${text}" is not a loop: write ${forUsage}`);
+  if (match === null) throw new ScenarioError(line, `"${text}" is not a loop: expected ${forUsage}`);
   const [, variable, list] = match;
   const range = /^(\d+)\.\.(\d+)$/.exec(list);
   let values: Loop['values'];

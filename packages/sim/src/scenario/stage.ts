@@ -29,7 +29,7 @@ export interface Asked {
   done: Done | undefined;
 }
 
-/** The request that has to follow an answer, when an operation takes more than one. */
+/** Given a reply, returns the next request of an operation that needs several; undefined if it is complete. */
 export type FollowUp = (done: Done) => ClientOp | undefined;
 
 /** A write to the simulated external store, with the fencing token of the client's lock. */
@@ -64,7 +64,7 @@ export class Stage {
   readonly #roles = new Map<number, string>();
   /** Packet index set by the `mark` statement. `expect X->Y` ignores earlier packets. */
   mark = 0;
-  /** Number of crash points hit. */
+  /** Number of times a server crashed at a scheduled disk operation (a crash point). */
   crashes = 0;
 
   constructor({ knobs, settings, seed }: StageOptions) {
@@ -74,7 +74,7 @@ export class Stage {
       knobs,
       scheduler: () => this.pace,
     });
-    // A statement and the equivalent `step N` must give the same run.
+    // Make simultaneous events run in a fixed order, so that replaying a statement as `step N` gives the same run.
     this.cluster.queue.breakTies();
     this.transcript = new Transcript(this.cluster.auditor.wire, this.cluster.queue, (sid) =>
       this.cluster.nodes.has(sid),
@@ -84,7 +84,7 @@ export class Stage {
     this.cluster.hooks.push(() => this.#look());
   }
 
-  // Servers.
+  // Methods that look up the scenario's servers.
 
   node(name: string): SimNode {
     const node = this.cluster.nodes.get(sidOfName(name));
@@ -178,7 +178,7 @@ export class Stage {
       .join('; ');
   }
 
-  // Clients.
+  // The scenario's clients and their requests.
 
   /** Resolves a session name, `@S` (the default client of server S), or undefined (a client of any server). */
   client(who: string | undefined): SimClient {
@@ -236,7 +236,7 @@ export class Stage {
     return asked.done!;
   }
 
-  // Inspection.
+  // Methods that inspect the running scenario.
 
   /** Records every packet from now on. Call it before the first event. */
   recordPackets(): PacketLog {

@@ -42,9 +42,9 @@ export class Transcript implements NetworkWatcher {
   readonly #waiting = new Map<Pipe, SentPacket[]>();
   readonly #clock: { readonly now: number };
   #ranges = new Map<string, { readonly line: Line; first: number; last: number }>();
-  /** Suppresses lines during the final healing. */
+  /** Suppresses transcript lines while all faults are healed at the end of a scenario. */
   isQuiet = false;
-  /** Called for each statement and each line of `log`, in order. */
+  /** Called, in order, for each scenario statement and each line that is added to the transcript. */
   listener: ((kind: 'statement' | 'line', text: string) => void) | undefined;
 
   constructor(inner: NetworkWatcher, clock: { readonly now: number }, isServer: (sid: number) => boolean) {

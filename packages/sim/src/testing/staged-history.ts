@@ -108,7 +108,7 @@ export class StagedHistory {
     }
   }
 
-  /** Establishes a leader correctly. */
+  /** Stages a discovery and synchronization that violate no invariant, so that `leader` is established. */
   lead(epoch: number, leader = 1, followers: readonly number[] = [2, 3]): void {
     this.discover(epoch, leader, followers);
     for (const sid of [leader, ...followers]) this.writeEpoch(sid, 'currentEpoch', epoch);
@@ -116,7 +116,7 @@ export class StagedHistory {
     epochs.establish(this.ghost, this.attempt(epoch, leader));
   }
 
-  /** Writes correctly: proposes, logs on a quorum, and commits. */
+  /** Stages a write that violates no invariant: proposes it, logs it on a quorum, and commits it. */
   write(leader: number, at: number, sids: readonly number[] = [1, 2, 3]): void {
     this.propose(leader, at);
     this.log(sids, at);

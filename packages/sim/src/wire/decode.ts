@@ -1,5 +1,5 @@
 // Describes a packet in readable words: its name on the wire, the phase of the protocol that it belongs to, and its
-// fields. Pictures and the explorer show these; no checker uses them.
+// fields. Diagrams and the explorer show the descriptions; no checker uses them.
 
 import { readTxnPayload } from '@corral/core';
 import type { Txn } from '@corral/core';
@@ -24,8 +24,8 @@ import { nameOf } from '../base/addresses.ts';
 import { counterOfZxid, epochOfZxid, hex } from '../ghost/ghost.ts';
 
 /**
- * The part of the protocol that a packet belongs to. A write has the three phases of the tutorials: `prepare` (PROPOSAL),
- * `accept` (ACK) and `decide` (COMMIT, INFORM). `request` is what clients ask and are answered, also while a follower forwards it.
+ * The part of the protocol that a packet belongs to. A write has three phases: `prepare` (PROPOSAL), `accept` (ACK) and
+ * `decide` (COMMIT, INFORM). `request` is what clients ask and are answered, also while a follower forwards it.
  */
 export type Phase =
   | 'election'
@@ -43,7 +43,7 @@ export interface Decoded {
   /** `PROPOSAL`, `NOTIFICATION` and so on between servers; the operation (`setData`) or `reply` on a client's connection. */
   readonly name: string;
   readonly phase: Phase;
-  /** A short label that follows the name on an arrow: `1.2 x=1`. May be empty. */
+  /** A short label that follows the packet name in a sequence diagram, such as `1.2 x=1`. May be empty. */
   readonly summary: string;
   /** Decoded fields in wire order. A zxid is written as epoch and counter: `1.2`. */
   readonly fields: Readonly<Record<string, string>>;

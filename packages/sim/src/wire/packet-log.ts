@@ -133,7 +133,7 @@ const undecoded = (name: Seen['name']): Decoded => ({
 
 function tapped(open: (events: TapEvents) => QuorumTap | ElectionTap): Splitter {
   const byEnd = new Map<number, Decoded>();
-  // Proposals and commits between DIFF and NEWLEADER are old transactions, not phases of a write.
+  // Set between DIFF and NEWLEADER, where proposals and commits are labeled as synchronization, not broadcast.
   let isCatchingUp = false;
   const tap = open({
     packet: (packet, name, end) => {
